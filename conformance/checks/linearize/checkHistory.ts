@@ -98,9 +98,9 @@ async function checkByDependencies(
     checkTransactions(operationsOf(columns), level, { ...options, init });
   const reasonField = reason === undefined ? {} : { reason };
   const involvedField = operationsInvolved === undefined ? {} : { operationsInvolved };
-  const [first, ...otherAnomalies] = anomalies;
+  const [first] = anomalies;
   const anomalyField = first === undefined ? {} : { anomaly: first.anomaly };
-  const notes = otherAnomalies.map((each) => `also ${each.reason}`);
+  const notes = furtherAnomalyNotes(anomalies);
   const orderField = options.order === true && order !== undefined ? { order } : {};
   return {
     verdict,
@@ -114,6 +114,20 @@ async function checkByDependencies(
     claims,
     gaps,
   };
+}
+
+/** Shows one anomaly of each kind and counts the rest, so that a common kind hides no rare one. */
+function furtherAnomalyNotes(anomalies: readonly { anomaly: string; reason: string }[]): string[] {
+  const counts = new Map<string, number>();
+  const examples = anomalies.filter(({ anomaly }) => {
+    counts.set(anomaly, (counts.get(anomaly) ?? 0) + 1);
+    return counts.get(anomaly) === 1;
+  });
+  const totals = [...counts].map(([anomaly, count]) => `${count} ${anomaly}`).join(', ');
+  return [
+    ...examples.slice(1).map(({ reason }) => `also ${reason}`),
+    ...(examples.length < anomalies.length ? [`anomalies found: ${totals}`] : []),
+  ];
 }
 
 async function checkBoundedStaleness(

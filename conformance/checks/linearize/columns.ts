@@ -176,7 +176,7 @@ export class ColumnBuilder {
       throw new HistoryError(`operation ${row}: expected numeric timestamps`);
     }
     if (end !== null && end < (this.#invoke[row] as number)) {
-      throw new HistoryError(`operation ${row}: returns at ${end}, before its invoke`);
+      throw new HistoryError(`operation ${row}: returns before its invoke`);
     }
     this.#status[row] = statusCodes[status];
     this.#end[row] = status === 'info' || end === null ? Infinity : end;
@@ -223,7 +223,7 @@ export class ColumnBuilder {
   #mergeRetry(row: number, retry: Operation): number {
     this.#checkSameCall(row, retry);
     if (retry.return !== null && retry.return < retry.invoke) {
-      throw new HistoryError(`operation ${row}: returns at ${retry.return}, before its invoke`);
+      throw new HistoryError(`operation ${row}: returns before its invoke`);
     }
     const isLater = retry.invoke > this.#end[row]! && retry.status !== 'fail';
     const isEarlier = retry.status === 'ok' && retry.return! < this.#invoke[row]!;

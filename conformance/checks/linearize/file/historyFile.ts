@@ -13,10 +13,7 @@ import { LineBlockSplitter, linesOfBlock } from '../../../base/io/lineRuns.ts';
 import { readHead } from '../../../base/io/readHead.ts';
 import type { Columns } from '../columns.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
-import { HistoryFileError, LineReader, InvalidLineError, type ReadOptions } from './lineReader.ts';
-
-/** The maximum length of a line. A report could not display a larger value anyway. */
-const lineBytesMax = 64 * 1024 * 1024;
+import { HistoryFileError, LineReader, InvalidLineError, lineLengthMax, type ReadOptions } from './lineReader.ts';
 
 const newline = 10;
 const openBrace = 123;
@@ -103,7 +100,7 @@ async function readLines(reader: LineReader, source: AsyncIterable<Buffer>): Pro
       feedLines(reader, isFirst ? stripByteOrderMark(completeLines) : completeLines);
       isFirst = false;
     }
-    if (lines.rest.length > lineBytesMax) reader.failTooLong(lineBytesMax);
+    if (lines.rest.length > lineLengthMax) reader.failTooLong();
   }
   const rest = isFirst ? stripByteOrderMark(lines.rest) : lines.rest;
   if (rest.length > 0) reader.addLastLine(isUtf8(rest) ? rest.toString('utf8') : rest);

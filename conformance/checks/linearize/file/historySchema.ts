@@ -35,10 +35,6 @@ export const operationLine = z
     path: ['return'],
     error: 'a time, as the status is not info',
   })
-  .refine((line) => line.status !== 'info' || typeof line.return !== 'number', {
-    path: ['return'],
-    error: 'null, as the status is info',
-  })
   .refine((line) => line.op !== 'cas' || (Array.isArray(line.value) && line.value.length === 2), {
     path: ['value'],
     error: '[from, to], as the operation is cas',

@@ -86,6 +86,9 @@ export class InvalidLineError extends HistoryFileError {
   }
 }
 
+/** The maximum length of a line. A report could not display a larger value anyway. */
+export const lineLengthMax: number = 64 * 1024 * 1024;
+
 const eventFields = new Set(
   'process op key value result status token position eventual type time'.split(' '),
 );
@@ -190,6 +193,7 @@ export class LineReader {
 
   /** Converts a record's timestamps to numbers if necessary, and adds the record. */
   #addWithTimes(parsed: unknown): void {
+    dropEndOfUnknownOutcome(parsed);
     if (this.#timestampParser.origin !== undefined || hasNonNumericTime(parsed))
       this.#normalizeTimes(parsed);
     this.#addRecord(parsed);
@@ -216,9 +220,9 @@ export class LineReader {
     this.#truncatedLine = this.#lineNumber;
   }
 
-  failTooLong(limit: number): never {
+  failTooLong(): never {
     this.#lineNumber += 1;
-    return this.#fail(`the line is longer than ${limit} bytes`);
+    return this.#fail(`the line is longer than ${lineLengthMax} bytes`);
   }
 
   /**
@@ -269,7 +273,7 @@ export class LineReader {
     }
     if (outOfRange === undefined) return;
     this.#fail(
-      `${outOfRange} is more than 2^53 away from the first timestamp: use a coarser time unit`,
+      `field "${outOfRange}": the time is more than 2^53 away from the first timestamp: use a coarser time unit`,
     );
   }
 
@@ -316,7 +320,7 @@ export class LineReader {
     if (pending === undefined)
       this.#fail(`process ${process} returns, but has no pending operation`);
     const { row } = pending;
-    if (time < pending.time) this.#fail(`returns at ${time}, before its invoke`);
+    if (time < pending.time) this.#fail(`returns before its invoke on line ${this.#lineByRow[row]}`);
     this.#pending.delete(process);
     this.#lastAnsweredCall = Math.max(this.#lastAnsweredCall, pending.time);
     const op = this.#builder.nameOf(row);
@@ -412,7 +416,10 @@ export class LineReader {
     else this.#retriedRows.add(row);
   }
 
-  /** Checks that each process runs one operation at a time, and that no call is recorded twice. */
+  /**
+   * Checks that each process runs one operation at a time, and that no call is recorded twice. The
+   * errors cite lines, because times may have been converted and then differ from the file's.
+   */
   #checkProcessOrder(columns: Columns, lineByRow: Int32Array): void {
     const order = new Int32Array(columns.count);
     for (let row = 0; row < order.length; row += 1) order[row] = row;
@@ -436,14 +443,14 @@ export class LineReader {
         columns.op[previousRow] === columns.op[row]
       ) {
         this.#fail(
-          `duplicate: process ${name} calls at ${invokeTime} on line ${lineByRow[previousRow]} too`,
+          `duplicate: process ${name} calls at the same time on line ${lineByRow[previousRow]} too`,
         );
       }
       const end = columns.end[previousRow] as number;
       if (end !== Infinity && end > invokeTime) {
         this.#fail(
-          `process ${name} calls at ${invokeTime} while its operation of line ${lineByRow[previousRow]} ` +
-            `is pending until ${end}`,
+          `process ${name} calls while its operation of line ${lineByRow[previousRow]} is pending: ` +
+            'give concurrent clients different names',
         );
       }
     }
@@ -498,6 +505,12 @@ function pendingOperation(event: EventLine, time: number): Operation {
   return { ...pending, ...(token && { token }), ...(eventual && { eventual }) };
 }
 
+/** A call that timed out may take effect after its client gave up, so that time means nothing. */
+function dropEndOfUnknownOutcome(parsed: unknown): void {
+  const fields = parsed as { status?: unknown; return?: unknown } | null;
+  if (fields?.status === 'info' && fields.return !== undefined) fields.return = null;
+}
+
 /** Returns true if a timestamp is a date, or a number with more digits than a double can hold. */
 function hasNonNumericTime(parsed: unknown): boolean {
   const { invoke, time, return: end } = (parsed ?? {}) as Partial<Record<string, unknown>>;
@@ -523,9 +536,7 @@ function isOperation(parsed: unknown, isForeign: boolean): parsed is Operation {
   if (typeof fields['process'] !== 'string' && typeof fields['process'] !== 'number') return false;
   if (!Number.isFinite(fields['invoke'])) return false;
   const { status, return: end } = fields;
-  if (status === 'info' ? end !== null && end !== undefined : !Number.isFinite(end)) {
-    return false;
-  }
+  if (status !== 'info' && !Number.isFinite(end)) return false;
   if (status !== 'ok' && status !== 'fail' && status !== 'info') return false;
   if (fields['token'] !== undefined && typeof fields['token'] !== 'string') return false;
   if (fields['eventual'] !== undefined && typeof fields['eventual'] !== 'boolean') return false;

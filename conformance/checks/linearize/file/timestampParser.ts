@@ -32,7 +32,7 @@ export class TimestampParser {
 
   /**
    * Converts the times of a parsed line in place. `first` is the file's first time so far. Returns
-   * the text of a time that cannot be represented, if any.
+   * the name of a field whose time cannot be represented, if any.
    */
   normalize(line: Record<string, unknown>, first: number | undefined): string | undefined {
     const times = timeFields.map((field) => parseTime(line[field]));
@@ -50,7 +50,7 @@ export class TimestampParser {
     for (const [at, time] of times.entries()) {
       if (time === undefined) continue;
       const offset = Number(time.whole - (this.origin as bigint));
-      if (!Number.isSafeInteger(offset)) return String(time.whole);
+      if (!Number.isSafeInteger(offset)) return timeFields[at];
       line[timeFields[at] as string] = offset + time.fraction;
     }
     return undefined;

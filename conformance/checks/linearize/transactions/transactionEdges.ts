@@ -159,8 +159,9 @@ export class DependencyReader {
     return id === this.#initialValueId ? 0 : id === 0 ? this.#initialValueId : id;
   }
 
-  #formatVersion(version: number): string {
-    return showValue(this.#interner.value(this.#swapInitialAndNull(version)));
+  #formatRead(key: number, version: number): string {
+    const value = this.#interner.value(this.#swapInitialAndNull(version));
+    return `${showValue(value)} for key ${showValue(this.#interner.value(key))}`;
   }
 
   #parseTransaction(operation: Operation, historyIndex: number): TransactionAccess {
@@ -217,7 +218,7 @@ export class DependencyReader {
       lastVersionRead.set(key, observedId);
       access.reads.push([key, observedId]);
       if (previous === undefined) continue;
-      const description = `read a key twice, and first got ${this.#formatVersion(previous)} but then`;
+      const description = `first read ${this.#formatRead(key, previous)}, but then`;
       this.#reportAnomaly('internal', description, key, observedId, [access], true);
     }
     return access;
@@ -555,7 +556,7 @@ export class DependencyReader {
     isAllowedAtReadCommitted = false,
   ): void {
     const { process, invoke } = (accesses.at(-1) as TransactionAccess).operation;
-    const version = `${showValue(this.#interner.value(key))} = ${this.#formatVersion(value)}`;
+    const version = this.#formatRead(key, value);
     const operations = accesses.map(({ operation }) => operation);
     const reason = `${anomaly}: the transaction of process ${printable(String(process))} at time ${invoke} ${description} ${version}`;
     this.#directAnomalies.push({

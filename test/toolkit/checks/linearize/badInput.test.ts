@@ -110,7 +110,7 @@ describe('files written by other programs', () => {
     const farApartTimes = putLine('1').replace('"invoke":1', '"invoke":1700000000000000001');
 
     await expect(read(farApartTimes)).rejects.toThrow(
-      '2 is more than 2^53 away from the first timestamp: use a coarser time unit',
+      'the time is more than 2^53 away from the first timestamp: use a coarser time unit',
     );
     await expect(read('[1]\n')).rejects.toThrow('expected an object, one for each operation');
     await expect(read('{"type":"done","process":1}\n')).rejects.toThrow(

@@ -75,7 +75,6 @@ describe('reading a history file', () => {
       'expected a time: a number, or a date',
     ],
     ['a return before its invoke', { ...put, invoke: 3 }, 'before its invoke'],
-    ['a return of an info operation', { ...put, status: 'info' }, '"return": expected null'],
     ['an ok operation without return', { ...put, return: null }, '"return": expected a time'],
     ['an operation the model does not know', { ...put, op: 'push' }, 'unknown to the model kv'],
     ['a cas without a pair', { ...put, op: 'cas', result: true }, '"value": expected [from, to]'],
@@ -91,7 +90,7 @@ describe('reading a history file', () => {
     const overlapping = { ...put, invoke: 1, return: 4 };
     const longPut = { ...put, return: 3 };
     await expect(read(jsonLines(longPut, overlapping))).rejects.toThrow(
-      'h.jsonl:2: process 1 calls at 1 while',
+      'h.jsonl:2: process 1 calls while its operation of line 1',
     );
     await expect(read(jsonLines(put, put))).rejects.toThrow('h.jsonl:2: duplicate');
     const call = { type: 'invoke', process: 1, op: 'get', key: 'k' };

@@ -13,6 +13,7 @@ import type { Adapter, Fields } from './adapter.ts';
 import { EdnReader } from './edn.ts';
 import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
 import { canonicalOperation } from './fieldNames.ts';
+import { drainedElements, drainEvents, unfinishedDrain } from './jepsenDrain.ts';
 import { textLines } from './textLines.ts';
 import { RequiredFieldTracker } from './adapter.ts';
 
@@ -53,7 +54,10 @@ export class JepsenAdapter implements Adapter {
   readonly #pending = new Map<unknown, PendingCall>();
   /** The time of each process's latest event. */
   readonly #lastEventTimes = new Map<unknown, number>();
+  /** The calls of `drain`, during which older clients log further operations. */
+  readonly #drains = new Map<unknown, PendingCall>();
   #time = -1;
+  #lastClientEventTime = -1;
   readonly #processNamer = new ProcessNamer();
   /**
    * Whether the latest call had a `[key value]` tuple. A completion such as `[1 2]` does not by
@@ -66,6 +70,7 @@ export class JepsenAdapter implements Adapter {
 
   finish(): void {
     this.#requiredFields.checkAllPresent();
+    if (this.#drains.size > 0) throw new HistoryError(unfinishedDrain);
   }
 
   convert(event: Fields): readonly Fields[] {
@@ -84,6 +89,9 @@ export class JepsenAdapter implements Adapter {
     for (const field in event) if (!knownFields.has(field)) this.ignoredFields.add(field);
     const time = this.#time;
     const keyField = key === undefined ? {} : { key };
+    const previousTime = this.#lastClientEventTime;
+    this.#lastClientEventTime = time;
+    if (stripColon(f) === 'drain') return this.#convertDrain(event, process, previousTime);
     if (type === 'invoke') {
       const { isKeyed, ...call } = callOf(stripColon(f), value, keyField);
       this.#requiredFields.noteCall(call.op, 'value' in event);
@@ -117,6 +125,27 @@ export class JepsenAdapter implements Adapter {
     const invocation = { type: 'invoke', process, ...call, time: invokeTime };
     const result = resultOf(event, value, { ...call, isKeyed });
     return [invocation, type === 'ok' ? { ...completion, result } : completion];
+  }
+
+  /** `previousTime` is the time of the latest earlier event of any client. */
+  #convertDrain(event: Fields, process: unknown, previousTime: number): readonly Fields[] {
+    const { key, value } = event;
+    const type = eventTypeOf(event);
+    const lastEventTime = this.#lastEventTimes.get(process) ?? -1;
+    this.#lastEventTimes.set(process, this.#time);
+    if (type === 'invoke') {
+      this.#drains.set(process, callOf('drain', value, key === undefined ? {} : { key }));
+      return [];
+    }
+    if (type === 'info') throw new HistoryError(unfinishedDrain);
+    const call = this.#drains.get(process) ?? { key: key ?? null, value: null, isKeyed: false };
+    this.#drains.delete(process);
+    if (type === 'fail') return [];
+    const elements = drainedElements(resultOf(event, value, call));
+    const isUninterrupted = previousTime === lastEventTime;
+    if (!isUninterrupted && elements.length > 0) this.ignoredFields.add('order within drain');
+    const times = { from: lastEventTime + 0.25, to: this.#time };
+    return drainEvents({ process, key: call.key, isUninterrupted, ...times }, elements);
   }
 }
 
@@ -276,7 +305,7 @@ export async function* readJepsenLog(
   { name }: ForeignSource,
 ): AsyncIterable<SourceRecord> {
   let hasBareLines: boolean | undefined;
-  for await (const { text, line } of textLines(source)) {
+  for await (const { text, line } of textLines(source, name)) {
     const match = jepsenLogLine.exec(text.trimEnd());
     if (match === null) continue;
     const hasNoPrefix = text.slice(0, match.index).trim() === '';

@@ -28,7 +28,7 @@ export async function* readSessionLines(
 ): AsyncIterable<SourceRecord> {
   const transactions = new Map<string, Transaction>();
   let invalidLine: number | undefined;
-  for await (const { text, line } of textLines(source)) {
+  for await (const { text, line } of textLines(source, name)) {
     if (text.trim() === '') continue;
     if (invalidLine !== undefined) failInvalidLine(name, invalidLine);
     const match = sessionLine.exec(text.trim());

@@ -5,37 +5,36 @@
  * missing values.
  */
 import { findHeader } from '../detectFormat.ts';
-import { HistoryFileError } from '../lineReader.ts';
+import { HistoryFileError, lineLengthMax } from '../lineReader.ts';
 import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
-
-interface Header {
-  readonly names: readonly string[];
-  readonly delimiter: string;
-}
+import { textLines, type TextLine } from './textLines.ts';
 
 export async function* readTableRecords(
-  text: TextSource,
+  source: TextSource,
   { name, recover, reader }: ForeignSource,
 ): AsyncIterable<SourceRecord> {
-  let header: Header | undefined;
-  for await (const { row, line, lacksLineBreak } of splitRows(text, name)) {
-    if (header === undefined) {
-      const found = findHeader([row]);
-      if (found === undefined) continue;
-      const { delimiter } = found;
-      header = { delimiter, names: splitCells(row, delimiter).map((cell) => cell.trim()) };
-      const repeated = header.names.find((each, at, all) => each !== '' && all.indexOf(each) < at);
+  let splitter: RowSplitter | undefined;
+  let names: readonly string[] | undefined;
+  for await (const textLine of textLines(source, name)) {
+    if (splitter === undefined) {
+      const header = findHeader([textLine.text]);
+      if (header === undefined) continue;
+      splitter = new RowSplitter(name, header.delimiter);
+    }
+    const cells = splitter.push(textLine);
+    if (cells === undefined || cells.every((cell) => cell.trim() === '')) continue;
+    if (names === undefined) {
+      names = cells.map((cell) => cell.trim());
+      const repeated = names.find((each, at, all) => each !== '' && all.indexOf(each) < at);
       if (repeated !== undefined) reader.noteIgnoredField(repeated);
       continue;
     }
-    const cells = splitCells(row, header.delimiter);
-    if (cells.every((cell) => cell.trim() === '')) continue;
-    if (cells.length > header.names.length) {
-      const problem = `${cells.length} cells for ${header.names.length} columns: quote any cell that contains a`;
-      throw new HistoryFileError(name, line, `${problem} ${JSON.stringify(header.delimiter)}`);
+    const { delimiter, line } = splitter;
+    if (cells.length > names.length) {
+      const problem = `${cells.length} cells for ${names.length} columns: quote any cell that contains a`;
+      throw new HistoryFileError(name, line, `${problem} ${JSON.stringify(delimiter)}`);
     }
-    const { names, delimiter } = header;
-    if (lacksLineBreak && cells.length < names.length) {
+    if (textLine.lacksLineBreak && cells.length < names.length) {
       if (recover) return reader.noteTruncated(line);
       const problem = 'the last row is truncated; use --recover to skip it';
       throw new HistoryFileError(name, line, problem);
@@ -49,58 +48,76 @@ export async function* readTableRecords(
   }
 }
 
-interface Row {
-  readonly row: string;
-  readonly line: number;
-  /** True if no line break follows the row, as when the writer was killed. */
-  readonly lacksLineBreak: boolean;
-}
+const quotingAdvice = 'put the whole cell in quotes, and write each quote in it as ""';
+const openingQuote = / *"/y;
 
-/** Splits the text into rows. A row continues across a line break that is inside quotes. */
-async function* splitRows(text: TextSource, name: string): AsyncIterable<Row> {
-  let partialLine = '';
-  let partialRow = '';
-  let line = 0;
-  let startLine = 1;
-  for await (const chunk of text) {
-    const lines = (partialLine + chunk).split('\n');
-    partialLine = lines.pop() as string;
-    for (const each of lines) {
-      line += 1;
-      if (partialRow === '') startLine = line;
-      const row = partialRow + each;
-      partialRow = hasBalancedQuotes(row) ? '' : `${row}\n`;
-      if (partialRow === '')
-        yield { row: row.replace(/\r$/, ''), line: startLine, lacksLineBreak: false };
+/**
+ * Splits lines into the cells of rows, in one pass. A cell that starts with a quote ends at the
+ * next single quote, and may span lines. Any other cell may contain pairs of quotes, as JSON does.
+ */
+class RowSplitter {
+  readonly delimiter: string;
+  /** The line on which the current row starts. */
+  line = 0;
+  readonly #file: string;
+  #cells: string[] = [];
+  /** The text so far of a quoted cell that is still open. */
+  #quoted: string | undefined;
+  #rowLength = 0;
+
+  constructor(file: string, delimiter: string) {
+    this.#file = file;
+    this.delimiter = delimiter;
+  }
+
+  /** Returns the cells of the row, or undefined if it continues on the next line. */
+  push({ text, line, lacksLineBreak }: TextLine): string[] | undefined {
+    if (this.#quoted === undefined) {
+      this.line = line;
+      if (!text.includes('"')) return text.split(this.delimiter);
+      this.#cells = [];
+      this.#rowLength = 0;
     }
+    this.#rowLength += text.length + 1;
+    for (let at = 0; at <= text.length;) at = this.#readCell(text, at, line) + 1;
+    if (this.#quoted === undefined) return this.#cells;
+    if (lacksLineBreak || this.#rowLength > lineLengthMax) this.#fail('a quote is never closed');
+    return undefined;
   }
-  const row = partialRow + partialLine;
-  if (!hasBalancedQuotes(row)) {
-    throw new HistoryFileError(
-      name,
-      partialRow === '' ? line + 1 : startLine,
-      'a quote is never closed',
-    );
-  }
-  if (row !== '') yield { row, line: line + 1, lacksLineBreak: true };
-}
 
-/** Returns true if the row does not end inside a quoted cell. */
-const hasBalancedQuotes = (row: string): boolean => row.split('"').length % 2 === 1;
-
-function splitCells(row: string, delimiter: string): string[] {
-  if (!row.includes('"')) return row.split(delimiter);
-  const cells: string[] = [];
-  for (let at = 0; at <= row.length;) {
-    const quoted = / *"((?:[^"]|"")*)"/y;
-    quoted.lastIndex = at;
-    const match = quoted.exec(row);
-    const end = row.indexOf(delimiter, match === null ? at : quoted.lastIndex);
-    const cellEnd = end === -1 ? row.length : end;
-    cells.push(match?.[1] === undefined ? row.slice(at, cellEnd) : match[1].replaceAll('""', '"'));
-    at = cellEnd + 1;
+  /** Reads a cell, or its part on this line. Returns the position of its end. */
+  #readCell(text: string, from: number, line: number): number {
+    openingQuote.lastIndex = from;
+    if (this.#quoted === undefined && !openingQuote.test(text)) {
+      const cell = text.slice(from, this.#cellEnd(text, from));
+      if (cell.split('"').length % 2 === 0) this.#fail('a cell has a stray quote', line);
+      this.#cells.push(cell);
+      return from + cell.length;
+    }
+    const start = this.#quoted === undefined ? openingQuote.lastIndex : from;
+    let close = text.indexOf('"', start);
+    while (close !== -1 && text[close + 1] === '"') close = text.indexOf('"', close + 2);
+    const part = text.slice(start, close === -1 ? undefined : close).replaceAll('""', '"');
+    const content = (this.#quoted ?? '') + part;
+    this.#quoted = close === -1 ? `${content}\n` : undefined;
+    if (close === -1) return text.length;
+    const end = this.#cellEnd(text, close);
+    if (text.slice(close + 1, end).trim() !== '') {
+      const place = line === this.line ? '' : ` on line ${line}`;
+      this.#fail(`a cell continues after its closing quote${place}`);
+    }
+    this.#cells.push(content);
+    return end;
   }
-  return cells;
+
+  #cellEnd(text: string, from: number): number {
+    const end = text.indexOf(this.delimiter, from);
+    return end === -1 ? text.length : end;
+  }
+
+  #fail(problem: string, line = this.line): never {
+    throw new HistoryFileError(this.#file, line, `${problem}: ${quotingAdvice}`);
+  }
 }
 
 /** Longer numbers remain strings, because two of them could round to the same double. */

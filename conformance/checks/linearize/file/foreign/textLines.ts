@@ -1,22 +1,30 @@
 /** Splits a stream of text chunks into numbered lines. */
+import { HistoryFileError, lineLengthMax } from '../lineReader.ts';
 import type { TextSource } from './foreignHistory.ts';
 
 export interface TextLine {
   readonly text: string;
   /** The one-based line number. */
   readonly line: number;
+  /** True if no line break follows, as when the writer was killed. */
+  readonly lacksLineBreak: boolean;
 }
 
-export async function* textLines(source: TextSource): AsyncIterable<TextLine> {
-  let rest = '';
-  let line = 0;
+export async function* textLines(source: TextSource, name: string): AsyncIterable<TextLine> {
+  let text = '';
+  let line = 1;
   for await (const chunk of source) {
-    const lines = (rest + chunk).split('\n');
-    rest = lines.pop() as string;
-    for (const text of lines) {
-      line += 1;
-      yield { text, line };
+    // Only the chunk is split, so that a long line is not scanned again for each of its chunks.
+    for (const [at, piece] of chunk.split('\n').entries()) {
+      if (at > 0) {
+        yield { text, line, lacksLineBreak: false };
+        text = '';
+        line += 1;
+      }
+      text += piece;
+      if (text.length > lineLengthMax)
+        throw new HistoryFileError(name, line, `the line is longer than ${lineLengthMax} bytes`);
     }
   }
-  yield { text: rest, line: line + 1 };
+  yield { text, line, lacksLineBreak: true };
 }
