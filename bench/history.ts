@@ -5,12 +5,13 @@
  * have performance targets, and a grid of generated sets. By default it runs part of the grid,
  * which takes a few minutes. --full runs all of it, which takes over an hour.
  *
- * Usage: npm run bench -- history [--full] [--sets etcd,kv,big,some,grid] [--seed N]
+ * Usage: npm run bench -- history [--full] [--sets etcd,kv,big,some,grid,collections] [--seed N]
  *        [--timeout seconds] [--budget ms] [--only TEXT] [--table FILE] [--summary FILE]
  *        [--ablation]
  *
  * The timeout applies to each check, so the time of an undecided check is a lower bound. --table
  * appends one JSON line per history and resumes an earlier run. --summary only prints such a table.
+ * The set `collections` instead measures the command on queues and sets, without Porcupine.
  * --ablation disables each optimization in turn, and does not run Porcupine. Exits with 1 if two
  * verdicts differ.
  */
@@ -27,6 +28,7 @@ import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ablationTable } from './history/ablation.ts';
 import { buildPorcupine, runBisim, runPorcupine } from './history/checkers.ts';
+import { compareCollections } from './history/collections.ts';
 import { generate, setName } from './history/generate.ts';
 import { etcdHistories, kvHistories } from './history/recorded.ts';
 import { ablationSets, bigSets, gridSets, quickSets } from './history/sets.ts';
@@ -56,7 +58,8 @@ const expected = new Map<string, string>();
 const pairs: Pair[] = values.table === undefined ? [] : readTable(values.table);
 let differences = 0;
 
-if (values.summary === undefined) {
+if (values.sets === 'collections') compareCollections(folder, seed);
+else if (values.summary === undefined) {
   const built = buildPorcupine(folder);
   if ('missing' in built) console.log(`Porcupine is skipped: ${built.missing}`);
   const porcupine = 'missing' in built ? undefined : built;

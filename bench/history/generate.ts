@@ -12,8 +12,11 @@ export interface GeneratedSet {
    * - unique: get, and put of values that never repeat.
    * - cas: get, put and cas over five values.
    * - mixed: like cas, plus append and delete.
+   * - queue: enqueue of values that never repeat, and dequeue. Its bug lets an element overtake.
+   * - set: add of such values, remove, contains and about ten reads of all members. Its bug loses
+   *   an element.
    */
-  readonly kind: 'unique' | 'cas' | 'mixed';
+  readonly kind: 'unique' | 'cas' | 'mixed' | 'queue' | 'set';
   /** The percentage of operations whose outcome is unknown. */
   readonly info: number;
   readonly bug: 'none' | 'stale' | 'lost';
@@ -54,6 +57,7 @@ interface Effect {
 /** Returns the lines of the history file. */
 export function generate(set: GeneratedSet): string[] {
   const calls = generateCalls(set, seededRandom(set.seed));
+  if (set.kind === 'queue' || set.kind === 'set') return runCollection(set, calls);
   const logs = new Map<string, Effect[]>();
   const results = new Map<Call, unknown>();
   const bugIndex = Math.floor(calls.length * 0.7);
@@ -78,6 +82,29 @@ export function generate(set: GeneratedSet): string[] {
       results.set(call, staleWrite === undefined ? current : staleWrite.value);
       if (staleWrite !== undefined && set.bug === 'lost') log.push(staleWrite);
     });
+  return calls.map((call) => formatLine(call, results.get(call) ?? null));
+}
+
+/** Runs the calls on one queue or set. The last call of a set reads all of it. */
+function runCollection({ kind, bug }: GeneratedSet, calls: Call[]): string[] {
+  if (kind === 'set') Object.assign(calls.at(-1)!, { op: 'read', value: null, known: true, at: calls.at(-1)!.end });
+  const items: unknown[] = [];
+  const members = new Set<unknown>();
+  const removed = new Set(calls.filter(({ op }) => op === 'remove').map(({ value }) => value));
+  const bugTime = calls[Math.floor(calls.length * 0.7)]!.invoke;
+  let isBugDone = bug === 'none';
+  let head = 0;
+  const apply = ({ op, value, known, at }: Call): unknown => {
+    const canFail = op === 'dequeue' || (op === 'add' && !removed.has(value));
+    const isBuggy = !isBugDone && canFail && known && at > bugTime;
+    isBugDone ||= isBuggy;
+    if (op === 'dequeue') return isBuggy ? items.pop() : head < items.length ? items[head++] : null;
+    if (op === 'enqueue') items.push(value);
+    if (op === 'add' && !isBuggy) members.add(value);
+    if (op === 'remove') return members.delete(value);
+    return op === 'read' ? [...members] : op === 'contains' ? members.has(value) : null;
+  };
+  const results = new Map(calls.toSorted((a, b) => a.at - b.at).map((call) => [call, apply(call)]));
   return calls.map((call) => formatLine(call, results.get(call) ?? null));
 }
 
@@ -148,6 +175,14 @@ function randomOperation(set: GeneratedSet, random: (below: number) => number, c
   const roll = random(100);
   if (set.kind === 'unique') {
     return roll < 50 ? { op: 'get', key, value: null } : { op: 'put', key, value: nextValue() };
+  }
+  if (set.kind === 'queue') {
+    return roll < 48 ? { op: 'dequeue', key, value: null } : { op: 'enqueue', key, value: count };
+  }
+  if (set.kind === 'set') {
+    if (random(set.operations) < 10) return { op: 'read', key, value: null };
+    if (roll < 60) return { op: 'add', key, value: count };
+    return { op: roll < 70 ? 'remove' : 'contains', key, value: count - 1 - random(30) };
   }
   if (roll < 40) return { op: 'get', key, value: null };
   if (set.kind === 'cas') {
