@@ -87,7 +87,8 @@ export function generate(set: GeneratedSet): string[] {
 
 /** Runs the calls on one queue or set. The last call of a set reads all of it. */
 function runCollection({ kind, bug }: GeneratedSet, calls: Call[]): string[] {
-  if (kind === 'set') Object.assign(calls.at(-1)!, { op: 'read', value: null, known: true, at: calls.at(-1)!.end });
+  if (kind === 'set')
+    Object.assign(calls.at(-1)!, { op: 'read', value: null, known: true, at: calls.at(-1)!.end });
   const items: unknown[] = [];
   const members = new Set<unknown>();
   const removed = new Set(calls.filter(({ op }) => op === 'remove').map(({ value }) => value));

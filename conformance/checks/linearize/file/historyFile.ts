@@ -13,7 +13,13 @@ import { LineBlockSplitter, linesOfBlock } from '../../../base/io/lineRuns.ts';
 import { readHead } from '../../../base/io/readHead.ts';
 import type { Columns } from '../columns.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
-import { HistoryFileError, LineReader, InvalidLineError, lineLengthMax, type ReadOptions } from './lineReader.ts';
+import {
+  HistoryFileError,
+  LineReader,
+  InvalidLineError,
+  lineLengthMax,
+  type ReadOptions,
+} from './lineReader.ts';
 
 const newline = 10;
 const openBrace = 123;

@@ -320,7 +320,8 @@ export class LineReader {
     if (pending === undefined)
       this.#fail(`process ${process} returns, but has no pending operation`);
     const { row } = pending;
-    if (time < pending.time) this.#fail(`returns before its invoke on line ${this.#lineByRow[row]}`);
+    if (time < pending.time)
+      this.#fail(`returns before its invoke on line ${this.#lineByRow[row]}`);
     this.#pending.delete(process);
     this.#lastAnsweredCall = Math.max(this.#lastAnsweredCall, pending.time);
     const op = this.#builder.nameOf(row);

@@ -156,7 +156,12 @@ function forked(first: Read, second: Read, extra: Element): ElementViolation {
   const evidence = ({ operation, element }: Wording): string =>
     `${operation(second.row)} has it without ${element(lacking.id)}, ` +
     `but ${operation(first.row)} has ${element(lacking.id)} without it`;
-  return violation('reordered', extra.id, [lacking.add, extra.add, first.row, second.row], evidence);
+  return violation(
+    'reordered',
+    extra.id,
+    [lacking.add, extra.add, first.row, second.row],
+    evidence,
+  );
 }
 
 /** `read` has `second` without `first`, which was inserted before `absence` was called. */

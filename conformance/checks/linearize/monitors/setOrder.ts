@@ -172,7 +172,8 @@ class Sweep {
     for (const query of this.#waiting.get(element) ?? []) this.order.push(query);
     this.#waiting.delete(element);
     const isMember = this.#members.has(element);
-    for (const read of this.#reads) read.distance += read.members.has(element) === isMember ? -1 : 1;
+    for (const read of this.#reads)
+      read.distance += read.members.has(element) === isMember ? -1 : 1;
     this.#placeLegalQueries();
   }
 

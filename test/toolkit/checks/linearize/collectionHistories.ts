@@ -92,7 +92,10 @@ export function corruptCollection(history: readonly Operation[], random: Random)
   const shift = random(13) - 6;
   const changes = (): Partial<Operation> => {
     if (random(4) === 0)
-      return { invoke: invoke + shift, return: victim.return === null ? null : victim.return + shift };
+      return {
+        invoke: invoke + shift,
+        return: victim.return === null ? null : victim.return + shift,
+      };
     if (random(8) === 0) return { status: 'fail', return: invoke };
     if (random(8) === 0) return { status: 'info', return: null };
     if (op === 'dequeue') return { result: random(4) === 0 ? null : element };

@@ -10,7 +10,10 @@ import type { FileResult, LinearizeOptions } from '../../../../conformance/histo
 const folder = mkdtempSync(join(tmpdir(), 'bisim-recorded-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-async function check(lines: readonly string[], options: LinearizeOptions = {}): Promise<FileResult> {
+async function check(
+  lines: readonly string[],
+  options: LinearizeOptions = {},
+): Promise<FileResult> {
   const file = join(folder, 'h');
   writeFileSync(file, `${lines.join('\n')}\n`);
   return (await linearizeFiles([file], options)).files[0]!;
@@ -90,7 +93,10 @@ describe("Jepsen's workloads", () => {
   it('names the element in the timeline of a long history', async () => {
     const values = Array.from({ length: 60 }, (_, at) => 100 + at);
     const drained = `[${values.filter((value) => value !== 142).join(' ')}]`;
-    const history = [...values.flatMap((v) => call('enqueue', v)), ...call('drain', 'nil', drained)];
+    const history = [
+      ...values.flatMap((v) => call('enqueue', v)),
+      ...call('drain', 'nil', drained),
+    ];
     const { timeline } = await check(history, { timeline: {} });
     expect(timeline).toContain('element 142 is lost');
     expect(timeline).toContain('Offending operations');
@@ -153,10 +159,13 @@ describe('times', () => {
     `{"process":1,"op":"${op}","key":"k","value":"a","result":"a","invoke":${invoke},"return":${end},"status":"${status}"}`;
   const nanos = (offset: number): string => `17985816760000000${10 + offset}`;
 
-  it.each([nanos(1), '9223372036854775807', '0'])('ignores the end %s of a timeout', async (end) => {
-    const history = [line('info', nanos(0), end), line('ok', nanos(5), nanos(6), 'get')];
-    expect((await check(history)).verdict).toBe('ok');
-  });
+  it.each([nanos(1), '9223372036854775807', '0'])(
+    'ignores the end %s of a timeout',
+    async (end) => {
+      const history = [line('info', nanos(0), end), line('ok', nanos(5), nanos(6), 'get')];
+      expect((await check(history)).verdict).toBe('ok');
+    },
+  );
 
   it.each([
     [[line('ok', nanos(0), nanos(40)), line('ok', nanos(30), nanos(50))]],
