@@ -18,6 +18,8 @@ interface Owner {
   readonly view: View;
   /** The fields that the views had at the start. */
   readonly given: readonly string[];
+  /** The fields that have been read so far. */
+  readonly record: Readonly<Record<string, TlaValue>>;
 }
 
 interface FieldType {
@@ -163,7 +165,9 @@ function durable(parts: Readonly<Record<string, FieldType>>, volatile?: string):
       for (const { name, type, sources } of types) {
         const isOwn = name === volatile || sources.some((each) => own[each] !== undefined);
         const holder = isOwn ? own : owner.view;
-        const value = type.read(holder[name] ?? holder[sources.at(-1)!] ?? null, owner);
+        const value =
+          (isOwn ? undefined : owner.record[name]) ??
+          type.read(holder[name] ?? holder[sources.at(-1)!] ?? null, owner);
         if (value === undefined) return undefined;
         record[name] = value;
       }
@@ -281,8 +285,8 @@ export class ViewReader {
         node,
         `${late} appears only after the start, when the rules were chosen; give it from the start, with null or an empty list`,
       );
-    const owner = { node, nodes: this.nodes, view, given: this.given };
     const record: Record<string, TlaValue> = {};
+    const owner = { node, nodes: this.nodes, view, given: this.given, record };
     for (const { name, source, type } of this.#fields.values()) {
       const json = view[source] ?? null;
       const value = type ? type.read(json, owner) : this.#decode(node, source, json);

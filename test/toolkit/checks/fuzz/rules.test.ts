@@ -3,50 +3,13 @@
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
-import { loadRules } from '../../../../conformance/checks/fuzz/judge/loadRules.ts';
-import type {
-  Observation,
-  Rules,
-  RulesRequest,
-  View,
-} from '../../../../conformance/checks/fuzz/rules.ts';
+import type { Rules, View } from '../../../../conformance/checks/fuzz/rules.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
+import { entries, load, restart, run, type Step } from './scriptedRuns.ts';
 
 const { writeModule } = createSpecFolder();
-const nodes = ['a', 'b', 'c'];
-const { signal } = new AbortController();
-
-const load = (spec: string, fields: string, extra?: Partial<RulesRequest>): Promise<Rules> =>
-  loadRules({ spec, nodes, fields: fields.split(' '), reach: [], signal, ...extra });
-
-/** A node, the fields of its view that change, and further details of the event. */
-type Step = readonly [string, View, Partial<Observation>?];
-
-/** Returns the rules that the last step violates. Earlier steps must violate none. */
-function run(rules: Rules, steps: readonly Step[], first: View = {}): string[] {
-  const views = new Map(nodes.map((node) => [node, first]));
-  let violations = rules.start(views);
-  for (const [node, change, details] of steps) {
-    expect(violations).toEqual([]);
-    const view = { ...views.get(node), ...change };
-    views.set(node, view);
-    violations = rules.step({
-      kind: 'deliver',
-      node,
-      view,
-      nowMs: 0,
-      acknowledged: [],
-      ...details,
-    });
-  }
-  return violations.map(({ rule }) => rule);
-}
-
-const restart = { kind: 'restart' } as const;
-const entries = (term: number, ...values: (number | null)[]): View[] =>
-  values.map((value) => ({ term, value }));
 
 describe.skipIf(!hasJava)('the raft rules', { timeout: 60_000 }, () => {
   const raftFields = 'term role vote commit base log applied next match';
