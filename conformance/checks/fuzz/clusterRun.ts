@@ -19,6 +19,9 @@ export interface Finding {
   readonly name: string;
   readonly summary: string;
   readonly details?: string | undefined;
+  /** For a rule: what explains it, and the node that took the step, unless the run had just started. */
+  readonly explain?: RuleViolation['explain'];
+  readonly actor?: string | undefined;
 }
 
 export interface RunSetup {
@@ -358,7 +361,7 @@ export class ClusterRun {
       rules !== undefined &&
       (isChanged || acknowledged.length > 0 || kind === 'time' || kind === 'restart')
     )
-      this.judge(rules.step({ kind, node, view, nowMs: this.nowMs, acknowledged }));
+      this.judge(rules.step({ kind, node, view, nowMs: this.nowMs, acknowledged }), node);
     if (isChanged) this.onChange?.(node, before!);
     return true;
   }
@@ -419,13 +422,15 @@ export class ClusterRun {
     return acknowledged;
   }
 
-  private judge(violations: readonly RuleViolation[]): void {
+  private judge(violations: readonly RuleViolation[], actor?: string): void {
     this.observations += 1;
-    for (const { rule: name, description } of violations)
+    for (const { rule: name, description, explain } of violations)
       this.report({
         kind: 'rule',
         name,
         summary: `${name} is violated${description ? `: ${description}` : ''}`,
+        explain,
+        actor,
       });
   }
 }

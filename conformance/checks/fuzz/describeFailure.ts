@@ -4,6 +4,7 @@ import { Shrinker } from '../replay/shrink.ts';
 import type { FuzzFailure } from '../../report/schemas/fuzzReport.ts';
 import type { Decision } from '../../base/runtime/scheduler.ts';
 import { ClusterRun, type RunSetup } from './clusterRun.ts';
+import { locateViolation } from './judge/locateViolation.ts';
 import type { Envelope } from './network.ts';
 import { playBack } from './recording.ts';
 import { differenceOnRepeat, finishRun } from './runSchedule.ts';
@@ -142,11 +143,12 @@ export async function describeFailure(
     notes.push(`the events after the first ${steps.length} are those of the healed network`);
 
   const { finding, views } = detailed;
-  const { kind, name, summary, details } = finding!;
+  const { kind, name, summary, details, explain, actor } = finding!;
   return {
     kind,
     name,
     summary,
+    ...(explain && locateViolation(summary, explain(), actor, setup.nodes.description.nodes)),
     notes,
     ...(details && { details }),
     schedule: {

@@ -25,7 +25,7 @@ export interface RuleViolation {
   /** What the rule demands, from its comment in the spec. */
   readonly description?: string;
   /** Finds the part of the rule that is false. This compiles code, so only a report should ask. */
-  readonly explain: () => QuotedConjunct | undefined;
+  readonly explain?: () => QuotedConjunct | undefined;
 }
 
 export interface Rules {

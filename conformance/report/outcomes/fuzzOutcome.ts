@@ -4,8 +4,9 @@ import { formatSeconds } from '../text/columns.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import { eventsText, fuzzProblems, fuzzSummary, fuzzText, fuzzWork } from '../text/fuzzText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
-import type { BehaviourView, ReportPage } from '../views/reportPage.ts';
+import type { BehaviourView, ReportPage, StepView } from '../views/reportPage.ts';
 import type { FuzzFailure, FuzzReport } from '../schemas/fuzzReport.ts';
+import { entryTables } from '../views/entryTables.ts';
 import { toStepViews } from '../views/stepView.ts';
 
 const caseVerdicts = { ok: 'passed', violation: 'failed', unknown: 'error' } as const;
@@ -43,12 +44,14 @@ export function fuzzCase(report: FuzzReport, name = report.cluster): ReportCase 
 export function fuzzCounterexamples(report: FuzzReport): BehaviourView[] {
   const { cluster, failure } = report;
   if (failure === undefined) return [];
-  const { summary, details = [], notes, schedule, repeat } = failure;
+  const { summary, details = [], notes, schedule, repeat, falseConjunct } = failure;
   return [
     {
       title: `${cluster}: ${summary}`,
       reason: [summary, details, notes].flat().join('\n'),
-      steps: toStepViews(stepsOf(failure)),
+      ...(falseConjunct && { falseConjunct }),
+      entryTables: entryTables(failure),
+      steps: numberedSteps(stepsOf(failure)),
       schedule,
       fuzzReport: report,
       ...(repeat !== undefined && { repeat }),
@@ -56,19 +59,24 @@ export function fuzzCounterexamples(report: FuzzReport): BehaviourView[] {
   ];
 }
 
-/** One step for the start and for each event, with a variable for each node's view. */
-function stepsOf({ schedule: { lanes, events } }: FuzzFailure): StepText[] {
+function numberedSteps(steps: ReadonlyMap<number, StepText>): StepView[] {
+  const numbers = [...steps.keys()];
+  return toStepViews([...steps.values()]).map((step, i) => ({ ...step, number: numbers[i]! }));
+}
+
+/** One step for the start and for each event, by its number, with a variable for each node's view. */
+function stepsOf({ schedule: { lanes, events } }: FuzzFailure): Map<number, StepText> {
   const steps = new Map<number, StepText>();
   let state = Object.fromEntries(lanes.map(({ label }) => [label, 'None']));
   for (const { step, lane, shared, text, view } of events) {
     if (step > stepsShownMax) break;
     const { label } = lanes[lane]!;
     if (view !== undefined) state = { ...state, [label]: tlaText(view) };
-    const actor = shared === true ? '' : `, ${label}`;
-    const action = steps.get(step)?.action ?? `event ${step}${actor}: ${text}`;
+    const actor = shared === true ? '' : `${label}: `;
+    const action = steps.get(step)?.action ?? `${actor}${text}`;
     steps.set(step, { ...(step > 0 && { action }), args: [], state });
   }
-  return [...steps.values()];
+  return steps;
 }
 
 /** The trace viewer compares TLA+ values. A fraction has no equivalent, and becomes a string. */

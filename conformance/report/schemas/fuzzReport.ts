@@ -6,6 +6,7 @@
 import { z } from 'zod';
 import { conclusionFields } from './conclusion.ts';
 import { scheduleReportSchema } from './schedule.ts';
+import { quotedConjunctSchema } from './conjunct.ts';
 import { count } from './fields.ts';
 
 const failure = z.object({
@@ -13,6 +14,11 @@ const failure = z.object({
   /** What `--waive` calls it: the name of a rule, or linearizability, progress, crash or hang. */
   name: z.string(),
   summary: z.string(),
+  /** For a rule: the node that took the last step, then those that the false conjunct names. */
+  nodes: z.array(z.string()).optional(),
+  /** For a rule: the value of its quantified variable `index` or `slot`. */
+  index: count.optional(),
+  falseConjunct: quotedConjunctSchema.optional(),
   /** A stack trace, the adapter's last output, or the clients' history. */
   details: z.string().optional(),
   /** With a lane per node. */

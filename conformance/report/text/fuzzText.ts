@@ -2,6 +2,8 @@
 import { shorten } from '../../base/text/shorten.ts';
 import { formatInteger, formatSeconds } from './columns.ts';
 import { conclusionText } from './conclusionText.ts';
+import { falseConjunctLines } from './conjunctText.ts';
+import { entryTables, type EntryTable } from '../views/entryTables.ts';
 import { scheduleLines } from './scheduleText.ts';
 import type { FuzzFailure, FuzzReport } from '../schemas/fuzzReport.ts';
 
@@ -25,17 +27,37 @@ function eventLines({ schedule }: FuzzFailure): string[] {
 }
 
 function failureText(failure: FuzzFailure): string {
-  const { kind, summary, details, views, events, foundEvents, notes } = failure;
+  const { kind, summary, details, views, events, foundEvents, notes, falseConjunct } = failure;
   return [
     `${kind}: ${summary}`,
+    ...(falseConjunct ? falseConjunctLines(falseConjunct) : []),
     `schedule (${events} events, shrunk from ${foundEvents}), with a lane per node:`,
     ...eventLines(failure),
     'last views:',
     ...Object.entries(views).map(([node, view]) => `  ${node}: ${shorten(view, viewLengthMax)}`),
+    ...entryTables(failure).flatMap(entryTableLines),
     ...inFlightLines(failure),
     ...(details === undefined ? [] : [details]),
     ...notes,
   ].join('\n');
+}
+
+function entryTableLines({ title, indexes, rows, omittedCount }: EntryTable): string[] {
+  const table = [
+    ['index', ...indexes.map((index) => ` ${index}`)],
+    ...rows.map(({ node, cells }) => [
+      node,
+      ...cells.map(({ text, isMarked }) => (isMarked ? `[${text}]` : ` ${text}`)),
+    ]),
+  ];
+  const widths = table[0]!.map((_, i) => Math.max(...table.map((row) => row[i]!.length)));
+  return [
+    `${title}, with the entries that differ in brackets:`,
+    ...table.map((row) =>
+      `  ${row.map((cell, i) => cell.padEnd(widths[i]!)).join('  ')}`.trimEnd(),
+    ),
+    ...(omittedCount > 0 ? [`  … ${formatInteger(omittedCount)} more indexes differ`] : []),
+  ];
 }
 
 const messagesShownMax = 5;

@@ -22,3 +22,13 @@ export function withoutControlCharacters(text: string): string {
 export function terminalText(text: string): string {
   return withoutControlCharacters(text.replaceAll('\r\n', '\n')).replace(logCommands, '$&\\');
 }
+
+/** For a piece of a program's output. It ends the line, or the next piece could complete a command. */
+export const terminalLines = (piece: string): string => terminalText(piece.replace(/\n?$/, '\n'));
+
+/** `JSON.stringify` leaves DEL, the C1 controls and `##[` as they are. All occur only in strings. */
+export const terminalJson = (value: unknown): string =>
+  JSON.stringify(value).replace(
+    /[\u007f-\u009f]|(?<=##)\[/g,
+    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );

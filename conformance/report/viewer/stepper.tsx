@@ -40,10 +40,12 @@ interface StepperProps {
   /** The index of the first step, or -1 if the user can go back to choose an initial state. */
   readonly first: number;
   readonly count: number;
+  /** The number to show for the step with the index 0. */
+  readonly firstNumber?: number | undefined;
   readonly onMove: (distance: number) => void;
 }
 
-export function Stepper({ current, first, count, onMove }: StepperProps): VNode {
+export function Stepper({ current, first, count, firstNumber = 1, onMove }: StepperProps): VNode {
   // Uses `aria-disabled`, because `disabled` would drop the focus at either end of the trace.
   const button = (label: string, icon: string, distance: number): VNode => (
     <button
@@ -63,7 +65,7 @@ export function Stepper({ current, first, count, onMove }: StepperProps): VNode 
       {button('First step', 'M2 1v10M10 1L5 6l5 5', -Infinity)}
       {button('Previous step', 'M8 1L3 6l5 5', -1)}
       <output>
-        Step {current + 1} of {count}
+        Step {current + firstNumber} of {count - 1 + firstNumber}
       </output>
       {button('Next step', 'M4 1l5 5l-5 5', 1)}
       {button('Last step', 'M10 1v10M2 1l5 5l-5 5', Infinity)}

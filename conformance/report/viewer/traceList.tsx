@@ -53,7 +53,7 @@ export function StepTitle({
 }): VNode {
   return (
     <>
-      <span class="number">{index + 1}</span>{' '}
+      <span class="number">{step.number ?? index + 1}</span>{' '}
       <span class="action">
         {step.action ?? step.label ?? (index === 0 ? 'Initial state' : 'Unknown action')}
         {step.args.length > 0 && <span class="args">({argumentText(step.args)})</span>}

@@ -54,7 +54,13 @@ export function TraceViewer({ id, steps, lasso }: TraceData): VNode {
   return (
     <div onKeyDown={(event) => moveByKey(event, move)}>
       <div class="trace-controls">
-        <Stepper current={current} first={0} count={steps.length} onMove={move} />
+        <Stepper
+          current={current}
+          first={0}
+          count={steps.length}
+          firstNumber={steps[0]?.number}
+          onMove={move}
+        />
         <span class="muted">Arrow keys step</span>
         <VariableFilter filter={filter} onChange={setFilter} />
       </div>

@@ -2,6 +2,7 @@
  * The content of the HTML report, as plain data. Each command fills in the sections that apply to
  * it. Values are TLA+ text, and the renderer escapes everything.
  */
+import type { EntryTable } from './entryTables.ts';
 import type { Operation } from '../../project/binding/operation.ts';
 import type { LogRejection, QuotedConjunct } from '../../tla/value/conjunct.ts';
 import type { GivenStep, StepText } from '../../tla/value/stepText.ts';
@@ -144,6 +145,8 @@ export interface CoverageRow {
 }
 
 export interface StepView extends StepText {
+  /** The number to show, if it is not the position from 1. The events of a cluster follow a step 0. */
+  readonly number?: number;
   /** Describes a first state that need not be an initial state. */
   readonly label?: string;
   /** Names of the variables that this step changed. */
@@ -193,6 +196,8 @@ export interface BehaviourView {
   readonly steps: readonly StepView[];
   /** The innermost false part of the violated property, in the last step. */
   readonly falseConjunct?: QuotedConjunct;
+  /** For a cluster: the entries on which its nodes differ in the last step. */
+  readonly entryTables?: readonly EntryTable[];
   /** Why a trace spec cannot follow its log beyond these steps. */
   readonly rejection?: LogRejection;
   /**

@@ -2,6 +2,7 @@
 import { fuzzSource, type ClusterSource } from '../../checks/fuzz/fuzzCluster.ts';
 import { fuzzOutcome } from '../../report/outcomes/fuzzOutcome.ts';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
+import { terminalLines } from '../../report/text/terminalText.ts';
 import { makeProgress } from '../../report/text/progress.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { CommandEnvironment } from './command.ts';
@@ -36,7 +37,9 @@ function sourceOf(
   context: CommandEnvironment,
 ): ClusterSource {
   const onOutput =
-    debug === true ? (text: string): void => void context.progress.write(text) : undefined;
+    debug === true
+      ? (text: string): void => void context.progress.write(terminalLines(text))
+      : undefined;
   if (exec !== undefined && file === undefined) return { exec, onOutput };
   if (exec === undefined && file !== undefined) return { file };
   throw new UsageError(

@@ -11,6 +11,7 @@ import {
 import { specFiles } from '../../project/config/specFiles.ts';
 import { guidedSummary } from '../../report/text/guidedText.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
+import { terminalLines } from '../../report/text/terminalText.ts';
 import { makeProgress } from '../../report/text/progress.ts';
 import { scheduleCaseText, scheduleFacts } from '../../report/text/scheduleText.ts';
 import { otherThanGaps } from '../../report/text/tlcOutputText.ts';
@@ -45,7 +46,9 @@ export async function runReplay(
   }
   const { withAdapter } = await import('../../checks/replay/exec/withAdapter.ts');
   const files = await specFiles({ ...fileOptions, spec: path });
-  const onOutput = flags.debug ? (text: string) => void context.progress.write(text) : undefined;
+  const onOutput = flags.debug
+    ? (text: string) => void context.progress.write(terminalLines(text))
+    : undefined;
   const { jar, parallel: processes } = flags;
   return withAdapter(
     { command: exec, cwd: from, files, processes, jar, signal, onOutput },

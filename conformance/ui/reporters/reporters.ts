@@ -12,7 +12,7 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import type { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
-import { terminalText } from '../../report/text/terminalText.ts';
+import { terminalJson, terminalText } from '../../report/text/terminalText.ts';
 
 const reporterKinds = ['text', 'json', 'junit', 'github', 'html'] as const;
 
@@ -134,7 +134,7 @@ async function render(
     case 'text':
       return terminalText(outcome.text);
     case 'json':
-      return `${JSON.stringify(outcome.report)}\n`;
+      return `${terminalJson(outcome.report)}\n`;
     case 'junit':
       return (await import('./junit.ts')).formatJunit(outcome);
     case 'github':

@@ -47,6 +47,9 @@ thead th{color:var(--muted);font-weight:500;font-size:.8rem;white-space:nowrap;o
 tbody th{font-weight:550}tbody tr:last-child>*{border-bottom:0}
 td.n,td.n+td.n{text-align:right;font-variant-numeric:tabular-nums;white-space:nowrap}
 .models:not(.searches) thead th:nth-child(n+3),.searches thead th:nth-child(n+4),.coverage thead th:nth-child(2),.coverage thead th:nth-child(3),.plainbars thead th:nth-child(2),.timed thead th:last-child{text-align:right}
+.entries{width:auto;margin:0 0 1rem}.entries caption{text-align:left;color:var(--muted);white-space:nowrap;padding-bottom:.4rem}
+.entries :is(th,td){padding-block:.2rem;white-space:nowrap}.entries td{font-family:var(--mono)}
+.entries mark{margin:0 -.35rem;padding:0 .35rem;border-radius:4px;outline:1px solid;font-weight:600}
 .code{font-size:.86rem;font-weight:500}
 td.wide{width:34%;min-width:6rem;vertical-align:middle}
 .bar{display:block;width:100%;height:6px;border-radius:3px;overflow:hidden}

@@ -9,6 +9,7 @@ import { ScheduleLanes } from '../../../report/viewer/scheduleLanes.tsx';
 import { afterInitialState } from '../../../report/viewer/diagramLayout.ts';
 import { stepTitle } from '../../../report/text/behaviourText.ts';
 import { falseConjunctLines, logRejectionLines } from '../../../report/text/conjunctText.ts';
+import type { EntryTable } from '../../../report/views/entryTables.ts';
 import type { BehaviourView, StepView } from '../../../report/views/reportPage.ts';
 import { LassoNote } from '../../../report/viewer/stepper.tsx';
 import type { TraceData } from '../../../report/viewer/traceViewer.tsx';
@@ -44,6 +45,36 @@ function truncateStep(step: StepView): StepView {
   return JSON.parse(JSON.stringify({ ...step, changes }, shorten)) as StepView;
 }
 
+function entryTable({ title, indexes, rows, omittedCount }: EntryTable): VNode {
+  return (
+    <div class="scroll">
+      <table class="entries">
+        <caption>
+          {title}, with the entries that differ marked
+          {omittedCount > 0 && `; ${omittedCount} more indexes differ`}
+        </caption>
+        <thead>
+          <tr>
+            {['Index', ...indexes].map((heading) => (
+              <th scope="col">{heading}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map(({ node, cells }) => (
+            <tr>
+              <th scope="row">{node}</th>
+              {cells.map(({ text, isMarked }) => (
+                <td>{isMarked ? <mark class="bad">{text}</mark> : text}</td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
 function article(behaviour: BehaviourView, id: string): VNode {
   const {
     title,
@@ -77,12 +108,13 @@ function article(behaviour: BehaviourView, id: string): VNode {
           {causeLines.join('\n')}
         </pre>
       )}
+      {behaviour.entryTables?.map(entryTable)}
       {behaviour.schedule && (
         <>
           <h4>Schedule</h4>
           <ScheduleLanes
             schedule={
-              behaviour.fuzzReport ? behaviour.schedule : afterInitialState(behaviour.schedule)
+              steps[0]?.number === 0 ? behaviour.schedule : afterInitialState(behaviour.schedule)
             }
           />
           <h4>Trace</h4>

@@ -60,6 +60,9 @@ describe.skipIf(!hasJava)('an election without terms or leases', { timeout: 60_0
     const text = fuzzText(report);
     expect(text).toContain('1. ┼ ┼  the clock of all nodes reaches 100 ms\n');
     expect(text).toContain("still in flight:\n  a to b, since the start: 'apply'\n  b to a,");
-    expect(JSON.stringify(fuzzOutcome(report).page)).toContain('event 1: the clock');
+    expect(fuzzOutcome(report).page!.counterexamples![0]!.steps[1]).toMatchObject({
+      number: 1,
+      action: 'the clock of all nodes reaches 100 ms',
+    });
   });
 });

@@ -133,12 +133,17 @@ describe.skipIf(!hasJava)('the raft rules with members', { timeout: 60_000 }, ()
     const mutants = JSON.parse(read('mutants.json')) as { killedBy: string; property: string }[];
     const own = mutants.filter(({ killedBy }) => killedBy.startsWith(protocol));
     const testedAbove = /^(AppliedGrows|MatchGrows|Goal\w+|\w+Next)$/;
-    const names = [...cfgs.flatMap(({ properties }) => properties), ...replacements.map(({ name }) => name)];
+    const names = [
+      ...cfgs.flatMap(({ properties }) => properties),
+      ...replacements.map(({ name }) => name),
+    ];
     expect([...new Set(own.map(({ property }) => property))].sort()).toEqual(
       names.filter((name) => !testedAbove.test(name)).sort(),
     );
     for (const { killedBy } of own)
-      expect(parseCfg(read(`${killedBy}.cfg`)).constants).toEqual(expect.arrayContaining(replacements));
+      expect(parseCfg(read(`${killedBy}.cfg`)).constants).toEqual(
+        expect.arrayContaining(replacements),
+      );
   });
 });
 
@@ -147,7 +152,9 @@ describe.skipIf(!hasJava)('the log rules with members', { timeout: 60_000 }, () 
     const rules = await load('log', 'decided applied ballot voters witnesses durable');
     const after = (...steps: Step[]): string[] => run(rules, steps, { ...two, witnesses: ['b'] });
     const promised: Step = ['a', { ballot: 2, durable: { ballot: 1 }, decided: [7] }];
-    expect(after(['b', { decided: [0] }], promised, ['a', { ballot: 1, decided: [] }, restart])).toEqual([]);
+    expect(
+      after(['b', { decided: [0] }], promised, ['a', { ballot: 1, decided: [] }, restart]),
+    ).toEqual([]);
     expect(after(promised, ['a', { ballot: 0 }, restart])).toEqual(['PromiseGrows']);
     expect(after(promised, ['c', { decided: [0] }])).toEqual(['Agreement']);
   });

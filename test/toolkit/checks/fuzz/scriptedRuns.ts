@@ -1,7 +1,13 @@
 /** Has the rules judge a run that is written out as changes to the views of three nodes. */
 import { expect } from 'vitest';
 import { loadRules } from '../../../../conformance/checks/fuzz/judge/loadRules.ts';
-import type { Observation, Rules, RulesRequest, RuleViolation, View } from '../../../../conformance/checks/fuzz/rules.ts';
+import type {
+  Observation,
+  Rules,
+  RulesRequest,
+  RuleViolation,
+  View,
+} from '../../../../conformance/checks/fuzz/rules.ts';
 
 export const nodes = ['a', 'b', 'c'];
 const { signal } = new AbortController();
@@ -16,7 +22,11 @@ export type Step = readonly [string, View, Partial<Observation>?];
 export const run = (rules: Rules, steps: readonly Step[], first: View = {}): string[] =>
   violationsOf(rules, steps, first).map(({ rule }) => rule);
 
-export function violationsOf(rules: Rules, steps: readonly Step[], first: View = {}): readonly RuleViolation[] {
+export function violationsOf(
+  rules: Rules,
+  steps: readonly Step[],
+  first: View = {},
+): readonly RuleViolation[] {
   const views = new Map(nodes.map((node) => [node, first]));
   let violations = rules.start(views);
   for (const [node, change, details] of steps) {
@@ -38,4 +48,3 @@ export function violationsOf(rules: Rules, steps: readonly Step[], first: View =
 export const restart = { kind: 'restart' } as const;
 export const entries = (term: number, ...values: (number | null)[]): View[] =>
   values.map((value) => ({ term, value }));
-
