@@ -13,6 +13,7 @@ import {
   type BoundChoices,
   type Constants,
 } from '../../project/binding/binding.ts';
+import { checkedChoices, entryOf, rejectPromise } from '../../project/binding/contract.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 
 /** Called with each state that an action can lead to. Returning true stops the iteration. */
@@ -50,6 +51,7 @@ export class BindingCallError extends Error {
 }
 
 interface Call<S> {
+  readonly name: string;
   readonly action: BoundAction<S>;
   readonly args: ActionArguments;
   readonly choices: BoundChoices<S> | undefined;
@@ -87,9 +89,10 @@ export class ActionInvoker<S> {
     const ignored = this.binding.ignored?.includes(label.action) === true;
     return (
       this.calls.push({
+        name: label.action,
         action: ignored ? ignoredAction : boundAction(this.binding, label.action),
         args: namedArguments(label, this.parameterNames[label.action]),
-        choices: getOwn(this.binding.choices ?? {}, label.action),
+        choices: entryOf('choices', this.binding.choices, label.action),
       }) - 1
     );
   }
@@ -108,9 +111,9 @@ export class ActionInvoker<S> {
     let choices: Iterable<unknown>;
     try {
       choices = call.choices(state, call.args, this.constants);
-      if (!Array.isArray(choices) && !(choices instanceof Set)) choices = [...choices];
+      if (!Array.isArray(choices) && !(choices instanceof Set)) choices = [...checkedChoices(call.name, choices)];
     } catch (error) {
-      throw new BindingCallError('choices', error);
+      throw error instanceof BindingError ? error : new BindingCallError('choices', error);
     }
     for (const choice of choices) if (this.invoke(state, call, choice, visitor)) return;
   }
@@ -124,6 +127,7 @@ export class ActionInvoker<S> {
       throw new BindingCallError('action', error, choice);
     }
     if (result === undefined) return false;
+    rejectPromise(call.name, result);
     if (!Array.isArray(result)) return visitor(result as S, choice) === true;
     // An undefined element stands for an outcome that is not possible.
     return (result as readonly (S | undefined)[]).some(
@@ -149,7 +153,7 @@ export function getOwn<V>(record: Readonly<Record<string, V>>, key: string): V |
 }
 
 function boundAction<S>(binding: Binding<S>, name: string): BoundAction<S> {
-  const action = getOwn(binding.actions, name);
+  const action = entryOf('actions', binding.actions, name);
   if (action === undefined) {
     throw new BindingError('missing-action', `binding ${binding.name} lacks ${name}`, 'add it');
   }

@@ -14,10 +14,16 @@ const atomPattern = /"((?:[^"\\]|\\.)*)"|(\w+) \|->|(-?\w+)/g;
 export function adviceFor(failure: FailureReport): string[] {
   // After a refusal, the differences are the changes that the step should have made.
   const isRefusal = failure.kind === 'missing' && failure.after === undefined;
-  const [aboutType] = isRefusal ? [] : failure.differences.flatMap(typeAdvice);
-  const advice = aboutType ?? refinesAdvice(failure);
+  const [aboutType] = isRefusal ? [] : failure.differences.flatMap((each) => [...collectionAdvice(each), ...typeAdvice(each)]);
+  const advice = aboutType ?? mutationAdvice(failure) ?? refinesAdvice(failure);
   return advice === undefined ? [] : [advice];
 }
+
+/** Running code, whose failures list refused calls, is `mutated` by an action that refuses. */
+const mutationAdvice = ({ kind, error, refused }: FailureReport): string | undefined =>
+  kind === 'mutated' && error !== undefined && refused === undefined
+    ? 'a pure action returns a changed copy, such as `{ ...state, n: state.n + 1 }`; bind code that changes its state in place with defineRunningBinding'
+    : undefined;
 
 function refinesAdvice(failure: FailureReport): string | undefined {
   const { kind, action, after, refused, enabled, overlap } = failure;
@@ -36,6 +42,29 @@ function refinesAdvice(failure: FailureReport): string | undefined {
   return hasAlternative
     ? `the model also allows ${action} with other arguments: if the code may choose among them, ${setRefines}`
     : undefined;
+}
+
+/** The collections of TLA+, by how their text starts, and what represents each in a view. */
+const collections = [
+  { start: '{', kind: 'a set', form: 'a Set, as in `new Set(items)`' },
+  { start: '<<', kind: 'a sequence', form: 'an array, whose element 0 is element 1 of the spec' },
+  { start: '[', kind: 'a record or a function over strings', form: 'an object with those keys' },
+  { start: '(', kind: 'a function', form: 'a Map with those keys' },
+];
+
+function collectionAdvice(difference: VariableDifference): string[] {
+  const { variable, parts } = difference;
+  return [{ ...difference, at: variable }, ...parts].flatMap(({ at, code, model }) => {
+    const [inCode, inModel] = [code, model].map((text) =>
+      collections.find(({ start }) => text?.startsWith(start)),
+    );
+    if (inCode === undefined || inModel === undefined || inCode === inModel) return [];
+    const kinds = [inCode.start, inModel.start];
+    // All but sets are functions, which may differ only in their keys. An empty one is written <<>>.
+    const isAboutKeys = !kinds.includes('<<') || code === '<<>>' || model === '<<>>';
+    if (isAboutKeys && !kinds.includes('{')) return [];
+    return `in ${at}, the code has ${inCode.kind} where the model has ${inModel.kind}: return ${inModel.form}`;
+  });
 }
 
 /** Finds values that are spelled alike in code and model, but have different types. */

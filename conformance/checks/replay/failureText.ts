@@ -134,8 +134,8 @@ function overlapLines(failure: FailureReport): string[] {
   ];
 }
 
-export function withText(report: FailureReport): Failure {
-  return { ...report, text: failureText(report) };
+export function withText(report: FailureReport, advice = adviceFor(report)): Failure {
+  return { ...report, text: [...failureLines(report), ...advice].join('\n') };
 }
 
 export function withHint(failure: Failure, hint: string): Failure {
@@ -147,7 +147,7 @@ export function emptyFailure(reason: string): Failure {
   return withText({ kind: 'empty', summary, differences: [] });
 }
 
-function failureText(failure: FailureReport): string {
+function failureLines(failure: FailureReport): string[] {
   const { alike: stepsWithSameResult, enabled, error } = failure;
   const lines = [`${failure.kind}: ${failure.summary}`];
   if (failure.overlap === undefined)
@@ -165,7 +165,7 @@ function failureText(failure: FailureReport): string {
     lines.push(`the code refused there: ${failure.refused.slice(0, callsShownMax).join(', ')}`);
   if (error !== undefined && !failure.summary.includes(error.message)) lines.push(error.message);
   if (error !== undefined) lines.push(...thrownAt(error.stack));
-  return [...lines, ...adviceFor(failure)].join('\n');
+  return lines;
 }
 
 const databaseDriver = /[\\/](base[\\/]postgres|node_modules[\\/]pg(-protocol)?)[\\/]/;
@@ -173,7 +173,7 @@ const databaseDriver = /[\\/](base[\\/]postgres|node_modules[\\/]pg(-protocol)?)
 /**
  * Prints only the top stack frame in the code or its binding. The JSON report has the whole stack.
  */
-function thrownAt(stack = ''): string[] {
+export function thrownAt(stack = ''): string[] {
   const frames = stack.split('\n').filter((line) => /^\s+at .*:\d+:\d+\)?$/.test(line));
   // The schedule has the line of a statement that the database has rejected.
   const frame = databaseDriver.test(frames[0] ?? '') ? undefined : frames[0];

@@ -134,6 +134,7 @@ export async function replay(
   const timeoutMs = timeoutAfterBudget(guided ? settings : {}, request.timeoutMs);
   const shards = await runShards(jobs, { ...request, timeoutMs, onProgress });
   const run = mergeResults(shards, target, request);
+  if (signal.aborted && run.verdict === 'unknown') return asInterrupted(run);
   if (spec === undefined) return run;
   if (run.verdict === 'ok' && request.part === undefined)
     return withUncheckedProperties(run, request);
@@ -143,6 +144,14 @@ export async function replay(
     () => failures,
   );
   return { ...run, failures: run.failures.map((each, i) => ({ ...each, failure: explained[i]! })) };
+}
+
+/** An interrupted run has reached no limit that could be raised. */
+function asInterrupted(run: ReplayRun): ReplayRun {
+  const gaps = run.findings.gaps.map((each) =>
+    each.id === 'unfinished' ? { ...each, next: 'Run it again.' } : each,
+  );
+  return { ...run, findings: { ...run.findings, gaps } };
 }
 
 const noKnownBadReason =

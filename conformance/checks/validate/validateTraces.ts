@@ -16,7 +16,7 @@ import { requireFile, type SpecFiles } from '../../project/config/specFiles.ts';
 import { reorderedLines } from '../../project/recording/lanes.ts';
 import { joinRemarks, type Remarks } from '../../project/recording/remarks.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
-import { checkBinding } from '../../project/binding/binding.ts';
+import { checkBinding } from '../../project/binding/contract.ts';
 import { hashToolkitSources, specReaders } from '../../base/installation/toolkitHash.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { UnsupportedConjunct } from '../../tla/spec/requirements.ts';

@@ -5,8 +5,8 @@
  * code's recorded steps against the spec.
  *
  * Invariants: `actions` has exactly the spec's actions, apart from the `ignored` ones, and `view`
- * returns every spec variable that is not `hidden`. `checkBinding` and `checkView` verify this
- * before replay starts.
+ * returns every spec variable that is not `hidden`. contract.ts verifies this before replay
+ * starts.
  */
 import type { HistoryEvent } from './operation.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
@@ -157,6 +157,9 @@ type BindingErrorCode =
   | 'unknown-hidden-variable'
   | 'parameters'
   | 'array-state'
+  | 'field-type'
+  | 'return-value'
+  | 'start'
   | 'outcome'
   | 'unlabelled-step';
 
@@ -173,134 +176,5 @@ export class BindingError extends Error {
     this.name = 'BindingError';
     this.code = code;
     this.next = next;
-  }
-}
-
-function formatNames(names: Iterable<string>): string {
-  const sorted = [...names].sort();
-  return sorted.length === 0 ? '(none)' : sorted.join(', ');
-}
-
-/** The fields that are checked against the spec, common to pure and running bindings. */
-interface BoundNames {
-  readonly name: string;
-  readonly actions: Readonly<Record<string, unknown>>;
-  readonly choices?: Readonly<Record<string, unknown>>;
-  readonly hidden?: readonly string[];
-  readonly ignored?: readonly string[];
-}
-
-/**
- * Throws `BindingError` if the binding's actions, choices or hidden variables do not match the
- * spec.
- */
-export function checkBinding(
-  binding: BoundNames,
-  spec: { readonly actions: ReadonlySet<string>; readonly variables: readonly string[] },
-): void {
-  const boundActions = new Set(Object.keys(binding.actions));
-  const ignored = new Set(binding.ignored);
-  const comparison = `The spec has: ${formatNames(spec.actions)}. The binding has: ${formatNames(boundActions)}.`;
-  const unknownIgnored = [...ignored].filter((name) => !spec.actions.has(name));
-  if (unknownIgnored.length > 0) {
-    throw new BindingError(
-      'unknown-ignored-action',
-      `binding ${binding.name} ignores ${formatNames(unknownIgnored)}, which the spec's Next lacks. ${comparison}`,
-      '`ignored` must list spec actions that the code does not implement',
-    );
-  }
-  const missingActions = [...spec.actions].filter(
-    (name) => !boundActions.has(name) && !ignored.has(name),
-  );
-  if (missingActions.length > 0) {
-    throw new BindingError(
-      'missing-action',
-      `binding ${binding.name} lacks ${formatNames(missingActions)}. ${comparison}`,
-      `add ${formatNames(missingActions)} to its actions, or list unimplemented actions in \`ignored\``,
-    );
-  }
-  const unknownActions = [...boundActions].filter((name) => !spec.actions.has(name));
-  if (unknownActions.length > 0) {
-    throw new BindingError(
-      'unknown-action',
-      `binding ${binding.name} names ${formatNames(unknownActions)}, which the spec's Next lacks. ${comparison}`,
-      'use the action names from Next, or remove the entry',
-    );
-  }
-  const unknownChoices = Object.keys(binding.choices ?? {}).filter(
-    (name) => !boundActions.has(name),
-  );
-  if (unknownChoices.length > 0) {
-    throw new BindingError(
-      'unknown-choices',
-      `binding ${binding.name} has choices for ${formatNames(unknownChoices)}, which are not actions. ${comparison}`,
-      'key each entry of `choices` by the name of its action',
-    );
-  }
-  const hidden = (binding.hidden ?? []).filter((name) => !spec.variables.includes(name));
-  if (hidden.length > 0) {
-    throw new BindingError(
-      'unknown-hidden-variable',
-      `binding ${binding.name} hides ${formatNames(hidden)}. The spec has: ${formatNames(spec.variables)}.`,
-      '`hidden` must list spec variables that the code does not have',
-    );
-  }
-}
-
-/**
- * Throws `BindingError` if the code's state is itself an array, because an array is interpreted as
- * a list of states. That is the case when the whole array has a valid view and its first element
- * does not.
- */
-export function rejectArrayState<S>(
-  { name, hidden = [], view }: Pick<Binding<S>, 'name' | 'hidden' | 'view'>,
-  variables: readonly string[],
-  result: S | readonly S[],
-): void {
-  if (!Array.isArray(result)) return;
-  const expected = variables.filter((variable) => !hidden.includes(variable));
-  const isState = (state: unknown): boolean => {
-    try {
-      const variableValues = view(state as S);
-      return expected.every((variable) => variableValues[variable] !== undefined);
-    } catch {
-      return false;
-    }
-  };
-  if (isState(result[0]) || !isState(result)) return;
-  throw new BindingError(
-    'array-state',
-    `the state of binding ${name} is an array, and an array is read as several states`,
-    'wrap the array in an object: { items: […] }',
-  );
-}
-
-/**
- * Throws `BindingError` unless the view has exactly the spec's variables, minus the hidden ones.
- */
-export function checkView(
-  binding: Pick<BoundNames, 'name' | 'hidden'>,
-  variables: readonly string[],
-  view: CodeView,
-): void {
-  const viewedNames = new Set(Object.keys(view));
-  const hidden = new Set(binding.hidden ?? []);
-  const expected = variables.filter((name) => !hidden.has(name));
-  const comparison = `The spec has: ${formatNames(variables)}. The view has: ${formatNames(viewedNames)}.`;
-  const missingVariables = expected.filter((name) => !viewedNames.has(name));
-  if (missingVariables.length > 0) {
-    throw new BindingError(
-      'missing-variable',
-      `the view of binding ${binding.name} lacks ${formatNames(missingVariables)}. ${comparison}`,
-      'add them to the view, or list variables that the code does not have in `hidden`',
-    );
-  }
-  const unknownVariables = [...viewedNames].filter((name) => !expected.includes(name));
-  if (unknownVariables.length > 0) {
-    throw new BindingError(
-      'unknown-variable',
-      `the view of binding ${binding.name} has ${formatNames(unknownVariables)}, which is not allowed. ${comparison}`,
-      'remove them from the view: they are not spec variables, or are listed in `hidden`',
-    );
   }
 }

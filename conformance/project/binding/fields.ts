@@ -6,6 +6,7 @@
 import { UsageError } from '../../base/errors/usageError.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { Binding } from './binding.ts';
+import { describeValue } from './contract.ts';
 import type { RuntimeOptions } from '../../base/runtime/runtime.ts';
 import type { OverlapOptions, RunningBinding } from './runningBinding.ts';
 
@@ -98,6 +99,37 @@ export function unknownSettings(binding: { readonly name: string }): UnknownSett
     return isObject ? unknownFields(`\`${key}\` of ${owner}`, value, fields) : [];
   });
   return [...outer, ...nested];
+}
+
+const requiredTypes = {
+  pure: { spec: 'string', init: 'function', view: 'function', actions: 'object' },
+  running: { spec: 'string', start: 'function', observe: 'function', actions: 'object' },
+};
+
+/** Explains why the export of a module that looks most like a binding is none. */
+export function explainIncomplete(module: object): { problem: string; next: string } | undefined {
+  const candidates = Object.entries(module).flatMap(([name, value]: [string, unknown]) =>
+    Object.entries(requiredTypes).map(([kind, types]) => {
+      const fields = Object(value) as Record<string, unknown>;
+      const wrong = Object.entries(types).filter(([field, type]) => typeof fields[field] !== type);
+      return { name, kind, fields, wrong };
+    }),
+  );
+  const [nearest] = candidates.sort((a, b) => a.wrong.length - b.wrong.length);
+  if (nearest === undefined || nearest.wrong.length > 2) return undefined;
+  const { name, kind, fields, wrong } = nearest;
+  const problems = wrong.map(([field, type]) =>
+    field in fields
+      ? `its \`${field}\` is ${describeValue(fields[field])}, not ${type === 'object' ? 'an' : 'a'} ${type}`
+      : `it has no \`${field}\``,
+  );
+  const known = kind === 'pure' ? pureFields : runningFields;
+  const others = Object.keys(fields).filter((field) => !known.includes(field));
+  const unknown = others.length === 0 ? '' : `; a ${kind} binding has no \`${others.join('`, `')}\``;
+  return {
+    problem: `the export ${name} is not a ${kind} binding: ${problems.join(', and ')}${unknown}`,
+    next: 'Give a binding `spec` (the path of the .tla file) and `actions`. defineBinding also needs the functions `init` and `view`, and defineRunningBinding `start` and `observe`.',
+  };
 }
 
 export function unknownFields(

@@ -5,7 +5,7 @@
 import { loadModule } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Binding } from './binding.ts';
-import { checkSubjects } from './fields.ts';
+import { checkSubjects, explainIncomplete } from './fields.ts';
 import { isRecordedSpec, type RecordedSpec } from './recordedSpec.ts';
 import type { RunningBinding } from './runningBinding.ts';
 import { hasSpec } from './specFreeBinding.ts';
@@ -67,10 +67,13 @@ export async function loadExportedBinding(
     if (isRunning(binding)) checkSubjects(binding);
     return { name: Object.keys(module).find((name) => module[name] === binding)!, binding };
   }
+  const incomplete = binding === undefined ? explainIncomplete(module) : undefined;
+  if (incomplete !== undefined)
+    throw new UsageError('no-binding', `${path}: ${incomplete.problem}`, incomplete.next);
   throw new UsageError(
     'no-binding',
     `${path} exports ${exportedBindings.length} bindings, not one`,
-    'Export exactly one result of defineBinding or defineRunningBinding per file.',
+    'Export exactly one result of defineBinding or defineRunningBinding per file, as in `export const binding = defineBinding({ … })`.',
   );
 }
 

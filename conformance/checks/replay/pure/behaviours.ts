@@ -15,9 +15,8 @@ import type { ValueTable } from '../../../tla/value/table.ts';
 import {
   type Binding,
   BindingError,
-  checkBinding,
-  checkView,
 } from '../../../project/binding/binding.ts';
+import { checkBinding, checkView, rejectPromise } from '../../../project/binding/contract.ts';
 import { ActionInvoker, callBinding, BindingCallError } from '../actionInvoker.ts';
 import {
   forbiddenStep,
@@ -172,6 +171,7 @@ export class BehaviourRunner<S> {
     if (trace.length === 0)
       throw new RejectionError({ kind: 'empty', summary: 'the behaviour has no states' });
     const initial = callBinding('init', () => binding.init(this.options.constants));
+    rejectPromise('init', initial);
     for (const state of Array.isArray(initial) ? (initial as readonly S[]) : [initial as S]) {
       checkView(
         binding,

@@ -10,12 +10,10 @@ import { type BoundedLeaves, isOnBound } from '../../../tla/graph/boundedLeaves.
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import {
   type Binding,
-  checkBinding,
-  checkView,
   type Constants,
   type CodeView,
-  rejectArrayState,
 } from '../../../project/binding/binding.ts';
+import { checkBinding, checkView, rejectArrayState, rejectPromise } from '../../../project/binding/contract.ts';
 import { thrownKind } from './seal.ts';
 import { EdgeCoverage, ignoredLabels } from '../coverage.ts';
 import {
@@ -200,14 +198,16 @@ export class PureReplayContext<S> {
       this.reportException(new BindingCallError('init', error), undefined, () => ({}));
       return [];
     }
+    rejectPromise('init', states[0]);
     rejectArrayState(binding, this.graph.variables, states);
-    let view: CodeView | undefined;
+    if (states.length === 0) return states;
+    let view: CodeView;
     try {
-      if (states.length > 0) view = binding.view(states[0] as S);
+      view = binding.view(states[0] as S);
     } catch {
       return states;
     }
-    if (view !== undefined) checkView(binding, this.graph.variables, view);
+    checkView(binding, this.graph.variables, view);
     return states;
   }
 

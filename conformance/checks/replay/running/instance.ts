@@ -9,6 +9,7 @@
  */
 import { BindingError } from '../../../project/binding/binding.ts';
 import type { ActionArguments, CodeView, ModelState } from '../../../project/binding/binding.ts';
+import { checkedChoices, entryOf } from '../../../project/binding/contract.ts';
 import { isRunning, type AnyRunningBinding } from '../../../project/binding/loadBinding.ts';
 import { outcomeOf } from '../../../project/binding/outcome.ts';
 import type {
@@ -26,7 +27,7 @@ import { EnvironmentError } from '../../../base/errors/environmentError.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import type { ValueTable } from '../../../tla/value/table.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
-import { type BindingPhase, namedArguments, getOwn, BindingCallError } from '../actionInvoker.ts';
+import { type BindingPhase, namedArguments, BindingCallError } from '../actionInvoker.ts';
 import type { CodeBinding, DriverOptions } from '../driver.ts';
 import { errorOf } from '../failure.ts';
 import { CallTimeLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './callTimeLimit.ts';
@@ -135,12 +136,12 @@ export class InstanceFactory<S> {
     const { binding, options } = this;
     const args = namedArguments(label, options.parameterNames[label.action]);
     if (binding.ignored?.includes(label.action) === true) return { label, args };
-    const action = getOwn(binding.actions, label.action);
+    const action = entryOf('actions', binding.actions, label.action);
     if (action === undefined) {
       const message = `binding ${binding.name} lacks ${label.action}`;
       throw new BindingError('missing-action', message, 'add it, or list it in `ignored`');
     }
-    const choices = getOwn(binding.choices ?? {}, label.action);
+    const choices = entryOf('choices', binding.choices, label.action);
     return { label, args, action, ...(choices !== undefined && { choices }) };
   }
 
@@ -179,11 +180,12 @@ export class Instance<S> {
   }
 
   /** The candidates for the action's choice, in the binding's order. */
-  choices({ choices, args }: Call<S>): Awaitable<readonly unknown[]> {
+  choices({ choices, args, label }: Call<S>): Awaitable<readonly unknown[]> {
     if (choices === undefined) return noChoice;
     const { constants } = this.factory.options;
     const candidates = this.invoke('choices', () => choices(this.subject, args, constants));
-    return isPromise(candidates) ? candidates.then((each) => [...each]) : [...candidates];
+    const toList = (result: unknown): unknown[] => [...checkedChoices(label.action, result)];
+    return isPromise(candidates) ? candidates.then(toList) : toList(candidates);
   }
 
   /**

@@ -11,7 +11,8 @@
 // - A remote instance runs in another process. Its calls are announced in advance, so that they can
 //   be sent in batches.
 
-import { BindingError, checkBinding } from '../../../project/binding/binding.ts';
+import { BindingError } from '../../../project/binding/binding.ts';
+import { checkBinding } from '../../../project/binding/contract.ts';
 import { checkSubjects } from '../../../project/binding/fields.ts';
 import type { RunningBinding } from '../../../project/binding/runningBinding.ts';
 import { isOnBound } from '../../../tla/graph/boundedLeaves.ts';

@@ -4,7 +4,8 @@
  * There are several such nodes if the code hides some variables. A "rejection" is a mismatch
  * between code and model.
  */
-import { checkView, type CodeView } from '../../../project/binding/binding.ts';
+import type { CodeView } from '../../../project/binding/binding.ts';
+import { checkView } from '../../../project/binding/contract.ts';
 import { hasSpec } from '../../../project/binding/specFreeBinding.ts';
 import { type EdgeLabel, edgeSource, stateOf } from '../../../tla/graph/graph.ts';
 import type { HistoryEvent } from '../../../project/binding/operation.ts';

@@ -10,6 +10,7 @@ import { setImmediate, setTimeout } from 'node:timers/promises';
 import { InjectedFault } from '../../../base/runtime/controller.ts';
 import { StoreUse } from '../../../base/runtime/storeUse.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
+import { rejectFailedStart, withBindingMistakes } from '../bindingMistakes.ts';
 import { causesFirst } from '../causes.ts';
 import { EdgeCoverage } from '../coverage.ts';
 import { capabilitiesOf, modelOptions, type CodeBinding } from '../driver.ts';
@@ -222,10 +223,11 @@ export async function runShard(
     binding: bindingFactsOf(binding),
     ignored: binding.ignored,
   };
+  if (job.settings.firstFailureOnly !== true) await rejectFailedStart(context, result);
   if (result.verdict === 'violation') shardOptions.onViolation?.(result);
   const isShrinkable = job.graph !== undefined && job.settings.firstFailureOnly !== true;
   const failures = isShrinkable
-    ? await shrinkFirstFailures(context, result.failures)
+    ? await withBindingMistakes(context, await shrinkFirstFailures(context, result.failures), result.taken)
     : result.failures;
   const shrink: LocateOptions['shrink'] = (failure, detectError) =>
     shrinkFailure(context, failure, detectError);

@@ -245,14 +245,15 @@ class ShardRun {
         ),
       );
       const activity = [...activities].join('; ');
-      return this.#stoppedResults(blockedReason(this.options.timeoutMs, activity));
+      return this.#stoppedResults(blockedReason(this.options.timeoutMs, activity), activity);
     } finally {
       if (pool !== reusedWorkers) await pool.close();
     }
   }
 
-  #stoppedResults(blockedMessage: string): ShardResult[] {
-    const reason = this.options.signal.aborted ? 'interrupted' : blockedMessage;
+  #stoppedResults(blockedMessage: string, activity?: string): ShardResult[] {
+    const blocked = activity === undefined ? '' : ` while the code was blocking its thread (${activity})`;
+    const reason = this.options.signal.aborted ? `interrupted${blocked}` : blockedMessage;
     return this.violationsDespite(reason) ?? [{ ...emptyResult, verdict: 'unknown', reason }];
   }
 }

@@ -55,7 +55,8 @@ ${listed(types.constants)}    return todo('init');
 ${listed(types.variables)}    return code;
   },
   // An action returns the next state without changing \`code\`, or undefined if it is not enabled.
-  // If it picks a value from the state, such as a message, it returns an array of all outcomes.
+  // If it picks a value from the state, as in \\E m \\in msgs, list the candidates in a field
+  // \`choices: { Receive: (code) => code.msgs }\`. The action gets each as its third parameter.
   actions: {
 ${actions.map(actionEntry).join('')}  },
 });
