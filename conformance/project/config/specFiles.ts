@@ -88,7 +88,8 @@ export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
     'Give the path of the root .tla file.',
   );
   if (extname(module) !== '.tla') {
-    throw new UsageError('no-module', `${module} is not a .tla file`, 'Give the root .tla file.');
+    const next = renamingAdvice(module, '.tla') ?? 'Give the root .tla file.';
+    throw new UsageError('no-module', `${module} is not a .tla file`, next);
   }
   const root = projectRoot(dirname(module));
   const extraLibraries = (libraries ?? []).map((path) => requireFolder(resolve(from, path)));
@@ -99,7 +100,14 @@ export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
   return { module, cfg: path, name: basename(path, '.cfg'), libraryPaths, root };
 }
 
-async function librariesOf(root: string, community = false): Promise<string[]> {
+/** SANY and TLC find a file only by an extension in lower case. */
+function renamingAdvice(path: string, extension: string): string | undefined {
+  const own = extname(path);
+  if (own === extension || own.toLowerCase() !== extension) return undefined;
+  return `Rename ${basename(path)} to ${basename(path, own)}${extension}: TLC needs the extension in lower case.`;
+}
+
+export async function librariesOf(root: string, community = false): Promise<string[]> {
   const path = configIn(root);
   const settings =
     path === undefined ? { libraries: [], community: false } : await readProjectSettings(path);
@@ -120,7 +128,10 @@ export async function resolveLibraries(
 
 function cfgPath(module: string, cfg: string | undefined, from: string): string {
   const folder = dirname(module);
-  const hint = 'Specify the .cfg with --config, or put one with the module’s name beside it.';
+  const upperCase = `${module.slice(0, -'.tla'.length)}.CFG`;
+  const hint =
+    renamingAdvice(cfg ?? (existsSync(upperCase) ? upperCase : ''), '.cfg') ??
+    'Specify the .cfg with --config, or put one with the module’s name beside it.';
   if (cfg === undefined) return requireFile(findDefaultCfg(module, folder), 'cfg', hint);
   const stem = cfg.endsWith('.cfg') ? cfg : `${cfg}.cfg`;
   const existing = [resolve(from, stem), resolve(folder, stem)].find((path) => existsSync(path));

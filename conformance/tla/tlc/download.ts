@@ -53,12 +53,24 @@ function createHashingStream(url: string): {
   return { stream, sha256: () => hash.digest('hex'), bytes: () => bytes };
 }
 
+/** undici would report only "Invalid URL". The value is not quoted, as it may hold a password. */
+function checkProxyVariables(): void {
+  for (const lowerCase of ['http_proxy', 'https_proxy']) {
+    const name = lowerCase in process.env ? lowerCase : lowerCase.toUpperCase();
+    const value = process.env[name];
+    if (!value || (URL.canParse(value) && value.includes('://'))) continue;
+    const next = `Write it with a scheme, as in ${name}=http://proxy.example.com:8080.`;
+    throw new EnvironmentError('download', `the environment variable ${name} is not a URL`, next);
+  }
+}
+
 export async function download(options: {
   url: string;
   target: string;
   sha256: string;
   signal?: AbortSignal | undefined;
 }): Promise<void> {
+  checkProxyVariables();
   // Loading undici takes a tenth of a second, which commands that download nothing should not pay.
   const { EnvHttpProxyAgent, interceptors, request } = await import('undici');
   const temporary = `${options.target}.${randomUUID()}.part`;

@@ -22,7 +22,7 @@ export interface JvmRun {
 }
 
 /**
- * Flags that fix the locale and encoding of the output. TLC formats its counts according to the
+ * Flags that make a run independent of the machine's locale and network. TLC formats its counts according to the
  * locale, and Java 19 and later choose their own encoding for stdout.
  */
 export const localeFlags: readonly string[] = [
@@ -30,6 +30,9 @@ export const localeFlags: readonly string[] = [
   '-Dstdout.encoding=UTF-8',
   '-Duser.language=en',
   '-Duser.country=US',
+  // TLC 1.8 looks this host up at every start, and sends statistics to it if it exists. Java rejects
+  // a malformed IPv6 address without a query.
+  '-Dutil.ExecutionStatisticsCollector.domain=[off',
 ];
 
 const stderrCharsMax = 64 * 1024;

@@ -8,7 +8,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path';
 import { readModels } from '../../../project/config/manifests.ts';
-import { specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
+import { librariesOf, projectRoot, specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { configNames } from '../../../base/io/configNames.ts';
 import { specClosure } from '../../../tla/modules/specClosure.ts';
@@ -45,12 +45,15 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
   const { spec, cfg: cfgPath, libraries, community, cwd, signal } = options;
   const folder = resolve(cwd, options.folder);
   requireFolder(folder);
+  // A spec from elsewhere may use the libraries of the project that it joins.
+  const isForeign = projectRoot(dirname(resolve(cwd, spec))) !== folder;
+  const projectLibraries = isForeign ? await librariesOf(folder) : [];
   const source = await specFiles({
     spec,
     community,
     from: cwd,
     ...(cfgPath !== undefined && { cfg: cfgPath }),
-    ...(libraries && { libraries }),
+    libraries: [...(libraries ?? []), ...projectLibraries],
   });
   const types = await inferTypes(source, { signal });
   if (types.actions.length === 0) {

@@ -8,7 +8,7 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { download, downloadBytesMax } from '../../../../conformance/tla/tlc/download.ts';
 import { featuresOf, hasParallelLiveness } from '../../../../conformance/tla/tlc/features.ts';
 import { getJar, mavenPin, releasePin } from '../../../../conformance/tla/tlc/jar.ts';
@@ -92,6 +92,14 @@ describe('download', () => {
       message: expect.stringContaining(`more than ${downloadBytesMax}`),
     });
     expect(await readdir(folder)).toEqual([]);
+  });
+
+  it('names a proxy variable that is not a URL', async () => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const base = await serve((_request, response) => response.end());
+    vi.stubEnv('http_proxy', new URL(base).host);
+    const attempt = download({ url: base, target: target(), sha256: '' });
+    await expect(attempt).rejects.toThrow('http_proxy is not a URL');
   });
 
   it('fails on a redirect loop and on a 404 response', async () => {
