@@ -189,7 +189,11 @@ function explainDeadlock(model: Model): Diagnostic {
   const [suspect] = assignmentsOf(model, 'next')?.contradictions() ?? [];
   if (suspect !== undefined) return { ...suspect.diagnostic, severity: 'warning', notes: [advice] };
   const fix = `${advice} Otherwise, find the action that should be possible here, and correct its guard.`;
-  return { severity: 'error', message: 'no action is possible in the last state', fix };
+  const notes = model.cfg.constants
+    .filter(({ value }) => value === '{ }')
+    .map(({ name }) => `The cfg makes ${name} empty, so no \\E over ${name} can be taken.`);
+  const message = 'no action is possible in the last state';
+  return { severity: 'error', message, ...(notes.length > 0 && { notes }), fix };
 }
 
 function explainAssumption(program: Program, model: Model): Diagnostic | undefined {

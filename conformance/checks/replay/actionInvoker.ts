@@ -111,7 +111,8 @@ export class ActionInvoker<S> {
     let choices: Iterable<unknown>;
     try {
       choices = call.choices(state, call.args, this.constants);
-      if (!Array.isArray(choices) && !(choices instanceof Set)) choices = [...checkedChoices(call.name, choices)];
+      if (!Array.isArray(choices) && !(choices instanceof Set))
+        choices = [...checkedChoices(call.name, choices)];
     } catch (error) {
       throw error instanceof BindingError ? error : new BindingCallError('choices', error);
     }

@@ -14,7 +14,9 @@ const atomPattern = /"((?:[^"\\]|\\.)*)"|(\w+) \|->|(-?\w+)/g;
 export function adviceFor(failure: FailureReport): string[] {
   // After a refusal, the differences are the changes that the step should have made.
   const isRefusal = failure.kind === 'missing' && failure.after === undefined;
-  const [aboutType] = isRefusal ? [] : failure.differences.flatMap((each) => [...collectionAdvice(each), ...typeAdvice(each)]);
+  const [aboutType] = isRefusal
+    ? []
+    : failure.differences.flatMap((each) => [...collectionAdvice(each), ...typeAdvice(each)]);
   const advice = aboutType ?? mutationAdvice(failure) ?? refinesAdvice(failure);
   return advice === undefined ? [] : [advice];
 }

@@ -93,7 +93,9 @@ async function findMistake(
   const results = action === undefined ? calls : isAboutView ? own : own.slice(-1);
   const [mistake] = [
     ...[...starts.slice(0, 1), ...own].flatMap((call) => misreadParameters(call) ?? []),
-    ...results.flatMap((call) => invalidState(context, call) ?? []).map((each) => ({ ...each, isCause: true })),
+    ...results
+      .flatMap((call) => invalidState(context, call) ?? [])
+      .map((each) => ({ ...each, isCause: true })),
   ];
   const last = own.findLast(({ role }) => role === 'action');
   if (mistake !== undefined || last === undefined) return mistake;
@@ -121,7 +123,11 @@ function misreadParameters(call: WatchedCall): Mistake | undefined {
     const [set, member] = [...use.setsAsArrays][0] ?? [];
     if (set !== undefined) {
       const fix = `write [...${set}] for an array, or ${set}.size for the number of elements`;
-      return { problem: `${name} reads \`${member}\` of ${set}, which is a Set`, fix, isCause: true };
+      return {
+        problem: `${name} reads \`${member}\` of ${set}, which is a Set`,
+        fix,
+        isCause: true,
+      };
     }
     const absent = misreadName(use);
     const isWhole = use.isUsedAsValue && use.read.size === 0;
@@ -130,8 +136,14 @@ function misreadParameters(call: WatchedCall): Mistake | undefined {
       ? `${name} uses ${holder} as one value, but that is an object, which ${content}`
       : `${name} reads \`${absent}\` from ${holder}, an object that ${content}`;
     if (use === constants)
-      return { problem, fix: `take them by the names that the cfg gives them: ${pattern(use.names)}` };
-    const choice = role === 'action' ? '; a value that it picks from the state is listed in `choices`, and is the third parameter' : '';
+      return {
+        problem,
+        fix: `take them by the names that the cfg gives them: ${pattern(use.names)}`,
+      };
+    const choice =
+      role === 'action'
+        ? '; a value that it picks from the state is listed in `choices`, and is the third parameter'
+        : '';
     const fix = `it holds the action's parameters under the spec's names, as in ${signatureOf(call)}${choice}`;
     return { problem, fix, isCause: isWhole || use.names.length > 0 };
   }
@@ -220,9 +232,13 @@ function wrongAnswer(
   const { value } = returned;
   if (!isPure) {
     const isCopy =
-      isObject(value) && isObject(state) && value !== state && Object.keys(state).length > 0 &&
+      isObject(value) &&
+      isObject(state) &&
+      value !== state &&
+      Object.keys(state).length > 0 &&
       Object.keys(state).join() === Object.keys(value).join();
-    const fix = 'an action of a running binding must change the instance; bind functions that return the next state with defineBinding';
+    const fix =
+      'an action of a running binding must change the instance; bind functions that return the next state with defineBinding';
     return isCopy ? { problem: `${name} returned a new state, which is ignored`, fix } : undefined;
   }
   if (kind === 'forbidden' && isDisabled && value === state)

@@ -103,7 +103,10 @@ export class RowReader {
         continue;
       }
       if (value === undefined)
-        throw new ViewError(name, `the view has no value for it; check that the state has the field that the view reads, or ${replacementFor(value)}`);
+        throw new ViewError(
+          name,
+          `the view has no value for it; check that the state has the field that the view reads, or ${replacementFor(value)}`,
+        );
       try {
         outputRow[column] = this.values.intern(value as TlaValue);
       } catch (error) {

@@ -21,7 +21,8 @@ export class NameUse {
     this.standIn = Object.create(
       watchAbsentKeys(Object.prototype, (key) => {
         if (key === Symbol.toPrimitive || key === Symbol.iterator) this.isUsedAsValue = true;
-        else if (typeof key === 'string' && key !== 'then' && key !== 'toJSON') this.absent.add(key);
+        else if (typeof key === 'string' && key !== 'then' && key !== 'toJSON')
+          this.absent.add(key);
       }),
     ) as object;
     for (const [name, value] of Object.entries(values)) {

@@ -116,7 +116,8 @@ export function checkBinding(
     throw new BindingError(
       'missing-action',
       `binding ${binding.name} lacks ${formatNames(missingActions)}. ${comparison}`,
-      renamingAdvice(missingActions, unknownActions) ?? `add ${formatNames(missingActions)} to its actions, or list unimplemented actions in \`ignored\``,
+      renamingAdvice(missingActions, unknownActions) ??
+        `add ${formatNames(missingActions)} to its actions, or list unimplemented actions in \`ignored\``,
     );
   }
   if (unknownActions.length > 0) {
@@ -200,7 +201,8 @@ export function checkView(
     throw new BindingError(
       'missing-variable',
       `the view of binding ${binding.name} lacks ${formatNames(missingVariables)}. ${comparison}`,
-      renamingAdvice(missingVariables, unknownVariables) ?? 'add them to the view, or list variables that the code does not have in `hidden`',
+      renamingAdvice(missingVariables, unknownVariables) ??
+        'add them to the view, or list variables that the code does not have in `hidden`',
     );
   }
   if (unknownVariables.length > 0) {

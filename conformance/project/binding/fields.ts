@@ -125,7 +125,8 @@ export function explainIncomplete(module: object): { problem: string; next: stri
   );
   const known = kind === 'pure' ? pureFields : runningFields;
   const others = Object.keys(fields).filter((field) => !known.includes(field));
-  const unknown = others.length === 0 ? '' : `; a ${kind} binding has no \`${others.join('`, `')}\``;
+  const unknown =
+    others.length === 0 ? '' : `; a ${kind} binding has no \`${others.join('`, `')}\``;
   return {
     problem: `the export ${name} is not a ${kind} binding: ${problems.join(', and ')}${unknown}`,
     next: 'Give a binding `spec` (the path of the .tla file) and `actions`. defineBinding also needs the functions `init` and `view`, and defineRunningBinding `start` and `observe`.',

@@ -7,7 +7,7 @@ import { expandTabs, type Excerpt } from '../../base/errors/diagnostic.ts';
 import { sectionList, sectionOf, type CfgField, type cfgSections } from '../tlc/cfgSections.ts';
 import { cfgName, cfgText } from '../tlc/cfgText.ts';
 import { cfgTokens, type CfgToken } from '../tlc/cfgTokens.ts';
-import { cfgSyntaxAdvice } from './mistakes/cfgSyntaxErrors.ts';
+import { findCfgMistake } from './mistakes/cfgSyntaxErrors.ts';
 import { intervalSizeMax } from '../value/parser.ts';
 import { SpecError } from './specError.ts';
 
@@ -101,9 +101,9 @@ class CfgParser {
     return this.#buildCfg();
   }
 
-  #syntaxError(message: string, token: CfgToken): SpecError {
-    const advice = cfgSyntaxAdvice(this.#tokens, token);
-    return new SpecError('config', message, advice, this.#placeOf(token));
+  #syntaxError(message: string, failed: CfgToken): SpecError {
+    const { token, problem = message, fix } = findCfgMistake(this.#tokens, failed);
+    return new SpecError('config', problem, fix, this.#placeOf(token));
   }
 
   #placeOf({ text, line, column }: CfgToken): Excerpt {

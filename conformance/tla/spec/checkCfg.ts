@@ -7,7 +7,7 @@ import { sectionList } from '../tlc/cfgSections.ts';
 import { closestName } from '../../base/text/closestName.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { isSelfNamedModelValue, namesIn, type Cfg, type CfgConstant } from './cfg.ts';
-import { intendedKeyword } from './mistakes/cfgSyntaxErrors.ts';
+import { keywordAdvice, sectionsAdvice } from './mistakes/cfgSyntaxErrors.ts';
 import { SpecError } from './specError.ts';
 import { spanLocation, type SpecSyntax } from './syntax.ts';
 
@@ -17,7 +17,7 @@ import { spanLocation, type SpecSyntax } from './syntax.ts';
  * that convention.
  */
 const undefinedNameHint = (module: string): string =>
-  `Correct the name in the cfg; or, where a module that extends ${module} defines it, name the cfg after that module: MC${module}.cfg or MC${module}-small.cfg beside MC${module}.tla.`;
+  `Correct the name in the cfg, or define it in the spec; or, where a module that extends ${module} defines it, name the cfg after that module: MC${module}.cfg or MC${module}-small.cfg beside MC${module}.tla.`;
 
 const cfgError = (cfg: Cfg, name: string, message: string, hint: string): SpecError =>
   new SpecError('config', message, hint, cfg.places?.get(name));
@@ -30,7 +30,17 @@ function undefinedNameError(
 ): SpecError {
   const message = `${messagePrefix} ${name}, which ${root} does not define`;
   const defined = visible.filter(({ kind }) => kind === 'operator').map((each) => each.name);
-  const similar = closestName(name, defined) ?? intendedKeyword(name);
+  const similar = closestName(name, defined);
+  // A word that is no keyword continues the list of the section before it.
+  const [first, second] = cfg.places?.get(name)?.source?.trim().split(/\s+/) ?? [];
+  const isCapitals = /^[A-Z_]{4,}$/.test(name);
+  const startsSection = first === name && (isCapitals || second !== undefined);
+  const asKeyword =
+    startsSection && (keywordAdvice(name) ?? (isCapitals && !similar && sectionsAdvice));
+  if (asKeyword) {
+    const problem = `${name} is neither a keyword of a cfg nor a definition of ${root}`;
+    return new SpecError('unknown-operator', problem, asKeyword, cfg.places?.get(name));
+  }
   const own = visible.filter(
     ({ kind, span, arity, level }) =>
       kind === 'operator' && span.module === root && !arity && level > 0,
@@ -42,7 +52,9 @@ function undefinedNameError(
     ? `Did you mean ${similar}?`
     : /^[-\d{"]/.test(name)
       ? 'Write = to give a value; <- takes the name of a definition.'
-      : undefinedNameHint(root);
+      : name === root
+        ? `${root} is the module. Name one of its definitions instead.`
+        : undefinedNameHint(root);
   const place = { ...cfg.places?.get(name), ...(notes.length > 0 && { notes }) };
   return new SpecError('unknown-operator', message, hint, place);
 }

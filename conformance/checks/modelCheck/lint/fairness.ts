@@ -5,11 +5,13 @@
 import type { Program } from '../../../tla/engine/entry/programs.ts';
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { order, parseState } from '../../../tla/engine/entry/values.ts';
+import type { Definition } from '../../../tla/spec/syntax.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';
 import type { Lint } from '../checkTypes.ts';
 import { descendants, isBuiltin, type ModelTerms } from './modelTerms.ts';
 
 const listedActionsMax = 4;
+const temporalLevel = 3;
 
 export function* missingFairness(
   model: ModelTerms,
@@ -31,6 +33,12 @@ export function* missingFairness(
   const { specification, init } = model.cfg;
   const operator = model.reader.named(specification ?? model.cfg.next ?? '');
   if (operator === undefined) return [];
+  const unused = specification === undefined ? fairSpecification(model, operator.id) : undefined;
+  if (unused !== undefined) {
+    const message = `the counterexample stutters for ever in state ${trace.length}, because INIT and NEXT in the cfg leave out the fairness conditions of ${unused.name}`;
+    const fix = `Replace INIT and NEXT in the cfg with SPECIFICATION ${unused.name}.`;
+    return [{ span: unused.span, message, fix }];
+  }
   const subscript = subscriptOf(model, operator.body, next.term);
   const nextText = specification === undefined ? operator.name : model.text(next.term.span);
   const conditions = names.map((name) => fairnessOf(model, name, next.term, subscript));
@@ -54,6 +62,20 @@ export function* missingFairness(
       fix: `If the system must eventually take ${pronoun}, ${change}.`,
     },
   ];
+}
+
+/** A definition that has a fairness condition, and `[][Next]_v` for the action with this ID. */
+function fairSpecification(model: ModelTerms, nextId: string): Definition | undefined {
+  return model.reader.syntax.visible.find(({ name, level, arity }) => {
+    if (level !== temporalLevel || arity > 0) return false;
+    const conjuncts = model.callsOf([name]).flatMap((call) => model.namedConjuncts(call));
+    const terms = conjuncts
+      .filter((each) => !isBuiltin(each, '=>'))
+      .flatMap((each) => descendants(each));
+    const isBox = (term: Term): boolean =>
+      isBuiltin(term, '$SquareAct') && model.callee(operandsOf(term)[0]!)?.id === nextId;
+    return terms.some(isBox) && terms.some((term) => isBuiltin(term, '$WF', '$SF'));
+  });
 }
 
 /** The `v` of the specification's `[][Next]_v`, or else a tuple of all variables. */

@@ -31,8 +31,6 @@ const comparisons = ['=', '/=', '\\in', '\\notin', '\\subseteq'];
 const selections = ['$FcnApply', "'"];
 const combinations = [
   '$SetEnumerate',
-  '$Tuple',
-  '$CartesianProd',
   '$Case',
   '$SetOfAll',
   '$FcnConstructor',
@@ -160,6 +158,9 @@ class Groups {
   #relate(term: Term): void {
     const operands = operandsOf(term);
     if (isBuiltin(term, ...comparisons)) this.#join([], operands);
+    if (isBuiltin(term, '=', '/=') && operands.every((each) => isBuiltin(each, '$Tuple')))
+      for (const [i, left] of operandsOf(operands[0]!).entries())
+        this.#join([], [left, operandsOf(operands[1]!)[i]]);
     if (isBuiltin(term, '$RcdConstructor', '$SetOfRcds'))
       for (const [name, value] of operands.map(operandsOf)) this.#join(fieldKey(name), [value]);
     if (isBuiltin(term, '$Except'))
@@ -197,6 +198,11 @@ class Groups {
     const operands = operandsOf(term);
     if (term.kind === 'binding' && isBuiltin(term, '$BoundedChoose', '$SubsetOf'))
       return term.binders.flatMap(({ params }) => params.map(({ id }) => id));
+    // The components of a tuple are unrelated, unless it is evidently a list.
+    if (isBuiltin(term, '$Tuple'))
+      return operands.length === 1 || operands.every(({ kind }) => kind === 'string')
+        ? of(operands)
+        : [];
     if (isBuiltin(term, '$RcdSelect')) return fieldKey(operands[1]);
     if (isBuiltin(term, '$Except', ...selections)) return of(operands.slice(0, 1));
     if (isBuiltin(term, '$IfThenElse', '$Pair', '$SetOfFcns')) return of(operands.slice(1));

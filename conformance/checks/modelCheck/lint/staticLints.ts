@@ -13,6 +13,7 @@ import { misalignedBullets } from './bullets.ts';
 import { bypassedOverrides } from './bypassedOverrides.ts';
 import { formulaLints, replacedActions, replacedProperties } from './formulaLints.ts';
 import { unknownStrings } from './literals.ts';
+import { lookalikes } from './lookalikes.ts';
 import { SpecTerms, type PropertyTerms } from './modelTerms.ts';
 import { misspeltBooleans, stringsForModelValues, unreachableValues } from './modelValues.ts';
 import { omittedActions } from './omittedActions.ts';
@@ -39,6 +40,7 @@ export const textLints: readonly StaticLint[] = [
   (model) => asSuspect(changedAndUnchanged(model)),
   (model) => asSuspect(stringsForModelValues(model)),
   (model) => asSuspect(misspeltBooleans(model)),
+  (model) => asSuspect(lookalikes(model)),
   bypassedOverrides,
 ];
 

@@ -12,10 +12,7 @@ import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import { type Path, pathTree } from '../../../tla/graph/tour.ts';
 import type { HistoryEvent } from '../../../project/binding/operation.ts';
 import type { ValueTable } from '../../../tla/value/table.ts';
-import {
-  type Binding,
-  BindingError,
-} from '../../../project/binding/binding.ts';
+import { type Binding, BindingError } from '../../../project/binding/binding.ts';
 import { checkBinding, checkView, rejectPromise } from '../../../project/binding/contract.ts';
 import { ActionInvoker, callBinding, BindingCallError } from '../actionInvoker.ts';
 import {

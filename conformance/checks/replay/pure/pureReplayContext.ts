@@ -8,12 +8,13 @@
  */
 import { type BoundedLeaves, isOnBound } from '../../../tla/graph/boundedLeaves.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
+import { type Binding, type Constants, type CodeView } from '../../../project/binding/binding.ts';
 import {
-  type Binding,
-  type Constants,
-  type CodeView,
-} from '../../../project/binding/binding.ts';
-import { checkBinding, checkView, rejectArrayState, rejectPromise } from '../../../project/binding/contract.ts';
+  checkBinding,
+  checkView,
+  rejectArrayState,
+  rejectPromise,
+} from '../../../project/binding/contract.ts';
 import { thrownKind } from './seal.ts';
 import { EdgeCoverage, ignoredLabels } from '../coverage.ts';
 import {

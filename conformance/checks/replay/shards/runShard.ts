@@ -227,7 +227,11 @@ export async function runShard(
   if (result.verdict === 'violation') shardOptions.onViolation?.(result);
   const isShrinkable = job.graph !== undefined && job.settings.firstFailureOnly !== true;
   const failures = isShrinkable
-    ? await withBindingMistakes(context, await shrinkFirstFailures(context, result.failures), result.taken)
+    ? await withBindingMistakes(
+        context,
+        await shrinkFirstFailures(context, result.failures),
+        result.taken,
+      )
     : result.failures;
   const shrink: LocateOptions['shrink'] = (failure, detectError) =>
     shrinkFailure(context, failure, detectError);

@@ -252,7 +252,8 @@ class ShardRun {
   }
 
   #stoppedResults(blockedMessage: string, activity?: string): ShardResult[] {
-    const blocked = activity === undefined ? '' : ` while the code was blocking its thread (${activity})`;
+    const blocked =
+      activity === undefined ? '' : ` while the code was blocking its thread (${activity})`;
     const reason = this.options.signal.aborted ? `interrupted${blocked}` : blockedMessage;
     return this.violationsDespite(reason) ?? [{ ...emptyResult, verdict: 'unknown', reason }];
   }

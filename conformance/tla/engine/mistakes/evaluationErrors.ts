@@ -17,6 +17,7 @@ import type { Evaluation, Program } from '../program.ts';
 import { budgetOf, withinBudget } from '../value/budget.ts';
 import { FailedExpression, kindOf, shownValue } from './failedExpression.ts';
 import { explainOperands, mixedKindsAdvice } from './operandErrors.ts';
+import { withOrigin } from './origins.ts';
 
 const evaluationLimits = { timeoutMs: 2_000, memoryMb: 512 };
 
@@ -104,7 +105,7 @@ function explainFailure(failed: FailedExpression, error: Error): Diagnostic {
       bounded,
     );
   }
-  const isMixed = message.includes(' compared with ');
+  const isMixed = message.includes(' compared with ') && !/the (set|function) /.test(message);
   const isOverflow = message.endsWith('more than 32 bits');
   const fix = isMixed ? mixedKindsAdvice : isOverflow ? overflowAdvice : undefined;
   return failed.error(`this expression has no value: ${message}`, fix, operands);
@@ -131,15 +132,19 @@ function explainNonBoolean(failed: FailedExpression, message: string): Diagnosti
   const isSwallowed = parent?.operator === '\\land' && grandparent?.operator === '$IfThenElse';
   const fix = isSwallowed
     ? swallowedConjunctFix
-    : isUpdate
-      ? `This only computes a value. To change ${first.text}, write ${first.text}' = ${text}.`
-      : failed.expression === undefined
-        ? 'Each operand of /\\ and \\/ is a whole formula: write x = 1 \\/ x = 2, or x \\in {1, 2}.'
-        : failed.expression?.operator === '$SubsetOf'
-          ? 'To require the condition of every element, write \\A x \\in S : condition.'
-          : `Compare it with something, as in ${tests[kind] ?? `${text} = …`}${failed.owner?.level === 2 ? "; or assign it, as in x' = …" : ''}.`;
+    : parent?.operator === '=>' && kind === 'an integer'
+      ? '=> means "implies". For "at least", write >=.'
+      : isUpdate
+        ? `This only computes a value. To change ${first.text}, write ${first.text}' = ${text}.`
+        : failed.expression === undefined ||
+            (failed.expression.declaredAs === 'constant' && parent?.operator === '\\lor')
+          ? 'Each operand of /\\ and \\/ is a whole formula: write x = 1 \\/ x = 2, or x \\in {1, 2}.'
+          : failed.expression?.operator === '$SubsetOf'
+            ? 'To require the condition of every element, write \\A x \\in S : condition.'
+            : `Compare it with something, as in ${tests[kind] ?? `${text} = …`}${failed.owner?.level === 2 ? "; or assign it, as in x' = …" : ''}.`;
   const problem = `${text} is ${kind}, but TRUE or FALSE is needed here`;
-  return failed.error(problem, fix, failed.expression ? [failed.expression] : []);
+  const { expression } = failed;
+  return withOrigin(failed.error(problem, fix, expression ? [expression] : []), failed, expression);
 }
 
 function explainUnassigned(

@@ -10,6 +10,7 @@ import {
   type Kind,
 } from './failedExpression.ts';
 import { isInAlgorithm } from '../../modules/origin.ts';
+import { withOrigin } from './origins.ts';
 
 type Need = 'a set' | 'a sequence' | 'an integer' | 'a function';
 
@@ -26,13 +27,19 @@ const needs: readonly (readonly [RegExp, readonly (Need | undefined)[]])[] = [
   [/^@@$/, ['a function', 'a function']],
 ];
 
+const sizeFieldPattern = /^(length|len|size|count)$/i;
+
 const isFunction = (kind: Kind | undefined): boolean =>
   kind === 'a function' || kind === 'a sequence' || kind === 'a record';
 const suits = (kind: Kind, need: Need): boolean =>
   kind === need || (need === 'a function' && isFunction(kind));
 
 export function explainOperands(failed: FailedExpression): Diagnostic | undefined {
-  return explainWrongKind(failed) ?? explainDomain(failed) ?? explainComparison(failed);
+  const found = explainWrongKind(failed) ?? explainDomain(failed);
+  if (found !== undefined) return found;
+  const comparison = explainComparison(failed);
+  const variable = failed.operands().find(({ declaredAs }) => declaredAs === 'variable');
+  return comparison && withOrigin(comparison, failed, variable);
 }
 
 function explainWrongKind(failed: FailedExpression): Diagnostic | undefined {
@@ -49,15 +56,35 @@ function explainWrongKind(failed: FailedExpression): Diagnostic | undefined {
     const wanted = operator === '$RcdSelect' ? 'a record' : need;
     const message = `${operand.text} is ${operand.kind}, but ${wanted} is needed here`;
     const fix =
-      adviceForOperator(failed, operand, need) ??
-      adviceForSource(operand, wanted) ??
-      adviceForKind(operand, need) + initialValueAdvice(operand, need);
-    return failed.error(message, fix, [
-      operand,
-      ...operands.slice(0, operator.startsWith('$') ? 0 : 2),
-    ]);
+      adviceForOperator(failed, operand, need) ?? adviceForValue(failed, operand, need, wanted);
+    const shown = [operand, ...operands.slice(0, operator.startsWith('$') ? 0 : 2)];
+    return withOrigin(failed.error(message, fix, shown), failed, operand);
   }
   return undefined;
+}
+
+/** Either the value or its use may be the mistake, so the advice covers both. */
+function adviceForValue(
+  failed: FailedExpression,
+  operand: Expression,
+  need: Need,
+  wanted: Kind,
+): string | undefined {
+  const { text, value, declaredAs } = operand;
+  if (
+    declaredAs === 'constant' &&
+    value instanceof Atom &&
+    value.isModel &&
+    value.text !== text &&
+    failed.context.syntax.named(value.text)
+  )
+    return `In the cfg, = makes ${value.text} a model value. To use the definition ${value.text} of the spec, write ${text} <- ${value.text}.`;
+  const parts = [
+    adviceForSource(operand, wanted),
+    initialValueAdvice(operand, need),
+    adviceForKind(operand, need, wanted),
+  ].filter(Boolean);
+  return parts.length > 0 ? parts.join(' Otherwise: ') : undefined;
 }
 
 /** Recognizes an operator of sets that was used for one of sequences, and the like. */
@@ -78,13 +105,25 @@ function adviceForOperator(
     return '|-> builds one record. Write [field : S, …] for a set of records, or [S -> T] for a set of functions.';
   if (wrong.operator === '$FcnConstructor' && /^\\(not)?in$/.test(operator))
     return '[x \\in S |-> e] is one function. Write [S -> T] for a set of functions, or = instead of \\in.';
+  if (
+    wrong.operator === '$Tuple' &&
+    need === 'a set' &&
+    /^(\\(not)?in|\$Bounded\w+)$/.test(operator)
+  )
+    return 'A set is written in braces, {a, b}; and the set of all sequences over S is Seq(S).';
+  if (operator === '$Except' && wrong.operator === '$FcnApply')
+    return `EXCEPT takes the whole function, and the key after the !: [${failed.operands(wrong)[0]!.text} EXCEPT ![key] = …].`;
   if (kind === 'a set' && isFirst) {
+    if (operator === '$RcdSelect' && wrong.operator !== '$SetOfRcds')
+      return sizeFieldPattern.test(b ?? '')
+        ? `For its size, write Cardinality(${a}).`
+        : `Only an element can have the field ${b}. Pick one, as in \\E x \\in ${a} : x.${b} = ….`;
     if (operator === 'Len')
       return `Write Cardinality(${a}), from FiniteSets; or make ${a} a sequence, <<…>>.`;
     if (operator === 'Append')
       return `To add to a set, write ${a} \\union {${b}}; or make ${a} a sequence, which starts as <<>>.`;
     if (/^[+-]$/.test(operator))
-      return `For sets, write ${a} ${operator === '+' ? '\\union' : '\\'} ${second?.kind === 'a set' ? b : `{${b}}`}.`;
+      return `If ${a} should be a set, write ${a} ${operator === '+' ? '\\union' : '\\'} ${second?.kind === 'a set' ? b : `{${b}}`}.`;
     if (need === 'a sequence' || (operator === '$FcnApply' && second?.kind === 'an integer'))
       return `A set has no order. Pick an element with \\E x \\in ${a} : …, or make ${a} a sequence, <<…>>.`;
   }
@@ -106,32 +145,36 @@ function adviceForOperator(
   if (
     /^\\(union|intersect|)$/.test(operator) &&
     other?.kind === 'a set' &&
-    wrong.declaredAs !== 'constant'
+    (wrong.declaredAs !== 'constant' || shownValue(wrong.value) === text)
   )
     return `Both sides must be sets. Write {${text}} for the set of this one element.`;
   return undefined;
 }
 
 function adviceForSource(
-  { declaredAs, text, kind, value }: Expression,
+  { declaredAs, text, value }: Expression,
   need: string,
 ): string | undefined {
   if (declaredAs !== 'constant') return undefined;
   const example =
     need === 'a set'
-      ? `, such as ${text} = {a, b}${kind === 'an integer' ? `; or write 1..${text} in the spec` : ''}`
+      ? `, as in ${text} = {a, b}`
       : need === 'an integer' && value instanceof Atom && /^\d+$/.test(value.text)
         ? `, without quotes: ${text} = ${value.text}`
         : '';
-  return `The cfg sets ${text}. Give it ${need} there${example}.`;
+  return `If ${text} should be ${need}, correct its value in the cfg${example}.`;
 }
 
 const initialValueAdvice = ({ text, declaredAs, value }: Expression, need: Need): string =>
   declaredAs === 'variable' && need === 'a set' && shownValue(value) === '<<>>'
-    ? ` If ${text} should be a set, start it as {} instead of <<>>.`
+    ? `If ${text} should be a set, start it as {} instead of <<>>.`
     : '';
 
-function adviceForKind({ text, kind, value, declaredAs }: Expression, need: Need): string {
+function adviceForKind(
+  { text, kind, value, declaredAs }: Expression,
+  need: Need,
+  wanted: Kind,
+): string | undefined {
   if (need === 'a set' && (kind === 'a sequence' || kind === 'a function'))
     return `Write DOMAIN ${text} for its ${kind === 'a sequence' ? 'indexes' : 'keys'}, or {${text}[i] : i \\in DOMAIN ${text}} for its values.`;
   if (need === 'a set' && kind === 'an integer')
@@ -142,17 +185,18 @@ function adviceForKind({ text, kind, value, declaredAs }: Expression, need: Need
     return `Select a field, such as ${text}.${fieldsOf(value).find((_, i) => typeof (value as Fcn).values[i] === 'number') ?? 'name'}.`;
   if (need === 'an integer' && kind === 'a model value')
     return 'Model values have no order and no arithmetic. Use integers for these values in the cfg, or test for this value first.';
-  if (need === 'an integer' && kind === 'a set') return `For its size, write Cardinality(${text}).`;
+  if (need === 'an integer' && kind === 'a set')
+    return `If its size is meant, write Cardinality(${text}).`;
   if (need === 'an integer' && kind === 'a sequence')
     return `Write Len(${text}) for its length, or ${text}[i] for an element.`;
   if (need === 'an integer' && kind === 'a function') return `Apply it to a key: ${text}[key].`;
-  return declaredAs === 'variable'
-    ? sourceAdvice({ text, kind }, need)
-    : `Make ${text} ${need}, or guard this expression so that it is evaluated only when it is one.`;
+  return declaredAs === 'variable' ? sourceAdvice({ text, kind }, wanted) : undefined;
 }
 
 function sourceAdvice({ text, kind }: Pick<Expression, 'text' | 'kind'>, need: Kind): string {
   const advice = `If ${text} should be ${need}, correct Init or the last step that changed it.`;
+  if (need === 'a sequence')
+    return `${advice} A sequence is written <<a, b>>, and the empty one <<>>.`;
   if (kind === 'a set' && isFunction(need))
     return `${advice} [S -> T] and [field : S] are sets of values: pick one with \\in, or build one with |->.`;
   if (need !== 'a function') return advice;
@@ -215,6 +259,7 @@ function describeMissingKey(
   if (kind === 'a sequence' && argument.kind === 'an integer') {
     const { length } = (value as Fcn).values;
     const message = `${text} has no index ${key}: ${length === 0 ? 'it is empty' : `its indexes are 1..${length}`}`;
+    if (argument.text === '-1') return [message, `The last element is ${text}[Len(${text})].`];
     if (argument.text === '0') return [message, `Sequences start at index 1: write ${text}[1].`];
     return [
       message,
@@ -229,11 +274,16 @@ function describeMissingKey(
       : `Use one of these fields, add ${isField ? name : 'the field'} where the record is built, or test first which kind of record it is.`;
     return [`${text} has no field ${name}; its fields are ${fields.join(', ')}`, fix];
   }
-  if (isField)
-    return [
-      `${text} is ${kind}, not a record with the field ${name}`,
-      `Select an element first, as in ${text}[key].${name}; or, if ${name} is a key, write ${text}[${name}].`,
-    ];
+  if (isField) {
+    const isInElements =
+      value instanceof Fcn && value.values.some((each) => fieldsOf(each).includes(name));
+    const fix = isInElements
+      ? `Its elements have that field. Select one first: ${text}[key].${name}.`
+      : kind === 'a sequence' && sizeFieldPattern.test(name)
+        ? `For its length, write Len(${text}).`
+        : `A dot takes the name of a field. If ${name} stands for a key, write ${text}[${name}].`;
+    return [`${text} is ${kind}, not a record with the field ${name}`, fix];
+  }
   const message = `${key} is not in the domain of ${text}`;
   if (!(value instanceof Fcn))
     return [message, `Extend the domain in the definition of ${text}, or add a base case.`];
@@ -270,12 +320,12 @@ function explainComparison(failed: FailedExpression): Diagnostic | undefined {
     return failed.error(message, `${only.text} is a set already. Remove the braces around it.`, [
       left,
     ]);
-  const subset = `To say that all its elements are in the set, write ${left.text} \\subseteq ${right.text}. If ${left.text} should be one element, assign it with \\in, not =.`;
+  const subset = `If ${left.text} should be a set of such values, write ${left.text} \\subseteq ${right.text}. ${sourceAdvice(left, elementKind)}`;
   const fix =
-    left.kind === 'a set' && !/^\$SetOf/.test(right.operator)
+    left.kind === 'a set'
       ? subset
       : isFunction(left.kind) && !isFunction(elementKind)
-        ? `Write ${left.text} \\in ${left.kind === 'a sequence' ? `Seq(${right.text})` : `[DOMAIN ${left.text} -> ${right.text}]`}, or test one element, ${left.text}[key].`
+        ? `Write ${left.text} \\in ${left.kind === 'a sequence' ? `Seq(${right.text})` : `[DOMAIN ${left.text} -> ${right.text}]`}, or test one element, ${left.text}[key].${left.kind === 'a sequence' && elementKind === 'a set' ? ' If it should be a set, the empty one is {}.' : ''}`
         : left.declaredAs === 'variable'
           ? `${sourceAdvice(left, elementKind)} Otherwise, correct the set.`
           : mixedKindsAdvice;
@@ -283,7 +333,7 @@ function explainComparison(failed: FailedExpression): Diagnostic | undefined {
 }
 
 export const mixedKindsAdvice =
-  'Use values of one kind. For "no value", use a model value, which can be compared with anything: declare CONSTANT None, and write None = None in the cfg.';
+  'Compare values of one kind. If one of them stands for "no value", use a model value, which can be compared with anything: declare CONSTANT None, and write None = None in the cfg.';
 
 const elementKinds: ReadonlyMap<string, Kind> = new Map([
   ['Nat', 'an integer'],
@@ -315,5 +365,6 @@ function equalityAdvice(left: Expression, right: Expression): string {
   if (quoted) return `Remove the quotes: ${quoted.text.slice(1, -1).toUpperCase()}.`;
   const constant = [left, right].find(({ declaredAs }) => declaredAs === 'constant');
   const other = constant === left ? right : left;
-  return (constant && adviceForSource(constant, other.kind!)) ?? mixedKindsAdvice;
+  const source = constant && adviceForSource(constant, other.kind!);
+  return source ? `${source} Otherwise: ${mixedKindsAdvice}` : mixedKindsAdvice;
 }

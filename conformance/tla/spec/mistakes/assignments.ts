@@ -81,6 +81,15 @@ export class Assignments {
     );
   }
 
+  /** The formulas `variable = e` of Init, or `variable' = e` of Next. */
+  equationsFor(variable: string): XmlElement[] {
+    const formulas = new Set(this.root.body ? [this.root.body] : []);
+    for (const formula of formulas) for (const part of this.#parts(formula)) formulas.add(part);
+    return [...formulas].filter(
+      (each) => this.#name(each) === '=' && this.#targets(each).join() === variable,
+    );
+  }
+
   contradictions(): Contradiction[] {
     const forgotten = this.#variables.flatMap((variable) =>
       this.#gapsOf(variable).flatMap((gap) => {
@@ -286,11 +295,15 @@ export class Assignments {
     }
     const existing = this.#conjuncts(formula).find((each) => this.#name(each) === 'UNCHANGED');
     const listed = existing && this.texts.quote(spanOf(this.syntax.operands(existing)[0]!));
-    const addition = listed
-      ? `Write in line ${spanOf(existing).line}: UNCHANGED <<${listed.replace(/^<<\s*|\s*>>$/g, '')}, ${missing.join(', ')}>>`
-      : this.#name(formula) === 'TRUE'
-        ? `Replace TRUE by: ${unchanged}`
-        : `Add this conjunct ${isWhole ? `after line ${span.endLine}` : `to the branch, which ends in line ${span.endLine}`}: /\\ ${unchanged}`;
+    const tupleName = existing && this.#callee(this.syntax.operands(existing)[0]!);
+    const addition =
+      tupleName?.name === 'vars'
+        ? `Add ${missing.join(', ')} to vars in line ${tupleName.span.line}, if that should list all variables.`
+        : listed
+          ? `Write in line ${spanOf(existing).line}: UNCHANGED <<${listed.replace(/^<<\s*|\s*>>$/g, '')}, ${missing.join(', ')}>>`
+          : this.#name(formula) === 'TRUE'
+            ? `Replace TRUE by: ${unchanged}`
+            : `Add this conjunct ${isWhole ? `after line ${span.endLine}` : `to the branch, which ends in line ${span.endLine}`}: /\\ ${unchanged}`;
     const tested = missing.flatMap((name) =>
       this.#tests(gap, name).map((test) => ({ name, test })),
     );

@@ -25,6 +25,12 @@ export function explainWrongLevel(context: ModelContext): Diagnostic | undefined
     const message = `${temporal.name} is a temporal formula, but an INVARIANT is about one state`;
     return cfgError(context, temporal.name, message, `List it as: PROPERTY ${temporal.name}`);
   }
+  const bound = find([...cfg.constraints, ...cfg.actionConstraints], 3);
+  if (bound) {
+    const message = `${bound.name} is a temporal formula, but a constraint is about one state or step`;
+    const fix = `To check it, write PROPERTY ${bound.name}; to bound the search, name a formula without [] and <>.`;
+    return cfgError(context, bound.name, message, fix);
+  }
   const spec = find([cfg.init, cfg.next], 3);
   if (spec) {
     const message = `${spec.name} is a temporal formula, which INIT and NEXT do not take`;
@@ -49,8 +55,22 @@ export function explainWrongLevel(context: ModelContext): Diagnostic | undefined
       'INIT and NEXT are swapped',
       `Write INIT ${cfg.next} and NEXT ${cfg.init}.`,
     );
+  const step = find(cfg.invariants, 2);
+  if (step && isUsed(context, step)) {
+    const message = `${step.name} is an action of the spec, but an INVARIANT is about one state`;
+    const fix = `Remove ${step.name} from the invariants, or name a formula without primes.`;
+    return cfgError(context, step.name, message, fix);
+  }
   const primed = find([cfg.init, ...cfg.invariants, ...cfg.constraints], 2);
   return primed && explainPrime(context, primed);
+}
+
+/** Whether the definition is part of the model's behaviour. */
+function isUsed({ syntax, cfg }: ModelContext, definition: Definition): boolean {
+  const reached = new Set([syntax.named(cfg.specification ?? cfg.next ?? '')]);
+  for (const each of reached)
+    for (const use of each?.body ? descendants(each.body) : []) reached.add(syntax.operator(use));
+  return reached.has(definition);
 }
 
 function explainPrime(context: ModelContext, definition: Definition): Diagnostic {
@@ -100,9 +120,20 @@ export function explainRejectedCfg(context: ModelContext, message: string): Diag
     if (/^\[ [\w ,]+ \]$/.test(bare))
       return fail('has square brackets', 'A set is written in braces: {a, b}.');
     if (/<<|\[|\(/.test(bare)) return fail('is an expression', expressionAdvice(name));
+    if (/[A-Za-z]\w* [-.]/.test(bare))
+      return fail('has a name with - or .', 'Use only letters, digits and _, or write a string.');
     if (/[\w}] [\w{]/.test(bare)) return fail('lacks a comma', 'Separate the elements by commas.');
     if (/, \}/.test(bare)) return fail('ends with a comma', 'Remove the comma before the }.');
   }
+  const { name } =
+    cfg.constants.find((each) => each.kind === '<-' && each.name === each.value) ?? {};
+  if (name !== undefined && syntax.named(name)?.kind === 'constant')
+    return cfgError(
+      context,
+      name,
+      `${name} is replaced by itself`,
+      `For a model value, write ${name} = ${name}.`,
+    );
   const { symmetry, specification } = cfg;
   if (symmetry !== undefined && syntax.named(symmetry)?.kind === 'constant') {
     const fix = `Extend TLC, define Symmetry == Permutations(${symmetry}) in the spec, and write SYMMETRY Symmetry.`;

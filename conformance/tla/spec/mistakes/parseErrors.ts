@@ -21,8 +21,8 @@ import {
 import { explainSemanticError } from './semanticErrors.ts';
 import type { SpecTexts } from './specTexts.ts';
 import { explainSyntaxError, type ErrorSite } from './syntaxErrors.ts';
-import { counterparts, standardModules } from './vocabulary.ts';
 import { isInAlgorithm } from '../../modules/origin.ts';
+import { counterparts, standardModuleOf, standardModules } from './vocabulary.ts';
 
 interface ParseProblem {
   readonly message: string;
@@ -64,12 +64,11 @@ export function diagnoseParseError(
   const site = errorSite(module, token, message, texts);
   if (!/Encountered|Precedence conflict|Was expecting|properly indented/.test(message))
     return explainSemanticError(site) ?? module.error(token, message, advice);
-  const fix = 'Look for the mistake at this token or just before it.';
   return (
     explainIncompleteExpression(module, token) ??
     explainShortFooter(module) ??
     explainSyntaxError(site) ?? {
-      ...module.error(token, `${token.text} is not expected here`, fix),
+      ...module.error(token, `${token.text} is not expected here`),
       notes: [`SANY: ${message}`],
     }
   );
@@ -137,6 +136,9 @@ function explainCharacter(
     return module.error(token, 'strings take plain double quotes', `Write: ${line}`);
   }
   if (token.text === ';') {
+    const open = module.opener(token);
+    if (open !== undefined && open.text !== '(' && !module.startsLine(module.after(token) ?? token))
+      return module.replace(token, 'elements and fields are separated by commas', ',');
     const fix = 'Remove it. Formulas are joined by /\\, and a definition needs no terminator.';
     return module.error(token, 'TLA+ has no semicolons', fix);
   }
@@ -168,7 +170,9 @@ function explainModuleError(message: string, texts: SpecTexts): Diagnostic | und
   const use = module?.listed('EXTENDS', 'INSTANCE').find(({ text }) => text === missing);
   if (module && use) {
     const siblings = texts.siblings().filter((each) => each !== importer);
-    const similar = closestName(use.text, [...standardModules, ...siblings]);
+    const similar =
+      closestName(use.text, [...standardModules, ...siblings]) ??
+      (/^Sets?$/.test(use.text) ? 'FiniteSets' : standardModuleOf(use.text));
     const hint = missingModuleHint(message)!;
     const isUnknown = hint.startsWith('Put ');
     const fix =

@@ -4,7 +4,13 @@ import { isUntranslated } from '../../modules/pluscal.ts';
 import { missingModuleHint } from '../../tlc/missingModule.ts';
 import { closestName } from '../../../base/text/closestName.ts';
 import { between, declarationKeywords, keywords, type Token } from './moduleText.ts';
-import { explainForeignToken, explainSquareBrackets, type ErrorSite } from './syntaxErrors.ts';
+import { explainForeignForm, isField } from './foreignForms.ts';
+import {
+  explainForeignComment,
+  explainForeignToken,
+  explainSquareBrackets,
+  type ErrorSite,
+} from './syntaxErrors.ts';
 import { commonDefinitions, standardModuleOf, standardNames } from './vocabulary.ts';
 
 export function explainSemanticError(site: ErrorSite): Diagnostic | undefined {
@@ -33,7 +39,16 @@ function explainUnknownName(site: ErrorSite, name: string): Diagnostic {
   const shown = name === '-.' ? 'the minus sign of a negative number' : name;
   const undefinedError = (fix: string): Diagnostic =>
     module.error(token, `${shown} is not defined`, fix);
-  const misplaced = explainMisplacedDefinition(site, name);
+  // Some foreign text parses, as `# comment` does after an expression.
+  const line = module.tokens.filter((each) => each.line === token.line);
+  const misplaced =
+    (line[0]!.column === 1 ? explainForeignComment(module, [line[0]!], () => false) : undefined) ??
+    explainForeignForm(
+      module,
+      line.filter(({ text }) => /^(,|\/\\|->)$/.test(text)),
+      token,
+    ) ??
+    explainMisplacedDefinition(site, name);
   if (misplaced !== undefined) return misplaced;
   const standardModule = standardModuleOf(name);
   if (standardModule !== undefined) {
@@ -57,6 +72,25 @@ function explainUnknownName(site: ErrorSite, name: string): Diagnostic {
   const bar = module.unitAt(token).find((each) => each.text === '|' && each.line === token.line);
   const comprehension = bar && explainForeignToken(module, bar);
   if (comprehension !== undefined) return comprehension;
+  if (name === '**')
+    return module.replace(between(token, module.after(token)!), 'a power is written with ^', '^');
+  if (!/^\w/.test(name)) return module.error(token, `the operator ${name} is not defined`);
+  const [open, callee] = [module.after(token, -1), module.after(token, -2)];
+  if (arrow?.text === '\\in' && open?.text === '(' && defined.has(callee!.text))
+    return undefinedError(
+      `An argument does not bind a name. Write \\E ${name} \\in … : ${callee!.text}(${name}).`,
+    );
+  if (
+    open?.text === '[' &&
+    arrow?.text === ']' &&
+    isField(module, name) &&
+    !module.localNames(token).includes(name)
+  )
+    return module.replace(
+      between(open, arrow),
+      `${name} is a field, which is selected with a dot`,
+      `.${name}`,
+    );
   if (module.localNames(token).includes(name)) {
     const fix = `A bound name is visible only in the body of its quantifier, which ends at the next bullet in the same column or further left. Indent this line under the quantifier, or bind ${name} here too.`;
     return module.error(token, `${name} is used outside the expression that binds it`, fix);
@@ -94,7 +128,7 @@ function adviceForNewName({ module, token }: ErrorSite, name: string): string {
   const open = module.opener(token);
   const isArgument = open !== undefined && /^[([]$/.test(open.text);
   return isArgument && name.length < 3
-    ? `Bind it (\\E ${name} \\in S : …), or make it a parameter of ${module.unitAt(token)[0]!.text}.`
+    ? `Bind it (\\E ${name} \\in S : …), or make it a parameter of ${module.unitAt(token)[0]!.text}. If it is a model value of the cfg, declare CONSTANT ${name}, and write ${name} = ${name} there.`
     : `Declare it under CONSTANTS or VARIABLES, define it above this line, or bind it with \\E or as a parameter. If it is a string, write "${name}".`;
 }
 

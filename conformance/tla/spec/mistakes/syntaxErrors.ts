@@ -6,6 +6,7 @@
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { sectionOf } from '../../tlc/cfgSections.ts';
 import { closestName } from '../../../base/text/closestName.ts';
+import { explainForeignForm } from './foreignForms.ts';
 import {
   between,
   closerOf,
@@ -69,7 +70,14 @@ export function explainSyntaxError(site: ErrorSite): Diagnostic | undefined {
 const count = (tokens: readonly Token[], text: string | undefined): number =>
   tokens.filter((each) => each.text === text).length;
 
-const foreignComment: Rule = ({ module, nearby, isKnown }) => {
+const foreignComment: Rule = ({ module, nearby, isKnown }) =>
+  explainForeignComment(module, nearby, isKnown);
+
+export function explainForeignComment(
+  module: ModuleText,
+  nearby: readonly Token[],
+  isKnown: (token: Token) => boolean,
+): Diagnostic | undefined {
   const start = nearby.find((each) => {
     if (isKnown(each)) return false;
     if (/^(\/\/|\/\*|--)$/.test(each.text)) return true;
@@ -83,7 +91,7 @@ const foreignComment: Rule = ({ module, nearby, isKnown }) => {
   if (/^\/[*\\]$/.test(start.text))
     return module.error(start, message, 'Write (* … *) around a comment, or \\* before it.');
   return module.replace(start, message, '\\*');
-};
+}
 
 const singleQuotes: Rule = ({ module, nearby }) => {
   const open = nearby.find((each) => each.text === "'" && !endsOperand(module.after(each, -1)));
@@ -136,11 +144,6 @@ const foreignOperator: Rule = ({ module, nearby, isKnown }) => {
 
 const tupleSyntax: Rule = ({ module, token, previous, nearby }) => {
   const message = 'a tuple or sequence is written <<a, b>>';
-  if (module.after(previous, -1)?.text === '.' && token.text === '(') {
-    const [receiver, name] = [module.after(previous, -2), previous.text];
-    if (isName(previous) && receiver)
-      return module.error(previous, 'TLA+ has no methods', `Write ${name}(${receiver.text}, …).`);
-  }
   if (token.text === '<>' && /^(=|#|\/=)$/.test(previous.text))
     return module.replace(token, 'the empty sequence is <<>>', '<<>>');
   const angle = nearby.find((each) => each.text === '<' && !endsOperand(module.after(each, -1)));
@@ -166,6 +169,16 @@ const implicationArrow: Rule = ({ module, token, unit }) => {
   const hasOtherUse =
     module.opener(token)?.text === '[' || unit.some(({ text }) => text === 'CASE');
   if (token.text !== '->' || hasOtherUse) return undefined;
+  const [isMember, rest] = [
+    module.after(token, -2)?.text === '\\in',
+    unit.filter((each) => each.line === token.line && each.index > token.index),
+  ];
+  if (isMember && !rest.some(({ text }) => /^([=#<>~]|[<>/]=|\\(not)?in)$/.test(text)))
+    return module.error(
+      token,
+      '-> stands only inside square brackets or a CASE',
+      'Write [S -> T] for a set of functions, or => for "implies".',
+    );
   return module.replace(token, '"implies" is written => in TLA+', '=>');
 };
 
@@ -190,6 +203,8 @@ export function explainForeignToken(
   const touchesNext = next?.line === token.line && next.column === token.endColumn + 1;
   if (text === '/' && touchesNext && /^(A|E|in|notin|union|subseteq)$/.test(next.text))
     return module.replace(token, `this operator starts with a backslash: \\${next.text}`, '\\');
+  if (text === '/' && next?.text === '{')
+    return module.replace(token, 'the difference of sets is written with a backslash', '\\');
   if (text === '/' && next?.text === '\\')
     return module.replace(between(token, next), '/\\ is written without a space', '/\\');
   if (text === '!' && before?.text === '=' && before.endColumn + 1 === token.column)
@@ -229,7 +244,11 @@ function explainAssignment(module: ModuleText, token: Token): Diagnostic {
   const isPrimed = module.after(token, -1)?.text === "'";
   const target = module.after(token, isPrimed ? -2 : -1);
   if (module.unitAt(token).some((each) => each.text === 'EXCEPT') && module.opener(token))
-    return module.replace(token, `EXCEPT takes =, not ${text}`, '=');
+    return module.replace(
+      token,
+      `EXCEPT takes =, not ${text}`,
+      text === ':=' ? '=' : `= @ ${text[0]}${text === '++' ? ' 1' : ''}`,
+    );
   const message = `TLA+ has no ${text}: an action states the next value of x as x' = …`;
   if (!isName(target))
     return module.error(
@@ -300,10 +319,9 @@ const doubleEquals: Rule = ({ module, token, declared }) => {
   const first = line[0]!;
   const isOwnSign = line.find(({ text }) => text === '==') === sign;
   if (isOwnSign && isName(first) && !declared.has(first.text) && first.column <= module.margin) {
-    const params = line.slice(1, line.indexOf(sign));
-    if (params[0]?.text !== '[' && !params.some(({ text }) => text === '\\in')) return undefined;
-    const fix = `Write ${first.text}(a, b) == …, and choose the values where it is used: \\E a \\in S : ${first.text}(a, …).`;
-    return module.error(first, 'the parameters of an operator are plain names in parentheses', fix);
+    if (line[1]?.text !== '[') return undefined;
+    const fix = `Write ${first.text}(a, b) == … for an operator, or ${first.text}[a \\in S] == … for a function.`;
+    return module.error(first, 'the parameters of an operator are in parentheses', fix);
   }
   const head = module.heads.find((each) => each.sign === sign);
   const introducer = head && module.after(head.name, -1);
@@ -361,7 +379,8 @@ const exceptSyntax: Rule = ({ module, token, previous }) => {
   if (/^(EXCEPT|,|!)$/.test(previous.text))
     return module.error(token, forms, 'Use ![key] for a function, and !.field for a record.');
   if (token.text === "'") return module.replace(token, 'the key of an EXCEPT takes no prime', '');
-  if (/^(\|->|->|<-|:|==)$/.test(token.text))
+  const change = inside.slice(inside.findLastIndex(({ text }) => text === '!'));
+  if (/^(\|->|->|<-|:|==)$/.test(token.text) && !change.some(({ text }) => text === '='))
     return module.replace(token, `EXCEPT takes =, not ${token.text}`, '=');
   return undefined;
 };
@@ -545,7 +564,7 @@ const leftOfBullet: Rule = ({ module, token, unit }) => {
   return module.error(token, message, `Indent it beyond column ${bullet.column}.`);
 };
 
-const missingSeparator: Rule = ({ module, token, previous, unit }) => {
+const missingSeparator: Rule = ({ module, token, previous, unit, isKnown }) => {
   const before = unit.filter(({ index }) => index < token.index);
   if (token.text === ',' && module.opener(token) === undefined) {
     if (module.after(previous, -1)?.text === 'UNCHANGED') {
@@ -572,6 +591,14 @@ const missingSeparator: Rule = ({ module, token, previous, unit }) => {
     : [];
   if (open?.text === '{' && count(inside, '\\in') > 0 && count(inside, ':') === 0)
     return module.replace(token, `a colon is missing ${gap}`, `: ${token.text}`);
+  const following = module.after(token);
+  if (
+    isName(token) &&
+    !isKnown(token) &&
+    startsOperand(following) &&
+    following!.line === previous.line
+  )
+    return module.error(token, `${token.text} is not an operator of TLA+`);
   const isBound =
     module.after(token)?.text === '\\in' &&
     module.after(previous, -1)?.text === '\\in' &&
@@ -595,6 +622,7 @@ const missingSeparator: Rule = ({ module, token, previous, unit }) => {
 
 const rules: readonly Rule[] = [
   foreignComment,
+  ({ module, nearby, token }) => explainForeignForm(module, nearby, token),
   singleQuotes,
   tupleSyntax,
   definitionHead,

@@ -26,7 +26,7 @@ export const counterparts: ReadonlyMap<string, string> = new Map(
   pairs(
     String.raw`&& /\; & /\; and /\; AND /\; || \/; | \/; or \/; OR \/; not ~; NOT ~; != #; ~= #;
     === =; ==> =>; implies =>; mod %; div \div; / \div; true TRUE; True TRUE; false FALSE;
-    False FALSE; forall \A; exists \E; FORALL \A; EXISTS \E; ... ..; \subset \subseteq; \and /\; \or \/; \not ~; \neq #; \ne #;
+    False FALSE; always []; eventually <>; Always []; Eventually <>; forall \A; exists \E; FORALL \A; EXISTS \E; ... ..; \subset \subseteq; \and /\; \or \/; \not ~; \neq #; \ne #;
     \le <=; \ge >=; \implies =>; \rightarrow ->; \mapsto |->; \emptyset {}; \mod %; \wedge /\;
     \vee \/; \setminus \; union \union; intersect \intersect; notin \notin; subseteq \subseteq;
     Bool BOOLEAN; Boolean BOOLEAN; BOOL BOOLEAN; String STRING; Integer Int; INTEGER Int;
@@ -58,6 +58,21 @@ export const correctedOperator = (word: string): string | undefined =>
     : (counterparts.get(word) ??
       (/^\\[ae]$/.test(word) ? word.toUpperCase() : undefined) ??
       (word.length > 3 ? closestName(word, backslashOperators) : undefined));
+
+/** What stands for a method of a collection, which is `$`. */
+export const methodCounterparts: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    'push append enqueue': "$' = Append($, element)",
+    'add insert': "$' = $ \\union {element} for a set, or $' = Append($, element) for a sequence",
+    'remove delete': "$' = $ \\ {element} for a set",
+    'contains includes has': 'element \\in $ for a set',
+    'size length len count': 'Cardinality($) for a set, or Len($) for a sequence',
+    'isempty empty': '$ = {} for a set, or $ = <<>> for a sequence',
+    'shift dequeue head tail': 'Head($) for the first element, and Tail($) for the others',
+    keys: 'DOMAIN $',
+    get: '$[key]',
+  }).flatMap(([names, text]) => names.split(' ').map((name) => [name, text] as const)),
+);
 
 /** Operators that many specs define, and that newcomers expect to be predefined. */
 export const commonDefinitions: ReadonlyMap<string, string> = new Map([

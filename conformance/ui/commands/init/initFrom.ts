@@ -8,7 +8,12 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path';
 import { readModels } from '../../../project/config/manifests.ts';
-import { librariesOf, projectRoot, specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
+import {
+  librariesOf,
+  projectRoot,
+  specFiles,
+  type SpecFiles,
+} from '../../../project/config/specFiles.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { configNames } from '../../../base/io/configNames.ts';
 import { specClosure } from '../../../tla/modules/specClosure.ts';

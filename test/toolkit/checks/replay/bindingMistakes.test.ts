@@ -83,17 +83,29 @@ describe('a binding that cannot work', () => {
 
 describe('a failure that the binding causes', () => {
   it.each([
-    ['write (state, { c }) =>', withTake((s: State, c: unknown) => s.owner === c ? s : undefined)],
+    [
+      'write (state, { c }) =>',
+      withTake((s: State, c: unknown) => (s.owner === c ? s : undefined)),
+    ],
     ['as one value', withTake((s: State, c: unknown) => take(s, { c: String(c) }))],
     ['reads `client` from', withTake((s: State, { client }: Args) => take(s, { c: client }))],
-    ['`choices` has no entry', withTake((s: State, { c }: Args, m: Args) => take(s, { c: m['to'] ?? c }))],
+    [
+      '`choices` has no entry',
+      withTake((s: State, { c }: Args, m: Args) => take(s, { c: m['to'] ?? c })),
+    ],
     ['Take returned null', withTake((s: State, args: Args) => take(s, args) ?? null)],
     ['returned its input', withTake((s: State, args: Args) => take(s, args) ?? s)],
-    ['must return undefined, so catch', withTake((s: State, args: Args) => take(s, args) ?? fail())],
+    [
+      'must return undefined, so catch',
+      withTake((s: State, args: Args) => take(s, args) ?? fail()),
+    ],
     ['an object without owner', withTake((s: State, args: Args) => take(s, args) && { seen: [] })],
     ['has a `return`', withTake((s: State, args: Args) => void take(s, args))],
     ['a changed copy', withTake((s: State, { c }: Args) => Object.assign(s, { owner: c }))],
-    ['a new state, which is ignored', withTake((s: State, args: Args) => take(s, args) ?? false, running)],
+    [
+      'a new state, which is ignored',
+      withTake((s: State, args: Args) => take(s, args) ?? false, running),
+    ],
     ['reads `clients` from the constants', { ...pure, init: ({ clients }: Args) => clients }],
     ['[...Clients]', { ...pure, init: ({ Clients }: { Clients: [] }) => Clients.map(init) }],
     ['init returned undefined', { ...pure, init: () => undefined }],

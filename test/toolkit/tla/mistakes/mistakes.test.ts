@@ -33,6 +33,7 @@ import {
   cfg,
   cfgMistakes,
   evaluationMistakes,
+  lookalikeMistakes,
   parseMistakes,
   spec,
   undoneMistakes,
@@ -163,6 +164,30 @@ describe.skipIf(!hasJava)('a model that cannot be checked', () => {
   it.each(cfgMistakes)('gets advice if the cfg has %j as %j', async (from, to, place, fix) => {
     const { file = '', line, ...rest } = (await check(seed(noEdit, [from, to]))).tlc.diagnostic!;
     expect([`${basename(file)}:${line}`, rest.fix]).toEqual([place, expect.stringContaining(fix)]);
+  });
+
+  it.each(lookalikeMistakes)('gets a warning if %j is written %j', async (from, to, line, fix) => {
+    const { lints } = await check(seed([from, to]));
+    expect(lints).toContainEqual(
+      expect.objectContaining({ line, fix: expect.stringContaining(fix) }),
+    );
+  });
+
+  it('names the specification whose fairness INIT and NEXT leave out', async () => {
+    const property: Edit = ['queue = <<>> \\/ served # {}', 'queue = <<>>'];
+    const { lints } = await check(
+      seed(property, ['SPECIFICATION Spec', 'INIT Init NEXT Next PROPERTY Progress']),
+    );
+    expect(lints).toMatchObject([
+      { fix: 'Replace INIT and NEXT in the cfg with SPECIFICATION Spec.' },
+    ]);
+  });
+
+  it('does not relate the components of a tuple to one another', async () => {
+    const tuple = '\\A c \\in Clients : <<c, "a">> # <<c, status[c]>>';
+    expect((await check(seed(['Cardinality(served) <= 2', tuple]))).lints).not.toContainEqual(
+      expect.objectContaining({ message: expect.stringContaining('model value') }),
+    );
   });
 
   it('has no diagnostic and no warning without a mistake', async () => {

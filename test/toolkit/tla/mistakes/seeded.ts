@@ -134,6 +134,13 @@ export const undoneMistakes: readonly Edit[] = [
   ['\\/ Serve', '\\/ Serv'],
   ['/\\ total = 0', "/\\ total' = 0"],
   ['[][Next]_vars', 'Next'],
+  ['queue # <<>>', 'queue !== <<>>'],
+  ['queue # <<>>', 'queue is not <<>>'],
+  ['order.amount', 'order->amount'],
+  ['order.amount', 'order[amount]'],
+  ['c, amount |-> 1', 'c; amount |-> 1'],
+  ["queue' = Tail", "'queue = Tail"],
+  ['Order(c) ==', 'def Order(c) =='],
 ];
 
 export const parseMistakes: readonly Advised<number>[] = [
@@ -206,6 +213,15 @@ export const parseMistakes: readonly Advised<number>[] = [
     'vars == <<queue, status, served, total>>',
   ],
   ['Join(c) ==', 'Join(c \\in Clients) ==', 15, 'Join(a, b) =='],
+  ['Join(c) ==', 'Join(c : Clients) ==', 15, 'Join(a, b) =='],
+  ['[client |-> c, amount |-> 1]', '{"client": c, "amount": 1}', 8, '[client |-> value'],
+  ['[c \\in Clients |-> "idle"]', '["idle" for c in Clients]', 11, '[x \\in S |-> e]'],
+  ['{order.client}', '{c : c \\in Clients, c = order.client}', 24, 'to filter'],
+  ["queue' = Append(queue, Order(c))", 'queue.push(c)', 17, "queue' = Append(queue, element)"],
+  ['![c] = "waiting"', '![c] += 1', 18, '![c] = @ + 1'],
+  ['![c] = "waiting"', '![c] = "waiting" /\\ ![c] = "idle"', 18, ', ![c] = "idle"'],
+  ['[Clients -> {"idle", "waiting"}]', 'Clients -> STRING', 33, '[S -> T]'],
+  ['Init ==', '# start\nInit ==', 10, '\\* start'],
 ];
 
 export const evaluationMistakes: readonly Advised<number>[] = [
@@ -303,6 +319,9 @@ export const evaluationMistakes: readonly Advised<number>[] = [
   ],
   ['Next == \\/ \\E c', 'Next == \\/ \\A c', 28, 'Write \\E'],
   ['total \\in 0..3', 'total \\in {0..3}', 35, 'Remove the braces'],
+  ['/\\ total = 0', '/\\ total = 0..1', 35, 'write there: total \\in 0..1'],
+  ['Len(queue) < Max', 'queue.length < Max', 16, 'Len(queue)'],
+  ['Len(queue) < Max', 'Max => Len(queue)', 16, '>='],
 ];
 
 export const cfgMistakes: readonly Advised<string>[] = [
@@ -314,7 +333,7 @@ export const cfgMistakes: readonly Advised<string>[] = [
   ['Max = 2', 'Max == 2', 'Shop.cfg:4', 'single ='],
   ['Max = 2', 'Max = 1 + 1', 'Shop.cfg:4', 'Max <- MaxValue'],
   ['{a, b}', '2', 'Shop.tla:11', 'Clients = {a, b}'],
-  ['{a, b}', '{a, b', 'Shop.cfg:5', 'add the }'],
+  ['{a, b}', '{a, b', 'Shop.cfg:3', 'add the }'],
   ['INVARIANTS', 'INVARIENTS', 'Shop.cfg:5', 'Write INVARIANTS'],
   ['TypeOK', 'TypeOk', 'Shop.cfg:5', 'TypeOK?'],
   ['SPECIFICATION Spec', 'INIT Init', 'Shop.cfg:1', 'NEXT Next'],
@@ -324,4 +343,24 @@ export const cfgMistakes: readonly Advised<string>[] = [
   ['Bounded', 'Bounded\n// done', 'Shop.cfg:6', '\\*'],
   ['CONSTANTS\n', '', 'Shop.cfg:2', 'write CONSTANT before Clients'],
   ['{a, b}', '{a b}', 'Shop.cfg:3', 'commas'],
+  ['{a, b}', '"a", "b"', 'Shop.cfg:3', 'Clients = {"a", "b"}'],
+  ['Clients = {a, b}', 'Clients <- {a, b}', 'Shop.cfg:3', 'write Clients = …'],
+  ['Clients = {a, b}', 'Clients =', 'Shop.cfg:3', 'Give it a value'],
+  ['Max = 2', 'Max = 2.5', 'Shop.cfg:4', 'no fractions'],
+  ['SPECIFICATION Spec', 'SPECIFICATION', 'Shop.cfg:1', 'after SPECIFICATION'],
+  ['TypeOK Bounded', 'TypeOK /\\ Bounded', 'Shop.cfg:5', ': TypeOK Bounded'],
+  ['TypeOK Bounded', 'Inv', 'Shop.cfg:5', 'define it in the spec'],
+  ['TypeOK Bounded', 'Serve', 'Shop.cfg:5', 'Remove Serve from the invariants'],
+  ['Bounded', 'Bounded\nFAIRNESS Serve', 'Shop.cfg:6', 'WF_vars'],
+];
+
+/** Mistakes that are valid TLA+, and get a warning. */
+export const lookalikeMistakes: readonly Advised<number>[] = [
+  ['\\E c \\in Clients', '\\E c \\in {Clients}', 28, 'remove the braces'],
+  ['[c \\in Clients |-> "idle"]', '[Clients |-> "idle"]', 11, '[x \\in Clients |-> "idle"]'],
+  ['![c] = "waiting"', '!.c = "waiting"', 18, '[c] instead of .c'],
+  ['Append(queue, Order(c))', '[queue EXCEPT ![Len(queue) + 1] = c]', 17, 'Append(queue,'],
+  ['Len(queue) < Max', "Max' = 1", 16, 'under VARIABLES'],
+  ['Cardinality(served) <= 2', '\\A a, b \\in served : a # b', 36, 'write =>'],
+  ['<<queue, status, served, total>>', '<<queue, status, total>>', 5, 'Add served to vars'],
 ];

@@ -46,7 +46,7 @@ CHECK_DEADLOCK FALSE
     ['INIT A\nINIT B', 'INIT is given twice', 2, 1],
     ['CONSTANT\nN 3', 'not by = or <-', 2, 1],
     ['CHECK_DEADLOCK maybe', 'TRUE or FALSE', 1, 1],
-    ['CONSTANT N = {1, 2', 'ends too early', 1, 18],
+    ['CONSTANT N = {1, 2', 'never closed', 1, 14],
     ['INVARIANT 3+', 'not a valid name', 1, 11],
   ])('rejects %j with its location', (text, message, line, column) => {
     expect(() => parseCfg(text, 'M.cfg')).toThrow(
