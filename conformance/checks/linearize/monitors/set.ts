@@ -18,7 +18,7 @@ import type { Partition } from '../model.ts';
 import { sortByTimeYielding } from '../search/partition.ts';
 import { noRow, phantom, violation } from './decision.ts';
 import type { Decision, ElementViolation, Wording } from './decision.ts';
-import { groupByElement, insertionWitness } from './setElements.ts';
+import { groupByElement, insertionWitness, memberUntil } from './setElements.ts';
 import type { Element, Read, SetHistory } from './setElements.ts';
 import { linearizeSet } from './setOrder.ts';
 
@@ -59,12 +59,6 @@ function checkElement(columns: Columns, element: Element): ElementViolation | un
   const until = memberUntil(columns, element);
   const miss = misses?.find((row) => invoke[row]! > end[witness]! && end[row]! < until);
   return miss === undefined ? undefined : missed(columns, element, miss);
-}
-
-/** The time before which the element cannot have been removed. */
-function memberUntil({ invoke }: Columns, { remove, lastSeen }: Element): number {
-  if (remove === noRow) return Infinity;
-  return Math.max(invoke[remove]!, lastSeen === noRow ? -Infinity : invoke[lastSeen]!);
 }
 
 /** `miss` did not find the element while it certainly was a member, and nor `others` more. */

@@ -133,3 +133,9 @@ function mustPrecedeAdd(columns: Columns, element: Element, removal: number): bo
 export function insertionWitness({ end }: Columns, { add, firstSeen }: Element): number {
   return firstSeen !== noRow && end[firstSeen]! < end[add]! ? firstSeen : add;
 }
+
+/** The time before which the element cannot have been removed. */
+export function memberUntil({ invoke }: Columns, { remove, lastSeen }: Element): number {
+  if (remove === noRow) return Infinity;
+  return Math.max(invoke[remove]!, lastSeen === noRow ? -Infinity : invoke[lastSeen]!);
+}

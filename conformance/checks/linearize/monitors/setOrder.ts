@@ -13,6 +13,7 @@ import type { Columns } from '../columns.ts';
 import { slowYieldMask, type Coroutine } from '../coroutine.ts';
 import type { Partition } from '../model.ts';
 import { nameAt, noRow, resultAt } from './decision.ts';
+import { insertionWitness, memberUntil } from './setElements.ts';
 import type { Element, Read, SetHistory } from './setElements.ts';
 
 export function* linearizeSet(
@@ -50,6 +51,8 @@ class Sweep {
   readonly #removed = new Set<Element>();
   /** The pending queries of single elements, which wait for the element's next change. */
   readonly #waiting = new Map<Element, number[]>();
+  /** The elements whose next change waits for the reads that are being placed. */
+  readonly #changing = new Set<Element>();
   /** Smallest first. */
   #reads: PendingRead[] = [];
   /** The pending calls of `size` and `empty`. */
@@ -114,18 +117,14 @@ class Sweep {
     return this.#members.has(element) || this.#removed.has(element);
   }
 
-  #isCalledBy(row: number, time: number): boolean {
-    return row !== noRow && this.#columns.invoke[row]! <= time;
-  }
-
   #add(element: Element): void {
     if (this.#wasAdded(element) || element.add === noRow) return;
+    this.#changing.add(element);
     for (const read of this.#reads) {
       if (read.members.has(element)) continue;
-      // A read that lacks the element may also follow its removal.
-      const canWait = this.#isCalledBy(element.remove, this.#columns.end[read.row]!);
-      if (!canWait || this.#isReachable(read)) this.#placeRead(read);
+      if (!this.#canFollowRemoval(read, element) || this.#canGoNow(read)) this.#placeRead(read);
     }
+    this.#changing.delete(element);
     if (this.#wasAdded(element)) return;
     this.#members.add(element);
     this.#placeChange(element, element.add);
@@ -134,21 +133,55 @@ class Sweep {
   #remove(element: Element): void {
     if (this.#removed.has(element) || element.remove === noRow) return;
     this.#add(element);
+    this.#changing.add(element);
     for (const read of this.#reads) if (read.members.has(element)) this.#placeRead(read);
+    this.#changing.delete(element);
     if (!this.#members.delete(element)) return;
     this.#removed.add(element);
     this.#placeChange(element, element.remove);
   }
 
-  /** Whether the changes that the read needs have been called, and harm no other query. */
-  #isReachable({ members }: PendingRead): boolean {
-    const isCalled = (row: number): boolean => this.#isCalledBy(row, this.#now);
-    for (const each of members) if (!this.#members.has(each) && !isCalled(each.add)) return false;
+  /**
+   * Whether the changes that the read needs are possible now, and so are the other reads that must
+   * precede those changes. `visited` holds the reads that this question has already reached.
+   */
+  #canGoNow(read: PendingRead, visited = new Set<PendingRead>()): boolean {
+    if (visited.has(read)) return true;
+    if (read.isBeingPlaced || visited.size === depthMax) return false;
+    visited.add(read);
+    const canChange = (element: Element, precedes: (other: PendingRead) => boolean): boolean =>
+      !this.#changing.has(element) &&
+      this.#reads.every((other) => !precedes(other) || this.#canGoNow(other, visited));
+    for (const each of read.members) {
+      if (this.#members.has(each)) continue;
+      const precedes = (other: PendingRead): boolean =>
+        !other.members.has(each) && !this.#canFollowRemoval(other, each);
+      if (!this.#canAdd(each) || !canChange(each, precedes)) return false;
+    }
     for (const each of this.#members) {
-      if (members.has(each)) continue;
-      const isNeeded = this.#reads.some((other) => other.isBeingPlaced && other.members.has(each));
-      const isSeenLater = each.lastSeen !== noRow && !isCalled(each.lastSeen);
-      if (!isCalled(each.remove) || isNeeded || isSeenLater) return false;
+      if (read.members.has(each)) continue;
+      if (memberUntil(this.#columns, each) > this.#now) return false;
+      if (!canChange(each, (other) => other.members.has(each))) return false;
+    }
+    return true;
+  }
+
+  #canFollowRemoval({ row }: PendingRead, element: Element): boolean {
+    return memberUntil(this.#columns, element) <= this.#columns.end[row]!;
+  }
+
+  /** Whether the add has been called, and no query that must precede it is called later. */
+  #canAdd(element: Element): boolean {
+    const { invoke, end } = this.#columns;
+    if (invoke[element.add]! > this.#now) return false;
+    const until = memberUntil(this.#columns, element);
+    const mustPrecede = (row: number): boolean => invoke[row]! > this.#now && end[row]! < until;
+    if (element.misses?.some(mustPrecede) === true) return false;
+    const addedBy = end[insertionWitness(this.#columns, element)]!;
+    for (let at = this.#readCount; at < this.#history.reads.length; at += 1) {
+      const { row, members } = this.#history.reads[at]!;
+      if (invoke[row]! > addedBy) break;
+      if (mustPrecede(row) && !members.includes(element)) return false;
     }
     return true;
   }

@@ -586,7 +586,8 @@ it('refuses a misspelled level or guarantee', () => {
 });
 
 describe('a violation survives', () => {
-  const lostElement = calls(['add', 1], ['add', 2], ['read', null, [1]]);
+  // The repeated add makes this history need the search, and so an explanation.
+  const lostElement = calls(['add', 1], ['add', 2], ['add', 2], ['read', null, [1]]);
 
   it('an explanation that runs out of time', () => {
     const result = checkLinearizable(lostElement, set, { limitMs: 0 });
@@ -630,6 +631,8 @@ describe('bisim linearize', () => {
         null,
         { process: n, invoke: 0, return: 1 },
       ]),
+      // A repeated value needs the search.
+      ['enqueue', 0],
       ['dequeue', null, 'never'],
     );
     const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
