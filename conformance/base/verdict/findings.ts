@@ -59,6 +59,8 @@ export interface Gap {
   readonly subject?: string | undefined;
   /** The action, rule, field or other item that it concerns. It explains an unchecked claim of that name. */
   readonly name?: string | undefined;
+  /** The action that calls the handler `name`, if the gap concerns all of it. It is accepted by this name too. */
+  readonly group?: string | undefined;
   /** How often it occurred. */
   readonly count: number;
   readonly text: string;

@@ -187,9 +187,10 @@ export async function isCached(files: ModelFiles, options: CheckOptions): Promis
 }
 
 export const counterexampleSteps = ({ trace = [] }: Pick<TlcResult, 'trace'>): CheckStep[] =>
-  trace.map(({ action, args, state }, index) => ({
+  trace.map(({ action, args, handler, state }, index) => ({
     action: action ?? (index === 0 ? 'Init' : 'Next'),
     ...(args && { args }),
+    ...(handler && { handler }),
     state,
   }));
 

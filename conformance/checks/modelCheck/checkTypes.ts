@@ -154,7 +154,7 @@ export interface SharedGap {
   readonly names: readonly string[];
 }
 
-export type CheckStep = Pick<TlcTraceStep, 'args' | 'state'> & { readonly action: string };
+export type CheckStep = Pick<TlcTraceStep, 'args' | 'handler' | 'state'> & { readonly action: string };
 
 export interface ModelResult
   extends

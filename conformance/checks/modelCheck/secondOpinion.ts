@@ -255,7 +255,10 @@ class SecondOpinionSearch {
   #withCoverage({ outcome, tasks }: TlcRun): SearchOutcome {
     const run = this.#engineRun!;
     const { coverage } = run.error ? run.counts : run.outcome.tlc;
-    return tasks.coverage ? outcome : { ...outcome, tlc: { ...outcome.tlc, coverage } };
+    if (!tasks.coverage) return { ...outcome, tlc: { ...outcome.tlc, coverage } };
+    // Only the engine counts message handlers separately.
+    const isComplete = !run.error && coverage.length > 0 && outcome.tlc.verdict === 'ok';
+    return isComplete ? { ...outcome, actionCounts: coverage } : outcome;
   }
 
   /** TLC's failure stands, because it comes with its own evidence. */

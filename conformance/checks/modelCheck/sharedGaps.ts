@@ -114,10 +114,10 @@ export function neverTakenActions(
   const filesOf = (root: string): readonly string[] =>
     closures.get(root) ??
     closures.set(root, specClosure(root, libraryPaths, withoutComments).files).get(root)!;
-  const shared = [...new Map(neverTaken.map(({ action, module }) => [action, module]))].map(
-    ([name, module]) =>
+  const shared = [...new Map(neverTaken.map((row) => [row.action, row]))].map(
+    ([name, { module, idleGroup: group }]) =>
       share(
-        gap('action-never-taken', `the action ${name} was never taken`, { name }),
+        gap('action-never-taken', `the action ${name} was never taken`, { name, ...(group && { group }) }),
         `${module}!${name}`,
         context,
         (model) => filesOf(model.module).some((path) => basename(path, '.tla') === module),

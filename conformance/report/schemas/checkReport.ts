@@ -20,6 +20,10 @@ const step = z.object({
   action: z.string(),
   /** The action's arguments as TLA+ text, if they could be determined. */
   args: z.array(z.string()).optional(),
+  /** The message handler within `action` that took the step, with all its arguments. */
+  handler: z
+    .object({ action: z.string(), args: z.array(z.object({ name: z.string(), value: z.string() })) })
+    .optional(),
   /** The value of each variable, as TLA+ text. */
   state: values,
 });

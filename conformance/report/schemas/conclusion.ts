@@ -19,6 +19,7 @@ export const gapSchema: z.ZodType<Gap> = z.object({
   id: z.string() as z.ZodType<GapId>,
   subject: z.string().optional(),
   name: z.string().optional(),
+  group: z.string().optional(),
   count,
   text: z.string(),
   next: z.string(),

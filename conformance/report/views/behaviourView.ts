@@ -42,26 +42,30 @@ export function toBehaviourView(
   tlc: TlcFinding,
   options: BehaviourViewOptions = {},
 ): BehaviourView {
-  const steps = (tlc.trace ?? []).map(({ state, reads, ...call }) => ({
-    ...namedCall(call, options),
+  const { trace = [] } = tlc;
+  const steps = trace.map(({ state, reads, handler, ...call }) => ({
+    ...(handler ?? namedCall(call, options)),
     state,
     ...(reads === undefined ? {} : { reads }),
   }));
-  // A cfg's ALIAS replaces the printed state, but the explorer needs the model's own variables.
-  const unaliasedStates = (tlc.trace ?? []).map((step) => step.unaliased);
+  // A cfg's ALIAS replaces the printed state, and a handler the action. The explorer needs the
+  // model's own variables, and the actions that a binding implements.
+  const modelSteps = trace.map((step, i) => ({
+    ...steps[i]!,
+    ...namedCall(step, options),
+    state: step.unaliased ?? step.state,
+  }));
   return {
     title: options.title ?? titleOf(tlc),
     reason: options.reason ?? reasonOf(tlc),
     steps: toStepViews(steps),
     ...(tlc.falseConjunct && { falseConjunct: tlc.falseConjunct }),
     ...(tlc.rejection && { rejection: tlc.rejection }),
-    ...(unaliasedStates.some(Boolean) && {
-      modelSteps: steps.map((step, i) => ({ ...step, state: unaliasedStates[i] ?? step.state })),
-    }),
+    ...(trace.some((step) => step.unaliased ?? step.handler) && { modelSteps }),
     // For a liveness violation, `lasso` is where the behaviour loops back to, and `back` is the
     // step that closes the loop.
     ...(tlc.lasso === undefined ? {} : { lasso: tlc.lasso }),
-    ...(tlc.back === undefined ? {} : { back: namedCall(tlc.back, options) }),
+    ...(tlc.back === undefined ? {} : { back: tlc.back.handler ?? namedCall(tlc.back, options) }),
     ...(options.repeat === undefined ? {} : { repeat: options.repeat }),
   };
 }

@@ -58,6 +58,8 @@ export interface Leaf {
 export interface NextAction {
   readonly name: string;
   readonly span: Span;
+  /** For a message handler: the action as which TLC counts it. */
+  readonly group?: string;
 }
 
 /** The parts of the cfg that the compiled functions do not cover. */

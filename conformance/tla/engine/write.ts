@@ -406,7 +406,7 @@ export function writeProgram(
       true,
       options.actions ? 'writeCompletions' : 'writeSolutions',
     );
-  const nextActions = new NextActions(c, reader.named(cfg.next ?? ''));
+  const nextActions = new NextActions(c, reader, cfg);
   if (behaviour.next !== undefined && !options.omitsNext)
     writer.defineSearch('step', [behaviour.next], false, 'writeSolutions', nextActions);
   else c.code.defineFunction('step', [], () => undefined);

@@ -50,7 +50,10 @@ export function nextLeaves(
 ): readonly Leaf[] {
   const body = next.id === inlineNextId ? next.body : bodyInRoot(syntax, next);
   if (body === undefined) return [];
-  const leaves = new NextSplitter(syntax, rules).split(body, []);
+  const usual = new NextSplitter(syntax, rules, new Set()).split(body, []);
+  const usualNames = new Set(usual.map(leafActionName));
+  const handlers = new Set([...rules.bindingActions].filter((name) => !usualNames.has(name)));
+  const leaves = handlers.size === 0 ? usual : new NextSplitter(syntax, rules, handlers).split(body, []);
   const isSingleAction =
     next.id !== inlineNextId &&
     isInstanced(next) &&
@@ -73,6 +76,8 @@ class NextSplitter {
   constructor(
     private readonly syntax: SpecSyntax,
     private readonly rules: SplitRules,
+    /** The binding's actions that only splitting an operator such as `Receive` can provide. */
+    private readonly handlers: ReadonlySet<string>,
   ) {}
 
   /** Splits an expression of the relation itself, where an unnamed disjunct is also a leaf. */
@@ -131,9 +136,25 @@ class NextSplitter {
     if (!hasUsableBody || isRecursive || !this.canBindParameters(application, operator, path))
       return undefined;
     const call = { kind: 'call', expression: application, operator } as const;
-    const inner = this.splitNamed(body, [...path, call]);
+    const inner =
+      this.splitNamed(body, [...path, call]) ?? this.splitIntoHandlers(operator, body, [...path, call]);
     if (inner === undefined || inner.length === 0) return undefined;
     return isOneActionInBinding(operator, inner, this.rules) ? undefined : inner;
+  }
+
+  /** Splits an operator that picks a message, if the binding implements its handlers instead. */
+  private splitIntoHandlers(
+    { name }: Definition,
+    body: XmlElement,
+    path: readonly LeafContext[],
+  ): readonly Leaf[] | undefined {
+    if (this.handlers.size === 0 || this.rules.bindingActions.has(name.split('!').at(-1)!))
+      return undefined;
+    const leaves = this.split(body, path);
+    const isBound =
+      leaves.every(({ operator }) => operator?.level === 2 && !operator.isLocal) &&
+      leaves.some((leaf) => this.handlers.has(leafActionName(leaf)));
+    return isBound ? leaves : undefined;
   }
 
   /**

@@ -2,6 +2,7 @@
 
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import type { LogRejection, QuotedConjunct } from '../value/conjunct.ts';
+import { type NamedArgument } from '../value/stepText.ts';
 
 export type TlcVerdict = 'ok' | 'violation' | 'error' | 'unknown';
 
@@ -48,6 +49,8 @@ export interface TlcTraceStep {
   readonly action?: string;
   /** The action's arguments as TLA+ text, if they are known. */
   readonly args?: readonly string[];
+  /** The message handler within `action` that took the step, with all its arguments. */
+  readonly handler?: { readonly action: string; readonly args: readonly NamedArgument[] };
   /** The messages that the step needs but does not consume, if they were computed. */
   readonly reads?: readonly string[];
   readonly location?: TlcLocation;
@@ -65,6 +68,8 @@ export interface TlcCoverage {
   readonly generated: number;
   /** Set for the initial predicate, which is not an action. */
   readonly initial?: true;
+  /** For a handler: the action that calls it, if that was never taken at all. */
+  readonly idleGroup?: string;
 }
 
 /** How often an expression was evaluated. `depth` is its depth in the expression tree. */
@@ -155,7 +160,7 @@ export interface TlcOutput {
    */
   readonly lasso?: 'stuttering' | number;
   /** The step from the trace's last state back to the state that `lasso` names. */
-  readonly back?: Pick<TlcTraceStep, 'action' | 'args'>;
+  readonly back?: Pick<TlcTraceStep, 'action' | 'args' | 'handler'>;
   /** The output of the spec: all lines outside TLC's messages, except SANY's. */
   readonly prints: readonly string[];
   readonly warnings: readonly string[];

@@ -41,6 +41,7 @@ import {
 import { unguardedStuttering } from './stuttering.ts';
 import { testSymmetry, type SymmetryOutcome } from './symmetry.ts';
 import { checksAlgorithm, unfairProcesses } from '../pluscal/fairness.ts';
+import { withHandlers } from '../handlers.ts';
 
 interface Search {
   readonly context: CheckContext;
@@ -75,7 +76,7 @@ export async function decideAndLint(context: CheckContext): Promise<SearchOutcom
 async function decide(context: CheckContext): Promise<Search> {
   let visited: VisitedStates | undefined;
   const outcome = await decideModel({ ...context, onVisited: (states) => (visited = states) });
-  return { context, outcome, visited };
+  return { context, outcome: await withHandlers(outcome, context), visited };
 }
 
 /** Even a true SYMMETRY can hide a violation of liveness. */

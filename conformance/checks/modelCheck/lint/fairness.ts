@@ -24,8 +24,8 @@ export function* missingFairness(
   const state = parseState(program.variables, last.state);
   const enabled = new Set<string>();
   program.step(state, (action) => {
-    if (program.next.some((value, i) => order(value, state[i]!) !== 0))
-      enabled.add(program.nextActions[action]!.name);
+    const { name, group = name } = program.nextActions[action]!;
+    if (program.next.some((value, i) => order(value, state[i]!) !== 0)) enabled.add(group);
   });
   yield;
   const names = [...enabled].slice(0, listedActionsMax);

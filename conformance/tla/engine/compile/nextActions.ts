@@ -1,23 +1,39 @@
 // Splits the next-state relation into the actions that TLC's coverage table lists. TLC descends
 // through disjunctions, LETs, quantifiers over constant sets and calls with constant arguments, and
-// names each remaining part after the last operator that it met.
+// names each remaining part after the last operator that it met. Within such a part, the message
+// handlers of spec/handlers.ts are counted separately too.
 
 import type { NextAction } from '../program.ts';
-import { writtenOperator, type Term } from '../term.ts';
+import { writtenOperator, type Term, type TermReader } from '../term.ts';
 import type { Compiler } from './compiler.ts';
 import type { Scope } from './scope.ts';
+import { type Cfg } from '../../spec/cfg.ts';
+import { splitAtHandlers } from '../../spec/handlers.ts';
+import { spanOf, type Span } from '../../spec/syntax.ts';
+
+const placeOf = ({ module, line, column }: Span): string => `${module} ${line} ${column}`;
+
+/** TLC names an action after the definition that the cfg substitutes, if there is one. */
+const calledOperator = (term: Term): NextAction | undefined =>
+  term.kind === 'call' ? term.operator : writtenOperator(term);
 
 export class NextActions {
   readonly all: NextAction[] = [];
   readonly #c: Compiler;
+  /** The places of the calls that are actions although TLC does not reach them. */
+  readonly #handlerCalls: ReadonlySet<string>;
   #enclosing: NextAction | undefined;
   #isSplitting = true;
   #current = 0;
 
-  /** `root` is the operator that the cfg names as NEXT, if it names one. */
-  constructor(c: Compiler, root: NextAction | undefined) {
+  constructor(c: Compiler, reader: TermReader, cfg: Cfg) {
     this.#c = c;
-    this.#enclosing = root;
+    this.#enclosing = reader.named(cfg.next ?? '');
+    const calls = splitAtHandlers(reader.syntax, cfg).flatMap(({ route, action }) => [
+      ...route.path.flatMap((layer) => (layer.kind === 'call' ? layer.expression : [])),
+      ...(action ? [route.expression] : []),
+    ]);
+    this.#handlerCalls = new Set(calls.map((each) => placeOf(spanOf(each))));
   }
 
   /** False within an action, where the operators that it calls are not actions of their own. */
@@ -27,13 +43,28 @@ export class NextActions {
 
   /** Calls `write` to compile the term. If the term is an action, first sets `currentAction`. */
   enter(term: Term, scope: Scope, write: () => void): void {
-    if (!this.#isSplitting) return write();
+    if (!this.#isSplitting) return this.#enterHandler(term, write);
     const outer = this.#enclosing;
-    // TLC names an action after the definition that the cfg substitutes, if there is one.
-    this.#enclosing = (term.kind === 'call' ? term.operator : writtenOperator(term)) ?? outer;
+    this.#enclosing = calledOperator(term) ?? outer;
     if (this.#splits(term, scope)) write();
     else this.asAction(term, write);
     this.#enclosing = outer;
+  }
+
+  #enterHandler(term: Term, write: () => void): void {
+    const operator = calledOperator(term);
+    if (operator === undefined || !this.#handlerCalls.has(placeOf(term.span))) return write();
+    const { code } = this.#c;
+    const outer = this.#current;
+    const { name, group = name } = this.all[outer]!;
+    // The caller is known only at run time, because several may share this operator's function.
+    const caller = code.fresh('c');
+    code.add(`const ${caller} = currentAction;`);
+    this.#current = this.#numberOf(operator, group);
+    this.resume();
+    write();
+    code.add(`currentAction = ${caller};`);
+    this.#current = outer;
   }
 
   /** Like `enter`, for a term that is not split further. */
@@ -71,7 +102,7 @@ export class NextActions {
     }
   }
 
-  #numberOf({ name, span }: NextAction): number {
+  #numberOf({ name, span }: NextAction, group?: string): number {
     const known = this.all.findIndex(
       (each) =>
         each.name === name &&
@@ -79,6 +110,6 @@ export class NextActions {
         each.span.line === span.line &&
         each.span.column === span.column,
     );
-    return known >= 0 ? known : this.all.push({ name, span }) - 1;
+    return known >= 0 ? known : this.all.push({ name, span, ...(group && { group }) }) - 1;
   }
 }

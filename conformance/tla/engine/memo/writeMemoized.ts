@@ -39,7 +39,7 @@ function write(
       `function addSuccessor() { memo.addSuccessor(currentAction, [${forEachVariable((i) => `n${i} ?? throwUnassigned(${i}),`)}]); }`,
     ].join('\n'),
   );
-  const nextActions = new NextActions(c, reader.named(cfg.next ?? ''));
+  const nextActions = new NextActions(c, reader, cfg);
   nextActions.all.push(...plain.nextActions);
   code.defineFunction('step', [], () => {
     const scope = writer.enterInstances(next, { ...rootScope, isSearching: true });

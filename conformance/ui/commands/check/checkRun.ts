@@ -92,15 +92,23 @@ function isExhaustiveSearch({ model: { cfg } }: ModelResult, { mode }: RunSettin
   return mode !== 'simulate' && mode !== 'dfid' && constraints.length === 0;
 }
 
-function toReportStep({ action = 'Init', args, state }: TlcTraceStep): CheckRun['trace'][number] {
-  return { action, ...(args === undefined ? {} : { args: [...args] }), state };
+function toReportCall(step: Omit<TlcTraceStep, 'state'>): NonNullable<CheckRun['back']> {
+  const { action = 'Init', args, handler } = step;
+  return {
+    action,
+    ...(args && { args: [...args] }),
+    ...(handler && { handler: { ...handler, args: [...handler.args] } }),
+  };
 }
+
+const toReportStep = (step: TlcTraceStep): CheckRun['trace'][number] => ({
+  ...toReportCall(step),
+  state: step.state,
+});
 
 /** Returns the step that closes the loop of a liveness counterexample, or null. */
 function lassoBackStep({ tlc: { back } }: ModelResult): CheckRun['back'] {
-  if (back?.action === undefined) return null;
-  const { action, args } = back;
-  return { action, ...(args === undefined ? {} : { args: [...args] }) };
+  return back?.action === undefined ? null : toReportCall(back);
 }
 
 const atLeastZero = (count: number): number => Math.max(0, count);

@@ -1,0 +1,185 @@
+/**
+ * Makes message handlers the actions of a result: in its counts, and in the steps of its
+ * counterexamples. Nothing here changes a verdict.
+ */
+import { fixedTable, EngineSystem } from '../../tla/transitions/engineSystem.ts';
+import type { Action } from '../../tla/engine/entry/programs.ts';
+import { budgetOf, isSame, parseState, textOf, withinBudget } from '../../tla/engine/entry/values.ts';
+import { behaviourSpec } from '../../tla/spec/behaviourSpec.ts';
+import { isHandler, pickedNames, splitAtHandlers, type Handler, type NextPart } from '../../tla/spec/handlers.ts';
+import { loadSyntax } from '../../tla/spec/loadSpec.ts';
+import { RouteFinder, shortName, type ArgumentLayer } from '../../tla/spec/routes.ts';
+import { RouteRenderer } from '../../tla/spec/routeText.ts';
+import { readSources } from '../../tla/spec/sourceText.ts';
+import { levelOf, type Definition, type SpecSyntax } from '../../tla/spec/syntax.ts';
+import { queryInitAndNext, queryTlc } from '../../tla/spec/tlcQuery.ts';
+import type { TlcCoverage, TlcResult, TlcTraceStep } from '../../tla/tlc/result.ts';
+import type { CheckContext, SearchOutcome } from './checkTypes.ts';
+import { modelSource } from './engineSearch.ts';
+import { unlessUnsupported } from './lint/staticLints.ts';
+
+const namingLimits = { timeoutMs: 5_000, memoryMb: 1_024 };
+/** TLC repeats a search to count its handlers, unless it took longer than this. */
+const recountSecondsMax = 60;
+
+export async function withHandlers(outcome: SearchOutcome, context: CheckContext): Promise<SearchOutcome> {
+  const { tlc, actionCounts = [] } = outcome;
+  const hasSteps = tlc.coverage.length + actionCounts.length > 0 || (tlc.trace?.length ?? 0) > 1;
+  if (!hasSteps || context.options.signal?.aborted) return outcome;
+  const syntax = await unlessUnsupported(() => loadSyntax(modelSource(context)));
+  const parts = syntax ? splitAtHandlers(syntax, context.model.cfg) : [];
+  if (syntax === undefined || parts.length === 0) return outcome;
+  const counted = await withHandlerCounts(outcome, { syntax, parts, context });
+  if (context.options.explain === false || context.options.allowOverrides) return counted;
+  const named = await unlessUnsupported(() => nameHandlers(counted.tlc, { syntax, parts, context }));
+  return { ...counted, tlc: named ?? counted.tlc };
+}
+
+interface Model {
+  readonly syntax: SpecSyntax;
+  readonly parts: readonly NextPart[];
+  readonly context: CheckContext;
+}
+
+/** An instance's actions may be listed with or without its name. */
+const isRowOf = ({ action }: TlcCoverage, definition: Definition | undefined): boolean =>
+  definition !== undefined && action.split('!').at(-1) === shortName(definition);
+
+async function withHandlerCounts(outcome: SearchOutcome, model: Model): Promise<SearchOutcome> {
+  const { tlc, actionCounts, notes = [] } = outcome;
+  const hidden = model.parts.filter((part) => isHandler(part) && part.group !== undefined);
+  const hasHandlers = (rows: readonly TlcCoverage[] = []): boolean =>
+    hidden.every(({ action }) => rows.some((row) => isRowOf(row, action)));
+  const grouped = (rows: readonly TlcCoverage[]): TlcCoverage[] => withGroups(rows, model.parts);
+  const common = { ...outcome, ...(actionCounts && { actionCounts: grouped(actionCounts) }) };
+  if (tlc.coverage.length === 0) return common;
+  const isEngines = outcome.decidedBy === 'engine' || hasHandlers(tlc.coverage);
+  const coverage = isEngines ? tlc.coverage : (actionCounts ?? (await recountWithTlc(tlc, model)));
+  if (coverage !== undefined) return { ...common, tlc: { ...tlc, coverage: grouped(coverage) } };
+  if (tlc.verdict !== 'ok') return common;
+  const groups = [...new Set(hidden.map(({ group }) => shortName(group!)))].join(', ');
+  const note = `TLC counted the handlers in ${groups} together, so some may never have been taken`;
+  return { ...common, notes: [...notes, note] };
+}
+
+/**
+ * Drops the row of a dispatcher that took no step of its own, and marks the handlers of a group that
+ * took no step at all. Projects accept that as a gap under the group's name.
+ */
+function withGroups(rows: readonly TlcCoverage[], parts: readonly NextPart[]): TlcCoverage[] {
+  const wasTaken = (definition: Definition): boolean =>
+    rows.some((row) => isRowOf(row, definition) && row.generated > 0);
+  const dispatchers = parts.flatMap(({ route, owner, group }) => [
+    owner,
+    group,
+    ...route.path.map((layer) => (layer.kind === 'call' ? layer.operator : undefined)),
+  ]);
+  const actions = parts.flatMap(({ action, owner, receives }) => action ?? (receives ? [] : owner));
+  const onlyDispatches = (row: TlcCoverage): boolean =>
+    dispatchers.some((each) => isRowOf(row, each)) && !actions.some((each) => isRowOf(row, each));
+  return rows
+    .filter((row) => row.generated > 0 || !onlyDispatches(row))
+    .map((row) => {
+      const { group } = parts.find(({ action }) => isRowOf(row, action)) ?? {};
+      if (group === undefined) return row;
+      const members = parts.filter((part) => part.group === group);
+      const isIdle = ![group, ...members.map(({ action, owner }) => action ?? owner)].some(wasTaken);
+      return isIdle ? { ...row, idleGroup: shortName(group) } : row;
+    });
+}
+
+/**
+ * Searches again with one definition for each part, which TLC then counts. The verdict is never taken
+ * from this search, so it does not depend on the split being right.
+ */
+async function recountWithTlc(tlc: TlcResult, { syntax, parts, context }: Model): Promise<TlcCoverage[] | undefined> {
+  const { options, model } = context;
+  const isShort = tlc.seconds <= recountSecondsMax || options.coverage === true;
+  const isPlainSearch = typeof options.mode !== 'object' && !options.run && !options.allowOverrides;
+  if (tlc.verdict !== 'ok' || !isShort || !isPlainSearch) return undefined;
+  const source = { ...modelSource(context), cfg: model.cfg };
+  const text = await readSources({ ...source, names: syntax.modules });
+  const definitions = parts.flatMap(({ route }, i) => {
+    const renderer = new RouteRenderer({ syntax, text }, `BisimPart${i}`);
+    const body = renderer.render(route);
+    return [...renderer.definitions, `BisimPart${i}(bisimArgs) == ${body}`];
+  });
+  definitions.push(
+    `BisimInit == ${behaviourSpec(syntax, text, model.cfg).init}`,
+    `BisimNext == ${parts.map((_, i) => `BisimPart${i}(0)`).join(' \\/ ')}`,
+  );
+  const { specification: _, alias: _alias, postcondition: _post, ...bounds } = model.cfg;
+  const sections = { ...bounds, ...queryInitAndNext, invariants: [], properties: [] };
+  const { timeoutMs, memoryMb, workers = 1 } = options;
+  const limits = { timeoutMs, memoryMb, workers, coverage: true, tiny: tlc.generated < 150_000 };
+  const recount = await queryTlc({ definitions }, sections, source, limits);
+  if (recount.verdict !== 'ok' || recount.distinct !== tlc.distinct) return undefined;
+  const rows = new Map<string, TlcCoverage>();
+  for (const row of recount.coverage.filter(({ initial }) => !initial)) {
+    const part = parts[Number(/^BisimPart(\d+)/.exec(row.action)?.[1])];
+    const named = part ? { ...row, ...placeOf(part.action ?? part.owner) } : row;
+    const key = `${named.module} ${named.action}`;
+    const { distinct = 0, generated = 0 } = rows.get(key) ?? {};
+    rows.set(key, { ...named, distinct: distinct + row.distinct, generated: generated + row.generated });
+  }
+  const sorted = [...rows.values()].sort(
+    (a, b) => Number(a.module > b.module) - Number(a.module < b.module) || a.location.line - b.location.line,
+  );
+  return [...tlc.coverage.filter(({ initial }) => initial), ...sorted];
+}
+
+function placeOf(definition: Definition): Pick<TlcCoverage, 'action' | 'module' | 'location'> {
+  const { module, line, column } = definition.span;
+  return { action: shortName(definition), module, location: { file: `${module}.tla`, line, column } };
+}
+
+/** A handler's arguments are its operands, and the message too if they only derive from it. */
+function actionOf(syntax: SpecSyntax, { action, route }: Handler, name: string): Action {
+  const finder = new RouteFinder(syntax, new Set());
+  const names = syntax.parameters(action);
+  const operands = syntax
+    .operands(route.expression)
+    .map((operand, i) => ({ name: names[i]!, operand, bound: finder.originOf(operand, route).bound }))
+    .filter(({ operand }) => operand.name !== 'OpArgNode' && levelOf(operand) < 2);
+  const message = pickedNames(finder, route).at(-1);
+  const hasMessage = operands.some(
+    (each) => each.bound?.id === message?.id || each.name === message?.name || levelOf(each.operand) > 0,
+  );
+  const args = [...operands, ...(message && !hasMessage ? [{ name: message.name, bound: message }] : [])];
+  const layers = args.map(({ name: _, ...layer }, index): ArgumentLayer => ({ kind: 'argument', index, ...layer }));
+  const routes = [{ ...route, path: [...route.path, ...layers] }];
+  return { name, params: args.map((each) => each.name), routes };
+}
+
+/** Has the engine find the handler of each step, whichever checker found the counterexample. */
+async function nameHandlers(tlc: TlcResult, { syntax, parts, context }: Model): Promise<TlcResult> {
+  const { trace = [], lasso, back } = tlc;
+  if (trace.length < 2 && back === undefined) return tlc;
+  const handlers = parts.filter(isHandler);
+  const actions = handlers.map((handler, i) => actionOf(syntax, handler, String(i)));
+  const system = await EngineSystem.load(modelSource(context), fixedTable(actions));
+  const otherActions = new Set(parts.flatMap((part) => (part.action && !part.receives ? shortName(part.action) : [])));
+  const stateOf = ({ state, unaliased }: TlcTraceStep) => parseState(system.variables, unaliased ?? state);
+  const named = <Step extends Pick<TlcTraceStep, 'action'>>(step: Step, from: TlcTraceStep, to: TlcTraceStep): Step => {
+    const next = stateOf(to);
+    const matches = system
+      .transitions(stateOf(from))
+      .filter(({ state }) => state.every((value, i) => isSame(value, next[i]!)))
+      .map(({ action, args }) => ({ action: shortName(handlers[Number(action)]!.action), args }));
+    // Several actions may allow the step. The checker's own label then decides.
+    const found =
+      matches.find(({ action }) => action === step.action) ??
+      (otherActions.has(step.action ?? '') ? undefined : matches[0]);
+    const args = [...(found?.args ?? [])].map(([name, value]) => ({ name, value: textOf(value) }));
+    return found ? { ...step, handler: { action: found.action, args } } : step;
+  };
+  const namedSteps = (steps: readonly TlcTraceStep[]): TlcTraceStep[] =>
+    steps.map((step, i) => (i === 0 ? step : named(step, steps[i - 1]!, step)));
+  const loopStart = typeof lasso === 'number' ? trace[lasso - 1] : undefined;
+  return withinBudget(budgetOf(namingLimits), () => ({
+    ...tlc,
+    trace: namedSteps(trace),
+    ...(back && loopStart && { back: named(back, trace.at(-1)!, loopStart) }),
+    further: tlc.further.map((each) => ({ ...each, trace: namedSteps(each.trace) })),
+  }));
+}
