@@ -15,7 +15,10 @@ export interface GapPolicy {
 
 /** The keys of `accept` that match a gap, most specific first. */
 export function acceptanceKeys({ id, subject, name, group }: Gap): string[] {
-  return [...[name, group, subject].flatMap((each) => (each === undefined ? [] : `${id}:${each}`)), id];
+  return [
+    ...[name, group, subject].flatMap((each) => (each === undefined ? [] : `${id}:${each}`)),
+    id,
+  ];
 }
 
 /** Says why `key` cannot be a key of `accept`, or returns undefined if it can. */

@@ -154,7 +154,9 @@ export interface SharedGap {
   readonly names: readonly string[];
 }
 
-export type CheckStep = Pick<TlcTraceStep, 'args' | 'handler' | 'state'> & { readonly action: string };
+export type CheckStep = Pick<TlcTraceStep, 'args' | 'handler' | 'state'> & {
+  readonly action: string;
+};
 
 export interface ModelResult
   extends

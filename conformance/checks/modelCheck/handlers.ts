@@ -4,9 +4,21 @@
  */
 import { fixedTable, EngineSystem } from '../../tla/transitions/engineSystem.ts';
 import type { Action } from '../../tla/engine/entry/programs.ts';
-import { budgetOf, isSame, parseState, textOf, withinBudget } from '../../tla/engine/entry/values.ts';
+import {
+  budgetOf,
+  isSame,
+  parseState,
+  textOf,
+  withinBudget,
+} from '../../tla/engine/entry/values.ts';
 import { behaviourSpec } from '../../tla/spec/behaviourSpec.ts';
-import { isHandler, pickedNames, splitAtHandlers, type Handler, type NextPart } from '../../tla/spec/handlers.ts';
+import {
+  isHandler,
+  pickedNames,
+  splitAtHandlers,
+  type Handler,
+  type NextPart,
+} from '../../tla/spec/handlers.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import { RouteFinder, shortName, type ArgumentLayer } from '../../tla/spec/routes.ts';
 import { RouteRenderer } from '../../tla/spec/routeText.ts';
@@ -22,7 +34,10 @@ const namingLimits = { timeoutMs: 5_000, memoryMb: 1_024 };
 /** TLC repeats a search to count its handlers, unless it took longer than this. */
 const recountSecondsMax = 60;
 
-export async function withHandlers(outcome: SearchOutcome, context: CheckContext): Promise<SearchOutcome> {
+export async function withHandlers(
+  outcome: SearchOutcome,
+  context: CheckContext,
+): Promise<SearchOutcome> {
   const { tlc, actionCounts = [] } = outcome;
   const hasSteps = tlc.coverage.length + actionCounts.length > 0 || (tlc.trace?.length ?? 0) > 1;
   if (!hasSteps || context.options.signal?.aborted) return outcome;
@@ -31,7 +46,9 @@ export async function withHandlers(outcome: SearchOutcome, context: CheckContext
   if (syntax === undefined || parts.length === 0) return outcome;
   const counted = await withHandlerCounts(outcome, { syntax, parts, context });
   if (context.options.explain === false || context.options.allowOverrides) return counted;
-  const named = await unlessUnsupported(() => nameHandlers(counted.tlc, { syntax, parts, context }));
+  const named = await unlessUnsupported(() =>
+    nameHandlers(counted.tlc, { syntax, parts, context }),
+  );
   return { ...counted, tlc: named ?? counted.tlc };
 }
 
@@ -83,7 +100,9 @@ function withGroups(rows: readonly TlcCoverage[], parts: readonly NextPart[]): T
       const { group } = parts.find(({ action }) => isRowOf(row, action)) ?? {};
       if (group === undefined) return row;
       const members = parts.filter((part) => part.group === group);
-      const isIdle = ![group, ...members.map(({ action, owner }) => action ?? owner)].some(wasTaken);
+      const isIdle = ![group, ...members.map(({ action, owner }) => action ?? owner)].some(
+        wasTaken,
+      );
       return isIdle ? { ...row, idleGroup: shortName(group) } : row;
     });
 }
@@ -92,7 +111,10 @@ function withGroups(rows: readonly TlcCoverage[], parts: readonly NextPart[]): T
  * Searches again with one definition for each part, which TLC then counts. The verdict is never taken
  * from this search, so it does not depend on the split being right.
  */
-async function recountWithTlc(tlc: TlcResult, { syntax, parts, context }: Model): Promise<TlcCoverage[] | undefined> {
+async function recountWithTlc(
+  tlc: TlcResult,
+  { syntax, parts, context }: Model,
+): Promise<TlcCoverage[] | undefined> {
   const { options, model } = context;
   const isShort = tlc.seconds <= recountSecondsMax || options.coverage === true;
   const isPlainSearch = typeof options.mode !== 'object' && !options.run && !options.allowOverrides;
@@ -120,17 +142,27 @@ async function recountWithTlc(tlc: TlcResult, { syntax, parts, context }: Model)
     const named = part ? { ...row, ...placeOf(part.action ?? part.owner) } : row;
     const key = `${named.module} ${named.action}`;
     const { distinct = 0, generated = 0 } = rows.get(key) ?? {};
-    rows.set(key, { ...named, distinct: distinct + row.distinct, generated: generated + row.generated });
+    rows.set(key, {
+      ...named,
+      distinct: distinct + row.distinct,
+      generated: generated + row.generated,
+    });
   }
   const sorted = [...rows.values()].sort(
-    (a, b) => Number(a.module > b.module) - Number(a.module < b.module) || a.location.line - b.location.line,
+    (a, b) =>
+      Number(a.module > b.module) - Number(a.module < b.module) ||
+      a.location.line - b.location.line,
   );
   return [...tlc.coverage.filter(({ initial }) => initial), ...sorted];
 }
 
 function placeOf(definition: Definition): Pick<TlcCoverage, 'action' | 'module' | 'location'> {
   const { module, line, column } = definition.span;
-  return { action: shortName(definition), module, location: { file: `${module}.tla`, line, column } };
+  return {
+    action: shortName(definition),
+    module,
+    location: { file: `${module}.tla`, line, column },
+  };
 }
 
 /** A handler's arguments are its operands, and the message too if they only derive from it. */
@@ -139,14 +171,26 @@ function actionOf(syntax: SpecSyntax, { action, route }: Handler, name: string):
   const names = syntax.parameters(action);
   const operands = syntax
     .operands(route.expression)
-    .map((operand, i) => ({ name: names[i]!, operand, bound: finder.originOf(operand, route).bound }))
+    .map((operand, i) => ({
+      name: names[i]!,
+      operand,
+      bound: finder.originOf(operand, route).bound,
+    }))
     .filter(({ operand }) => operand.name !== 'OpArgNode' && levelOf(operand) < 2);
   const message = pickedNames(finder, route).at(-1);
   const hasMessage = operands.some(
-    (each) => each.bound?.id === message?.id || each.name === message?.name || levelOf(each.operand) > 0,
+    (each) =>
+      each.bound?.id === message?.id || each.name === message?.name || levelOf(each.operand) > 0,
   );
-  const args = [...operands, ...(message && !hasMessage ? [{ name: message.name, bound: message }] : [])];
-  const layers = args.map(({ name: _, ...layer }, index): ArgumentLayer => ({ kind: 'argument', index, ...layer }));
+  const args = [
+    ...operands,
+    ...(message && !hasMessage ? [{ name: message.name, bound: message }] : []),
+  ];
+  const layers = args.map(({ name: _, ...layer }, index): ArgumentLayer => ({
+    kind: 'argument',
+    index,
+    ...layer,
+  }));
   const routes = [{ ...route, path: [...route.path, ...layers] }];
   return { name, params: args.map((each) => each.name), routes };
 }
@@ -158,9 +202,16 @@ async function nameHandlers(tlc: TlcResult, { syntax, parts, context }: Model): 
   const handlers = parts.filter(isHandler);
   const actions = handlers.map((handler, i) => actionOf(syntax, handler, String(i)));
   const system = await EngineSystem.load(modelSource(context), fixedTable(actions));
-  const otherActions = new Set(parts.flatMap((part) => (part.action && !part.receives ? shortName(part.action) : [])));
-  const stateOf = ({ state, unaliased }: TlcTraceStep) => parseState(system.variables, unaliased ?? state);
-  const named = <Step extends Pick<TlcTraceStep, 'action'>>(step: Step, from: TlcTraceStep, to: TlcTraceStep): Step => {
+  const otherActions = new Set(
+    parts.flatMap((part) => (part.action && !part.receives ? shortName(part.action) : [])),
+  );
+  const stateOf = ({ state, unaliased }: TlcTraceStep) =>
+    parseState(system.variables, unaliased ?? state);
+  const named = <Step extends Pick<TlcTraceStep, 'action'>>(
+    step: Step,
+    from: TlcTraceStep,
+    to: TlcTraceStep,
+  ): Step => {
     const next = stateOf(to);
     const matches = system
       .transitions(stateOf(from))

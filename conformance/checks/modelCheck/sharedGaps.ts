@@ -117,7 +117,10 @@ export function neverTakenActions(
   const shared = [...new Map(neverTaken.map((row) => [row.action, row]))].map(
     ([name, { module, idleGroup: group }]) =>
       share(
-        gap('action-never-taken', `the action ${name} was never taken`, { name, ...(group && { group }) }),
+        gap('action-never-taken', `the action ${name} was never taken`, {
+          name,
+          ...(group && { group }),
+        }),
         `${module}!${name}`,
         context,
         (model) => filesOf(model.module).some((path) => basename(path, '.tla') === module),

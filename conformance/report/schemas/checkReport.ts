@@ -22,7 +22,10 @@ const step = z.object({
   args: z.array(z.string()).optional(),
   /** The message handler within `action` that took the step, with all its arguments. */
   handler: z
-    .object({ action: z.string(), args: z.array(z.object({ name: z.string(), value: z.string() })) })
+    .object({
+      action: z.string(),
+      args: z.array(z.object({ name: z.string(), value: z.string() })),
+    })
     .optional(),
   /** The value of each variable, as TLA+ text. */
   state: values,

@@ -121,6 +121,17 @@ export class AlgorithmMap {
     return markersIn(linesOf(text)).end === this.#markers.end;
   }
 
+  /** The first line of the algorithm whose translation the checked text lacks, if there is one. */
+  firstUntranslatedLine(): number | undefined {
+    const matched = new Set(this.#matches);
+    const [region] = this.#mapping.leavesByLine.flatMap((leaves, row) =>
+      matched.has(row) || /^(VARIABLES|vars) /.test(this.#translated[row] ?? '')
+        ? []
+        : leaves.flatMap((leaf) => leaf.region ?? []),
+    );
+    return region && this.#at(region, 'part').line;
+  }
+
   /** Undefined if the range is where the user wrote it. So is a translation that was edited by hand. */
   originOf(range: SourceRange): Origin | undefined {
     const { line, column, endLine = line, endColumn = column } = range;

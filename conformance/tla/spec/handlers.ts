@@ -98,7 +98,8 @@ class HandlerFinder {
       return countActions(inner.flat()) > 0 ? inner.flat() : whole;
     // The other conjuncts apply to each alternative of one that chooses, or else of the only call.
     const choices = inner.filter((each) => countActions(each) > 1);
-    const candidates = choices.length > 0 ? choices : inner.filter((each) => countActions(each) > 0);
+    const candidates =
+      choices.length > 0 ? choices : inner.filter((each) => countActions(each) > 0);
     return candidates.length === 1 ? candidates[0]! : whole;
   }
 
@@ -148,7 +149,8 @@ class HandlerFinder {
     const guards = route.path.flatMap((each) => (each.kind === 'siblings' ? each.before : []));
     return guards.some((guard) => {
       const [element, set] = syntax.operator(guard)?.name === '\\in' ? syntax.operands(guard) : [];
-      const isOfOperand = id !== undefined && element && finder.originOf(element, route).bound?.id === id;
+      const isOfOperand =
+        id !== undefined && element && finder.originOf(element, route).bound?.id === id;
       return isOfOperand === true && levelOf(set!) === 1;
     });
   }

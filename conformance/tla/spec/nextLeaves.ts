@@ -53,7 +53,8 @@ export function nextLeaves(
   const usual = new NextSplitter(syntax, rules, new Set()).split(body, []);
   const usualNames = new Set(usual.map(leafActionName));
   const handlers = new Set([...rules.bindingActions].filter((name) => !usualNames.has(name)));
-  const leaves = handlers.size === 0 ? usual : new NextSplitter(syntax, rules, handlers).split(body, []);
+  const leaves =
+    handlers.size === 0 ? usual : new NextSplitter(syntax, rules, handlers).split(body, []);
   const isSingleAction =
     next.id !== inlineNextId &&
     isInstanced(next) &&
@@ -137,7 +138,8 @@ class NextSplitter {
       return undefined;
     const call = { kind: 'call', expression: application, operator } as const;
     const inner =
-      this.splitNamed(body, [...path, call]) ?? this.splitIntoHandlers(operator, body, [...path, call]);
+      this.splitNamed(body, [...path, call]) ??
+      this.splitIntoHandlers(operator, body, [...path, call]);
     if (inner === undefined || inner.length === 0) return undefined;
     return isOneActionInBinding(operator, inner, this.rules) ? undefined : inner;
   }

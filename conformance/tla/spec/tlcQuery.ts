@@ -29,7 +29,9 @@ export async function queryTlc(
   { definitions, models = [] }: Query,
   sections: Partial<Cfg>,
   options: TlcQueryOptions,
-  overrides?: Partial<Pick<TlcOptions, 'timeoutMs' | 'memoryMb' | 'deadlock' | 'workers' | 'coverage' | 'tiny'>>,
+  overrides?: Partial<
+    Pick<TlcOptions, 'timeoutMs' | 'memoryMb' | 'deadlock' | 'workers' | 'coverage' | 'tiny'>
+  >,
 ): Promise<TlcResult> {
   const { lines, constants } = await declareModelValues(models, options.cfg, options);
   // Callers pass the options of a full search, but only these apply to a query.

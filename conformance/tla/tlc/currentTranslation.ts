@@ -71,6 +71,8 @@ interface Comparison {
   readonly text: string;
   readonly status: TranslationStatus;
   readonly map?: AlgorithmMap;
+  /** Why the translator rejects the algorithm. */
+  readonly problem?: string;
 }
 
 /** The last comparison of each file, since a run asks many times and the disk cache may be off. */
@@ -90,21 +92,23 @@ async function compare(path: string, text: string, spec: Spec): Promise<Comparis
   } catch (error) {
     // An algorithm from before checksums may be in a syntax that this translator rejects.
     if (!(error instanceof UsageError) || hasChecksum(text)) throw error;
-    return { text, status: 'different' };
+    return { text, status: 'different', problem: error.message.split('\n')[0]! };
   }
 }
 
-async function refreshTranslation(path: string, spec: Spec): Promise<TranslationStatus> {
+async function refreshTranslation(path: string, spec: Spec): Promise<Comparison> {
   const text = readFileSync(path, 'utf8');
   const known = comparisonsByPath.get(path);
   const comparison = known?.text === text ? known : await compare(path, text, spec);
   if (!spec.signal?.aborted) comparisonsByPath.set(path, comparison);
   if (comparison.map) registerAlgorithmMap(comparison.map);
-  return comparison.status;
+  return comparison;
 }
 
-function differentTranslation(path: string): Gap {
-  const text = `the translation in ${basename(path)} is not that of its PlusCal algorithm: one of them was edited, or another translator wrote it`;
+function differentTranslation(path: string, { map, problem }: Comparison): Gap {
+  const line = map?.firstUntranslatedLine();
+  const detail = problem ?? (line && `they first differ at ${basename(path)}:${line}`);
+  const text = `the translation in ${basename(path)} is not that of its PlusCal algorithm: one of them was edited, or another translator wrote it${detail ? ` (${detail})` : ''}`;
   return gap('different-translation', text, { name: basename(path, '.tla') });
 }
 
@@ -115,8 +119,8 @@ function differentTranslation(path: string): Gap {
 export async function refreshTranslations(spec: Spec): Promise<Gap[]> {
   const gaps: Gap[] = [];
   for (const path of modulesWhere(spec, isTranslated)) {
-    if ((await refreshTranslation(path, spec)) === 'different')
-      gaps.push(differentTranslation(path));
+    const comparison = await refreshTranslation(path, spec);
+    if (comparison.status === 'different') gaps.push(differentTranslation(path, comparison));
   }
   return gaps;
 }

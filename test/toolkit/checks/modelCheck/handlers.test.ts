@@ -5,7 +5,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { CheckOptions, ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import type {
+  CheckOptions,
+  ModelResult,
+} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { toBehaviourView } from '../../../../conformance/report/views/behaviourView.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { readSpecBehaviour } from '../../../../conformance/tla/spec/declarations.ts';
@@ -98,15 +101,18 @@ describe.skipIf(!hasJava)('handlers', { timeout: timeoutMs }, () => {
     expect(neverTaken(result)).toEqual(['OnNack']);
   });
 
-  eachOfTier(['engine', 'tlc'] as const)('show their message in a counterexample of %s', async (checker) => {
-    const { tlc, parameterNames } = await check(`${cfgOf('Named')}INVARIANT Early\n`, checker);
-    const { steps, modelSteps } = toBehaviourView(tlc, { parameterNames });
-    expect(steps.slice(2)).toMatchObject([
-      { action: 'OnPing', args: [{ name: 'm', value: expect.stringContaining('"ping"') }] },
-      { action: 'OnPong', args: [{ name: 'm', value: expect.stringContaining('"pong"') }] },
-    ]);
-    expect(modelSteps?.at(-1)?.action).toBe(tlc.trace!.at(-1)!.action);
-  });
+  eachOfTier(['engine', 'tlc'] as const)(
+    'show their message in a counterexample of %s',
+    async (checker) => {
+      const { tlc, parameterNames } = await check(`${cfgOf('Named')}INVARIANT Early\n`, checker);
+      const { steps, modelSteps } = toBehaviourView(tlc, { parameterNames });
+      expect(steps.slice(2)).toMatchObject([
+        { action: 'OnPing', args: [{ name: 'm', value: expect.stringContaining('"ping"') }] },
+        { action: 'OnPong', args: [{ name: 'm', value: expect.stringContaining('"pong"') }] },
+      ]);
+      expect(modelSteps?.at(-1)?.action).toBe(tlc.trace!.at(-1)!.action);
+    },
+  );
 
   it('are accepted as never taken under the name of their caller only if that is idle', async () => {
     const policy = { accept: { 'action-never-taken:Receive': 'no messages are sent' } };
@@ -119,7 +125,11 @@ describe.skipIf(!hasJava)('handlers', { timeout: timeoutMs }, () => {
   });
 
   it('are the actions of a binding only if it names them, and then get their message', async () => {
-    const source = (bound: string[]) => ({ module: module(), cfg: parseCfg(cfgOf('Named')), bound });
+    const source = (bound: string[]) => ({
+      module: module(),
+      cfg: parseCfg(cfgOf('Named')),
+      bound,
+    });
     const names = async (bound: string[]): Promise<string[]> =>
       (await readSpecBehaviour(source(bound))).actions.map(({ name }) => name);
     const handlers = ['Start', 'OnPing', 'OnPong', 'OnNack'];

@@ -125,6 +125,18 @@ describe.skipIf(!hasJava)('the map of an algorithm', () => {
   );
 });
 
+it.skipIf(!hasJava)(
+  'the map finds the line of the algorithm that a stored translation lacks',
+  async () => {
+    const translation = await translationOf('Queue.tla', queue, { module: 'Queue.tla' });
+    const lineOf = (text: string): number | undefined =>
+      new AlgorithmMap(text, text, translation).firstUntranslatedLine();
+    expect(lineOf(translation.text)).toBeUndefined();
+    expect(lineOf(translation.text.replace('/\\ Pending > 0', '/\\ Pending > 1'))).toBe(22);
+  },
+  timeoutMs,
+);
+
 interface Mistake {
   readonly name: string;
   readonly text: string;
