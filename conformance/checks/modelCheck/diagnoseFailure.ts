@@ -7,7 +7,7 @@
  * - The checker's own message is retained unless the diagnostic is about the same expression.
  */
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { parseState, UnsupportedError } from '../../tla/engine/entry/values.ts';
+import { parseState, textOf, UnsupportedError } from '../../tla/engine/entry/values.ts';
 import {
   describeFormula,
   diagnoseEvaluation,
@@ -22,7 +22,11 @@ import { isUntranslated } from '../../tla/modules/pluscal.ts';
 import { formatCfg, withoutSearchSections } from '../../tla/spec/cfg.ts';
 import { checkCfg } from '../../tla/spec/checkCfg.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
-import { explainRejectedCfg, explainWrongLevel } from '../../tla/spec/mistakes/cfgMistakes.ts';
+import {
+  explainCfgValue,
+  explainRejectedCfg,
+  explainWrongLevel,
+} from '../../tla/spec/mistakes/cfgMistakes.ts';
 import { assignmentsOf, type ModelContext } from '../../tla/spec/mistakes/modelContext.ts';
 import { diagnoseParseError } from '../../tla/spec/mistakes/parseErrors.ts';
 import { SpecTexts } from '../../tla/spec/mistakes/specTexts.ts';
@@ -35,8 +39,8 @@ import { ValueError } from '../../tla/value/valueError.ts';
 import type { CheckContext } from './checkTypes.ts';
 import { explainBlockedProcesses } from './pluscal/deadlock.ts';
 
-/** The number of initial states that are expanded if TLC gives no trace. */
-const initialStatesMax = 100;
+/** The number of states that are expanded if TLC gives no trace. */
+const expandedStatesMax = 2_000;
 const noteLengthMax = 240;
 
 export async function diagnoseFailure(
@@ -59,7 +63,13 @@ export async function diagnoseFailure(
   };
   const { message = '', location, kind } = tlc;
   if (tlc.diagnostic !== undefined && kind !== 'config') return renamed(tlc.diagnostic);
-  if (kind === 'parse') return diagnoseParseError({ message, location }, texts);
+  if (kind === 'parse') {
+    // TLC gets some values of the cfg as definitions, which are appended to the module.
+    const end = location && texts.module(location.file)?.tokens.at(-1);
+    const isAppended = end?.text.startsWith('====') === true && location!.line > end.line;
+    const inCfg = isAppended ? renamed(explainCfgValue(context.model)) : undefined;
+    return inCfg ?? diagnoseParseError({ message, location }, texts);
+  }
   if (context.model.cfgError) return renamed(context.model.cfgError.diagnostic);
   try {
     const source = { ...files, jar: { jar: context.jar.path }, ...(signal && { signal }) };
@@ -157,9 +167,15 @@ function repeatEvaluation(
     }
   }
   if (trace.length < 2) attempts.unshift(expansionEvaluation([]));
-  if (trace.length === 0) attempts.push(expandInitialStates);
+  if (trace.length === 0) attempts.push((each) => expandFirstStates(each, 0));
   let found: Diagnostic | undefined;
   for (const evaluate of attempts) found ??= diagnoseEvaluation(program, evaluate, model);
+  if (found === undefined && trace.length === 0) {
+    // TLC prints no trace if it fails to store a state. This search ignores the constraints, so an
+    // error elsewhere may be beyond them.
+    const later = diagnoseEvaluation(program, (each) => expandFirstStates(each, Infinity), model);
+    return later?.line === location?.line || location === undefined ? later : undefined;
+  }
   if (found === undefined) return undefined;
   const { file = '', line = 0, endLine = line, notes = [] } = found;
   const isSameError =
@@ -176,12 +192,18 @@ function repeatEvaluation(
   };
 }
 
-function expandInitialStates(program: Program): void {
-  const states: Program['next'][] = [];
-  program.init(() => {
-    if (states.length < initialStatesMax) states.push([...program.next]);
-  });
-  for (const state of states) expansionEvaluation(state)(program);
+/** Expands the first states of a breadth-first search, up to `depthMax` steps from an initial one. */
+function expandFirstStates(program: Program, depthMax: number): void {
+  const found = new Map<string, { state: Program['next']; depth: number }>();
+  const add = (depth: number): void => {
+    const key = found.size < expandedStatesMax && program.next.map((value) => textOf(value)).join();
+    if (key !== false && !found.has(key)) found.set(key, { state: [...program.next], depth });
+  };
+  program.init(() => add(0));
+  for (const { state, depth } of found.values()) {
+    expansionEvaluation(state)(program);
+    if (depth < depthMax) program.step(state, () => add(depth + 1));
+  }
 }
 
 function explainDeadlock(model: Model): Diagnostic {

@@ -8,7 +8,12 @@ import { descendants } from './assignments.ts';
 import { expressionAdvice } from './cfgSyntaxErrors.ts';
 import type { ModelContext } from './modelContext.ts';
 
-function cfgError({ cfg }: ModelContext, word: string, message: string, fix: string): Diagnostic {
+function cfgError(
+  { cfg }: Pick<ModelContext, 'cfg'>,
+  word: string,
+  message: string,
+  fix: string,
+): Diagnostic {
   return { severity: 'error', message, ...cfg.places?.get(word), fix };
 }
 
@@ -109,10 +114,9 @@ function behaviourAdvice({ syntax }: ModelContext, wrong?: Definition): string {
   return `Write INIT ${init} and NEXT ${next} in the cfg; or ${definition}, and name it after SPECIFICATION.`;
 }
 
-/** Explains the errors that TLC reports as those of the configuration. */
-export function explainRejectedCfg(context: ModelContext, message: string): Diagnostic | undefined {
-  const { cfg, syntax } = context;
-  for (const { name, value } of cfg.constants.filter(({ kind }) => kind === '=')) {
+/** Finds a value that a cfg cannot hold. */
+export function explainCfgValue(context: Pick<ModelContext, 'cfg'>): Diagnostic | undefined {
+  for (const { name, value } of context.cfg.constants.filter(({ kind }) => kind === '=')) {
     const bare = value.replace(/"(?:[^"\\]|\\.)*"/g, 's');
     const fail = (problem: string, fix: string): Diagnostic =>
       cfgError(context, name, `the value of ${name} ${problem}`, fix);
@@ -125,6 +129,14 @@ export function explainRejectedCfg(context: ModelContext, message: string): Diag
     if (/[\w}] [\w{]/.test(bare)) return fail('lacks a comma', 'Separate the elements by commas.');
     if (/, \}/.test(bare)) return fail('ends with a comma', 'Remove the comma before the }.');
   }
+  return undefined;
+}
+
+/** Explains the errors that TLC reports as those of the configuration. */
+export function explainRejectedCfg(context: ModelContext, message: string): Diagnostic | undefined {
+  const { cfg, syntax } = context;
+  const malformed = explainCfgValue(context);
+  if (malformed !== undefined) return malformed;
   const { name } =
     cfg.constants.find((each) => each.kind === '<-' && each.name === each.value) ?? {};
   if (name !== undefined && syntax.named(name)?.kind === 'constant')

@@ -229,6 +229,21 @@ describe.skipIf(!hasJava)('a model that cannot be checked', () => {
     );
   });
 
+  it('explains a value that TLC fails to store, for which it prints no trace', async () => {
+    const cwd = seed(
+      ['{order.client}', '{[client : order.client]}'],
+      ['INVARIANTS TypeOK Bounded', ''],
+    );
+    const { diagnostic } = (await check(cwd, { checker: 'tlc' })).tlc;
+    expect(diagnostic).toMatchObject({ line: 24, fix: expect.stringContaining('write |->') });
+  });
+
+  it('locates a malformed value in the cfg, although TLC gets it as a definition', async () => {
+    const { diagnostic } = (await check(seed(noEdit, ['{a, b}', '{c-1, c-2}']), { checker: 'tlc' }))
+      .tlc;
+    expect(diagnostic).toMatchObject({ file: 'Shop.cfg', line: 3 });
+  });
+
   it('explains an action that fails while a trace is validated', async () => {
     const source = { module: join(seed(emptyHead), 'Shop.tla'), cfgText: cfg };
     const system = await EngineSystem.load(source, fixedTable([]));
