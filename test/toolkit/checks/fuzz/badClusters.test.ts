@@ -88,6 +88,17 @@ describe('an adapter', () => {
     });
   });
 
+  it.each([
+    ['cat', /greeting does not start with/],
+    ['sleep 600', /idle for 6 s, so it does not seem to speak the adapter protocol/],
+  ])('that is another program (%s) is told so', { timeout: 60_000 }, async (exec, message) => {
+    await expect(fuzzCluster({ exec }, options)).rejects.toThrow(message);
+  });
+
+  it('that cannot encode a view is a usage error, and not a crash', async () => {
+    await expect(run('encoding')).rejects.toThrow(/could not reply to .*: a set\\u001b/);
+  });
+
   it('is stopped by --timeout, which is inconclusive', async () => {
     const exec = 'node adapter.mjs none timeout.pids';
     const result = await toy.run(['fuzz', '--exec', exec, '--budget', '99', '--timeout', '1']);
@@ -187,6 +198,7 @@ it.each([
   [{ write: true }, /expected a function\n.*at write/],
   [{ timeouts: { heartbeat() {} } }, /a timer and a timeout have the same name/],
   [{ view: () => ({ applied: new Set() }) }, /a view contains a Set/],
+  [{ view: (node: object) => Object.assign(node, { node }) }, /cannot be encoded as JSON/],
   [{ view: () => undefined }, /the view is not an object/],
 ])('refuses a cluster with %o', async (fields, message) => {
   const cluster = { ...primaryBackup(), ...(fields as object) };

@@ -17,6 +17,7 @@ const faults = {
   hang: () => setInterval(() => undefined, 1_000),
   garbage: () => console.log('@bisim {"view":'),
   address: () => print({ view: {}, sent: [{ to: 'z', id: 0 }] }),
+  encoding: () => print({ adapterError: 'a set\u001b' }),
   random: () => print({ view: { count: Math.random() } }),
 };
 

@@ -1,0 +1,202 @@
+/** Progress as an operator means it, crashes between persisting and sending, and runs that do not repeat. */
+import { resolve } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { cacheFolder } from '../../../../conformance/base/cache/cacheFolder.ts';
+import { loadModule } from '../../../../conformance/base/userCode/loadModule.ts';
+import type { ClientReply, Cluster } from '../../../../conformance/checks/fuzz/cluster.ts';
+import { fuzz } from '../../../../conformance/checks/fuzz/fuzz.ts';
+import { LocalNodes, type AnyCluster } from '../../../../conformance/checks/fuzz/localNodes.ts';
+import { isTolerable } from '../../../../conformance/checks/fuzz/outages.ts';
+import type { View } from '../../../../conformance/checks/fuzz/rules.ts';
+import type { FuzzReport } from '../../../../conformance/report/schemas/fuzzReport.ts';
+import { stream, type ToyCluster } from './toyClusters.ts';
+
+interface Message {
+  readonly type: string;
+  readonly term: number;
+  readonly log: readonly unknown[];
+  readonly commit: number;
+}
+
+interface Replica {
+  receive(from: string, message: Message): void;
+  view(): View;
+}
+
+type Raft = Cluster<Replica, Message>;
+
+/** The small Raft of `bisim init --fuzz`. The tests plant their bugs around it. */
+const { cluster: template } = (await loadModule(
+  resolve('conformance/templates/cluster/typescript/cluster.ts'),
+  { cacheFolder: cacheFolder('transpiled') },
+)) as { cluster: Raft };
+
+async function run(cluster: object, decisions?: readonly string[]): Promise<FuzzReport> {
+  const nodes = new LocalNodes(cluster as AnyCluster);
+  const schedules = decisions && [{ seed: 1, decisions: decisions.map((take) => ({ take })) }];
+  const { signal } = new AbortController();
+  return fuzz(nodes, { steps: 1_500, depth: 40, schedules, signal }).finally(() => nodes.close());
+}
+
+const takesOf = ({ failure }: FuzzReport): string[] =>
+  failure!.schedule.decisions.map(({ take }) => take);
+const gapOf = ({ gaps }: FuzzReport, id: string): unknown => gaps!.find((each) => each.id === id);
+
+/** A leader counts an acknowledgement only once both followers have sent one for that log. */
+function needsEveryNode(): Raft {
+  const copies = new WeakMap<Replica, Map<string, string>>();
+  return {
+    ...template,
+    receive(node, from, message) {
+      if (message.type !== 'stored') return node.receive(from, message);
+      const stored = copies.get(node) ?? new Map<string, string>();
+      copies.set(node, stored.set(from, `${message.term} ${message.log.length}`));
+      if (stored.size === 2 && new Set(stored.values()).size === 1) node.receive(from, message);
+    },
+  };
+}
+
+/** After one unanswered append, a follower gets only empty heartbeats for the rest of the term. */
+function neverResends(): Raft {
+  const unanswered = new WeakMap<Replica, Map<string, number>>();
+  return {
+    ...template,
+    start(context) {
+      const terms = new Map<string, number>();
+      const send = (to: string, message: Message): void => {
+        const isPaused = message.type === 'append' && terms.get(to) === message.term;
+        if (message.type === 'append') terms.set(to, message.term);
+        context.send(to, isPaused ? { ...message, type: 'grant', term: 0 } : message);
+      };
+      const node = template.start({ ...context, send });
+      unanswered.set(node, terms);
+      return node;
+    },
+    receive(node, from, message) {
+      if (message.type === 'stored') unanswered.get(node)!.delete(from);
+      node.receive(from, message);
+    },
+  };
+}
+
+const leads = (node: Replica): boolean => node.view()['role'] === 'leader';
+
+describe('a majority', () => {
+  it('that serves while any one node is down passes', async () => {
+    const report = await run(template);
+    expect(report.verdict).toBe('ok');
+    expect(report.eventCounts['outage']).toBeGreaterThan(1);
+    expect(gapOf(report, 'no-outage')).toBeUndefined();
+  });
+
+  it('that needs every node fails, with the node that is down', async () => {
+    const report = await run(needsEveryNode());
+    expect(report.failure?.summary).toMatch(/^with \w down, the other nodes still acknowledge no/);
+    expect(takesOf(report)).toEqual([expect.stringMatching(/^take down \w$/)]);
+  });
+
+  it('may declare that, which the result lists', async () => {
+    const report = await run({ ...needsEveryNode(), tolerates: 0 });
+    expect(report.verdict).toBe('ok');
+    expect(gapOf(report, 'weaker-progress')).toMatchObject({ name: 'tolerates' });
+  });
+
+  it('has no outage in a saved schedule that names none', async () => {
+    expect((await run(needsEveryNode(), ['timeout election at a'])).verdict).toBe('ok');
+  });
+
+  it.each<[string, View, boolean]>([
+    ['the same voters', { voters: ['a', 'b', 'c'] }, true],
+    ['no configuration', { voters: [] }, true],
+    ['older voters that need it', { voters: ['a', 'd'] }, false],
+    ['an old half that needs it', { voters: ['b', 'c', 'd'], outgoingVoters: ['a', 'b'] }, false],
+    ['only witnesses besides it', { voters: ['a', 'b', 'c'], witnesses: ['b', 'c'] }, false],
+  ])('can spare a node if another holds %s: %j is %s', (_, view, expected) => {
+    const usual = { voters: ['a', 'b', 'c'] };
+    const views = new Map(Object.entries({ a: usual, b: usual, c: usual, d: view }));
+    expect(isTolerable(['a'], views)).toBe(expected);
+  });
+});
+
+describe('a follower that hears its leader', () => {
+  it('must catch up without an election', async () => {
+    const { failure } = await run({ ...neverResends(), tolerates: 0 });
+    expect(failure?.summary).toMatch(
+      /still (do not agree on applied \(behind|acknowledge no write)/,
+    );
+    expect(failure?.details).toContain('needsElections');
+  });
+
+  it('may wait for one, if the cluster declares that', async () => {
+    const report = await run({ ...neverResends(), needsElections: true });
+    expect(report.verdict).toBe('ok');
+    expect(gapOf(report, 'weaker-progress')).toMatchObject({ name: 'needsElections' });
+  });
+
+  it('must catch up after an outage', async () => {
+    const receive: Raft['receive'] = (node, from, message) => {
+      const known = (node.view()['log'] as unknown[]).length;
+      if (message.type === 'append' && message.commit > known + 1) return;
+      node.receive(from, message);
+    };
+    const { failure } = await run({ ...template, receive }, ['take down c']);
+    expect(failure?.summary).toMatch(/^after c came back, .* applied \(behind: c\).*; [ab] leads$/);
+  });
+
+  it('must answer the reads that it accepts', async () => {
+    const read = (node: Replica, reply: ClientReply): unknown =>
+      !leads(node) || reply.ok(node.view()['applied'] as number[]);
+    const { failure } = await run({ ...template, read }, []);
+    expect(failure?.summary).toContain('leave the reads at b, c unanswered');
+    const none = await run({ ...template, read: () => true }, []);
+    expect(none.failure?.summary).toContain('still serve no read');
+  });
+});
+
+it('demands a new leader of an election without clients', async () => {
+  const { write: _, ...election } = template;
+  const receive: Raft['receive'] = (node, from, message) => {
+    if (message.type !== 'grant' || from === 'a') node.receive(from, message);
+  };
+  const elected = ['timeout election at b', 'deliver b to a', 'deliver a to b', 'restart at b'];
+  const { failure } = await run({ ...election, receive }, [...elected, 'take down a']);
+  expect(failure?.summary).toMatch(/^with a down, the other nodes still have no leader/);
+});
+
+it('crashes a node between persisting and sending, although the network loses nothing', async () => {
+  const sendsOnce = stream('unordered', false);
+  const cluster: ToyCluster = {
+    ...sendsOnce,
+    restarts: true,
+    start: (context) => ({ context, applied: [...((context.disk.get('list') ?? []) as number[])] }),
+    receive(node, _from, values) {
+      node.applied = [...node.applied, ...values].sort((x, y) => x - y);
+      node.context.disk.set('list', [...node.applied]);
+    },
+    write(node, value, reply) {
+      if (sendsOnce.write!(node, value, reply) === false) return false;
+      return node.context.disk.set('list', [...node.applied]);
+    },
+  };
+  expect(takesOf(await run(cluster))).toEqual(['write at a', 'crash at a']);
+});
+
+describe('nodes that do not repeat', () => {
+  it('fail with the recorded events of a failure that never recurs', async () => {
+    let appends = 0;
+    const receive: Raft['receive'] = (node, from, message) => {
+      if (message.type === 'append' && (appends += 1) === 1) throw new Error('only once');
+      node.receive(from, message);
+    };
+    const { verdict, failure } = await run({ ...template, receive, repeatable: false });
+    expect([verdict, failure?.name]).toEqual(['violation', 'crash']);
+    expect(failure!.schedule.events.at(-1)!.text).toContain("type: 'append'");
+    expect(failure!.notes.join()).toContain('recorded when it failed');
+  });
+
+  it('pass with a gap', async () => {
+    const report = await run({ ...template, repeatable: false }, []);
+    expect(report.verdict).toBe('ok');
+    expect(gapOf(report, 'unrepeatable-runs')).toBeDefined();
+  });
+});
