@@ -14,6 +14,7 @@ import {
 import { behaviourSpec } from '../../tla/spec/behaviourSpec.ts';
 import {
   isHandler,
+  isHiddenHandler,
   pickedNames,
   splitAtHandlers,
   type Handler,
@@ -64,7 +65,8 @@ const isRowOf = ({ action }: TlcCoverage, definition: Definition | undefined): b
 
 async function withHandlerCounts(outcome: SearchOutcome, model: Model): Promise<SearchOutcome> {
   const { tlc, actionCounts, notes = [] } = outcome;
-  const hidden = model.parts.filter((part) => isHandler(part) && part.group !== undefined);
+  const hidden = model.parts.filter(isHiddenHandler);
+  if (hidden.length === 0) return outcome;
   const hasHandlers = (rows: readonly TlcCoverage[] = []): boolean =>
     hidden.every(({ action }) => rows.some((row) => isRowOf(row, action)));
   const grouped = (rows: readonly TlcCoverage[]): TlcCoverage[] => withGroups(rows, model.parts);

@@ -38,6 +38,10 @@ export type Handler = NextPart & { readonly action: Definition };
 export const isHandler = (part: NextPart): part is Handler =>
   part.action !== undefined && part.receives;
 
+/** Whether TLC counts it together with other parts. If no part is, TLC's own actions are kept. */
+export const isHiddenHandler = (part: NextPart): boolean =>
+  isHandler(part) && part.group !== undefined;
+
 type Alternative = Pick<NextPart, 'route' | 'action' | 'owner'>;
 
 const countActions = (parts: readonly Alternative[]): number =>

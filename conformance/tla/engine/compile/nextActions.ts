@@ -8,7 +8,7 @@ import { writtenOperator, type Term, type TermReader } from '../term.ts';
 import type { Compiler } from './compiler.ts';
 import type { Scope } from './scope.ts';
 import { type Cfg } from '../../spec/cfg.ts';
-import { splitAtHandlers } from '../../spec/handlers.ts';
+import { isHiddenHandler, splitAtHandlers } from '../../spec/handlers.ts';
 import { spanOf, type Span } from '../../spec/syntax.ts';
 
 const placeOf = ({ module, line, column }: Span): string => `${module} ${line} ${column}`;
@@ -29,7 +29,8 @@ export class NextActions {
   constructor(c: Compiler, reader: TermReader, cfg: Cfg) {
     this.#c = c;
     this.#enclosing = reader.named(cfg.next ?? '');
-    const calls = splitAtHandlers(reader.syntax, cfg).flatMap(({ route, action }) => [
+    const parts = splitAtHandlers(reader.syntax, cfg);
+    const calls = (parts.some(isHiddenHandler) ? parts : []).flatMap(({ route, action }) => [
       ...route.path.flatMap((layer) => (layer.kind === 'call' ? layer.expression : [])),
       ...(action ? [route.expression] : []),
     ]);
