@@ -244,7 +244,7 @@ func (n *Node) read(reply Reply) bool {
 }
 
 // change proposes one step for the target and, if there are two, one for the other node. Two steps
-// enter a joint configuration, and none leaves it. The library refuses while a change is pending.
+// enter a joint configuration. The library refuses while a change is pending.
 func change(steps ...pb.ConfChangeType) func(n *Node, target, other string) bool {
 	return func(n *Node, target, other string) bool {
 		if !n.isLeader() {
@@ -266,14 +266,25 @@ func change(steps ...pb.ConfChangeType) func(n *Node, target, other string) bool
 			}
 			proposal.Changes = append(proposal.Changes, &pb.ConfChangeSingle{Type: step.Enum(), NodeId: new(id)})
 		}
-		if voterCount < n.votersMin || len(steps) == 0 && len(config.Voters[1]) == 0 {
+		if voterCount < n.votersMin {
 			return false
 		}
 		if len(steps) > 1 && !n.leavesJoint {
 			proposal.Transition = pb.ConfChangeTransitionJointExplicit.Enum()
 		}
-		return n.isAccepted(n.raft.ProposeConfChange(proposal))
+		// Even a change that the library drops can count as pending.
+		n.isAccepted(n.raft.ProposeConfChange(proposal))
+		return true
 	}
+}
+
+// leaveJoint is the application's duty, unless it has passed that to the library.
+func (n *Node) leaveJoint() bool {
+	if !n.isLeader() || n.leavesJoint || len(n.members.GetVotersOutgoing()) == 0 || n.index < must(n.disk.LastIndex()) {
+		return false
+	}
+	n.isAccepted(n.raft.ProposeConfChange(&pb.ConfChangeV2{}))
+	return true
 }
 
 // zeros removes the jitter from the library's election timeout, which it draws from crypto/rand.
@@ -294,7 +305,7 @@ func main() {
 		Write: (*Node).write, Read: (*Node).read,
 		Timers: handlers{
 			"heartbeat": (*Node).heartbeat, "snapshot-sent": (*Node).reportSnapshots,
-			"flush": (*Node).flush, "apply": (*Node).applyQueued,
+			"flush": (*Node).flush, "apply": (*Node).applyQueued, "leave-joint": (*Node).leaveJoint,
 			"compact-often": func(n *Node) bool { return n.compactsOften && n.compact() },
 		},
 		Timeouts: handlers{"election": (*Node).expire},
@@ -305,7 +316,7 @@ func main() {
 		Changes: map[string]func(*Node, string, string) bool{
 			"addVoter": change(voter), "addLearner": change(learner), "remove": change(remove),
 			"replace": change(voter, remove), "swapRoles": change(voter, learner),
-			"addTwo": change(voter, voter), "removeTwo": change(remove, remove), "leaveJoint": change(),
+			"addTwo": change(voter, voter), "removeTwo": change(remove, remove),
 		},
 		Describe: func(m *pb.Message) string { return raft.DescribeMessage(m, nil) },
 	}.Serve()

@@ -191,8 +191,13 @@ impl Server {
             self.unflushed.push_back(Unflushed { number: ready.number(), log, messages });
             self.unapplied.extend(ready.take_committed_entries());
             self.confirmed.extend(ready.take_read_states());
-            let must_sync = ready.must_sync();
+            let (must_sync, snapshot_index) = (ready.must_sync(), ready.snapshot().get_metadata().index);
             self.node.advance_append_async(ready);
+            // The library panics if it campaigns before a snapshot is flushed and reported as applied.
+            if snapshot_index > 0 {
+                self.flush(context, usize::MAX);
+                self.node.advance_apply_to(snapshot_index);
+            }
             if !self.delays_flush || !must_sync && self.unflushed.len() == 1 {
                 self.flush(context, 1);
             }
@@ -342,7 +347,17 @@ impl Server {
         true
     }
 
-    /// Two steps enter a joint configuration, and none leaves it. The library refuses while a change is pending.
+    /// This is the application's duty, unless it has passed that to the library.
+    fn leave_joint(&mut self, context: &mut Context) -> bool {
+        let (raft, members) = (&self.node.raft, &self.node.store().state.members);
+        if !self.is_leader() || members.voters_outgoing.is_empty() || members.auto_leave || raft.has_pending_conf() {
+            return false;
+        }
+        let result = self.node.propose_conf_change(Vec::new(), ConfChangeV2::default());
+        self.is_accepted(context, result)
+    }
+
+    /// Two steps enter a joint configuration. The library refuses while a change is pending.
     fn change(&mut self, context: &mut Context, steps: &[(ConfChangeType, usize)]) -> bool {
         let members = self.node.raft.prs().conf().to_conf_state();
         let (mut proposal, mut voter_count) = (ConfChangeV2::default(), members.voters.len());
@@ -356,14 +371,16 @@ impl Server {
             }
             proposal.changes.push(ConfChangeSingle { change_type: step, node_id: id, ..Default::default() });
         }
-        if !self.is_leader() || voter_count < self.voters_min || steps.is_empty() && members.voters_outgoing.is_empty() {
+        if !self.is_leader() || voter_count < self.voters_min {
             return false;
         }
         if steps.len() > 1 {
             proposal.transition = self.joint_transition;
         }
         let result = self.node.propose_conf_change(Vec::new(), proposal);
-        self.is_accepted(context, result)
+        // Even a change that the library drops can count as pending.
+        self.is_accepted(context, result);
+        true
     }
 }
 
@@ -379,6 +396,7 @@ fn main() -> std::io::Result<()> {
             ("flush", |s, c| s.flush(c, usize::MAX) | s.settle(c)),
             ("apply", |s, c| s.apply(c) | s.settle(c)),
             ("snapshot-sent", Server::report_snapshots),
+            ("leave-joint", Server::leave_joint),
             ("compact-often", |s, c| s.compacts_often && s.compact(c)),
         ],
         timeouts: vec![("election", Server::expire)],
@@ -396,7 +414,6 @@ fn main() -> std::io::Result<()> {
             ("swapRoles", |s, c, target, other| s.change(c, &[(AddNode, target), (AddLearnerNode, other)])),
             ("addTwo", |s, c, target, other| s.change(c, &[(AddNode, target), (AddNode, other)])),
             ("removeTwo", |s, c, target, other| s.change(c, &[(RemoveNode, target), (RemoveNode, other)])),
-            ("leaveJoint", |s, c, _, _| s.change(c, &[])),
         ],
         ..Cluster::new("raft-rs")
     }
