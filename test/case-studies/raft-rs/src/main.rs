@@ -144,16 +144,16 @@ impl Node for Server {
                 _ => json!({ "term": entry.term, "value": 0, "change": true }),
             }))
         };
-        let (mut next, mut matched) = (Map::new(), Map::new());
+        // There is no `next`, because a late rejection may lower it to `match`, which does no harm.
+        let mut matched = Map::new();
         for (id, progress) in raft.prs().iter().filter(|_| self.is_leader()) {
-            next.insert(name(*id).unwrap().into(), progress.next_idx.into());
             matched.insert(name(*id).unwrap().into(), progress.matched.into());
         }
         let members = raft.prs().conf().to_conf_state();
         let mut view = json!({
             "term": raft.term, "vote": name(raft.vote), "role": format!("{:?}", raft.state),
             "commit": raft.raft_log.committed, "base": raft.raft_log.first_index() - 1,
-            "applied": store.state.applied, "next": next, "match": matched,
+            "applied": store.state.applied, "match": matched,
             "voters": names(&members.voters), "outgoingVoters": names(&members.voters_outgoing),
             "learners": names(&members.learners), "configIndex": store.state.config_index,
             "durable": { "term": durable.hard_state.term, "vote": name(durable.hard_state.vote) },
