@@ -165,6 +165,7 @@ const raftGoals = ['--reach', 'SnapshotInstalled', '--reach', 'EntryReplaced'];
 export const clusterLibraryChecks: readonly Check[] = [
   fuzzCheck(etcd, { flags: raftGoals }),
   fuzzCheck(raftRs, { flags: raftGoals }),
+  programCheck(raftRs, 'stale_read', 'the read misses a committed write'),
   fuzzCheck(hashicorp, { flags: raftGoals }),
   fuzzCheck(hashicorp, { adapterFlag: '-trailing-logs 1', finds: 'progress' }),
   ...['livelock', 'lost-response', 'fast-heartbeat', 'stuck-transfer', 'stale-read'].map(

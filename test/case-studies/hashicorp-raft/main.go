@@ -30,14 +30,18 @@ var names = []string{"a", "b", "c", "d", "e"}
 
 // Options are chosen for each run.
 type Options struct {
-	firstVoters, votersMin, batchSize int
-	hasPreVote, hasPipelines          bool
+	firstVoters, votersMin, batchSize        int
+	hasPreVote, hasPipelines, snapshotsOften bool
 }
 
 func optionsOf(seed int64) Options {
 	random := rand.New(rand.NewPCG(uint64(seed), 0))
 	pick := func(choices ...int) int { return choices[random.IntN(len(choices))] }
-	return Options{pick(3, 3, 3, 4), pick(1, 2, 3, 3), pick(1, 2, 8), pick(0, 1) == 1, pick(0, 0, 1) == 1}
+	oneIn := func(n int) bool { return random.IntN(n) == 0 }
+	return Options{
+		firstVoters: pick(3, 3, 3, 4), votersMin: pick(1, 2, 3, 3), batchSize: pick(1, 2, 8),
+		hasPreVote: oneIn(2), hasPipelines: oneIn(3), snapshotsOften: oneIn(2),
+	}
 }
 
 type Disk struct {
@@ -198,6 +202,10 @@ func (n *Node) transfer() bool {
 func (n *Node) write(value int, reply Reply) bool {
 	if !n.isLeader() && !*fastHeartbeats {
 		return false
+	}
+	// The library's own threshold for snapshots is checked by a timer that short runs seldom reach.
+	if n.snapshotsOften && n.snapshot() {
+		synctest.Wait()
 	}
 	go func() {
 		err := n.raft.Apply([]byte(strconv.Itoa(value)), 0).Error()

@@ -10,7 +10,7 @@ use protobuf::Message as _;
 use raft::prelude::*;
 use raft::{Error, ProgressState, StateRole, INVALID_ID};
 use serde_json::{json, Map, Value};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use store::{Log, State, Store};
 use ConfChangeType::{AddLearnerNode, AddNode, RemoveNode};
 
@@ -58,6 +58,7 @@ struct Server {
     reads: BTreeMap<Vec<u8>, Call>,
     /// The reads that the leader has confirmed, and that wait for their index to be applied.
     confirmed: Vec<ReadState>,
+    forwarded_reads: BTreeSet<Vec<u8>>,
 }
 
 /// Returns 0 for a change of membership, and for the empty entry of a new leader.
@@ -116,12 +117,18 @@ impl Node for Server {
             writes: BTreeMap::new(),
             reads: BTreeMap::new(),
             confirmed: Vec::new(),
+            forwarded_reads: BTreeSet::new(),
         };
         server.settle(context);
         server
     }
 
     fn receive(&mut self, context: &mut Context, _from: usize, message: Message) {
+        // A duplicate would expose the library's bug that bin/stale_read.rs shows.
+        let is_read = message.get_msg_type() == MessageType::MsgReadIndex;
+        if is_read && !self.forwarded_reads.insert(message.entries[0].data.to_vec()) {
+            return;
+        }
         // A snapshot replaces the configuration at once, so no older change may be applied after it.
         if message.get_msg_type() == MessageType::MsgSnapshot {
             while self.apply(context) | self.settle(context) {}
