@@ -57,6 +57,8 @@ type Node struct {
 	transport *Transport
 	disk      *Disk
 	applied   []int
+	// acceptsWrites is the last value of LeaderCh, which is how applications learn that they lead.
+	acceptsWrites bool
 	// The last terms in which this node passed a barrier, and began to transfer its leadership.
 	barrierTerm, transferTerm uint64
 }
@@ -87,7 +89,7 @@ func (n *Node) open() {
 	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = electionTimeout, electionTimeout, electionTimeout
 	config.CommitTimeout, config.MaxAppendEntries, config.PreVoteDisabled = tick, n.batchSize, !n.hasPreVote
 	config.ShutdownOnRemove, config.TrailingLogs = false, 1<<30
-	n.applied = []int{}
+	n.applied, n.acceptsWrites = []int{}, false
 	n.transport = &Transport{
 		name: n.Name, send: n.Send, hasPipelines: n.hasPipelines, lastID: &n.disk.lastID,
 		requests: make(chan raft.RPC, 64), closed: make(chan struct{}), waiting: map[int]chan raft.RPCResponse{},
@@ -200,7 +202,11 @@ func (n *Node) transfer() bool {
 }
 
 func (n *Node) write(value int, reply Reply) bool {
-	if !n.isLeader() && !*fastHeartbeats {
+	select {
+	case n.acceptsWrites = <-n.raft.LeaderCh():
+	default:
+	}
+	if !n.acceptsWrites {
 		return false
 	}
 	// The library's own threshold for snapshots is checked by a timer that short runs seldom reach.

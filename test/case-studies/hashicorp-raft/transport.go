@@ -148,7 +148,7 @@ func (t *Transport) AppendEntriesPipeline(_ raft.ServerID, to raft.ServerAddress
 	if !t.hasPipelines {
 		return nil, raft.ErrPipelineReplicationNotSupported
 	}
-	p := &Pipeline{t, to, make(chan *Append, 64), make(chan raft.AppendFuture), make(chan struct{})}
+	p := &Pipeline{t, to, make(chan *Append, 4), make(chan raft.AppendFuture), make(chan struct{})}
 	go func() {
 		for call := range p.inFlight {
 			call.wait()
@@ -162,6 +162,10 @@ func (t *Transport) AppendEntriesPipeline(_ raft.ServerID, to raft.ServerAddress
 }
 
 func (p *Pipeline) AppendEntries(request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	// To wait here could be for ever, because the library stops reading responses at the first rejection.
+	if len(p.inFlight) == cap(p.inFlight) {
+		return nil, errors.New("the pipeline is full")
+	}
 	call := &Append{time.Now(), request, response, sync.OnceValue(begin(p.transport, p.to, request, nil, response))}
 	p.inFlight <- call
 	return call, nil
