@@ -167,7 +167,12 @@ export const clusterLibraryChecks: readonly Check[] = [
   fuzzCheck(raftRs, { flags: raftGoals }),
   programCheck(raftRs, 'stale_read', 'the read misses a committed write'),
   fuzzCheck(hashicorp, { flags: raftGoals }),
-  fuzzCheck(hashicorp, { adapterFlag: '-trailing-logs 1', finds: 'progress' }),
+  fuzzCheck(hashicorp, {
+    adapterFlag: '-trailing-logs 1',
+    // Each snapshot of the loop also takes the follower's state and configuration back.
+    flags: ['--waive', 'AppliedGrows', '--waive', 'ConfigurationKeepsUp'],
+    finds: 'progress',
+  }),
   ...['livelock', 'lost-response', 'fast-heartbeat', 'stuck-transfer', 'stale-read'].map(
     scenarioCheck,
   ),
