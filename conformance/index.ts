@@ -104,7 +104,9 @@ export type {
   MappedEvent,
   MappedHeader,
   MappedLine,
+  OtlpMapping,
 } from './project/recording/logMapping.ts';
+export type { OtlpRecord, OtlpValue } from './project/recording/otlp.ts';
 export type { PartChange } from './project/recording/change.ts';
 export { defineRecordedSpec } from './project/binding/recordedSpec.ts';
 export type { RecordedSpec } from './project/binding/recordedSpec.ts';

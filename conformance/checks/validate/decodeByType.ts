@@ -109,6 +109,8 @@ export class TypedDecoder {
   hasGuessed = false;
   /** Set when an array that repeats an element was read as a set. */
   hasMergedElements = false;
+  /** Reads `"7"` as 7 where the spec has integers and no strings, since OTLP quotes them. */
+  readsQuotedIntegers = false;
   /** Comparing structured elements is slow, so only this many more are compared. */
   #structuredElementsLeft = 50_000;
   /** Counts the parts that do not fit their types, in order to choose among a union's members. */
@@ -119,6 +121,16 @@ export class TypedDecoder {
     private readonly modelValues: ReadonlySet<string>,
     private readonly isSpecString: (text: string) => boolean,
   ) {}
+
+  /** False if the value means the same under any type. */
+  needsType(value: TlaValue): boolean {
+    return typeof value === 'object' || this.#isQuotedInteger(value);
+  }
+
+  #isQuotedInteger(value: TlaValue): boolean {
+    if (!this.readsQuotedIntegers || typeof value !== 'string') return false;
+    return integerName.test(value) && Math.abs(Number(value)) <= integerMax;
+  }
 
   /** Returns the same object if nothing changes. Throws `BadValueError` if two keys become equal. */
   decode(value: TlaValue, type: TlaType): TlaValue {
@@ -167,6 +179,7 @@ export class TypedDecoder {
       typeof value === 'string'
         ? hasKind(type, 'string') || hasLiteral(type, value)
         : hasKind(type, typeof value === 'boolean' ? 'boolean' : 'integer');
+    if (!fits && this.#isQuotedInteger(value) && hasKind(type, 'integer')) return Number(value);
     return fits || type.kind === 'unknown' ? value : this.#misfit(value);
   }
 

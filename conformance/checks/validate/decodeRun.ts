@@ -191,6 +191,7 @@ export class RunDecoder {
   }
 
   event(event: RecordedEvent): RecordedEvent {
+    this.#decoder.readsQuotedIntegers = event.part !== undefined;
     const args = event.args.map((values, i) =>
       this.#values(values, event, (param) =>
         this.#types.argument(this.#actionsOf(event, i), param),
@@ -212,14 +213,14 @@ export class RunDecoder {
 
   #values(values: Values, at: Location, typeOf: (name: string) => TlaType): Values {
     return mapValues<TlaValue>(values, (value, name) =>
-      typeof value === 'object'
+      this.#decoder.needsType(value)
         ? this.#attributed(name, at, () => this.#decoder.decode(value, typeOf(name)))
         : value,
     );
   }
 
   #change(change: RecordedChange, name: string, at: Location): RecordedChange {
-    if (change.kind === 'is' && typeof change.value !== 'object') return change;
+    if (change.kind === 'is' && !this.#decoder.needsType(change.value)) return change;
     return this.#attributed<RecordedChange>(name, at, () => {
       const type = this.#types.variable(name);
       if (change.kind === 'parts')
@@ -263,7 +264,8 @@ export function decodeRun(
     noteRetained(1024);
     return decoder.event(event);
   });
-  const { constants, rejectionNotes } = decoder;
+  const { constants } = decoder;
+  const rejectionNotes = [...(trace.rejectionNotes ?? []), ...decoder.rejectionNotes];
   const gaps = [...(trace.gaps ?? []), ...decoder.gaps];
   return { ...trace, constants, starts, events, rejectionNotes, gaps };
 }

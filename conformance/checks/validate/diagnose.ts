@@ -320,7 +320,7 @@ function enabledLines({ spec }: TracePlan): string[] {
     ...enabledDefinitions,
     ...alternativeDefinitions,
     // Only the first state lists its enabled steps. After that, the counter exceeds the limit of 0.
-    `BisimPrintEnabled == BisimAtRejection /\\ ${onlyOnce} /\\ (IF ${disjuncts.map((_, i) => `BisimPrintEnabled${i}`).join(' /\\ ')} THEN FALSE ELSE FALSE)`,
+    `BisimPrintEnabled == BisimAtRejection /\\ ${onlyOnce} /\\ (IF ${disjuncts.map((_, i) => `BisimPrintEnabled${i}`).join(' /\\ ')} THEN ${printFormula('listed')} /\\ FALSE ELSE FALSE)`,
     `BisimPrintAlternatives == BisimAtRejection /\\ (${disjuncts.map((_, i) => `BisimAlternative${i}`).join(' \\/ ')})`,
   ];
 }
@@ -537,12 +537,16 @@ function buildRejection(
   const state = stateOf(values, variables, best.row);
   const falseGuard = falseGuardOf(best, options);
   const differences = falseGuard === undefined ? differencesOf(values, best, results, options) : [];
+  // TLC lists the steps of the first state only, and stops at one that it cannot evaluate.
+  const isListed = messages.some(({ head }) => head[0] === 'listed');
+  const isUnknown = calls.enabled.length === 0 && !(isListed && best.row.join() === states[0]!.row.join());
   const fits = calls.fits.filter((call) => !isRecordedCall(call, options.event));
   return {
     // Count distinct states, because TLC evaluates a state a second time to report where it failed.
     states: new Set(states.map(({ row }) => row.join(' '))).size,
     state,
     ...calls,
+    ...(isUnknown && { unlisted: options.plan.listActions().map(({ name }) => name) }),
     fits,
     ...(falseGuard === undefined ? {} : { falseGuard }),
     differences,

@@ -263,7 +263,8 @@ class Diagnosis {
       );
     let closestSteps: Transition[] = [];
     for (const [i, { state, base = state }] of positions.slice(0, positionsMax).entries()) {
-      const transitions = this.runModel.system.transitions(state, call);
+      const unlisted: string[] = [];
+      const transitions = this.runModel.system.transitions(state, call, (name) => unlisted.push(name));
       if (i === 0) {
         const enabled = [...new Set(transitions.map(({ action }) => action))].flatMap((name) =>
           callsOf(
@@ -271,7 +272,7 @@ class Diagnosis {
             enabledPerAction,
           ),
         );
-        yield { enabled };
+        yield { enabled, ...(unlisted.length > 0 && { unlisted }) };
       }
       const candidateSteps = [
         ...closestSteps,

@@ -15,6 +15,7 @@ import {
   type LogChunk,
 } from '../../project/recording/followLog.ts';
 import { LineOrder } from '../../project/recording/lineOrder.ts';
+import { startsAsOtlp } from '../../project/recording/otlp.ts';
 import { createReader, LineSplitter } from '../../project/recording/readRecording.ts';
 import { unreadArguments } from '../../project/recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../../project/recording/recording.ts';
@@ -161,7 +162,7 @@ class Follower {
           `${name}: rotated after event ${this.#reader.count}; line numbers restart`,
         );
       } else {
-        if (splitter === undefined) requirePlainLines(chunk, name);
+        if (splitter === undefined) requirePlainLines(chunk, name, this.#options.map);
         splitter ??= new LineSplitter(name);
         await this.#checkLines(splitter.lines(chunk));
       }
@@ -261,7 +262,7 @@ class Follower {
   }
 }
 
-function requirePlainLines(head: Buffer, name: string): void {
+function requirePlainLines(head: Buffer, name: string, map: string | undefined): void {
   const isBinary = detectSpecialEncoding(head) !== undefined || head.subarray(0, 2).includes(0);
   if (isBinary)
     throw new UsageError(
@@ -269,7 +270,10 @@ function requirePlainLines(head: Buffer, name: string): void {
       `${name} is compressed or not UTF-8`,
       'Pipe it through zcat or iconv, or validate the file without --follow.',
     );
-  if (traceFormat(head.toString('utf8', 0, 4096), name, true) !== 'lines')
+  const text = head.toString('utf8', 0, 4096);
+  if (map === undefined && startsAsOtlp(text))
+    throw new UsageError('follow', `${name} is OTLP, which can be followed only with --map`, withoutFollowAdvice);
+  if (traceFormat(text, name, true) !== 'lines')
     throw new UsageError('follow', `${name} is a trace of states, not a log`, withoutFollowAdvice);
 }
 

@@ -14,6 +14,7 @@ import { reserveHeap } from '../../base/limits/heapLimit.ts';
 import { requireFile } from '../../project/config/specFiles.ts';
 import { mergeRecordings, type MergedTrace } from '../../project/recording/mergeRecordings.ts';
 import { omittedFileGaps } from '../../project/recording/omittedFiles.ts';
+import { startsAsOtlp } from '../../project/recording/otlp.ts';
 import {
   createReader,
   readOpeningText,
@@ -36,6 +37,9 @@ interface ReadTracesOptions {
   readonly constants?: readonly string[];
   readonly from?: string;
   readonly merge?: boolean;
+  readonly sequential?: boolean;
+  /** The parameters of one of the spec's actions, by which OTLP is read without a mapping. */
+  readonly parametersOf?: (action: string) => readonly string[] | undefined;
   readonly map?: string;
 }
 
@@ -51,7 +55,7 @@ export async function readTraces(
     throw new UsageError('no-traces', 'no trace is named', 'Name at least one recording.');
   }
   const { from: baseDirectory = process.cwd(), merge = false } = options;
-  const hash = createHash('sha256').update(`${merge}\n`);
+  const hash = createHash('sha256').update(`${merge} ${options.sequential}\n`);
   const mappingFile = mappingPath(options.map, baseDirectory);
   const recordings: Recording[] = [];
   for (const path of new Set(paths.map((each) => resolve(baseDirectory, each)))) {
@@ -100,7 +104,7 @@ export function traceFormat(
 ): 'itf' | 'states' | 'lines' {
   if (/^\s*\{\s*"format"\s*:\s*"bisim\.trace\./.test(head)) return 'states';
   if (/^\s*\{\s*("#meta"\s*:|"(vars|states)"\s*:\s*\[)/.test(head)) return 'itf';
-  if (/"bisim"\s*:/.test(head)) return 'lines';
+  if (/"bisim"\s*:/.test(head) || startsAsOtlp(head)) return 'lines';
   if (/"vars"\s*:\s*\[/.test(head) && /"states"\s*:\s*\[/.test(head)) return 'itf';
   const itfName = isMapped ? /\.itf(\.json)?(\.gz)?$/i : /\.(itf|json)(\.gz)?$/i;
   return itfName.test(path) ? 'itf' : 'lines';

@@ -9,6 +9,7 @@ import type {
   ViolatedProperty,
 } from '../../report/schemas/validateReport.ts';
 import { witnessText } from '../../report/text/conjunctText.ts';
+import { citation } from '../../project/recording/recording.ts';
 import type { Requirement } from '../../tla/spec/requirements.ts';
 import { spanLocation, spanOf } from '../../tla/spec/syntax.ts';
 import type { Conjunct } from '../../tla/transitions/transitionSystem.ts';
@@ -31,8 +32,8 @@ export const silentMaxLines = (silentMax: number | undefined): string[] =>
     : [`silent steps: at most ${silentMax} per event, as stated by silentMax or --max-silent`];
 
 function eventLocation({ event }: ResolvedEvent): EventLocation {
-  const { file, line, actions } = event;
-  return { file, line, actions, args: argumentTexts(event) };
+  const { file, line, part, actions } = event;
+  return { file, line, ...(part !== undefined && { part }), actions, args: argumentTexts(event) };
 }
 
 /**
@@ -69,8 +70,6 @@ function eventText({ actions, args }: EventLocation): string {
   return callText({ action: name, args });
 }
 
-const formatLocation = ({ file, line }: EventLocation): string => `${file}:${line}`;
-
 /** Summarizes a rejection in one line: its location and its cause. */
 export function rejectionLine({
   event,
@@ -82,7 +81,7 @@ export function rejectionLine({
   if (property !== undefined) {
     const { source, name, file, line } = property;
     const subject =
-      event === undefined ? 'the initial state' : `${formatLocation(event)}: ${eventText(event)}`;
+      event === undefined ? 'the initial state' : `${citation(event)}: ${eventText(event)}`;
     return `${subject} violates ${source} ${name} (${file}:${line})`;
   }
   if (event === undefined) {
@@ -90,7 +89,7 @@ export function rejectionLine({
     const differenceText = names === '' ? '' : `: the spec expects a different value of ${names}`;
     return `no initial state of the spec matches the start of this recording${differenceText}`;
   }
-  const subject = `${formatLocation(event)}: ${eventText(event)} is not a step of the spec`;
+  const subject = `${citation(event)}: ${eventText(event)} is not a step of the spec`;
   if (falseGuard !== undefined) return `${subject}: ${falseGuard.text} is false`;
   if (differences.length > 0) {
     return `${subject}: the spec expects a different value of ${differences.map(({ variable }) => variable).join(', ')}`;
@@ -161,6 +160,7 @@ export function rejectionLines(rejection: Rejection): string[] {
     state,
     states,
     enabled,
+    unlisted = [],
     falseGuard,
     fits: matchingSteps,
     tlc: tlcError,
@@ -169,7 +169,7 @@ export function rejectionLines(rejection: Rejection): string[] {
   const lastMatchedLine =
     lastMatched === undefined
       ? 'last matched: nothing; it is the first event'
-      : `last matched: ${formatLocation(lastMatched)} ${eventText(lastMatched)}`;
+      : `last matched: ${citation(lastMatched)} ${eventText(lastMatched)}`;
   const stateCount = states > 1 ? ` (one of ${states} that the recording allows)` : '';
   const stateHeading =
     rejection.event === undefined
@@ -196,10 +196,11 @@ export function rejectionLines(rejection: Rejection): string[] {
     ...silentMaxLines(rejection.silentMax),
     ...(state === undefined ? [] : [stateHeading]),
     ...Object.entries(state ?? {}).map(([name, value]) => `  ${name} = ${truncate(value)}`),
-    ...(rejection.event !== undefined && state && !incompleteReason && enabled.length === 0
+    ...(rejection.event !== undefined && state && !incompleteReason && enabled.length + unlisted.length === 0
       ? ['enabled there: nothing']
       : []),
     ...callLines('enabled there', enabled),
+    ...(unlisted.length === 0 ? [] : [`could not list all the enabled steps of ${unlisted.join(', ')}`]),
     ...(falseGuard === undefined ? [] : guardLines(falseGuard)),
     ...rejection.differences.flatMap(differenceLines),
     ...callLines('nearest steps that would fit', matchingSteps),

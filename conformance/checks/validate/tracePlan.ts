@@ -15,11 +15,12 @@ import {
   patternOf,
   type Pattern,
 } from '../../project/recording/pattern.ts';
-import type {
-  RecordedStart,
-  RecordedChange,
-  RecordedEvent,
-  Values,
+import {
+  citation,
+  type RecordedStart,
+  type RecordedChange,
+  type RecordedEvent,
+  type Values,
 } from '../../project/recording/recording.ts';
 import { joinRemarks } from '../../project/recording/remarks.ts';
 import { UnreadFields } from '../../project/recording/unreadFields.ts';
@@ -434,13 +435,13 @@ export class TracePlan {
   }
 
   #addUnknownName(
-    { file, line }: { readonly file: string; readonly line: number },
+    location: Parameters<typeof citation>[0],
     problem: string,
     knownNames: () => readonly string[],
   ): void {
     const existing = this.#unknownNames.get(problem);
     if (existing === undefined)
-      this.#unknownNames.set(problem, { at: `${file}:${line}`, known: knownNames(), count: 1 });
+      this.#unknownNames.set(problem, { at: citation(location), known: knownNames(), count: 1 });
     else existing.count += 1;
   }
 

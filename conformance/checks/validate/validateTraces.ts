@@ -56,6 +56,11 @@ export interface ValidateOptions {
   readonly cache?: Cache;
   /** Treats all files as one run. Default: false. */
   readonly merge?: boolean;
+  /**
+   * Whether the lines of a process keep their order although their times overlap, for files whose
+   * header does not say. Default: they do if all its events last equally long.
+   */
+  readonly sequential?: boolean;
   /** The path of a module whose default export is a `LogMapping`, for logs in other formats. */
   readonly map?: string;
   /**
@@ -254,6 +259,10 @@ async function readAndValidate(
     ...options,
     constants,
     modelValues: model.modelValues,
+    parametersOf: (name) => {
+      const action = model.actions.named(name);
+      return action && model.actions.withBoundNames(action).params;
+    },
   });
   const rules = targetRules(target, model, loadedTraces.traces);
   const key = cacheKey([

@@ -5,7 +5,7 @@
  * and every corrupted copy was rejected.
  */
 import type { EvaluationError } from '../../tla/engine/entry/values.ts';
-import type { RecordedEvent } from '../../project/recording/recording.ts';
+import { citation, type RecordedEvent } from '../../project/recording/recording.ts';
 import { exceptionMessage, type Diagnostic } from '../../base/errors/diagnostic.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
@@ -45,7 +45,7 @@ export function describeSpecError(
 ): SpecFailure {
   const diagnostic = typeof reason === 'string' ? undefined : reason.diagnose?.();
   const text = typeof reason === 'string' ? reason : reason.message;
-  const place = event ? `${event.file}:${event.line}` : trace;
+  const place = event ? citation(event) : trace;
   const detail = diagnostic ? exceptionMessage(diagnostic) : text;
   return { message: `error in the spec while checking ${place}: ${detail}`, diagnostic };
 }
@@ -79,8 +79,8 @@ export function engineReason({ message }: Error): string {
 }
 
 /** `event` is the first one that the search did not match. */
-export const unmatchedText = ({ file, line }: RecordedEvent, reason: string): string =>
-  `${file}:${line}: no match was found, but the run is not rejected: ${reason}`;
+export const unmatchedText = (event: RecordedEvent, reason: string): string =>
+  `${citation(event)}: no match was found, but the run is not rejected: ${reason}`;
 
 export const boundedKnownBadNote =
   'it allows so many silent steps that its corrupted copy was rejected only for a bounded number of them';

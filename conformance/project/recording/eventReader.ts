@@ -13,13 +13,14 @@ import { gap, type Gap, type GapDetails } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import type { ChangeKind, PartChange } from './change.ts';
 import { BadValueError, decodeValue, type DecodeOptions } from './decodeValue.ts';
-import { assignLanes } from './lanes.ts';
-import type {
-  RecordedChange,
-  RecordedEvent,
-  RecordedStart,
-  Recording,
-  Values,
+import { assignLanes } from './processOrder.ts';
+import {
+  citation,
+  type RecordedChange,
+  type RecordedEvent,
+  type RecordedStart,
+  type Recording,
+  type Values,
 } from './recording.ts';
 import { joinRemarks, type Remarks } from './remarks.ts';
 import { parseSpan } from './times.ts';
@@ -43,7 +44,7 @@ export const eventFields: readonly string[] = [
   'begin',
   'end',
 ];
-export const headerFields: readonly string[] = ['process', 'run', 'state', 'snapshot', 'constants'];
+export const headerFields: readonly string[] = ['process', 'run', 'state', 'snapshot', 'constants', 'sequential'];
 const headerLineFields = [...headerFields, 'bisim', 'version', 'clock'];
 const partFields = ['at', ...changeKinds];
 /** The maximum number of events that are held in memory at once. */
@@ -84,12 +85,19 @@ export function isCompleteJsonObject(text: string): boolean {
 export interface ReaderOptions extends DecodeOptions {
   /** The file's name in errors and reports. */
   readonly name: string;
+  /** Whether the lines of a process keep their order if their times overlap, unless the header says. */
+  readonly sequential?: boolean | undefined;
 }
 
 export class EventReader {
+  /** Which part of the current line is being read, if a line holds several records. */
+  protected part: string | undefined;
+  protected isSequential: boolean | undefined;
   readonly #options: ReaderOptions;
   #events: RecordedEvent[] = [];
   #previousEvent: RecordedEvent | undefined;
+  /** Whether the previous event gave its clock, which is otherwise its position. */
+  #hasWrittenClock = false;
   #count = 0;
   readonly #unreadFields = new UnreadFields();
   readonly #notes: (string | Gap)[] = [];
@@ -110,6 +118,7 @@ export class EventReader {
 
   constructor(options: ReaderOptions) {
     this.#options = options;
+    this.isSequential = options.sequential;
   }
 
   get count(): number {
@@ -181,6 +190,7 @@ export class EventReader {
   recording(): Recording {
     if (this.#header === undefined) this.#failWithoutHeader();
     const { process, run } = this.#header;
+    const { events, notes } = assignLanes(this.#events, this.isSequential);
     return {
       file: this.#options.name,
       process,
@@ -188,15 +198,16 @@ export class EventReader {
       constants: this.#constants,
       start: this.#start,
       ...(this.#startClock !== undefined && { hasStartClock: true }),
-      events: assignLanes(this.#events),
-      ...this.remarks,
+      events,
+      ...joinRemarks([this.remarks, ...notes]),
       // The reasons why validation is inconclusive even if every event conforms.
       doubts: this.#inconclusiveReasons,
     };
   }
 
   fail(message: string, line = this.#line): never {
-    throw new UsageError('bad-trace', `${this.#options.name}:${line}: ${message}`, formatHint);
+    const place = citation({ file: this.#options.name, line, part: this.part });
+    throw new UsageError('bad-trace', `${place}: ${message}`, formatHint);
   }
 
   #failWithoutHeader(): never {
@@ -275,15 +286,18 @@ export class EventReader {
     if (json['bisim'] !== 'trace') this.fail('not the header of a recording');
     if (json['version'] !== supportedVersion) {
       this.fail(
-        `unsupported recording version ${JSON.stringify(json['version'])}; expected version 1`,
+        `unsupported recording version ${jsonText(json['version'])}; expected version 1`,
       );
     }
-    const { process, run, state, constants, clock } = json;
+    const { process, run, state, constants, clock, sequential } = json;
     this.#unreadFields.add(json, headerLineFields, ' (header)');
     if (typeof clock === 'number') this.#startClock = clock;
     if (typeof process !== 'string') this.fail('the header names no process');
     if (run !== undefined && typeof run !== 'string') this.fail('the header’s run is not a string');
     if (this.#header === undefined) {
+      if (sequential !== undefined && typeof sequential !== 'boolean')
+        this.fail('the header’s sequential is not true or false');
+      this.isSequential = sequential ?? this.isSequential;
       this.#header = { process, run };
       if (state !== undefined) this.#readStartState(state, json['snapshot'] === true);
       if (constants !== undefined) this.#constants = this.#parseValues(constants, 'constants');
@@ -355,7 +369,12 @@ export class EventReader {
       this.fail(`the clock is ${jsonText(clock)}, not an integer from 0 to 2^53`);
     }
     if (clock <= clockLowerBound)
-      this.fail(`the clock goes from ${clockLowerBound} to ${clock}: it must increase`);
+      this.fail(
+        'clock' in json && this.#hasWrittenClock
+          ? `the clock goes from ${clockLowerBound} to ${clock}: it must increase`
+          : 'the clock must increase, but only some events have one: give `clock` to all or none',
+      );
+    this.#hasWrittenClock = 'clock' in json;
     if (typeof process !== 'string') this.fail('the process is not a string');
     const actions = this.#parseActions(json);
     this.#checkSpelling(json);
@@ -368,6 +387,7 @@ export class EventReader {
     this.#previousEvent = {
       file: this.#options.name,
       line: this.#line,
+      ...(this.part !== undefined && { part: this.part }),
       clock,
       ...receivedClocks,
       ...(Object.keys(receivedClocks).length === 0 &&
@@ -391,12 +411,13 @@ export class EventReader {
     const { heard = [], heardFrom = {} } = json;
     const isEarlier = (each: unknown): boolean =>
       Number.isSafeInteger(each) && (each as number) < clock;
+    const bound = 'clock' in json ? clock : 'the event’s own, which is its position unless it has a `clock`';
     if (!Array.isArray(heard) || !heard.every(isEarlier)) {
-      this.fail(`heard is ${JSON.stringify(heard)}; expected a list of clocks before ${clock}`);
+      this.fail(`heard is ${jsonText(heard)}; expected a list of clocks before ${bound}`);
     }
     if (!isObject(heardFrom) || !Object.values(heardFrom).every(isEarlier)) {
       this.fail(
-        `heardFrom is ${JSON.stringify(heardFrom)}; expected clocks before ${clock}, keyed by process`,
+        `heardFrom is ${jsonText(heardFrom)}; expected clocks before ${bound}, keyed by process`,
       );
     }
     return {
@@ -440,7 +461,7 @@ export class EventReader {
     const entries = Array.isArray(action) ? (action as unknown[]) : [action];
     const names = entries.filter((each): each is string => typeof each === 'string' && each !== '');
     if (names.length !== entries.length || entries.length === 0) {
-      this.fail(`the action is ${JSON.stringify(action)}, not a name or a list of names`);
+      this.fail(`the action is ${jsonText(action)}, not a name or a list of names`);
     }
     return names;
   }

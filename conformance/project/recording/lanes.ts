@@ -1,7 +1,7 @@
 /**
  * Orders recorded events that have begin and end times (`span`). Such an event precedes another
- * only if it ended before the other began. A lane is a sequence of events of one process that do
- * not overlap.
+ * only if it ended before the other began. A lane is a sequence of events of one process whose
+ * order is known: they do not overlap, or the process is sequential.
  *
  * Invariant: two events are ordered exactly if their times, a message, or the program order of a
  * sequential process orders them.
@@ -9,25 +9,10 @@
 import { UsageError } from '../../base/errors/usageError.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { causesOf, type Cause } from './causes.ts';
-import type { RecordedEvent } from './recording.ts';
+import { citation, type RecordedEvent } from './recording.ts';
 import { compareTimes, endsBefore, type Span } from './times.ts';
 
 const hasTimes = ({ span }: RecordedEvent): boolean => span !== undefined;
-
-/** Assigns each event of one file to a lane of its process, so that no events in a lane overlap. */
-export function assignLanes(events: readonly RecordedEvent[]): readonly RecordedEvent[] {
-  if (!events.some(hasTimes)) return events;
-  const lanes: { readonly process: string; last: Span }[] = [];
-  return events.map((event) => {
-    const [process, span] = [event.process, event.span!];
-    let lane = lanes.findIndex(
-      (each) => each.process === process && compareTimes(each.last, 'end', span, 'begin') <= 0,
-    );
-    if (lane < 0) lane = lanes.push({ process, last: span }) - 1;
-    lanes[lane]!.last = span;
-    return { ...event, lane };
-  });
-}
 
 /** Groups events into totally ordered sequences: one per file, or per lane of a file. */
 export function groupLanes<T>(
@@ -84,7 +69,7 @@ export function reorderedLines(order: readonly RecordedEvent[]): Gap[] {
   let first: readonly [RecordedEvent, RecordedEvent] | undefined;
   let count = 0;
   for (const event of order) {
-    if (event.span === undefined) continue;
+    if (event.span === undefined || !event.mayBeSequential) continue;
     const key = `${event.file}\n${event.process}`;
     const later = lastLines.get(key);
     if (later === undefined || later.clock < event.clock) lastLines.set(key, event);
@@ -104,7 +89,7 @@ export function reorderedLines(order: readonly RecordedEvent[]): Gap[] {
  * process that seems sequential because its events begin and end in the order of their lines.
  */
 function delayedLine(order: readonly RecordedEvent[]): Gap[] {
-  if (!order.some(({ lane = 0 }) => lane > 0)) return [];
+  if (!order.some(({ mayBeSequential }) => mayBeSequential)) return [];
   const timed = order.filter(hasTimes);
   const nextLines = new Map<RecordedEvent, RecordedEvent>();
   const inOneLane = (event: RecordedEvent): RecordedEvent => ({
@@ -118,7 +103,7 @@ function delayedLine(order: readonly RecordedEvent[]): Gap[] {
     const isSequential = pairs.every(
       ([a, b]) => beginsBefore(a, b) && compareTimes(a.span!, 'end', b.span!, 'end') <= 0,
     );
-    if (isSequential) for (const [event, next] of pairs) nextLines.set(event, next);
+    if (isSequential && events[0]!.mayBeSequential) for (const [event, next] of pairs) nextLines.set(event, next);
   }
   let lastToBegin = timed[0];
   for (const event of timed) {
@@ -137,7 +122,7 @@ const beginsBefore = (a: RecordedEvent, b: RecordedEvent): boolean =>
   compareTimes(a.span!, 'begin', b.span!, 'begin') < 0;
 
 function throwCycleError(waiting: readonly RecordedEvent[]): never {
-  const locations = waiting.slice(0, 4).map(({ file, line }) => `${file}:${line}`);
+  const locations = waiting.slice(0, 4).map(citation);
   throw new UsageError(
     'circular',
     `timestamps and messages order these events in a cycle: ${locations.join(', ')}`,

@@ -3,6 +3,7 @@ import { loadModule } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import type { Change } from './change.ts';
+import type { OtlpRecord } from './otlp.ts';
 
 type NamedValues = Readonly<Record<string, TlaValue>>;
 
@@ -31,6 +32,8 @@ export interface MappedHeader {
   readonly state?: NamedValues;
   readonly snapshot?: boolean;
   readonly constants?: NamedValues;
+  /** Whether the lines of a process keep their order although their times overlap. */
+  readonly sequential?: boolean;
 }
 
 type MappedItem = MappedEvent | { readonly header: MappedHeader } | undefined | null;
@@ -51,9 +54,16 @@ export type LogMapping = (
   position: { readonly file: string; readonly line: number },
 ) => MappedLine;
 
+/**
+ * The export `otlp` of a `--map` file, called with each span and log record of OpenTelemetry's JSON.
+ * An event has the record's `begin`, `end` and `process` unless it gives its own.
+ */
+export type OtlpMapping = (record: OtlpRecord, position: Parameters<LogMapping>[1]) => MappedLine;
+
 export interface MappingModule {
   readonly path: string;
-  readonly map: LogMapping;
+  readonly map?: LogMapping | undefined;
+  readonly otlp?: OtlpMapping | undefined;
   readonly header?: unknown;
   readonly end?: (() => MappedLine) | undefined;
   /** The names of its other exports, one of which may be a misnamed `header` or `end`. */
@@ -70,13 +80,16 @@ export async function loadMapping(path: string): Promise<MappingModule> {
     default: map = exported,
     header,
     end,
+    otlp,
     ...others
   } = (exported ?? {}) as Record<string, unknown>;
   const next = 'Write `export default (text) => ({ action: … })`. See docs/bisim/logs.md.';
-  if (typeof map !== 'function')
+  if (typeof map !== 'function' && otlp === undefined)
     throw new UsageError('mapping', `the default export of ${path} is not a function`, next);
-  if (end !== undefined && typeof end !== 'function')
-    throw new UsageError('mapping', `the export \`end\` of ${path} is not a function`, next);
+  for (const [name, value] of Object.entries({ end, otlp }))
+    if (value !== undefined && typeof value !== 'function')
+      throw new UsageError('mapping', `the export \`${name}\` of ${path} is not a function`, next);
   const unreadExports = Object.keys(others).filter((name) => !interopExports.includes(name));
-  return { path, map: map as LogMapping, header, end: end as MappingModule['end'], unreadExports };
+  const functions = { map: typeof map === 'function' ? map : undefined, otlp, end };
+  return { path, header, unreadExports, ...functions } as MappingModule;
 }

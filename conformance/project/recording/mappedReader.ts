@@ -22,7 +22,7 @@ import {
   type ReaderOptions,
 } from './eventReader.ts';
 import { loadMapping, type MappedLine, type MappingModule } from './logMapping.ts';
-import type { Recording } from './recording.ts';
+import { citation, type Recording } from './recording.ts';
 import { joinRemarks } from './remarks.ts';
 import { SkippedLines, type Ending } from './skippedLines.ts';
 import { LogSample } from './unreadValues.ts';
@@ -34,7 +34,7 @@ const mappingHint =
 const mappedEventFields = [...eventFields, 'line'];
 const depthMax = 200;
 
-interface MappedReaderOptions extends ReaderOptions {
+export interface MappedReaderOptions extends ReaderOptions {
   readonly hash?: Hash;
   /** How long the mapping may take for one line. */
   readonly lineMsMax?: number;
@@ -95,7 +95,7 @@ export class MappedReader extends EventReader {
     if (text.trim() === '') return;
     const position = { file: this.#file, line: this.#line };
     let result: MappedLine;
-    const items = this.#callMapping(() => (result = this.#mapping.map(text, position)), text);
+    const items = this.#callMapping(() => (result = this.#mapping.map!(text, position)), text);
     this.#linesRead += 1;
     if (items.length > 0) {
       this.#noteRepeatedKey(text);
@@ -107,7 +107,7 @@ export class MappedReader extends EventReader {
       this.#unmapped.first ||= this.#line;
     }
     let hasOwnItem = false;
-    for (const item of items) hasOwnItem = this.#addItem(item, text) || hasOwnItem;
+    for (const item of items) hasOwnItem = this.addItem(item, text) || hasOwnItem;
     if (items.length > 0 && !hasOwnItem) this.#skipped.noteReleasing(this.#line);
   }
 
@@ -135,6 +135,8 @@ export class MappedReader extends EventReader {
    */
   #restoreTime(event: Json, side: 'begin' | 'end', text: string): void {
     const time = event[side];
+    // JSON from Protobuf, such as OTLP, writes 64-bit integers as strings.
+    if (typeof time === 'string' && /^\d{1,40}$/.test(time)) event[side] = { '#bigint': time };
     if (typeof time !== 'number' || Math.abs(time) <= Number.MAX_SAFE_INTEGER) return;
     const written = (text.match(/(?<![\d.])\d{16,40}(?![\d.])/g) ?? [])
       .filter((digits) => Number(digits) === time)
@@ -171,7 +173,7 @@ export class MappedReader extends EventReader {
       this.#runWithTimeout(() => {
         const items = this.#callMapping(end);
         this.#ending = items.length > 0 ? 'events' : 'nothing';
-        for (const item of items) this.#addItem(item);
+        for (const item of items) this.addItem(item);
       });
     this.#emitHeader();
     // These decide the gaps, which are cached with the verdict.
@@ -192,7 +194,7 @@ export class MappedReader extends EventReader {
       count === 0 ? [] : [gap('unmapped-lines', textFor('returned nothing for', count), details)];
     const unread = (this.#mapping.unreadExports ?? []).map((name) =>
       gap('ignored-field', `${basename(this.#mapping.path)}: the export ${name} is not read`, {
-        next: 'A mapping exports only its default function, `header` and `end`.',
+        next: 'A mapping exports only its default function, `otlp`, `header` and `end`.',
       }),
     );
     const { notes, gaps } = joinRemarks([recording, ...skipped, ...unmapped, ...unread]);
@@ -239,7 +241,7 @@ export class MappedReader extends EventReader {
   }
 
   #location(): string {
-    return `${this.#file}:${this.#line}`;
+    return citation({ file: this.#file, line: this.#line, part: this.part });
   }
 
   /**
@@ -257,7 +259,9 @@ export class MappedReader extends EventReader {
       }
     } catch (cause) {
       const input =
-        text === undefined ? 'at the end of the log' : `on ${JSON.stringify(text.slice(0, 200))}`;
+        text === undefined
+          ? (this.part === undefined ? 'at the end of the log' : 'on that record')
+          : `on ${JSON.stringify(text.slice(0, 200))}`;
       const thrown = `${String(cause)}${mappingStackFrame(this.#mapping.path, cause)}`;
       const message = `${this.#location()}: the mapping threw ${thrown}\n  ${input}`;
       throw new UsageError('mapping', message, mappingHint, cause);
@@ -267,7 +271,7 @@ export class MappedReader extends EventReader {
   }
 
   /** Returns false for an event of an earlier line. `text` is empty at the end of the log. */
-  #addItem(item: unknown, text = ''): boolean {
+  protected addItem(item: unknown, text = ''): boolean {
     if (item instanceof Promise) {
       item.catch(() => {});
       this.fail('found a promise: a mapping must be synchronous');
@@ -286,8 +290,19 @@ export class MappedReader extends EventReader {
     this.#restoreTime(event, 'begin', text);
     this.#restoreTime(event, 'end', text);
     this.#emitHeader();
-    this.#emit(event, line);
+    this.#emit(event, this.locate(event, line));
     return !isHeld;
+  }
+
+  /** Returns the line to cite for an event, and may set `part`. */
+  protected locate(_event: Json, line: number): number {
+    return line;
+  }
+
+  /** Collects the results of one call of the mapping, for the `part` of a line. */
+  protected mapAt(line: number, mapping: () => MappedLine): unknown[] {
+    this.#line = line;
+    return this.#callMapping(mapping);
   }
 
   #addHeader(header: unknown): void {
@@ -312,7 +327,7 @@ export class MappedReader extends EventReader {
   #emit(json: Json, line: number): void {
     // The cache key hashes the mapping's results rather than its source, because a mapping can
     // import code and read its environment.
-    this.#hash?.update(`${line} ${JSON.stringify(json)}\n`);
+    this.#hash?.update(`${line} ${this.part ?? ''} ${JSON.stringify(json)}\n`);
     this.addParsedLine(json, line);
   }
 
@@ -338,6 +353,9 @@ function isPlainObject(value: unknown): value is Json {
   return prototype === null || prototype === Object.prototype;
 }
 
+const isRounded = (value: number): boolean =>
+  Number.isFinite(value) && Math.abs(value) > Number.MAX_SAFE_INTEGER;
+
 const isIterable = (value: unknown): value is Iterable<unknown> =>
   typeof value === 'object' && value !== null && Symbol.iterator in value;
 
@@ -358,6 +376,9 @@ function kindOf(value: unknown): string {
 function toJson(value: unknown, at: string, depth: number): unknown {
   if (depth > depthMax)
     throw new BadValueError(`${at.slice(0, 80)} is cyclic or nested too deeply`);
+  // Its digits may have been rounded, so a message must not quote them. Times are restored later.
+  if (typeof value === 'number' && /^(args|changed|state|constants)\b/.test(at) && isRounded(value))
+    throw new BadValueError(`${at} is beyond 2^53, and TLC's integers have 32 bits; record relative values`);
   if (typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value))
     return value;
   if (typeof value === 'bigint') return { '#bigint': String(value) };

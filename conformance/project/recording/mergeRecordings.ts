@@ -47,9 +47,18 @@ export function mergeRecordings(
   return [...runs.values()].map((files, i) => {
     const trace = mergeRun(files);
     const added = [...auditRun(trace.name, files), ...(i === 0 ? separateGaps : [])];
-    return { ...trace, gaps: [...(trace.gaps ?? []), ...added] };
+    const gaps = [...(trace.gaps ?? []), ...added];
+    if (runs.size === 1 || files[0]!.run !== undefined) return { ...trace, gaps };
+    // Logs of one run may also pass one by one, although they contradict each other.
+    const isLog = i === 0 && files[0]!.probeMapping !== undefined;
+    return isLog
+      ? { ...trace, gaps, notes: [...trace.notes, mergeHint] }
+      : { ...trace, gaps, rejectionNotes: [mergeHint] };
   });
 }
+
+const mergeHint =
+  'each file is checked as a run of its own; if the files come from the nodes of one run, pass --merge';
 
 function mergeRun(recordings: readonly Recording[]): MergedTrace {
   const [first] = recordings;

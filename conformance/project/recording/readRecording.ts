@@ -17,9 +17,11 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { EventReader, eventsMax, type ReaderOptions } from './eventReader.ts';
 import { loadMapping } from './logMapping.ts';
 import { MappedReader } from './mappedReader.ts';
+import { startsAsOtlp } from './otlp.ts';
+import { OtlpReader, type OtlpReaderOptions } from './otlpReader.ts';
 import type { Recording } from './recording.ts';
 
-interface ReadRecordingOptions extends ReaderOptions {
+interface ReadRecordingOptions extends ReaderOptions, Pick<OtlpReaderOptions, 'parametersOf'> {
   /** The absolute path of a module that maps the file's lines to events. */
   readonly map?: string | undefined;
   /** Receives every byte that is read, to form the cache key of the verdict. */
@@ -34,7 +36,7 @@ export async function readRecording(
   path: string,
   options: ReadRecordingOptions,
 ): Promise<Recording> {
-  const reader = await createReader(options);
+  const reader = await createReader(options, await readOpeningText(path, options));
   const splitter = new LineSplitter(options.name);
   for await (const bytes of readUtf8Chunks(path, options)) {
     options.hash?.update(bytes);
@@ -54,10 +56,12 @@ export async function readRecording(
   return reader.recording();
 }
 
-export async function createReader(options: ReadRecordingOptions): Promise<EventReader> {
-  return options.map === undefined
-    ? new EventReader(options)
-    : new MappedReader(await loadMapping(options.map), options);
+/** `head` is the start of the text, if that is known yet. */
+export async function createReader(options: ReadRecordingOptions, head = ''): Promise<EventReader> {
+  const mapping = options.map === undefined ? undefined : await loadMapping(options.map);
+  if (startsAsOtlp(head) || (mapping !== undefined && mapping.map === undefined))
+    return new OtlpReader(mapping, options);
+  return mapping === undefined ? new EventReader(options) : new MappedReader(mapping, options);
 }
 
 /** Yields the file's text as UTF-8, decompressing gzip and converting UTF-16 if necessary. */

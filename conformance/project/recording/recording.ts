@@ -22,6 +22,8 @@ export interface RecordedEvent {
   readonly file: string;
   /** The one-based line number, or the state number in an ITF trace. */
   readonly line: number;
+  /** Tells the event from the others on its line, as for a span in a batch of OTLP. */
+  readonly part?: string;
   readonly clock: number;
   /**
    * The clock values of the messages that this process has received from unnamed senders since its
@@ -38,10 +40,12 @@ export interface RecordedEvent {
    */
   readonly span?: Span;
   /**
-   * Events with a `span` are divided into lanes: sequences of events that do not overlap in time.
-   * The order of the lines applies only within a lane.
+   * Events with a `span` are divided into lanes: sequences of events whose order is known. The
+   * order of the lines applies only within a lane.
    */
   readonly lane?: number;
+  /** Its process has several lanes, although the user has not said that it is concurrent. */
+  readonly mayBeSequential?: boolean;
   readonly process: string;
   /** The actions, in order. An empty list matches any action or a stuttering step. */
   readonly actions: readonly string[];
@@ -57,6 +61,13 @@ export interface RecordedEvent {
   /** Whether variables that `changed` omits may have changed too. */
   readonly partial: boolean;
 }
+
+/** Says where an event is written. */
+export const citation = (at: {
+  readonly file: string;
+  readonly line: number;
+  readonly part?: string | undefined;
+}): string => `${at.file}:${at.line}${at.part === undefined ? '' : ` (${at.part})`}`;
 
 /** The initial values of the variables, and the file and line that give them. */
 export interface RecordedStart {

@@ -46,6 +46,27 @@ export function compareTimes(a: Span, aSide: Side, b: Span, bSide: Side): number
 
 export const endsBefore = (a: Span, b: Span): boolean => compareTimes(a, 'end', b, 'begin') < 0;
 
+/** The span from the beginning of one span to the end of another. */
+export function spanBetween(first: Span, last: Span): Span {
+  const [begin, end] = [first.exact?.begin ?? `${first.begin}`, last.exact?.end ?? `${last.end}`];
+  const isExact = first.exact !== undefined || last.exact !== undefined;
+  return { begin: first.begin, end: last.end, ...(isExact && { exact: { begin, end } }) };
+}
+
+/** Allows for the rounding of fractions, as in `t - 0.005`. */
+export function haveEqualDurations(a: Span, b: Span): boolean {
+  const [x, y] = [durationOf(a), durationOf(b)];
+  return x.length > 4 * x.error && Math.abs(x.length - y.length) <= x.error + y.error;
+}
+
+function durationOf(span: Span): { readonly length: number; readonly error: number } {
+  const [begin, end] = [decimalOf(span, 'begin'), decimalOf(span, 'end')];
+  if (begin.exponent === 0 && end.exponent === 0)
+    return { length: Number(end.digits - begin.digits), error: 0 };
+  const magnitude = Math.max(Math.abs(span.begin), Math.abs(span.end));
+  return { length: span.end - span.begin, error: 2 * Number.EPSILON * magnitude };
+}
+
 function decimalOf(span: Span, side: Side): { readonly digits: bigint; readonly exponent: number } {
   const text = span.exact?.[side] ?? String(span[side]);
   const [, whole, fraction = '', exponent = '0'] = decimalPattern.exec(text)!;

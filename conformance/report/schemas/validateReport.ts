@@ -14,6 +14,8 @@ const call = z.object({ action: z.string(), args: values });
 const event = z.object({
   file: z.string(),
   line: count,
+  /** Tells the event from the others on its line, as for a span in a batch of OTLP. */
+  part: z.string().optional(),
   actions: z.array(z.string()),
   args: values,
 });
@@ -58,6 +60,8 @@ const rejection = z.object({
   states: count,
   /** The steps that the spec allows in that state. */
   enabled: z.array(call),
+  /** The actions whose steps could not all be listed, so that `enabled` may lack some. */
+  unlisted: z.array(z.string()).optional(),
   falseGuard: conjunct
     .extend({
       action: z.string(),

@@ -195,10 +195,10 @@ export class EngineSystem implements TransitionSystem {
 
   /**
    * Lists steps for display. The steps of an action are truncated at an evaluation error or after
-   * `transitionsMax` steps. The action of `exampleCall` is reported with the parameters that the
-   * call uses.
+   * `transitionsMax` steps, and its name is then passed to `onTruncated`. The action of
+   * `exampleCall` is reported with the parameters that the call uses.
    */
-  transitions(state: State, exampleCall?: Call): readonly Transition[] {
+  transitions(state: State, exampleCall?: Call, onTruncated?: (action: string) => void): readonly Transition[] {
     const preferred = exampleCall && this.table.resolve(exampleCall);
     const actions = this.table
       .listActions()
@@ -222,7 +222,11 @@ export class EngineSystem implements TransitionSystem {
         steps.push({ action: action.name, args, state: [...program.next] });
         if (steps.length === transitionsMax) throw new UnsupportedError('more steps');
       };
-      ifEvaluable(() => program.runAction(indexes.get(action)!, state, filters, add));
+      const isComplete = ifEvaluable(() => {
+        program.runAction(indexes.get(action)!, state, filters, add);
+        return true;
+      });
+      if (!isComplete) onTruncated?.(action.name);
       return steps;
     });
   }

@@ -51,6 +51,7 @@ export async function runValidate(
     merge,
     keepRuns: true,
     from: cwd,
+    ...(flags.sequential !== undefined && { sequential: flags.sequential }),
     ...(flags.map !== undefined && { map: flags.map }),
     ...(flags.maxSteps !== undefined && { stepsMax: flags.maxSteps }),
     ...(flags.skipProperty && { skipProperties: flags.skipProperty }),

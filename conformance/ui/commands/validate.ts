@@ -44,7 +44,10 @@ const flags = {
   follow: optionalToggle(
     'Check one log as it grows, until a rejection, Ctrl-C or an explicit --timeout. Implied by - (standard input)',
   ),
-  merge: toggle('Treat all files as one run, regardless of their run fields', false),
+  merge: toggle('Treat all files as one run, such as the logs of its nodes, regardless of their run fields', false),
+  sequential: optionalToggle(
+    'Keep the order of a process’s lines although their times overlap (default: only if all its events last equally long, as with a margin for clock skew)',
+  ),
   ...libraryFlags,
   timeout: timeoutFlag(),
   memory: memoryFlag('768'),
@@ -60,7 +63,7 @@ export const validateCommand = defineCommand({
   fullDescription:
     'Checks that each recording is a behaviour of the spec; no trace spec is needed. A ' +
     'recording is a JSON Lines file of events named after the spec’s actions, written ' +
-    'from any language, or an ITF trace of states. Pass a binding instead of a spec to ' +
+    'from any language, OpenTelemetry’s JSON (OTLP), or an ITF trace of states. Pass a binding instead of a spec to ' +
     'rename or compose actions or to hide variables. Files of the same run are merged in ' +
     'an order consistent with their messages and timestamps. A truncated last line is ' +
     'skipped and reported. For a rejected trace, the report shows the last matched event, ' +

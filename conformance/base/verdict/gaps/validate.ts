@@ -44,7 +44,7 @@ export const validateGaps = {
   },
   'reordered-process': {
     meaning: 'A run is accepted in an order that relies on overlapping times within a process.',
-    next: 'If the process is sequential, record times that do not overlap.',
+    next: 'Pass --sequential if each process takes one step at a time, and otherwise --no-sequential.',
   },
   'snapshot-start': {
     meaning: 'A run starts from a recorded state, which is not checked against Init.',

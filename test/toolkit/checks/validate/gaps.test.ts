@@ -123,7 +123,7 @@ describe.skipIf(!hasJava)('an accepted run', () => {
         { ...take, process: 'a', begin: 10, end: 11 },
         { ...release, process: 'a', begin: 40, end: 41 },
         { ...take, process: 'b', begin: 20, end: 60 },
-        { ...release, process: 'b', begin: 30, end: 70 },
+        { ...release, process: 'b', begin: 30, end: 71 },
       ],
     ],
     [
@@ -144,7 +144,7 @@ describe.skipIf(!hasJava)('an accepted run', () => {
       'reordered-process',
       [
         { ...release, begin: 5, end: 15 },
-        { ...take, begin: 7, end: 17 },
+        { ...take, begin: 7, end: 18 },
       ],
     ],
   ])('has the gap %s, which a strict policy refuses', async (id, lines, silent = []) => {

@@ -1,0 +1,233 @@
+/**
+ * Reads a file of OTLP batches, each on one line or on many. Its records (spans and log records)
+ * become events through the first of these that exists:
+ * - the mapping's export `otlp`, which receives one decoded record at a time;
+ * - the mapping's default export, which receives the text of a whole batch;
+ * - the names of the spec: a record is named after an action, and its attributes after parameters.
+ */
+import { isObject } from '../../base/collections/isObject.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { repeatedKeys, repeatedKeyText } from '../../base/text/exactJson.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { BadValueError } from './decodeValue.ts';
+import type { MappedEvent, MappedLine, MappingModule, OtlpMapping } from './logMapping.ts';
+import { MappedReader, type MappedReaderOptions } from './mappedReader.ts';
+import {
+  BadRecordError,
+  jsonTokens,
+  recordsOf,
+  type LocatedRecord,
+  type OtlpRecord,
+} from './otlp.ts';
+import { citation, type Recording } from './recording.ts';
+import { joinRemarks } from './remarks.ts';
+import { UnreadFields } from './unreadFields.ts';
+
+export interface OtlpReaderOptions extends MappedReaderOptions {
+  /** The parameters of one of the spec's actions; undefined for any other name. */
+  readonly parametersOf?: ((action: string) => readonly string[] | undefined) | undefined;
+}
+
+const batchLengthMax = 64 << 20;
+const namesShownMax = 5;
+const formatAdvice = 'Give the JSON that an OTLP exporter wrote. See docs/bisim/logs.md.';
+const mappingAdvice =
+  'Pass --map FILE, with `export const otlp = ({ name, attributes }) => ({ action: …, args: … })`. See docs/bisim/logs.md.';
+
+/** The records that gave no event. */
+class Omitted {
+  count = 0;
+  first: LocatedRecord | undefined;
+  readonly names = new Set<string>();
+
+  add(located: LocatedRecord): void {
+    this.count += 1;
+    this.first ??= located;
+    if (this.names.size < namesShownMax)
+      this.names.add(JSON.stringify(located.record.name.slice(0, 60)));
+  }
+}
+
+export class OtlpReader extends MappedReader {
+  readonly #options: OtlpReaderOptions;
+  readonly #hasMapping: boolean;
+  /** Undefined if the mapping takes whole batches. */
+  readonly #mapRecord: OtlpMapping | undefined;
+  readonly #unmapped = new Omitted();
+  readonly #skipped = new Omitted();
+  readonly #unreadAttributes = new UnreadFields();
+  #lineCount = 0;
+  #recordCount = 0;
+  /** The lines so far of a batch that is not yet complete, and the depth of its open brackets. */
+  #batch = { lines: [] as string[], length: 0, depth: 0 };
+  /** The records of the batch that the mapping's default export is reading, if there is one. */
+  #recordsByTimes: ReadonlyMap<string, LocatedRecord | undefined> | undefined;
+  #itemCount = 0;
+
+  constructor(mapping: MappingModule | undefined, options: OtlpReaderOptions) {
+    super(mapping ?? { path: '' }, options);
+    this.#options = options;
+    this.#hasMapping = mapping !== undefined;
+    this.#mapRecord = mapping ? mapping.otlp : (record) => this.#eventByNames(record);
+  }
+
+  override line(text: string): void {
+    const batch = this.#batch;
+    this.#lineCount += 1;
+    if (batch.lines.length === 0 && text.trim() === '') return;
+    batch.lines.push(text);
+    batch.length += text.length;
+    if (batch.length > batchLengthMax)
+      this.#refuse(`this batch is longer than ${batchLengthMax >> 20} MB`);
+    for (const [token] of text.matchAll(jsonTokens)) {
+      if (token === '{' || token === '[') batch.depth += 1;
+      else if (token === '}' || token === ']') batch.depth -= 1;
+      else if (token.length === 1 || !token.endsWith('"'))
+        this.#refuse('a string is not closed on this line', { line: this.#lineCount });
+    }
+    if (batch.depth <= 0) this.#readBatch(batch.lines.join('\n'));
+  }
+
+  /** An exporter that crashes may leave its last batch unfinished. */
+  override readLastLine(text: string): void {
+    const isCut = this.#recordCount > 0 && this.#batch.lines.length === 0 && !isJson(text);
+    if (isCut) this.noteTruncated(this.#lineCount + 1);
+    else this.lines([text]);
+  }
+
+  override restartLineNumbers(first: number): void {
+    this.#lineCount = first - 1;
+  }
+
+  override end(): void {
+    if (this.#batch.lines.length > 0) this.#refuse('the batch that starts here is not closed');
+    this.#recordsByTimes = undefined;
+    this.part = undefined;
+    super.end();
+    const { name, hash } = this.#options;
+    if (!this.#hasMapping && this.count === 0 && this.#recordCount > 0) {
+      const names = [...this.#unmapped.names].join(', ');
+      const message = `${name}: no span or log record is named after an action of the spec; it has ${names}`;
+      throw new UsageError('mapping', message, mappingAdvice);
+    }
+    hash?.update(JSON.stringify(this.#gaps()));
+  }
+
+  override recording(): Recording {
+    const recording = super.recording();
+    return { ...recording, ...joinRemarks([recording, ...this.#gaps()]) };
+  }
+
+  get #firstLine(): number {
+    return this.#lineCount - this.#batch.lines.length + 1;
+  }
+
+  #refuse(problem: string, at: { line: number; part?: string } = { line: this.#firstLine }): never {
+    const place = citation({ file: this.#options.name, ...at });
+    throw new UsageError('bad-trace', `${place}: ${problem}`, formatAdvice);
+  }
+
+  #parse(text: string): LocatedRecord[] {
+    if (!isJson(text)) this.#refuse('the batch that starts here is not valid JSON');
+    const [repeated] = repeatedKeys(text);
+    if (repeated !== undefined) this.#refuse(repeatedKeyText(repeated));
+    try {
+      return recordsOf(text, this.#firstLine);
+    } catch (error) {
+      if (error instanceof BadRecordError) this.#refuse(error.message, error.at);
+      if (error instanceof BadValueError) this.#refuse(error.message);
+      throw error;
+    }
+  }
+
+  #readBatch(text: string): void {
+    const [records, firstLine] = [this.#parse(text), this.#firstLine];
+    this.#batch = { lines: [], length: 0, depth: 0 };
+    this.#recordCount += records.length;
+    // Exporters write spans as they end, and promise no order.
+    if (records.some(({ record }) => record.kind === 'span')) this.isSequential ??= false;
+    if (this.#mapRecord === undefined) {
+      [this.#recordsByTimes, this.#itemCount, this.part] = [indexByTimes(records), 0, undefined];
+      super.restartLineNumbers(firstLine);
+      return super.line(text);
+    }
+    for (const located of records) {
+      const { record, line, part } = located;
+      this.part = part;
+      let result: MappedLine;
+      const position = { file: this.#options.name, line };
+      const items = this.mapAt(line, () => (result = this.#mapRecord!(record, position)));
+      if (items.length === 0) (result === undefined ? this.#unmapped : this.#skipped).add(located);
+      for (const item of items) this.addItem(withDefaults(item, record));
+    }
+  }
+
+  /** Cites the record that an event of a whole batch came from, if its times show which that is. */
+  protected override locate(event: Record<string, unknown>, line: number): number {
+    if (this.#recordsByTimes === undefined) return line;
+    this.#itemCount += 1;
+    const [begin, end] = [event['begin'], event['end']].map((time) =>
+      String(isObject(time) ? time['#bigint'] : time),
+    );
+    const located = this.#recordsByTimes.get(`${begin} ${end}`);
+    this.part = located?.part ?? `event ${this.#itemCount} that the mapping gave for this batch`;
+    return located?.line ?? line;
+  }
+
+  #eventByNames({ name, attributes, events }: OtlpRecord): MappedEvent | undefined {
+    const params = this.#options.parametersOf?.(name);
+    if (params === undefined) return undefined;
+    const keys = Object.keys(attributes);
+    const pairs = params.flatMap((param) => {
+      // By convention, an attribute's name starts with a namespace, as in `lock.client`.
+      const found = keys.includes(param) ? [param] : keys.filter((k) => k.endsWith(`.${param}`));
+      return found.length === 1 ? [[param, found[0]!] as const] : [];
+    });
+    const readKeys = ['event.name', ...pairs.map(([, key]) => key)];
+    this.#unreadAttributes.add(attributes, readKeys, ' (attribute)');
+    for (const each of events) this.#unreadAttributes.add({ [each.name]: 0 }, [], ' (span event)');
+    const args = Object.fromEntries(pairs.map(([param, key]) => [param, attributes[key]!]));
+    return { action: name, args };
+  }
+
+  #gaps(): Gap[] {
+    const file = this.#options.name;
+    const gapOf = (id: Gap['id'], { count, first, names }: Omitted, details: object): Gap[] => {
+      if (first === undefined) return [];
+      const text = `${file}: ${count} of ${this.#recordCount} spans and log records gave no event, with names such as ${[...names].join(', ')}`;
+      return [gap(id, text, { location: { file, line: first.line }, ...details })];
+    };
+    const next = this.#hasMapping ? 'Map them, or return null if they do not matter.' : mappingAdvice;
+    return [
+      ...gapOf('unmapped-lines', this.#unmapped, { next }),
+      ...gapOf('skipped-lines', this.#skipped, { accepted: 'skipped by the mapping' }),
+      ...this.#unreadAttributes.gaps(file).map((each) => ({ ...each, next: mappingAdvice })),
+    ];
+  }
+}
+
+/** Times that several records share identify none of them. */
+function indexByTimes(records: readonly LocatedRecord[]): Map<string, LocatedRecord | undefined> {
+  const index = new Map<string, LocatedRecord | undefined>();
+  for (const each of records) {
+    const key = `${each.record.begin} ${each.record.end}`;
+    index.set(key, index.has(key) ? undefined : each);
+  }
+  return index;
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** An event has the times and the process of its record, unless the mapping gives others. */
+function withDefaults(item: unknown, { begin, end, process }: OtlpRecord): unknown {
+  if (!isObject(item) || item instanceof Promise || 'header' in item) return item;
+  const given = Object.entries({ begin, end, process }).filter(([, each]) => each !== undefined);
+  return { ...Object.fromEntries(given), ...item };
+}

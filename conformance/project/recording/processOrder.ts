@@ -1,0 +1,118 @@
+/**
+ * Decides whether the lines of a process keep their order although their times overlap, and assigns
+ * the events to lanes accordingly.
+ *
+ * Times overlap for one of two reasons. A sequential process may add a margin for clock skew, as in
+ * `begin = t - 5, end = t + 5`. Or a process may run several calls at once, and record how long
+ * each really took. Unless the user says which, equal durations are taken as a margin.
+ */
+import { UsageError } from '../../base/errors/usageError.ts';
+import { canonicalText } from '../../tla/value/table.ts';
+import { citation, type RecordedEvent } from './recording.ts';
+import { compareTimes, endsBefore, haveEqualDurations, spanBetween, type Span } from './times.ts';
+
+interface OrderedEvents {
+  readonly events: readonly RecordedEvent[];
+  /** States the order that was assumed wherever times overlap. */
+  readonly notes: readonly string[];
+}
+
+const assumptions = {
+  declaredSequential: 'keep the order of their lines, as declared',
+  concurrent: 'count as concurrent; if each process is sequential, pass --sequential',
+  margin:
+    'keep the order of their lines, because equal durations suggest a margin for clock skew; if they are concurrent calls, pass --no-sequential',
+};
+
+/** `events` are those of one file. `isSequential` is the user's claim about its processes. */
+export function assignLanes(
+  events: readonly RecordedEvent[],
+  isSequential: boolean | undefined,
+): OrderedEvents {
+  if (events[0]?.span === undefined) return { events, notes: [] };
+  const indexesByProcess = new Map<string, number[]>();
+  for (const [i, { process }] of events.entries()) {
+    if (!indexesByProcess.has(process)) indexesByProcess.set(process, []);
+    indexesByProcess.get(process)!.push(i);
+  }
+  const assigned = [...events];
+  const assumed = new Set<keyof typeof assumptions>();
+  let laneCount = 0;
+  for (const indexes of indexesByProcess.values()) {
+    const own = indexes.map((i) => events[i]!);
+    const lanes = lanesWithoutOverlap(own);
+    const count = lanes.reduce((max, lane) => Math.max(max, lane + 1), 0);
+    const keepsOrder = count > 1 && (isSequential ?? hasMargins(own));
+    const spans = keepsOrder ? sequentialSpans(own) : undefined;
+    if (keepsOrder) assumed.add(isSequential ? 'declaredSequential' : 'margin');
+    else if (count > 1) assumed.add('concurrent');
+    const doubt = count > 1 && isSequential === undefined && { mayBeSequential: true };
+    for (const [k, event] of own.entries())
+      assigned[indexes[k]!] = spans
+        ? { ...event, span: spans[k]!, lane: laneCount }
+        : { ...event, ...doubt, lane: laneCount + lanes[k]! };
+    laneCount += keepsOrder ? 1 : count;
+  }
+  const subject = `${events[0].file}: events of one process whose times overlap`;
+  return { events: assigned, notes: [...assumed].map((each) => `${subject} ${assumptions[each]}`) };
+}
+
+/** Numbers the lanes of one process, so that no events in a lane overlap. */
+function lanesWithoutOverlap(events: readonly RecordedEvent[]): number[] {
+  const lastSpans: Span[] = [];
+  return events.map(({ span }) => {
+    const free = lastSpans.findIndex((last) => compareTimes(last, 'end', span!, 'begin') <= 0);
+    const lane = free < 0 ? lastSpans.length : free;
+    lastSpans[lane] = span!;
+    return lane;
+  });
+}
+
+function hasMargins(events: readonly RecordedEvent[]): boolean {
+  const [first, second] = events as [RecordedEvent, RecordedEvent];
+  // Just two calls on different arguments may well last equally long by chance.
+  const mayBeChance = events.length === 2 && haveDifferentArguments(first, second);
+  return (
+    !mayBeChance &&
+    events.every(({ span }) => haveEqualDurations(span!, first.span!)) &&
+    findInversion(events) === undefined
+  );
+}
+
+const haveDifferentArguments = (a: RecordedEvent, b: RecordedEvent): boolean =>
+  [...(a.args[0] ?? [])].some(([name, value]) => {
+    const other = b.args[0]?.get(name);
+    return other !== undefined && canonicalText(other) !== canonicalText(value);
+  });
+
+/** Finds an event that ended before an earlier line began, and that line. */
+function findInversion(events: readonly RecordedEvent[]): readonly RecordedEvent[] | undefined {
+  let lastToBegin = events[0]!;
+  for (const event of events) {
+    if (endsBefore(event.span!, lastToBegin.span!)) return [event, lastToBegin];
+    if (compareTimes(event.span!, 'begin', lastToBegin.span!, 'begin') > 0) lastToBegin = event;
+  }
+  return undefined;
+}
+
+/**
+ * Narrows each span to what the order of the lines leaves of it: an event takes effect after all
+ * earlier lines have begun, and before any later one has ended. Times then never decrease in the lane.
+ */
+function sequentialSpans(events: readonly RecordedEvent[]): Span[] {
+  const [event, earlier] = findInversion(events) ?? [];
+  if (event !== undefined)
+    throw new UsageError(
+      'circular',
+      `${citation(event)}: this event ended before ${citation(earlier!)} began, but its process is declared sequential`,
+      'Widen the margins of the times, or omit --sequential and the header field `sequential`.',
+    );
+  const spans = events.map(({ span }) => span!);
+  for (let i = 1; i < spans.length; i++)
+    if (compareTimes(spans[i]!, 'begin', spans[i - 1]!, 'begin') < 0)
+      spans[i] = spanBetween(spans[i - 1]!, spans[i]!);
+  for (let i = spans.length - 2; i >= 0; i--)
+    if (compareTimes(spans[i]!, 'end', spans[i + 1]!, 'end') > 0)
+      spans[i] = spanBetween(spans[i]!, spans[i + 1]!);
+  return spans;
+}
