@@ -8,9 +8,21 @@
  * Targets: at most 5 CPU seconds for 1,000 events, at most 30 CPU seconds and 1 GB for 10,000
  * events, and linear growth. Rejecting a trace at its last event may cost at most twice the CPU
  * time of accepting it.
+ *
+ * Usage: npx jiti bench/validate.ts nodes [spec,spec…] [places]
+ *
+ * Validates the logs of five nodes, with 1,000 events in all and no times, and then with each kind of
+ * fault at that many places. Target: a rejection costs at most ten times the CPU of the acceptance.
  */
 import { spawn } from 'node:child_process';
-import { appendFileSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -86,10 +98,11 @@ interface Cost {
   readonly matched: number;
 }
 
-async function measureValidation(files: readonly string[]): Promise<Cost> {
+const lockModel = [join(root, 'test/toolkit/examples/lock/Lock.tla')];
+
+async function measureValidation(files: readonly string[], model = lockModel): Promise<Cost> {
   const before = childCpu();
-  const spec = join(root, 'test/toolkit/examples/lock/Lock.tla');
-  const args = [cli, 'validate', spec, ...files, '--json', '--no-cache'];
+  const args = [cli, 'validate', ...model, ...files, '--json', '--no-cache'];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   let output = '';
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString('utf8')));
@@ -104,10 +117,42 @@ async function measureValidation(files: readonly string[]): Promise<Cost> {
   return { cpu: childCpu() - before, mb: nodeMb + jvmMb, verdict, matched };
 }
 
-const lengths = (process.argv[2] ?? '1000,10000,20000').split(',').map(Number);
-const traces = Number(process.argv[3] ?? 1);
-const folder = mkdtempSync(join(tmpdir(), 'bisim-bench-'));
-try {
+async function measureNodeLogs(
+  folder: string,
+  specs: readonly string[],
+  places: number,
+): Promise<void> {
+  const { faults, loadNodeSpec, nodeSpecFiles, randomLogs, recordingLines, seeded } =
+    await import('../test/toolkit/checks/validate/nodeLogs.ts');
+  for (const spec of specs) {
+    const random = seeded(1);
+    const logs = randomLogs(await loadNodeSpec(spec), 1_000, random);
+    const { module, cfg } = await nodeSpecFiles(spec);
+    const measure = (all: typeof logs): Promise<Cost> => {
+      const files = all.map((_, i) => join(folder, `n${i + 1}.ndjson`));
+      for (const [i, log] of all.entries())
+        writeFileSync(files[i]!, `${recordingLines(log, i).join('\n')}\n`);
+      return measureValidation(files, [module, '--config', cfg]);
+    };
+    const correct = await measure(logs);
+    process.stdout.write(`${spec}: ${correct.verdict}, ${correct.cpu.toFixed(2)} CPU s\n`);
+    for (const [kind, plant] of Object.entries(faults))
+      for (let i = 0; i < places; i++) {
+        const node = random(logs.length);
+        const at = random(logs[node]!.length);
+        const { verdict, cpu } = await measure(logs.with(node, plant(logs[node]!, at)));
+        process.stdout.write(
+          `  ${kind} at n${node + 1}:${at + 2}: ${verdict}, ratio ${(cpu / correct.cpu).toFixed(1)}\n`,
+        );
+      }
+  }
+}
+
+async function measureLock(
+  folder: string,
+  lengths: readonly number[],
+  traces: number,
+): Promise<void> {
   for (const events of lengths) {
     const files = Array.from({ length: traces }, (_, i) => join(folder, `${events}-${i}.ndjson`));
     for (const [i, file] of files.entries()) record(file, events, i + 1);
@@ -122,6 +167,15 @@ try {
       `  with a wrong last event: ${rejected.verdict}, ${rejected.matched} matched, ${cost}\n`,
     );
   }
+}
+
+const [first = '1000,10000,20000', second, places = '3'] = process.argv.slice(2);
+const nodeSpecs = 'Mutex,Requests,Commit,Channels,Replicas,Election';
+const scratch = mkdtempSync(join(tmpdir(), 'bisim-bench-'));
+try {
+  if (first === 'nodes')
+    await measureNodeLogs(scratch, (second ?? nodeSpecs).split(','), Number(places));
+  else await measureLock(scratch, first.split(',').map(Number), Number(second ?? 1));
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(scratch, { recursive: true, force: true });
 }

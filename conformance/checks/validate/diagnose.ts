@@ -539,7 +539,8 @@ function buildRejection(
   const differences = falseGuard === undefined ? differencesOf(values, best, results, options) : [];
   // TLC lists the steps of the first state only, and stops at one that it cannot evaluate.
   const isListed = messages.some(({ head }) => head[0] === 'listed');
-  const isUnknown = calls.enabled.length === 0 && !(isListed && best.row.join() === states[0]!.row.join());
+  const isUnknown =
+    calls.enabled.length === 0 && !(isListed && best.row.join() === states[0]!.row.join());
   const fits = calls.fits.filter((call) => !isRecordedCall(call, options.event));
   return {
     // Count distinct states, because TLC evaluates a state a second time to report where it failed.

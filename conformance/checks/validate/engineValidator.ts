@@ -13,8 +13,8 @@ import {
   shouldFallBackToTlc,
 } from '../../tla/engine/entry/values.ts';
 import { runYielding, type Limits } from '../../tla/engine/entry/programs.ts';
-import { HeapLimit, noteRetained } from '../../base/limits/heapLimit.ts';
-import { causesOf } from '../../project/recording/causes.ts';
+import { HeapLimit } from '../../base/limits/heapLimit.ts';
+import { citation, type RecordedEvent } from '../../project/recording/recording.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
 import type { Requirement } from '../../tla/spec/requirements.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
@@ -23,12 +23,18 @@ import type { Gap } from '../../base/verdict/findings.ts';
 import { corruptedCopies, corruptedStepsMax, type TlcLimits } from './batch.ts';
 import { explainEvent, explainStart } from './explainRejection.ts';
 import {
+  interleavingOf,
   splitRecordings,
   withMatchingOrder,
   withFurthestOrder,
-  type Recordings,
 } from './orderByTlc.ts';
-import { matchTrace, type MatchOptions, type MatchResult } from './matchTrace.ts';
+import { isUnordered, OrderSearch, stallLimitOf, type OrderResult } from './orders/searchOrders.ts';
+import {
+  matchTrace,
+  type Interleaving,
+  type MatchOptions,
+  type MatchResult,
+} from './matchTrace.ts';
 import type { Rejection } from './rejection.ts';
 import { RunModel } from './runModel.ts';
 import { stricterReadings } from './stricterReadings.ts';
@@ -90,6 +96,9 @@ const hasStartState = ({ matched }: MatchResult): boolean => matched >= 0;
 
 /** The values that the recordings give for the variables before their first events. */
 const recordedStartsOf = ({ trace: merged }: PlannedTrace): MergedTrace['starts'] => merged.starts;
+
+const unmatchableNote = (event: RecordedEvent): string =>
+  `${citation(event)} matches in no order of the events; the report shows one of those orders`;
 
 export class EngineValidator {
   readonly #options: EngineValidatorOptions;
@@ -166,44 +175,69 @@ export class EngineValidator {
     // No other order helps if there is no state to start in, or if there is only one recording.
     const isStuckAtEvent = hasStartState(best) && best.matched < length;
     const recordings = isStuckAtEvent ? splitRecordings(original) : undefined;
-    let { verdict } = best;
-    if (recordings !== undefined) {
-      const reordered = await this.#matchAnyCausalOrder(original, recordings);
-      ({ verdict } = reordered);
-      // If both fail, the order that got further gives the better diagnosis.
-      if (reordered.matched > best.matched || best.verdict === 'unknown') best = reordered;
-    }
+    const interleaving = recordings && interleavingOf(recordings);
+    const reordered = interleaving && (await this.#matchAnyOrder(original, interleaving));
+    const { verdict } = reordered ?? best;
+    const { unmatchable } = reordered ?? {};
+    // If both fail, the order that got further gives the better diagnosis.
+    if (
+      reordered &&
+      (reordered.matched > best.matched || best.verdict === 'unknown' || unmatchable !== undefined)
+    )
+      best = reordered;
     const { matched } = best;
     const order = best.order.map((i) => original.events[i]!);
     if (matched === length)
       return { ...withMatchingOrder(original, order), matched, judgedBy: 'engine' };
     if (verdict === 'unknown') {
-      // TLC searches breadth-first, so it would not get further through unbounded silent steps.
-      if (!hasUnboundedSilentSteps(plan.rules)) throw new LimitReached(stepLimitText(stepsMax));
-      const undecidedReason = unmatchedText(order[matched]!.event, silentLimitText(stepsMax));
+      const undecidedReason = this.#whyUndecided(original, order[matched]!, interleaving);
       const { trace } = withMatchingOrder(original, order);
       return { trace, matched, undecidedReason, judgedBy: 'engine' };
     }
     const rejection = await this.#explainRejection(original, best, order);
     const orderedTrace =
       recordings === undefined ? { trace: original } : withFurthestOrder(original, order);
+    const note = unmatchable !== undefined && {
+      note: unmatchableNote(original.events[unmatchable]!.event),
+    };
     const { variables } = plan.spec.declarations;
     const prefix = this.#options.keepRuns ? matchedPrefix(best, order, rejection, variables) : [];
-    return { ...orderedTrace, matched, rejection, prefix, judgedBy: 'engine' };
+    return { ...orderedTrace, ...note, matched, rejection, prefix, judgedBy: 'engine' };
+  }
+
+  /** Throws `LimitReached` if TLC may do better, as it tries the orders near clock order first. */
+  #whyUndecided(
+    { trace }: PlannedTrace,
+    { event }: PlannedEvent,
+    interleaving: Interleaving | undefined,
+  ): string {
+    const { plan, stepsMax } = this.#options;
+    const mayStall = interleaving && stallLimitOf({ interleaving, stepsMax }) < Infinity;
+    // TLC searches breadth-first, so it would not get further through unbounded silent steps.
+    if (hasUnboundedSilentSteps(plan.rules) && !mayStall)
+      return unmatchedText(event, silentLimitText(stepsMax));
+    if (interleaving === undefined || !isUnordered(interleaving))
+      throw new LimitReached(stepLimitText(stepsMax));
+    const limit = mayStall
+      ? 'the search stopped making progress; a higher --max-steps lets it go on'
+      : stepLimitText(stepsMax);
+    return `${trace.name}: the likeliest fault is ${citation(event)} or a line before it, where the best order of the files stops, but not all were tried: ${limit}. Times or \`heardFrom\` would rule out most orders`;
   }
 
   /** Searches the orders that preserve each recording's own order, and put causes before effects. */
-  #matchAnyCausalOrder(trace: PlannedTrace, recordings: Recordings): Promise<MatchResult> {
-    // A lane is a recording as indexes into `trace.events`. That list is in clock order, so an
-    // event's index is its `clockPosition`.
-    const lanes = recordings.map((events) => events.map(({ clockPosition }) => clockPosition));
-    // An event's causes are the events of other recordings that must precede it, such as the send
-    // of a message that it receives.
-    const causes = causesOf(
-      recordings.map((events) => ({ events: events.map(({ planned }) => planned.event) })),
-    );
-    const { stepsMax } = this.#options;
-    return this.#match(trace, trace.events, { stepsMax, interleaving: { lanes, causes } });
+  async #matchAnyOrder(trace: PlannedTrace, interleaving: Interleaving): Promise<OrderResult> {
+    const runModel = await this.#runModelFor(trace);
+    const problem = {
+      runModel,
+      interleaving,
+      events: trace.events,
+      stepsMax: this.#options.stepsMax,
+    };
+    function* search(): Generator<void, OrderResult> {
+      const starts = runModel.starts(recordedStartsOf(trace));
+      return yield* new OrderSearch({ ...problem, starts }).run();
+    }
+    return runYielding(search(), this.#limits);
   }
 
   /** `order` has the matched events first, and then the event that the spec does not allow. */
@@ -288,25 +322,17 @@ export class EngineValidator {
     return runModel;
   }
 
-  /**
-   * Matches `events` against the spec from the start of `trace`, in the given order unless there is
-   * an `interleaving`.
-   */
+  /** Matches `events` against the spec from the start of `trace`, in the given order. */
   async #match(
     trace: PlannedTrace,
     events: readonly PlannedEvent[],
-    options: Pick<MatchOptions, 'stepsMax' | 'interleaving' | 'silentMax'>,
+    options: Pick<MatchOptions, 'stepsMax' | 'silentMax'>,
     requirements?: readonly Requirement[],
   ): Promise<MatchResult> {
     const runModel = await this.#runModelFor(trace, requirements);
-    const at = (i: number): ReturnType<RunModel['eventOf']> => {
-      noteRetained(1024);
-      return runModel.eventOf(events[i]!);
-    };
-    const lazyEvents = { length: events.length, at };
     function* search(): Generator<void, MatchResult> {
       const starts = runModel.starts(recordedStartsOf(trace));
-      return yield* matchTrace(runModel.system, lazyEvents, {
+      return yield* matchTrace(runModel.system, runModel.eventsOf(events), {
         ...runModel.rules,
         starts,
         ...options,

@@ -264,7 +264,9 @@ class Diagnosis {
     let closestSteps: Transition[] = [];
     for (const [i, { state, base = state }] of positions.slice(0, positionsMax).entries()) {
       const unlisted: string[] = [];
-      const transitions = this.runModel.system.transitions(state, call, (name) => unlisted.push(name));
+      const transitions = this.runModel.system.transitions(state, call, (name) =>
+        unlisted.push(name),
+      );
       if (i === 0) {
         const enabled = [...new Set(transitions.map(({ action }) => action))].flatMap((name) =>
           callsOf(

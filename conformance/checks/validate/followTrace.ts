@@ -272,7 +272,11 @@ function requirePlainLines(head: Buffer, name: string, map: string | undefined):
     );
   const text = head.toString('utf8', 0, 4096);
   if (map === undefined && startsAsOtlp(text))
-    throw new UsageError('follow', `${name} is OTLP, which can be followed only with --map`, withoutFollowAdvice);
+    throw new UsageError(
+      'follow',
+      `${name} is OTLP, which can be followed only with --map`,
+      withoutFollowAdvice,
+    );
   if (traceFormat(text, name, true) !== 'lines')
     throw new UsageError('follow', `${name} is a trace of states, not a log`, withoutFollowAdvice);
 }

@@ -7,7 +7,7 @@
 // Every entry point that checks a trace uses the step relation of `Stepper`. `matchTrace` searches
 // it for one match, for traces that are complete, and `Stepper.matchEvent` for all matches, for
 // traces that arrive event by event. A trace is rejected only after every order of its events, every
-// hidden state and every sequence of silent steps has been tried.
+// hidden state and every sequence of silent steps has been tried, or shown by the caller to be needless.
 
 import {
   hashOf,
@@ -51,7 +51,7 @@ export interface MatchRules<C = Call> {
   /** The user's claim that no event needs more silent steps than this. Default: no such claim. */
   readonly silentMax?: number;
   /** The first requirement that a step, or the state that it leads to, violates. */
-  readonly violatedBy?: (current: State, next: State) => Requirement | undefined;
+  readonly violatedBy?: ((current: State, next: State) => Requirement | undefined) | undefined;
   /**
    * Continues past violations instead of dropping those states. A diagnosis uses this to find out
    * whether a violation caused the rejection.
@@ -250,6 +250,16 @@ export interface MatchOptions<C = Call> extends MatchRules<C> {
   readonly interleaving?: Interleaving | undefined;
   /** The search gives up after this many steps, plus any `silentStepsPerEvent`. */
   readonly stepsMax?: number;
+  /** It also gives up after this many steps that match no further event. */
+  readonly stallMax?: number;
+  /** Chooses, among the lanes that are ready, some that suffice to find a match if there is one. */
+  readonly selectLanes?: (
+    state: State,
+    matchedCounts: readonly number[],
+    ready: readonly number[],
+  ) => readonly number[];
+  /** The index of an event that cannot match. The trace is rejected as soon as it is next. */
+  readonly stopsAt?: number;
   /**
    * Retains the whole path. Otherwise, a long search discards the nodes that it cannot backtrack
    * to.
@@ -381,6 +391,7 @@ class Search<C> {
 
   *run(): Generator<void, MatchResult> {
     const { starts, keepsPath, stepsMax = stepsMaxDefault + this.events.length } = this.options;
+    const { stallMax = Infinity, stopsAt } = this.options;
     const hasSingleLane = this.#lanes.length === 1;
     const frontier = this.#frontier;
     const isUnbounded = this.#stepper.silentMax === Infinity;
@@ -388,15 +399,20 @@ class Search<C> {
     const matchedCounts = this.#lanes.map(() => 0);
     for (const state of starts)
       this.#visit({ state, stepIndex: 0, silentSteps: 0, lane: 0, matchedCounts }, -1);
+    let progress = { matched: 0, iteration: 0 };
     for (let iteration = 0; frontier.size > 0 && this.events.length > 0; iteration++) {
       if (iteration % stepsPerYield === 0) yield;
-      if (iteration > stepsMax + stepsPerEvent * this.#furthest!.matched)
+      const { matched } = this.#furthest!;
+      if (matched > progress.matched) progress = { matched, iteration };
+      if (iteration > Math.min(stepsMax + stepsPerEvent * matched, progress.iteration + stallMax))
         return { ...this.#result(), verdict: 'unknown' };
       const top = frontier.select();
       const node = this.#readNode(top.number);
       const readyLanes = this.#readyLanes(node);
       // Each ready lane is an alternative, and silent steps are the last one.
       const lane = readyLanes[top.tried++];
+      if (stopsAt !== undefined && lane !== undefined && this.#nextEvent(node, lane) === stopsAt)
+        return this.#stopAt(top.number, node);
       if (top.tried >= readyLanes.length + Math.min(1, this.#stepper.silentMax))
         frontier.removeSelected();
       let successors: readonly SearchNode[];
@@ -429,15 +445,29 @@ class Search<C> {
   }
 
   /** Returns the lanes whose next event may happen now, sorted by the given order of the events. */
-  #readyLanes({ stepIndex, lane, matchedCounts }: SearchNode): readonly number[] {
-    const causes = this.options.interleaving?.causes;
+  #readyLanes(node: SearchNode): readonly number[] {
+    const { state, stepIndex, lane, matchedCounts } = node;
+    const { interleaving, selectLanes, stopsAt } = this.options;
+    const causes = interleaving?.causes;
     if (stepIndex > 0 || causes === undefined) return [lane];
     const isMet = (cause: Cause): boolean =>
       cause.some(({ recording, count }) => matchedCounts[recording]! >= count);
-    const next = (each: number): number => this.#lanes[each]![matchedCounts[each]!]!;
-    return [...this.#lanes.keys()]
+    const next = (each: number): number => this.#nextEvent(node, each);
+    const ready = [...this.#lanes.keys()]
       .filter((each) => causes[each]![matchedCounts[each]!]?.every(isMet))
       .sort((a, b) => next(a) - next(b));
+    const last = ready.find((each) => next(each) === stopsAt);
+    return last === undefined ? (selectLanes?.(state, matchedCounts, ready) ?? ready) : [last];
+  }
+
+  #nextEvent({ matchedCounts }: SearchNode, lane: number): number {
+    return this.#lanes[lane]![matchedCounts[lane]!]!;
+  }
+
+  #stopAt(number: number, node: SearchNode): MatchResult {
+    const matched = node.matchedCounts.reduce((sum, count) => sum + count, 0);
+    this.#furthest = { number, node, matched, states: [node.state], visited: this.#visited };
+    return this.#result();
   }
 
   /**
@@ -448,7 +478,7 @@ class Search<C> {
       return this.#stepper
         .takeSilentStep(node)
         .map((next) => ({ ...next, lane: node.lane, matchedCounts: node.matchedCounts }));
-    const event = this.events.at(this.#lanes[lane]![node.matchedCounts[lane]!]!)!;
+    const event = this.events.at(this.#nextEvent(node, lane))!;
     const positions = this.#stepper.takeEventStep(event, node);
     if (node.stepIndex + 1 < event.steps.length)
       return positions.map((next) => ({ ...next, lane, matchedCounts: node.matchedCounts }));

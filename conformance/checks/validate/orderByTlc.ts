@@ -13,6 +13,7 @@ import { featuresOf } from '../../tla/tlc/features.ts';
 import { getJar } from '../../tla/tlc/jar.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { runGeneratedModule, checkBatchWithRetries, type TlcContext } from './batch.ts';
+import type { Interleaving } from './matchTrace.ts';
 import { unfinishedInvariantName, traceModule } from './traceModule.ts';
 import type { PlannedEvent, PlannedTrace } from './tracePlan.ts';
 import { stepLimitText, withLimitFlag } from './verdict.ts';
@@ -187,11 +188,17 @@ export function splitRecordings({ events }: PlannedTrace): Recordings | undefine
   return recordings.length > 1 ? recordings : undefined;
 }
 
+export function interleavingOf(recordings: Recordings): Interleaving {
+  // A lane is a recording as indexes into the trace's events, which are in clock order.
+  const lanes = recordings.map((events) => events.map(({ clockPosition }) => clockPosition));
+  const recorded = recordings.map((each) => ({ events: each.map(({ planned }) => planned.event) }));
+  return { lanes, causes: causesOf(recorded) };
+}
+
 type Rules = Pick<SearchRules, 'causes' | 'isShort'>;
 
 async function findOrder(options: OrderSearchRequest, recordings: Recordings): Promise<FoundOrder> {
-  const events = recordings.map((each) => each.map(({ planned }) => planned.event));
-  const causes = causesOf(events.map((each) => ({ events: each })));
+  const { causes } = interleavingOf(recordings);
   const cuts = recordings.reduce((product, { length }) => product * (length + 1), 1);
   const rules = { causes, isShort: cuts <= shortSearchCutsMax };
   let remainingRecordings = recordings;

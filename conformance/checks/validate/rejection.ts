@@ -196,11 +196,16 @@ export function rejectionLines(rejection: Rejection): string[] {
     ...silentMaxLines(rejection.silentMax),
     ...(state === undefined ? [] : [stateHeading]),
     ...Object.entries(state ?? {}).map(([name, value]) => `  ${name} = ${truncate(value)}`),
-    ...(rejection.event !== undefined && state && !incompleteReason && enabled.length + unlisted.length === 0
+    ...(rejection.event !== undefined &&
+    state &&
+    !incompleteReason &&
+    enabled.length + unlisted.length === 0
       ? ['enabled there: nothing']
       : []),
     ...callLines('enabled there', enabled),
-    ...(unlisted.length === 0 ? [] : [`could not list all the enabled steps of ${unlisted.join(', ')}`]),
+    ...(unlisted.length === 0
+      ? []
+      : [`could not list all the enabled steps of ${unlisted.join(', ')}`]),
     ...(falseGuard === undefined ? [] : guardLines(falseGuard)),
     ...rejection.differences.flatMap(differenceLines),
     ...callLines('nearest steps that would fit', matchingSteps),

@@ -8,6 +8,7 @@ import { falseAssumption, runYielding, type Limits } from '../../tla/engine/entr
 import { fromTla, valueIfAny, variableBit, type Value } from '../../tla/engine/entry/values.ts';
 import { patternOf, type Pattern } from '../../project/recording/pattern.ts';
 import type { RecordedStart, Values } from '../../project/recording/recording.ts';
+import { noteRetained } from '../../base/limits/heapLimit.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { formatCfg } from '../../tla/spec/cfg.ts';
 import type { Requirement } from '../../tla/spec/requirements.ts';
@@ -21,7 +22,7 @@ import { modelValue } from '../../tla/value/value.ts';
 import type { TlcLimits } from './batch.ts';
 import { cfgWithConstants } from './loadModel.ts';
 import { comparisonOf, filterOf, matcherOf } from './matching.ts';
-import type { EventStep, MatchRules, TraceEvent } from './matchTrace.ts';
+import type { Events, EventStep, MatchRules, TraceEvent } from './matchTrace.ts';
 import { noneName } from './tools.ts';
 import {
   anyActionNumber,
@@ -149,6 +150,15 @@ export class RunModel {
       `Assumption ${lineText(violatedAssumption)} is false`,
       'Correct the constants in the cfg or in the header of the recording.',
     );
+  }
+
+  /** Converts events on demand. */
+  eventsOf(events: readonly ResolvedEvent[]): Events {
+    const at = (i: number): TraceEvent => {
+      noteRetained(1024);
+      return this.eventOf(events[i]!);
+    };
+    return { length: events.length, at };
   }
 
   starts(recorded: readonly RecordedStart[]): readonly State[] {

@@ -49,6 +49,8 @@ export interface TraceRules {
   readonly optional: readonly string[];
 }
 
+export const hasSilentSteps = ({ silent }: TraceRules): boolean => silent.length > 0;
+
 export const hasUnboundedSilentSteps = ({ silent, silentMax }: TraceRules): boolean =>
   silent.length > 0 && silentMax === Infinity;
 

@@ -44,7 +44,14 @@ export const eventFields: readonly string[] = [
   'begin',
   'end',
 ];
-export const headerFields: readonly string[] = ['process', 'run', 'state', 'snapshot', 'constants', 'sequential'];
+export const headerFields: readonly string[] = [
+  'process',
+  'run',
+  'state',
+  'snapshot',
+  'constants',
+  'sequential',
+];
 const headerLineFields = [...headerFields, 'bisim', 'version', 'clock'];
 const partFields = ['at', ...changeKinds];
 /** The maximum number of events that are held in memory at once. */
@@ -285,9 +292,7 @@ export class EventReader {
     }
     if (json['bisim'] !== 'trace') this.fail('not the header of a recording');
     if (json['version'] !== supportedVersion) {
-      this.fail(
-        `unsupported recording version ${jsonText(json['version'])}; expected version 1`,
-      );
+      this.fail(`unsupported recording version ${jsonText(json['version'])}; expected version 1`);
     }
     const { process, run, state, constants, clock, sequential } = json;
     this.#unreadFields.add(json, headerLineFields, ' (header)');
@@ -411,7 +416,8 @@ export class EventReader {
     const { heard = [], heardFrom = {} } = json;
     const isEarlier = (each: unknown): boolean =>
       Number.isSafeInteger(each) && (each as number) < clock;
-    const bound = 'clock' in json ? clock : 'the event’s own, which is its position unless it has a `clock`';
+    const bound =
+      'clock' in json ? clock : 'the event’s own, which is its position unless it has a `clock`';
     if (!Array.isArray(heard) || !heard.every(isEarlier)) {
       this.fail(`heard is ${jsonText(heard)}; expected a list of clocks before ${bound}`);
     }

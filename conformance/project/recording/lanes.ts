@@ -103,7 +103,8 @@ function delayedLine(order: readonly RecordedEvent[]): Gap[] {
     const isSequential = pairs.every(
       ([a, b]) => beginsBefore(a, b) && compareTimes(a.span!, 'end', b.span!, 'end') <= 0,
     );
-    if (isSequential && events[0]!.mayBeSequential) for (const [event, next] of pairs) nextLines.set(event, next);
+    if (isSequential && events[0]!.mayBeSequential)
+      for (const [event, next] of pairs) nextLines.set(event, next);
   }
   let lastToBegin = timed[0];
   for (const event of timed) {

@@ -260,7 +260,9 @@ export class MappedReader extends EventReader {
     } catch (cause) {
       const input =
         text === undefined
-          ? (this.part === undefined ? 'at the end of the log' : 'on that record')
+          ? this.part === undefined
+            ? 'at the end of the log'
+            : 'on that record'
           : `on ${JSON.stringify(text.slice(0, 200))}`;
       const thrown = `${String(cause)}${mappingStackFrame(this.#mapping.path, cause)}`;
       const message = `${this.#location()}: the mapping threw ${thrown}\n  ${input}`;
@@ -378,7 +380,9 @@ function toJson(value: unknown, at: string, depth: number): unknown {
     throw new BadValueError(`${at.slice(0, 80)} is cyclic or nested too deeply`);
   // Its digits may have been rounded, so a message must not quote them. Times are restored later.
   if (typeof value === 'number' && /^(args|changed|state|constants)\b/.test(at) && isRounded(value))
-    throw new BadValueError(`${at} is beyond 2^53, and TLC's integers have 32 bits; record relative values`);
+    throw new BadValueError(
+      `${at} is beyond 2^53, and TLC's integers have 32 bits; record relative values`,
+    );
   if (typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value))
     return value;
   if (typeof value === 'bigint') return { '#bigint': String(value) };

@@ -9,12 +9,7 @@ import { BadValueError } from './decodeValue.ts';
 
 /** The value of an attribute. An integer is a `bigint` only beyond 2^53. */
 export type OtlpValue =
-  | string
-  | number
-  | bigint
-  | boolean
-  | readonly OtlpValue[]
-  | { readonly [key: string]: OtlpValue };
+  string | number | bigint | boolean | readonly OtlpValue[] | { readonly [key: string]: OtlpValue };
 
 type Attributes = Readonly<Record<string, OtlpValue>>;
 
@@ -200,7 +195,9 @@ function locatedRecord(json: Json, kind: OtlpRecord['kind'], resource: Attribute
   try {
     return { record: recordOf(json, kind, resource), line, part };
   } catch (error) {
-    throw error instanceof BadValueError ? new BadRecordError(error.message, { line, part }) : error;
+    throw error instanceof BadValueError
+      ? new BadRecordError(error.message, { line, part })
+      : error;
   }
 }
 

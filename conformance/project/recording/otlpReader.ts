@@ -197,7 +197,9 @@ export class OtlpReader extends MappedReader {
       const text = `${file}: ${count} of ${this.#recordCount} spans and log records gave no event, with names such as ${[...names].join(', ')}`;
       return [gap(id, text, { location: { file, line: first.line }, ...details })];
     };
-    const next = this.#hasMapping ? 'Map them, or return null if they do not matter.' : mappingAdvice;
+    const next = this.#hasMapping
+      ? 'Map them, or return null if they do not matter.'
+      : mappingAdvice;
     return [
       ...gapOf('unmapped-lines', this.#unmapped, { next }),
       ...gapOf('skipped-lines', this.#skipped, { accepted: 'skipped by the mapping' }),

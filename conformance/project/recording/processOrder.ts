@@ -45,7 +45,7 @@ export function assignLanes(
     const keepsOrder = count > 1 && (isSequential ?? hasMargins(own));
     const spans = keepsOrder ? sequentialSpans(own) : undefined;
     if (keepsOrder) assumed.add(isSequential ? 'declaredSequential' : 'margin');
-    else if (count > 1) assumed.add('concurrent');
+    else if (count > 1 && haveOverlap(own)) assumed.add('concurrent');
     const doubt = count > 1 && isSequential === undefined && { mayBeSequential: true };
     for (const [k, event] of own.entries())
       assigned[indexes[k]!] = spans
@@ -66,6 +66,14 @@ function lanesWithoutOverlap(events: readonly RecordedEvent[]): number[] {
     lastSpans[lane] = span!;
     return lane;
   });
+}
+
+/** Lines that are merely out of order need several lanes too. */
+function haveOverlap(events: readonly RecordedEvent[]): boolean {
+  const spans = events
+    .map(({ span }) => span!)
+    .sort((a, b) => compareTimes(a, 'begin', b, 'begin'));
+  return spans.some((span, i) => i > 0 && compareTimes(spans[i - 1]!, 'end', span, 'begin') > 0);
 }
 
 function hasMargins(events: readonly RecordedEvent[]): boolean {

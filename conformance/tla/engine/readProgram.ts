@@ -24,7 +24,7 @@ import { withPortableForm } from './search/portableProgram.ts';
 import type { DefinitionReplacements } from './term.ts';
 import { parseState } from './tlaValues.ts';
 import { FirstSeenOrder, type OrderRules } from './value/tlcOrder.ts';
-import type { Value } from './value/value.ts';
+import type { TlcOrder, Value } from './value/value.ts';
 import { writeMemoized } from './memo/writeMemoized.ts';
 import { writeProbedActions } from './writeProbed.ts';
 import { writeConstants, writeProgram, writeProperties, type WriteOptions } from './write.ts';
@@ -106,6 +106,8 @@ export interface ProgramWithSource {
   /** Compiles the code for `Program.probedActions` once, if the source has `explainsSteps`. */
   readonly probedActions: () => ProbedActions | undefined;
   readonly rules: OrderRules;
+  /** The order of values that `program` uses. */
+  readonly order: TlcOrder;
   /** Compiles further actions of the same model, without its properties. */
   readonly withActions: (options: Pick<WriteOptions, 'actions' | 'probes'>) => Program;
 }
@@ -177,6 +179,7 @@ export async function readProgram(
     memoizedCode,
     probedActions,
     rules,
+    order,
     withActions: (options) => {
       const optionOverrides = { ...options, omitsNext: true, requirements: [], assumed: [] };
       return start(compile(false, optionOverrides), optionOverrides);

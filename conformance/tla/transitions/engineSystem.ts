@@ -2,6 +2,8 @@
 // `Program`. Actions are compiled on demand, because a log that is still being written may name a
 // new action at any time. The caller sets the time and memory limits.
 
+import { cached } from '../../base/collections/cached.ts';
+import { footprintsOf, type Footprints } from '../engine/entry/footprints.ts';
 import {
   diagnoseEvaluation,
   locateError,
@@ -81,9 +83,13 @@ export function recordableTable(
   actions: RecordableActions,
   expected: ReadonlySet<RecordableAction> = new Set(),
 ): ActionTable {
+  // The list depends on the expected actions, which are only ever added to.
+  const listFor = cached((_size: number) =>
+    actions.listForDisplay(new Set([...expected].map(({ name }) => name))),
+  );
   return {
     expected,
-    listActions: () => actions.listForDisplay(new Set([...expected].map(({ name }) => name))),
+    listActions: () => listFor(expected.size),
     resolve: ({ action: name, args }) => {
       const action = actions.named(name);
       if (action === undefined) return undefined;
@@ -117,6 +123,7 @@ export class EngineSystem implements TransitionSystem {
   /** `LimitReached` is thrown if one call yields more states than this. */
   statesMax = Infinity;
   #compiled: { readonly program: Program; readonly indexes: ReadonlyMap<Action, number> };
+  #footprints: Footprints | undefined;
   readonly #probes = new Map<Action, ActionProbe>();
 
   constructor(
@@ -198,7 +205,11 @@ export class EngineSystem implements TransitionSystem {
    * `transitionsMax` steps, and its name is then passed to `onTruncated`. The action of
    * `exampleCall` is reported with the parameters that the call uses.
    */
-  transitions(state: State, exampleCall?: Call, onTruncated?: (action: string) => void): readonly Transition[] {
+  transitions(
+    state: State,
+    exampleCall?: Call,
+    onTruncated?: (action: string) => void,
+  ): readonly Transition[] {
     const preferred = exampleCall && this.table.resolve(exampleCall);
     const actions = this.table
       .listActions()
@@ -229,6 +240,12 @@ export class EngineSystem implements TransitionSystem {
       if (!isComplete) onTruncated?.(action.name);
       return steps;
     });
+  }
+
+  /** Analyses what the actions read and write. The system must come from `load`. */
+  footprints(): Footprints {
+    const { syntax, cfg } = this.context!;
+    return (this.#footprints ??= footprintsOf(syntax, cfg, this.loadedProgram.order));
   }
 
   /** With `next`, explains why the call does not lead to a state with those values. */

@@ -44,7 +44,10 @@ const flags = {
   follow: optionalToggle(
     'Check one log as it grows, until a rejection, Ctrl-C or an explicit --timeout. Implied by - (standard input)',
   ),
-  merge: toggle('Treat all files as one run, such as the logs of its nodes, regardless of their run fields', false),
+  merge: toggle(
+    'Treat all files as one run, such as the logs of its nodes, regardless of their run fields',
+    false,
+  ),
   sequential: optionalToggle(
     'Keep the order of a process’s lines although their times overlap (default: only if all its events last equally long, as with a margin for clock skew)',
   ),

@@ -27,8 +27,9 @@ Next == (\\E c \\in {"ann", "bob", "cy"} : Buy(c)) \\/ Fill
 async function validateFiles(
   files: readonly string[],
   silent: readonly string[] = [],
+  text = spec,
 ): Promise<ValidateOutcome> {
-  writeFileSync(recordings.path('Shop.tla'), spec);
+  writeFileSync(recordings.path('Shop.tla'), text);
   writeFileSync(recordings.path('Shop.cfg'), 'INIT Init\nNEXT Next\n');
   const modelFiles = await specFiles({
     spec: recordings.path('Shop.tla'),
@@ -100,6 +101,21 @@ describe.skipIf(!hasJava)('events with times', () => {
     expect(states).toBe(3);
     expect(fits.map(({ args }) => args['c']).sort()).toEqual(['"ann"', '"bob"', '"cy"']);
     expect(new Set(enabled.map(({ args }) => args['c'])).size).toBe(enabled.length);
+  });
+
+  it.each([
+    ['the engine', spec, 'engine'],
+    ['TLC', spec.replace('Naturals', 'Naturals, TLC\nASSUME TLCSet(999, 0)'), 'tlc'],
+  ])('keep their order in %s if only a margin makes them overlap', async (_, text, judgedBy) => {
+    const lines = [buy('ann', 0, [5, 15]), buy('ann', 1, [7, 17])];
+    const { traces } = await validateFiles([writeRecording('skewed', lines)], [], text);
+    expect(traces).toMatchObject([{ verdict: 'rejected', matched: 0, judgedBy }]);
+  });
+
+  it('do not claim that nothing is enabled if the steps cannot be listed', async () => {
+    const text = spec.replace('{"ann", "bob", "cy"}', 'STRING');
+    const { traces } = await validateFiles([writeRecording('one', [{ action: 'Fill' }])], [], text);
+    expect(traces[0]!.rejection).toMatchObject({ enabled: [], unlisted: ['Buy'] });
   });
 
   it('may omit steps that are declared silent', async () => {

@@ -35,7 +35,7 @@ describe('times that a double would round', () => {
     const causes = causesOf(events.map((event) => ({ events: [event] })));
     expect(causes.flat()).toEqual([[[{ recording: 1, count: 1 }]], [], []]);
     expect(events.map(({ lane }) => lane)).toEqual([0, 1, 1]);
-    expect(notes).toEqual([]);
+    expect(notes).toEqual([expect.stringContaining('count as concurrent')]);
     const order = new LineOrder();
     order.add(events[0]!);
     expect(events.map((event) => order.mustPrecede(event))).toEqual([false, true, false]);

@@ -1,0 +1,133 @@
+/** Tests reading OpenTelemetry's JSON. The batches have the form that its JavaScript SDK writes. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { UsageError } from '../../../../conformance/base/errors/usageError.ts';
+import { integerType, stringType } from '../../../../conformance/checks/types/tlaType.ts';
+import { TypedDecoder } from '../../../../conformance/checks/validate/decodeByType.ts';
+import { readTraces } from '../../../../conformance/checks/validate/readTraces.ts';
+import type { MergedTrace } from '../../../../conformance/project/recording/mergeRecordings.ts';
+import { OtlpReader } from '../../../../conformance/project/recording/otlpReader.ts';
+import { citation } from '../../../../conformance/project/recording/recording.ts';
+import { seeded } from '../../checks/validate/nodeLogs.ts';
+import { ToyProject } from '../../toyProject.ts';
+
+const project = new ToyProject();
+afterAll(() => project.remove());
+
+const options = {
+  modelValues: new Set<string>(),
+  parametersOf: (name: string) => (name === 'Send' ? ['n'] : undefined),
+};
+
+async function read(text: string, mapping?: string): Promise<MergedTrace> {
+  writeFileSync(join(project.root, 'o.json'), text);
+  writeFileSync(join(project.root, 'map.mjs'), mapping ?? '');
+  const map = mapping === undefined ? {} : { map: 'map.mjs' };
+  return (await readTraces(['o.json'], { ...options, from: project.root, ...map })).traces[0]!;
+}
+
+const time = (n: number): string => `${1_700_000_000_000_000_000n + BigInt(n)}`;
+const resource = { attributes: [{ key: 'service.name', value: { stringValue: 'a' } }] };
+const attributes = (n: number): object[] => [{ key: 'ping.n', value: { intValue: `${n}` } }];
+const span = (n: number, name = 'Send'): object => ({
+  spanId: `0${n}`,
+  name,
+  startTimeUnixNano: time(2 * n),
+  endTimeUnixNano: time(2 * n + 1),
+  attributes: attributes(n),
+});
+const batch = (...spans: object[]): object => ({
+  resourceSpans: [{ resource, scopeSpans: [{ scope: {}, spans }] }],
+});
+const oneLine = JSON.stringify(batch(span(2), span(1)));
+const pretty = JSON.stringify(batch(span(2), span(1)), null, 1);
+const numbers = ({ events }: MergedTrace): unknown[] => events.map(({ args }) => args[0]!.get('n'));
+
+const byRecord = `export const otlp = ({ name, attributes }) => ({ action: name, args: { n: attributes['ping.n'] } })`;
+const byBatch = `export default (text) => JSON.parse(text).resourceSpans[0].scopeSpans[0].spans.map((s) => ({
+  action: s.name, args: { n: Number(s.attributes[0].value.intValue) }, begin: s.startTimeUnixNano, end: s.endTimeUnixNano }))`;
+
+describe.each([
+  ['by name', undefined],
+  ['by record', byRecord],
+  ['by batch', byBatch],
+])('spans that are read %s', (_, mapping) => {
+  it.each([oneLine, `\n${pretty}\n`])(
+    'are ordered to the nanosecond, and cited where they start',
+    async (text) => {
+      const trace = await read(text, mapping);
+      expect(numbers(trace)).toEqual([1, 2]);
+      for (const [i, event] of trace.events.entries()) {
+        const [, id, column] = /\(span (\d+) at column (\d+)\)$/.exec(citation(event))!;
+        const cited = text
+          .split('\n')
+          .slice(event.line - 1)
+          .join('')
+          .slice(Number(column) - 1);
+        expect([id, cited]).toEqual([
+          `0${i + 1}`,
+          expect.stringMatching(`^\\{\\s*"spanId": ?"${id}"`),
+        ]);
+      }
+    },
+  );
+});
+
+it('reads log records, bare 64-bit times and the field names of the schema', async () => {
+  const record = {
+    time_unix_nano: 0,
+    observed_time_unix_nano: 'TIME',
+    body: { string_value: 'Send' },
+    attributes: attributes(7),
+  };
+  const logs = { resource_logs: [{ resource, scope_logs: [{ log_records: [record] }] }] };
+  const trace = await read(JSON.stringify(logs).replace('"TIME"', time(1)));
+  expect(trace.events).toMatchObject([{ process: 'a', span: { exact: { begin: time(1) } } }]);
+  expect(numbers(trace)).toEqual([7]);
+});
+
+it('reports the spans that gave no event, and a last batch that was cut off', async () => {
+  const { gaps } = await read(
+    `${JSON.stringify(batch(span(1), span(2, 'GET /')))}\n${oneLine.slice(0, 99)}`,
+  );
+  expect(gaps!.map(({ id }) => id)).toEqual(['truncated-recording', 'unmapped-lines']);
+});
+
+it('takes a quoted integer as an integer only where the spec has no string', () => {
+  const decoder = new TypedDecoder(new Set(), () => false);
+  decoder.readsQuotedIntegers = true;
+  expect([decoder.decode('7', integerType), decoder.decode('7', stringType)]).toEqual([7, '7']);
+});
+
+it.each([
+  [JSON.stringify(batch(span(1, 'lock.take'))), /no span .* it has "lock.take"/],
+  [pretty.replace('"02"', '"02'), /^o.json:\d\d: a string is not closed/],
+  [`${oneLine}\n${pretty.slice(0, -1)}`, /^o.json:2: the batch that starts here is not closed/],
+  [oneLine.replace(time(2), 'noon'), /^o.json:1 \(span 01 at column \d+\): startTimeUnixNano/],
+  [
+    oneLine.replace('"intValue":"1"', `"intValue":"${time(1)}"`),
+    new RegExp(`span 01.* ${time(1)}`),
+  ],
+])('refuses bad input with its place (%#)', async (text, message) => {
+  await expect(read(text)).rejects.toThrow(message);
+});
+
+it('either reads or refuses any damaged batch', () => {
+  const random = seeded(1);
+  const pieces = ['"', '{', '}', '[', ']', ',', '\n', '\\', 'null', '1e999', '{}', '[]', ''];
+  let refused = 0;
+  for (let i = 0; i < 500; i++) {
+    const tokens = oneLine.match(/"[^"]*"|./g)!;
+    const text = tokens.toSpliced(random(tokens.length), random(3), pieces[random(pieces.length)]!);
+    const reader = new OtlpReader(undefined, { ...options, name: 'o' });
+    try {
+      for (const line of text.join('').split('\n')) reader.line(line);
+      reader.end();
+    } catch (error) {
+      expect(error, text.join('')).toBeInstanceOf(UsageError);
+      refused += 1;
+    }
+  }
+  expect(refused).toBeGreaterThan(300);
+});
