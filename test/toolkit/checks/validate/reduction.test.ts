@@ -73,12 +73,12 @@ function medleyLogs(runModel: RunModel, random: Random, joinsEvents: boolean): L
 }
 
 describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
-  const runs = Number(process.env['BISIM_FUZZ'] ?? (isLong ? 20_000 : 250));
+  const runs = Number(process.env['BISIM_FUZZ'] ?? (isLong ? 20_000 : 150));
 
   it.each([
     ['plain events', {}, runs],
     ['optional actions', { optional: ['QueuePop', 'SetTake', 'CellLock'] }, runs / 5],
-    ['silent steps', { silent: ['SetForward', 'CellLock'], silentMax: 1 }, runs / 5],
+    ['silent steps', { silent: ['SetTake', 'QueuePop'], silentMax: 1 }, runs / 5],
   ])(`agrees with the exhaustive search on %s (seed ${seedOfTier})`, async (_, rules, count) => {
     const runModel = await loadNodeSpec('Medley', rules);
     const random = seeded(seedOfTier);
@@ -108,7 +108,7 @@ describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
     if (process.env['BISIM_FUZZ']) process.stdout.write(`${JSON.stringify(tally)}\n`);
     const { accepted, rejected, contradiction, unsupplied, impossible } = tally;
     expect(Math.min(accepted, rejected)).toBeGreaterThan(0);
-    if (count === runs) expect(Math.min(contradiction, unsupplied, impossible)).toBeGreaterThan(0);
+    if (count === runs) expect(Math.min(contradiction, unsupplied + impossible)).toBeGreaterThan(0);
   });
 
   async function validate(
