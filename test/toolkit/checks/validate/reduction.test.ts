@@ -108,7 +108,9 @@ describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
     if (process.env['BISIM_FUZZ']) process.stdout.write(`${JSON.stringify(tally)}\n`);
     const { accepted, rejected, contradiction, unsupplied, impossible } = tally;
     expect(Math.min(accepted, rejected)).toBeGreaterThan(0);
-    if (count === runs) expect(Math.min(contradiction, unsupplied + impossible)).toBeGreaterThan(0);
+    expect(contradiction).toBeGreaterThan(0);
+    // These apply to one run in a hundred, so the tests below have an example of each.
+    if (count >= 10_000) expect(Math.min(unsupplied, impossible)).toBeGreaterThan(0);
   });
 
   async function validate(
@@ -146,6 +148,13 @@ describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
     const logs = [1, 2, 3, 4, 5].map(log);
     const { traces } = await validate('Channels', logs.with(1, faults['repeated']!(logs[1]!, 41)));
     expect(traces[0]!.rejection!.event).toMatchObject({ file: 'n2', line: 44 });
+  });
+
+  it('proves that a message which nobody sends is never received', async () => {
+    const ask = { action: 'Ask', args: { n: 1, to: 2, id: 1 } };
+    const answers = [1, 2].map((id) => ({ action: 'Answer', args: { n: 2, from: 1, id } }));
+    const search = searchOf(await loadNodeSpec('Requests'), [[ask], answers])!;
+    expect(runSync(findUnsupplied(runSync(search.analyse())!))).toEqual({ lane: 1, position: 1 });
   });
 
   it('names the likeliest line if it cannot decide, without starting TLC', async () => {
