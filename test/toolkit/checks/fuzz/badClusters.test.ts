@@ -89,7 +89,7 @@ describe('an adapter', () => {
   });
 
   it.each([
-    ['cat', /greeting does not start with/],
+    ['cat', /does not seem to speak the adapter protocol/],
     ['sleep 600', /idle for 6 s, so it does not seem to speak the adapter protocol/],
   ])('that is another program (%s) is told so', { timeout: 60_000 }, async (exec, message) => {
     await expect(fuzzCluster({ exec }, options)).rejects.toThrow(message);
