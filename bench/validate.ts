@@ -123,7 +123,7 @@ async function measureNodeLogs(
   places: number,
 ): Promise<void> {
   const { faults, loadNodeSpec, nodeSpecFiles, randomLogs, recordingLines, seeded } =
-    await import('../test/toolkit/checks/validate/nodeLogs.ts');
+    await import('./validate/nodeLogs.ts');
   for (const spec of specs) {
     const random = seeded(1);
     const logs = randomLogs(await loadNodeSpec(spec), 1_000, random);

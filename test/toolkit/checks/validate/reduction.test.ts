@@ -30,7 +30,7 @@ import {
   seeded,
   type LogLine,
   type Random,
-} from './nodeLogs.ts';
+} from '../../../../bench/validate/nodeLogs.ts';
 import { Recordings } from './voting.ts';
 
 const recordings = new Recordings();

@@ -9,7 +9,7 @@ import { readTraces } from '../../../../conformance/checks/validate/readTraces.t
 import type { MergedTrace } from '../../../../conformance/project/recording/mergeRecordings.ts';
 import { OtlpReader } from '../../../../conformance/project/recording/otlpReader.ts';
 import { citation } from '../../../../conformance/project/recording/recording.ts';
-import { seeded } from '../../checks/validate/nodeLogs.ts';
+import { seeded } from '../../../../bench/validate/nodeLogs.ts';
 import { ToyProject } from '../../toyProject.ts';
 
 const project = new ToyProject();

@@ -3,14 +3,14 @@
  * test/toolkit/specs/nodes. Each action there has the node that takes it as its parameter `n`.
  */
 import { fileURLToPath } from 'node:url';
-import { loadModel } from '../../../../conformance/checks/validate/loadModel.ts';
-import { RunModel } from '../../../../conformance/checks/validate/runModel.ts';
-import { TracePlan, type TraceRules } from '../../../../conformance/checks/validate/tracePlan.ts';
-import { specFiles, type SpecFiles } from '../../../../conformance/project/config/specFiles.ts';
-import { encodeValue } from '../../../../conformance/project/recording/encodeValue.ts';
-import { toTla } from '../../../../conformance/tla/engine/entry/values.ts';
+import { loadModel } from '../../conformance/checks/validate/loadModel.ts';
+import { RunModel } from '../../conformance/checks/validate/runModel.ts';
+import { TracePlan, type TraceRules } from '../../conformance/checks/validate/tracePlan.ts';
+import { specFiles, type SpecFiles } from '../../conformance/project/config/specFiles.ts';
+import { encodeValue } from '../../conformance/project/recording/encodeValue.ts';
+import { toTla } from '../../conformance/tla/engine/entry/values.ts';
 
-const folder = fileURLToPath(new URL('../../specs/nodes/', import.meta.url));
+const folder = fileURLToPath(new URL('../../test/toolkit/specs/nodes/', import.meta.url));
 
 export type Random = (below: number) => number;
 
