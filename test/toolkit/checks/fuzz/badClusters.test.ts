@@ -198,7 +198,7 @@ it.each([
   [{ write: true }, /expected a function\n.*at write/],
   [{ timeouts: { heartbeat() {} } }, /a timer and a timeout have the same name/],
   [{ view: () => ({ applied: new Set() }) }, /a view contains a Set/],
-  [{ view: (node: object) => Object.assign(node, { node }) }, /cannot be encoded as JSON/],
+  [{ view: (_: unknown, view = {}) => Object.assign(view, { view }) }, /cannot be encoded as JSON/],
   [{ view: () => undefined }, /the view is not an object/],
 ])('refuses a cluster with %o', async (fields, message) => {
   const cluster = { ...primaryBackup(), ...(fields as object) };
