@@ -93,7 +93,7 @@ for (const language of Object.keys(changes) as ClusterLanguage[]) {
       changes: ['swap'],
       repeatable: true,
     });
-    expect(applied).toMatchObject({ view: { term: 0 } });
+    expect(applied).toMatchObject({ view: { applied: [] } });
     expect(skipped).toEqual({ skipped: true });
   });
 }
