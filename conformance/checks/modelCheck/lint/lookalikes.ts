@@ -18,21 +18,62 @@ const operatorName = (term: Term | undefined): string | undefined =>
 const isSetConstant = (term: Term, { declared }: SpecTerms): boolean =>
   term.kind === 'constant' && declared.values.get(term.id) instanceof SetLike;
 
+/** The operands that must be sets. */
+function setOperandsOf(term: Term): readonly Term[] {
+  if (term.kind === 'binding') return term.binders.flatMap(({ domain }) => domain ?? []);
+  if (isBuiltin(term, '\\in', '\\notin')) return operandsOf(term).slice(1);
+  const takesSets =
+    isBuiltin(term, '\\union', '\\intersect', '\\', '\\subseteq', 'SUBSET', '$SetOfFcns') ||
+    operatorName(term) === 'Cardinality';
+  return takesSets ? operandsOf(term) : [];
+}
+
+/** The ID of `x` in `x`, `x'`, `x[key]` or `x.field`. */
+function baseIdOf(term: Term): string | undefined {
+  if (isBuiltin(term, "'", '$FcnApply', '$RcdSelect')) return baseIdOf(operandsOf(term)[0]!);
+  return 'id' in term ? term.id : undefined;
+}
+
+/** The IDs of the names that get their values from `set`, which is an operand of `term`. */
+function namesRangingOver(set: Term, term: Term, terms: readonly Term[]): string[] {
+  if (term.kind === 'binding')
+    return term.binders
+      .filter(({ domain }) => domain === set)
+      .flatMap(({ params }) => params.map(({ id }) => id));
+  const [left, right] = operandsOf(term);
+  if (right !== set) return [];
+  if (isBuiltin(term, '\\in', '\\notin')) return [baseIdOf(left!) ?? []].flat();
+  return terms
+    .filter((each) => setOperandsOf(each).includes(term))
+    .flatMap((each) => namesRangingOver(term, each, terms));
+}
+
+/** Whether one of the names, or a parameter to which it is passed, stands where a set must. */
+function isUsedAsSet(names: readonly string[], model: SpecTerms, terms: readonly Term[]): boolean {
+  const ids = new Set(names);
+  for (const id of ids)
+    for (const term of terms) {
+      if (setOperandsOf(term).some((each) => baseIdOf(each) === id)) return true;
+      for (const [i, parameter] of model.callee(term)?.params.entries() ?? []) {
+        const argument = operandsOf(term)[i];
+        if (argument && baseIdOf(argument) === id) ids.add(parameter.id);
+      }
+    }
+  return false;
+}
+
 /** `x \in {1..3}`, where the braces make a set whose only element is a set. */
-const bracedSet: Rule = (term, model) => {
-  const domains =
-    term.kind === 'binding'
-      ? term.binders.map(({ domain }) => domain)
-      : isBuiltin(term, '\\in', '\\notin', '$SetOfFcns')
-        ? operandsOf(term).slice(term.kind === 'builtin' && term.name === '$SetOfFcns' ? 0 : 1)
-        : [];
-  for (const domain of domains.filter((each) => isBuiltin(each, '$SetEnumerate'))) {
-    const [only, ...others] = operandsOf(domain!);
+const bracedSet: Rule = (term, model, terms) => {
+  if (term.kind !== 'binding' && !isBuiltin(term, '\\in', '\\notin', '$SetOfFcns')) return;
+  for (const set of setOperandsOf(term).filter((each) => isBuiltin(each, '$SetEnumerate'))) {
+    const [only, ...others] = operandsOf(set);
     if (only === undefined || others.length > 0) continue;
     if (operatorName(only) !== '..' && !isSetConstant(only, model)) continue;
+    // As in `\E quorum \in {Nodes} : quorum \subseteq votes`, the braces may be meant.
+    if (isUsedAsSet(namesRangingOver(set, term, terms), model, terms)) continue;
     const text = model.text(only.span);
     const message = `this set has one element, which is the whole set ${text}`;
-    return { span: domain!.span, message, fix: `For the elements of ${text}, remove the braces.` };
+    return { span: set.span, message, fix: `For the elements of ${text}, remove the braces.` };
   }
   return undefined;
 };
@@ -67,10 +108,12 @@ const exceptPaths = (term: Term): (readonly Term[])[] =>
     : [];
 
 /** `[f EXCEPT !.n = …]` for `![n]`. An EXCEPT ignores a key that the function lacks. */
-const parameterAsField: Rule = (term, _model, terms) => {
+const parameterAsField: Rule = (term, model, terms) => {
   for (const key of exceptPaths(term).flat()) {
     if (key.kind !== 'string') continue;
     const name = key.value;
+    // The keys of a function may be strings that only the cfg names.
+    if (model.cfg.constants.some(({ value }) => value.includes(`"${name}"`))) continue;
     if (!terms.some((each) => each.kind === 'parameter' && each.name === name)) continue;
     const keys = new Set(terms.flatMap(exceptPaths).flat());
     if (terms.some((each) => each.kind === 'string' && each.value === name && !keys.has(each)))
@@ -91,6 +134,8 @@ const exceptBeyondEnd: Rule = (term, model) => {
   const isBeyondEnd = ([key]: readonly Term[]): boolean => {
     const [length, step] = operatorName(key) === '+' ? operandsOf(key!) : [];
     if (operatorName(length) !== 'Len' || step?.kind !== 'number' || step.value < 1) return false;
+    // A spec may define its own Len, such as the used part of an array.
+    if (model.callee(length!) !== undefined) return false;
     return keyOf(operandsOf(length!)[0]!) === keyOf(sequence!);
   };
   if (!exceptPaths(term).some(isBeyondEnd)) return undefined;
@@ -140,7 +185,7 @@ const rules = [
   conjoinedPremise,
 ];
 
-/** `[][Next]_vars` lets a variable that `vars` omits change arbitrarily, which no checker explores. */
+/** `[][Next]_vars` lets a variable that `vars` omits change freely, which no checker explores. */
 function incompleteSubscript(model: SpecTerms): Lint[] {
   const box = model
     .callsOf([model.cfg.specification])

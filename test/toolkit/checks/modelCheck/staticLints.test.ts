@@ -1,6 +1,8 @@
 /** The gaps that follow from the files of a spec, which proofs, validations and guided replays share. */
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { lookalikes } from '../../../../conformance/checks/modelCheck/lint/lookalikes.ts';
+import { SpecTerms } from '../../../../conformance/checks/modelCheck/lint/modelTerms.ts';
 import { staticLints } from '../../../../conformance/checks/modelCheck/lint/staticLints.ts';
 import { specGaps } from '../../../../conformance/checks/prove/specGaps.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
@@ -50,6 +52,20 @@ Next == Tick
 Reset == n' = 0
 Spec == Init /\ [][Next \/ Reset]_n`,
   ),
+  'Vote.tla': moduleText(
+    'Vote',
+    String.raw`EXTENDS Naturals
+CONSTANTS Users, Banned
+VARIABLES votes, members, seen, used
+Len(array) == used
+Has(quorum) == quorum \subseteq votes
+Init == votes = {} /\ members \in [Users -> {Users}] /\ seen = [u \in Banned |-> 0] /\ used = 0
+Vote == \E u \in Users : u \in members[u] /\ votes' = votes \cup {u} /\ UNCHANGED <<seen, used>>
+See == \E q \in {Users} : Has(q) /\ seen' = [seen EXCEPT !["u"] = 1] /\ UNCHANGED <<votes, used>>
+Fill == seen' = [seen EXCEPT ![Len(seen) + 1] = 1] /\ used' = 1 /\ UNCHANGED votes
+Next == (Vote \/ See \/ Fill) /\ UNCHANGED members
+Mistaken == \E u \in {Users} : u \in votes`,
+  ),
   'Merged.tla': moduleText('Merged', 'Safe ==\n  /\\ TRUE\n=======\n  /\\ FALSE'),
   'Twice.tla': moduleText('Twice', '(* --algorithm Old *)\n(* --fair algorithm New *)'),
   'Nested.tla': `${moduleText('Nested', `${moduleText('Inner', '')}\nA == 1`)}\nDraft == 2`,
@@ -83,6 +99,16 @@ describe.skipIf(!hasJava)('without a search', { timeout: 120_000 }, () => {
   ])('%s has the gaps %j', async (text, expected) => {
     const lints = staticLints({ source, syntax: await loadSyntax(source), cfg: cfgOf(text) });
     expect(lints.map(({ gap, property }) => `${gap}:${property}`)).toEqual(expected);
+  });
+
+  it.each([
+    ['', []],
+    ['INVARIANT Mistaken', ['this set has one element, which is the whole set Users']],
+  ])('lookalikes that are meant as written get no warning: %j', async (text, expected) => {
+    const module = join(project.root, 'Vote.tla');
+    const cfg = cfgOf(`INIT Init NEXT Next ${text}`, '{"u"}');
+    const model = new SpecTerms(await loadSyntax({ module }), cfg, [module]);
+    expect(lookalikes(model).map(({ message }) => message)).toEqual(expected);
   });
 
   it.each(['{bop}', '{ann, "bop"}'])('%s has a value that is in no state', async (banned) => {
