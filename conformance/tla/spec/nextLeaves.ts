@@ -7,8 +7,10 @@
 
 import { inlineNextId } from './behaviourSpec.ts';
 import { bodyInRoot, isInstanced } from './instanceBody.ts';
+import { descendants } from './mistakes/assignments.ts';
 import { callOf } from './rewritten.ts';
-import { levelOf, type Definition, type SpecSyntax } from './syntax.ts';
+import { SpecError } from './specError.ts';
+import { levelOf, spanLocation, spanOf, type Definition, type SpecSyntax } from './syntax.ts';
 import type { XmlElement } from './xml.ts';
 
 /** One level of context around a leaf. A path lists these outermost first. */
@@ -50,11 +52,11 @@ export function nextLeaves(
 ): readonly Leaf[] {
   const body = next.id === inlineNextId ? next.body : bodyInRoot(syntax, next);
   if (body === undefined) return [];
-  const usual = new NextSplitter(syntax, rules, new Set()).split(body, []);
-  const usualNames = new Set(usual.map(leafActionName));
-  const handlers = new Set([...rules.bindingActions].filter((name) => !usualNames.has(name)));
+  const outerLeaves = new NextSplitter(syntax, rules, new Set()).split(body, []);
+  const outerNames = new Set(outerLeaves.map(leafActionName));
+  const handlers = new Set([...rules.bindingActions].filter((name) => !outerNames.has(name)));
   const leaves =
-    handlers.size === 0 ? usual : new NextSplitter(syntax, rules, handlers).split(body, []);
+    handlers.size === 0 ? outerLeaves : new NextSplitter(syntax, rules, handlers).split(body, []);
   const isSingleAction =
     next.id !== inlineNextId &&
     isInstanced(next) &&
@@ -153,10 +155,28 @@ class NextSplitter {
     if (this.handlers.size === 0 || this.rules.bindingActions.has(name.split('!').at(-1)!))
       return undefined;
     const leaves = this.split(body, path);
-    const isBound =
+    const hasBoundHandlers =
       leaves.every(({ operator }) => operator?.level === 2 && !operator.isLocal) &&
       leaves.some((leaf) => this.handlers.has(leafActionName(leaf)));
-    return isBound ? leaves : undefined;
+    if (!hasBoundHandlers) return undefined;
+    this.rejectShadowing(name, body, path);
+    return leaves;
+  }
+
+  /** A generated module puts the body inside the quantifiers around the call. */
+  private rejectShadowing(operator: string, body: XmlElement, path: readonly LeafContext[]): void {
+    const outerNames = this.namesBoundIn(path);
+    for (const each of descendants(body)) {
+      const names = (this.syntax.binders(each) ?? []).flatMap((binder) => binder.names);
+      const name = names.find((bound) => outerNames.has(bound));
+      if (name === undefined) continue;
+      throw new SpecError(
+        'name-clash',
+        `the handlers in ${operator} cannot be bound separately, because ${name} is bound both there and around the call of ${operator}`,
+        `Rename one ${name} in the spec, or implement ${operator} as one action.`,
+        spanLocation(spanOf(each)),
+      );
+    }
   }
 
   /**

@@ -46,10 +46,12 @@ OnPong(m) == m.type = "pong" /\ round < Rounds /\ round' = round + 1 /\ Discard(
 OnNack(m) == m.type = "nack" /\ Send(m) /\ UNCHANGED round
 Receive == \E m \in net : ${all}
 ReceiveAt(n) == \E k \in net : k.to = n /\ LET m == k IN ${all}
+ReceiveLast(n) == \E k \in net : k.to = n /\ (OnPing(k) \/ OnPong(k))
 Dispatch(m) == CASE m.type = "ping" -> OnPing(m) [] m.type = "pong" -> OnPong(m)
                  [] m.type = "nack" -> OnNack(m) [] OTHER -> FALSE
 ${shapes.map(({ name, text }) => String.raw`${name} == Start \/ ${text}`).join('\n')}
 Silent == UNCHANGED <<net, round>> \/ Receive
+Shadowed == Start \/ \E k \in Nodes : ReceiveLast(k)
 Early == round < 2
 ====
 `;
@@ -136,5 +138,12 @@ describe.skipIf(!hasJava)('handlers', { timeout: timeoutMs }, () => {
     expect(await names(['Start', 'Receive'])).toEqual(['Start', 'Receive']);
     expect(await names(handlers)).toEqual(handlers);
     expect((await loadPicks(source(handlers), []))?.names).toMatchObject({ OnPong: ['m'] });
+  });
+
+  it('cannot be bound separately if their message has the name of an outer quantifier', async () => {
+    const source = { module: module(), cfg: parseCfg(cfgOf('Shadowed')) };
+    await expect(
+      readSpecBehaviour({ ...source, bound: ['Start', 'OnPing', 'OnPong'] }),
+    ).rejects.toMatchObject({ code: 'name-clash', next: expect.stringContaining('Rename one k') });
   });
 });
