@@ -70,11 +70,17 @@ async function withHandlerCounts(outcome: SearchOutcome, model: Model): Promise<
   const hasHandlers = (rows: readonly TlcCoverage[] = []): boolean =>
     hidden.every(({ action }) => rows.some((row) => isRowOf(row, action)));
   const grouped = (rows: readonly TlcCoverage[]): TlcCoverage[] => withGroups(rows, model.parts);
-  const withGroupedCounts = { ...outcome, ...(actionCounts && { actionCounts: grouped(actionCounts) }) };
+  const withGroupedCounts = {
+    ...outcome,
+    ...(actionCounts && { actionCounts: grouped(actionCounts) }),
+  };
   if (tlc.coverage.length === 0) return withGroupedCounts;
   const isSplitAlready = outcome.decidedBy === 'engine' || hasHandlers(tlc.coverage);
-  const coverage = isSplitAlready ? tlc.coverage : (actionCounts ?? (await recountWithTlc(tlc, model)));
-  if (coverage !== undefined) return { ...withGroupedCounts, tlc: { ...tlc, coverage: grouped(coverage) } };
+  const coverage = isSplitAlready
+    ? tlc.coverage
+    : (actionCounts ?? (await recountWithTlc(tlc, model)));
+  if (coverage !== undefined)
+    return { ...withGroupedCounts, tlc: { ...tlc, coverage: grouped(coverage) } };
   if (tlc.verdict !== 'ok') return withGroupedCounts;
   const groups = [...new Set(hidden.map(({ group }) => shortName(group!)))].join(', ');
   const note = `TLC counted the handlers in ${groups} together, so some may never have been taken`;

@@ -4,6 +4,7 @@ import { parseCfg } from '../../tla/spec/cfg.ts';
 import { loadSyntax, type SpecSource } from '../../tla/spec/loadSpec.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { readCfgText } from '../../tla/tlc/cfgText.ts';
+import { assertProcessIds } from '../modelCheck/pluscal/processIds.ts';
 import type { ProofRequest } from './request.ts';
 import { withDefinitions } from '../../tla/modules/withDefinitions.ts';
 
@@ -17,6 +18,7 @@ export async function loadInput(
 ): Promise<ParsedSpec & Pick<ProofRequest, 'cfg'>> {
   const cfg = parseCfg(readCfgText(cfgPath), cfgPath);
   const spec = { source, syntax: await loadSyntax(source) };
+  await assertProcessIds(source, cfg);
   return { cfg, ...(assume.length === 0 ? spec : await withAssumptions(spec, assume)) };
 }
 

@@ -3,7 +3,12 @@
  * processes with one identifier only the first ever runs, and no checker would notice.
  */
 import { formatCfg, type Cfg } from '../../../tla/spec/cfg.ts';
-import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import {
+  operandsOf,
+  type Operator,
+  type Subformula,
+  type Term,
+} from '../../../tla/engine/entry/terms.ts';
 import {
   Atom,
   budgetOf,
@@ -21,7 +26,7 @@ import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import { SpecError } from '../../../tla/spec/specError.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import { modulesWhere } from '../../../tla/tlc/currentTranslation.ts';
-import { isBuiltin, ModelTerms } from '../lint/modelTerms.ts';
+import { isBuiltin, ModelTerms, spanKey, subterms, withinInstances } from '../lint/modelTerms.ts';
 import { unlessUnsupported } from '../lint/staticLints.ts';
 
 const limits = { timeoutMs: 2_000, memoryMb: 1_024 };
@@ -42,12 +47,43 @@ export async function findProcessIdError(
   if (paths.length === 0) return undefined;
   return unlessUnsupported(async () => {
     const model = await ModelTerms.load({ ...source, cfgText: formatCfg(cfg) }, paths);
-    const procSet = model.reader.named('ProcSet');
-    // The translator omits `pc` if each process is one endless loop. Identifiers are then never compared.
-    if (procSet?.span.origin?.kind !== 'generated' || !model.variables.includes('pc')) return;
     const texts = new SpecTexts(source);
-    return withinBudget(budgetOf(limits), () => checkDeclarations(procSet.body, model, texts));
+    for (const procSet of procSetsOf(model)) {
+      const error = unlessUnsupported(() =>
+        withinBudget(budgetOf(limits), () => checkDeclarations(procSet, model, texts)),
+      );
+      if (error !== undefined) return error;
+    }
+    return undefined;
   });
+}
+
+const isProcSet = ({ name, span }: Operator): boolean =>
+  name === 'ProcSet' && span.origin?.kind === 'generated';
+
+/** The `ProcSet` of the root module's algorithm, and of each one that the model runs as an instance. */
+function* procSetsOf(model: ModelTerms): Generator<Subformula> {
+  const own = model.reader.named('ProcSet');
+  // The translator omits `pc` if each process is one endless loop. Identifiers are then never
+  // compared, and the translation does not use `ProcSet`.
+  if (own && isProcSet(own) && model.variables.includes('pc'))
+    yield { term: own.body, instances: [] };
+  const pending: Subformula[] = model.systemRoots().map((term) => ({ term, instances: [] }));
+  const visited = new Set<string>();
+  for (const { term, instances } of pending) {
+    if (term.kind === 'instance') {
+      pending.push({ term: term.body, instances: [...instances, term] });
+      continue;
+    }
+    for (const each of subterms(term)) pending.push({ term: each, instances });
+    const operator = model.callee(term);
+    if (operator === undefined) continue;
+    const key = [operator.id, ...instances.map(({ span }) => spanKey(span))].join(' ');
+    if (visited.has(key)) continue;
+    visited.add(key);
+    if (!isProcSet(operator)) pending.push({ term: operator.body, instances });
+    else if (instances.length > 0) yield { term: operator.body, instances };
+  }
 }
 
 export async function assertProcessIds(source: SpecSource, cfg: Cfg): Promise<void> {
@@ -62,7 +98,7 @@ const setsIn = (term: Term): readonly Term[] =>
     : [term];
 
 function checkDeclarations(
-  procSet: Term,
+  { term: procSet, instances }: Subformula,
   model: ModelTerms,
   texts: SpecTexts,
 ): SpecError | undefined {
@@ -73,7 +109,10 @@ function checkDeclarations(
       new SpecError('evaluation', message, fix, texts.error(span, message));
     const { source: line = '', column = 1 } = texts.error(span, '');
     const [, name = 'this'] = /(\w+)\s*(?:=|\\in)[\s(]*$/.exec(line.slice(0, column - 1)) ?? [];
-    const set = model.compile(term)([], []);
+    const inRoot = withinInstances({ term, instances });
+    // An instance may have parameters, or substitute a variable for a constant.
+    if (!model.isConstant(inRoot)) return undefined;
+    const set = model.compile(inRoot)([], []);
     if (!(set instanceof SetLike))
       return fail(
         `the identifiers of process ${name} must be a set, but are ${textOf(set)}`,

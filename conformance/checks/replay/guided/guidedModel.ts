@@ -27,6 +27,7 @@ import { readCfgText } from '../../../tla/tlc/cfgText.ts';
 import { findSourceGaps } from '../../../tla/tlc/sourceGaps.ts';
 import { EnvironmentError } from '../../../base/errors/environmentError.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import { assertProcessIds } from '../../modelCheck/pluscal/processIds.ts';
 import { lineText } from '../../../tla/modules/origin.ts';
 
 export interface GuidedModel {
@@ -81,6 +82,7 @@ export async function loadGuidedModel(
   const cfgText = readCfgText(cfg);
   const syntax = await loadSyntax({ ...source, signal });
   const parsedCfg = parseCfg(cfgText, cfg);
+  await assertProcessIds(source, parsedCfg);
   const specGaps = [
     ...(await findSourceGaps({ ...source, signal })),
     ...repeatedConstants(parsedCfg),

@@ -4,11 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { cacheFolder } from '../../../../conformance/base/cache/cache.ts';
+import { findProcessIdError } from '../../../../conformance/checks/modelCheck/pluscal/processIds.ts';
+import { loadInput } from '../../../../conformance/checks/prove/loadInput.ts';
 import type { CheckReport } from '../../../../conformance/report/schemas/checkReport.ts';
 import {
   AlgorithmMap,
   placeTranslation,
 } from '../../../../conformance/tla/modules/algorithmMap.ts';
+import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { ModuleText } from '../../../../conformance/tla/spec/mistakes/moduleText.ts';
 import { translationOf } from '../../../../conformance/tla/tlc/currentTranslation.ts';
 import { keepParser } from '../../../../conformance/tla/tlc/resident/residentParser.ts';
@@ -254,4 +257,39 @@ describe.skipIf(!hasJava)('a mistake in an algorithm', () => {
     },
     timeoutMs,
   );
+});
+
+describe.skipIf(!hasJava)('a shared identifier', { timeout: timeoutMs }, () => {
+  const cfgText = 'SPECIFICATION Spec\nCONSTANT defaultInitValue = none\n';
+  const shared = /worker has the same identifier, 2, as process producer/;
+  beforeAll(async () => {
+    const text = queue
+      .replace('(* --', 'CONSTANT Id\n(* --')
+      .replace('producer = 0', 'producer = Id');
+    writeFileSync(path('tla'), await translated(text));
+  }, timeoutMs);
+
+  it('is found in an instance, with its substitutions', async () => {
+    const module = join(folder, 'Outer.tla');
+    const lines = [
+      '---- MODULE Outer ----',
+      'CONSTANTS defaultInitValue, Producer',
+      'VARIABLES jobs, done, pc, stack, n, job, mine',
+      'Inner == INSTANCE Queue WITH Id <- Producer',
+      'Spec == Inner!Spec',
+      '====',
+    ];
+    writeFileSync(module, lines.join('\n'));
+    const errorFor = (id: number) =>
+      findProcessIdError({ module }, parseCfg(`${cfgText}CONSTANT Producer = ${id}`));
+    expect((await errorFor(2))?.message).toMatch(shared);
+    expect(await errorFor(0)).toBeUndefined();
+  });
+
+  it('keeps a proof from starting, unless the cfg leaves it open', async () => {
+    writeFileSync(path('cfg'), `${cfgText}CONSTANT Id = 2`);
+    await expect(loadInput({ module: path('tla') }, path('cfg'))).rejects.toThrow(shared);
+    writeFileSync(path('cfg'), cfgText);
+    await expect(loadInput({ module: path('tla') }, path('cfg'))).resolves.toHaveProperty('syntax');
+  });
 });
