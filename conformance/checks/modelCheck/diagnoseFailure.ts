@@ -18,6 +18,7 @@ import {
 import { readProgram } from '../../tla/engine/entry/terms.ts';
 import { nextStep } from '../../report/text/nextStep.ts';
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
+import { macroCallNote } from '../../tla/modules/moduleDiagnostic.ts';
 import { isUntranslated } from '../../tla/modules/pluscal.ts';
 import { formatCfg, withoutSearchSections } from '../../tla/spec/cfg.ts';
 import { checkCfg } from '../../tla/spec/checkCfg.ts';
@@ -180,7 +181,10 @@ function repeatEvaluation(
   const { file = '', line = 0, endLine = line, notes = [] } = found;
   const isSameError =
     /not completely specified|not a legal state|is not assigned yet/.test(message) ||
-    (basename(file) === location?.file && line <= location.line && location.line <= endLine);
+    (basename(file) === location?.file &&
+      // An expression in a macro may start with an argument, which is in the line of the call.
+      ((line <= location.line && location.line <= endLine) ||
+        notes.includes(macroCallNote(location.line))));
   if (isSameError) return found;
   const place = location ? ` at ${location.file}:${location.line}:${location.column}` : '';
   return {

@@ -12,6 +12,7 @@ import { DeepestFailure, quotedConjunct } from '../../tla/transitions/explainSte
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import type { QuotedConjunct } from '../../tla/value/conjunct.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
+import { withLastAssignments } from './pluscal/lastAssignments.ts';
 
 type Violation = Pick<TlcResult, 'kind' | 'property' | 'trace' | 'falseConjunct'>;
 
@@ -51,7 +52,7 @@ export async function withFalseConjuncts(tlc: TlcResult, model: HostedModel): Pr
     model.evaluateAt(compiled.variables, states, () => {
       conjunct = findFalseConjunct(compiled, functions, text, states);
     });
-    return conjunct;
+    return conjunct && withLastAssignments(conjunct, trace, model.syntax, text);
   };
   const explained = <T extends Violation>(violation: T): T => {
     try {

@@ -16,6 +16,7 @@ import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
 import type { TypesReport } from '../../report/schemas/typesReport.ts';
+import { counted } from '../../report/text/columns.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { hasLegacyHeader, readHeader, stalenessReason } from './staleTypes.ts';
@@ -165,7 +166,7 @@ async function writeTypesFile(
     types: toReportTypes(types),
   };
   const lines = [
-    `${file}: ${types.constants.length} constants, ${types.variables.length} variables, ${types.actions.length} actions`,
+    `${file}: ${counted(types.constants.length, 'constant')}, ${counted(types.variables.length, 'variable')}, ${counted(types.actions.length, 'action')}`,
     ...collectWarnings(types),
   ];
   const cases = [{ group: 'types', name: file, verdict: 'passed', message: lines[0]! } as const];

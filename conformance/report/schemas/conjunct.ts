@@ -18,6 +18,10 @@ export const quotedConjunctSchema = conjunctSchema.extend({
   endColumn: count,
   source: z.string(),
   definitions: z.array(z.string()).readonly(),
+  assignments: z
+    .array(conjunctSchema.pick({ text: true, file: true, line: true, column: true }))
+    .readonly()
+    .optional(),
 } satisfies FieldsOf<Omit<QuotedConjunct, keyof Conjunct | 'cause'>>);
 
 const logEntry = z.object({

@@ -19,7 +19,7 @@ export function witnessText({ witnesses = [] }: Pick<Conjunct, 'witnesses'>): st
 
 /** Starts with the location. `lead` comes before the conjunct's text. */
 export function falseConjunctLines(conjunct: QuotedConjunct, lead = ''): string[] {
-  const { text, values = {}, outlier, definitions, cause } = conjunct;
+  const { text, values = {}, outlier, definitions, assignments = [], cause } = conjunct;
   const message = `${lead}${text} is false${witnessText(conjunct)}`;
   const details = detailLines({
     ...conjunct,
@@ -29,6 +29,10 @@ export function falseConjunctLines(conjunct: QuotedConjunct, lead = ''): string[
     notes: [
       ...(outlier === undefined ? [] : [`out of range: ${shorten(outlier, valueLengthMax)}`]),
       ...(definitions.length === 0 ? [] : [`in ${definitions.join(' > ')}`]),
+      ...assignments.map(
+        (each) =>
+          `the last step has, at ${each.file}:${each.line}: ${shorten(each.text, valueLengthMax)}`,
+      ),
     ],
   });
   return [

@@ -38,6 +38,8 @@ function adviceForAlgorithm(fix: string): string | undefined {
   return sentences.length === 0 ? undefined : sentences.join(' ');
 }
 
+export const macroCallNote = (line: number): string => `The macro is called in line ${line}.`;
+
 /** `text` is the module as it was checked, to which `range` and "line N" in the messages refer. */
 export function diagnosticAt(
   file: string,
@@ -52,7 +54,7 @@ export function diagnosticAt(
       String(map?.writtenLine(Number(line)) ?? line),
     );
   const fix = advice !== undefined && isInAlgorithm(origin) ? adviceForAlgorithm(advice) : advice;
-  const call = origin?.callLine ? [`The macro is called in line ${origin.callLine}.`] : [];
+  const call = origin?.callLine ? [macroCallNote(origin.callLine)] : [];
   return {
     ...rest,
     message: renumber(rest.message),

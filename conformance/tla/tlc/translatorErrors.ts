@@ -2,6 +2,7 @@
 import { excerptAt } from '../../base/errors/diagnostic.ts';
 import { diagnosedError, type UsageError } from '../../base/errors/usageError.ts';
 import { closestName } from '../../base/text/closestName.ts';
+import { explainStatement } from './statementMistakes.ts';
 
 const placePattern = /,?\s*(?:\b(?:found )?(?:at|in|on) )?\bline (\d+)(?:, column (\d+))?/g;
 
@@ -25,12 +26,14 @@ export function translationError(file: string, text: string, output: string): Us
     .trim();
   const place = first && { line: Number(first[1]), column: Number(first[2] ?? 1) };
   const otherLines = [...new Set(others.map(([, line]) => line!))];
+  const mistake = place && explainStatement(message, text, place);
   return diagnosedError('pluscal', {
     severity: 'error',
-    message: `the PlusCal algorithm cannot be translated: ${message}`,
-    ...(place ? excerptAt(file, text, place) : { file }),
+    message: `the PlusCal algorithm cannot be translated: ${mistake?.message ?? message}`,
+    ...(place ? excerptAt(file, text, mistake?.place ?? place) : { file }),
     ...(otherLines.length > 0 && { notes: [`See also line ${otherLines.join(', ')}.`] }),
     fix:
+      mistake?.fix ??
       misspelling(message, text) ??
       adviceByPattern.find(([each]) => each.test(message))?.[1] ??
       generalAdvice,

@@ -22,6 +22,8 @@ export interface QuotedConjunct extends Conjunct {
   readonly source: string;
   /** The definitions through which the conjunct is reached, outermost first. */
   readonly definitions: readonly string[];
+  /** For a property of a PlusCal algorithm: the statements that may have made it false in the last step. */
+  readonly assignments?: readonly Pick<Conjunct, 'text' | 'file' | 'line' | 'column'>[] | undefined;
   /** The innermost false conjunct, if this one is a guard that calls a definition. */
   readonly cause?: QuotedConjunct | undefined;
 }

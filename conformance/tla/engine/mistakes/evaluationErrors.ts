@@ -88,7 +88,10 @@ function explainFailure(failed: FailedExpression, error: Error): Diagnostic {
       ? `${domain!.text} # {}`
       : failed.expression?.text.replace(/^CHOOSE/, '\\E');
     const problem = isEmpty ? `${domain!.text} is empty` : 'no element satisfies its condition';
-    const fix = `Correct the set or the condition, or evaluate the CHOOSE only if ${guard ?? 'an element exists'}.`;
+    const fix =
+      domain?.text === '{}'
+        ? 'Give it a set that has an element.'
+        : `Correct the set or the condition, or evaluate the CHOOSE only if ${guard ?? 'an element exists'}.`;
     return failed.error(`this CHOOSE has no value: ${problem}`, fix, failed.domains());
   }
   if (message === 'no condition of the CASE holds')
@@ -105,7 +108,8 @@ function explainFailure(failed: FailedExpression, error: Error): Diagnostic {
       bounded,
     );
   }
-  const isMixed = message.includes(' compared with ') && !/the (set|function) /.test(message);
+  const isMixed =
+    message.includes(' compared with ') && !/\b(the|a) (set|function)\b/.test(message);
   const isOverflow = message.endsWith('more than 32 bits');
   const fix = isMixed ? mixedKindsAdvice : isOverflow ? overflowAdvice : undefined;
   return failed.error(`this expression has no value: ${message}`, fix, operands);

@@ -77,7 +77,10 @@ export class FailedExpression {
     const around = (owners[0] ? [...descendants(owners[0].body!)] : []).filter((each) =>
       contains(spanOf(each), span),
     );
-    this.path = around.reverse().map((each) => this.describe(each));
+    this.path = around
+      .reverse()
+      .filter((each) => !this.isKeyList(each))
+      .map((each) => this.describe(each));
   }
 
   /** Undefined for a literal, which applies no operator. */
@@ -85,11 +88,33 @@ export class FailedExpression {
     return this.path.find(({ span }) => isSameSpan(span, this.span));
   }
 
+  /** SANY makes a tuple of the keys in `f[a, b]`, and gives it the span of the whole application. */
+  private isKeyList(element: XmlElement): boolean {
+    const { syntax, texts } = this.context;
+    return (
+      syntax.operator(element)?.name === '$Tuple' && texts.quote(spanOf(element)).endsWith(']')
+    );
+  }
+
   describe(element: XmlElement): Expression {
     const span = spanOf(element);
+    if (this.isKeyList(element)) {
+      const keys = this.context.syntax.operands(element).map((each) => this.describe(each).text);
+      const text = `<<${keys.join(', ')}>>`;
+      return {
+        element,
+        span,
+        text,
+        operator: '$Tuple',
+        declaredAs: 'builtin',
+        value: undefined,
+        kind: 'a sequence',
+      };
+    }
     const value = this.valueAt(span);
     const { name: operator = '', kind: declaredAs } = this.context.syntax.operator(element) ?? {};
-    const text = this.context.texts.quote(span);
+    // SANY gives an @ the span of its whole EXCEPT clause.
+    const text = element.name === 'AtNode' ? '@' : this.context.texts.quote(span);
     const kind = value === undefined ? undefined : kindOf(value);
     return { element, span, text, operator, declaredAs, value, kind };
   }

@@ -113,6 +113,16 @@ function adviceForOperator(
     return 'A set is written in braces, {a, b}; and the set of all sequences over S is Seq(S).';
   if (operator === '$Except' && wrong.operator === '$FcnApply')
     return `EXCEPT takes the whole function, and the key after the !: [${failed.operands(wrong)[0]!.text} EXCEPT ![key] = …].`;
+  const [only, ...others] = /^\$(SetEnumerate|Tuple)$/.test(wrong.operator)
+    ? failed.operands(wrong)
+    : [];
+  if (
+    need === 'an integer' &&
+    only?.kind === need &&
+    others.length === 0 &&
+    !(isFirst && operator === '-')
+  )
+    return `For the integer itself, write ${only.text} without the brackets around it.`;
   if (kind === 'a set' && isFirst) {
     if (operator === '$RcdSelect' && wrong.operator !== '$SetOfRcds')
       return sizeFieldPattern.test(b ?? '')
@@ -189,6 +199,10 @@ function adviceForKind(
     return `If its size is meant, write Cardinality(${text}).`;
   if (need === 'an integer' && kind === 'a sequence')
     return `Write Len(${text}) for its length, or ${text}[i] for an element.`;
+  if (need === 'an integer' && /^"-?\d+"$/.test(text))
+    return `Remove the quotes: ${text.slice(1, -1)}.`;
+  if (need === 'an integer' && kind === 'a boolean' && declaredAs !== 'variable')
+    return `To count TRUE as 1, write (IF ${text} THEN 1 ELSE 0).`;
   if (need === 'an integer' && kind === 'a function') return `Apply it to a key: ${text}[key].`;
   return declaredAs === 'variable' ? sourceAdvice({ text, kind }, wanted) : undefined;
 }
@@ -217,6 +231,39 @@ function guardAdvice({ owner, span }: FailedExpression, guard: string): string {
     : `Guard it${where}, as in ${guard} => …, or IF ${guard} THEN … ELSE ….`;
 }
 
+/** A guard is no remedy for an operand that always has the value `forbidden`. */
+function adviceAgainst(failed: FailedExpression, operand: Expression, forbidden: string): string {
+  const { text, declaredAs } = operand;
+  if (text.replaceAll(/[\s()]/g, '') === forbidden)
+    return `This fails whenever it is evaluated. Replace ${forbidden} with the value that is meant.`;
+  const guard = guardAdvice(failed, `${text} # ${forbidden}`);
+  return declaredAs === 'constant'
+    ? `If ${text} should not be ${forbidden}, correct its value in the cfg. Otherwise: ${guard}`
+    : guard;
+}
+
+/** Tells `f[a, b]`, whose key is one tuple, from `f[a][b]`. */
+function adviceForKeyCount(
+  failed: FailedExpression,
+  { text, value }: Expression,
+  argument: Expression,
+): string | undefined {
+  if (!(value instanceof Fcn)) return undefined;
+  const countOf = (key: Value): number =>
+    kindOf(key) === 'a sequence' ? (key as Fcn).values.length : 1;
+  const [count, ...otherCounts] = new Set(value.domain.keys.map(countOf));
+  const keys =
+    argument.operator === '$Tuple' ? failed.operands(argument).map((each) => each.text) : [];
+  const given = argument.value === undefined ? keys.length : countOf(argument.value);
+  if (!count || !given || otherCounts.length > 0 || count === given) return undefined;
+  if (count > 1)
+    return `Each key of ${text} has ${count} parts. Write them in one pair of brackets: ${text}[${Array.from({ length: count }, (_, i) => `key${i + 1}`).join(', ')}].`;
+  if (keys.length === 0) return undefined;
+  return value.values.every((each) => isFunction(kindOf(each)))
+    ? `${text} takes one key at a time: write ${text}[${keys.join('][')}].`
+    : `${text} takes one key. Pass only one, or build ${text} over several sets, as in [x \\in S, y \\in T |-> …].`;
+}
+
 function explainDomain(failed: FailedExpression): Diagnostic | undefined {
   const operator = failed.expression?.operator ?? '';
   const operands = failed.operands();
@@ -225,11 +272,11 @@ function explainDomain(failed: FailedExpression): Diagnostic | undefined {
   if (/^(Head|Tail)$/.test(operator) && first.kind === 'a sequence')
     return failed.error(
       `${first.text} is empty, so it has no ${operator}`,
-      guardAdvice(failed, `${first.text} # <<>>`),
+      adviceAgainst(failed, first, '<<>>'),
       operands,
     );
   if (/^(\\div|%)$/.test(operator) && second?.value === 0)
-    return failed.error('division by zero', guardAdvice(failed, `${second.text} # 0`), operands);
+    return failed.error('division by zero', adviceAgainst(failed, second, '0'), operands);
   if (operator === 'SubSeq' && first.value instanceof Fcn) {
     const message = `the range of SubSeq is outside 1..${first.value.values.length}`;
     return failed.error(
@@ -244,7 +291,9 @@ function explainDomain(failed: FailedExpression): Diagnostic | undefined {
     operator === '$RcdSelect' ? `"${second.text}"` : (shownValue(second.value) ?? second.text);
   const shown = operator === '$RcdSelect' ? [first] : operands;
   const [message, fix] = describeMissingKey(failed, first, second, key);
-  return failed.error(message, fix, shown);
+  const countAdvice =
+    operator === '$FcnApply' ? adviceForKeyCount(failed, first, second) : undefined;
+  return failed.error(message, countAdvice ?? fix, shown);
 }
 
 function describeMissingKey(
@@ -259,8 +308,14 @@ function describeMissingKey(
   if (kind === 'a sequence' && argument.kind === 'an integer') {
     const { length } = (value as Fcn).values;
     const message = `${text} has no index ${key}: ${length === 0 ? 'it is empty' : `its indexes are 1..${length}`}`;
-    if (argument.text === '-1') return [message, `The last element is ${text}[Len(${text})].`];
-    if (argument.text === '0') return [message, `Sequences start at index 1: write ${text}[1].`];
+    const ifEmpty =
+      length === 0
+        ? ` An empty one has no element at all. ${guardAdvice(failed, `${text} # <<>>`)}`
+        : '';
+    if (argument.text === '-1')
+      return [message, `The last element is ${text}[Len(${text})].${ifEmpty}`];
+    if (argument.text === '0')
+      return [message, `Sequences start at index 1: write ${text}[1].${ifEmpty}`];
     return [
       message,
       `Sequences run from index 1 to Len(${text}): correct the index or its range, or first test ${guard}.`,

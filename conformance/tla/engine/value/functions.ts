@@ -17,7 +17,7 @@ import {
   isIdentical,
   isModel,
   isRecord,
-  kindOf,
+  describeValue,
   setOf,
   show,
   string,
@@ -39,7 +39,7 @@ export function asFunction(value: Value): Fcn {
 
 function materializeFunction(value: Value): Fcn {
   if (value instanceof FcnLike) return value.materialize();
-  throw new EvaluationError(`${kindOf(value)} ${show(value)} where a function should be`);
+  throw new EvaluationError(`${describeValue(value)} where a function should be`);
 }
 
 /**
@@ -82,7 +82,7 @@ function applySlow(value: Value, argument: Value): Value {
   const at = isExplicitFcn(value) ? keyIndex(value, argument) : -1;
   if (at >= 0) return (value as Fcn).values[at]!;
   if (value instanceof FcnLike) return value.apply(argument);
-  throw new EvaluationError(`${kindOf(value)} ${show(value)} applied to ${show(argument)}`);
+  throw new EvaluationError(`${describeValue(value)} applied to ${show(argument)}`);
 }
 
 export const domainSet = (value: Value): SetLike => {

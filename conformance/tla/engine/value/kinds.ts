@@ -65,11 +65,17 @@ export const kindOf = (value: Value): string => {
   return value instanceof Composite && value.form === 2 ? 'the function' : 'the set';
 };
 
+/** The type and the text of a value. The text of one that is not enumerated may be only its type. */
+export function describeValue(value: Value): string {
+  const text = show(value);
+  return text === 'a set' || text === 'a function' ? text : `${kindOf(value)} ${text}`;
+}
+
 export const isModel = (value: Value): boolean =>
   typeof value === 'object' && value.form === 0 && value.isModel;
 
 function throwIncomparable(a: Value, b: Value): never {
-  throw new EvaluationError(`${kindOf(a)} ${show(a)} compared with ${kindOf(b)} ${show(b)}`);
+  throw new EvaluationError(`${describeValue(a)} compared with ${describeValue(b)}`);
 }
 
 /** Compares two values that are not the same object. */

@@ -10,14 +10,14 @@ import {
 import { spend } from './budget.ts';
 import { asFunction } from './functions.ts';
 import { asSet, elements } from './sets.ts';
-import { hashOf, kindOf, show, type Atom, type TlcOrder, type Value } from './value.ts';
+import { hashOf, describeValue, show, type Atom, type TlcOrder, type Value } from './value.ts';
 
 export function truth(value: Value): boolean {
   return value === true || (value !== false && throwNotBoolean(value));
 }
 
 function throwNotBoolean(value: Value): never {
-  throw new EvaluationError(`${kindOf(value)} ${show(value)} where TRUE or FALSE should be`);
+  throw new EvaluationError(`${describeValue(value)} where TRUE or FALSE should be`);
 }
 
 /** Evaluates a predicate, and returns false if its evaluation fails. */

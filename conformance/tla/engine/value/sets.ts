@@ -17,7 +17,7 @@ import {
   FcnLike,
   checkComparableWith,
   isModel,
-  kindOf,
+  describeValue,
   SetLike,
   setOf,
   SetValue,
@@ -36,7 +36,7 @@ export function asSet(value: Value): SetLike {
 }
 
 function throwNotSet(value: Value): never {
-  throw new EvaluationError(`${kindOf(value)} ${show(value)} where a set should be`);
+  throw new EvaluationError(`${describeValue(value)} where a set should be`);
 }
 
 /** Returns the distinct elements of a set, in no particular order. */
@@ -118,7 +118,7 @@ class InfiniteSet extends LazySet {
     if (isMember !== undefined) return isMember;
     if (isModel(value)) return isModelValueIn(value, this.description);
     throw new EvaluationError(
-      `a test of whether ${kindOf(value)} ${show(value)} is in ${this.description}`,
+      `a test of whether ${describeValue(value)} is in ${this.description}`,
     );
   }
 

@@ -7,7 +7,16 @@
 
 import { EvaluationError } from '../errors.ts';
 import type { Atom } from './atom.ts';
-import { compareByHash, equal, Fcn, isModel, kindOf, SetValue, show, type Value } from './value.ts';
+import {
+  compareByHash,
+  equal,
+  Fcn,
+  isModel,
+  describeValue,
+  SetValue,
+  show,
+  type Value,
+} from './value.ts';
 
 /** Returns the type of a typed model value, and undefined for any other value. */
 export function modelTypeOf(value: Value): string | undefined {
@@ -24,7 +33,7 @@ export const containsTypedModelValue = (value: Value): boolean =>
 
 const describeTyped = (value: Value): string =>
   modelTypeOf(value) === undefined
-    ? `${kindOf(value)} ${show(value)}`
+    ? describeValue(value)
     : `the model value ${show(value)} (of type ${modelTypeOf(value)})`;
 
 /** Returns the parts of two values on which TLC's test for equality is certain to fail. */

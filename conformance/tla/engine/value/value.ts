@@ -34,6 +34,7 @@ export {
   equalsInteger,
   isModel,
   kindOf,
+  describeValue,
   show,
   type Value,
 } from './kinds.ts';

@@ -14,8 +14,11 @@ import type { Modules, Subject } from './sourcePanel.tsx';
 import { spanKey } from './sourcePanel.tsx';
 import { excerpt } from './sourceText.ts';
 
-/** The place of a PlusCal step's test of `pc` is its label. */
-const guardText = (text: string): string => text.replace(/^(\w+)\s*:$/, 'at the label $1');
+/** The place of a PlusCal step's test of `pc` is its label, or the algorithm's start for `Done`. */
+const guardText = (text: string): string =>
+  text
+    .replace(/^(\w+)\s*:$/, 'at the label $1')
+    .replace(/^--(fair|algorithm)\b.*/s, 'at the end of the algorithm');
 
 const shownChangesMax = 2;
 

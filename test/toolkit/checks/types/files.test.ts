@@ -205,7 +205,7 @@ Always == n = 0 /\\ [](n = 0)
     writeFileSync(path('Loose.cfg'), 'SPECIFICATION Always\nINVARIANT TypeOK\n');
     const { exitCode, text } = await runTypes(false, 'Loose.tla');
     expect(exitCode).toBe(0);
-    expect(text).toContain('0 constants, 1 variables, 0 actions');
+    expect(text).toContain('0 constants, 1 variable, 0 actions');
     expect(text).toContain('warning: no actions: Loose.tla:5:1: Always has no [][Next]_vars');
   });
 });

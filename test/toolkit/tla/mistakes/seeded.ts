@@ -225,6 +225,14 @@ export const parseMistakes: readonly Advised<number>[] = [
 ];
 
 export const evaluationMistakes: readonly Advised<number>[] = [
+  ['total + order.amount', 'total \\div 0', 25, 'Replace 0 with the value that is meant'],
+  ['total + order.amount', 'total + {order.amount}', 25, 'write order.amount without the brackets'],
+  ['total + order.amount', 'total + "1"', 25, 'Remove the quotes: 1.'],
+  ['Len(queue) < Max', 'queue[0].amount < Max', 16, 'queue[1]. An empty one has no element'],
+  ['status[c] = "idle"', 'status[c, 1] = "idle"', 15, 'status takes one key.'],
+  ['status[c] = "idle"', '[d \\in Clients |-> status][c, c] = "idle"', 15, 'status][c][c].'],
+  ['status[c] = "idle"', '[d, e \\in Clients |-> 0][c][c] = 0', 15, '[key1, key2]'],
+  ['![c] = "waiting"', '![c] = @ \\union {1}', 18, 'Write {@} for'],
   [
     '\n           /\\ UNCHANGED <<served, total>>',
     '',

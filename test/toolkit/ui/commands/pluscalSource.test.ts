@@ -242,6 +242,31 @@ describe.skipIf(!hasJava)('a mistake in an algorithm', () => {
   );
 
   it(
+    'is among the assignments that a violated invariant lists, without those of other branches or variables',
+    async () => {
+      const text = lock.replace(
+        'owner := self;',
+        'either owner := "c" or owner := "d"; held := FALSE;',
+      );
+      const { falseConjunct } = await run(text, 'check', '--translate', '--checker', 'engine');
+      expect(falseConjunct?.assignments).toEqual([
+        { text: 'owner := "c"', file: 'Queue.tla', line: 8, column: 17 },
+      ]);
+    },
+    timeoutMs,
+  );
+
+  it(
+    'is reported once if its expression starts with an argument of a macro',
+    async () => {
+      const text = queue.replace('v := Head(q)', 'v := v + {1}');
+      const report = await run(text, 'check', '--translate', '--checker', 'engine');
+      expect(report.diagnostics![0]!.notes).toEqual(['The macro is called in line 23.']);
+    },
+    timeoutMs,
+  );
+
+  it(
     'has the lines of the file in types and the explorer if the translation is stale',
     async () => {
       const stale = (await translated(queue)).replace('done + n;', 'dne + n;');
