@@ -80,6 +80,8 @@ export class ClusterRun {
   isOutageJudged = false;
   /** Why the nodes did not have to make progress, if they made none. */
   progressExcuse: string | undefined;
+  /** The nodes that had to converge, once they have. */
+  finalMembers: readonly string[] = [];
   /** The view of a member, once the members have converged. */
   finalView: View | undefined;
   /** The field that must converge by default, if `converge` omits it and the run left it unequal. */

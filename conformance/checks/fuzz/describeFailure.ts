@@ -7,7 +7,7 @@ import { ClusterRun, type RunSetup } from './clusterRun.ts';
 import { locateViolation } from './judge/locateViolation.ts';
 import type { Envelope } from './network.ts';
 import { playBack } from './recording.ts';
-import { differenceOnRepeat, finishRun } from './runSchedule.ts';
+import { differenceBetween, finishRun, replaySchedule } from './runSchedule.ts';
 
 interface Step {
   readonly decision: Decision;
@@ -128,7 +128,8 @@ export async function describeFailure(
     }
     detailed = await recur(shortest, true);
     if (detailed === undefined) {
-      const difference = (await differenceOnRepeat(shortest)) ?? 'it did not recur';
+      const repeated = await replaySchedule(shortest.setup, shortest);
+      const difference = differenceBetween(shortest, repeated) ?? 'it did not recur';
       notes.push(`${difference}; the events shown are those recorded when it failed`);
     } else if (found.setup.describesMessages === true)
       notes.push('runs do not repeat exactly, so it may not recur every time');

@@ -40,6 +40,7 @@ const electionFields = new Set(
 const mayBeConstant = new Set(
   'base voters outgoingVoters learners witnesses configIndex'.split(' '),
 );
+const configurationFields = ['voters', 'learners', 'witnesses'];
 /** Correct libraries differ on these rules of `raft`, so a view opts in to them by their fields. */
 const internalRules = ['NextAboveMatch', 'MatchGrows'];
 const internalFields = ['next', 'match'];
@@ -99,8 +100,10 @@ class Accounting {
     this.addOperations();
     this.addProgress();
     this.addPromises();
+    this.addExcuses();
     this.addWaivers();
     if (this.isComplete) {
+      this.addUnjudgedMembers();
       this.addSilentNodes();
       this.addConstantFields();
       this.addMissingEvents();
@@ -267,7 +270,7 @@ class Accounting {
     if (converging.length > 0 || description.write || this.totals.outages > 0) {
       this.claim('property', name, healedRuns);
       if (healedRuns === 0)
-        notChecked.push({ name, reason: 'every run failed before the nodes could recover' });
+        notChecked.push({ name, reason: 'every run failed or stalled before the nodes could recover' });
     }
     if (converging.length === 0) {
       const reason = 'the view lacks `applied` and `commit`, and `converge` is not set';
@@ -295,8 +298,12 @@ class Accounting {
     if (typeof tolerates === 'number' && 2 * (tolerates + 1) < nodes.length)
       declare('tolerates', `at most ${tolerates} of ${nodes.length} nodes stayed down`);
     if (needsElections) declare('needsElections', 'nodes timed out although they heard a leader');
-    for (const [reason, count] of totals.excusedRuns)
-      gaps.push(gap('excused-stall', `a run made no progress, but ${reason}`, { count }));
+    const minority = Math.floor((nodes.length - 1) / 2);
+    if (this.isComplete && (tolerates ?? 0) > minority) {
+      const text = `\`tolerates\` is ${tolerates}, but no run left more than ${minority} of ${nodes.length} nodes down`;
+      const next = `Set \`tolerates\` to ${minority}, because an outage always leaves a majority.`;
+      gaps.push(gap('no-outage', text, { name: 'tolerates', next }));
+    }
     if (totals.outages > 0 || !this.isComplete || nodes.length < 3 || tolerates === 0) return;
     const name = 'service with a minority down';
     if (this.isWaived('progress')) this.notChecked.push({ name, reason: 'progress is waived' });
@@ -304,6 +311,30 @@ class Accounting {
       gaps.push(gap('no-outage', 'no run showed that the others serve while a node is down'));
     else if (write && !hasFailover(description, firstView))
       this.notChecked.push({ name, reason: 'the cluster has no timeouts, terms or `tolerates`' });
+  }
+
+  private addExcuses(): void {
+    const { excusedRuns, runs } = this.totals;
+    for (const [reason, count] of excusedRuns)
+      this.gaps.push(gap('excused-stall', `a run made no progress, but ${reason}`, { count }));
+    const excused = [...excusedRuns.values()].reduce((sum, count) => sum + count, 0);
+    if (!this.isComplete || 2 * excused <= runs || this.isWaived('progress')) return;
+    const text = `${formatInteger(excused)} of ${formatInteger(runs)} runs stalled with an excuse`;
+    const next = 'Check that each view shows the configuration that its node uses.';
+    this.gaps.push(gap('mostly-waived', text, { name: 'progress', next }));
+  }
+
+  /** The views decide who must converge, so one that leaves out a node exempts it. */
+  private addUnjudgedMembers(): void {
+    const { nodes, changes } = this.description;
+    const { members } = this.totals;
+    const add = (name: string, text: string): void =>
+      void this.gaps.push(gap('unjudged-members', text, { name }));
+    for (const node of members.size > 0 ? nodes : [])
+      if (!members.has(node))
+        add(node, `node ${node} ended no run as a member, so it never had to converge`);
+    if (changes.length > 0 && configurationFields.every((each) => !(each in this.result.firstView)))
+      add('changes', 'no change of membership had to take effect, because the view lacks voters');
   }
 
   private addWaivers(): void {
@@ -346,8 +377,11 @@ class Accounting {
 
   private addConstantFields(): void {
     const { constantFields, firstView } = this.result;
+    // The rules on changes apply only if members change, and most hold vacuously without an index.
+    const needsIndex = this.rules?.names.includes('ConfigurationAgreement') === true;
     for (const name of new Set([...(this.rules?.fields ?? []), ...this.converging])) {
-      if (!constantFields.has(name) || mayBeConstant.has(name)) continue;
+      const isExempt = mayBeConstant.has(name) && !(name === 'configIndex' && needsIndex);
+      if (!constantFields.has(name) || isExempt) continue;
       const text = `the field ${name} was ${JSON.stringify(firstView[name] ?? null)} in every view`;
       this.gaps.push(gap('constant-field', text, { name }));
     }

@@ -15,6 +15,7 @@ import { ClusterRun, type RunSetup } from './clusterRun.ts';
 import { ConstantFields } from './constantFields.ts';
 import { describeFailure } from './describeFailure.ts';
 import { fuzzFindings } from './findings.ts';
+import { withLearnersByRole } from './learnersByRole.ts';
 import { Network } from './network.ts';
 import type { Nodes } from './protocol.ts';
 import type { Rules, View } from './rules.ts';
@@ -34,13 +35,12 @@ export interface FuzzOptions extends SearchOptions {
 const builtInJudges = ['linearizability', 'progress', 'crash', 'hang'];
 
 /** The report is concluded without a project's policy, so its claims and gaps are raw findings. */
-export async function fuzz(nodes: Nodes, options: FuzzOptions): Promise<FuzzReport> {
+export async function fuzz(given: Nodes, options: FuzzOptions): Promise<FuzzReport> {
   const startedMs = performance.now();
   const { schedules, shard, signal, waivers: reasons = {} } = options;
-  const network = new Network(nodes.description);
-  // A first start shows which fields the views have.
-  const probe = new ClusterRun({ nodes, network, rules: undefined, waivers: new Set() }, 0);
-  await probe.start();
+  const network = new Network(given.description);
+  const probe = await firstStart(given, network);
+  const { nodes } = probe.setup;
   const views = [...probe.views.values()];
   const firstView: View = Object.fromEntries(views.flatMap((view) => Object.entries(view)));
   const fields = Object.keys(firstView);
@@ -108,6 +108,18 @@ export async function fuzz(nodes: Nodes, options: FuzzOptions): Promise<FuzzRepo
     gaps: [...searchGaps, ...gaps, ...search.probeGaps].map((each) => ({ ...each, subject })),
     seconds: (performance.now() - startedMs) / 1000,
   });
+}
+
+/** Shows which fields the views have. The search must use the nodes of this run. */
+async function firstStart(given: Nodes, network: Network): Promise<ClusterRun> {
+  const start = async (nodes: Nodes): Promise<ClusterRun> => {
+    const run = new ClusterRun({ nodes, network, rules: undefined, waivers: new Set() }, 0);
+    await run.start();
+    return run;
+  };
+  const run = await start(given);
+  const nodes = run.isOver ? given : withLearnersByRole(given, run.views);
+  return nodes === given ? run : start(nodes);
 }
 
 function searchGapsOf(search: Search, shard: string | null, isUnfinished: boolean): Gap[] {

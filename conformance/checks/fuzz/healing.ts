@@ -103,6 +103,7 @@ class Healing {
       if (!(await this.settle('after a further proposal, the healed nodes'))) return undefined;
     }
     run.isProgressJudged = true;
+    run.finalMembers = this.suspicion.configuration.members;
     run.finalView = run.views.get(service.replicas[0]!)!;
     run.unequalField = convergingFields({}, run.finalView).find(
       (field) => service.differingIn(field).length > 0,
@@ -263,14 +264,19 @@ class Healing {
 
   private fail(summary: string): void {
     const { run } = this;
-    const details =
-      run.setup.network.down.length > 0
-        ? 'If the cluster does not promise to survive this, set `tolerates` to the number of nodes that may be down.'
-        : this.suspicion.leader !== undefined && !this.description.needsElections
-          ? 'No election starts at a node that hears its leader. If the cluster relies on one, set `needsElections`.'
-          : undefined;
     run.isProgressJudged = true;
-    run.report({ kind: 'progress', name: 'progress', summary, details });
+    run.report({ kind: 'progress', name: 'progress', summary, details: this.advice });
+  }
+
+  /** How the adapter of a correct cluster can cause the failure. */
+  private get advice(): string | undefined {
+    if (this.service.awaitsOnlySilentReaders)
+      return 'If such a node is not meant to serve reads, its handler must return false or call `reply.fail`.';
+    if (this.run.setup.network.down.length > 0)
+      return 'If the cluster does not promise to survive this, set `tolerates` to the number of nodes that may be down. If some nodes do not vote, show `voters` in the views.';
+    return this.suspicion.leader !== undefined && !this.description.needsElections
+      ? 'No election starts at a node that hears its leader. If the cluster relies on one, set `needsElections`.'
+      : undefined;
   }
 
   private deliverAll(): Promise<void> {

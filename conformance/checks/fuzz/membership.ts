@@ -13,10 +13,15 @@ export interface Configuration {
   readonly members: readonly string[];
 }
 
-/** Undefined if the view names no voter. */
+/** Undefined if the view has no voter. As in the rules, `voters` defaults to all but the learners. */
 export function configurationOf(view: View, nodes: readonly string[]): Configuration | undefined {
+  const impliesVoters = !('voters' in view) && ('learners' in view || 'witnesses' in view);
+  const namesIn = (field: string): string[] =>
+    field === 'voters' && impliesVoters
+      ? nodes.filter((node) => !namesIn('learners').includes(node))
+      : [view[field] ?? []].flat().map(String);
   const named = (...fields: string[]): string[] => {
-    const names = fields.flatMap((field) => view[field] ?? []).map(String);
+    const names = fields.flatMap(namesIn);
     return nodes.filter((node) => names.includes(node));
   };
   if (named('voters').length === 0) return undefined;

@@ -26,9 +26,8 @@ export async function finishRun(run: ClusterRun, patience = 1): Promise<void> {
   if (run.finding === undefined) run.historyCheck = checkClientHistory(run, servedWrite);
 }
 
-/** Repeats a run, and describes the first event after which the nodes behave differently. */
-export async function differenceOnRepeat(run: ClusterRun): Promise<string | undefined> {
-  const repeated = await replaySchedule(run.setup, run);
+/** Describes the first event after which the nodes behave differently in the repeat of a run. */
+export function differenceBetween(run: ClusterRun, repeated: ClusterRun): string | undefined {
   const at = run.fingerprints.findIndex(
     (fingerprint, i) => fingerprint !== repeated.fingerprints[i],
   );

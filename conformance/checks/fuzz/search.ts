@@ -12,7 +12,7 @@ import { abstractState, Guidance } from './guidance.ts';
 import { chooseOutage, promisesToSurvive } from './outages.ts';
 import { Probes } from './probes.ts';
 import { Proposals } from './proposals.ts';
-import { differenceOnRepeat, finishRun, replaySchedule } from './runSchedule.ts';
+import { differenceBetween, finishRun, replaySchedule } from './runSchedule.ts';
 
 export interface SearchOptions {
   readonly seed?: number | undefined;
@@ -33,6 +33,8 @@ export interface Totals {
   healedRuns: number;
   /** The runs in which the other nodes served while some were down. */
   outages: number;
+  /** The nodes that were members at the end of a run whose progress was judged. */
+  readonly members: Set<string>;
   /** For each excuse, the number of runs that made no progress. */
   readonly excusedRuns: Map<string, number>;
   /** The client histories that were checked, and those that were too hard to check. */
@@ -122,6 +124,7 @@ export class Search {
       events: 0,
       healedRuns: 0,
       outages: 0,
+      members: new Set(),
       excusedRuns: new Map(),
       histories: 0,
       undecidedHistories: 0,
@@ -149,11 +152,12 @@ export class Search {
     const eventsMax = steps / (shard?.count ?? 1);
     let suspect: ClusterRun | undefined;
     while (totals.events < eventsMax && performance.now() < deadline && !signal.aborted) {
-      const run = await this.nextRun();
+      let run = await this.nextRun();
+      // Repeating the 1st, 4th, 16th… run costs little, and finds state that leaks between runs.
+      if (Math.log2(totals.runs) % 2 === 0 && run.finding === undefined)
+        run = (await this.repeat(run)) ?? run;
       if (run.finding !== undefined && run.waived.size === 0) return run;
       if (run.finding !== undefined) suspect ??= run;
-      // Repeating the 1st, 4th, 16th… run costs little, and finds state that leaks between runs.
-      if (Math.log2(totals.runs) % 2 === 0 && run.finding === undefined) await this.repeat(run);
       onProgress?.(`${totals.runs} runs, ${totals.events} events, ${guidance.stateCount} states`);
     }
     // A probe compares two runs, which says nothing if they differ anyway.
@@ -161,11 +165,11 @@ export class Search {
     return this.probe(performance.now() + probeTimeShare * budgetMs);
   }
 
-  /** Returns a run of the probes that failed. */
+  /** Returns a run of the probes that failed. Its failure stands even if it does not recur. */
   private async probe(deadline: number): Promise<ClusterRun | undefined> {
     const { probes, options } = this;
     const gaps = await probes.gaps(() => options.signal.aborted || performance.now() > deadline);
-    const failed = probes.failedRun && (await this.replayAll([probes.failedRun]));
+    const failed = probes.failedRun && ((await this.replayAll([probes.failedRun])) ?? probes.failedRun);
     if (failed === undefined) this.probeGaps = gaps;
     return failed;
   }
@@ -187,15 +191,19 @@ export class Search {
       if (!run.isOver) this.inapplicableEvents += schedule.decisions.length - run.decisions.length;
       await finishRun(run);
       this.count(run);
-      if (run.finding !== undefined) return run;
-      await this.repeat(run);
+      const failed = run.finding === undefined ? await this.repeat(run) : run;
+      if (failed !== undefined) return failed;
     }
     return undefined;
   }
 
-  private async repeat(run: ClusterRun): Promise<void> {
-    const difference = this.nondeterminism ?? (await differenceOnRepeat(run));
+  /** Returns the repeat if it failed, because it is as valid a run as any other. */
+  private async repeat(run: ClusterRun): Promise<ClusterRun | undefined> {
+    if (this.nondeterminism !== undefined) return undefined;
+    const repeated = await replaySchedule(run.setup, run);
+    const difference = differenceBetween(run, repeated);
     if (difference !== undefined) this.noteNondeterminism(difference);
+    return repeated.finding && repeated;
   }
 
   private noteNondeterminism(text: string): void {
@@ -286,6 +294,7 @@ export class Search {
     totals.events += Math.max(1, decisions.length);
     if (isProgressJudged) totals.healedRuns += 1;
     if (run.isOutageJudged) totals.outages += 1;
+    for (const node of run.finalMembers) totals.members.add(node);
     if (run.progressExcuse !== undefined) increment(totals.excusedRuns, run.progressExcuse);
     if (historyCheck?.isDecided === true) totals.histories += 1;
     if (historyCheck?.isDecided === false) totals.undecidedHistories += 1;

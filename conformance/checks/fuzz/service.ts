@@ -7,7 +7,7 @@ import type { Random } from '../../base/runtime/random.ts';
 import type { ClientOperation, ClusterRun } from './clusterRun.ts';
 import { configurationOf, leaderAmong, termOf } from './membership.ts';
 import type { ClusterEvent, EventChoice } from './network.ts';
-import { hasFailover } from './outages.ts';
+import { hasFailover, promisesToSurvive } from './outages.ts';
 import type { Description } from './protocol.ts';
 import type { View } from './rules.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -53,6 +53,7 @@ interface Change {
 export class Service {
   private readonly description: Description;
   private readonly fields: readonly string[];
+  /** Whether any majority is meant to serve, and not only a fixed primary. */
   private readonly hasFailover: boolean;
   private readonly writes: EventChoice[];
   /** Only the calls from these indexes of the history on count. */
@@ -75,7 +76,8 @@ export class Service {
     const [view] = run.views.values();
     this.description = run.setup.nodes.description;
     this.fields = convergingFields(this.description, view!);
-    this.hasFailover = hasFailover(this.description, view!);
+    this.hasFailover =
+      hasFailover(this.description, view!) || promisesToSurvive(this.description, view!);
     this.writes = choicesOf(run, 'write');
     this.writesFrom = this.readsFrom = run.history.length;
   }
@@ -164,6 +166,11 @@ export class Service {
     return this.convergenceProblem ?? this.membershipProblem ?? this.readProblem;
   }
 
+  get awaitsOnlySilentReaders(): boolean {
+    const { problem } = this;
+    return problem !== undefined && problem === this.readProblem && this.isReadServed;
+  }
+
   /** The replicas that differ in a field from the one that has got furthest. */
   differingIn(field: string): string[] {
     const { replicas } = this;
@@ -225,6 +232,10 @@ export class Service {
     return this.run.history.slice(this.readsFrom).filter(({ op }) => op === 'read');
   }
 
+  private get isReadServed(): boolean {
+    return this.reads.some(({ status }) => status === 'ok');
+  }
+
   /** The nodes that accept reads, but neither serve nor refuse one. */
   private get silentReaders(): string[] {
     const answered = this.reads.filter(({ status }) => status !== 'info');
@@ -234,14 +245,13 @@ export class Service {
 
   private get readProblem(): string | undefined {
     if (!this.description.read || !this.hasFailover) return undefined;
-    if (!this.reads.some(({ status }) => status === 'ok')) return 'serve no read';
+    if (!this.isReadServed) return 'serve no read';
     const silent = this.run.hasShownLeader ? this.silentReaders : [];
     return silent.length > 0 ? `leave the reads at ${silent.join(', ')} unanswered` : undefined;
   }
 
   private async read(): Promise<void> {
-    const isServed = this.reads.some(({ status }) => status === 'ok');
-    for (const node of isServed ? this.silentReaders : this.replicas) {
+    for (const node of this.isReadServed ? this.silentReaders : this.replicas) {
       const choice = this.run.setup.network.choiceById.get(`read at ${node}`)!;
       if (await this.run.takeIfPossible(choice)) this.readers.add(node);
       else this.readers.delete(node);

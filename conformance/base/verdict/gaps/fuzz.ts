@@ -22,7 +22,7 @@ export const fuzzGaps = {
     isFatal: true,
   },
   'mostly-waived': {
-    meaning: 'A waived crash, hang or failure of progress ended more than half of the runs.',
+    meaning: 'A waived crash, hang or failure of progress, or an excused stall, ended more than half of the runs.',
     next: 'Correct the cluster, or avoid the known failure in the adapter, and remove the waiver.',
     isFatal: true,
   },
@@ -39,6 +39,10 @@ export const fuzzGaps = {
     meaning:
       'A run stalled during a change of membership, in a way that correct libraries also do.',
     next: 'Accept this gap if an operator is meant to resolve such a state.',
+  },
+  'unjudged-members': {
+    meaning: 'The views of a cluster name a node in no configuration, or show no configuration to change.',
+    next: 'Show every member in `voters` or `learners`, and remove the nodes that never join.',
   },
   'no-outage': {
     meaning: 'A cluster should survive the loss of a minority, but no run showed that it does.',

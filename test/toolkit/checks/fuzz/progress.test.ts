@@ -4,12 +4,14 @@ import { describe, expect, it } from 'vitest';
 import { cacheFolder } from '../../../../conformance/base/cache/cacheFolder.ts';
 import { loadModule } from '../../../../conformance/base/userCode/loadModule.ts';
 import type { ClientReply, Cluster } from '../../../../conformance/checks/fuzz/cluster.ts';
-import { fuzz } from '../../../../conformance/checks/fuzz/fuzz.ts';
+import { fuzz, type FuzzOptions } from '../../../../conformance/checks/fuzz/fuzz.ts';
 import { LocalNodes, type AnyCluster } from '../../../../conformance/checks/fuzz/localNodes.ts';
 import { isTolerable } from '../../../../conformance/checks/fuzz/outages.ts';
 import type { View } from '../../../../conformance/checks/fuzz/rules.ts';
 import type { FuzzReport } from '../../../../conformance/report/schemas/fuzzReport.ts';
-import { stream, type ToyCluster } from './toyClusters.ts';
+import { hasJava } from '../../tlcPresent.ts';
+import { load } from './scriptedRuns.ts';
+import { primaryBackup, stream, type ToyCluster } from './toyClusters.ts';
 
 interface Message {
   readonly type: string;
@@ -31,11 +33,15 @@ const { cluster: template } = (await loadModule(
   { cacheFolder: cacheFolder('transpiled') },
 )) as { cluster: Raft };
 
-async function run(cluster: object, decisions?: readonly string[]): Promise<FuzzReport> {
+async function run(
+  cluster: object,
+  decisions?: readonly string[],
+  loadRules?: FuzzOptions['loadRules'],
+): Promise<FuzzReport> {
   const nodes = new LocalNodes(cluster as AnyCluster);
   const schedules = decisions && [{ seed: 1, decisions: decisions.map((take) => ({ take })) }];
   const { signal } = new AbortController();
-  return fuzz(nodes, { steps: 1_500, depth: 40, schedules, signal }).finally(() => nodes.close());
+  return fuzz(nodes, { steps: 1_500, depth: 40, schedules, loadRules, signal }).finally(() => nodes.close());
 }
 
 const takesOf = ({ failure }: FuzzReport): string[] =>
@@ -101,6 +107,17 @@ describe('a majority', () => {
     expect(gapOf(report, 'weaker-progress')).toMatchObject({ name: 'tolerates' });
   });
 
+  it('is all that an outage leaves, so a larger promise is a gap', async () => {
+    const report = await run({ ...template, nodes: 2, tolerates: 1 });
+    expect(gapOf(report, 'no-outage')).toMatchObject({ name: 'tolerates' });
+  });
+
+  it('must serve reads if it declares a tolerance, although it has no elections', async () => {
+    const primary = primaryBackup();
+    const cluster = { ...primary, tolerates: 1, read: () => true };
+    expect((await run(cluster, ['take down c'])).failure?.summary).toContain('serve no read');
+  });
+
   it('has no outage in a saved schedule that names none', async () => {
     expect((await run(needsEveryNode(), ['timeout election at a'])).verdict).toBe('ok');
   });
@@ -108,6 +125,7 @@ describe('a majority', () => {
   it.each<[string, View, boolean]>([
     ['the same voters', { voters: ['a', 'b', 'c'] }, true],
     ['no configuration', { voters: [] }, true],
+    ['learners that leave too few voters', { learners: ['c', 'd'] }, false],
     ['older voters that need it', { voters: ['a', 'd'] }, false],
     ['an old half that needs it', { voters: ['b', 'c', 'd'], outgoingVoters: ['a', 'b'] }, false],
     ['only witnesses besides it', { voters: ['a', 'b', 'c'], witnesses: ['b', 'c'] }, false],
@@ -148,8 +166,78 @@ describe('a follower that hears its leader', () => {
       !leads(node) || reply.ok(node.view()['applied'] as number[]);
     const { failure } = await run({ ...template, read }, []);
     expect(failure?.summary).toContain('leave the reads at b, c unanswered');
+    expect(failure?.details).toContain('must return false');
     const none = await run({ ...template, read: () => true }, []);
     expect(none.failure?.summary).toContain('still serve no read');
+  });
+});
+
+describe('members', () => {
+  /** The nodes d and e copy the log of the others, and take no part in anything else. */
+  function withLearners(viewOf: (view: View, isLearner: boolean) => View): object {
+    const learners = new WeakSet<Replica>();
+    return {
+      ...template,
+      nodes: 5,
+      start(context) {
+        const isLearner = context.name > 'c';
+        const send: typeof context.send = (to, message) => {
+          if (isLearner) return;
+          context.send(to, message);
+          if (message.type === 'append') for (const each of 'de') context.send(each, message);
+        };
+        const peers = context.peers.filter((peer) => peer <= 'c');
+        const node = template.start({ ...context, peers, send });
+        if (isLearner) learners.add(node);
+        return node;
+      },
+      timeouts: { election: (node) => !learners.has(node) && template.timeouts!['election']!(node) },
+      view: (node) => viewOf(node.view(), learners.has(node)),
+    } satisfies Raft;
+  }
+
+  it.each<[string, (view: View, isLearner: boolean) => View]>([
+    ['a list', (view) => ({ ...view, learners: ['d', 'e'] })],
+    ['their role', (view, isLearner) => (isLearner ? { ...view, role: 'Learner' } : view)],
+  ])('that only %s shows to be learners count toward no majority', async (_, viewOf) => {
+    expect((await run(withLearners(viewOf), ['take down a, b'])).verdict).toBe('ok');
+  });
+
+  it('must be listed if a learner changes its role', async () => {
+    const promoted = withLearners((view, isLearner) =>
+      isLearner && view['term'] === 0 ? { ...view, role: 'learner' } : view,
+    );
+    await expect(run(promoted, [])).rejects.toThrow(/node [de] started as a learner/);
+  });
+
+  it('that no view names are a gap', async () => {
+    const { gaps } = await run(withLearners((view) => ({ ...view, voters: ['a', 'b', 'c'] })));
+    const unjudged = gaps!.filter(({ id }) => id === 'unjudged-members');
+    expect(unjudged.map(({ name }) => name)).toEqual(['d', 'e']);
+  });
+
+  it('whose changes no view shows are a gap', async () => {
+    const report = await run({ ...template, changes: { add: () => true } });
+    expect(gapOf(report, 'unjudged-members')).toMatchObject({ name: 'changes' });
+  });
+
+  it.skipIf(!hasJava)('that may change need a configIndex that varies', async () => {
+    const view = (node: Replica): View => ({ ...node.view(), voters: [...'abc'], configIndex: 0 });
+    const report = await run({ ...template, view }, undefined, (fields) =>
+      load('raft', fields.join(' '), { hasChanges: true }),
+    );
+    expect(gapOf(report, 'constant-field')).toMatchObject({ name: 'configIndex' });
+  }, 60_000);
+
+  it('that stall with an excuse in most runs are no pass', async () => {
+    const stuck = withLearners((view, isLearner) => ({
+      ...view,
+      learners: ['d', 'e'],
+      ...(isLearner && { term: 1_000, applied: [] }),
+    }));
+    const report = await run(stuck);
+    expect(report.verdict).toBe('unknown');
+    expect(gapOf(report, 'mostly-waived')).toBeDefined();
   });
 });
 
@@ -192,6 +280,16 @@ describe('nodes that do not repeat', () => {
     expect([verdict, failure?.name]).toEqual(['violation', 'crash']);
     expect(failure!.schedule.events.at(-1)!.text).toContain("type: 'append'");
     expect(failure!.notes.join()).toContain('recorded when it failed');
+  });
+
+  it('fail if only the repeat of a run does', async () => {
+    let starts = 0;
+    const start: Raft['start'] = (context) => {
+      // The first start shows the fields, the second is the run, and the third is its repeat.
+      if (context.name === 'a' && (starts += 1) === 3) throw new Error('only once');
+      return template.start(context);
+    };
+    expect((await run({ ...template, start }, [])).failure?.summary).toContain('only once');
   });
 
   it('pass with a gap', async () => {
