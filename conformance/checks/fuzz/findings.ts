@@ -270,7 +270,10 @@ class Accounting {
     if (converging.length > 0 || description.write || this.totals.outages > 0) {
       this.claim('property', name, healedRuns);
       if (healedRuns === 0)
-        notChecked.push({ name, reason: 'every run failed or stalled before the nodes could recover' });
+        notChecked.push({
+          name,
+          reason: 'every run failed or stalled before the nodes could recover',
+        });
     }
     if (converging.length === 0) {
       const reason = 'the view lacks `applied` and `commit`, and `converge` is not set';

@@ -169,7 +169,8 @@ export class Search {
   private async probe(deadline: number): Promise<ClusterRun | undefined> {
     const { probes, options } = this;
     const gaps = await probes.gaps(() => options.signal.aborted || performance.now() > deadline);
-    const failed = probes.failedRun && ((await this.replayAll([probes.failedRun])) ?? probes.failedRun);
+    const failed =
+      probes.failedRun && ((await this.replayAll([probes.failedRun])) ?? probes.failedRun);
     if (failed === undefined) this.probeGaps = gaps;
     return failed;
   }

@@ -22,7 +22,8 @@ export const fuzzGaps = {
     isFatal: true,
   },
   'mostly-waived': {
-    meaning: 'A waived crash, hang or failure of progress, or an excused stall, ended more than half of the runs.',
+    meaning:
+      'A waived crash, hang or failure of progress, or an excused stall, ended more than half of the runs.',
     next: 'Correct the cluster, or avoid the known failure in the adapter, and remove the waiver.',
     isFatal: true,
   },
@@ -41,7 +42,8 @@ export const fuzzGaps = {
     next: 'Accept this gap if an operator is meant to resolve such a state.',
   },
   'unjudged-members': {
-    meaning: 'The views of a cluster name a node in no configuration, or show no configuration to change.',
+    meaning:
+      'The views of a cluster name a node in no configuration, or show no configuration to change.',
     next: 'Show every member in `voters` or `learners`, and remove the nodes that never join.',
   },
   'no-outage': {

@@ -41,7 +41,9 @@ async function run(
   const nodes = new LocalNodes(cluster as AnyCluster);
   const schedules = decisions && [{ seed: 1, decisions: decisions.map((take) => ({ take })) }];
   const { signal } = new AbortController();
-  return fuzz(nodes, { steps: 1_500, depth: 40, schedules, loadRules, signal }).finally(() => nodes.close());
+  return fuzz(nodes, { steps: 1_500, depth: 40, schedules, loadRules, signal }).finally(() =>
+    nodes.close(),
+  );
 }
 
 const takesOf = ({ failure }: FuzzReport): string[] =>
@@ -191,7 +193,9 @@ describe('members', () => {
         if (isLearner) learners.add(node);
         return node;
       },
-      timeouts: { election: (node) => !learners.has(node) && template.timeouts!['election']!(node) },
+      timeouts: {
+        election: (node) => !learners.has(node) && template.timeouts!['election']!(node),
+      },
       view: (node) => viewOf(node.view(), learners.has(node)),
     } satisfies Raft;
   }
@@ -221,13 +225,21 @@ describe('members', () => {
     expect(gapOf(report, 'unjudged-members')).toMatchObject({ name: 'changes' });
   });
 
-  it.skipIf(!hasJava)('that may change need a configIndex that varies', async () => {
-    const view = (node: Replica): View => ({ ...node.view(), voters: [...'abc'], configIndex: 0 });
-    const report = await run({ ...template, view }, undefined, (fields) =>
-      load('raft', fields.join(' '), { hasChanges: true }),
-    );
-    expect(gapOf(report, 'constant-field')).toMatchObject({ name: 'configIndex' });
-  }, 60_000);
+  it.skipIf(!hasJava)(
+    'that may change need a configIndex that varies',
+    async () => {
+      const view = (node: Replica): View => ({
+        ...node.view(),
+        voters: [...'abc'],
+        configIndex: 0,
+      });
+      const report = await run({ ...template, view }, undefined, (fields) =>
+        load('raft', fields.join(' '), { hasChanges: true }),
+      );
+      expect(gapOf(report, 'constant-field')).toMatchObject({ name: 'configIndex' });
+    },
+    60_000,
+  );
 
   it('that stall with an excuse in most runs are no pass', async () => {
     const stuck = withLearners((view, isLearner) => ({
