@@ -5,6 +5,7 @@ import {
   SetLike,
   type Value,
 } from '../../../../conformance/tla/engine/value/value.ts';
+import { taskError } from '../../../../conformance/project/tasks/taskError.ts';
 import { translationError } from '../../../../conformance/tla/tlc/translatorErrors.ts';
 
 /** The translator reports `message` at the ^ of `body`, which starts in line 3. */
@@ -12,7 +13,7 @@ function diagnose(body: string, message: string) {
   const text = `Max(a, b) == a\n(* --algorithm A\n${body}\nend algorithm *)`;
   const lines = text.slice(0, text.indexOf('^')).split('\n');
   const output = `Unrecoverable error:\n -- ${message} at line ${lines.length}, column ${lines.at(-1)!.length + 1}.`;
-  return translationError('A.tla', text.replace('^', ''), output).diagnostic;
+  return taskError('check', translationError('A.tla', text.replace('^', ''), output)).diagnostic;
 }
 
 const openIf = 'Expected "if" but found "process"';
