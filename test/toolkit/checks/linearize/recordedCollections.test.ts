@@ -67,6 +67,18 @@ describe("Jepsen's workloads", () => {
     expect(await check(keyed)).toMatchObject({ key: 7, element: 1 });
   });
 
+  it('does not expect a drain to see what was enqueued after its last dequeue', async () => {
+    const [dequeue, exhausted] = call('dequeue', 'nil', ':exhausted', 'fail');
+    const history = [
+      event(0, 'invoke', 'drain'),
+      dequeue!,
+      ...call('enqueue', 1, 1, 'ok', 1),
+      exhausted!,
+      event(0, 'ok', 'drain', ':exhausted'),
+    ];
+    expect((await check(history)).verdict).toBe('ok');
+  });
+
   it('refuses a drain of unknown outcome', async () => {
     const [invocation, timeout] = call('drain', 'nil', 'nil', 'info');
     await expect(check([...enqueues, invocation!, timeout!])).rejects.toThrow(/:8: a drain has/);

@@ -55,7 +55,7 @@ export class JepsenAdapter implements Adapter {
   /** The time of each process's latest event. */
   readonly #lastEventTimes = new Map<unknown, number>();
   /** The calls of `drain`, during which older clients log further operations. */
-  readonly #drains = new Map<unknown, PendingCall>();
+  readonly #drains = new Map<unknown, PendingCall & { readonly time: number }>();
   #time = -1;
   #lastClientEventTime = -1;
   readonly #processNamer = new ProcessNamer();
@@ -134,17 +134,18 @@ export class JepsenAdapter implements Adapter {
     const lastEventTime = this.#lastEventTimes.get(process) ?? -1;
     this.#lastEventTimes.set(process, this.#time);
     if (type === 'invoke') {
-      this.#drains.set(process, callOf('drain', value, key === undefined ? {} : { key }));
+      const call = callOf('drain', value, key === undefined ? {} : { key });
+      this.#drains.set(process, { ...call, time: this.#time });
       return [];
     }
     if (type === 'info') throw new HistoryError(unfinishedDrain);
-    const call = this.#drains.get(process) ?? { key: key ?? null, value: null, isKeyed: false };
+    const call = this.#drains.get(process) ?? { key: key ?? null, value: null, isKeyed: false, time: lastEventTime };
     this.#drains.delete(process);
     if (type === 'fail') return [];
     const elements = drainedElements(resultOf(event, value, call));
-    const isUninterrupted = previousTime === lastEventTime;
+    const isUninterrupted = previousTime === call.time;
     if (!isUninterrupted && elements.length > 0) this.ignoredFields.add('order within drain');
-    const times = { from: lastEventTime + 0.25, to: this.#time };
+    const times = { from: call.time + 0.25, to: this.#time };
     return drainEvents({ process, key: call.key, isUninterrupted, ...times }, elements);
   }
 }

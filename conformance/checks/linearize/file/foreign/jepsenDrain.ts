@@ -31,13 +31,14 @@ export function drainedElements(value: unknown): readonly unknown[] {
 /**
  * An uninterrupted drain is divided evenly among its dequeues, which keeps their order and assumes
  * nothing about other operations. Otherwise their times are unknown, so each spans the whole drain.
+ * That holds for the last one too, as the client may have found the queue empty in a call that it logged.
  */
 export function drainEvents(drain: Drain, elements: readonly unknown[]): Fields[] {
   const { key, from, to, isUninterrupted } = drain;
   const step = (to - from) / (2 * elements.length + 1);
   return [...elements, null].flatMap((result, at) => {
     const isLast = at === elements.length;
-    const process = isUninterrupted || isLast ? drain.process : `${String(drain.process)}/${at}`;
+    const process = isUninterrupted ? drain.process : `${String(drain.process)}/${at}`;
     const invoke = isUninterrupted ? from + 2 * at * step : from;
     const end = isUninterrupted && !isLast ? invoke + step : to;
     return [
