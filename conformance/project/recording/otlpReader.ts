@@ -16,6 +16,7 @@ import {
   BadRecordError,
   jsonTokens,
   recordsOf,
+  startsAsOtlp,
   type LocatedRecord,
   type OtlpRecord,
 } from './otlp.ts';
@@ -75,6 +76,7 @@ export class OtlpReader extends MappedReader {
     const batch = this.#batch;
     this.#lineCount += 1;
     if (batch.lines.length === 0 && text.trim() === '') return;
+    if (this.#isOtherOutput(text)) return this.#mapText(text, this.#lineCount, []);
     batch.lines.push(text);
     batch.length += text.length;
     if (batch.length > batchLengthMax)
@@ -90,8 +92,8 @@ export class OtlpReader extends MappedReader {
 
   /** An exporter that crashes may leave its last batch unfinished. */
   override readLastLine(text: string): void {
-    const isCut = this.#recordCount > 0 && this.#batch.lines.length === 0 && !isJson(text);
-    if (isCut) this.noteTruncated(this.#lineCount + 1);
+    const startsBatch = this.#batch.lines.length === 0 && /^\s*[[{]/.test(text);
+    if (this.#recordCount > 0 && startsBatch && !isJson(text)) this.noteTruncated(this.#lineCount + 1);
     else this.lines([text]);
   }
 
@@ -146,11 +148,7 @@ export class OtlpReader extends MappedReader {
     this.#recordCount += records.length;
     // Exporters write spans as they end, and promise no order.
     if (records.some(({ record }) => record.kind === 'span')) this.isSequential ??= false;
-    if (this.#mapRecord === undefined) {
-      [this.#recordsByTimes, this.#itemCount, this.part] = [indexByTimes(records), 0, undefined];
-      super.restartLineNumbers(firstLine);
-      return super.line(text);
-    }
+    if (this.#mapRecord === undefined) return this.#mapText(text, firstLine, records);
     for (const located of records) {
       const { record, line, part } = located;
       this.part = part;
@@ -160,6 +158,19 @@ export class OtlpReader extends MappedReader {
       if (items.length === 0) (result === undefined ? this.#unmapped : this.#skipped).add(located);
       for (const item of items) this.addItem(withDefaults(item, record));
     }
+  }
+
+  /** A mapping of lines also receives what the program prints between its batches. */
+  #isOtherOutput(text: string): boolean {
+    const isBetweenBatches = this.#mapRecord === undefined && this.#batch.lines.length === 0;
+    return isBetweenBatches && !startsAsOtlp(text) && !/^[\s[{]*$/.test(text);
+  }
+
+  #mapText(text: string, firstLine: number, records: readonly LocatedRecord[]): void {
+    this.#recordsByTimes = records.length > 0 ? indexByTimes(records) : undefined;
+    [this.#itemCount, this.part] = [0, undefined];
+    super.restartLineNumbers(firstLine);
+    super.line(text);
   }
 
   /** Cites the record that an event of a whole batch came from, if its times show which that is. */
@@ -174,7 +185,7 @@ export class OtlpReader extends MappedReader {
     return located?.line ?? line;
   }
 
-  #eventByNames({ name, attributes, events }: OtlpRecord): MappedEvent | undefined {
+  #eventByNames({ name, attributes, events, isError }: OtlpRecord): MappedEvent | undefined {
     const params = this.#options.parametersOf?.(name);
     if (params === undefined) return undefined;
     const keys = Object.keys(attributes);
@@ -186,6 +197,8 @@ export class OtlpReader extends MappedReader {
     const readKeys = ['event.name', ...pairs.map(([, key]) => key)];
     this.#unreadAttributes.add(attributes, readKeys, ' (attribute)');
     for (const each of events) this.#unreadAttributes.add({ [each.name]: 0 }, [], ' (span event)');
+    // A call that failed may not have taken its step, which only a mapping can tell.
+    if (isError) this.#unreadAttributes.add({ status: 0 }, [], ` (an error, in a span ${name})`);
     const args = Object.fromEntries(pairs.map(([param, key]) => [param, attributes[key]!]));
     return { action: name, args };
   }
@@ -200,7 +213,10 @@ export class OtlpReader extends MappedReader {
     const next = this.#hasMapping
       ? 'Map them, or return null if they do not matter.'
       : mappingAdvice;
+    const dropsRecords = this.#mapRecord === undefined && this.count < this.#recordCount;
+    const dropped = `${file}: the mapping gave only ${this.count} events for ${this.#recordCount} spans and log records`;
     return [
+      ...(dropsRecords ? [gap('skipped-lines', dropped, { accepted: 'skipped by the mapping' })] : []),
       ...gapOf('unmapped-lines', this.#unmapped, { next }),
       ...gapOf('skipped-lines', this.#skipped, { accepted: 'skipped by the mapping' }),
       ...this.#unreadAttributes.gaps(file).map((each) => ({ ...each, next: mappingAdvice })),

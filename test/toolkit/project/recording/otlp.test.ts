@@ -94,6 +94,18 @@ it('reports the spans that gave no event, and a last batch that was cut off', as
   expect(gaps!.map(({ id }) => id)).toEqual(['truncated-recording', 'unmapped-lines']);
 });
 
+it('reports that it reads a failed span as an event', async () => {
+  const { gaps } = await read(JSON.stringify(batch({ ...span(1), status: { code: 2 } })));
+  expect(JSON.stringify(gaps)).toContain('`status` (an error, in a span Send)');
+});
+
+it('gives a mapping of lines the output between batches, and reports what it drops', async () => {
+  const mapping = `export default (text) => text.startsWith('{"resource') ? { action: 'Send', args: { n: 1 } } : null`;
+  const trace = await read(`${oneLine}\nshutting "down\n{"level":"info"}\n${oneLine}\nbye`, mapping);
+  expect(trace.events.map(({ line }) => line)).toEqual([1, 4]);
+  expect(JSON.stringify(trace.gaps)).toContain('only 2 events for 4 spans');
+});
+
 it('takes a quoted integer as an integer only where the spec has no string', () => {
   const decoder = new TypedDecoder(new Set(), () => false);
   decoder.readsQuotedIntegers = true;
