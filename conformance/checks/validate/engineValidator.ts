@@ -28,7 +28,7 @@ import {
   withMatchingOrder,
   withFurthestOrder,
 } from './orderByTlc.ts';
-import { isUnordered, OrderSearch, stallLimitOf, type OrderResult } from './orders/searchOrders.ts';
+import { OrderSearch, type OrderResult } from './orders/searchOrders.ts';
 import {
   matchTrace,
   type Interleaving,
@@ -48,6 +48,7 @@ import {
   boundedKnownBadNote,
   silentLimitText,
   stepLimitText,
+  TooManyOrders,
   unmatchedText,
   type TraceResult,
 } from './verdict.ts';
@@ -190,7 +191,14 @@ export class EngineValidator {
     if (matched === length)
       return { ...withMatchingOrder(original, order), matched, judgedBy: 'engine' };
     if (verdict === 'unknown') {
-      const undecidedReason = this.#whyUndecided(original, order[matched]!, interleaving);
+      const { event } = order[matched]!;
+      // TLC tries the orders near clock order first, and may find one that this search missed. But it
+      // searches breadth-first, so it would not get further through unbounded silent steps.
+      if (!hasUnboundedSilentSteps(plan.rules))
+        throw interleaving
+          ? new TooManyOrders(stepLimitText(stepsMax), event)
+          : new LimitReached(stepLimitText(stepsMax));
+      const undecidedReason = unmatchedText(event, silentLimitText(stepsMax));
       const { trace } = withMatchingOrder(original, order);
       return { trace, matched, undecidedReason, judgedBy: 'engine' };
     }
@@ -203,25 +211,6 @@ export class EngineValidator {
     const { variables } = plan.spec.declarations;
     const prefix = this.#options.keepRuns ? matchedPrefix(best, order, rejection, variables) : [];
     return { ...orderedTrace, ...note, matched, rejection, prefix, judgedBy: 'engine' };
-  }
-
-  /** Throws `LimitReached` if TLC may do better, as it tries the orders near clock order first. */
-  #whyUndecided(
-    { trace }: PlannedTrace,
-    { event }: PlannedEvent,
-    interleaving: Interleaving | undefined,
-  ): string {
-    const { plan, stepsMax } = this.#options;
-    const mayStall = interleaving && stallLimitOf({ interleaving, stepsMax }) < Infinity;
-    // TLC searches breadth-first, so it would not get further through unbounded silent steps.
-    if (hasUnboundedSilentSteps(plan.rules) && !mayStall)
-      return unmatchedText(event, silentLimitText(stepsMax));
-    if (interleaving === undefined || !isUnordered(interleaving))
-      throw new LimitReached(stepLimitText(stepsMax));
-    const limit = mayStall
-      ? 'the search stopped making progress; a higher --max-steps lets it go on'
-      : stepLimitText(stepsMax);
-    return `${trace.name}: the likeliest fault is ${citation(event)} or a line before it, where the best order of the files stops, but not all were tried: ${limit}. Times or \`heardFrom\` would rule out most orders`;
   }
 
   /** Searches the orders that preserve each recording's own order, and put causes before effects. */

@@ -18,7 +18,7 @@ import { diagnose, extractTlcReason } from './diagnose.ts';
 import { resolveOrders } from './orderByTlc.ts';
 import { propertyOf, type ViolatedProperty } from './rejection.ts';
 import type { PlannedTrace } from './tracePlan.ts';
-import {
+import { TooManyOrders,
   boundedKnownBadNote,
   describeSpecError,
   engineReason,
@@ -169,9 +169,13 @@ export class TlcValidator {
       const interruptionResult = progress.interruption && {
         undecidedReason: `${trace.trace.name}: ${progress.interruption.message}`,
       };
+      const { undecidedReason } = interruptionResult ?? each;
+      const hinted = undecidedReason !== undefined && error instanceof TooManyOrders && {
+ undecidedReason: `${undecidedReason.replace(/\.$/, '')}. ${error.hint}` };
       results.push({
         ...each,
         ...interruptionResult,
+        ...hinted,
         ...reason,
         ...(progress.isKnownBadTruncated && { knownBadNote: boundedKnownBadNote }),
         matched: progress.matched,

@@ -24,6 +24,7 @@ import type { JarOptions } from '../../tla/tlc/jar.ts';
 import type { ExitCode } from '../../base/verdict/exitCodes.ts';
 import { gap, mergeFindings, type Claim, type Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { confirmRejections } from './assumedOrder.ts';
 import type { TlcLimits } from './batch.ts';
 import { countKnownBad, TlcValidator } from './tlcValidator.ts';
 import { decodeRun } from './decodeRun.ts';
@@ -34,7 +35,7 @@ import { withSilentMax, type Rejection } from './rejection.ts';
 import { stepsMaxDefault } from './matchTrace.ts';
 import { commonBounds, ignoredActionsOf, specFindings } from './specFindings.ts';
 import { constrainsSpec, CoverageCounter, type TraceCoverage } from './traceCoverage.ts';
-import { argumentTexts, TracePlan, unrecordedVariables, type TraceRules } from './tracePlan.ts';
+import { argumentTexts, TracePlan, unrecordedVariables, type PlannedTrace, type TraceRules } from './tracePlan.ts';
 import {
   concludeValidation,
   doubtGaps,
@@ -58,7 +59,8 @@ export interface ValidateOptions {
   readonly merge?: boolean;
   /**
    * Whether the lines of a process keep their order although their times overlap, for files whose
-   * header does not say. Default: they do if all its events last equally long.
+   * header does not say. Default: they do if all its events last equally long, but a run that fails
+   * only for that reason is inconclusive.
    */
   readonly sequential?: boolean;
   /** The path of a module whose default export is a `LogMapping`, for logs in other formats. */
@@ -330,32 +332,48 @@ const resolveRecordingPaths = (paths: readonly string[], from = process.cwd()): 
     return requireFile(file, 'recording', 'Give a file that the program recorded.');
   });
 
-async function runValidators(
+/** Checks each trace with the engine, and with TLC if the engine cannot decide it. */
+async function judgeTraces(
   target: ValidationTarget,
   plan: TracePlan,
-  recorded: readonly MergedTrace[],
+  traces: readonly PlannedTrace[],
   options: ValidateOptions,
-): Promise<ValidationFindings> {
-  const { model } = plan;
-  const plannedTraces = plan.plan(recorded);
+) {
   const validatorOptions = {
     ...options,
     plan,
-    model,
+    model: plan.model,
     limits: limitsOf(target, options),
     stepsMax: options.stepsMax ?? options.orderStepsMax ?? stepsMaxDefault,
   };
-  const engine = await new EngineValidator(validatorOptions).judge(plannedTraces);
-  const undecidedTraces = plannedTraces.filter((trace) => !engine.decided.has(trace));
+  const engine = await new EngineValidator(validatorOptions).judge(traces);
+  const undecidedTraces = traces.filter((trace) => !engine.decided.has(trace));
   const tlc = new TlcValidator({
     ...validatorOptions,
     errors: engine.errors,
     engineKnownBadCount: engine.knownBad.total,
   });
   const tlcResults = await tlc.judge(undecidedTraces);
-  const results = plannedTraces.map(
+  const results = traces.map(
     (trace) => engine.decided.get(trace) ?? tlcResults[undecidedTraces.indexOf(trace)]!,
   );
+  return { results, engine, tlc };
+}
+
+async function runValidators(
+  target: ValidationTarget,
+  plan: TracePlan,
+  recorded: readonly MergedTrace[],
+  options: ValidateOptions,
+): Promise<ValidationFindings> {
+  const plannedTraces = plan.plan(recorded);
+  const endMs = performance.now() + (options.timeoutMs ?? timeoutMsDefault);
+  const { engine, tlc, ...judged } = await judgeTraces(target, plan, plannedTraces, options);
+  const results = await confirmRejections(plannedTraces, judged.results, async (doubtful) => {
+    const timeoutMs = Math.max(1, endMs - performance.now());
+    const settings = { ...options, timeoutMs, explain: false, keepRuns: false };
+    return (await judgeTraces(target, plan, doubtful, settings)).results;
+  });
   const specErrors = results.flatMap(({ specError }) => specError ?? []);
   // If another trace was rejected, report that rejection instead of throwing.
   if (specErrors.length > 0 && !results.some(({ rejection }) => rejection))

@@ -4,7 +4,7 @@
  * Invariant: The verdict is `ok` only if at least one event was checked, every trace was accepted,
  * and every corrupted copy was rejected.
  */
-import type { EvaluationError } from '../../tla/engine/entry/values.ts';
+import { LimitReached, type EvaluationError } from '../../tla/engine/entry/values.ts';
 import { citation, type RecordedEvent } from '../../project/recording/recording.ts';
 import { exceptionMessage, type Diagnostic } from '../../base/errors/diagnostic.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -76,6 +76,17 @@ export const withLimitFlag = (message: string, kind: string | undefined): string
 export function engineReason({ message }: Error): string {
   const resource = /needs more (time|memory) than its limit/.exec(message)?.[1];
   return withLimitFlag(`${message}.`, resource === 'time' ? 'timeout' : resource);
+}
+
+/** The search for an order of a run's events reached its limit. */
+export class TooManyOrders extends LimitReached {
+  /** Points to the likeliest fault, for a run that TLC cannot decide either. */
+  readonly hint: string;
+
+  constructor(message: string, stuckAt: RecordedEvent) {
+    super(message);
+    this.hint = `The likeliest fault is ${citation(stuckAt)} or a line before it, where the best order stops. More times or \`heardFrom\` would rule out orders`;
+  }
 }
 
 /** `event` is the first one that the search did not match. */

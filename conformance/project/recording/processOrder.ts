@@ -4,7 +4,8 @@
  *
  * Times overlap for one of two reasons. A sequential process may add a margin for clock skew, as in
  * `begin = t - 5, end = t + 5`. Or a process may run several calls at once, and record how long
- * each really took. Unless the user says which, equal durations are taken as a margin.
+ * each really took. Unless the user says which, equal durations are taken as a margin. That
+ * is only a guess, so it never rejects a run (see checks/validate/assumedOrder.ts).
  */
 import { UsageError } from '../../base/errors/usageError.ts';
 import { canonicalText } from '../../tla/value/table.ts';
@@ -46,12 +47,16 @@ export function assignLanes(
     const spans = keepsOrder ? sequentialSpans(own) : undefined;
     if (keepsOrder) assumed.add(isSequential ? 'declaredSequential' : 'margin');
     else if (count > 1 && haveOverlap(own)) assumed.add('concurrent');
-    const doubt = count > 1 && isSequential === undefined && { mayBeSequential: true };
-    for (const [k, event] of own.entries())
-      assigned[indexes[k]!] = spans
-        ? { ...event, span: spans[k]!, lane: laneCount }
-        : { ...event, ...doubt, lane: laneCount + lanes[k]! };
-    laneCount += keepsOrder ? 1 : count;
+    const isUndeclared = count > 1 && isSequential === undefined;
+    for (const [k, event] of own.entries()) {
+      const ifConcurrent = { span: event.span!, lane: laneCount + lanes[k]! };
+      assigned[indexes[k]!] = {
+        ...event,
+        ...(spans ? { span: spans[k]!, lane: laneCount } : ifConcurrent),
+        ...(isUndeclared && { mayBeSequential: true, ...(spans && { ifConcurrent }) }),
+      };
+    }
+    laneCount += count;
   }
   const subject = `${events[0].file}: events of one process whose times overlap`;
   return { events: assigned, notes: [...assumed].map((each) => `${subject} ${assumptions[each]}`) };

@@ -44,8 +44,10 @@ export interface RecordedEvent {
    * order of the lines applies only within a lane.
    */
   readonly lane?: number;
-  /** Its process has several lanes, although the user has not said that it is concurrent. */
+  /** Times overlap in its process, and the user has not said whether that is sequential. */
   readonly mayBeSequential?: boolean;
+  /** If its process is only assumed to be sequential: its place should that assumption be wrong. */
+  readonly ifConcurrent?: { readonly span: Span; readonly lane: number };
   readonly process: string;
   /** The actions, in order. An empty list matches any action or a stuttering step. */
   readonly actions: readonly string[];

@@ -49,7 +49,7 @@ const flags = {
     false,
   ),
   sequential: optionalToggle(
-    'Keep the order of a process’s lines although their times overlap (default: only if all its events last equally long, as with a margin for clock skew)',
+    'Keep the order of a process’s lines although their times overlap (default: a run that needs them reordered has a gap, or is inconclusive if they all last equally long)',
   ),
   ...libraryFlags,
   timeout: timeoutFlag(),

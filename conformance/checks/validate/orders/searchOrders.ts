@@ -2,11 +2,12 @@
 // have 10^11 combinations of prefixes, so a run that a short search cannot decide is analysed: for a
 // proof that some event never matches, and for the orders that need not be tried.
 //
-// Invariant: the analysis never accepts a run. An order that it finds is matched again in full.
+// Invariants:
+// - The analysis never accepts a run. An order that it finds is matched again in full.
+// - It never loses a verdict. If it decides nothing, the plain search runs to its limit.
 
 import {
   isEvaluationFailure,
-  LimitReached,
   UnsupportedError,
 } from '../../../tla/engine/entry/values.ts';
 import type { State } from '../../../tla/transitions/transitionSystem.ts';
@@ -38,21 +39,10 @@ export interface OrderResult extends MatchResult {
 /** How many steps without progress the search takes before it is analysed, and before the costly proof. */
 const plainStallMax = 2_000;
 const reducedStallMax = 20_000;
+/** The share of the step limit that the last reduced search may spend without progress. */
+const lastStallShare = 1 / 5;
 /** The analysis compares each event with every other. */
 const analysedEventsMax = 10_000;
-
-/** Whether neither times nor messages order any two lanes. */
-export const isUnordered = ({ causes }: Interleaving): boolean =>
-  causes.every((lane) => lane.every((each) => each.length === 0));
-
-/** Without a hope of trying all orders, a search gives up once it stalls for a fifth of its limit. */
-export function stallLimitOf({
-  interleaving,
-  stepsMax,
-}: Pick<OrderProblem, 'interleaving' | 'stepsMax'>): number {
-  const cuts = interleaving.lanes.reduce((product, { length }) => product * (length + 1), 1);
-  return isUnordered(interleaving) && cuts > 10 * stepsMax ? Math.ceil(stepsMax / 5) : Infinity;
-}
 
 /** Undefined if the analysis cannot handle the spec or the run. */
 function* ifAnalysable<T>(work: Generator<void, T>): Generator<void, T | undefined> {
@@ -68,13 +58,14 @@ export class OrderSearch {
   constructor(private readonly problem: OrderProblem) {}
 
   *run(): Generator<void, OrderResult> {
-    if (this.problem.events.length > analysedEventsMax) return yield* this.#searchToLimit({});
+    if (this.problem.events.length > analysedEventsMax) return yield* this.search({});
     const first = yield* this.search({ stallMax: plainStallMax });
     if (first.verdict !== 'unknown') return first;
     const footprints = yield* this.analyse();
     const reduced = footprints && (yield* this.decide(footprints));
-    if (reduced !== undefined) return reduced;
-    return yield* this.#searchToLimit({}, first);
+    if (reduced !== undefined && reduced.verdict !== 'unknown') return reduced;
+    const plain = yield* this.search({});
+    return plain.verdict === 'unknown' && reduced && reduced.matched > plain.matched ? reduced : plain;
   }
 
   analyse(): Generator<void, RunFootprints | undefined> {
@@ -95,7 +86,9 @@ export class OrderSearch {
       const suspect = this.#positionOf(result.order[result.matched]!);
       proof = yield* ifAnalysable(findImpossibleValue(footprints, suspect));
       if (proof !== undefined) return yield* this.#rejectAt(proof, reduction);
-      result = yield* this.#searchToLimit(reduction, result);
+      const stallMax = this.problem.stepsMax * lastStallShare;
+      if (reduction.selectLanes !== undefined && stallMax > reducedStallMax)
+        result = yield* this.search({ ...reduction, stallMax });
     }
     if (result.verdict === 'unknown' || reduction.selectLanes === undefined) return result;
     const confirmed = yield* this.#matchInOrder(result.order);
@@ -103,6 +96,7 @@ export class OrderSearch {
     return result.verdict === 'rejected' && confirmed.verdict === 'unknown' ? result : undefined;
   }
 
+  /** The reduced search ignores invariants, since it skips states that might violate them. */
   reductionBy(footprints: RunFootprints): Partial<MatchOptions> {
     if (hasSilentSteps(footprints.plan.rules)) return {};
     const sets = new StubbornSets(footprints, this.problem.interleaving.causes);
@@ -116,21 +110,6 @@ export class OrderSearch {
     const { runModel, starts, interleaving, stepsMax } = this.problem;
     const rules = { ...runModel.rules, starts, interleaving, stepsMax, ...options };
     return matchTrace(runModel.system, runModel.eventsOf(events), rules);
-  }
-
-  /** An `earlier` result stands if the memory runs out, unless TLC has a chance to do better. */
-  *#searchToLimit(
-    options: Partial<MatchOptions>,
-    earlier?: MatchResult,
-  ): Generator<void, MatchResult> {
-    const stallMax = stallLimitOf(this.problem);
-    try {
-      return yield* this.search({ ...options, stallMax });
-    } catch (error) {
-      const isFull = error instanceof LimitReached && error.message.includes('memory');
-      if (!isFull || earlier === undefined || stallMax === Infinity) throw error;
-      return earlier;
-    }
   }
 
   /** Looks for an order that leads up to the event, in order to show why it fails there. */

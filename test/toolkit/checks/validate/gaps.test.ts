@@ -123,7 +123,7 @@ describe.skipIf(!hasJava)('an accepted run', () => {
         { ...take, process: 'a', begin: 10, end: 11 },
         { ...release, process: 'a', begin: 40, end: 41 },
         { ...take, process: 'b', begin: 20, end: 60 },
-        { ...release, process: 'b', begin: 30, end: 71 },
+        { ...release, process: 'b', begin: 30, end: 70 },
       ],
     ],
     [
@@ -151,6 +151,17 @@ describe.skipIf(!hasJava)('an accepted run', () => {
     const outcome = await validate(run(...lines), { silent });
     expect([outcome.exitCode, openGaps(outcome)]).toEqual([0, [id]]);
     expect((await validate(run(...lines), { silent, gaps: { strict: true } })).exitCode).toBe(4);
+  });
+
+  it.each([
+    [undefined, 4],
+    [true, 1],
+    [false, 0],
+  ])('needs a declaration to reorder lines of equal duration: %s', async (sequential, exitCode) => {
+    const paths = run({ ...release, begin: 5, end: 15 }, { ...take, begin: 7, end: 17 });
+    const outcome = await validate(paths, sequential === undefined ? {} : { sequential });
+    expect(outcome.exitCode).toBe(exitCode);
+    expect(/run:2: .*--sequential.*--no-sequential/.test(outcome.problems.join())).toBe(exitCode === 4);
   });
 
   it.each([

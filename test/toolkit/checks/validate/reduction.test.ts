@@ -39,6 +39,7 @@ afterAll(() => recordings.remove());
 function searchOf(
   runModel: RunModel,
   logs: readonly (readonly LogLine[])[],
+  stepsMax = 1e6,
 ): OrderSearch | undefined {
   const files = logs.map((log, i) => {
     const reader = new EventReader({ name: `n${i}`, modelValues: new Set() });
@@ -48,7 +49,7 @@ function searchOf(
   const [trace] = runModel.plan.plan(mergeRecordings(files, { merge: true }));
   const lanes = trace && splitRecordings(trace);
   if (lanes === undefined) return undefined;
-  const problem = { runModel, starts: runModel.starts([]), events: trace!.events, stepsMax: 1e6 };
+  const problem = { runModel, starts: runModel.starts([]), events: trace!.events, stepsMax };
   return new OrderSearch({ ...problem, interleaving: interleavingOf(lanes) });
 }
 
@@ -73,7 +74,7 @@ function medleyLogs(runModel: RunModel, random: Random, joinsEvents: boolean): L
 }
 
 describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
-  const runs = Number(process.env['BISIM_FUZZ'] ?? (isLong ? 20_000 : 150));
+  const runs = Number(process.env['BISIM_FUZZ'] ?? (isLong ? 20_000 : 100));
 
   it.each([
     ['plain events', {}, runs],
@@ -139,7 +140,7 @@ describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
     });
   });
 
-  it('rejects a value that a channel delivers twice', async () => {
+  it.runIf(isLong)('rejects a value that a channel delivers twice', async () => {
     const log = (n: number): LogLine[] =>
       Array.from({ length: 40 }, (_, i) => [
         { action: 'Send', args: { n, to: (n % 5) + 1, v: (i % 4) + 1 } },
@@ -150,6 +151,20 @@ describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
     expect(traces[0]!.rejection!.event).toMatchObject({ file: 'n2', line: 44 });
   });
 
+  it('searches up to its limit although it makes no progress for long', async () => {
+    // Node 1 keeps the lock, so it must go last. But the search first lets it go first.
+    const turn = (n: number): LogLine[] =>
+ ['Request', 'Acquire', 'Write', 'Write', 'Write', 'Release'].map((action) => ({ action, args: { n } }));
+    const logs = [turn(1).slice(0, 2), ...[2, 3, 4, 5].map(turn)];
+    const runModel = await loadNodeSpec('Mutex');
+    const stepsMax = Array.from({ length: 30 }, (_, i) => 10 * i).find(
+      (limit) => runSync(searchOf(runModel, logs, limit)!.search({})).verdict === 'accepted',
+    )!;
+    const search = searchOf(runModel, logs, stepsMax)!;
+    expect(runSync(search.search({ stallMax: stepsMax / 5 })).verdict).toBe('unknown');
+    expect(runSync(search.run()).verdict).toBe('accepted');
+  });
+
   it('proves that a message which nobody sends is never received', async () => {
     const ask = { action: 'Ask', args: { n: 1, to: 2, id: 1 } };
     const answers = [1, 2].map((id) => ({ action: 'Answer', args: { n: 2, from: 1, id } }));
@@ -157,11 +172,11 @@ describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
     expect(runSync(findUnsupplied(runSync(search.analyse())!))).toEqual({ lane: 1, position: 1 });
   });
 
-  it('names the likeliest line if it cannot decide, without starting TLC', async () => {
+  it.runIf(isLong)('names the likeliest line if TLC cannot decide either', async () => {
     // Two nodes end while they hold the lock, which neither log shows by itself.
     const logs = [1, 2, 3, 4, 5].map((n) => turns(n).slice(0, n <= 2 ? -1 : undefined));
-    const { verdict, problems, tlc } = await validate('Mutex', logs, 5_000);
-    expect([verdict, tlc]).toEqual(['unknown', '']);
-    expect(problems.join()).toMatch(/the likeliest fault is n\d:\d+/);
+    const { verdict, problems } = await validate('Mutex', logs, 5_000);
+    expect(verdict).toBe('unknown');
+    expect(problems.join()).toMatch(/The likeliest fault is n\d:\d+/);
   });
 });

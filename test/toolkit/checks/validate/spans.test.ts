@@ -8,6 +8,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
 import { validateTraces } from '../../../../conformance/checks/validate/validateTraces.ts';
 import type { ValidateOutcome } from '../../../../conformance/checks/validate/validateTraces.ts';
+import { isLong } from '../../../tier.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { Recordings, type Line } from './voting.ts';
 
@@ -103,13 +104,16 @@ describe.skipIf(!hasJava)('events with times', () => {
     expect(new Set(enabled.map(({ args }) => args['c'])).size).toBe(enabled.length);
   });
 
+  const specForTlc = spec.replace('Naturals', 'Naturals, TLC\nASSUME TLCSet(999, 0)');
+
   it.each([
-    ['the engine', spec, 'engine'],
-    ['TLC', spec.replace('Naturals', 'Naturals, TLC\nASSUME TLCSet(999, 0)'), 'tlc'],
-  ])('keep their order in %s if only a margin makes them overlap', async (_, text, judgedBy) => {
-    const lines = [buy('ann', 0, [5, 15]), buy('ann', 1, [7, 17])];
+    ['engine', 1, 'unknown', spec],
+    ['engine', 0, 'rejected', spec],
+    ...(isLong ? ([['tlc', 1, 'unknown', specForTlc]] as const) : []),
+  ] as const)('of equal duration are rejected only if no order matches (%s, %i)', async (judgedBy, left, verdict, text) => {
+    const lines = [buy('ann', 0, [5, 15]), buy('ann', left, [7, 17])];
     const { traces } = await validateFiles([writeRecording('skewed', lines)], [], text);
-    expect(traces).toMatchObject([{ verdict: 'rejected', matched: 0, judgedBy }]);
+    expect(traces).toMatchObject([{ verdict, matched: 0, judgedBy }]);
   });
 
   it('do not claim that nothing is enabled if the steps cannot be listed', async () => {
