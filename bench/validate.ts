@@ -12,7 +12,8 @@
  * Usage: npx jiti bench/validate.ts nodes [spec,spec…] [places]
  *
  * Validates the logs of five nodes, with 1,000 events in all and no times, and then with each kind of
- * fault at that many places. Target: a rejection costs at most ten times the CPU of the acceptance.
+ * fault at that many places. Target: a rejection costs at most ten times the CPU of the acceptance,
+ * at which point a run is stopped.
  */
 import { spawn } from 'node:child_process';
 import {
@@ -98,12 +99,25 @@ interface Cost {
   readonly matched: number;
 }
 
+/** The CPU seconds of a running process, without those of its children. */
+function ownCpu(pid: number): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ');
+  return (Number(fields[11]) + Number(fields[12])) / 100;
+}
+
 const lockModel = [join(root, 'test/toolkit/examples/lock/Lock.tla')];
 
-async function measureValidation(files: readonly string[], model = lockModel): Promise<Cost> {
+/** Stops the command once it has used `cpuMax` seconds. */
+async function measureValidation(files: readonly string[], model = lockModel, cpuMax = Infinity): Promise<Cost> {
   const before = childCpu();
   const args = [cli, 'validate', ...model, ...files, '--json', '--no-cache'];
-  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  // Otherwise the repository's strict config makes every run with a gap inconclusive.
+  const env = { ...process.env, BISIM_FIXTURES: '1' };
+  const child = spawn(process.execPath, args, { env, stdio: ['ignore', 'pipe', 'inherit'] });
+  const limiter = setInterval(() => {
+    if (!child.killed && ownCpu(child.pid!) > cpuMax) child.kill();
+  }, 200);
+  child.on('exit', () => clearInterval(limiter));
   let output = '';
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString('utf8')));
   let [nodeMb, jvmMb] = [0, 0];
@@ -113,7 +127,9 @@ async function measureValidation(files: readonly string[], model = lockModel): P
   }, 50);
   await new Promise((resolve) => child.on('close', resolve));
   clearInterval(watch);
-  const { verdict, matched } = JSON.parse(output) as { verdict: string; matched: number };
+  const { verdict, matched } = child.killed
+ ? { verdict: 'stopped without a verdict', matched: 0 }
+ : (JSON.parse(output) as { verdict: string; matched: number });
   return { cpu: childCpu() - before, mb: nodeMb + jvmMb, verdict, matched };
 }
 
@@ -128,11 +144,11 @@ async function measureNodeLogs(
     const random = seeded(1);
     const logs = randomLogs(await loadNodeSpec(spec), 1_000, random);
     const { module, cfg } = await nodeSpecFiles(spec);
-    const measure = (all: typeof logs): Promise<Cost> => {
+    const measure = (all: typeof logs, cpuMax?: number): Promise<Cost> => {
       const files = all.map((_, i) => join(folder, `n${i + 1}.ndjson`));
       for (const [i, log] of all.entries())
         writeFileSync(files[i]!, `${recordingLines(log, i).join('\n')}\n`);
-      return measureValidation(files, [module, '--config', cfg]);
+      return measureValidation(files, [module, '--config', cfg], cpuMax);
     };
     const correct = await measure(logs);
     process.stdout.write(`${spec}: ${correct.verdict}, ${correct.cpu.toFixed(2)} CPU s\n`);
@@ -140,7 +156,7 @@ async function measureNodeLogs(
       for (let i = 0; i < places; i++) {
         const node = random(logs.length);
         const at = random(logs[node]!.length);
-        const { verdict, cpu } = await measure(logs.with(node, plant(logs[node]!, at)));
+        const { verdict, cpu } = await measure(logs.with(node, plant(logs[node]!, at)), 10 * correct.cpu);
         process.stdout.write(
           `  ${kind} at n${node + 1}:${at + 2}: ${verdict}, ratio ${(cpu / correct.cpu).toFixed(1)}\n`,
         );

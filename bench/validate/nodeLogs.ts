@@ -3,14 +3,20 @@
  * test/toolkit/specs/nodes. Each action there has the node that takes it as its parameter `n`.
  */
 import { fileURLToPath } from 'node:url';
+import { cached } from '../../conformance/base/collections/cached.ts';
 import { loadModel } from '../../conformance/checks/validate/loadModel.ts';
 import { RunModel } from '../../conformance/checks/validate/runModel.ts';
 import { TracePlan, type TraceRules } from '../../conformance/checks/validate/tracePlan.ts';
 import { specFiles, type SpecFiles } from '../../conformance/project/config/specFiles.ts';
 import { encodeValue } from '../../conformance/project/recording/encodeValue.ts';
-import { toTla } from '../../conformance/tla/engine/entry/values.ts';
+import type { Action } from '../../conformance/tla/engine/entry/programs.ts';
+import { anyValue, toTla, type Value } from '../../conformance/tla/engine/entry/values.ts';
+import { exactCall } from '../../conformance/tla/transitions/engineSystem.ts';
+import type { State, Transition } from '../../conformance/tla/transitions/transitionSystem.ts';
 
 const folder = fileURLToPath(new URL('../../test/toolkit/specs/nodes/', import.meta.url));
+
+const nodes = [1, 2, 3, 4, 5];
 
 export type Random = (below: number) => number;
 
@@ -53,31 +59,73 @@ interface RunOptions {
   readonly recordsValue?: () => boolean;
 }
 
-/** Picks a node and then one of its actions, so that the logs are about equally long. */
+/** Yields the items in a random order, and draws only as many as are consumed. */
+function* shuffled<T>(items: readonly T[], random: Random): Generator<T> {
+  for (const left = [...items]; left.length > 0; ) yield* left.splice(random(left.length), 1);
+}
+
+/** Lists the arguments that Next passes to an action, without evaluating the action. */
+function argumentsOf({ system }: RunModel, state: State, { name, params }: Action): Value[][] {
+  const lists: Value[][] = [];
+  const current: Value[] = [];
+  const filters = params.map((param, i) => {
+    const accepts = (operand: () => Value): boolean => {
+      current[i] = operand();
+      if (i < params.length - 1) return true;
+      lists.push([...current]);
+      return false;
+    };
+    return [param, { ...anyValue, accepts }] as const;
+  });
+  system.successors(state, { action: name, args: new Map(filters) });
+  return lists;
+}
+
+/**
+ * Picks a node and then one of its actions, so that the logs are about equally long. It evaluates one
+ * call after another, because a state with many messages has too many steps to list.
+ */
+function randomStep(
+  runModel: RunModel,
+  state: State,
+  actions: readonly Action[],
+  random: Random,
+): Transition | undefined {
+  const argumentLists = cached((action: Action) => argumentsOf(runModel, state, action));
+  for (const node of shuffled(nodes, random))
+    for (const action of shuffled(actions, random)) {
+      const own = argumentLists(action).filter((args) => args[action.params.indexOf('n')] === node);
+      for (const values of shuffled(own, random)) {
+        const states = runModel.system.successors(state, exactCall(action, values));
+        if (states.length === 0) continue;
+        const args = new Map(action.params.map((param, i) => [param, values[i]!]));
+        return { action: action.name, args, state: pick(states, random) };
+      }
+    }
+  return undefined;
+}
+
 export function randomLogs(
-  { system }: RunModel,
+  runModel: RunModel,
   length: number,
   random: Random,
   options: RunOptions = {},
 ): LogLine[][] {
+  const { system, plan } = runModel;
+  const actions = plan.listActions().filter(({ name }) => options.actions?.includes(name) ?? true);
   const logs: LogLine[][] = [];
   let state = pick(system.initial(), random);
+  // This compiles all actions together, which is much faster than one by one.
+  system.transitions(state);
   for (let i = 0; i < length; i++) {
-    let steps = system
-      .transitions(state)
-      .filter(({ action }) => options.actions?.includes(action) ?? true);
-    if (steps.length === 0) break;
-    const node = pick([...new Set(steps.map(({ args }) => args.get('n') as number))], random);
-    steps = steps.filter(({ args }) => args.get('n') === node);
-    const action = pick([...new Set(steps.map((each) => each.action))], random);
-    const step = pick(
-      steps.filter((each) => each.action === action),
-      random,
-    );
-    const args = [...step.args].map(([name, value]) => [name, encodeValue(toTla(value))] as const);
+    const step = randomStep(runModel, state, actions, random);
+    if (step === undefined) break;
+    const { action } = step;
+    const node = step.args.get('n') as number;
+    const args = [...step.args].map(([name, value]) => [name, encodeValue(toTla(value), name)] as const);
     const column = random(state.length);
     const changed = options.recordsValue?.() && {
-      [system.variables[column]!]: encodeValue(toTla(step.state[column]!)),
+      [system.variables[column]!]: encodeValue(toTla(step.state[column]!), 'changed'),
     };
     (logs[node - 1] ??= []).push({
       action,

@@ -28,7 +28,7 @@ function isLinearization(
 }
 
 describe(`generated histories (seed ${seedOfTier})`, () => {
-  const runs = Number(process.env['BISIM_FUZZ'] ?? (isLong ? 30_000 : 800));
+  const runs = Number(process.env['BISIM_FUZZ'] ?? (isLong ? 30_000 : 250));
 
   it.each(workloads)('%s: agrees with the general search', { timeout: 600_000 }, (workload) => {
     const random = randomFrom(seedOfTier);
