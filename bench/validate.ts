@@ -108,7 +108,11 @@ function ownCpu(pid: number): number {
 const lockModel = [join(root, 'test/toolkit/examples/lock/Lock.tla')];
 
 /** Stops the command once it has used `cpuMax` seconds. */
-async function measureValidation(files: readonly string[], model = lockModel, cpuMax = Infinity): Promise<Cost> {
+async function measureValidation(
+  files: readonly string[],
+  model = lockModel,
+  cpuMax = Infinity,
+): Promise<Cost> {
   const before = childCpu();
   const args = [cli, 'validate', ...model, ...files, '--json', '--no-cache'];
   // Otherwise the repository's strict config makes every run with a gap inconclusive.
@@ -128,8 +132,8 @@ async function measureValidation(files: readonly string[], model = lockModel, cp
   await new Promise((resolve) => child.on('close', resolve));
   clearInterval(watch);
   const { verdict, matched } = child.killed
- ? { verdict: 'stopped without a verdict', matched: 0 }
- : (JSON.parse(output) as { verdict: string; matched: number });
+    ? { verdict: 'stopped without a verdict', matched: 0 }
+    : (JSON.parse(output) as { verdict: string; matched: number });
   return { cpu: childCpu() - before, mb: nodeMb + jvmMb, verdict, matched };
 }
 
@@ -156,7 +160,10 @@ async function measureNodeLogs(
       for (let i = 0; i < places; i++) {
         const node = random(logs.length);
         const at = random(logs[node]!.length);
-        const { verdict, cpu } = await measure(logs.with(node, plant(logs[node]!, at)), 10 * correct.cpu);
+        const { verdict, cpu } = await measure(
+          logs.with(node, plant(logs[node]!, at)),
+          10 * correct.cpu,
+        );
         process.stdout.write(
           `  ${kind} at n${node + 1}:${at + 2}: ${verdict}, ratio ${(cpu / correct.cpu).toFixed(1)}\n`,
         );

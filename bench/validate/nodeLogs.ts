@@ -61,7 +61,7 @@ interface RunOptions {
 
 /** Yields the items in a random order, and draws only as many as are consumed. */
 function* shuffled<T>(items: readonly T[], random: Random): Generator<T> {
-  for (const left = [...items]; left.length > 0; ) yield* left.splice(random(left.length), 1);
+  for (const left = [...items]; left.length > 0;) yield* left.splice(random(left.length), 1);
 }
 
 /** Lists the arguments that Next passes to an action, without evaluating the action. */
@@ -122,7 +122,9 @@ export function randomLogs(
     if (step === undefined) break;
     const { action } = step;
     const node = step.args.get('n') as number;
-    const args = [...step.args].map(([name, value]) => [name, encodeValue(toTla(value), name)] as const);
+    const args = [...step.args].map(
+      ([name, value]) => [name, encodeValue(toTla(value), name)] as const,
+    );
     const column = random(state.length);
     const changed = options.recordsValue?.() && {
       [system.variables[column]!]: encodeValue(toTla(step.state[column]!), 'changed'),

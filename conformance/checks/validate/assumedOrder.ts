@@ -48,5 +48,9 @@ function undecided({ trace: planned, matched, judgedBy }: TraceResult): TraceRes
     `${citation(events[Math.max(0, matched)]!.event)}: this event does not match if each process keeps the order of its lines, ` +
     'but their times overlap. Pass --sequential if the overlap is a margin for clock skew, or --no-sequential if they are concurrent calls';
   const doubts = [...(trace.doubts ?? []), doubt];
-  return { trace: { ...planned, trace: { ...trace, doubts } }, matched, ...(judgedBy && { judgedBy }) };
+  return {
+    trace: { ...planned, trace: { ...trace, doubts } },
+    matched,
+    ...(judgedBy && { judgedBy }),
+  };
 }

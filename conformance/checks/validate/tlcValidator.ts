@@ -18,7 +18,8 @@ import { diagnose, extractTlcReason } from './diagnose.ts';
 import { resolveOrders } from './orderByTlc.ts';
 import { propertyOf, type ViolatedProperty } from './rejection.ts';
 import type { PlannedTrace } from './tracePlan.ts';
-import { TooManyOrders,
+import {
+  TooManyOrders,
   boundedKnownBadNote,
   describeSpecError,
   engineReason,
@@ -170,8 +171,10 @@ export class TlcValidator {
         undecidedReason: `${trace.trace.name}: ${progress.interruption.message}`,
       };
       const { undecidedReason } = interruptionResult ?? each;
-      const hinted = undecidedReason !== undefined && error instanceof TooManyOrders && {
- undecidedReason: `${undecidedReason.replace(/\.$/, '')}. ${error.hint}` };
+      const hinted = undecidedReason !== undefined &&
+        error instanceof TooManyOrders && {
+          undecidedReason: `${undecidedReason.replace(/\.$/, '')}. ${error.hint}`,
+        };
       results.push({
         ...each,
         ...interruptionResult,

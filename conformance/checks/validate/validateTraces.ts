@@ -35,7 +35,13 @@ import { withSilentMax, type Rejection } from './rejection.ts';
 import { stepsMaxDefault } from './matchTrace.ts';
 import { commonBounds, ignoredActionsOf, specFindings } from './specFindings.ts';
 import { constrainsSpec, CoverageCounter, type TraceCoverage } from './traceCoverage.ts';
-import { argumentTexts, TracePlan, unrecordedVariables, type PlannedTrace, type TraceRules } from './tracePlan.ts';
+import {
+  argumentTexts,
+  TracePlan,
+  unrecordedVariables,
+  type PlannedTrace,
+  type TraceRules,
+} from './tracePlan.ts';
 import {
   concludeValidation,
   doubtGaps,

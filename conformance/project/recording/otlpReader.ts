@@ -93,7 +93,8 @@ export class OtlpReader extends MappedReader {
   /** An exporter that crashes may leave its last batch unfinished. */
   override readLastLine(text: string): void {
     const startsBatch = this.#batch.lines.length === 0 && /^\s*[[{]/.test(text);
-    if (this.#recordCount > 0 && startsBatch && !isJson(text)) this.noteTruncated(this.#lineCount + 1);
+    if (this.#recordCount > 0 && startsBatch && !isJson(text))
+      this.noteTruncated(this.#lineCount + 1);
     else this.lines([text]);
   }
 
@@ -216,7 +217,9 @@ export class OtlpReader extends MappedReader {
     const dropsRecords = this.#mapRecord === undefined && this.count < this.#recordCount;
     const dropped = `${file}: the mapping gave only ${this.count} events for ${this.#recordCount} spans and log records`;
     return [
-      ...(dropsRecords ? [gap('skipped-lines', dropped, { accepted: 'skipped by the mapping' })] : []),
+      ...(dropsRecords
+        ? [gap('skipped-lines', dropped, { accepted: 'skipped by the mapping' })]
+        : []),
       ...gapOf('unmapped-lines', this.#unmapped, { next }),
       ...gapOf('skipped-lines', this.#skipped, { accepted: 'skipped by the mapping' }),
       ...this.#unreadAttributes.gaps(file).map((each) => ({ ...each, next: mappingAdvice })),

@@ -6,10 +6,7 @@
 // - The analysis never accepts a run. An order that it finds is matched again in full.
 // - It never loses a verdict. If it decides nothing, the plain search runs to its limit.
 
-import {
-  isEvaluationFailure,
-  UnsupportedError,
-} from '../../../tla/engine/entry/values.ts';
+import { isEvaluationFailure, UnsupportedError } from '../../../tla/engine/entry/values.ts';
 import type { State } from '../../../tla/transitions/transitionSystem.ts';
 import {
   matchTrace,
@@ -65,7 +62,9 @@ export class OrderSearch {
     const reduced = footprints && (yield* this.decide(footprints));
     if (reduced !== undefined && reduced.verdict !== 'unknown') return reduced;
     const plain = yield* this.search({});
-    return plain.verdict === 'unknown' && reduced && reduced.matched > plain.matched ? reduced : plain;
+    return plain.verdict === 'unknown' && reduced && reduced.matched > plain.matched
+      ? reduced
+      : plain;
   }
 
   analyse(): Generator<void, RunFootprints | undefined> {

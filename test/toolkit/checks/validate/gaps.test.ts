@@ -161,7 +161,9 @@ describe.skipIf(!hasJava)('an accepted run', () => {
     const paths = run({ ...release, begin: 5, end: 15 }, { ...take, begin: 7, end: 17 });
     const outcome = await validate(paths, sequential === undefined ? {} : { sequential });
     expect(outcome.exitCode).toBe(exitCode);
-    expect(/run:2: .*--sequential.*--no-sequential/.test(outcome.problems.join())).toBe(exitCode === 4);
+    expect(/run:2: .*--sequential.*--no-sequential/.test(outcome.problems.join())).toBe(
+      exitCode === 4,
+    );
   });
 
   it.each([

@@ -154,7 +154,7 @@ describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
   it('searches up to its limit although it makes no progress for long', async () => {
     // Node 1 keeps the lock, so it must go last. But the search first lets it go first.
     const turn = (n: number): LogLine[] =>
- ['Request', 'Acquire', 'Write', 'Write', 'Write', 'Release'].map((action) => ({ action, args: { n } }));
+      ['Request', 'Acquire', 'Release'].map((action) => ({ action, args: { n } }));
     const logs = [turn(1).slice(0, 2), ...[2, 3, 4, 5].map(turn)];
     const runModel = await loadNodeSpec('Mutex');
     const stepsMax = Array.from({ length: 30 }, (_, i) => 10 * i).find(

@@ -110,11 +110,14 @@ describe.skipIf(!hasJava)('events with times', () => {
     ['engine', 1, 'unknown', spec],
     ['engine', 0, 'rejected', spec],
     ...(isLong ? ([['tlc', 1, 'unknown', specForTlc]] as const) : []),
-  ] as const)('of equal duration are rejected only if no order matches (%s, %i)', async (judgedBy, left, verdict, text) => {
-    const lines = [buy('ann', 0, [5, 15]), buy('ann', left, [7, 17])];
-    const { traces } = await validateFiles([writeRecording('skewed', lines)], [], text);
-    expect(traces).toMatchObject([{ verdict, matched: 0, judgedBy }]);
-  });
+  ] as const)(
+    'of equal duration are rejected only if no order matches (%s, %i)',
+    async (judgedBy, left, verdict, text) => {
+      const lines = [buy('ann', 0, [5, 15]), buy('ann', left, [7, 17])];
+      const { traces } = await validateFiles([writeRecording('skewed', lines)], [], text);
+      expect(traces).toMatchObject([{ verdict, matched: 0, judgedBy }]);
+    },
+  );
 
   it('do not claim that nothing is enabled if the steps cannot be listed', async () => {
     const text = spec.replace('{"ann", "bob", "cy"}', 'STRING');

@@ -101,7 +101,10 @@ it('reports that it reads a failed span as an event', async () => {
 
 it('gives a mapping of lines the output between batches, and reports what it drops', async () => {
   const mapping = `export default (text) => text.startsWith('{"resource') ? { action: 'Send', args: { n: 1 } } : null`;
-  const trace = await read(`${oneLine}\nshutting "down\n{"level":"info"}\n${oneLine}\nbye`, mapping);
+  const trace = await read(
+    `${oneLine}\nshutting "down\n{"level":"info"}\n${oneLine}\nbye`,
+    mapping,
+  );
   expect(trace.events.map(({ line }) => line)).toEqual([1, 4]);
   expect(JSON.stringify(trace.gaps)).toContain('only 2 events for 4 spans');
 });

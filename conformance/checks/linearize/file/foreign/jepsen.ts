@@ -139,7 +139,12 @@ export class JepsenAdapter implements Adapter {
       return [];
     }
     if (type === 'info') throw new HistoryError(unfinishedDrain);
-    const call = this.#drains.get(process) ?? { key: key ?? null, value: null, isKeyed: false, time: lastEventTime };
+    const call = this.#drains.get(process) ?? {
+      key: key ?? null,
+      value: null,
+      isKeyed: false,
+      time: lastEventTime,
+    };
     this.#drains.delete(process);
     if (type === 'fail') return [];
     const elements = drainedElements(resultOf(event, value, call));
