@@ -1,6 +1,6 @@
 /** Recognizes mistakes in a PlusCal statement that the translator reports elsewhere, or as something else. */
 import { expandTabs } from '../../base/errors/diagnostic.ts';
-import { standardNames } from '../spec/mistakes/vocabulary.ts';
+import { standardNames } from '../modules/vocabulary.ts';
 
 interface Place {
   readonly line: number;

@@ -1,7 +1,7 @@
 /** Explains constructions of several tokens that come from other languages, or from mathematics. */
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { between, endsOperand, isName, type ModuleText, type Token } from './moduleText.ts';
-import { methodCounterparts } from './vocabulary.ts';
+import { methodCounterparts } from '../../modules/vocabulary.ts';
 
 type Form = (module: ModuleText, token: Token) => Diagnostic | undefined;
 

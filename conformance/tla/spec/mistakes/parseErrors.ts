@@ -22,7 +22,7 @@ import { explainSemanticError } from './semanticErrors.ts';
 import type { SpecTexts } from './specTexts.ts';
 import { explainSyntaxError, type ErrorSite } from './syntaxErrors.ts';
 import { isInAlgorithm } from '../../modules/origin.ts';
-import { counterparts, standardModuleOf, standardModules } from './vocabulary.ts';
+import { counterparts, standardModuleOf, standardModules } from '../../modules/vocabulary.ts';
 
 interface ParseProblem {
   readonly message: string;

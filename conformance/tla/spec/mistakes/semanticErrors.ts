@@ -11,7 +11,7 @@ import {
   explainSquareBrackets,
   type ErrorSite,
 } from './syntaxErrors.ts';
-import { commonDefinitions, standardModuleOf, standardNames } from './vocabulary.ts';
+import { commonDefinitions, standardModuleOf, standardNames } from '../../modules/vocabulary.ts';
 
 export function explainSemanticError(site: ErrorSite): Diagnostic | undefined {
   const { module, token, message } = site;

@@ -25,7 +25,7 @@ import {
   declarationCounterparts,
   infixCounterparts,
   standardNames,
-} from './vocabulary.ts';
+} from '../../modules/vocabulary.ts';
 
 export interface ErrorSite {
   readonly module: ModuleText;

@@ -1,5 +1,5 @@
 /** The names of TLA+ and its standard modules, and what users of other languages write for them. */
-import { closestName } from '../../../base/text/closestName.ts';
+import { closestName } from '../../base/text/closestName.ts';
 
 /** `-.` is SANY's name of the unary minus. */
 const namesByModule: Readonly<Record<string, string>> = {
