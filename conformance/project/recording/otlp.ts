@@ -103,7 +103,7 @@ const fieldOf = (json: unknown, name: string): unknown =>
 function listOf(json: unknown, ...names: readonly string[]): readonly Json[] {
   return names.flatMap((name) => {
     const list = fieldOf(json, name) ?? [];
-    if (Array.isArray(list) && list.every(isObject)) return list as Json[];
+    if (Array.isArray(list) && list.every(isObject)) return list;
     throw new BadValueError(`${name} is not a list of objects`);
   });
 }

@@ -7,7 +7,7 @@ import { isLong, seedOfTier } from '../../../tier.ts';
 import { corruptCollection, generateCollection, type Workload } from './collectionHistories.ts';
 import { randomFrom } from './generator.ts';
 
-const modelOf = (workload: Workload): Model => (workload === 'queue' ? queue : set) as Model;
+const modelOf = (workload: Workload): Model => (workload === 'queue' ? queue : set);
 const workloads: Workload[] = ['queue', 'growing', 'elements', 'mixed'];
 const bySearch = { switches: { uniqueValues: false }, explainMs: 0 };
 
@@ -97,7 +97,7 @@ describe(`generated histories (seed ${seedOfTier})`, () => {
     const shape = { operations: 200, clients: 10, durationMax: 50, unknownPercent: 2 };
     const results = Array.from({ length: 40 }, () => {
       const history = generateCollection({ ...shape, workload: 'mixed' }, random);
-      return checkLinearizable(history, set as Model, { maxSteps: 1 });
+      return checkLinearizable(history, set, { maxSteps: 1 });
     });
     expect(results.map(({ verdict }) => verdict)).not.toContain('violation');
     expect(results.filter(({ steps }) => steps > 0).length).toBeLessThanOrEqual(4);
