@@ -145,16 +145,17 @@ function programCheck(library: Library, program: string, message: string): Check
   };
 }
 
-function scenarioCheck(scenario: string): Check {
+/** A program that prints `bug:` if it sees the bug. */
+function scenarioCheck(library: Library, name: string, command: readonly string[]): Check {
   return {
-    name: `${hashicorp.folder}@${hashicorp.version} plain ${scenario}`,
+    name: `${library.folder}@${library.version} plain ${name}`,
     expectation: 'shows the bug',
     isSeeded: false,
-    skipReason: needsGo,
+    skipReason: library.skipReason,
     async run() {
-      const cwd = join(import.meta.dirname, hashicorp.folder);
-      const { stdout, stderr } = await execa({ cwd, reject: false })`go run ./plain ${scenario}`;
-      return stdout.startsWith('bug:') ? undefined : `${scenario} shows no bug\n${stderr}`;
+      const options = { cwd: await build(library), reject: false };
+      const { stdout, stderr } = await execa(options)`${[...command]}`;
+      return stdout.startsWith('bug:') ? undefined : `${name} shows no bug\n${stderr}`;
     },
   };
 }
@@ -173,8 +174,8 @@ export const clusterLibraryChecks: readonly Check[] = [
     flags: ['--waive', 'AppliedGrows', '--waive', 'ConfigurationKeepsUp'],
     finds: 'progress',
   }),
-  ...['livelock', 'lost-response', 'fast-heartbeat', 'stuck-transfer', 'stale-read'].map(
-    scenarioCheck,
+  ...['livelock', 'lost-response', 'fast-heartbeat', 'stuck-transfer', 'stale-read'].map((name) =>
+    scenarioCheck(hashicorp, name, ['go', 'run', './plain', name]),
   ),
   fuzzCheck(omnipaxos, {
     adapterFlag: '--snapshots',
@@ -190,5 +191,7 @@ export const clusterLibraryChecks: readonly Check[] = [
   programCheck(foca, 'self_announce', 'the member has rejected its own message'),
   fuzzCheck(foca, { adapterFlag: '--workaround' }),
   fuzzCheck(foca, { adapterFlag: '--workaround', trace: 'orphaned-suspicion.schedule.json' }),
-  fuzzCheck(microraft, { flags: raftGoals }),
+  fuzzCheck(microraft, { finds: 'progress' }),
+  scenarioCheck(microraft, 'stuck-election', ['java', '-cp', classPath, 'StuckElection']),
+  fuzzCheck(microraft, { adapterFlag: '--all-up', flags: raftGoals }),
 ];

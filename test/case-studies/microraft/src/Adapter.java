@@ -28,9 +28,8 @@ public class Adapter extends Clock implements RaftNodeExecutor, Transport, State
         (node, from, message) -> node.step(() -> node.raft.handle(message)), Adapter::view);
     cluster.rules = "raft";
     cluster.restarts = true;
-    // A node ignores the higher term in a refused pre-vote. If one node is down, and of the others one
-    // has the later log and one the later term, neither is ever elected. Remove this line to see it.
-    cluster.tolerates = 0;
+    // With one node down, the others may never elect a leader, as StuckElection.java shows.
+    if (List.of(arguments).contains("--all-up")) cluster.tolerates = 0;
     cluster.timers.put("next", node -> node.advanceTo(node.timers.get(0).dueMs()));
     cluster.timeouts.put("pause", node -> node.advanceTo(node.nowMs + HEARTBEAT_TIMEOUT_SECS * 1000));
     cluster.faults.put("snapshot", node -> node.step(node.raft::takeSnapshot));
