@@ -33,11 +33,13 @@ export function* missingFairness(
   const { specification, init } = model.cfg;
   const operator = model.reader.named(specification ?? model.cfg.next ?? '');
   if (operator === undefined) return [];
-  const unused = specification === undefined ? fairSpecification(model, operator.id) : undefined;
-  if (unused !== undefined) {
-    const message = `the counterexample stutters for ever in state ${trace.length}, because INIT and NEXT in the cfg leave out the fairness conditions of ${unused.name}`;
-    const fix = `Replace INIT and NEXT in the cfg with SPECIFICATION ${unused.name}.`;
-    return [{ span: unused.span, message, fix }];
+  const unused = specification === undefined ? fairSpecifications(model, operator.id) : [];
+  if (unused.length > 0) {
+    // Only a further check can tell which of them is fair enough.
+    const candidates = unused.map(({ name }) => name).join(' or ');
+    const message = `the counterexample stutters for ever in state ${trace.length}, because INIT and NEXT in the cfg leave out the fairness conditions of ${candidates}`;
+    const fix = `Replace INIT and NEXT in the cfg with SPECIFICATION ${candidates}.`;
+    return [{ span: unused[0]!.span, message, fix }];
   }
   const subscript = subscriptOf(model, operator.body, next.term);
   const nextText = specification === undefined ? operator.name : model.text(next.term.span);
@@ -64,9 +66,9 @@ export function* missingFairness(
   ];
 }
 
-/** A definition that has a fairness condition, and `[][Next]_v` for the action with this ID. */
-function fairSpecification(model: ModelTerms, nextId: string): Definition | undefined {
-  return model.reader.syntax.visible.find(({ name, level, arity }) => {
+/** The definitions that have a fairness condition, and `[][Next]_v` for the action with this ID. */
+function fairSpecifications(model: ModelTerms, nextId: string): Definition[] {
+  return model.reader.syntax.visible.filter(({ name, level, arity }) => {
     if (level !== temporalLevel || arity > 0) return false;
     const conjuncts = model.callsOf([name]).flatMap((call) => model.namedConjuncts(call));
     const terms = conjuncts

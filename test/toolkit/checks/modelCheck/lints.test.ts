@@ -172,6 +172,7 @@ Stuck == \E i \in Ids : /\ IF phase[i] = "new" THEN last' = [last EXCEPT !.by = 
 Either == \/ Next /\ UNCHANGED last
           \/ phase' = phase /\ UNCHANGED vars
           \/ /\ last' = last
+OnlyStart == \E i \in Ids : Start(i)
              /\ IF Strict THEN phase' = <<>> ELSE UNCHANGED phase`,
   );
   const constants = 'CONSTANTS Ids = {a, b} Strict = FALSE Boss = a';
@@ -195,7 +196,8 @@ Either == \/ Next /\ UNCHANGED last
   it.each([
     ['SPECIFICATION Spec', String.raw`add /\ (\A i \in Ids : WF_vars(Start(i))) to Spec.`],
     ['SPECIFICATION HalfFair', String.raw`add /\ (\A i \in Ids : WF_vars(Finish(i))) to HalfFair.`],
-    ['INIT Init NEXT Next', String.raw`define Spec == Init /\ [][Next]_vars /\ (\A i`],
+    ['INIT Init NEXT Next', 'with SPECIFICATION HalfFair or Fair.'],
+    ['INIT Init NEXT OnlyStart', String.raw`define Spec == Init /\ [][OnlyStart]_vars /\ (\A i`],
   ])('a counterexample of %s that stutters gets a fairness condition', async (cfg, fix) => {
     const { lints } = await check(`${constants} ${cfg} PROPERTY Ends`);
     expect(lints.map((lint) => lint.fix)).toEqual([expect.stringContaining(fix)]);
