@@ -167,12 +167,12 @@ Running == \A i \in Ids : phase[i] # "done"
 Beyond == \A i \in Ids : phase[i] = "done" => i \in Ids
 Is2(who) == last.by = who
 Quoted == ~Is2("b") /\ last.op = "a"
+OnlyStart == \E i \in Ids : Start(i)
 Stuck == \E i \in Ids : /\ IF phase[i] = "new" THEN last' = [last EXCEPT !.by = i] ELSE TRUE
                         /\ UNCHANGED vars
 Either == \/ Next /\ UNCHANGED last
           \/ phase' = phase /\ UNCHANGED vars
           \/ /\ last' = last
-OnlyStart == \E i \in Ids : Start(i)
              /\ IF Strict THEN phase' = <<>> ELSE UNCHANGED phase`,
   );
   const constants = 'CONSTANTS Ids = {a, b} Strict = FALSE Boss = a';
