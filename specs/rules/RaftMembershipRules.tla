@@ -86,6 +86,12 @@ Supporters == {n \in Nodes : LET s == node'[n] IN
                  \/ s.durable.term > After.term
                  \/ s.durable.term = After.term /\ s.durable.vote = Actor}
 
+CastsVote == ~Restarts /\ After.vote \notin {None, Actor} /\ (After.vote # Before.vote \/ After.term # Before.term)
+
+\* It is -1 if the last entry is in a snapshot, and no view has shown it.
+LastTermOf(s) == IF Len(s.log) > 0 THEN s.log[Len(s.log)].term
+                 ELSE IF s.base = 0 THEN 0 ELSE committed[s.base].term
+
 \* Whether the entries between the actor's two configurations are known to change nothing.
 TakesOneChange ==
   LET isMarked == Retains(After, After.configIndex) /\ EntryAt(After, After.configIndex).change
@@ -149,6 +155,24 @@ MatchGrowsPerMembership ==
 \* A leader is elected by the durable votes of a majority of its voters, and of its outgoing voters.
 ElectedByQuorum ==
   [][WinsElection => \A supporters \in {Supporters} : \E m \in DecidingMemberships : IsQuorumOf(m, supporters)]_node
+
+\* A node does not vote for a candidate whose log is less up to date than its own.
+VotesForLaterLog ==
+  [][CastsVote => \A candidate \in {After.vote} : LET c == node[candidate] IN
+       \* Until the term has a leader, a candidate's log is the one with which it asked.
+       /\ c.role = "candidate" /\ c.term = After.term /\ \A e \in elected : e[1] # c.term
+       /\ LastTermOf(c) # -1 /\ LastTermOf(Before) # -1
+       => /\ LastTermOf(c) >= LastTermOf(Before)
+          /\ LastTermOf(c) = LastTermOf(Before) => LastIndex(c) >= LastIndex(Before)]_node
+
+\* A leader raises its match index for a follower only to an entry that the follower stores durably.
+MatchIsStored ==
+  [][After.role = "leader" /\ After.match # Before.match => \A peer \in Nodes \ {Actor} :
+       \A index \in {After.match[peer]} : LET d == node[peer].durable IN
+         \* A follower in a later term may have replaced the entry since it answered.
+         index # None /\ index # Before.match[peer] /\ d.term <= After.term /\ peer \in AllMembers(After) =>
+           /\ index <= LastIndex(d)
+           /\ Retains(d, index) /\ Retains(After, index) => EntryAt(d, index).term = EntryAt(After, index).term]_node
 
 \* Only a voter becomes leader, or a former voter that does not know its removal to be committed.
 OnlyVotersLead ==

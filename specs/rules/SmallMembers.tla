@@ -127,6 +127,11 @@ Commit(n, k) == LET s == node[n] IN
      IN IsQuorumOf(s, {m \in Nodes : Acknowledges(node[m].durable)})
   /\ Become(n, [s EXCEPT !.commit = k])
 
+\* Commit does not need the match index, so the leader shows it only until its next step.
+Confirm(n, m) == LET s == node[n]  stored == node[m].durable IN
+  /\ s.role = "leader" /\ stored.term = s.term /\ LastTerm(stored) = s.term
+  /\ Observe("deliver", n, [s EXCEPT !.match[m] = Len(stored.entries)])
+
 Apply(n) == LET s == node[n] IN s.appliedIndex < s.commit /\ Become(n, [s EXCEPT !.appliedIndex = s.commit])
 
 Compact(n) == LET s == node[n] IN s.base < s.appliedIndex /\ Become(n, [s EXCEPT !.base = s.appliedIndex])
@@ -145,6 +150,7 @@ Next ==
        \/ \E m \in Targets : ProposeChange(n, m)
        \/ \E k \in 1..MaxIndex : Commit(n, k)
        \/ \E peer \in Nodes \ {n} : Vote(peer, n) \/ Replicate(peer, n)
+       \/ \E peer \in Delaying \ {n} : Confirm(n, peer)
   \/ \E n \in Nodes : Apply(n)
   \/ \E n \in Delaying : Flush(n)
   \/ \E n \in Compacting : Compact(n)

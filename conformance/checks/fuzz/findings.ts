@@ -42,7 +42,7 @@ const mayBeConstant = new Set(
 );
 const configurationFields = ['voters', 'learners', 'witnesses'];
 /** Correct libraries differ on these rules of `raft`, so a view opts in to them by their fields. */
-const internalRules = ['NextAboveMatch', 'MatchGrows'];
+const internalRules = ['NextAboveMatch', 'MatchGrows', 'MatchIsStored'];
 const internalFields = ['next', 'match'];
 const networkFaults = ['overtake', 'drop', 'duplicate', 'reconnect', 'partition'];
 /** A node is silent by more than chance if its peers would have answered so many of its reads. */

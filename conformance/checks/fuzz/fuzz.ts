@@ -32,6 +32,9 @@ export interface FuzzOptions extends SearchOptions {
   readonly schedules?: readonly SavedSchedule[] | undefined;
 }
 
+/** Begins the report of progress that precedes shrinking, which can take longer than the search. */
+export const failureNotice = 'found a failure of ';
+
 const builtInJudges = ['linearizability', 'progress', 'crash', 'hang'];
 
 /** The report is concluded without a project's policy, so its claims and gaps are raw findings. */
@@ -58,6 +61,8 @@ export async function fuzz(given: Nodes, options: FuzzOptions): Promise<FuzzRepo
     const failed = probe.isOver
       ? probe
       : await (schedules ? search.replayAll(schedules) : search.explore());
+    if (failed !== undefined)
+      options.onProgress?.(`${failureNotice}${failed.finding!.name}; shrinking its schedule`);
     failure = failed && (await describeFailure(setup, failed, signal));
   } catch (error) {
     if (!(error instanceof ModelUndecided && signal.aborted)) throw error;

@@ -270,12 +270,14 @@ class Healing {
 
   /** How the adapter of a correct cluster can cause the failure. */
   private get advice(): string | undefined {
+    if (this.service.awaitsOnlyOpenCalls)
+      return 'A call of the library never returned. Count in `openCalls` only the calls that must.';
     if (this.service.awaitsOnlySilentReaders)
       return 'If such a node is not meant to serve reads, its handler must return false or call `reply.fail`.';
     if (this.run.setup.network.down.length > 0)
       return 'If the cluster does not promise to survive this, set `tolerates` to the number of nodes that may be down. If some nodes do not vote, show `voters` in the views.';
     return this.suspicion.leader !== undefined && !this.description.needsElections
-      ? 'No election starts at a node that hears its leader. If the cluster relies on one, set `needsElections`.'
+      ? 'This is usually a real bug: the leader stays, because no election starts at a node that hears it. Set `needsElections` only if the cluster is designed to wait for one.'
       : undefined;
   }
 

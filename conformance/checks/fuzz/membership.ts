@@ -59,11 +59,15 @@ export const termOf = ({ term, token, promised, ballot }: View): unknown[] =>
 
 export const compareTerms = (a: View, b: View): number => compareLists(termOf(a), termOf(b));
 
+const lastIndexOf = ({ base, log }: View): number => sizeOf(base) + sizeOf(log);
+
+export const needsSnapshot = (follower: View, leader: View): boolean =>
+  lastIndexOf(follower) < sizeOf(leader['base']);
+
 /** Orders Raft logs as an election does. The term of a snapshot is unknown, so then only lengths count. */
 export function compareLogs(a: View, b: View): number {
   const terms = [a, b].map(({ log }) => (Object([log].flat().at(-1)) as View)['term']);
   const byTerm = terms.includes(undefined) ? 0 : sizeOf(terms[0]) - sizeOf(terms[1]);
-  const lastIndexOf = ({ base, log }: View): number => sizeOf(base) + sizeOf(log);
   return byTerm || lastIndexOf(a) - lastIndexOf(b);
 }
 

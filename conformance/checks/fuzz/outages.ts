@@ -2,6 +2,7 @@
 import type { Random } from '../../base/runtime/random.ts';
 import type { ClusterRun } from './clusterRun.ts';
 import { configurationOf, currentConfiguration, leaderAmong, showsTerm } from './membership.ts';
+import { compareLogs, compareTerms, isVoter } from './membership.ts';
 import type { Configuration } from './membership.ts';
 import type { EventChoice } from './network.ts';
 import type { Description } from './protocol.ts';
@@ -9,6 +10,8 @@ import type { View } from './rules.ts';
 
 /** After each node, an outage ends with one chance in so many. */
 const smallerOutageOdds = 4;
+/** An awkward outage is the worst of so many. */
+const awkwardDraws = 6;
 
 /** Whether the cluster is built to replace a failed node. A primary with passive backups is not. */
 export function hasFailover({ timeouts, write }: Description, view: View): boolean {
@@ -61,4 +64,32 @@ export function chooseOutage(run: ClusterRun, random: Random): EventChoice | und
     if (down.length === tolerates || random.below(smallerOutageOdds) === 0) break;
   }
   return setup.network.outage(nodes.filter((node) => down.includes(node)));
+}
+
+/** Whether one of these voters has a higher term than another, which has the later log. */
+export function hasOpposedVoters(
+  nodes: readonly string[],
+  views: ReadonlyMap<string, View>,
+): boolean {
+  const configuration = currentConfiguration(views);
+  const voters = nodes
+    .filter((node) => isVoter(node, configuration))
+    .map((node) => views.get(node)!);
+  return voters.some((a) => voters.some((b) => compareTerms(a, b) > 0 && compareLogs(a, b) < 0));
+}
+
+/** Prefers an outage after which the voters need each other, but cannot simply elect the furthest. */
+export function chooseAwkwardOutage(run: ClusterRun, random: Random): EventChoice | undefined {
+  const { nodes } = run.setup.nodes.description;
+  const outages = Array.from({ length: awkwardDraws }, () => chooseOutage(run, random));
+  const isAwkward = (outage: EventChoice | undefined): boolean => {
+    if (outage?.event.type !== 'outage') return false;
+    const down = outage.event.nodes;
+    const up = nodes.filter((node) => !down.includes(node));
+    const configuration = currentConfiguration(run.views);
+    const isNeeded = (node: string): boolean =>
+      !hasQuorum(configuration, (each) => each !== node && up.includes(each));
+    return hasOpposedVoters(up.filter(isNeeded), run.views);
+  };
+  return outages.find(isAwkward) ?? (random.below(2) === 0 ? outages[0] : undefined);
 }

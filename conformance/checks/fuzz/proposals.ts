@@ -33,7 +33,7 @@ export class Proposals implements Interjection {
   }
 
   async after({ event }: EventChoice): Promise<void> {
-    const { random, run, leaders } = this;
+    const { run, leaders } = this;
     this.leaders = this.currentLeaders();
     const elected = this.leaders.find((node) => !leaders.includes(node));
     if (elected !== undefined) this.planAt(elected);
@@ -41,8 +41,12 @@ export class Proposals implements Interjection {
     while (this.due !== undefined && this.due.step <= run.decisions.length) {
       const { node } = this.due;
       this.due = undefined;
-      await this.propose(node, random.pick(run.setup.nodes.description.changes));
+      await this.proposeAt(node);
     }
+  }
+
+  async proposeAt(node: string): Promise<void> {
+    await this.propose(node, this.random.pick(this.run.setup.nodes.description.changes));
   }
 
   private currentLeaders(): string[] {

@@ -1,4 +1,4 @@
-/** Chooses the runs of a cluster: random schedules, variations of earlier ones, long delays and crashes. */
+/** Chooses the runs of a cluster: random schedules, variations of earlier ones, long delays, crashes and aimed faults. */
 import type { Shard } from '../replay/shards/shard.ts';
 import type { SavedSchedule } from '../../report/schemas/schedule.ts';
 import { Random } from '../../base/runtime/random.ts';
@@ -9,10 +9,12 @@ import { ClusterRun, type CallCounts, type Interjection, type RunSetup } from '.
 import { Crashes } from './crashes.ts';
 import { Pauses, Stalls } from './delays.ts';
 import { abstractState, Guidance } from './guidance.ts';
-import { chooseOutage, promisesToSurvive } from './outages.ts';
+import { chooseAwkwardOutage, chooseOutage, promisesToSurvive } from './outages.ts';
 import { Probes } from './probes.ts';
 import { Proposals } from './proposals.ts';
+import { Reigns } from './reigns.ts';
 import { differenceBetween, finishRun, replaySchedule } from './runSchedule.ts';
+import { Traffic } from './traffic.ts';
 
 export interface SearchOptions {
   readonly seed?: number | undefined;
@@ -60,15 +62,21 @@ const depthDefault = 300;
 const depthFractions = [0.2, 0.5, 1];
 const guidedShare = 0.7;
 const guidedDepthFraction = 0.15;
-/** The share of all events that goes to runs with long delays. */
+/** The share of all events that goes to aimed faults, if more than three nodes elect leaders. */
+const aimedShare = 0.75;
+/** Such a run spans several elections, and may therefore be so many times as deep. */
+const aimedDepthFactor = 2;
+/** One in so many of them has well-timed crashes. */
+const aimedCrashOdds = 8;
+/** The shares below are those of the other events. This one goes to runs with long delays. */
 const delayedShare = 0.25;
 /** These runs have no slow links, so that the other nodes get far enough during a delay. */
 const delayedSpeeds = [1, 4];
-/** The share of all events that goes to runs with well-timed crashes, if nodes restart. */
+/** The share that goes to runs with well-timed crashes, if nodes restart. */
 const crashShare = 0.1;
 /** If views show what is durable, one in so many of the other runs has such crashes too. */
 const durableCrashOdds = 3;
-/** The share of all events that goes to the healing of runs that end with an outage. */
+/** The share that goes to the healing of runs that end with an outage. */
 const outageShare = 0.25;
 /** The share of a time budget that the probes may add to it. */
 const probeTimeShare = 0.1;
@@ -106,6 +114,11 @@ export class Search {
   private crashEvents = 0;
   private readonly outageRandom: Random;
   private outageEvents = 0;
+  private readonly aimedRandom: Random;
+  private aimedEvents = 0;
+  private readonly occasionalTimers = new Set<string>();
+  private readonly compactions = new Set<string>();
+  private hasShownLeader = false;
 
   constructor(
     private setup: RunSetup,
@@ -115,6 +128,7 @@ export class Search {
     this.delayedRandom = new Random(options.seed ?? 1, -1 - (options.shard?.index ?? 0));
     this.crashRandom = new Random(~(options.seed ?? 1), options.shard?.index ?? 0);
     this.outageRandom = new Random(~(options.seed ?? 1), -1 - (options.shard?.index ?? 0));
+    this.aimedRandom = new Random((options.seed ?? 1) ^ (2 ** 30), options.shard?.index ?? 0);
     if (!setup.nodes.description.repeatable)
       this.noteNondeterminism('the cluster declares that its runs do not repeat');
     this.guidance = new Guidance(this.random);
@@ -213,26 +227,55 @@ export class Search {
   }
 
   private nextRun(): Promise<ClusterRun> {
-    const { events } = this.totals;
+    const { nodes, timeouts, restarts } = this.setup.nodes.description;
+    const canAim = nodes.length > 3 && timeouts.length > 0 && this.hasShownLeader;
+    if (canAim && this.aimedEvents < aimedShare * this.totals.events) return this.aimedRun();
+    const events = this.totals.events - this.aimedEvents;
     if (this.delayedEvents < delayedShare * events) return this.delayedRun();
-    const { restarts } = this.setup.nodes.description;
     return restarts && this.crashEvents < crashShare * events ? this.crashRun() : this.randomRun();
   }
 
   /** An outage is the last event of the schedule, so it is saved and shrunk like any other. */
   private async finish(run: ClusterRun): Promise<void> {
-    const { nodes, waivers } = this.setup;
     const { length } = run.decisions;
     const isDue =
-      !run.isOver &&
-      !waivers.has('progress') &&
-      this.outageEvents <= outageShare * this.totals.events &&
-      promisesToSurvive(nodes.description, run.views.values().next().value!);
+      this.allowsOutage(run) &&
+      this.outageEvents <= outageShare * (this.totals.events - this.aimedEvents);
     const outage = isDue ? chooseOutage(run, this.outageRandom) : undefined;
     if (outage !== undefined) await run.takeIfPossible(outage);
     await finishRun(run);
     if (outage !== undefined) this.outageEvents += run.decisions.length - length;
     this.count(run);
+  }
+
+  private allowsOutage(run: ClusterRun): boolean {
+    const { nodes, waivers } = this.setup;
+    return (
+      !run.isOver &&
+      !waivers.has('progress') &&
+      promisesToSurvive(nodes.description, run.views.values().next().value!)
+    );
+  }
+
+  private async aimedRun(): Promise<ClusterRun> {
+    const { aimedRandom: random } = this;
+    const { depth = depthDefault } = this.options;
+    const { changes, restarts } = this.setup.nodes.description;
+    const run = new ClusterRun(this.setup, random.below(2 ** 31));
+    await run.start();
+    const proposals = changes.length > 0 ? new Proposals(random, run) : undefined;
+    const crashes = restarts && random.below(aimedCrashOdds) === 0 && new Crashes(random, run);
+    const interjections = [...(crashes ? [crashes] : []), ...(proposals ? [proposals] : [])];
+    const eventsMax = aimedDepthFactor * depth;
+    const traffic = new Traffic(random, run, interjections, this.occasionalTimers, eventsMax);
+    const propose = async (node: string): Promise<void> => proposals?.proposeAt(node);
+    if (!run.isOver) await new Reigns(random, run, traffic, propose, this.compactions).play();
+    const outage = this.allowsOutage(run) ? chooseAwkwardOutage(run, random) : undefined;
+    if (outage !== undefined) await run.takeIfPossible(outage);
+    await finishRun(run);
+    this.count(run);
+    this.aimedEvents += Math.max(1, run.decisions.length);
+    return run;
   }
 
   private async crashRun(): Promise<ClusterRun> {
@@ -291,6 +334,7 @@ export class Search {
     const { totals } = this;
     const { choiceById } = this.setup.network;
     totals.runs += 1;
+    this.hasShownLeader ||= run.hasShownLeader;
     // An empty run must also use up the budget.
     totals.events += Math.max(1, decisions.length);
     if (isProgressJudged) totals.healedRuns += 1;

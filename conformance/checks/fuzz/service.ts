@@ -163,12 +163,19 @@ export class Service {
       return 'have no leader';
     if (change !== undefined)
       return `have carried out none of ${change.accepted} changes of membership`;
-    return this.convergenceProblem ?? this.membershipProblem ?? this.readProblem;
+    return (
+      this.convergenceProblem ?? this.membershipProblem ?? this.readProblem ?? this.callProblem
+    );
   }
 
   get awaitsOnlySilentReaders(): boolean {
     const { problem } = this;
     return problem !== undefined && problem === this.readProblem && this.isReadServed;
+  }
+
+  get awaitsOnlyOpenCalls(): boolean {
+    const { problem } = this;
+    return problem !== undefined && problem === this.callProblem;
   }
 
   /** The replicas that differ in a field from the one that has got furthest. */
@@ -226,6 +233,14 @@ export class Service {
     return behind.length > 0
       ? `do not agree on their configuration (behind: ${behind.join(', ')})`
       : undefined;
+  }
+
+  /** A view with `openCalls` promises that every call of the library returns, if only with an error. */
+  private get callProblem(): string | undefined {
+    const waiting = this.replicas.filter(
+      (node) => Number(this.run.views.get(node)!['openCalls']) > 0,
+    );
+    return waiting.length > 0 ? `have open calls at ${waiting.join(', ')}` : undefined;
   }
 
   private get reads(): ClientOperation[] {

@@ -2,7 +2,8 @@
 import type { FuzzFailure } from '../../report/schemas/fuzzReport.ts';
 import type { ScheduleReport } from '../../report/schemas/schedule.ts';
 import type { Operation } from '../../project/binding/operation.ts';
-import { shortenFront } from '../../base/text/shorten.ts';
+import { isObject } from '../../base/collections/isObject.ts';
+import { shorten } from '../../base/text/shorten.ts';
 import type { ClusterEvent, Envelope, Network } from './network.ts';
 import type { NodeRequest, Nodes, Reply } from './protocol.ts';
 import type { View } from './rules.ts';
@@ -18,6 +19,25 @@ interface RunState {
 }
 
 const changeLengthMax = 160;
+const wholeValueLengthMax = 60;
+
+/** A long value omits what has not changed: the first entries of a list, or the fields of an object. */
+export function changeText(value: unknown, before: unknown): string {
+  const text = JSON.stringify(value);
+  if (text.length <= wholeValueLengthMax) return text;
+  const differs = (a: unknown, b: unknown): boolean => JSON.stringify(a) !== JSON.stringify(b);
+  if (Array.isArray(value) && Array.isArray(before)) {
+    const first = value.findIndex((entry, i) => differs(entry, before[i]));
+    if (first < 0) return `[… the first ${value.length} of ${before.length}]`;
+    const rest = shorten(JSON.stringify(value.slice(first)), changeLengthMax);
+    return first === 0 ? rest : `[… ${first} unchanged, ${rest.slice(1)}`;
+  }
+  if (!isObject(value) || !isObject(before)) return shorten(text, changeLengthMax);
+  const fields = Object.keys({ ...before, ...value })
+    .filter((field) => differs(value[field], before[field]))
+    .map((field) => `${JSON.stringify(field)}:${changeText(value[field] ?? null, before[field])}`);
+  return shorten(`{…, ${fields.join()}}`, changeLengthMax);
+}
 
 /** A library may describe a message in several lines, which would break the lanes. */
 const oneLine = (text: string): string => text.replace(/\s*\n\s*/g, ' ');
@@ -86,9 +106,7 @@ export class Timeline {
     const before = this.run.views.get(request.node) ?? {};
     const changes = Object.entries(view!)
       .filter(([field, value]) => JSON.stringify(value) !== JSON.stringify(before[field]))
-      .map(
-        ([field, value]) => `${field} = ${shortenFront(JSON.stringify(value), changeLengthMax)}`,
-      );
+      .map(([field, value]) => `${field} = ${changeText(value, before[field])}`);
     const answered = (answers ?? []).map(({ id, ok, result }) => {
       const { op, value } = this.run.history[id]!;
       if (op === 'write') return `write ${String(value)} ${ok ? 'is acknowledged' : 'fails'}`;

@@ -7,6 +7,7 @@ import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { codeClosure } from '../../base/userCode/codeClosure.ts';
 import { loadModule } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { failureNotice } from './fuzz.ts';
 import { cell, type FuzzJob } from './fuzzInThread.ts';
 import { fuzzNodes } from './fuzzNodes.ts';
 import { isCluster, LocalNodes, type AnyCluster } from './localNodes.ts';
@@ -20,7 +21,8 @@ export const run = createJobHandler<FuzzJob, FuzzReport, string>(
     const nodes = watched(new LocalNodes(await loadCluster(job.path)), job);
     let reportedMs = -Infinity;
     const onProgress = (text: string): void => {
-      if (performance.now() - reportedMs < progressIntervalMs) return;
+      const isDue = performance.now() - reportedMs >= progressIntervalMs;
+      if (!isDue && !text.startsWith(failureNotice)) return;
       reportedMs = performance.now();
       report(text);
     };

@@ -1,6 +1,6 @@
 /** Formats the report of `bisim fuzz` for the terminal. */
 import { shorten } from '../../base/text/shorten.ts';
-import { formatInteger, formatSeconds } from './columns.ts';
+import { counted, formatInteger, formatSeconds } from './columns.ts';
 import { conclusionText } from './conclusionText.ts';
 import { falseConjunctLines } from './conjunctText.ts';
 import { entryTables, type EntryTable } from '../views/entryTables.ts';
@@ -8,6 +8,8 @@ import { scheduleLines } from './scheduleText.ts';
 import type { FuzzFailure, FuzzReport } from '../schemas/fuzzReport.ts';
 
 const viewLengthMax = 600;
+/** One event may change many fields, and the decisive one may come last. */
+const changesLengthMax = 400;
 
 /** After the network heals, most events are heartbeats that change nothing. */
 function eventLines({ schedule }: FuzzFailure): string[] {
@@ -17,7 +19,7 @@ function eventLines({ schedule }: FuzzFailure): string[] {
   );
   const idleCount = schedule.events.length - events.length;
   return [
-    ...scheduleLines({ ...schedule, events }),
+    ...scheduleLines({ ...schedule, events }, changesLengthMax),
     ...(idleCount === 0
       ? []
       : [
@@ -28,16 +30,19 @@ function eventLines({ schedule }: FuzzFailure): string[] {
 
 function failureText(failure: FuzzFailure): string {
   const { kind, summary, details, views, events, foundEvents, notes, falseConjunct } = failure;
+  const healing = kind === 'progress' || kind === 'history' ? ', then the healed network' : '';
+  const explanation = details === undefined ? [] : [details];
   return [
     `${kind}: ${summary}`,
+    ...(kind === 'progress' ? explanation : []),
     ...(falseConjunct ? falseConjunctLines(falseConjunct) : []),
-    `schedule (${events} events, shrunk from ${foundEvents}), with a lane per node:`,
+    `schedule (${counted(events, 'event')}, shrunk from ${foundEvents})${healing}, with a lane per node:`,
     ...eventLines(failure),
     'last views:',
     ...Object.entries(views).map(([node, view]) => `  ${node}: ${shorten(view, viewLengthMax)}`),
     ...entryTables(failure).flatMap(entryTableLines),
     ...inFlightLines(failure),
-    ...(details === undefined ? [] : [details]),
+    ...(kind === 'progress' ? [] : explanation),
     ...notes,
   ].join('\n');
 }

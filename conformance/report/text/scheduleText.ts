@@ -13,7 +13,10 @@ const eventsShownMax = 120;
 const marks: Readonly<Record<string, string>> = { begin: '┌', return: '└', fault: '✗', crash: '✗' };
 
 /** Draws the lanes side by side, like branches in `git log --graph`. A free column is reused. */
-export function scheduleLines({ lanes, events }: ScheduleReport): string[] {
+export function scheduleLines(
+  { lanes, events }: ScheduleReport,
+  resultLength = resultLengthMax,
+): string[] {
   const { spans } = scheduleLayout(events);
   const rows = events.map((event, i) => {
     const cells = Array<string>(columnCount(spans)).fill(' ');
@@ -26,7 +29,7 @@ export function scheduleLines({ lanes, events }: ScheduleReport): string[] {
   });
   const lines = events.map((event, i) => {
     const number = event.step === events[i - 1]?.step ? '' : `${event.step}.`;
-    const text = eventText(event, lanes[event.lane]!.label);
+    const text = eventText(event, lanes[event.lane]!.label, resultLength);
     return `  ${number.padStart(3)} ${rows[i]!}  ${text}`;
   });
   if (lines.length <= eventsShownMax) return lines;
@@ -34,10 +37,14 @@ export function scheduleLines({ lanes, events }: ScheduleReport): string[] {
   return lines.toSpliced(eventsShownMax / 2, lines.length - eventsShownMax, omitted);
 }
 
-function eventText({ kind, text, result, source, shared }: ScheduleEvent, label: string): string {
+function eventText(
+  { kind, text, result, source, shared }: ScheduleEvent,
+  label: string,
+  resultLength: number,
+): string {
   if (shared === true) return text;
   if (kind === 'begin') return `${label} ${text}`;
-  const outcome = result === undefined ? '' : ` -> ${shorten(result, resultLengthMax)}`;
+  const outcome = result === undefined ? '' : ` -> ${shorten(result, resultLength)}`;
   return `${label}: ${shorten(text, textLengthMax)}${outcome}${source === undefined ? '' : `  (${source})`}`;
 }
 

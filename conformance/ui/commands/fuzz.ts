@@ -14,6 +14,7 @@ import {
   withDefault,
   type FlagsOf,
 } from './options.ts';
+import { tuneForSearch } from './v8Tuning.ts';
 
 const flags = {
   exec: text('Command that starts an adapter in any language, run without a shell'),
@@ -65,6 +66,7 @@ export const fuzzCommand = defineCommand({
   flags,
   load: async () => {
     const { runFuzz } = await import('./runFuzz.ts');
+    tuneForSearch();
     return (flagValues, context, file) => runFuzz(file, flagValues, context);
   },
 });

@@ -1,4 +1,5 @@
 /** Implements `bisim fuzz`: converts the flags to options, and the report to an outcome. */
+import { failureNotice } from '../../checks/fuzz/fuzz.ts';
 import { fuzzSource, type ClusterSource } from '../../checks/fuzz/fuzzCluster.ts';
 import { fuzzOutcome } from '../../report/outcomes/fuzzOutcome.ts';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
@@ -26,7 +27,8 @@ export async function runFuzz(
     waivers: Object.fromEntries(waive.map((name) => [name, ''])),
     budgetMs: budget && budget * 1000,
     timeoutMs: timeout && timeout * 1000,
-    onProgress: (text) => progress.detail('fuzz', text),
+    onProgress: (text) =>
+      text.startsWith(failureNotice) ? progress.note(text) : progress.detail('fuzz', text),
   }).finally(() => progress.end());
   return fuzzOutcome(report, signal.aborted);
 }

@@ -30,8 +30,8 @@ var names = []string{"a", "b", "c", "d", "e"}
 
 // Options are chosen for each run.
 type Options struct {
-	firstVoters, votersMin, batchSize        int
-	hasPreVote, hasPipelines, snapshotsOften bool
+	firstVoters, votersMin, batchSize                    int
+	hasPreVote, hasPipelines, snapshotsOften, hasLearner bool
 }
 
 func optionsOf(seed int64) Options {
@@ -39,13 +39,23 @@ func optionsOf(seed int64) Options {
 	pick := func(choices ...int) int { return choices[random.IntN(len(choices))] }
 	oneIn := func(n int) bool { return random.IntN(n) == 0 }
 	return Options{
-		firstVoters: pick(3, 3, 3, 4), votersMin: pick(1, 2, 3, 3), batchSize: pick(1, 2, 8),
-		hasPreVote: oneIn(2), hasPipelines: oneIn(3), snapshotsOften: oneIn(2),
+		firstVoters: pick(3, 3, 3, 4, 5), votersMin: pick(1, 2, 3, 3), batchSize: pick(1, 2, 8),
+		hasPreVote: oneIn(2), hasPipelines: oneIn(3), snapshotsOften: oneIn(2), hasLearner: oneIn(3),
 	}
 }
 
+// Logs is the library's store for tests, whose last index would underflow if it compacted an empty log.
+type Logs struct{ *raft.InmemStore }
+
+func (l Logs) DeleteRange(first, last uint64) error {
+	if first == 0 {
+		return nil
+	}
+	return l.InmemStore.DeleteRange(first, last)
+}
+
 type Disk struct {
-	logs      *raft.InmemStore
+	logs      Logs
 	snapshots *raft.InmemSnapshotStore
 	lastID    int
 }
@@ -61,6 +71,8 @@ type Node struct {
 	acceptsWrites bool
 	// The last terms in which this node passed a barrier, and began to transfer its leadership.
 	barrierTerm, transferTerm uint64
+	// openCalls counts the futures that have not returned. Each must, unless the library is shut down.
+	openCalls *int
 }
 
 func check(err error) {
@@ -76,7 +88,7 @@ func must[T any](value T, err error) T {
 
 func start(context Context[Message]) *Node {
 	if context.Disk["raft"] == nil {
-		context.Disk["raft"] = &Disk{logs: raft.NewInmemStore(), snapshots: raft.NewInmemSnapshotStore()}
+		context.Disk["raft"] = &Disk{logs: Logs{raft.NewInmemStore()}, snapshots: raft.NewInmemSnapshotStore()}
 	}
 	n := &Node{Context: context, Options: optionsOf(context.Seed), disk: context.Disk["raft"].(*Disk)}
 	n.open()
@@ -89,7 +101,7 @@ func (n *Node) open() {
 	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = electionTimeout, electionTimeout, electionTimeout
 	config.CommitTimeout, config.MaxAppendEntries, config.PreVoteDisabled = tick, n.batchSize, !n.hasPreVote
 	config.ShutdownOnRemove, config.TrailingLogs = false, 1<<30
-	n.applied, n.acceptsWrites = []int{}, false
+	n.applied, n.acceptsWrites, n.openCalls = []int{}, false, new(int)
 	n.transport = &Transport{
 		name: n.Name, send: n.Send, hasPipelines: n.hasPipelines, lastID: &n.disk.lastID,
 		requests: make(chan raft.RPC, 64), closed: make(chan struct{}), waiting: map[int]chan raft.RPCResponse{},
@@ -100,6 +112,10 @@ func (n *Node) open() {
 		for _, name := range voters {
 			first.Servers = append(first.Servers, raft.Server{ID: raft.ServerID(name), Address: raft.ServerAddress(name)})
 		}
+		if n.hasLearner && len(voters) < len(names) {
+			name := names[len(voters)]
+			first.Servers = append(first.Servers, raft.Server{Suffrage: raft.Nonvoter, ID: raft.ServerID(name), Address: raft.ServerAddress(name)})
+		}
 		check(raft.BootstrapCluster(config, logs, logs, snapshots, n.transport, first))
 	}
 	n.raft = must(raft.NewRaft(config, n, logs, logs, snapshots, n.transport))
@@ -108,6 +124,14 @@ func (n *Node) open() {
 func (n *Node) stop() {
 	n.raft.Shutdown()
 	close(n.transport.closed)
+}
+
+// await makes a call of the library, and waits for its future.
+func await[F raft.Future](n *Node, call func() F) error {
+	openCalls := n.openCalls
+	*openCalls++
+	defer func() { *openCalls-- }()
+	return call().Error()
 }
 
 // The state machine is the list of applied values.
@@ -144,6 +168,9 @@ func (n *Node) receive(from string, m Message) {
 	if m.Request == nil {
 		n.transport.complete(m.ID, m.RPCResponse)
 		return
+	}
+	if request, isAppend := m.Request.(*raft.AppendEntriesRequest); isAppend && *trailingLogs < 0 {
+		n.restorePrevious(request)
 	}
 	go func() {
 		if request, isSnapshot := m.Request.(*raft.InstallSnapshotRequest); isSnapshot && *trailingLogs < 0 {
@@ -188,7 +215,7 @@ func (n *Node) snapshot() bool {
 	config := n.raft.ReloadableConfig()
 	config.TrailingLogs = n.entriesToKeep()
 	check(n.raft.ReloadConfig(config))
-	go n.raft.Snapshot()
+	go await(n, n.raft.Snapshot)
 	return true
 }
 
@@ -197,7 +224,7 @@ func (n *Node) transfer() bool {
 		return false
 	}
 	n.transferTerm = n.raft.CurrentTerm()
-	go n.raft.LeadershipTransfer()
+	go await(n, n.raft.LeadershipTransfer)
 	return true
 }
 
@@ -214,7 +241,7 @@ func (n *Node) write(value int, reply Reply) bool {
 		synctest.Wait()
 	}
 	go func() {
-		err := n.raft.Apply([]byte(strconv.Itoa(value)), 0).Error()
+		err := await(n, func() raft.Future { return n.raft.Apply([]byte(strconv.Itoa(value)), 0) })
 		if err == nil {
 			reply.OK(nil)
 		} else if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrLeadershipTransferInProgress) {
@@ -224,20 +251,16 @@ func (n *Node) write(value int, reply Reply) bool {
 	return true
 }
 
-// read follows Consul: a barrier once in each term, and after that only a check of the leadership.
+// read follows Consul: a check of the leadership, and a barrier once in each term.
 func (n *Node) read(reply Reply) bool {
 	if !n.isLeader() {
 		return false
 	}
 	go func() {
 		term := n.raft.CurrentTerm()
-		var confirmed raft.Future
-		if n.barrierTerm == term && n.mayVerify() {
-			confirmed = n.raft.VerifyLeader()
-		} else {
-			confirmed = n.raft.Barrier(0)
-		}
-		if confirmed.Error() != nil {
+		needsBarrier := n.barrierTerm != term || !n.trustsVerify()
+		barrier := func() raft.Future { return n.raft.Barrier(0) }
+		if await(n, n.raft.VerifyLeader) != nil || needsBarrier && await(n, barrier) != nil {
 			reply.Fail()
 			return
 		}
@@ -257,13 +280,13 @@ func change(role string) func(n *Node, target, _ string) bool {
 		case !n.isLeader() || isVoter && len(voters) <= n.votersMin:
 			return false
 		case role == "voter" && !isVoter:
-			go n.raft.AddVoter(id, address, 0, 0)
+			go await(n, func() raft.Future { return n.raft.AddVoter(id, address, 0, 0) })
 		case role == "learner" && isVoter:
-			go n.raft.DemoteVoter(id, 0, 0)
+			go await(n, func() raft.Future { return n.raft.DemoteVoter(id, 0, 0) })
 		case role == "learner" && !isLearner:
-			go n.raft.AddNonvoter(id, address, 0, 0)
+			go await(n, func() raft.Future { return n.raft.AddNonvoter(id, address, 0, 0) })
 		case role == "none" && (isVoter || isLearner):
-			go n.raft.RemoveServer(id, 0, 0)
+			go await(n, func() raft.Future { return n.raft.RemoveServer(id, 0, 0) })
 		default:
 			return false
 		}
@@ -314,6 +337,7 @@ func (n *Node) view() any {
 		"term": term, "role": n.raft.State().String(), "vote": vote, "base": base, "log": entries,
 		// The library does not count a snapshot as committed until it next hears a commit index.
 		"commit": max(base, n.raft.CommitIndex()), "applied": n.applied, "voters": voters, "learners": learners,
+		"openCalls": *n.openCalls,
 		// GetConfiguration reports the index 0.
 		"configIndex": reflect.ValueOf(n.raft).Elem().FieldByName("configurations").FieldByName("latestIndex").Uint(),
 	}

@@ -46,11 +46,7 @@ func (n *Node) installSnapshot(m Message, request *raft.InstallSnapshotRequest) 
 	if response.Error != nil || !response.Response.(*raft.InstallSnapshotResponse).Success {
 		return response
 	}
-	if first := must(logs.FirstIndex()); first > 0 {
-		check(logs.DeleteRange(first, last))
-	}
-	// The library looks for an append's previous entry in the log, even if the snapshot ends with it.
-	check(logs.StoreLog(&raft.Log{Index: index, Term: request.LastLogTerm, Type: raft.LogNoop}))
+	check(logs.DeleteRange(must(logs.FirstIndex()), last))
 	if last >= index {
 		// The library remembers the last of the discarded entries until it is opened again.
 		n.stop()
@@ -59,14 +55,26 @@ func (n *Node) installSnapshot(m Message, request *raft.InstallSnapshotRequest) 
 	return response
 }
 
+// restorePrevious stores the last entry of an installed snapshot once an append begins with it. The
+// library looks for it in the log, unless it is the very last.
+func (n *Node) restorePrevious(request *raft.AppendEntriesRequest) {
+	logs := n.disk.logs
+	for _, snapshot := range must(n.disk.snapshots.List()) {
+		isMissing := logs.GetLog(snapshot.Index, &raft.Log{}) != nil
+		if isMissing && request.PrevLogEntry == snapshot.Index && must(logs.LastIndex()) == 0 && len(request.Entries) > 0 {
+			check(logs.StoreLog(&raft.Log{Index: snapshot.Index, Term: snapshot.Term, Type: raft.LogNoop}))
+		}
+	}
+}
+
 // mayTransfer allows one transfer per term. A second can block for ever, and with it all writes.
 func (n *Node) mayTransfer() bool {
 	return *anyTransfer || n.transferTerm != n.raft.CurrentTerm()
 }
 
-// mayVerify reports whether VerifyLeader is sound now. It counts the responses to requests that were
+// trustsVerify reports whether VerifyLeader is sound now. It counts the responses to requests that were
 // sent before the call, and those of servers without a vote.
-func (n *Node) mayVerify() bool {
+func (n *Node) trustsVerify() bool {
 	voters, learners := n.members()
 	return *anyVerify || len(n.transport.waiting) == 0 && len(learners) == 0 && slices.Contains(voters, n.Name)
 }

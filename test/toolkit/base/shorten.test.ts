@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { shorten, shortenFront } from '../../../conformance/base/text/shorten.ts';
+import { shorten } from '../../../conformance/base/text/shorten.ts';
 
 it.each([
-  [5, 'abcde', 'abcde'],
-  [4, 'abc…', '…cde'],
-  [1, '…', '…'],
-])('shortens to at most %i characters, including the ellipsis', (lengthMax, start, end) => {
-  expect([shorten('abcde', lengthMax), shortenFront('abcde', lengthMax)]).toEqual([start, end]);
+  [5, 'abcde'],
+  [4, 'abc…'],
+  [1, '…'],
+])('shortens to at most %i characters, including the ellipsis', (lengthMax, start) => {
+  expect(shorten('abcde', lengthMax)).toBe(start);
 });

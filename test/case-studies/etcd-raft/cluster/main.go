@@ -29,9 +29,9 @@ func idOf(name string) uint64 { return uint64(slices.Index(names, name) + 1) }
 
 // Options are chosen for each run.
 type Options struct {
-	firstVoters, votersMin, messageBytes, inFlightMax int
-	hasPreVote, checksQuorum, isAsync, leavesJoint    bool
-	compactsOften, doubtsSnapshots                    bool
+	firstVoters, votersMin, messageBytes, inFlightMax, uncommittedBytes int
+	hasPreVote, checksQuorum, isAsync, leavesJoint                      bool
+	compactsOften, doubtsSnapshots, hasLearner                          bool
 }
 
 func optionsOf(seed int64) Options {
@@ -40,9 +40,9 @@ func optionsOf(seed int64) Options {
 	oneIn := func(n int) bool { return random.IntN(n) == 0 }
 	// An entry has about 8 bytes, so a backlog usually takes several messages.
 	return Options{
-		firstVoters: pick(3, 3, 3, 4), votersMin: pick(1, 2, 3, 3), messageBytes: pick(1, 16, 256), inFlightMax: pick(1, 4, 4),
+		firstVoters: pick(3, 3, 3, 4, 5), votersMin: pick(1, 2, 3, 3), messageBytes: pick(1, 16, 256), inFlightMax: pick(1, 4, 4),
 		hasPreVote: oneIn(2), checksQuorum: oneIn(2), isAsync: oneIn(3), leavesJoint: oneIn(2),
-		compactsOften: oneIn(3), doubtsSnapshots: oneIn(2),
+		compactsOften: oneIn(3), doubtsSnapshots: oneIn(2), hasLearner: oneIn(3), uncommittedBytes: pick(3, 24, 24),
 	}
 }
 
@@ -74,13 +74,14 @@ func must[T any](value T, err error) T {
 func start(context Context[*pb.Message]) *Node {
 	n := &Node{Context: context, Options: optionsOf(context.Seed), writes: map[int]Reply{}, reads: map[string]Reply{}}
 	if n.Disk["raft"] == nil {
-		n.Disk["raft"] = newDisk(n.firstVoters)
+		n.Disk["raft"] = newDisk(n.Options)
 	}
 	n.disk = n.Disk["raft"].(*Disk)
+	n.disk.loseUnsynced()
 	n.State = stateOf(must(n.disk.Snapshot()))
 	n.raft = must(raft.NewRawNode(&raft.Config{
 		ID: idOf(n.Name), ElectionTick: electionTicks, HeartbeatTick: 1, Storage: Storage{n.disk, &n.State},
-		MaxSizePerMsg: uint64(n.messageBytes), MaxInflightMsgs: n.inFlightMax, MaxUncommittedEntriesSize: 24,
+		MaxSizePerMsg: uint64(n.messageBytes), MaxInflightMsgs: n.inFlightMax, MaxUncommittedEntriesSize: uint64(n.uncommittedBytes),
 		PreVote: n.hasPreVote, CheckQuorum: n.checksQuorum, AsyncStorageWrites: n.isAsync,
 		// Otherwise the application would have to stop a leader that is removed.
 		StepDownOnRemoval: true,
@@ -99,7 +100,7 @@ func (n *Node) settle() bool {
 	for n.raft.HasReady() {
 		ready := n.raft.Ready()
 		if !n.isAsync {
-			n.persist(ready.Snapshot, ready.HardState, ready.Entries)
+			n.persist(ready.Snapshot, ready.HardState, ready.Entries, ready.MustSync)
 		}
 		n.route(ready.Messages)
 		if !n.isAsync {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"math"
 	"strconv"
 
 	"go.etcd.io/raft/v3"
@@ -11,16 +12,45 @@ import (
 
 type Disk struct {
 	*raft.MemoryStorage
+	// A crash leaves only these and the snapshot, which is always synced.
+	syncedState   *pb.HardState
+	syncedEntries []*pb.Entry
 	// ReadIndex needs a context that is unique, even across restarts.
 	readCount int
 }
 
 // newDisk gives the first configuration to spare nodes too, because no entry contains it.
-func newDisk(voterCount int) *Disk {
+func newDisk(options Options) *Disk {
 	disk := &Disk{MemoryStorage: raft.NewMemoryStorage()}
-	first := State{Applied: []int{}, members: &pb.ConfState{Voters: []uint64{1, 2, 3, 4}[:voterCount]}}
+	ids, count := []uint64{1, 2, 3, 4, 5}, options.firstVoters
+	first := State{Applied: []int{}, members: &pb.ConfState{Voters: ids[:count]}}
+	if options.hasLearner && count < len(ids) {
+		first.members.Learners = ids[count : count+1]
+	}
 	check(disk.ApplySnapshot(first.snapshot(0)))
 	return disk
+}
+
+func (d *Disk) entries() []*pb.Entry {
+	if first, last := must(d.FirstIndex()), must(d.LastIndex()); first <= last {
+		return must(d.Entries(first, last+1, math.MaxUint64))
+	}
+	return nil
+}
+
+func (d *Disk) sync() {
+	d.syncedState, _, _ = d.InitialState()
+	d.syncedEntries = d.entries()
+}
+
+func (d *Disk) loseUnsynced() {
+	snapshot := must(d.Snapshot())
+	d.MemoryStorage = raft.NewMemoryStorage()
+	check(d.ApplySnapshot(snapshot))
+	check(d.Append(d.syncedEntries))
+	if d.syncedState != nil {
+		check(d.SetHardState(d.syncedState))
+	}
 }
 
 // State is the state machine. Its exported fields are the data of a snapshot.
@@ -53,7 +83,7 @@ func (s Storage) Snapshot() (*pb.Snapshot, error) {
 	return s.state.snapshot(must(s.Term(s.state.index))), nil
 }
 
-func (n *Node) persist(snapshot *pb.Snapshot, hardState *pb.HardState, entries []*pb.Entry) {
+func (n *Node) persist(snapshot *pb.Snapshot, hardState *pb.HardState, entries []*pb.Entry, mustSync bool) {
 	if !raft.IsEmptySnap(snapshot) {
 		check(n.disk.ApplySnapshot(snapshot))
 		n.State = stateOf(snapshot)
@@ -62,6 +92,9 @@ func (n *Node) persist(snapshot *pb.Snapshot, hardState *pb.HardState, entries [
 		check(n.disk.SetHardState(hardState))
 	}
 	check(n.disk.Append(entries))
+	if mustSync || !raft.IsEmptySnap(snapshot) {
+		n.disk.sync()
+	}
 }
 
 // valueOf returns 0 for a change of membership, and for the empty entry of a new leader.
@@ -94,7 +127,9 @@ func (n *Node) flushOldest() bool {
 	}
 	m := n.toAppend[0]
 	n.toAppend = n.toAppend[1:]
-	n.persist(m.GetSnapshot(), &pb.HardState{Term: m.Term, Vote: m.Vote, Commit: m.Commit}, m.GetEntries())
+	// Only a write that has responses needs to be durable.
+	hardState := &pb.HardState{Term: m.Term, Vote: m.Vote, Commit: m.Commit}
+	n.persist(m.GetSnapshot(), hardState, m.GetEntries(), len(m.GetResponses()) > 0)
 	n.route(m.GetResponses())
 	n.settle()
 	return true
@@ -127,5 +162,6 @@ func (n *Node) compact() bool {
 	}
 	must(n.disk.CreateSnapshot(n.index, n.members, must(json.Marshal(n.State))))
 	check(n.disk.Compact(n.index))
+	n.disk.sync()
 	return true
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"maps"
-	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -48,11 +47,8 @@ func unstable[T any](node *raft.RawNode, field string) T {
 
 func (n *Node) view() any {
 	status := n.raft.Status()
-	storedState, _, _ := n.disk.InitialState()
-	storedBase, stored := must(n.disk.FirstIndex())-1, []Entry{}
-	if last := must(n.disk.LastIndex()); last > storedBase {
-		stored = entriesOf(must(n.disk.Entries(storedBase+1, last+1, math.MaxUint64)))
-	}
+	storedBase, stored := must(n.disk.FirstIndex())-1, entriesOf(n.disk.entries())
+	syncedState, synced := n.disk.syncedState, entriesOf(n.disk.syncedEntries)
 	base, entries, configIndex := storedBase, stored, n.ConfigIndex
 	if n.isAsync {
 		entries = entriesOf(unstable[[]*pb.Entry](n.raft, "entries"))
@@ -62,9 +58,9 @@ func (n *Node) view() any {
 			entries = append(slices.Clone(stored[:unstable[uint64](n.raft, "offset")-1-base]), entries...)
 		}
 	}
-	durable := map[string]any{"term": storedState.GetTerm(), "vote": nameOf(storedState.GetVote())}
-	if base != storedBase || !slices.Equal(entries, stored) {
-		durable["base"], durable["log"] = storedBase, stored
+	durable := map[string]any{"term": syncedState.GetTerm(), "vote": nameOf(syncedState.GetVote())}
+	if base != storedBase || !slices.Equal(entries, synced) {
+		durable["base"], durable["log"] = storedBase, synced
 	}
 	next, match := map[string]uint64{}, map[string]uint64{}
 	for id, progress := range status.Progress {

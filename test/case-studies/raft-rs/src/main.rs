@@ -40,7 +40,8 @@ struct Disk {
 /// A Ready that has been written, with the messages that must wait until it is flushed.
 struct Unflushed {
     number: u64,
-    log: Log,
+    /// None if the library does not ask for an fsync, so that a crash loses the write.
+    log: Option<Log>,
     messages: Vec<Message>,
 }
 
@@ -81,11 +82,15 @@ impl Node for Server {
 
     fn start(context: &mut Context) -> Self {
         let mut choices = Choices(context.seed);
-        let (first_voters, log) = (choices.pick(&[3, 3, 3, 4]), &mut context.disk.log);
+        let (first_voters, log) = (choices.pick(&[3, 3, 3, 4, 5]), &mut context.disk.log);
+        let has_learner = choices.pick(&[false, false, true]) && first_voters < 5;
         // Spare nodes get the first configuration too, because no entry contains it.
         if log.snapshot.index == 0 {
             log.snapshot.members.voters = (1..=first_voters).collect();
+            log.snapshot.members.learners = Vec::from_iter(has_learner.then_some(first_voters + 1));
         }
+        // An entry has about 14 bytes, so a backlog usually takes several messages.
+        let message_bytes = choices.pick(&[1, 30, 64]);
         let config = Config {
             id: context.index as u64 + 1,
             applied: log.snapshot.index,
@@ -93,10 +98,9 @@ impl Node for Server {
             election_tick: ELECTION_TICKS,
             // This leaves no room for the random part of the timeout.
             max_election_tick: ELECTION_TICKS + 1,
-            // An entry has about 14 bytes, so a backlog usually takes several messages.
-            max_size_per_msg: choices.pick(&[1, 30, 64]),
+            max_size_per_msg: message_bytes,
             max_inflight_msgs: choices.pick(&[1, 4, 4]),
-            max_uncommitted_size: 64,
+            max_uncommitted_size: choices.pick(&[message_bytes.max(16), 64]),
             pre_vote: choices.pick(&[false, true]),
             check_quorum: choices.pick(&[false, true]),
             skip_bcast_commit: choices.pick(&[false, false, false, true]),
@@ -194,7 +198,7 @@ impl Server {
             if let Some(hard_state) = ready.hs() {
                 store.log.hard_state = hard_state.clone();
             }
-            let (log, messages) = (store.log.clone(), ready.take_persisted_messages());
+            let (log, messages) = (ready.must_sync().then(|| store.log.clone()), ready.take_persisted_messages());
             self.unflushed.push_back(Unflushed { number: ready.number(), log, messages });
             self.unapplied.extend(ready.take_committed_entries());
             self.confirmed.extend(ready.take_read_states());
@@ -226,7 +230,9 @@ impl Server {
     fn flush(&mut self, context: &mut Context, count: usize) -> bool {
         let count = count.min(self.unflushed.len());
         for write in self.unflushed.drain(..count) {
-            context.disk.log = write.log;
+            if let Some(log) = write.log {
+                context.disk.log = log;
+            }
             self.node.on_persist_ready(write.number);
             send(context, write.messages);
         }
@@ -309,7 +315,7 @@ impl Server {
         self.settle(context)
     }
 
-    /// The shorter log becomes durable with the next write.
+    /// The shorter log becomes durable with the next fsync.
     fn compact(&mut self, _: &mut Context) -> bool {
         let Store { log, state } = self.node.mut_store();
         let count = log.position(state.index + 1);

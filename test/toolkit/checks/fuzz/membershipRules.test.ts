@@ -51,6 +51,22 @@ describe.skipIf(!hasJava)('the raft rules with members', { timeout: 60_000 }, ()
     expect(after(['a', { match: { b: 0 } }])).toEqual(['MatchGrows']);
   });
 
+  it('rejects a match index beyond the durable log of a follower that is still in the term', () => {
+    const log = entries(1, 0, 7);
+    const confirmed: Step = ['a', { log, match: { b: 2 } }];
+    expect(after(['b', { log }], confirmed)).toEqual([]);
+    expect(after(['b', { log, durable: { log: [noOp] } }], confirmed)).toEqual(['MatchIsStored']);
+    expect(after(['b', { term: 2, vote: null }], confirmed)).toEqual([]);
+  });
+
+  it('rejects a vote for a candidate that lacks an entry of the snapshot', () => {
+    const compacted: Step = ['b', { base: 1, commit: 1, log: [] }];
+    const candidate = { term: 2, vote: 'c', role: 'candidate' };
+    const vote: Step = ['b', { term: 2, vote: 'c' }];
+    expect(after(compacted, ['c', { ...candidate, log: [noOp] }], vote)).toEqual([]);
+    expect(after(compacted, ['c', candidate], vote)).toEqual(['VotesForLaterLog']);
+  });
+
   it('lets a removed node discard its applied writes, but not a member', () => {
     const log = [noOp, ...entries(1, 7)];
     const applied: Step[] = [

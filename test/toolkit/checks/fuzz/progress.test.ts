@@ -174,6 +174,49 @@ describe('a follower that hears its leader', () => {
   });
 });
 
+it('demands that the calls which a view counts as open return', async () => {
+  const withOpenCalls = (openCalls: (node: Replica) => number): Raft => ({
+    ...template,
+    view: (node) => ({ ...node.view(), openCalls: openCalls(node) }),
+  });
+  const uncommitted = (node: Replica): number =>
+    (node.view()['log'] as unknown[]).length - (node.view()['commit'] as number);
+  expect((await run(withOpenCalls(uncommitted), [])).verdict).toBe('ok');
+  const { failure } = await run(
+    withOpenCalls((node) => Number(leads(node))),
+    [],
+  );
+  expect(failure?.summary).toMatch(/still have open calls at \w after/);
+});
+
+describe('aimed faults', () => {
+  const five = { ...template, nodes: 5 };
+
+  it('lose and duplicate nothing on a network that does not', async () => {
+    const network = { loss: false, duplication: false };
+    const { verdict, eventCounts } = await run({ ...five, network });
+    expect(verdict).toBe('ok');
+    expect(Object.keys(eventCounts).filter((kind) => /drop|duplicate/.test(kind))).toEqual([]);
+  });
+
+  it('strand a leader with a follower, and read there after its successor has written', async () => {
+    const replicas = new Map<string, Replica>();
+    const start: Raft['start'] = (context) =>
+      replicas.set(context.name, template.start(context)).get(context.name)!;
+    // The leader is content with one follower, where it needs two.
+    const read = (node: Replica, reply: ClientReply): unknown => {
+      const { term, log, commit, applied } = node.view();
+      const isSettled = leads(node) && commit === (log as unknown[]).length;
+      const inTerm = [...replicas.values()].filter((each) => each.view()['term'] === term);
+      return isSettled && inTerm.length >= 2 && reply.ok(applied as number[]);
+    };
+    const nodes = new LocalNodes({ ...five, start, read } as AnyCluster);
+    const { signal } = new AbortController();
+    const { failure } = await fuzz(nodes, { steps: 20_000, signal }).finally(() => nodes.close());
+    expect(failure?.name).toBe('linearizability');
+  }, 60_000);
+});
+
 describe('members', () => {
   /** The nodes d and e copy the log of the others, and take no part in anything else. */
   function withLearners(viewOf: (view: View, isLearner: boolean) => View): object {

@@ -18,6 +18,7 @@ import type { FuzzReport } from '../../../../conformance/report/schemas/fuzzRepo
 import type { SavedSchedule } from '../../../../conformance/report/schemas/schedule.ts';
 import { Random } from '../../../../conformance/base/runtime/random.ts';
 import { SwarmScheduler } from '../../../../conformance/checks/fuzz/swarm.ts';
+import { changeText } from '../../../../conformance/checks/fuzz/timeline.ts';
 
 interface Counter {
   readonly context: NodeContext<number>;
@@ -62,6 +63,25 @@ it('keeps a failure if the nodes are stopped while it is being shrunk', async ()
   const report = await fuzz(nodes, { signal: stop.signal }).finally(() => nodes.close());
   expect(report).toMatchObject({ verdict: 'violation', failure: { name: 'crash' } });
   expect(fuzzText(report)).toContain('stopped before it could show the messages');
+});
+
+it('announces a failure before it shrinks it', async () => {
+  const texts: string[] = [];
+  const explode = (): never => {
+    texts.push('boom');
+    throw new Error('boom');
+  };
+  await run({ ...counter, timers: { explode } }, { onProgress: (text) => texts.push(text) });
+  const notice = 'found a failure of crash; shrinking its schedule';
+  expect(texts.slice(0, 3)).toEqual(['boom', notice, 'boom']);
+});
+
+it('shows the part of a long value that an event has changed', () => {
+  const log = Array.from({ length: 30 }, (_, i) => 100 + i);
+  expect(changeText([1, 2], [1])).toBe('[1,2]');
+  expect(changeText(log.with(28, 7), log)).toBe('[… 28 unchanged, 7,129]');
+  expect(changeText(log.slice(0, 20), log)).toBe('[… the first 20 of 30]');
+  expect(changeText({ term: 2, log }, { term: 1, log })).toBe('{…, "term":2}');
 });
 
 describe('healing', () => {
