@@ -55,15 +55,25 @@ func (n *Node) installSnapshot(m Message, request *raft.InstallSnapshotRequest) 
 	return response
 }
 
-// restorePrevious stores the last entry of an installed snapshot once an append begins with it. The
-// library looks for it in the log, unless it is the very last.
+// restorePrevious stores the last entry of the snapshot once an append begins with it. The library
+// looks for it in the log, unless it is the very last.
 func (n *Node) restorePrevious(request *raft.AppendEntriesRequest) {
 	logs := n.disk.logs
 	for _, snapshot := range must(n.disk.snapshots.List()) {
 		isMissing := logs.GetLog(snapshot.Index, &raft.Log{}) != nil
-		if isMissing && request.PrevLogEntry == snapshot.Index && must(logs.LastIndex()) == 0 && len(request.Entries) > 0 {
-			check(logs.StoreLog(&raft.Log{Index: snapshot.Index, Term: snapshot.Term, Type: raft.LogNoop}))
+		if !isMissing || request.PrevLogEntry != snapshot.Index || len(request.Entries) == 0 {
+			continue
 		}
+		// The store cannot prepend an entry, so it is filled again.
+		entries := []*raft.Log{{Index: snapshot.Index, Term: snapshot.Term, Type: raft.LogNoop}}
+		last := must(logs.LastIndex())
+		for index := snapshot.Index + 1; index <= last; index++ {
+			entry := new(raft.Log)
+			check(logs.GetLog(index, entry))
+			entries = append(entries, entry)
+		}
+		check(logs.DeleteRange(must(logs.FirstIndex()), last))
+		check(logs.StoreLogs(entries))
 	}
 }
 
