@@ -174,9 +174,14 @@ export const clusterLibraryChecks: readonly Check[] = [
     flags: ['--waive', 'AppliedGrows', '--waive', 'ConfigurationKeepsUp'],
     finds: 'progress',
   }),
-  ...['livelock', 'lost-response', 'fast-heartbeat', 'stuck-transfer', 'stale-read'].map((name) =>
-    scenarioCheck(hashicorp, name, ['go', 'run', './plain', name]),
-  ),
+  ...[
+    'livelock',
+    'lost-response',
+    'fast-heartbeat',
+    'stuck-transfer',
+    'stale-read',
+    'refused-vote',
+  ].map((name) => scenarioCheck(hashicorp, name, ['go', 'run', './plain', name])),
   fuzzCheck(omnipaxos, {
     adapterFlag: '--snapshots',
     flags: ['--waive', 'progress'],

@@ -30,15 +30,18 @@ func (n *Node) entriesToKeep() uint64 {
 	return n.raft.LastIndex() - n.raft.CommitIndex() + 1
 }
 
-// installSnapshot adds the two rules of the Raft paper's InstallSnapshot that the library lacks:
-// a log that contains the snapshot's last entry stays, and any other log is discarded.
+// installSnapshot adds the rules of the Raft paper that the library lacks: a candidate yields to the
+// sender, a log that contains the snapshot's last entry stays, and any other log is discarded.
 func (n *Node) installSnapshot(m Message, request *raft.InstallSnapshotRequest) raft.RPCResponse {
-	index, logs := request.LastLogIndex, n.disk.logs
+	index, logs, term := request.LastLogIndex, n.disk.logs, n.raft.CurrentTerm()
 	var entry raft.Log
 	hasEntry := logs.GetLog(index, &entry) == nil && entry.Term == request.LastLogTerm
-	if term := n.raft.CurrentTerm(); request.Term >= term && (hasEntry || index <= n.base()) {
+	isKnown := request.Term >= term && (hasEntry || index <= n.base())
+	if isKnown || request.Term == term && n.raft.State() == raft.Candidate {
 		// A heartbeat makes the library adopt the sender's term and leadership.
 		n.transport.serve(Message{Request: &raft.AppendEntriesRequest{RPCHeader: request.RPCHeader, Term: request.Term}})
+	}
+	if isKnown {
 		return raft.RPCResponse{Response: &raft.InstallSnapshotResponse{Term: request.Term, Success: true}}
 	}
 	last := must(logs.LastIndex())

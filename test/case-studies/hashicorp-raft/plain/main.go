@@ -257,13 +257,35 @@ func staleRead() {
 	}
 }
 
+// A candidate that installs a snapshot stays one, but remembers the leader and so refuses all votes.
+func refusedVote() {
+	a, b, c, _ := start()
+	use(func(_, to *Server, request any, deliver func() error) error {
+		if _, isSnapshot := request.(*raft.InstallSnapshotRequest); to == c && !isSnapshot {
+			return errLost
+		}
+		return deliver()
+	})
+	await("a campaign", func() bool { return c.raft.State() == raft.Candidate })
+	a.write("1", "2", "3")
+	check(a.raft.Snapshot().Error())
+	await("a snapshot", func() bool { return c.installs.Load() > 0 })
+	a.write("4")
+	cutOff(a)
+	a.raft.Shutdown()
+	time.Sleep(20 * time.Second)
+	if _, leader := c.raft.LeaderWithID(); !b.isLeader() && !c.isLeader() {
+		fmt.Printf("bug: 20 seconds after %s stopped, the other two voters have no leader\n", leader)
+	}
+}
+
 func main() {
 	scenarios := map[string]func(){
 		"livelock": livelock, "lost-response": lostResponse, "fast-heartbeat": fastHeartbeat,
-		"stuck-transfer": stuckTransfer, "stale-read": staleRead,
+		"stuck-transfer": stuckTransfer, "stale-read": staleRead, "refused-vote": refusedVote,
 	}
 	if len(os.Args) != 2 || scenarios[os.Args[1]] == nil {
-		log.Fatal("usage: plain livelock|lost-response|fast-heartbeat|stuck-transfer|stale-read")
+		log.Fatal("usage: plain livelock|lost-response|fast-heartbeat|stuck-transfer|stale-read|refused-vote")
 	}
 	scenarios[os.Args[1]]()
 }
