@@ -65,7 +65,13 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
     const [both, tlc] = [await check(''), await check('', { checker: 'tlc' })];
     expect(both.secondOpinion).toMatchObject({ status: 'agreed', compared: 'counts' });
     expect(both.tlc.command).not.toContain('-coverage');
-    expect(actionsOf(both)).toEqual(actionsOf(tlc));
+    // A state counts as new for the action that reaches it first, and TLC counts the handler Look in
+    // a second search, which has another order.
+    const countsOf = (result: ModelResult) => ({
+      rows: actionsOf(result).map(({ distinct: _distinct, ...row }) => row),
+      distinct: actionsOf(result).reduce((sum, { distinct }) => sum + distinct, 0),
+    });
+    expect(countsOf(both)).toEqual(countsOf(tlc));
     expect(tlc.secondOpinion?.status).toBe('off');
   });
 
