@@ -10,7 +10,7 @@ beforeAll(async () => {
   currentInterface = await describeInterface(join(import.meta.dirname, '../..'));
 }, 120_000);
 
-describe.each(['8fc4b4c', '8e5fea97', 'a6af2f88'])('release %s', (release) => {
+describe.each(['8fc4b4c', '8e5fea97', 'a6af2f88', 'e0f6f556'])('release %s', (release) => {
   const releasedInterface = JSON.parse(
     readFileSync(join(import.meta.dirname, `interface-${release}.json`), 'utf8'),
   ) as Partial<Interface>;

@@ -16,6 +16,8 @@ export interface Interface {
   readonly exports: Lists;
   /** All declared exports, including types, by entry point. */
   readonly declarations: Lists;
+  /** The gap ids: `all`, and those that are `acceptable` in a config. */
+  readonly gaps: Lists;
   /**
    * The flags of each `bisim` command. Each flag is listed as `NAME`, and also as `NAME value` if
    * it takes a value, `NAME repeats` if it may be repeated, and `NAME=CHOICE` for each of its
@@ -138,9 +140,15 @@ export async function describeInterface(root: string): Promise<Interface> {
   const entries = Object.entries(exports).filter(([, entry]) => entry.types !== undefined);
   const bisim = join(root, 'dist/conformance/cli.js');
   const reports = (await runForStdout(bisim, 'schema', '--list')).trim().split(/\s+/);
+  const { gapKinds } = await load('dist/conformance/base/verdict/gapKinds.js');
+  const { acceptanceProblem } = (await load('dist/conformance/base/verdict/gapPolicy.js')) as {
+    acceptanceProblem: (id: string) => string | undefined;
+  };
+  const gapIds = Object.keys(gapKinds as object);
   return {
     exports: await mapValues(entries, async (entry) => Object.keys(await load(entry.default))),
     declarations: await mapValues(entries, ({ types }) => declarationsOf(join(root, types))),
+    gaps: { all: gapIds, acceptable: gapIds.filter((id) => acceptanceProblem(id) === undefined) },
     bisim: await commandsOf(bisim),
     triad: await commandsOf(join(root, 'dist/src/main.js')),
     reports: await mapValues(

@@ -53,10 +53,13 @@ it('translates every step of a recording of version 2, with the values that writ
   expect(runs.flatMap(({ steps }) => steps.map(({ action }) => action))).toContain('Sees');
 });
 
-it.each(['replay.schedule.json', 'fuzz.schedule.json'])('reads every decision of %s', (name) => {
-  const { seed, decisions } = jsonOf(name);
-  expect(readSchedule(name, samples)).toEqual({ seed, decisions });
-});
+it.each(['replay.schedule.json', 'fuzz.schedule.json', '../e0f6f556/change.schedule.json'])(
+  'reads every decision of %s',
+  (name) => {
+    const { seed, decisions } = jsonOf(name);
+    expect(readSchedule(name, samples)).toEqual({ seed, decisions });
+  },
+);
 
 it('reads every attempt of the hints of a proof', () => {
   const name = 'GlobalAdmissionProof.hints.json';

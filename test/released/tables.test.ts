@@ -1,5 +1,5 @@
 /**
- * `tables.tar.gz` is a region that release 8e5fea97 wrote and stopped. Its table has a local and a global
+ * A release's `tables.tar.gz` is a region that it wrote and stopped. Its table has a local and a global
  * index, a stream and continuous backups. The orders a to d were put, a transaction paid a and b, and a
  * backup was taken. Then the table was split and scrubbed, and d was deleted.
  */
@@ -18,12 +18,14 @@ import { startEndpointProcess, main } from '../triad/process/endpointProcess.ts'
 import type { EndpointProcess } from '../triad/process/endpointProcess.ts';
 import { startProcessRegion } from '../triad/process/processRegion.ts';
 import type { ProcessRegion } from '../triad/process/processRegion.ts';
+import { unpack } from './unpack.ts';
 
+const releases = ['8e5fea97', 'e0f6f556'];
 const TableName = 'orders';
 const waitOptions = { timeout: 120_000, interval: 250 };
 
-async function unpack(folder: string): Promise<void> {
-  await execa('tar', ['-xzf', join(import.meta.dirname, 'tables.tar.gz'), '-C', folder]);
+async function unpackRegion(release: string, folder: string): Promise<void> {
+  unpack(`${release}/tables.tar.gz`, folder);
   const config = join(folder, 'region.json');
   writeFileSync(config, JSON.stringify(await withFreePorts(await readRegion(config))));
 }
@@ -37,22 +39,25 @@ const order = (id: string, state: string): Item => ({
 const describeOrders = (items: readonly Item[] = []): string[] =>
   items.map((item) => `${item['id']?.S} ${item['state']?.S}`).sort();
 
-it('restores the archive from its snapshots, and proves from its checkpoints (completeness marks) that nothing is missing', async () => {
-  const [from, data] = ['from', 'data'].map((name) =>
-    mkdtempSync(join(tmpdir(), `triad-${name}-`)),
-  ) as [string, string];
-  onTestFinished(() => [from, data].forEach((folder) => rmSync(folder, { recursive: true })));
-  await unpack(from);
-  const objects = readdirSync(join(from, 'archive'), { recursive: true }).join(' ');
-  expect(objects).toMatch(/complete-/);
-  expect(objects).toMatch(/\.snapshot-/);
-  const args = [main, 'restore', '--from', from, '--data', data, '--to', 'latest'];
-  const { stdout, stderr } = await execa(process.execPath, args);
-  expect(stdout).toMatch(/^Restored \d+ groups/m);
-  expect(stderr).not.toContain('cannot prove');
-});
+it.each(releases)(
+  'restores the archive of %s from its snapshots, and proves from its checkpoints (completeness marks) that nothing is missing',
+  async (release) => {
+    const [from, data] = ['from', 'data'].map((name) =>
+      mkdtempSync(join(tmpdir(), `triad-${name}-`)),
+    ) as [string, string];
+    onTestFinished(() => [from, data].forEach((folder) => rmSync(folder, { recursive: true })));
+    await unpackRegion(release, from);
+    const objects = readdirSync(join(from, 'archive'), { recursive: true }).join(' ');
+    expect(objects).toMatch(/complete-/);
+    expect(objects).toMatch(/\.snapshot-/);
+    const args = [main, 'restore', '--from', from, '--data', data, '--to', 'latest'];
+    const { stdout, stderr } = await execa(process.execPath, args);
+    expect(stdout).toMatch(/^Restored \d+ groups/m);
+    expect(stderr).not.toContain('cannot prove');
+  },
+);
 
-describe('the running region', { timeout: 300_000 }, () => {
+describe.each(releases)('the running region of %s', { timeout: 300_000 }, (release) => {
   let region: ProcessRegion;
   let endpoint: EndpointProcess;
   let db: DynamoDB;
@@ -60,7 +65,10 @@ describe('the running region', { timeout: 300_000 }, () => {
     describeOrders((await db.scan({ TableName, ...input })).Items);
 
   beforeAll(async () => {
-    region = await startProcessRegion({ groups: 1, prepare: unpack });
+    region = await startProcessRegion({
+      groups: 1,
+      prepare: (folder) => unpackRegion(release, folder),
+    });
     endpoint = await startEndpointProcess(region);
     db = new DynamoDB({ ...clientConfig(endpoint.url), maxAttempts: 5 });
     await vi.waitFor(() => scan({ ConsistentRead: true }), waitOptions);
