@@ -2,11 +2,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type ts from 'typescript';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, expectTypeOf, it } from 'vitest';
+import type { defineRunningBinding, RunningBinding } from '../../conformance/index.ts';
 import { loadDeclarations, lostDeclarations } from './declaredTypes.ts';
 import { installation, repository, unpack } from './unpack.ts';
 
-const releases = ['e0f6f556'];
+const releases = ['a6af2f88', 'e0f6f556'];
 const folder = installation();
 const [before, after] = [join(folder, 'before.d.ts'), join(folder, 'after.d.ts')];
 
@@ -57,4 +58,11 @@ it('reports each kind of loss, but no addition', () => {
     'run()<><>.c',
     'Gone',
   ]);
+});
+
+// The type checker judges this test, in `npm run lint`.
+it('gives a binding with a spec as the parameter of defineRunningBinding<S>', () => {
+  expectTypeOf<Parameters<typeof defineRunningBinding<number>>>().toEqualTypeOf<
+    [RunningBinding<number>]
+  >();
 });

@@ -151,6 +151,8 @@ export interface RunningBinding<S> extends Pick<Binding<never>, SpecSetting | 'i
 export function defineRunningBinding<S>(binding: RunningBinding<S>): RunningBinding<S>;
 /** Defines a running binding without a spec, whose model is the code's own sequential runs. */
 export function defineRunningBinding<S>(binding: SpecFreeBinding<S>): SpecFreeBinding<S>;
+/** Repeats the first overload, because `Parameters` and `ReturnType` select the last that fits. */
+export function defineRunningBinding<S>(binding: RunningBinding<S>): RunningBinding<S>;
 /** Defines a binding with types from `bisim types`, so that a missing action is a compile error. */
 export function defineRunningBinding<S, B extends RunningBinding<S>>(binding: B): RunningBinding<S>;
 export function defineRunningBinding(binding: object): object {

@@ -6,7 +6,7 @@
  * - If the memo rejects a state that the code then passes, the code is nondeterministic.
  */
 import type { UntypedNetwork } from '../../../project/binding/declaration.ts';
-import type { PureReplayContext } from './pureReplayContext.ts';
+import type { PureReplayContext, ReplayOptions } from './pureReplayContext.ts';
 import { memoizedNetworkOf, StepMemo } from './stepMemo.ts';
 
 export const memoLimits = {
@@ -44,7 +44,7 @@ export class MemoPolicy {
     const verdict = this.#confirm(state, node);
     if (verdict === 'confirmed') return this.#countState();
     runCode();
-    if (context.options.isKnownBad === true) return this.#switchOff();
+    if (isKnownBad(context)) return this.#switchOff();
     // A second exception means that the binding does something that the memo cannot observe.
     if (
       context.log.total === 0 &&
@@ -65,7 +65,7 @@ export class MemoPolicy {
     if (this.#network === undefined || this.context.log.total > 0 || this.context.isLeaf(node))
       return false;
     // A control corrupts one of the first states, and would otherwise never test the memo.
-    if (this.context.options.isKnownBad === true) return true;
+    if (isKnownBad(this.context)) return true;
     this.#stateCount += 1;
     return (
       this.#stateCount > memoLimits.auditFirst && this.#stateCount % memoLimits.auditEvery !== 0
@@ -97,4 +97,8 @@ export class MemoPolicy {
   #switchOff(): void {
     this.#network = this.#memo = undefined;
   }
+}
+
+function isKnownBad({ options }: { readonly options: ReplayOptions }): boolean {
+  return (options.isKnownBad ?? options.isNegativeControl) === true;
 }

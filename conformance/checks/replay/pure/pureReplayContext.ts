@@ -50,6 +50,8 @@ export interface ReplayOptions {
   readonly memoizeSteps?: boolean;
   /** The graph is known to be wrong, so both the step memo and the code must reject it. */
   readonly isKnownBad?: boolean;
+  /** An earlier name of `isKnownBad`. */
+  readonly isNegativeControl?: boolean;
   /** An output array indexed by edge: replay sets 1 for each edge that the code took. */
   readonly taken?: Uint8Array;
   /** Expands only every `count`th node, to split the graph across several runs. */
