@@ -10,6 +10,16 @@ beforeAll(async () => {
   currentInterface = await describeInterface(join(import.meta.dirname, '../..'));
 }, 120_000);
 
+/** A config is an input, so a key may become optional, and take further types. */
+function acceptsMore(current: string, released: string): boolean {
+  const [currentPath, currentTypes = ''] = current.split(': ');
+  const [path, types = ''] = released.split(': ');
+  return (
+    [path, `${path}?`].includes(currentPath) &&
+    types.split('|').every((type) => currentTypes.split('|').includes(type))
+  );
+}
+
 describe.each(['8fc4b4c', '8e5fea97', 'a6af2f88', 'e0f6f556'])('release %s', (release) => {
   const releasedInterface = JSON.parse(
     readFileSync(join(import.meta.dirname, `interface-${release}.json`), 'utf8'),
@@ -21,10 +31,9 @@ describe.each(['8fc4b4c', '8e5fea97', 'a6af2f88', 'e0f6f556'])('release %s', (re
       const missing = Object.entries(releasedInterface[section]!).flatMap(([name, entries]) => {
         const currentEntries = currentInterface[section][name];
         if (currentEntries === undefined) return [name];
-        // A config is an input, so a key that was required may become optional.
         const isKept = (entry: string): boolean =>
           currentEntries.includes(entry) ||
-          (section === 'configs' && currentEntries.includes(entry.replace(': ', '?: ')));
+          (section === 'configs' && currentEntries.some((each) => acceptsMore(each, entry)));
         const lostEntries = entries.filter((entry) => !isKept(entry));
         return lostEntries.map((entry) => `${name}: ${entry}`);
       });

@@ -4,13 +4,14 @@
  * 1. An interrupted run has no verdict, although it reports the violations that it had found.
  * 2. A violation stands, whatever else failed.
  * 3. A check that could not run is an error.
- * 4. A fatal gap is inconclusive. Under a strict policy, so is every gap that is not accepted.
+ * 4. A fatal gap is inconclusive. Under a strict policy, so is every gap that is not accepted,
+ *    unless its kind is newer than the policy's version.
  * 5. Otherwise the run passes. It then has evidence, and each claim without any is among its gaps.
  */
 import { exitCodes, type ExitCode } from './exitCodes.ts';
 import { gap, type Claim, type ClaimKind, type Findings, type Gap } from './findings.ts';
 import type { GapId } from './gapKinds.ts';
-import { acceptanceKeys, type GapPolicy } from './gapPolicy.ts';
+import { acceptanceKeys, laterVersionOf, strictVersionOf, type GapPolicy } from './gapPolicy.ts';
 
 export type Verdict = 'ok' | 'violation' | 'error' | 'unknown' | 'interrupted';
 
@@ -20,25 +21,34 @@ export interface Conclusion {
   readonly claims: Claim[];
   /** Those that make the run inconclusive come first, and accepted ones last. */
   readonly gaps: Gap[];
-  /** Whether every gap that is not accepted makes the run inconclusive. */
+  /** Whether every gap without `accepted` or `strictSince` makes the run inconclusive. */
   readonly strict: boolean;
 }
 
 export function conclude(findings: Findings, policy: GapPolicy = {}): Conclusion {
-  const strict = policy.strict === true;
+  const strict = strictVersionOf(policy) !== undefined;
+  return decide(findings, strict, (each) => applyPolicy(each, policy));
+}
+
+/** Concludes from the gaps of reports, to which `conclude` has already applied the policy. */
+export function concludeAgain(findings: Findings, strict = false): Conclusion {
+  return decide(findings, strict, (each) => each);
+}
+
+function decide(findings: Findings, strict: boolean, settle: (found: Gap) => Gap): Conclusion {
   const failure = failureOf(findings);
   // A run that ended early leaves claims unchecked, and needs no second explanation for that.
   const hasEndedEarly = failure !== undefined || findings.gaps.some(({ isFatal }) => isFatal);
   const gaps = mergeRepeats([...findings.gaps, ...(hasEndedEarly ? [] : missingEvidence(findings))])
-    .map((each) => applyPolicy(each, policy))
+    .map(settle)
     .sort((a, b) => urgency(b) - urgency(a));
   const isInconclusive = gaps.some((each) => preventsPass(each, strict));
   const ending = failure ?? (isInconclusive ? endings.inconclusive : endings.ok);
   return { ...ending, claims: [...findings.claims], gaps, strict };
 }
 
-export function preventsPass({ isFatal, accepted }: Gap, strict: boolean): boolean {
-  return isFatal || (strict && accepted === undefined);
+export function preventsPass({ isFatal, accepted, strictSince }: Gap, strict: boolean): boolean {
+  return isFatal || (strict && accepted === undefined && strictSince === undefined);
 }
 
 /** The keys of `policy.accept` that match none of these gaps. */
@@ -113,15 +123,20 @@ function mergeRepeats(gaps: readonly Gap[]): Gap[] {
   return [...merged.values()];
 }
 
-function applyPolicy(found: Gap, { accept = {} }: GapPolicy): Gap {
-  const { accepted, ...open } = found;
+function applyPolicy(found: Gap, policy: GapPolicy): Gap {
+  const { accept = {} } = policy;
+  const { accepted, strictSince: _, ...open } = found;
   if (found.isFatal) return open;
   const key = acceptanceKeys(found).find((each) => Object.hasOwn(accept, each));
   const reason = accepted ?? (key === undefined ? undefined : accept[key]);
-  return reason === undefined ? open : { ...open, accepted: reason };
+  if (reason !== undefined) return { ...open, accepted: reason };
+  const version = strictVersionOf(policy);
+  const strictSince = version && laterVersionOf(found, version);
+  return strictSince === undefined ? open : { ...open, strictSince };
 }
 
-function urgency({ isFatal, accepted }: Gap): number {
-  if (isFatal) return 2;
-  return accepted === undefined ? 1 : 0;
+function urgency({ isFatal, accepted, strictSince }: Gap): number {
+  if (isFatal) return 3;
+  if (accepted !== undefined) return 0;
+  return strictSince === undefined ? 2 : 1;
 }

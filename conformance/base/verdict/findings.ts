@@ -9,6 +9,7 @@
  * project's `GapPolicy`.
  */
 import { gapKinds, type GapId, type GapKind } from './gapKinds.ts';
+import type { StrictVersion } from './gaps/gapKind.ts';
 
 export const claimKinds = [
   'property',
@@ -70,6 +71,8 @@ export interface Gap {
   readonly isFatal: boolean;
   /** The user's reason for accepting it: from the config, a waiver, or the flag that asked for it. */
   readonly accepted?: string | undefined;
+  /** Set if a strict project passes this gap only because its version of strictness is older than this. */
+  readonly strictSince?: StrictVersion | undefined;
   /** `file` is relative to the working directory. */
   readonly location?:
     | { readonly file: string; readonly line: number; readonly column?: number | undefined }

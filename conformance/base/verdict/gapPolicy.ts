@@ -1,16 +1,45 @@
 /** A project's decision about its gaps: the key `gaps` of its config. */
+import { UsageError } from '../errors/usageError.ts';
 import { nearNames } from '../text/closestName.ts';
 import type { Gap } from './findings.ts';
 import { gapKinds, isGapId, type GapKind } from './gapKinds.ts';
+import { strictVersions, type StrictVersion } from './gaps/gapKind.ts';
 
 export interface GapPolicy {
-  /** Makes a run inconclusive if it has a gap that is not accepted. Default: false. */
-  readonly strict?: boolean | undefined;
+  /**
+   * Makes a run inconclusive if it has a gap that is not accepted. Kinds of gap that are newer than
+   * the given version are only shown. `true` means `'0.3'`. Default: false.
+   */
+  readonly strict?: boolean | StrictVersion | undefined;
   /**
    * The reason for accepting each gap. A key is an id, or `ID:NAME` for only the gaps with that
    * subject or name.
    */
   readonly accept?: Readonly<Record<string, string>> | undefined;
+}
+
+export function unknownStrictnessText(strict: unknown): string {
+  const known = strictVersions.map((version) => `'${version}'`).join(', ');
+  return `unknown version of strictness ${JSON.stringify(strict)}; the known values are false, true and the strings ${known}`;
+}
+
+/** Returns undefined if the policy is not strict. Throws on an unknown version, which must not pass for that. */
+export function strictVersionOf(policy: GapPolicy): StrictVersion | undefined {
+  const strict = policy.strict ?? false;
+  if (typeof strict === 'boolean') return strict ? strictVersions[0] : undefined;
+  if (strictVersions.includes(strict)) return strict;
+  throw new UsageError(
+    'invalid-option',
+    unknownStrictnessText(strict),
+    'Correct `gaps.strict`, or upgrade Bisim.',
+  );
+}
+
+/** The version that introduced the kind of this gap, if it is later than `version`. */
+export function laterVersionOf({ id }: Gap, version: StrictVersion): StrictVersion | undefined {
+  const { strictSince = version }: GapKind = gapKinds[id];
+  const isLater = strictVersions.indexOf(strictSince) > strictVersions.indexOf(version);
+  return isLater ? strictSince : undefined;
 }
 
 /** The keys of `accept` that match a gap, most specific first. */

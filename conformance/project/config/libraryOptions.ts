@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { gapPolicySchema } from '../../config.ts';
+import { gapPolicySchema, strictnessSchema } from '../../config.ts';
 
 /** Infinity stands for no limit. */
 const limit = z.custom<number>(
@@ -52,7 +52,7 @@ const optionsSchema = z
     cache: z.boolean(),
     // Without `strict`, accepting one gap would accept all the others too.
     gaps: gapPolicySchema
-      .extend({ strict: z.boolean().optional() })
+      .extend({ strict: strictnessSchema.optional() })
       .refine(
         ({ strict, accept }) => strict !== undefined || Object.keys(accept).length === 0,
         "this replaces the project's policy, so `accept` needs `strict` beside it",

@@ -1,7 +1,7 @@
 /** Converts the report on a cluster to the cases and the page that the reporters consume. */
 import type { StepText } from '../../tla/value/stepText.ts';
 import { formatSeconds } from '../text/columns.ts';
-import { conclude } from '../../base/verdict/conclude.ts';
+import { concludeAgain } from '../../base/verdict/conclude.ts';
 import { eventsText, fuzzProblems, fuzzSummary, fuzzText, fuzzWork } from '../text/fuzzText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import type { BehaviourView, ReportPage, StepView } from '../views/reportPage.ts';
@@ -25,7 +25,7 @@ export function fuzzOutcome(report: FuzzReport, isInterrupted = false): Outcome 
     counterexamples: fuzzCounterexamples(report),
   };
   const cases = [fuzzCase(report)];
-  const { exitCode } = conclude({ claims, gaps, isInterrupted }, { strict });
+  const { exitCode } = concludeAgain({ claims, gaps, isInterrupted }, strict);
   return { exitCode, report, text: fuzzText(report), cases, page };
 }
 

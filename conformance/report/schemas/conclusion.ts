@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { claimKinds, scopes, type Claim, type Gap } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
+import type { StrictVersion } from '../../base/verdict/gaps/gapKind.ts';
 import { count, type FieldsOf } from './fields.ts';
 
 export const claimSchema: z.ZodType<Claim> = z.object({
@@ -25,6 +26,7 @@ export const gapSchema: z.ZodType<Gap> = z.object({
   next: z.string(),
   isFatal: z.boolean(),
   accepted: z.string().optional(),
+  strictSince: (z.string() as z.ZodType<StrictVersion>).optional(),
   location: z.object({ file: z.string(), line: count, column: count.optional() }).optional(),
 } satisfies FieldsOf<Gap>);
 
@@ -34,6 +36,6 @@ export const conclusionFields = {
   claims: z.array(claimSchema).optional(),
   /** What was skipped, excused, narrowed or assumed. */
   gaps: z.array(gapSchema).optional(),
-  /** Whether every gap that is not accepted makes the run inconclusive. */
+  /** Whether every gap without `accepted` or `strictSince` makes the run inconclusive. */
   strict: z.boolean().optional(),
 };

@@ -110,8 +110,9 @@ export function gapSentence({ subject, text, count }: Gap, namesSubject = true):
 }
 
 /** The next step or, for an accepted gap, the reason. */
-export function gapAdvice({ accepted, next }: Gap): string {
-  return accepted === undefined ? `next: ${next}` : `accepted: ${accepted}`;
+export function gapAdvice({ accepted, next, strictSince }: Gap): string {
+  if (accepted !== undefined) return `accepted: ${accepted}`;
+  return `next: ${next}${strictSince === undefined ? '' : ` It would fail with strict: '${strictSince}'.`}`;
 }
 
 export function gapText(gap: Gap, namesSubject = true): string {

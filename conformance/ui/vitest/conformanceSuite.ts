@@ -23,7 +23,7 @@ import { hasSpec, type SpecFreeBinding } from '../../project/binding/specFreeBin
 import type { GoalSpec } from '../../tla/transitions/goals.ts';
 import { findStaleFiles, findGeneratedFilesOfSpec } from '../../checks/types/staleTypes.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
-import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { strictVersionOf, type GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { gapPolicyOf } from './conclusion.ts';
 import { unknownOptionGaps } from '../../project/binding/fields.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
@@ -199,8 +199,8 @@ async function suiteGoals(
   return undefined;
 }
 
-function registerSkippedTest(title: string, { strict }: GapPolicy): void {
-  if (strict !== true) return void it.skip(title);
+function registerSkippedTest(title: string, policy: GapPolicy): void {
+  if (strictVersionOf(policy) === undefined) return void it.skip(title);
   const problem = 'this test cannot run, and the project is strict about gaps';
   registerFailingTest(title, new UsageError('no-java', problem, 'Install Java 11 or newer.'));
 }

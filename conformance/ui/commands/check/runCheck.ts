@@ -34,7 +34,7 @@ import { writeAtomically } from '../../../base/io/writeAtomically.ts';
 import { counterexampleTrace } from '../../../tla/spec/counterexampleTrace.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';
 import type { TlcOptions } from '../../../tla/tlc/run.ts';
-import { conclude } from '../../../base/verdict/conclude.ts';
+import { concludeAgain } from '../../../base/verdict/conclude.ts';
 import { mergeFindings, type Findings } from '../../../base/verdict/findings.ts';
 import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
@@ -238,9 +238,10 @@ export function buildCheckOutcome(
   const { run } = mostSevereCheck(checks);
   // The gaps of each run already have the project's reasons for accepting them.
   const findings = checks.map((each) => ({ ...each.result.findings, gaps: each.run.gaps ?? [] }));
-  const { exitCode, claims, gaps } = conclude(mergeFindings([...findings, unchecked]), {
-    strict: run.strict,
-  });
+  const { exitCode, claims, gaps } = concludeAgain(
+    mergeFindings([...findings, unchecked]),
+    run.strict,
+  );
   const report: CheckReport = {
     schema: 'bisim.check.1',
     ...run,

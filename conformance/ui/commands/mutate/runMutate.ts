@@ -12,7 +12,7 @@ import {
   mutateText,
   scoreText,
 } from '../../../report/text/mutateText.ts';
-import { conclude } from '../../../base/verdict/conclude.ts';
+import { concludeAgain } from '../../../base/verdict/conclude.ts';
 import type { MutateReport } from '../../../report/schemas/mutateReport.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import { makeProgress, type Progress, type ProgressSink } from '../../../report/text/progress.ts';
@@ -83,7 +83,7 @@ function buildOutcome(report: MutateReport, path: string): Outcome {
   });
   const { claims = [], gaps = [], strict } = report;
   const isInterrupted = report.verdict === 'interrupted';
-  const { exitCode } = conclude({ claims, gaps, isInterrupted }, { strict });
+  const { exitCode } = concludeAgain({ claims, gaps, isInterrupted }, strict);
   return { exitCode, report, text: mutateText(report), cases, page: buildPage(report) };
 }
 

@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { gapKinds, type GapKind } from '../../../../conformance/base/verdict/gapKinds.ts';
@@ -28,23 +28,43 @@ const tables = await Promise.all(
   }),
 );
 
+const allKinds = Object.entries<GapKind>(gapKinds);
+
 it('declares each gap once', () => {
   expect(readdirSync(join(root, folder))).toHaveLength(tables.length + 1);
   const ids = tables.flatMap(({ kinds }) => kinds.map(([id]) => id));
   expect(ids.toSorted()).toEqual(Object.keys(gapKinds).toSorted());
 });
 
-it('declares no gap that nothing reports', () => {
+it('retires exactly the gaps that nothing reports', () => {
   const sources = [...readRepository(root)]
     .filter(([path]) => path.startsWith('conformance/') && !path.startsWith(folder))
     .map(([, text]) => text)
     .join('\n');
-  expect(Object.keys(gapKinds).filter((id) => !sources.includes(`'${id}'`))).toEqual([]);
+  const isReported = (id: string): boolean => sources.includes(`'${id}'`);
+  expect(allKinds.filter(([id, { isRetired = false }]) => isReported(id) === isRetired)).toEqual(
+    [],
+  );
+});
+
+it('gives a version of strictness to exactly the kinds that 0.3.0 lacks', () => {
+  const released = readFileSync(join(root, 'test/released/interface-e0f6f556.json'), 'utf8');
+  const releasedIds = (JSON.parse(released) as { gaps: { all: string[] } }).gaps.all;
+  const wrong = allKinds.filter(
+    ([id, { isFatal, strictSince }]) =>
+      !isFatal && releasedIds.includes(id) !== (strictSince === undefined),
+  );
+  expect(wrong).toEqual([]);
 });
 
 it('lists every gap in the manual (update it with -u)', async () => {
-  const item = ([id, { meaning, isFatal }]: [string, GapKind]): string =>
-    `- \`${id}\`${isFatal ? ' (fatal)' : ''}: ${meaning.replace(/[<[]/g, '\\$&')}`;
+  const noteOf = ({ isFatal, isRetired, strictSince = '0.3' }: GapKind): string => {
+    if (isRetired) return ' (retired)';
+    if (isFatal) return ' (fatal)';
+    return strictSince === '0.3' ? '' : ` (since ${strictSince})`;
+  };
+  const item = ([id, kind]: [string, GapKind]): string =>
+    `- \`${id}\`${noteOf(kind)}: ${kind.meaning.replace(/[<[]/g, '\\$&')}`;
   const sections = tables.map(({ title, kinds }) =>
     [`## ${title}`, '', ...kinds.map(item)].join('\n'),
   );

@@ -1,0 +1,61 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { conclude, concludeAgain } from '../../../../conformance/base/verdict/conclude.ts';
+import { gap, type Findings } from '../../../../conformance/base/verdict/findings.ts';
+import { gapKinds, type GapId } from '../../../../conformance/base/verdict/gapKinds.ts';
+import { gapPolicySchema } from '../../../../conformance/config.ts';
+import { rejectInvalidOptions } from '../../../../conformance/project/config/libraryOptions.ts';
+import { gapsText } from '../../../../conformance/report/text/conclusionText.ts';
+
+const added = {
+  newer: { meaning: '', next: 'Close it.', strictSince: '0.4' },
+  retired: { meaning: '', next: '', isRetired: true },
+};
+beforeAll(() => void Object.assign(gapKinds, added));
+afterAll(() => Object.keys(added).forEach((id) => Reflect.deleteProperty(gapKinds, id)));
+
+const passWith = (...ids: string[]): Findings => ({
+  claims: [{ kind: 'property', name: 'Inv', subject: 'M', evidence: 1, scope: 'exhaustive' }],
+  gaps: ids.map((id) => gap(id as GapId, 'skipped')),
+});
+
+it.each([
+  [false, 0, 0],
+  [true, 4, 0],
+  ['0.3', 4, 0],
+  ['0.4', 4, 4],
+] as const)(
+  'strict: %j exits with %i on a gap of 0.3.0, and %i on a newer one',
+  (strict, ...codes) => {
+    const conclusions = ['view-assumed', 'newer'].map((id) => conclude(passWith(id), { strict }));
+    expect(conclusions.map(({ exitCode }) => exitCode)).toEqual(codes);
+    expect(conclusions.map((each) => concludeAgain(each, each.strict))).toEqual(conclusions);
+    expect(conclusions[0]!.strict).toBe(strict !== false);
+  },
+);
+
+describe('a gap that is newer than the policy', () => {
+  it('is shown with the version that would fail on it, after those that do fail', () => {
+    expect(gapsText(conclude(passWith('newer'), { strict: true }))).toBe(
+      "Gaps\n  [newer] skipped\n    next: Close it. It would fail with strict: '0.4'.\n",
+    );
+    const { gaps } = conclude(passWith('newer', 'view-assumed'), { strict: true });
+    expect(gaps.map(({ id }) => id)).toEqual(['view-assumed', 'newer']);
+  });
+
+  it('fails once the policy is raised, unless it is accepted', () => {
+    const passed = conclude(passWith('newer'), { strict: true });
+    expect(conclude(passed, { strict: '0.4' }).exitCode).toBe(4);
+    expect(conclude(passed, { strict: '0.4', accept: { newer: 'safe' } }).exitCode).toBe(0);
+  });
+});
+
+it('keeps a retired id valid in a config', () => {
+  expect(gapPolicySchema.safeParse({ accept: { 'retired:M': 'safe' } }).success).toBe(true);
+});
+
+it.each(['0.9', '0.4.0', 0.4, 'true'])('refuses strict: %j, and lists the versions', (strict) => {
+  const known = "false, true and the strings '0.3', '0.4'";
+  expect(() => gapPolicySchema.parse({ strict })).toThrow(known);
+  expect(() => rejectInvalidOptions('verify', { gaps: { strict } })).toThrow(known);
+  expect(() => conclude(passWith(), { strict } as never)).toThrow(known);
+});
