@@ -130,7 +130,7 @@ export async function fuzzSource<Node, Message>(
   const { from: folder = '.', traces, signal, timeoutMs: given, gaps, ...rest } = options;
   const from = resolve(folder);
   const home = 'file' in source ? dirname(resolve(from, source.file)) : from;
-  const policy = gaps ?? (await readGapPolicy(home, from));
+  const policy = gaps ?? (await readGapPolicy(home));
   const timeoutMs = given ?? defaultLimits.timeoutMs + (options.budgetMs ?? 0);
   const schedules = traces && readSchedules(traces, from);
   const limit = new AbortController();

@@ -63,6 +63,7 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const consistencyModel = withUsageErrors(() => consistencyNamed(consistency));
   const needsTimeline = request.html !== undefined || request.rendersTimelines === true;
   const timelineOption = needsTimeline ? { timeline: { bands: await loadBands(request) } } : {};
+  // A history is often a temporary file, and the project that checks it must stay strict.
   const policy = await readGapPolicy(dirname(resolve(request.cwd, files[0]!)), request.cwd);
   const checked = await withUsageErrorsAsync(() =>
     checkFiles({

@@ -34,6 +34,7 @@ import { gap, type Findings } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { mergeResults, replay, type ReplayTarget } from './replay.ts';
 import { replayWithoutSpec } from './replayWithoutSpec.ts';
+import { adapterOf } from './exec/adapterDriver.ts';
 import { relativeToCwd, buildReplayReport } from './replayReport.ts';
 import { capabilitiesOf, rejectSimulationIfRefining } from './driver.ts';
 import { type GraphSettings, type ModelGraph, modelGraph } from '../modelCheck/modelGraph.ts';
@@ -207,7 +208,8 @@ async function replayWithCache(
   const { binding, files } = bound;
   const { shard = singleShard, jar, onDetail, onWarning, from = process.cwd() } = options;
   const { signal = new AbortController().signal, timeoutMs = timeoutMsDefault } = options;
-  const folders = [dirname(bound.path), options.from ?? []].flat();
+  // An adapter has no file, so its working directory stands for it.
+  const folders = [dirname(bound.path), dirname(files.cfg), ...(adapterOf(binding) ? [from] : [])];
   const policy = options.gaps ?? (await readGapPolicy(...folders));
   const goals = await prepareGoals(files, options.reach, jar);
   const settings = { ...settingsOf(bound, options), ...(goals && { goals }) };

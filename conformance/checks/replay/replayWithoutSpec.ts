@@ -60,7 +60,7 @@ export async function replayWithoutSpec(
     throw needsSpec(binding.name, 'a trace other than a saved schedule');
   const schedules = files.map((file) => readSchedule(file, from));
   const { target, settings } = specFreeReplay(binding, options, schedules);
-  const policy = options.gaps ?? (await readGapPolicy(dirname(bound.path), from));
+  const policy = options.gaps ?? (await readGapPolicy(dirname(bound.path)));
   const run = await replay(target, {
     binding,
     settings,

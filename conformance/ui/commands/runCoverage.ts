@@ -30,7 +30,7 @@ export async function runCoverage(
   const { config, trace = [], timeout, memory, ...rest } = flags;
   validateArguments(paths, flags);
   const { signal, cwd: from, environment } = context;
-  const policy = await readGapPolicy(dirname(resolve(from, paths[0]!)), from);
+  const policy = await readGapPolicy(dirname(resolve(from, paths[0]!)));
   const progress = makeProgress({ sink: context.progress, environment, total: paths.length });
   const results: BindingCoverage[] = [];
   let unchecked: Gap[] = [];

@@ -47,7 +47,7 @@ export async function runValidate(
   const { timeout, memory, jar, merge } = flags;
   const target = await resolveTarget(path, flags, cwd);
   const options: ValidateOptions = {
-    gaps: await readGapPolicy(dirname(resolve(cwd, path)), cwd),
+    gaps: await readGapPolicy(...[path, ...files].map((each) => dirname(resolve(cwd, each)))),
     merge,
     keepRuns: true,
     from: cwd,

@@ -39,7 +39,7 @@ export async function runGraph(
   const { cwd, environment } = context;
   if (flags.out !== undefined) requireGraphFormat(flags.out);
   const files = await resolveModelFiles(spec, flags.config, flags, cwd);
-  const policy = await readGapPolicy(dirname(files.module), cwd);
+  const policy = await readGapPolicy(dirname(files.module), dirname(files.cfg));
   const progress = createChecksProgress({ sink: context.progress, environment, total: 1 });
   const run = progress.start(files.name);
   let result: ModelResult | undefined;

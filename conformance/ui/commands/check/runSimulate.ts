@@ -41,7 +41,7 @@ export async function runSimulate(
   const { cwd, progress } = context;
   const { config, num, depth, seed } = flags;
   const files = await resolveModelFiles(spec, config, flags, cwd);
-  const policy = await readGapPolicy(dirname(files.module), cwd);
+  const policy = await readGapPolicy(dirname(files.module), dirname(files.cfg));
   const result = await checkWithFlags(files, flags, context, {
     output: 'traces',
     mode: { simulate: { num, depth, seed } },

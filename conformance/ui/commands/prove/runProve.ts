@@ -75,7 +75,7 @@ export async function runProve(
     community: flags.community,
     from: cwd,
   });
-  const policy = await readGapPolicy(dirname(module), cwd);
+  const policy = await readGapPolicy(dirname(module), dirname(cfg));
   const solverProgram = await findSolver({
     solver: flags.solver,
     folders: [root, cwd],

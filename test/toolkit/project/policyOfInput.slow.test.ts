@@ -1,0 +1,32 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { hasJava } from '../tlcPresent.ts';
+import { ToyProject } from '../toyProject.ts';
+
+it.skipIf(!hasJava)(
+  'is strict about a spec outside the project only with a cfg of the project',
+  async () => {
+    const cfg = 'INIT Init NEXT Next';
+    const project = new ToyProject({
+      'bisim.config.ts': "export default { gaps: { strict: '0.4' } };",
+      'Own.cfg': cfg,
+    });
+    const outside = mkdtempSync(join(tmpdir(), 'bisim-outside-'));
+    onTestFinished(() => project.remove());
+    onTestFinished(() => rmSync(outside, { recursive: true }));
+    const spec = join(outside, 'Flip.tla');
+    writeFileSync(
+      spec,
+      "---- MODULE Flip ----\nVARIABLE x\nInit == x = TRUE\nNext == x' = ~x\n====",
+    );
+    writeFileSync(join(outside, 'Flip.cfg'), cfg);
+    const check = async (...flags: string[]): Promise<unknown> =>
+      JSON.parse(
+        (await project.run(['check', spec, '--checker', 'engine', '--json', ...flags])).stdout,
+      );
+    expect(await check()).toMatchObject({ exitCode: 0, strict: false });
+    expect(await check('--config', 'Own.cfg')).toMatchObject({ exitCode: 4, strict: true });
+  },
+);
