@@ -218,32 +218,27 @@ describe('the packed package', () => {
   );
 
   it.skipIf(!hasJava)('starts the engine’s worker threads from the bundle', () => {
-    // Threads start only in a search that takes a while.
-    const spec = [
-      '---- MODULE Cube ----',
-      'EXTENDS Naturals',
-      'VARIABLE c',
-      'Init == c = <<0, 0, 0>>',
-      "Next == \\E i \\in 1..3 : c' = [c EXCEPT ![i] = (@ + 1) % 70]",
-      '====',
-    ];
-    writeFileSync(join(productionProject, 'Cube.tla'), spec.join('\n'));
-    writeFileSync(join(productionProject, 'Cube.cfg'), 'INIT Init NEXT Next');
-    const { out, err } = bisim(
-      'check',
-      'Cube.tla',
-      '--checker',
-      'engine',
-      '--workers',
-      '2',
-      '--json',
-    );
-    expect(JSON.parse(out), err).toMatchObject({
-      verdict: 'ok',
-      distinct: 70 ** 3,
-      workers: 2,
-      warnings: [],
-    });
+    const search = (dimensions: number): number => {
+      const spec = [
+        '---- MODULE Cube ----',
+        'EXTENDS Naturals',
+        'VARIABLE c',
+        `Init == c = [i \\in 1..${dimensions} |-> 0]`,
+        "Next == \\E i \\in DOMAIN c : c' = [c EXCEPT ![i] = (@ + 1) % 3]",
+        '====',
+      ];
+      writeFileSync(join(productionProject, 'Cube.tla'), spec.join('\n'));
+      writeFileSync(join(productionProject, 'Cube.cfg'), 'INIT Init NEXT Next');
+      const { out, err } = bisim(
+        ...'check Cube.tla --checker engine --workers 2 --json'.split(' '),
+      );
+      const report = JSON.parse(out) as { workers: number };
+      expect(report, err).toMatchObject({ verdict: 'ok', distinct: 3 ** dimensions, warnings: [] });
+      return report.workers;
+    };
+    // Threads start only if a search lasts a while and has a long queue, so a faster machine needs a
+    // larger model. The last has 14 million states.
+    expect([11, 12, 13, 14, 15].some((dimensions) => search(dimensions) === 2)).toBe(true);
   });
 
   it.skipIf(!hasJava)(

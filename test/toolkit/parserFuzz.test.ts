@@ -36,11 +36,17 @@ describe('a corrupted input', () => {
   }
 });
 
-/** Returns the CPU time that a parse takes, in seconds. */
-function cpuSeconds(read: () => void): number {
-  const before = process.cpuUsage();
-  read();
-  return process.cpuUsage(before).user / 1e6;
+/** The CPU time of a parse, as a multiple of that of a fixed piece of linear work on this machine. */
+function relativeCost(read: () => void): number {
+  const cpuOf = (work: () => unknown): number => {
+    const before = process.cpuUsage();
+    work();
+    const { user, system } = process.cpuUsage(before);
+    return user + system;
+  };
+  return (
+    cpuOf(read) / cpuOf(() => 'word '.repeat(200_000).replace(/\w+/g, (word) => word.toUpperCase()))
+  );
 }
 
 function errorCodeOf(read: () => unknown): string {
@@ -76,7 +82,7 @@ describe('regressions found by fuzzing', () => {
     ['coverage of opening brackets', () => parseOutput(2772, 0, `<A${'('.repeat(300_000)}`)],
   ] as const) {
     it(`parses ${title} in TLC's output quickly`, () => {
-      expect(cpuSeconds(run)).toBeLessThan(1);
+      expect(relativeCost(run)).toBeLessThan(20);
     });
   }
 
@@ -85,7 +91,7 @@ describe('regressions found by fuzzing', () => {
     (fragment) => {
       const run = fragment.repeat(100_000 / fragment.length);
       const source = `${run}\n---- MODULE M ----\n====\n${run}`;
-      expect(cpuSeconds(() => readModuleText(source))).toBeLessThan(1);
+      expect(relativeCost(() => readModuleText(source))).toBeLessThan(20);
     },
   );
 
