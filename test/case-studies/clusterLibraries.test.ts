@@ -1,9 +1,7 @@
-/** The builds and searches take minutes, so they run only with BISIM_LONG=1. */
+/** The builds and searches take minutes, so `npm run case-studies` has them. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { isLong } from '../tier.ts';
-import { clusterLibraryChecks } from './clusterLibraries.ts';
 
 const read = (path: string): string => readFileSync(join(import.meta.dirname, path), 'utf8');
 
@@ -16,11 +14,4 @@ describe('the clusters in Go, Rust and Java', () => {
       );
     },
   );
-
-  for (const check of clusterLibraryChecks)
-    it.skipIf(!isLong || check.skipReason?.() !== undefined)(
-      `${check.name} ${check.expectation}`,
-      async () => expect(await check.run(1)).toBeUndefined(),
-      1_800_000,
-    );
 });

@@ -17,7 +17,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
-import { isLong } from '../tier.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 import {
   copyExample,
@@ -169,16 +168,14 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
       file: 'reordered',
       options: { steps: 500 },
       verdict: 'violation',
-      long: true,
     },
     {
       command: 'mutate',
       file: 'binding',
       options: { spec: true, max: 1 },
       verdict: 'ok',
-      long: true,
     },
-  ].filter(({ long }) => isLong || long !== true);
+  ];
 
   const page = readFileSync(join(repository, 'docs/bisim/ci.md'), 'utf8');
   const section = /^## Other test runners\n[^]*?(?=^## )/m.exec(page)![0];
@@ -191,7 +188,7 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
     /^Tests: +(\d+) passed/m,
   ];
   /** The two runs of CI take one runner each. */
-  const runners = isLong ? [nodeTest, jestTest] : [otherNodeMajor ? nodeTest : jestTest];
+  const runners = [otherNodeMajor ? nodeTest : jestTest];
   let project = '';
 
   beforeAll(() => {

@@ -7,8 +7,8 @@ import { chmodSync, closeSync, mkdirSync, openSync, readdirSync, writeSync } fro
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { toyFiles, ToyProject } from './toyProject.ts';
+import { isLong } from '../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 /** The size of the files of random bytes: 1 GB with BISIM_LONG=1. */
 export const noiseBytes = isLong ? 1 << 30 : 20 << 20;
 

@@ -10,7 +10,6 @@ import { shellWord } from '../../conformance/base/text/shellWord.ts';
 import { runInProcess } from './runInProcess.ts';
 import { hasJava, testJar } from './tlcPresent.ts';
 import type { CliResult } from './toyProject.ts';
-import { eachOfTier } from '../eachOfTier.ts';
 
 const spec = String.raw`---- MODULE Lift ----
 EXTENDS Naturals
@@ -169,7 +168,7 @@ describe.skipIf(!hasJava)('goals', () => {
     expect(stdout).toContain('actions were not counted');
   });
 
-  eachOfTier([
+  it.each([
     ['Missing', 'is not an operator of Lift'],
     ['floor', 'is not an operator of Lift'],
     ['At', 'has parameters'],
@@ -202,7 +201,7 @@ describe.skipIf(!hasJava)('goals', () => {
     expect({ exitCode, missed }, output).toEqual({ exitCode: 4, missed: ['Jumps'] });
   });
 
-  eachOfTier(['tours', 'guided --steps 200', 'simulate --num 10 --depth 30'])(
+  it.each(['tours', 'guided --steps 200', 'simulate --num 10 --depth 30'])(
     'replay --mode %s counts the steps of an adapter',
     async (mode) => {
       const exec = `${shellWord(process.execPath)} adapter.mjs`;

@@ -4,7 +4,6 @@
  * `expectedExit`, which docs/bisim/verdicts.md explains.
  *
  * Each row changes one thing in a small project, whose spec is a dial with the levels 0 to 3.
- * BISIM_LONG=1 adds the rows marked `long`.
  */
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,8 +15,7 @@ import { entryPoints, repository, runVitest, suiteText } from './parityEntryPoin
 import type { EntryPoint, Observation, Project } from './parityEntryPoints.ts';
 import { hasJava, testJar } from './tlcPresent.ts';
 import { externalToolkit } from './toyProject.ts';
-
-const isLong = process.env['BISIM_LONG'] === '1';
+import { isLong } from '../tier.ts';
 
 const dialSpec = String.raw`---- MODULE Dial ----
 EXTENDS Naturals, TLC
@@ -74,7 +72,6 @@ interface Row {
   /** The warning or diagnosis, which every entry point must print. */
   readonly expectedOutput?: readonly (string | RegExp)[];
   readonly appliesTo: readonly EntryPoint[];
-  readonly long?: true;
 }
 
 const verdictExits = { ok: 0, violation: 1, invalid: 2, inconclusive: 4 } as const;
@@ -136,7 +133,6 @@ const rows: readonly Row[] = [
     verdict: 'violation',
     expectedOutput: ['Raise', 'not enabled in the code'],
     appliesTo: [...replayingEntries, 'explore'],
-    long: true,
   },
   {
     title: 'code that throws',
@@ -144,7 +140,6 @@ const rows: readonly Row[] = [
     verdict: 'violation',
     expectedOutput: ['Raise', 'the dial is jammed'],
     appliesTo: [...replayingEntries, 'explore'],
-    long: true,
   },
   {
     title: 'code that never returns',
@@ -163,7 +158,6 @@ const rows: readonly Row[] = [
     expectedOutput: ['last started: Raise'],
     // `mutate` would wait ten minutes for the unmutated code, so it is left out.
     appliesTo: replayingEntries.filter((entry) => entry !== 'mutate'),
-    long: true,
   },
   {
     title: 'an action that is never enabled',
@@ -177,7 +171,6 @@ const rows: readonly Row[] = [
     reach: ['AtTop', 'Reset'],
     verdict: 'ok',
     appliesTo: ['check', ...goalEntries],
-    long: true,
   },
   {
     title: 'a goal that the model does not reach',
@@ -194,7 +187,6 @@ const rows: readonly Row[] = [
     verdict: 'inconclusive',
     expectedOutput: ['the code did not reach the goal Reset'],
     appliesTo: goalEntries,
-    long: true,
   },
   {
     title: 'a goal that the spec does not define',
@@ -202,7 +194,6 @@ const rows: readonly Row[] = [
     verdict: 'invalid',
     expectedOutput: ['the goal AtBottom is not an operator of Dial'],
     appliesTo: ['check', ...goalEntries],
-    long: true,
   },
   {
     title: 'edges that the code cannot reach',
@@ -232,7 +223,6 @@ const rows: readonly Row[] = [
     verdict: 'ok',
     expectedOutput: [/TLC only|not given to the engine/],
     appliesTo: ['check', ...goalEntries],
-    long: true,
   },
   {
     title: 'a deadlock',
@@ -243,7 +233,6 @@ const rows: readonly Row[] = [
     verdict: 'violation',
     expectedOutput: [/deadlock|no successor/i],
     appliesTo: [...searchingEntries, 'explore'],
-    long: true,
   },
   {
     title: 'a state predicate under PROPERTY',
@@ -251,7 +240,6 @@ const rows: readonly Row[] = [
     verdict: 'ok',
     expectedOutput: ['AtRest', 'initial state'],
     appliesTo: searchingEntries,
-    long: true,
   },
   {
     title: 'a premise that never holds',
@@ -260,14 +248,12 @@ const rows: readonly Row[] = [
     verdict: 'ok',
     expectedOutput: ['Dial.tla:15:12: this premise in Vacuous', '15 | Vacuous == level > 3'],
     appliesTo: searchingEntries,
-    long: true,
   },
   {
     title: 'POSTCONDITION',
     cfg: 'POSTCONDITION Post',
     verdict: 'ok',
     appliesTo: allEntries,
-    long: true,
   },
   {
     title: 'a false POSTCONDITION',
@@ -275,10 +261,9 @@ const rows: readonly Row[] = [
     verdict: 'violation',
     expectedOutput: ['Never'],
     appliesTo: searchingEntries,
-    long: true,
   },
-  { title: 'ALIAS', cfg: 'ALIAS Shown', verdict: 'ok', appliesTo: allEntries, long: true },
-  { title: '_PERIODIC', cfg: '_PERIODIC Report', verdict: 'ok', appliesTo: allEntries, long: true },
+  { title: 'ALIAS', cfg: 'ALIAS Shown', verdict: 'ok', appliesTo: allEntries },
+  { title: '_PERIODIC', cfg: '_PERIODIC Report', verdict: 'ok', appliesTo: allEntries },
   {
     title: 'an override within a module',
     specEdit: [
@@ -288,7 +273,6 @@ const rows: readonly Row[] = [
     cfg: 'CONSTANT Top <- [Bounds]Three\nINVARIANT Fits',
     verdict: 'ok',
     appliesTo: allEntries,
-    long: true,
   },
   {
     title: 'an override within a module, which leaves the invariant of that name alone',
@@ -296,7 +280,6 @@ const rows: readonly Row[] = [
     verdict: 'violation',
     expectedOutput: ['Low'],
     appliesTo: [...searchingEntries, 'simulate', 'validate', 'explore'],
-    long: true,
   },
   {
     title: 'an override within a module, which applies inside an invariant',
@@ -304,7 +287,6 @@ const rows: readonly Row[] = [
     cfg: 'CONSTANT Low <- [Dial]Post InRange <- [Dial]Never\nINVARIANT Safe',
     verdict: 'ok',
     appliesTo: allEntries,
-    long: true,
   },
   {
     title: 'a property that only the engine evaluates',
@@ -312,7 +294,6 @@ const rows: readonly Row[] = [
     cfg: 'PROPERTY Searching',
     verdict: 'ok',
     appliesTo: searchingEntries,
-    long: true,
   },
   {
     title: 'a syntax error',
@@ -327,7 +308,6 @@ const rows: readonly Row[] = [
     verdict: 'invalid',
     expectedOutput: [/Dial\.tla(:|, line )6\b/],
     appliesTo: [...searchingEntries, 'simulate'],
-    long: true,
   },
   {
     title: 'an unknown keyword in the cfg',
@@ -335,7 +315,6 @@ const rows: readonly Row[] = [
     verdict: 'invalid',
     expectedOutput: [/Dial\.cfg(:|, line )4\b/, 'INVARAINT'],
     appliesTo: allEntries,
-    long: true,
   },
   {
     title: 'an unknown name in the cfg',
@@ -343,7 +322,6 @@ const rows: readonly Row[] = [
     verdict: 'invalid',
     expectedOutput: [/Dial\.cfg(:|, line )3\b/, 'Missing'],
     appliesTo: allEntries,
-    long: true,
   },
 ];
 
@@ -420,7 +398,6 @@ function filesOf(row: Row, project: Project): Record<string, string> {
 }
 
 describe.skipIf(!hasJava)('every entry point gives the same result', () => {
-  const selectedRows = rows.filter(({ long }) => isLong || long !== true);
   const projects = new Map<Row, Project>();
   let folder = '';
   let vitestResults: Promise<Map<string, Observation>> | undefined;
@@ -437,7 +414,7 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
     writeFileSync(join(folder, 'vitest.config.mjs'), `export default { ${config} };`);
     vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
     vi.stubEnv('BISIM_CACHE', cache);
-    for (const [index, row] of selectedRows.entries()) {
+    for (const [index, row] of rows.entries()) {
       const root = join(folder, `row${index}`);
       // Earlier rows have cached this row's graph, so the short limit applies only to running the
       // code.
@@ -479,7 +456,7 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
   }
 
   // Vitest comes last, when the other entry points have filled the cache.
-  const testCases = selectedRows.flatMap((row) => row.appliesTo.map((entry) => ({ row, entry })));
+  const testCases = rows.flatMap((row) => row.appliesTo.map((entry) => ({ row, entry })));
   testCases.sort((a, b) => Number(a.entry === 'vitest') - Number(b.entry === 'vitest'));
   for (const { row, entry } of testCases) {
     it(`${row.title}: ${entry}`, async () => {

@@ -8,8 +8,8 @@ import { TlcReader } from '../../conformance/tla/tlc/outputParser.ts';
 import { SanyWarnings } from '../../conformance/tla/tlc/sanyMessages.ts';
 import { ValueTable } from '../../conformance/tla/value/table.ts';
 import { fuzzParser, readModuleText, targets } from './parserFuzz.ts';
+import { isLong } from '../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const runs = isLong ? 1_000_000 : 500;
 const seed = Number(process.env['BISIM_SEED'] ?? (isLong ? process.pid : 1));
 

@@ -2,7 +2,6 @@
 // missing.
 
 import { spawnSync } from 'node:child_process';
-import { isLong } from '../tier.ts';
 
 const versionCommands = {
   go: ['go', 'version'],
@@ -17,10 +16,6 @@ export function hasToolchain(language: keyof typeof versionCommands): boolean {
   const [program, argument] = versionCommands[language];
   return spawnSync(program, [argument], { stdio: 'ignore' }).status === 0;
 }
-
-/** Only the long tier builds the examples in Rust and Java. */
-export const runsExamplesIn = (language: keyof typeof versionCommands): boolean =>
-  (isLong || (language !== 'rust' && language !== 'java')) && hasToolchain(language);
 
 /** The example adapters run too briefly to benefit from compiler optimization. */
 export const noOptimizationEnvironment: Readonly<Record<string, string>> = {

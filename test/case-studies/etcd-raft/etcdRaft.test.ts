@@ -1,11 +1,10 @@
 /**
  * Checks etcd's Raft library against Election.tla. The first build takes 30 CPU seconds, so this
- * runs only with BISIM_LONG=1.
+ * is in the long tier.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { replayReportSchema } from '../../../conformance/report/schemas/replayReport.ts';
-import { isLong } from '../../tier.ts';
 import { runInProcess } from '../../toolkit/runInProcess.ts';
 import { hasJava, testJar } from '../../toolkit/tlcPresent.ts';
 import { hasToolchain } from '../../toolkit/toolchains.ts';
@@ -14,7 +13,7 @@ import { buildAdapter } from './study.ts';
 
 const studyDirectory = import.meta.dirname;
 
-describe.skipIf(!isLong || !hasJava || !hasToolchain('go'))('go.etcd.io/raft/v3', () => {
+describe.skipIf(!hasJava || !hasToolchain('go'))('go.etcd.io/raft/v3', () => {
   let project: ToyProject;
   beforeAll(async () => {
     project = new ToyProject();

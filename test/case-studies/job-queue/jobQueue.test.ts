@@ -1,11 +1,9 @@
-/** Checks a job queue on PGlite. BISIM_LONG=1 runs every race, and the default budget. */
+/** Checks a job queue on PGlite. BISIM_LONG=1 uses the default budget. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isLong } from '../../tier.ts';
 import { checkConforms, checkFinds, type Race, raceNames } from './study.ts';
-
-const quickRaces: readonly Race[] = ['doubleClaim', 'tornOutbox'];
 
 describe('the job queue', () => {
   it('has each planted race in its table and in its README', () => {
@@ -19,11 +17,11 @@ describe('the job queue', () => {
     expect(await checkConforms('correct', isLong ? {} : { steps: 200 })).toBeUndefined();
   });
 
-  it.each(isLong ? raceNames : quickRaces)('fails with a short schedule for %s', async (race) => {
+  it.each(raceNames)('fails with a short schedule for %s', async (race) => {
     expect(await checkFinds(race, 1)).toBeUndefined();
   });
 
-  it.runIf(isLong).each(raceNames)('passes sequential replay despite %s', async (race) => {
+  it.each(raceNames)('passes sequential replay despite %s', async (race) => {
     expect(await checkConforms(race, { mode: 'tours' })).toBeUndefined();
   });
 });

@@ -61,7 +61,7 @@ describe.skipIf(!hasPostgres)('a wallet on PostgreSQL', { timeout: 600_000 }, ()
   beforeAll(async () => void (server = await startPostgres()), 120_000);
   afterAll(() => server.stop(), 120_000);
 
-  it.each(isLong ? symptoms : symptoms.slice(0, 2))('fails with %s', async (bug, kind, action) => {
+  it.each(symptoms)('fails with %s', async (bug, kind, action) => {
     const [failure] = (await check(bug, { steps: 10_000 })).failures;
     expect(failure?.kind).toBe(kind);
     const { lanes, events } = failure!.schedule!;

@@ -13,6 +13,7 @@ import { linearize } from '../../../conformance/checks/linearize/linearize.ts';
 import { anyGraph } from '../tla/graph/graphs.ts';
 import { fullOutcome } from './pages.ts';
 import { largeOutcome } from './verifyReports.ts';
+import { isLong } from '../../tier.ts';
 
 const hostileText = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 40 }),
@@ -108,7 +109,7 @@ describe('the report', () => {
         for (const outcome of [fullOutcome(payload), largeOutcome(2, payload)])
           expect(stripAllowedTags(await htmlReport(outcome))).not.toMatch(/[<"]/);
       }),
-      { numRuns: process.env['BISIM_LONG'] ? 2_000 : 20 },
+      { numRuns: isLong ? 2_000 : 20 },
     );
   }, 600_000);
 

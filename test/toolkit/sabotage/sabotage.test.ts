@@ -8,7 +8,6 @@ import { z } from 'zod';
 import { configSchema } from '../../../conformance/config.ts';
 import { modelRow } from '../../../conformance/project/config/manifests.ts';
 import type { Gap } from '../../../conformance/base/verdict/findings.ts';
-import { isLong } from '../../tier.ts';
 import { runInProcess } from '../runInProcess.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
 import { ToyProject } from '../toyProject.ts';
@@ -80,12 +79,6 @@ describe.each(Object.entries(flawed.histories))('linearize with the model %s', (
 
 describe.skipIf(!hasJava)('with a spec', () => {
   const view = { sold: 0 };
-  // Each of these runs starts a thread. A renamed key is an omitted one with a clue, and an exception
-  // is harder to miss than a call that returns nothing.
-  const ofTier = (sabotages: readonly Sabotage[]): Sabotage[] =>
-    sabotages.filter(
-      ({ kind, path }) => isLong || (kind === 'rename' ? path.includes('()') : kind !== 'throw'),
-    );
 
   describe('validate', () => {
     sabotage('validate specs/Stock.tla run.ndjson', sabotagesOf(flawed.recording), (each) => ({
@@ -94,14 +87,10 @@ describe.skipIf(!hasJava)('with a spec', () => {
   });
 
   describe('replay of pure code', () => {
-    const results = { view, ...(isLong && { init: view, 'actions.Buy': view }) };
-    sabotage(
-      'replay binding.ts --checker engine',
-      ofTier(sabotagesOf(flawed.pure, results)),
-      (each) => ({
-        'binding.ts': moduleOf('flawed.pure', each),
-      }),
-    );
+    const results = { view, init: view, 'actions.Buy': view };
+    sabotage('replay binding.ts --checker engine', sabotagesOf(flawed.pure, results), (each) => ({
+      'binding.ts': moduleOf('flawed.pure', each),
+    }));
   });
 
   describe('replay of asynchronous code', () => {
@@ -110,7 +99,7 @@ describe.skipIf(!hasJava)('with a spec', () => {
     const sabotages = sabotagesOf(flawed.running(), { observe: view }).filter(
       ({ kind, path }) => kind !== 'never return' || path[1] === 'Buy',
     );
-    sabotage(command, ofTier(sabotages), (each) => ({
+    sabotage(command, sabotages, (each) => ({
       'binding.ts': moduleOf('flawed.running()', each),
     }));
 
@@ -122,7 +111,7 @@ describe.skipIf(!hasJava)('with a spec', () => {
 
   describe('fuzz', () => {
     const sabotages = sabotagesOf(flawed.cluster, { view: { applied: [] } });
-    sabotage('fuzz cluster.ts --steps 1000', ofTier(sabotages), (each) => ({
+    sabotage('fuzz cluster.ts --steps 1000', sabotages, (each) => ({
       'cluster.ts': moduleOf('flawed.cluster', each),
     }));
   });

@@ -13,9 +13,9 @@ import type { Shape, Structure } from '../../../src/api/input/shape.ts';
 import { sharedTables } from './cases/tables.ts';
 import { sendRequest, headersFor, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
+import { isLong } from '../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const isLong = process.env['BISIM_LONG'] === '1';
 const [numRuns, timeoutMs] = isLong ? [10_000, 3_600_000] : [15, 180_000];
 
 const names = [

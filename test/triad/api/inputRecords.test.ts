@@ -9,6 +9,7 @@ import { expect, it } from 'vitest';
 import type { Table } from '../../../src/api/table/table.ts';
 import { inputRecords } from '../../../src/api/transfer/inputRecords.ts';
 import type { InputFormat } from '../../../src/api/transfer/inputRecords.ts';
+import { isLong } from '../../tier.ts';
 
 const table = { partition: { name: 'k', type: 'N' } } as Table;
 const json = { isGzip: false };
@@ -111,7 +112,7 @@ it('reads back any quoted values, and arbitrary text without throwing', async ()
     expect(await recordsOf(oneByteChunks(noise), csv)).toEqual(records);
     expect(JSON.stringify(records)).not.toContain('cannot be read');
   });
-  await fc.assert(property, { seed: 1, numRuns: process.env['BISIM_LONG'] === '1' ? 20_000 : 100 });
+  await fc.assert(property, { seed: 1, numRuns: isLong ? 20_000 : 100 });
 });
 
 it.each([

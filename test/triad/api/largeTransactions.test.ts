@@ -11,8 +11,8 @@ import { frameBytesMax } from '../../../src/platform/frames.ts';
 import { officialClient } from './officialClient.ts';
 import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
+import { isLong } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const padding = { S: 'x'.repeat(409_000) };
 const itemCount = isLong ? 100 : Math.ceil(frameBytesMax / padding.S.length);
 const keys = Array.from({ length: itemCount }, (_, i) => ({ k: { N: '1' }, s: { N: `${i}` } }));
@@ -22,7 +22,7 @@ const polling = { timeout: 100_000, interval: 1_000 };
 let endpoint: StartedEndpoint;
 let client: DynamoDB;
 beforeAll(async () => {
-  endpoint = await startedEndpoint({ hasArchive: isLong });
+  endpoint = await startedEndpoint({ hasArchive: true });
   client = officialClient(endpoint.url);
   await client.createTable({
     TableName,
@@ -32,9 +32,7 @@ beforeAll(async () => {
       { AttributeName: 'k', KeyType: 'HASH' },
       { AttributeName: 's', KeyType: 'RANGE' },
     ],
-    ...(isLong && {
-      StreamSpecification: { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' },
-    }),
+    StreamSpecification: { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' },
   });
   for (const key of keys) await client.putItem({ TableName, Item: { ...key, fill: padding } });
 }, polling.timeout);

@@ -15,8 +15,8 @@ import { fuzzParser } from '../../toolkit/parserFuzz.ts';
 import type { FuzzTarget } from '../../toolkit/parserFuzz.ts';
 import { pick } from '../../toolkit/parserFuzzInputs.ts';
 import { signerOf } from './signer.ts';
+import { isLong } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const runs = isLong ? 1_000_000 : 300;
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 

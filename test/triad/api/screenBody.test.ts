@@ -17,8 +17,9 @@ import { parseAttributeMap } from '../../../src/item/json.ts';
 import { attributesBytes, itemBytesMax } from '../../../src/item/size.ts';
 import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
+import { isLong } from '../../tier.ts';
 
-const numRuns = process.env['BISIM_LONG'] === '1' ? 200_000 : 300;
+const numRuns = isLong ? 200_000 : 300;
 
 /** The name and message of the error that `check` throws, or `ok`. */
 function verdict(check: () => unknown): string {

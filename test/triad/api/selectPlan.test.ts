@@ -8,9 +8,10 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import type { Json } from '../../../src/api/errors.ts';
 import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
+import { isLong } from '../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const numRuns = process.env['BISIM_LONG'] === '1' ? 2_000 : 40;
+const numRuns = isLong ? 2_000 : 40;
 
 type Row = Readonly<Record<'p' | 's' | 'x', number>>;
 const rows: readonly Row[] = [1, 2].flatMap((p) =>

@@ -5,7 +5,6 @@ import { withinEpoch } from '../../../src/protocol/membership/operators.ts';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
 import { put } from '../../../src/protocol/replication/calls.ts';
 import { isStorage } from '../../../src/protocol/replication/operators.ts';
-import { isLong } from '../../tier.ts';
 import { GroupMember, protocol, type Protocol } from './groupMember.ts';
 import { cluster } from './replicationGroup.ts';
 
@@ -30,15 +29,11 @@ const mutants: [bug: string, summary: RegExp, mutation: Partial<Protocol>][] = [
   ],
 ];
 
-it.runIf(isLong).each(mutants)(
-  'fails if %s',
-  { timeout: 600_000 },
-  async (_, summary, mutation) => {
-    const actions = { ...protocol, ...mutation };
-    const { failure } = await fuzzCluster(
-      { cluster: { ...cluster, start: (context) => new GroupMember(context, actions) } },
-      { steps: 50_000 },
-    );
-    expect(failure?.summary).toMatch(summary);
-  },
-);
+it.each(mutants)('fails if %s', { timeout: 600_000 }, async (_, summary, mutation) => {
+  const actions = { ...protocol, ...mutation };
+  const { failure } = await fuzzCluster(
+    { cluster: { ...cluster, start: (context) => new GroupMember(context, actions) } },
+    { steps: 50_000 },
+  );
+  expect(failure?.summary).toMatch(summary);
+});

@@ -29,8 +29,8 @@ import { pollMs, startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 import type { Workload } from './workload.ts';
+import { isLong } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const limitMs = isLong ? 7_200_000 : 180_000;
 const groups = [1, 2];
 const isFullyHealed = (members: Members): boolean => allUp(members) && allStorage(members);

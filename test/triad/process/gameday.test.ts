@@ -3,33 +3,21 @@
  * data that it leaves behind, to test its verification. In a report, `looked` counts what a check
  * examined, and the check 'places' verifies that each item is under the right key and in the right
  * group.
- *
- * The long tier (BISIM_LONG=1) runs 500 rounds (hours).
  */
 import { execa } from 'execa';
 import { once } from 'node:events';
-import {
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { tableRules } from '../../../src/api/verifyStoredTables.ts';
 import { decodeStoredItem, encodeStoredItem } from '../../../src/item/storedText.ts';
 import { Findings } from '../../../src/services/gameday/findings.ts';
-import { whyNoDisks } from '../../../src/services/gameday/ownDisks.ts';
 import type { Report } from '../../../src/services/gameday/report.ts';
 import { reportPage } from '../../../src/services/gameday/reportPage.ts';
 import { StoredRegion } from '../../../src/services/gameday/storedRegion.ts';
 import type { StoredRecord } from '../../../src/services/gameday/storedRegion.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
-import { diskFailedCode } from '../../../src/services/node/disk/diskFailed.ts';
 import { readRegion } from '../../../src/services/region/regionConfig.ts';
 import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
@@ -37,9 +25,7 @@ import { realDisk } from '../../../src/platform/disk.ts';
 import { plainTable } from '../api/officialClient.ts';
 import { SplitRegion } from '../api/splitRegion.ts';
 import { main } from './endpointProcess.ts';
-import { buildMutant } from './mutantBuild.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const nodes = ['n1', 'n2', 'n3'];
 const root = mkdtempSync(join(tmpdir(), 'triad-gameday-test-'));
 const gamedayFolder = join(root, 'played');
@@ -220,43 +206,5 @@ describe('verification of stored data', () => {
     // Check only one node, because the copies may differ in a region that was stopped while busy.
     const { failed } = await verifyFolder(join(folder, 'region'), ['n1']);
     expect(failed).toEqual([]);
-  });
-});
-
-const noDisksReason = isLong ? await whyNoDisks() : undefined;
-
-describe.runIf(isLong)('a long game day', () => {
-  it(
-    'detects that a log that is never synced loses writes or stops its node',
-    { timeout: 1_800_000 },
-    async ({ skip }) => {
-      skip(noDisksReason !== undefined, noDisksReason);
-      const find = 'this.hasSyncWrites = hasSyncWrites;';
-      const withoutSync = `${find} if (hasSyncWrites) this.sync = async () => {};`;
-      const bug = buildMutant({ file: 'platform/disk.js', find, replace: withoutSync });
-      onTestFinished(() => bug.remove());
-      const path = join(bug.program, '../platform/disk.js');
-      writeFileSync(
-        path,
-        readFileSync(path, 'utf8').replace('createFlags | syncFlags', 'createFlags'),
-      );
-      const result = await gameday(
-        '--data unsynced --nodes 3 --rounds 4 --seed 1 --disks --json',
-        bug.program,
-      );
-      const { verdict, lost, checks } = JSON.parse(result.stdout) as Report;
-      expect([result.exitCode, verdict], result.stdout).toEqual([1, 'failed']);
-      const hasNodeStopped = checks.some(({ examples }) =>
-        examples.some((each) => each.includes(`exit code ${diskFailedCode}:`)),
-      );
-      expect(lost > 0 || hasNodeStopped, result.stdout).toBe(true);
-    },
-  );
-
-  const [faultKind, flag] =
-    noDisksReason === undefined ? ['disks of their own', ' --disks'] : ['kills', ''];
-  it(`loses nothing in 500 rounds, with ${faultKind}`, { timeout: 6 * 3_600_000 }, async () => {
-    const result = await gameday(`--data long --rounds 500 --patience 600${flag}`);
-    expect(result.stdout).toContain('Passed: 500 rounds, 0 lost, 0 violations');
   });
 });

@@ -12,11 +12,11 @@ import { allStorage, allUp, waitForMembers, memberOn } from './members.ts';
 import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
+import { isLong, scaled } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const rounds = isLong ? 20 : 1;
 /** The run is divided into slices, so that each has a short history of its own to check. */
-const slices = Array.from({ length: isLong ? 10 : 1 }, (_, i) => i + 1);
+const slices = Array.from({ length: isLong ? scaled(10) : 1 }, (_, i) => i + 1);
 const limitMs = 900_000;
 
 let region: ProcessRegion;

@@ -2,8 +2,6 @@
  * Builds and runs the Containerfile with Podman. The nodes must serve existing data as the image's
  * user, and exit cleanly when their containers are stopped. The test downloads an image and
  * packages.
- *
- * The long tier (BISIM_LONG=1) takes 2 minutes and needs Podman.
  */
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,7 +15,7 @@ import type { RegionConfig } from '../../../src/services/region/regionConfig.ts'
 import { connect } from '../../../src/services/requests/client.ts';
 
 const repository = join(import.meta.dirname, '../../..');
-const isLong = process.env['BISIM_LONG'] === '1';
+const hasPodman = !(await execa('podman', ['--version'], { reject: false })).failed;
 
 const podman = async (...args: string[]): Promise<string> => (await execa('podman', args)).stdout;
 
@@ -54,7 +52,7 @@ async function createRegion(folder: string): Promise<RegionConfig> {
   return region;
 }
 
-it.runIf(isLong)('containers of the image run a region', { timeout: 900_000 }, async () => {
+it.runIf(hasPodman)('containers of the image run a region', { timeout: 900_000 }, async () => {
   const data = createTempFolder();
   const region = await createRegion(data);
   const image = await buildImage();

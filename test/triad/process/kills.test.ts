@@ -6,11 +6,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
+import { isLong, scaled } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 /** The run is divided into slices, so that each has a short history of its own to check. */
 const slices = (count: number): number[] =>
-  Array.from({ length: isLong ? count : 1 }, (_, i) => i + 1);
+  Array.from({ length: isLong ? scaled(count) : 1 }, (_, i) => i + 1);
 const rounds = isLong ? 50 : 1;
 const nodes = ['n1', 'n2', 'n3'];
 const limitMs = 900_000;

@@ -41,7 +41,7 @@ afterAll(async () => {
 });
 
 describe('a member that is far behind', () => {
-  it.each(isLong ? ['follows', 'leads'] : ['leads'])(
+  it.each(['follows', 'leads'])(
     'catches up after being partitioned while it %s',
     { timeout: limitMs },
     async (role) => {

@@ -14,11 +14,10 @@ import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 import type { Workload } from './workload.ts';
-import { rowsOfTier } from '../../tier.ts';
+import { isLong, scaled } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 /** The run is divided into slices, so that each has a short history of its own to check. */
-const [slices, rounds] = isLong ? [[1, 2, 3, 4], 50] : [[1], 1];
+const [slices, rounds] = isLong ? [[1, 2, 3, 4], scaled(50)] : [[1], 1];
 const nodes = ['n1', 'n2', 'n3'];
 const limitMs = 900_000;
 
@@ -81,7 +80,7 @@ const scenarios: Readonly<Record<string, (leader: string, workload: Workload) =>
   },
 };
 
-describe.each(rowsOfTier(Object.entries(scenarios), 2))(
+describe.each(Object.entries(scenarios))(
   'a network partition %s',
   { timeout: limitMs },
   (name, runScenario) => {

@@ -28,7 +28,6 @@ import { canMount } from './badDisk.ts';
 import { contentOf } from './contentOf.ts';
 import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
-import { eachOfTier } from '../../eachOfTier.ts';
 
 const main = join(import.meta.dirname, '../../../dist/src/main.js');
 const limitMs = 180_000;
@@ -214,7 +213,7 @@ describe('triad dev', () => {
     expect(contentOf(folder)).toEqual(before);
   });
 
-  eachOfTier([
+  it.each([
     ['--groups', '0'],
     ['--groups', '-1'],
     ['--groups', 'x'],

@@ -15,7 +15,6 @@ import { buildMutant } from './mutantBuild.ts';
 import type { SeededBug } from './mutantBuild.ts';
 import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
-import { isLong } from '../../tier.ts';
 
 const microseconds = (): number => Math.round(performance.now() * 1000);
 
@@ -88,8 +87,7 @@ async function recordPartitionHistory(seededBug?: SeededBug): Promise<Operation[
   return history;
 }
 
-// validated.test.ts runs the same bug in every tier, and checks its history and its trace.
-describe.runIf(isLong)('a leader that is partitioned beyond its lease', () => {
+describe('a leader that is partitioned beyond its lease', () => {
   it('serves a stale read if it ignores its lease, and the history check detects that', async () => {
     const history = await recordPartitionHistory({
       file: 'protocol/replication/operators.js',

@@ -11,8 +11,8 @@ import { fetchPage } from '../../../src/services/region/fetchPage.ts';
 import { pollMs, startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
+import { isLong } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const rounds = isLong ? 50 : 3;
 
 const recordingFolder = mkdtempSync(join(tmpdir(), 'triad-ending-'));

@@ -1,10 +1,7 @@
 /**
  * Splits a table's groups on real processes while clients write and read. Every acknowledged write
- * must be applied exactly once, and no read may be stale. BISIM_LONG=1 runs the full load: 50,000
- * operations, 20 splits and 5 wiped nodes, and then repeats the splits while replicas move to
- * another node.
- *
- * The long tier (BISIM_LONG=1) takes 2 minutes.
+ * must be applied exactly once, and no read may be stale. BISIM_LONG=1 runs 50,000 operations and 20
+ * splits, in 2 minutes.
  */
 import { expect, it, onTestFinished } from 'vitest';
 import type { RegionStatus } from '../../../src/services/control/regionStatus.ts';
@@ -17,9 +14,9 @@ import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion, ProcessRegionOptions } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 import { longestWriteMs } from './writePauses.ts';
+import { isLong } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
-const [splits, operations] = isLong ? [20, 50_000] : [4, 400];
+const [splits, operations] = isLong ? [20, 50_000] : [12, 1_200];
 const nodes = ['n1', 'n2', 'n3'];
 const limitMs = 900_000;
 
@@ -89,14 +86,14 @@ it('a table neither loses nor repeats a write while its groups split', { timeout
   splitUnderLoad({}, async (region, { i, child }) => {
     // Inject a fault after every fourth split. That split and the next are not timed.
     if (i % 4 !== 3) return i % 4 !== 2;
-    if (isLong) await wipeAndRebuild(region, nodes[i % nodes.length]!, child);
+    if (i % 8 === 7) await wipeAndRebuild(region, nodes[i % nodes.length]!, child);
     // Kill all nodes at once, so that each loses whatever it had not persisted.
     else for (const node of nodes) region.kill(node, 'SIGKILL');
     return false;
   }),
 );
 
-it.runIf(isLong)(
+it(
   'a table neither loses nor repeats a write while groups split and replicas move to another node',
   { timeout: limitMs },
   async () => {

@@ -22,9 +22,9 @@ import { startEndpointProcess } from './endpointProcess.ts';
 import type { EndpointProcess } from './endpointProcess.ts';
 import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
+import { isLong } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
-const runs = Array.from({ length: isLong ? 200 : 1 }, (_, i) => i + 1);
+const runs = Array.from({ length: isLong ? 200 : 5 }, (_, i) => i + 1);
 const pollOptions = { timeout: 60_000 };
 
 let region: ProcessRegion;
@@ -116,7 +116,7 @@ it.each(runs)(
 );
 
 // A single kill may well fall between two transactions.
-it.runIf(isLong)('at least one kill interrupted a transaction', () => {
+it('at least one kill interrupted a transaction', () => {
   const runsWithRecovery = recoveries.filter((count) => count > 0).length;
   console.log(`${runsWithRecovery} of ${recoveries.length} kills left transactions to recover`);
   expect(runsWithRecovery).toBeGreaterThan(0);

@@ -14,8 +14,9 @@ import { allStorage, allUp, waitForMembers, memberOn } from './members.ts';
 import { pollMs, startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
+import { isLong } from '../../tier.ts';
 
-const rounds = process.env['BISIM_LONG'] === '1' ? 20 : 1;
+const rounds = isLong ? 20 : 1;
 const limitMs = 900_000;
 /** More than the segments that a log may retain. */
 const fillBytes = 40 << 20;

@@ -11,7 +11,6 @@ import type { RegionReport } from '../../../src/recorded/regionReport.ts';
 import { hasJava } from '../../toolkit/tlcPresent.ts';
 import { savedRecordings, unpackRecording } from './savedRecording.ts';
 import { startProcessRegion } from './processRegion.ts';
-import { isLong } from '../../tier.ts';
 
 const main = join(import.meta.dirname, '../../../dist/src/main.js');
 const folder = mkdtempSync(join(tmpdir(), 'triad-validate-'));
@@ -23,21 +22,16 @@ function validate(name: string): { exit: number | null; output: string } {
   return { exit: status, output: stdout + stderr };
 }
 
-// gamedayRecord.test.ts validates a new recording in every tier.
-it.runIf(hasJava && isLong)(
-  'accepts what triad dev --record wrote',
-  { timeout: 300_000 },
-  async () => {
-    const record = join(folder, 'run');
-    const region = await startProcessRegion({ groups: 1, record });
-    await region.client.put('k', 'v');
-    await region.close();
-    const { exit, output } = validate('run');
-    expect(exit, output).toBe(0);
-    expect(output).toMatch(/^accepted .*group-1\.ndjson: \d+ events$/m);
-    expect(output).toMatch(/^Not checked:\n {2}- range reads/m);
-  },
-);
+it.runIf(hasJava)('accepts what triad dev --record wrote', { timeout: 300_000 }, async () => {
+  const record = join(folder, 'run');
+  const region = await startProcessRegion({ groups: 1, record });
+  await region.client.put('k', 'v');
+  await region.close();
+  const { exit, output } = validate('run');
+  expect(exit, output).toBe(0);
+  expect(output).toMatch(/^accepted .*group-1\.ndjson: \d+ events$/m);
+  expect(output).toMatch(/^Not checked:\n {2}- range reads/m);
+});
 
 it('explains which folder to pass if it finds no recordings', () => {
   mkdirSync(join(folder, 'empty'));
@@ -88,24 +82,20 @@ describe.skipIf(!hasJava)(
     const withUnknownAction = (line: string): string =>
       /"group":1\b/.test(line) ? line.replace('"Reconfigure"', '"Teleport"') : line;
 
-    // The next two tests check the same in every tier.
-    it.runIf(isLong)(
-      'is inconclusive if one group cannot be translated, and checks the others',
-      () => {
-        const report = reportOn(
-          unpackRecording(savedRecordings.version2, (lines) => lines.map(withUnknownAction)),
-        );
-        expect([report.exitCode, ...verdicts(report)]).toEqual([
-          4,
-          'unknown',
-          'accepted',
-          'accepted',
-        ]);
-        expect(report.notChecked[0]).toMatch(
-          /^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/,
-        );
-      },
-    );
+    it('is inconclusive if one group cannot be translated, and checks the others', () => {
+      const report = reportOn(
+        unpackRecording(savedRecordings.version2, (lines) => lines.map(withUnknownAction)),
+      );
+      expect([report.exitCode, ...verdicts(report)]).toEqual([
+        4,
+        'unknown',
+        'accepted',
+        'accepted',
+      ]);
+      expect(report.notChecked[0]).toMatch(
+        /^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/,
+      );
+    });
 
     it('reports a stale read in an old recording, even if another group cannot be translated', () => {
       const withStaleRead = (line: string): string =>

@@ -18,8 +18,8 @@ import { buildMutant } from './mutantBuild.ts';
 import type { SeededBug } from './mutantBuild.ts';
 import { startRecordedRegion } from './recordedRegion.ts';
 import type { RecordingResults, RecordedRegion } from './recordedRegion.ts';
+import { isLong } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const limitMs = 1_800_000;
 const keys = ['a', 'b', 'c'];
 
@@ -137,22 +137,18 @@ describe.skipIf(!hasJava)('the recording of a region of processes', () => {
     },
   );
 
-  it.runIf(isLong)(
-    'exposes a leader that counts its own log as a quorum',
-    { timeout: limitMs },
-    async () => {
-      const { history, trace } = await checkPartitionWithBug({
-        file: 'protocol/replication/operators.js',
-        find: 'isQuorum(holders(state, n), members.length)',
-        replace: 'holders(state, n) > 0',
-      });
-      expect(history.verdict).toBe('violation');
-      // Which write is lost, and what is read instead, depends on which node led at the partition.
-      const answered = history.operationsInvolved!.filter(({ status }) => status === 'ok');
-      expect(new Set(answered.map(({ op }) => op))).toEqual(new Set(['put', 'get']));
-      expect(trace.groups[0]?.rejection?.event?.actions).toEqual(['Commit']);
-    },
-  );
+  it('exposes a leader that counts its own log as a quorum', { timeout: limitMs }, async () => {
+    const { history, trace } = await checkPartitionWithBug({
+      file: 'protocol/replication/operators.js',
+      find: 'isQuorum(holders(state, n), members.length)',
+      replace: 'holders(state, n) > 0',
+    });
+    expect(history.verdict).toBe('violation');
+    // Which write is lost, and what is read instead, depends on which node led at the partition.
+    const answered = history.operationsInvolved!.filter(({ status }) => status === 'ok');
+    expect(new Set(answered.map(({ op }) => op))).toEqual(new Set(['put', 'get']));
+    expect(trace.groups[0]?.rejection?.event?.actions).toEqual(['Commit']);
+  });
 
   it('exposes a leader that reads without its lease', { timeout: limitMs }, async () => {
     const { history, trace } = await checkPartitionWithBug({

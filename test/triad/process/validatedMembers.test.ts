@@ -20,8 +20,8 @@ import { buildMutant } from './mutantBuild.ts';
 import type { SeededBug } from './mutantBuild.ts';
 import { startRecordedRegion } from './recordedRegion.ts';
 import type { RecordingResults, RecordedRegion } from './recordedRegion.ts';
+import { isLong } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const limitMs = 1_800_000;
 const keys = ['a', 'b', 'c'];
 
@@ -202,7 +202,7 @@ describe.skipIf(!hasJava)('the recording of a region whose members change', () =
     },
   );
 
-  it.runIf(isLong)(
+  it(
     'exposes a leader that truncates entries that only a quorum has persisted',
     { timeout: limitMs },
     async () => {

@@ -1,7 +1,7 @@
 /**
  * Tests that trace validation notices a wrong step. One step of a saved recording of real processes
- * is falsified at a time, and validation must reject exactly that step. The long tier
- * (BISIM_LONG=1) falsifies every kind of step in every phase.
+ * is falsified at a time, and validation must reject exactly that step, for every kind of
+ * step in every phase.
  *
  * The recording has three replication groups: one for a key of triad's native (non-DynamoDB) API, a
  * table's partition (the parent), and the child that splits off from it. `lower` translates a
@@ -22,7 +22,6 @@ import { writeRun } from '../../../src/recorded/membershipTrace/writeRun.ts';
 import { hasJava } from '../../toolkit/tlcPresent.ts';
 import { savedRecordings, unpackRecording } from './savedRecording.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 /**
  * The recorded scenario repeats its requests in each of these phases. Every written value begins
  * with its phase, as in `after-put-a`.
@@ -136,9 +135,7 @@ it.skipIf(!hasJava)(
           // skipped.
           const isInherited = recordedGroup.origin !== undefined && phase === 'before';
           if (isInherited && faultIndex > 3) return [];
-          return isLong || faultIndex === 0 || phase === 'after'
-            ? { ...recordedGroup, description, fault, phase }
-            : [];
+          return { ...recordedGroup, description, fault, phase };
         }),
       ),
     );

@@ -5,8 +5,6 @@
  * The alarm rules evaluate a sliding window of requests. A canary is a process in each zone that
  * sends test requests, and the rule `silent` fires when a canary stops reporting.
  */
-import { execa } from 'execa';
-import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { canarySilenceMaxMs } from '../../../src/services/availability/alarms.ts';
 import { sumKinds } from '../../../src/services/availability/counts.ts';
@@ -18,8 +16,7 @@ import { runRoutineFaults, startMonitoring } from '../../simulation/routineFault
 import type { Outcome } from '../../simulation/routineFaults.ts';
 import { customer } from '../../simulation/monitoredRegion.ts';
 import type { MonitoredRegion } from '../../simulation/monitoredRegion.ts';
-
-const isLong = process.env['BISIM_LONG'] === '1';
+import { isLong } from '../../tier.ts';
 
 const alarmNames = ({ raised }: MonitoredRegion): readonly string[] =>
   raised.map(({ rule, subject, kind = '' }) => `${rule} ${subject} ${kind}`.trim()).sort();
@@ -75,23 +72,17 @@ describe('an alarm', () => {
     });
   });
 
-  it('is not raised by failovers, throttling or client errors', async () => {
-    expectNoAlarms(await runRoutineFaults({ seed: 1, minutes: 2, restSeconds: () => 30 }));
-  });
-
-  it.runIf(isLong)(
-    'is not raised in a whole day of failovers, throttling and client errors',
-    { timeout: 7_200_000 },
-    async () => {
-      const script = join(import.meta.dirname, '../../../dist/test/simulation/usualDay.js');
-      let seconds = 0;
-      for await (const line of execa(process.execPath, [script])) {
-        console.info(line);
-        const hourOutcome = JSON.parse(line) as Outcome;
-        expectNoAlarms(hourOutcome);
-        seconds += hourOutcome.seconds;
-      }
-      expect(seconds).toBeGreaterThanOrEqual(24 * 3_600);
+  // A simulation keeps its disks in memory, so a whole day is 24 of them.
+  it.each(Array.from({ length: isLong ? 24 : 1 }, (_, i) => i + 1))(
+    'is not raised by failovers, throttling or client errors, with seed %i',
+    { timeout: isLong ? 1_800_000 : 180_000 },
+    async (seed) => {
+      const outcome = await runRoutineFaults({
+        seed,
+        minutes: isLong ? 60 : 2,
+        restSeconds: (random) => (isLong ? 300 + random.below(600) : 30),
+      });
+      expectNoAlarms(outcome);
     },
   );
 });

@@ -15,9 +15,9 @@ import type { RegionFixture } from '../../simulation/calmRegion.ts';
 import { recoverableBank } from '../../simulation/recoverableBank.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
 import { VersionHistory } from '../../simulation/versionHistory.ts';
-import { rowsOfTier } from '../../tier.ts';
+import { isLong } from '../../tier.ts';
 
-const restoreCount = process.env['BISIM_LONG'] === '1' ? 200 : 8;
+const restoreCount = isLong ? 200 : 8;
 
 it(
   'restores a table to any second during which it was written, across splits',
@@ -161,7 +161,7 @@ async function failArchiveRequests(
   objects.times = objects.baseTimes;
 }
 
-it.each(rowsOfTier(['n1', 'n2', 1, 'n3', 0.3, 0.2], 2))(
+it.each(['n1', 'n2', 1, 'n3', 0.3, 0.2])(
   'restores to the time of writes that were waiting to be archived during a failure (failed node or archive failure rate: %s)',
   (nodeOrFailureRate) =>
     withRegionFixture(async (fixture) => {

@@ -11,13 +11,13 @@ import {
 } from '../../simulation/disasters/disasters.ts';
 import { disasters } from '../../simulation/disasters/kinds.ts';
 import { Ledger } from '../../simulation/disasters/ledger.ts';
+import { isLong, scaled } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 /** Three pairs that include every disaster. */
 const quickSeeds = ['archiveLoss,forcedRecovery', 'fullDisks,zoneLoss', 'zoneLoss,restore'].map(
   (pair) => combinations.findIndex((each) => each.join() === pair),
 );
-const seeds = isLong ? Array.from({ length: 1_000 }, (_, seed) => seed) : quickSeeds;
+const seeds = isLong ? Array.from({ length: scaled(1_000) }, (_, seed) => seed) : quickSeeds;
 
 describe('a region under transfers', () => {
   it.each(seeds.map((seed) => [combinationOf(seed).join(' and '), seed] as const))(

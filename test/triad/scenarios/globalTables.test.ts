@@ -34,8 +34,8 @@ import {
 } from '../../simulation/globalCalls.ts';
 import { inRegions } from '../../simulation/multiRegion.ts';
 import type { Site } from '../../simulation/multiRegion.ts';
+import { isLong } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const twoRegions = ['east', 'west'];
 const threeRegions = [...twoRegions, 'north'];
 

@@ -5,9 +5,8 @@
 import { expect, it } from 'vitest';
 import { bankTable as TableName, createBank } from '../../simulation/bankRequests.ts';
 import { withRegionFixture } from '../../simulation/calmRegion.ts';
-import { rowsOfTier } from '../../tier.ts';
 
-it.each(rowsOfTier(['n1', 'n2', 'n1 n2 n3'], 2))(
+it.each(['n1', 'n2', 'n1 n2 n3'])(
   'archives every slot of idle groups after a restart of %s, so that they retain no log file',
   (hosts) =>
     withRegionFixture(async ({ region, endpoints, seconds }) => {

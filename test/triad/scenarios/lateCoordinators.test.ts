@@ -19,9 +19,10 @@ import {
   transferOf,
 } from '../../simulation/pausedTransactions.ts';
 import type { Resume } from '../../simulation/pausedTransactions.ts';
+import { isLong } from '../../tier.ts';
 
 /** Idempotency tokens are retained for ten minutes and a few seconds. */
-const longPauseSeconds = process.env['BISIM_LONG'] === '1' ? 3_600 : 630;
+const longPauseSeconds = isLong ? 3_600 : 630;
 
 const pausePoints = ['table', 'begin', 'prepare', 'decide', 'release'] as const;
 type PausePoint = (typeof pausePoints)[number];

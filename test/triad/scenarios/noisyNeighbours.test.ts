@@ -6,12 +6,13 @@ import { expect, it, vi } from 'vitest';
 import { withRegionFixture } from '../../simulation/calmRegion.ts';
 import type { RegionFixture } from '../../simulation/calmRegion.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
+import { isLong } from '../../tier.ts';
 
 const provisionedWritesPerSecond = 50;
 const burstFactor = 5;
 // The duration of each phase, and the latency quantile that is compared. A few seconds have too few
 // puts for a 99th percentile. In 70 seconds, a burst uses up nearly all burst capacity.
-const [phaseSeconds, quantile] = process.env['BISIM_LONG'] === '1' ? [70, 0.99] : [4, 0.5];
+const [phaseSeconds, quantile] = isLong ? [70, 0.99] : [4, 0.5];
 
 const tableDefinition = (TableName: string): object => ({
   TableName,

@@ -11,7 +11,6 @@ import { bankTable as TableName, booking } from '../../simulation/bankRequests.t
 import { withRegionFixture } from '../../simulation/calmRegion.ts';
 import type { RegionFixture } from '../../simulation/calmRegion.ts';
 import { recoverableBank } from '../../simulation/recoverableBank.ts';
-import { eachOfTier } from '../../eachOfTier.ts';
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
@@ -50,7 +49,7 @@ function setClocksAfter({ endpoints, first }: RegionFixture, fromMs: number, day
   for (const endpoint of endpoints.all) endpoint.aheadMs = aheadMs;
 }
 
-eachOfTier([
+it.each([
   { requested: undefined, backupDays: 35, days: 35 },
   { requested: 7, backupDays: 35, days: 7 },
   { requested: 7, backupDays: 3, days: 3 },

@@ -38,6 +38,7 @@ import type { RegionFixture } from '../../simulation/calmRegion.ts';
 import { createProcessDisk } from '../../simulation/processDisk.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
 import { configOf, hosts } from '../../simulation/simulatedRegion.ts';
+import { isLong } from '../../tier.ts';
 
 type ArchiveObjects = ReadonlyMap<string, Buffer>;
 
@@ -182,9 +183,7 @@ describe('a region that is lost during transfers, with clock skew', () => {
     }),
   );
 
-  const offsetsMs = process.env['BISIM_LONG']
-    ? Array.from({ length: 60 }, (_, i) => 53 * i)
-    : [1_730];
+  const offsetsMs = isLong ? Array.from({ length: 60 }, (_, i) => 53 * i) : [1_730];
   it.each(offsetsMs)(
     'restores complete transactions and a matching index at %i ms into the transfers',
     async (offsetMs) => {

@@ -11,10 +11,10 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { StepChecker } from '../../simulation/stepChecker.ts';
 import { runSimulation } from '../../simulation/simulation.ts';
+import { isLong, scaled } from '../../tier.ts';
 
 const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
-const isLong = process.env['BISIM_LONG'] === '1';
-const seeds = Array.from({ length: isLong ? 10_000 : 1 }, (_, i) => firstSeed + i);
+const seeds = Array.from({ length: isLong ? scaled(10_000) : 1 }, (_, i) => firstSeed + i);
 const simulatorDirectory = join(import.meta.dirname, '../../simulation');
 
 function expectStepsChecked(counts: StepChecker['counts']): void {
@@ -50,7 +50,7 @@ describe('a simulated region', () => {
   );
 
   // 250 seeds make about a million calls.
-  it.each(isLong ? seeds.slice(0, 250) : [])(
+  it.each(seeds.slice(0, 250))(
     'loses nothing while groups split and move, with seed %i',
     async (seed) => {
       expect((await runSimulation({ seed, splits: true })).failure).toBeUndefined();
@@ -86,7 +86,7 @@ describe('a simulated region', () => {
   });
 
   // `npm run verify:all` checks the steps of such runs too.
-  it.each(isLong ? seeds.slice(0, 1_000) : [])(
+  it.each(seeds.slice(0, 1_000))(
     'takes no step that the specs reject, with seed %i',
     async (seed) => {
       const { failure, held: stepCounts } = await runSimulation({ seed, held: true });

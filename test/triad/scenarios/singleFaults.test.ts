@@ -13,9 +13,8 @@ import { repeatFault } from '../../simulation/faultTrial.ts';
 import type { FaultTrial } from '../../simulation/faultTrial.ts';
 import { ScrubRunner } from '../../simulation/scrubs.ts';
 import { storageNodes } from '../../simulation/simulatedRegion.ts';
-import { eachOfTier } from '../../eachOfTier.ts';
+import { isLong } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const roundCount = (longRounds: number): number =>
   isLong ? longRounds : Number(process.env['BISIM_ROUNDS'] ?? 1);
 const timeout = isLong ? 3_600_000 : 180_000;
@@ -129,7 +128,7 @@ it(
 );
 
 describe('a partition', { timeout }, () => {
-  eachOfTier([
+  it.each([
     ['that isolates the leader', 'isolate', leaseMs],
     ['that drops messages from the leader', 'mute', leaseMs],
     ['that drops messages to the leader', 'deafen', leaseMs],

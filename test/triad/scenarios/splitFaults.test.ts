@@ -8,7 +8,7 @@ import { keyHashAtFraction } from '../../../src/storage/placement.ts';
 import { bankTable as TableName, booking, createBank } from '../../simulation/bankRequests.ts';
 import { withRegionFixture } from '../../simulation/calmRegion.ts';
 import type { RegionFixture } from '../../simulation/calmRegion.ts';
-import { rowsOfTier } from '../../tier.ts';
+import { isLong } from '../../tier.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 
@@ -34,7 +34,7 @@ const expectItemsSurvive = (
     expect(await scan()).toMatchObject({ Count: 30 });
   });
 
-it.each(rowsOfTier(nodes, 2))(
+it.each(nodes)(
   'splits while %s is down, and that node later forms a quorum when another fails',
   (node) =>
     expectItemsSurvive(async ({ region, seconds }, split) => {
@@ -71,7 +71,7 @@ it('a member that missed a split is replaced in the child group before it is rep
     region.start(downNode);
   }));
 
-it.each(rowsOfTier([4, 8, 12, 16, 20, 24, 28], 3))(
+it.each(isLong ? [4, 8, 12, 16, 20, 24, 28] : [4, 16, 28])(
   'recovers when all nodes lose power %i ms into a split',
   (delayMs) =>
     expectItemsSurvive(async ({ region, seconds }, split) => {

@@ -24,8 +24,8 @@ import {
 } from '../../simulation/globalCalls.ts';
 import { inRegions } from '../../simulation/multiRegion.ts';
 import type { MultiRegionSimulation, Site } from '../../simulation/multiRegion.ts';
+import { isLong } from '../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const threeRegions = ['east', 'west', 'north'];
 const strongConsistency = { MultiRegionConsistency: 'STRONG' };
 

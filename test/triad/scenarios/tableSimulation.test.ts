@@ -9,7 +9,7 @@ import { runSimulation } from '../../simulation/simulation.ts';
 import type { SimulationOptions, SimulationResult } from '../../simulation/simulationOptions.ts';
 import { TableName } from '../../simulation/tables/items.ts';
 import { TableWorkload } from '../../simulation/tables/tableWorkload.ts';
-import { isLong } from '../../tier.ts';
+import { isLong, scaled } from '../../tier.ts';
 
 const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
 /**
@@ -17,7 +17,7 @@ const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
  * even seeds also split groups.
  */
 const seeds = (length: number): number[] =>
-  isLong ? Array.from({ length }, (_, i) => firstSeed + i) : [2 * firstSeed];
+  isLong ? Array.from({ length: scaled(length) }, (_, i) => firstSeed + i) : [2 * firstSeed];
 
 /** Runs seeds, and repeats the shortest run to check that it is deterministic. */
 class SeedRunner {

@@ -14,7 +14,6 @@ import { withRegionFixture } from '../../simulation/calmRegion.ts';
 import type { RegionFixture } from '../../simulation/calmRegion.ts';
 import type { Machine } from '../../simulation/machine.ts';
 import { storageNodes } from '../../simulation/simulatedRegion.ts';
-import { rowsOfTier } from '../../tier.ts';
 
 const countQuarantined = ({ region }: RegionFixture): number =>
   [...region.machines.values()].filter(({ node }) => node?.mode === 'quarantined').length;
@@ -132,7 +131,7 @@ async function restartWithTornLog(
 const followersOf = ({ region }: FaultTrial): readonly string[] =>
   storageNodes.filter((node) => node !== region.leader);
 
-it.each(rowsOfTier([2_000, 1_000], 2))(
+it.each([2_000, 1_000])(
   'readmits a follower with a torn log under the same leader, pausing for only one election, with a lease of %i ms',
   async (leaseMs) => {
     const rounds = await repeatFault(

@@ -10,7 +10,6 @@ import {
 import type { FuzzReport } from '../../../../conformance/report/schemas/fuzzReport.ts';
 import { assertBuildIsFresh, ToyProject, waitForExit } from '../../toyProject.ts';
 import { primaryBackup } from './toyClusters.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const toy = new ToyProject({
   'adapter.mjs': readFileSync(new URL('faultyAdapter.mjs', import.meta.url), 'utf8'),
@@ -63,7 +62,7 @@ describe('an adapter', () => {
     expectUnrepeatable(await run('random', { traces }));
   });
 
-  eachOfTier([
+  it.each([
     ['greeting', /greeting .* is invalid:\n.*"timer"/],
     ['replay', /is an adapter for bisim replay --exec/],
     ['garbage', /reply is invalid: it is not JSON. It sent: {"view":/],
@@ -148,7 +147,7 @@ describe('a TypeScript node', () => {
     expect(failure?.summary).toMatch(/^node a ended its thread/);
   });
 
-  eachOfTier([
+  it.each([
     ['a timer', "setTimeout(() => { throw new Error('late'); }, 0);"],
     ['a promise', "void Promise.reject(new Error('late'));"],
     ['a microtask', "queueMicrotask(() => { throw new Error('late'); });"],

@@ -13,7 +13,7 @@ import type { Operation, SessionGuarantee } from '../../../../conformance/histor
 import { causalOrderExists, partialOrders, sequentialOrderExists } from './consistencyOracle.ts';
 import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
-import { seedOfTier } from '../../../tier.ts';
+import { isLong, seedOfTier } from '../../../tier.ts';
 
 type Row = [process: number, op: 'get' | 'put', key: string, value: unknown];
 
@@ -25,7 +25,6 @@ function sequentialHistory(...rows: Row[]): Operation[] {
   }));
 }
 
-const isLongRun = process.env['BISIM_LONG'] === '1';
 const seed = seedOfTier;
 
 /**
@@ -69,7 +68,7 @@ describe('checkSequential', () => {
 
   it('agrees with brute force, unknown outcomes included', () => {
     const counts = { ok: 0, violation: 0, unknown: 0 };
-    for (let run = 0; run < (isLongRun ? 50_000 : 800); run += 1) {
+    for (let run = 0; run < (isLong ? 50_000 : 800); run += 1) {
       const random = randomFrom(seed + run);
       const history = randomHistory(random, 2 + random(6), 20);
       const { verdict, operationsInvolved } = checkSequential(history, kv);
@@ -143,7 +142,7 @@ describe('checkCausal', () => {
     (level) => {
       const counts = { ok: 0, violation: 0, unknown: 0 };
       const orders = [0, 1, 2, 3, 4, 5].map((size) => [...partialOrders(size)]);
-      for (let run = 0; run < (isLongRun ? 5000 : 250); run += 1) {
+      for (let run = 0; run < (isLong ? 5000 : 250); run += 1) {
         const random = randomFrom(seed + run);
         const size = 2 + random(4);
         const history = randomHistory(random, size, 0);

@@ -31,9 +31,10 @@ import { sequentialOrderExists } from './consistencyOracle.ts';
 import { isolationHolds } from './isolationOracle.ts';
 import { isLinearizable } from './oracle.ts';
 import { guaranteesHold, worstStaleness } from './sessionOracle.ts';
+import { isLong } from '../../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const numRuns = process.env['BISIM_LONG'] === '1' ? 10_000 : 150;
+const numRuns = isLong ? 10_000 : 150;
 
 function expectAgreement(
   histories: fc.Arbitrary<Operation[]>,

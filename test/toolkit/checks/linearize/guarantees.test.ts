@@ -10,7 +10,7 @@ import { sessionGuarantees } from '../../../../conformance/checks/linearize/cons
 import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
 import { guaranteesHold, sourceCounts, worstStaleness } from './sessionOracle.ts';
-import { seedOfTier } from '../../../tier.ts';
+import { isLong, seedOfTier } from '../../../tier.ts';
 
 type Span = [invoke: number, end: number];
 
@@ -138,7 +138,7 @@ function tinyHistory(random: Random): Operation[] {
 
 describe('tiny histories', () => {
   const seed = seedOfTier;
-  const runs = process.env['BISIM_LONG'] === '1' ? 100_000 : 1000;
+  const runs = isLong ? 100_000 : 1000;
 
   it('produce no false violation, and no missed violation if each read has only one possible source', () => {
     const counts = { ok: 0, violation: 0 };

@@ -16,7 +16,7 @@ import { fuzz } from './fuzz.ts';
 import type { FuzzResult } from './fuzz.ts';
 import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
 import { isLinearizable } from './oracle.ts';
-import { seedOfTier } from '../../../tier.ts';
+import { isLong, seedOfTier } from '../../../tier.ts';
 
 /** An `end` of null means that the outcome is unknown. */
 type Row = [op: string, value: unknown, result: unknown, invoke: number, end: number | null];
@@ -202,8 +202,7 @@ describe('the explanation of a violation', () => {
 
 describe('against brute force', () => {
   const seed = seedOfTier;
-  const isLongRun = process.env['BISIM_LONG'] === '1';
-  const runs = Number(process.env['BISIM_FUZZ'] ?? (isLongRun ? 100_000 : 10_000));
+  const runs = Number(process.env['BISIM_FUZZ'] ?? (isLong ? 100_000 : 10_000));
   const report = (name: string, fuzzResult: FuzzResult): void =>
     console.log(
       `history fuzz, ${name}: seed ${seed}, ${fuzzResult.histories} histories, ` +

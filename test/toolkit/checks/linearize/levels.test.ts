@@ -14,7 +14,7 @@ import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
 import { endedBefore, serialOrderExists, snapshotOrderExists } from './transactionOracle.ts';
 import type { Part } from './transactionOracle.ts';
-import { seedOfTier } from '../../../tier.ts';
+import { isLong, seedOfTier } from '../../../tier.ts';
 
 /**
  * A random history of two processes whose transactions access the same key repeatedly. A read may
@@ -101,7 +101,7 @@ function oracleAllows(history: readonly Operation[], level: IsolationLevel): boo
 }
 
 describe('isolation levels against their definitions', () => {
-  const runs = process.env['BISIM_LONG'] === '1' ? 40_000 : 500;
+  const runs = isLong ? 40_000 : 500;
   const seed = seedOfTier;
 
   it.each(levels)(

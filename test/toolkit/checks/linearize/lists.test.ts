@@ -8,7 +8,7 @@ import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
 import { endedBefore, serialOrderExists, snapshotOrderExists } from './transactionOracle.ts';
 import type { Part } from './transactionOracle.ts';
-import { seedOfTier } from '../../../tier.ts';
+import { isLong, seedOfTier } from '../../../tier.ts';
 
 type List = readonly string[];
 
@@ -77,7 +77,7 @@ const oracles: [IsolationLevel, (history: Operation[]) => boolean][] = [
 ];
 
 describe('transactions that append to lists', () => {
-  const runs = process.env['BISIM_LONG'] === '1' ? 40_000 : 1000;
+  const runs = isLong ? 40_000 : 1000;
   const seed = seedOfTier;
 
   it.each(oracles)('%s: gives the same verdict as brute force', (level, oracle) => {

@@ -25,13 +25,14 @@ import { toColumnsYielding } from '../../../../conformance/checks/linearize/colu
 import { runSync } from '../../../../conformance/checks/linearize/coroutine.ts';
 import { linearizeText } from '../../../../conformance/checks/linearize/why/linearizeText.ts';
 import { corrupt, generate, randomFrom } from './generator.ts';
+import { isLong } from '../../../tier.ts';
 
 const spec = join(import.meta.dirname, 'specs/Objects.tla');
 const cwd = mkdtempSync(join(tmpdir(), 'bisim-spec-'));
 afterAll(() => rmSync(cwd, { recursive: true }));
 const { signal } = new AbortController();
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const runs = process.env['BISIM_LONG'] === '1' ? 10_000 : 100;
+const runs = isLong ? 10_000 : 100;
 
 /**
  * Writes a history of successful, non-overlapping operations, unless a line overrides those

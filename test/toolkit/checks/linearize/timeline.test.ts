@@ -22,6 +22,7 @@ import { runSync } from '../../../../conformance/checks/linearize/coroutine.ts';
 import { historySection } from '../../../../conformance/ui/reporters/html/articleSections.ts';
 import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
 import { isLinearizable } from './oracle.ts';
+import { isLong } from '../../../tier.ts';
 
 function timelineDataOf(
   history: Operation[],
@@ -31,7 +32,7 @@ function timelineDataOf(
   return runSync(timelineData(toColumns(history), result, { model: kv, ...options }));
 }
 
-const histories = Array.from({ length: process.env['BISIM_LONG'] ? 10_000 : 300 }, (_, seed) => {
+const histories = Array.from({ length: isLong ? 10_000 : 300 }, (_, seed) => {
   const random = randomFrom(seed);
   const history = generate(smallShape(random), random);
   return seed % 3 === 0 ? history : corrupt(history, random);

@@ -13,7 +13,6 @@ import { readProgram } from '../../../../conformance/tla/engine/readProgram.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { loadSyntax } from '../../../../conformance/tla/spec/loadSpec.ts';
 import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
-import { isLong } from '../../../tier.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 
@@ -86,10 +85,8 @@ const lineOf = (fix: string): string => fix.split(': ').at(-1)!;
 async function stateCount(cfgText: string): Promise<number> {
   const { program } = await readProgram({ ...source, cfgText }, await loadSyntax(source));
   const { distinct } = explore(program, { checkDeadlock: false });
-  if (isLong) {
-    const limits = { tiny: true, workers: 1, timeoutMs: 150_000, memoryMb: 512 };
-    expect(await runTlc({ ...source, cfg: cfgText, ...limits })).toMatchObject({ distinct });
-  }
+  const limits = { tiny: true, workers: 1, timeoutMs: 150_000, memoryMb: 512 };
+  expect(await runTlc({ ...source, cfg: cfgText, ...limits })).toMatchObject({ distinct });
   return distinct;
 }
 

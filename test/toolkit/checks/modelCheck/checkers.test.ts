@@ -16,7 +16,6 @@ import { getJar } from '../../../../conformance/tla/tlc/jar.ts';
 import { resultWithoutTlc } from '../../../../conformance/tla/tlc/result.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const { folder, writeModule } = createSpecFolder();
 const files = { module: join(folder, 'Grid.tla'), cfg: join(folder, 'Grid.cfg'), libraryPaths: [] };
@@ -75,7 +74,7 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
     expect(tlc.secondOpinion?.status).toBe('off');
   });
 
-  eachOfTier(['INVARIANT Near', 'PROPERTY Still', 'CHECK_DEADLOCK TRUE'])(
+  it.each(['INVARIANT Near', 'PROPERTY Still', 'CHECK_DEADLOCK TRUE'])(
     'announce a violation of %s, and report the counterexample of TLC’s own search',
     async (cfg) => {
       const announced: unknown[] = [];
@@ -210,7 +209,7 @@ describe.skipIf(!hasJava)('the engine alone', { timeout: 180_000 }, () => {
     expect(parameterNames['Look']).toEqual(['s']);
   });
 
-  eachOfTier([
+  it.each([
     '',
     'CONSTRAINT Near',
     'ACTION_CONSTRAINT Near',

@@ -10,7 +10,6 @@ import type { CheckOptions } from '../../../../conformance/checks/modelCheck/che
 import { inferTypes } from '../../../../conformance/checks/types/typesOf.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const { folder, writeModule } = createSpecFolder();
 /** Whether the jar is a stable release, which lacks features of the rolling 1.8 builds. */
@@ -100,7 +99,7 @@ describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
     },
   );
 
-  eachOfTier([
+  it.each([
     'Compared',
     'Member',
     'Outside',
@@ -149,7 +148,7 @@ describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
     },
   );
 
-  eachOfTier([
+  it.each([
     [
       'INVARIANT Misspelt',
       "Dial.cfg:2:11: the cfg's INVARIANT names Misspelt, which Dial does not define",

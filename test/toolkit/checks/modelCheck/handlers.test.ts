@@ -14,7 +14,6 @@ import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { readSpecBehaviour } from '../../../../conformance/tla/spec/declarations.ts';
 import { keepParser } from '../../../../conformance/tla/tlc/resident/residentParser.ts';
 import { loadPicks } from '../../../../conformance/tla/transitions/picks.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 import { hasJava } from '../../tlcPresent.ts';
 
 const timeoutMs = 120_000;
@@ -97,13 +96,13 @@ describe.skipIf(!hasJava)('handlers', { timeout: timeoutMs }, () => {
     expect(countsOf(await check(cfgOf('Guarded', 20_000)))).toEqual(expectedCounts(20_000));
   });
 
-  eachOfTier(shapes.slice(0, 2))('are counted by TLC: $name', async ({ name }) => {
+  it.each(shapes.slice(0, 2))('are counted by TLC: $name', async ({ name }) => {
     const result = await check(cfgOf(name), 'tlc');
     expect(countsOf(result)).toEqual(expectedCounts(3));
     expect(neverTaken(result)).toEqual(['OnNack']);
   });
 
-  eachOfTier(['engine', 'tlc'] as const)(
+  it.each(['engine', 'tlc'] as const)(
     'show their message in a counterexample of %s',
     async (checker) => {
       const { tlc, parameterNames } = await check(`${cfgOf('Named')}INVARIANT Early\n`, checker);

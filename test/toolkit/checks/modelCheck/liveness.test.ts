@@ -7,7 +7,6 @@ import type {
   CheckOptions,
   ModelResult,
 } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 
@@ -69,7 +68,7 @@ describe.skipIf(!hasJava)('temporal properties', { timeout: 180_000 }, () => {
     ['Unfair PROPERTY Released', 'Released'],
   ] as const;
 
-  eachOfTier(violations)(
+  it.each(violations)(
     'of %s have the same lasso with and without a host',
     async (cfg, property) => {
       const fast = await check(cfg, alone);
@@ -80,7 +79,7 @@ describe.skipIf(!hasJava)('temporal properties', { timeout: 180_000 }, () => {
     },
   );
 
-  eachOfTier(violations.slice(0, 4))('of %s are named from TLC’s lasso', async (cfg, property) => {
+  it.each(violations.slice(0, 4))('of %s are named from TLC’s lasso', async (cfg, property) => {
     expect(await check(cfg, { checker: 'tlc' })).toMatchObject({ kind: 'liveness', property });
   });
 

@@ -12,7 +12,6 @@ import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { loadSyntax } from '../../../../conformance/tla/spec/loadSpec.ts';
 import { renamedActions } from '../../../../conformance/tla/spec/renamedActions.ts';
 import { keepParser } from '../../../../conformance/tla/tlc/resident/residentParser.ts';
-import { isLong } from '../../../tier.ts';
 import { hasJava } from '../../tlcPresent.ts';
 
 const spec = String.raw`---- MODULE Names ----
@@ -98,7 +97,7 @@ describe.skipIf(!hasJava)('an action that only calls a helper', { timeout: 120_0
     expect(neverTaken(await check('Merged'))).toEqual(['Dead']);
   });
 
-  it.runIf(isLong)('may never have been taken, as far as TLC alone can tell', async () => {
+  it('may never have been taken, as far as TLC alone can tell', async () => {
     const result = await check('Merged', 'tlc');
     expect(counted(result)).toEqual(['Become']);
     expect(notesOf(result)[3]).toMatch(/Dead .* cannot tell whether it was ever taken/);

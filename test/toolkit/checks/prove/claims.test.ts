@@ -17,7 +17,6 @@ import { proveReportSchema } from '../../../../conformance/report/schemas/proveR
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const tla = String.raw;
 
@@ -89,7 +88,7 @@ const proveGoal = async (...args: Parameters<typeof requestFor>): Promise<Proof>
   prove(await requestFor(...args), { solver });
 
 describe.skipIf(!hasJava)('constants that no ASSUME separates', () => {
-  eachOfTier([
+  it.each([
     ['Disjoint', ['A', 'B'], tla`A \cap B = {}`],
     ['Pairs', ['A', 'B'], tla`A \cap B = {}`],
     ['NoNil', ['A', 'B'], tla`Nil \notin A`],

@@ -16,7 +16,6 @@ import {
   toyModel,
 } from '../../toyProject.ts';
 import { ToyProject } from '../../toyProject.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 const originalBinding = toyFiles['test/register.ts'];
@@ -78,7 +77,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
     expect(stderr).toMatch(/time limit .* while .*register\.ts was loaded/);
   });
 
-  eachOfTier([
+  it.each([
     ['verify', 'action', []],
     ['verify', 'load', []],
     ['mutate', 'view', ['test/register.ts', ...cfg, '--spec', '--max', '1']],

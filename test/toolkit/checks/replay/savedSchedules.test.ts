@@ -15,7 +15,6 @@ import { seriousFindings, watchProblems } from '../../report/chromium.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { waitForExit, type CliResult, type ToyProject } from '../../toyProject.ts';
 import { jobBinding, racyProject } from './racyProject.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const reporters = ['text', 'json=out.json', 'html=out.html', 'junit=out.xml'].flatMap((name) => [
   '--reporter',
@@ -68,7 +67,7 @@ describe.skipIf(!hasJava)('a failing schedule', () => {
     expect(existsSync(join(project.root, 'no.test.ts'))).toBe(false);
   });
 
-  eachOfTier<[string, (text: string) => string, string]>([
+  it.each<[string, (text: string) => string, string]>([
     ['empty', () => '', 'is not a saved schedule: it is empty'],
     ['truncated', (text) => text.slice(0, -40), 'is not a saved schedule'],
     ['of another model', (text) => text.replaceAll('Claim', 'Ship'), 'this model does not have'],

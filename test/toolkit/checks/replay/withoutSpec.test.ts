@@ -8,7 +8,6 @@ import { replayBinding } from '../../../../conformance/checks/replay/replayBindi
 import type { SpecFreeBinding } from '../../../../conformance/project/binding/specFreeBinding.ts';
 import { replayReportSchema } from '../../../../conformance/report/schemas/replayReport.ts';
 import { scheduleCoverageLine } from '../../../../conformance/report/text/scheduleText.ts';
-import { isLong } from '../../../tier.ts';
 
 class Store {
   readonly data: Record<string, number> = { a: 2, b: 0 };
@@ -267,7 +266,7 @@ it('reads again through an action whose name only suggests a wait', async () => 
   expect((await check({ Put, GetTicket }, noFaults, { steps: 1 })).verdict).toBe('violation');
 });
 
-it.runIf(isLong)('preempts a long call at its last steps too', { timeout: 600_000 }, async () => {
+it('preempts a long call at its last steps too', { timeout: 600_000 }, async () => {
   const Long = async (s: Subject) => {
     for (let i = 0; i < 65; i += 1) await s.db.get(`key ${i}`);
     await racyAdd(s);

@@ -19,7 +19,6 @@ import {
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { validateIncrementally } from './voting.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const { folder, writeModule } = createSpecFolder();
 
@@ -207,7 +206,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
     expect(traces[0]?.rejection?.falseGuard).toMatchObject({ text: 'IsMajority(votes)', line: 10 });
   });
 
-  eachOfTier([
+  it.each([
     [
       'a wrong value',
       runs.tooHigh,

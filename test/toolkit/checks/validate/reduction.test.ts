@@ -140,7 +140,7 @@ describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
     });
   });
 
-  it.runIf(isLong)('rejects a value that a channel delivers twice', async () => {
+  it('rejects a value that a channel delivers twice', async () => {
     const log = (n: number): LogLine[] =>
       Array.from({ length: 40 }, (_, i) => [
         { action: 'Send', args: { n, to: (n % 5) + 1, v: (i % 4) + 1 } },
@@ -172,7 +172,7 @@ describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
     expect(runSync(findUnsupplied(runSync(search.analyse())!))).toEqual({ lane: 1, position: 1 });
   });
 
-  it.runIf(isLong)('names the likeliest line if TLC cannot decide either', async () => {
+  it('names the likeliest line if TLC cannot decide either', async () => {
     // Two nodes end while they hold the lock, which neither log shows by itself.
     const logs = [1, 2, 3, 4, 5].map((n) => turns(n).slice(0, n <= 2 ? -1 : undefined));
     const { verdict, problems } = await validate('Mutex', logs, 5_000);

@@ -13,7 +13,6 @@ import {
 } from '../../../../conformance/checks/validate/validateTraces.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const { folder, writeModule } = createSpecFolder();
 const plainCfg = 'INIT Init NEXT Next';
@@ -161,7 +160,7 @@ ${extraSpecLine}`;
     await expect(oracle).rejects.toThrow(/safety conjunct.*Counter.tla:9/);
   });
 
-  eachOfTier([
+  it.each([
     ['keys of a recorded function', '{"west", "east"}', 'west', 'east'],
     ['words of the generated modules', '{"zone", "path"}', 'zone', 'path'],
     ['computed strings', '{"n" \\o ToString(i) : i \\in 1..2}', 'n1', 'n2'],
@@ -206,7 +205,7 @@ Next == \E u \in Users : Take(u)`;
     });
   });
 
-  eachOfTier([
+  it.each([
     ['an unnamed', 'INSTANCE Steps WITH Max <- 2, count <- n'],
     ['a named', 'I == INSTANCE Steps WITH Max <- 2, count <- n\nSpec == I!Spec'],
     ['a nested', 'O == INSTANCE Outer WITH m <- n\nSpec == O!I!Spec'],

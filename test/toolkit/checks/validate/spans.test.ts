@@ -8,7 +8,6 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
 import { validateTraces } from '../../../../conformance/checks/validate/validateTraces.ts';
 import type { ValidateOutcome } from '../../../../conformance/checks/validate/validateTraces.ts';
-import { isLong } from '../../../tier.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { Recordings, type Line } from './voting.ts';
 
@@ -109,7 +108,7 @@ describe.skipIf(!hasJava)('events with times', () => {
   it.each([
     ['engine', 1, 'unknown', spec],
     ['engine', 0, 'rejected', spec],
-    ...(isLong ? ([['tlc', 1, 'unknown', specForTlc]] as const) : []),
+    ['tlc', 1, 'unknown', specForTlc],
   ] as const)(
     'of equal duration are rejected only if no order matches (%s, %i)',
     async (judgedBy, left, verdict, text) => {

@@ -27,6 +27,7 @@ import type { Recording } from '../../../../conformance/project/recording/record
 import { UsageError } from '../../../../conformance/base/errors/usageError.ts';
 import { ValueTable } from '../../../../conformance/tla/value/table.ts';
 import { header, Recordings } from '../../checks/validate/voting.ts';
+import { isLong } from '../../../tier.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());
@@ -346,7 +347,7 @@ describe('readRecording', () => {
     cut: fc.nat(12),
     put: fc.oneof(fc.string(), fc.constantFrom('\n', '"#set":', '{', ']', 'null', '-1', '1e400')),
   });
-  const runs = process.env['BISIM_LONG'] === '1' ? 1_000_000 : 500;
+  const runs = isLong ? 1_000_000 : 500;
 
   test.prop([fc.array(corruption, { maxLength: 4 })], { numRuns: runs })(
     'returns events or throws a usage error, however the bytes are corrupted',

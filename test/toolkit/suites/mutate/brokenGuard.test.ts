@@ -4,14 +4,13 @@
  * and 'missing' if only the model can. 'threw' and 'view' mean that the code threw an exception or
  * returned an invalid state.
  */
-import { describe, expect } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import {
   breachText,
   findViolatedConjunct,
 } from '../../../../conformance/suites/mutate/brokenGuard.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const { writeModule } = createSpecFolder();
 
@@ -33,7 +32,7 @@ const refusalDiagnosis = 'it breaks no guard, but refuses what Take allows (Lock
 const effectDiagnosis = (line: number): string => `an effect of Take is false (Lock.tla:${line}:6)`;
 
 describe.skipIf(!hasJava)('the diagnosis of a mutant', () => {
-  eachOfTier([
+  it.each([
     [
       'a guard',
       'forbidden',

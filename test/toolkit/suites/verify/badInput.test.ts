@@ -20,7 +20,6 @@ import {
   toyModel,
   ToyProject,
 } from '../../toyProject.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 let jar = '';
 beforeAll(async () => {
@@ -275,7 +274,7 @@ describe('a run that is stopped', () => {
 describe('Ctrl-C during the first download of TLC', () => {
   const model = ['--config', 'specs/MCRegister.cfg'];
 
-  eachOfTier([
+  it.each([
     ['verify', []],
     ['replay', ['test/register.ts', ...model]],
     ['types', ['specs/Register.tla', ...model]],

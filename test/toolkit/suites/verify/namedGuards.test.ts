@@ -1,15 +1,12 @@
 /**
- * Tests that `bisim verify --tier long` reports which guard of the spec a code mutant violates. It
- * runs only with BISIM_LONG=1, because it starts Java several times.
+ * Tests that `bisim verify --tier long` reports which guard of the spec a code mutant violates.
  */
 import { expect, it, onTestFinished } from 'vitest';
 import { formatVerifyReport } from '../../../../conformance/report/text/verifyText.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { assertBuildIsFresh, toyFiles, ToyProject } from '../../toyProject.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
-
-it.skipIf(!hasJava || !isLong)('names the action and the guard of a code mutant', async () => {
+it.skipIf(!hasJava)('names the action and the guard of a code mutant', async () => {
   assertBuildIsFresh();
   const answersTooSoon = {
     ...toyFiles['specs/mutants.json'][1],

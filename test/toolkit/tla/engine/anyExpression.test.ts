@@ -11,9 +11,9 @@ import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { anyExpression, helperDefinitions } from './anyExpression.ts';
 import { cfgText, moduleOf, valuesByTlc } from './valuesByTlc.ts';
+import { isLong } from '../../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const isLong = process.env['BISIM_LONG'] === '1';
 const runs = isLong ? 100 : 1;
 const expressionsPerRun = 300;
 /**

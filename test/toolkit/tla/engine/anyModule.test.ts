@@ -16,10 +16,11 @@ import { exportXml, readExport } from '../../../../conformance/tla/spec/loadSpec
 import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { anyModule, modelOf } from './anyModule.ts';
+import { isLong } from '../../../tier.ts';
 
 const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
 const modulesPerRun = 50;
-const runs = process.env['BISIM_LONG'] === '1' ? 100 : 1;
+const runs = isLong ? 100 : 1;
 const variables = ['x', 'y', 'which', 'out'];
 
 type State = readonly Value[];

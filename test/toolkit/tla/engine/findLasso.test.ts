@@ -9,6 +9,7 @@ import { LabelledGraph } from '../../../../conformance/tla/engine/temporal/label
 import { LassoSearch } from '../../../../conformance/tla/engine/temporal/lassoSearch.ts';
 import { LimitReached } from '../../../../conformance/tla/engine/errors.ts';
 import type { Fairness, Formula } from '../../../../conformance/tla/engine/temporal/tableau.ts';
+import { isLong } from '../../../tier.ts';
 
 /** The steps of each state. State 0 is initial. */
 type Steps = readonly (readonly { readonly to: number; readonly letter: readonly boolean[] }[])[];
@@ -101,7 +102,7 @@ function searchOf(graph: Steps, assumed: readonly Formula[], memory = new TableM
   return finish(LassoSearch.of(labelled, [0], assumed));
 }
 
-const numRuns = process.env['BISIM_LONG'] ? 20_000 : 1_000;
+const numRuns = isLong ? 20_000 : 1_000;
 const never: Formula = { kind: 'or', parts: [] };
 
 it('finds only fair lassos that violate the property, and misses no short one', () => {

@@ -25,12 +25,10 @@ import {
   moduleOfProtocols,
   protocolConstants,
 } from './anyProtocol.ts';
+import { isLong } from '../../../tier.ts';
 
 const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
-const seeds = Array.from(
-  { length: process.env['BISIM_LONG'] === '1' ? 20 : 1 },
-  (_, i) => firstSeed + i,
-);
+const seeds = Array.from({ length: isLong ? 20 : 1 }, (_, i) => firstSeed + i);
 const { writeModule } = createSpecFolder();
 
 const off: MemoPolicy = { ...defaultMemoPolicy, warmUpStates: Infinity };

@@ -91,7 +91,7 @@ describe.skipIf(!hasJava)('the engine', () => {
   });
 
   // Each failure ends a run of TLC, so this takes a JVM per case.
-  it.runIf(process.env['BISIM_LONG'])('expects what TLC gives', { timeout: 600_000 }, async () => {
+  it('expects what TLC gives', { timeout: 600_000 }, async () => {
     const results = [];
     for (const [expression] of typedCases) {
       const text = moduleOf([expression], 'CONSTANTS m, A1, A2, B1, Short, Long');

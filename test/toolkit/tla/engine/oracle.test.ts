@@ -17,7 +17,6 @@ import { nearestAction } from '../../../../conformance/tla/transitions/nearestAc
 import type { TlaValue } from '../../../../conformance/tla/value/value.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const { writeModule } = createSpecFolder();
 
@@ -218,7 +217,7 @@ Next == Go`;
     expect(lineOf(-1, 1)).toBe("[] OTHER -> x' = 8");
   });
 
-  eachOfTier([
+  it.each([
     ['Deep(1) = 0', /Bad \(Without\.tla:\d+\) has no value: the recursion is too deep/],
     ['x \\in SUBSET (1..40)', /has no value: the integer 0 where a set should be/],
     ['Cardinality(SUBSET (1..40)) = x', /has no value: SUBSET of 1099511627776 elements/],

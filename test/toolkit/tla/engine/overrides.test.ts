@@ -1,6 +1,6 @@
 /**
  * The engine and the SMT translation share one reading of a cfg's overrides, which must be TLC's.
- * The long tier confirms each expected result with TLC.
+ * TLC confirms each expected result.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Evaluator } from '../../../../conformance/checks/prove/counterexample/evaluator.ts';
@@ -12,7 +12,6 @@ import { FALSE, TRUE } from '../../../../conformance/tla/smt/logic/expr.ts';
 import { resolveOverride } from '../../../../conformance/tla/spec/behaviourSpec.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
-import { isLong } from '../../../tier.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import {
   engineVerdict,
@@ -87,14 +86,14 @@ describe.skipIf(!hasJava)('an override', () => {
     ['within a module follows one in the root', 'Unit <- [Inner] Double Double <- Triple', 3],
   ])('%s', async (_, constants, result) => {
     const cfg = cfgOf(`Expected = ${result} ${constants}`, 'NEXT Next INVARIANT IsExpected');
-    if (isLong) expect((await tlc(cfg)).verdict).toBe('ok');
+    expect((await tlc(cfg)).verdict).toBe('ok');
     expect(await engineVerdict(spec, cfg)).toBe('ok');
     expect(new SymbolicSpec(spec.syntax, cfg).holds('IsExpected')).toBe(TRUE);
   });
 
   it('within a module leaves the invariant of that name as it is', async () => {
     const cfg = cfgOf('Never <- [Inner] Always', 'NEXT Next INVARIANT Never');
-    if (isLong) expect((await tlc(cfg)).verdict).not.toBe('ok');
+    expect((await tlc(cfg)).verdict).not.toBe('ok');
     expect(await engineVerdict(spec, cfg)).toBe('violated');
     expect(new SymbolicSpec(spec.syntax, cfg).holds('Never')).toBe(FALSE);
   });
@@ -106,19 +105,19 @@ describe.skipIf(!hasJava)('an override', () => {
 
   it('is refused if its substitute is overridden in turn', async () => {
     const cfg = cfgOf('Offset <- Two Two <- Three');
-    if (isLong) expect((await tlc(cfg)).verdict).toBe('error');
+    expect((await tlc(cfg)).verdict).toBe('error');
     await expect(programOf(spec, cfg)).rejects.toThrow(UnsupportedError);
   });
 
   it('of a predicate by a number is an error', async () => {
     const cfg = cfgOf('Flag = 3', 'NEXT Flagged');
-    if (isLong) expect((await tlc(cfg)).verdict).toBe('error');
+    expect((await tlc(cfg)).verdict).toBe('error');
     expect(await engineVerdict(spec, cfg)).toBe('error');
   });
 
   it('of a constant by a disjunction generates a step for each way in which it holds', async () => {
     const cfg = cfgOf('', 'NEXT Guarded');
-    if (isLong) expect(await tlc(cfg)).toMatchObject({ generated: 13 });
+    expect(await tlc(cfg)).toMatchObject({ generated: 13 });
     expect(explore(await programOf(spec, cfg), { checkDeadlock: false }).generated).toBe(13);
   });
 

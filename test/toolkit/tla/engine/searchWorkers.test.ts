@@ -20,7 +20,6 @@ import { model, type Value } from '../../../../conformance/tla/engine/value/valu
 import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const { writeModule } = createSpecFolder();
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
@@ -106,7 +105,7 @@ async function expectEnded(threads: readonly Worker[]): Promise<void> {
 }
 
 describe.skipIf(!hasJava)(`a search with several threads, with BISIM_SEED=${seed}`, () => {
-  eachOfTier([
+  it.each([
     'INVARIANT Bounded PROPERTY Monotonic CONSTRAINT Sparse ACTION_CONSTRAINT Calm',
     'VIEW Blurred INVARIANT Bounded PROPERTY Monotonic',
     'SYMMETRY Alike INVARIANT Bounded PROPERTY Monotonic',
@@ -128,7 +127,7 @@ describe.skipIf(!hasJava)(`a search with several threads, with BISIM_SEED=${seed
     expect(outcome).toMatchObject({ verdict, distinct, generated, depth });
   });
 
-  eachOfTier([
+  it.each([
     ['an invariant', 'INVARIANT Early', {}, { property: 'Early' }],
     ['an action property', 'PROPERTY Frozen', {}, { property: 'Frozen' }],
     ['a deadlock', '', { checkDeadlock: true }, { verdict: 'deadlock' }],

@@ -9,14 +9,13 @@ import { hasJava } from '../../tlcPresent.ts';
 import {
   catchUntranslatable,
   engineVerdict,
-  isLong,
   parse,
   proofResult,
   solverForTests,
   translationOf,
   type ParsedModule,
 } from './harness.ts';
-import { rowsOfTier } from '../../../tier.ts';
+import { isLong } from '../../../tier.ts';
 
 const tla = String.raw;
 
@@ -142,7 +141,7 @@ describe.skipIf(!hasJava)('counting', () => {
     return results;
   };
 
-  for (const statement of rowsOfTier(statements, 2)) {
+  for (const statement of statements) {
     const [valid, invalid] = ['$1', '$2'].map((part) => statement.replace(/«(.*?)\|(.*?)»/g, part));
     const [validCfg, invalidCfg] = [declare(valid!), declare(invalid!)];
     it(`proves ${valid}`, async () => {

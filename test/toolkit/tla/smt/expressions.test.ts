@@ -15,7 +15,6 @@ import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { constants, generate, grammar, header, scopes, variableTypes } from './grammar.ts';
 import {
-  isLong,
   catchUntranslatable,
   parse,
   programOf,
@@ -25,6 +24,7 @@ import {
   tryEvaluate,
 } from './harness.ts';
 import { allDefined, scriptOf, SymbolicSpec } from './symbolicSpec.ts';
+import { isLong } from '../../../tier.ts';
 
 const { writeModule } = createSpecFolder();
 const checkWithSolver = await solverForTests(50_000);

@@ -8,7 +8,6 @@ import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { constants, generate, grammar, header, scopes, variableTypes } from './grammar.ts';
 import {
-  isLong,
   catchUntranslatable,
   parse,
   programOf,
@@ -20,6 +19,7 @@ import {
   tryEvaluate,
   type ParsedModule,
 } from './harness.ts';
+import { isLong } from '../../../tier.ts';
 
 const { writeModule } = createSpecFolder();
 const check = await solverForTests(50_000);

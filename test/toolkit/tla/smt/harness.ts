@@ -11,8 +11,7 @@ import { Untranslatable, type Translation } from '../../../../conformance/tla/sm
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { exportXml, readExport } from '../../../../conformance/tla/spec/loadSpec.ts';
 import type { SpecSyntax } from '../../../../conformance/tla/spec/syntax.ts';
-
-export const isLong = process.env['BISIM_LONG'] === '1';
+import { isLong } from '../../../tier.ts';
 
 /** Returns BISIM_SEED (by default 1), or `longTierCount` consecutive seeds if BISIM_LONG=1. */
 export function seeds(longTierCount: number): number[] {

@@ -11,7 +11,6 @@ import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import {
   catchUntranslatable,
-  isLong,
   parse,
   programOf,
   proofResult,
@@ -32,6 +31,7 @@ import {
   sample,
   type OpenSetSpec,
 } from './openSetSpecs.ts';
+import { isLong } from '../../../tier.ts';
 
 const { writeModule } = createSpecFolder();
 const check = await solverForTests(50_000);

@@ -16,8 +16,9 @@ import { generateModule, modelOf } from '../engine/anyModule.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { generate } from './grammar.ts';
-import { isLong, catchUntranslatable, parse, programOf, seeds, solverForTests } from './harness.ts';
+import { catchUntranslatable, parse, programOf, seeds, solverForTests } from './harness.ts';
 import { allDefined, scriptOf, SymbolicSpec } from './symbolicSpec.ts';
+import { isLong } from '../../../tier.ts';
 
 const { folder, writeModule } = createSpecFolder();
 const check = await solverForTests(5_000_000);

@@ -17,7 +17,6 @@ import { prepareModel, simulate, stateGraph } from '../../../../conformance/tla/
 import { modelValue } from '../../../../conformance/tla/value/value.ts';
 import { hasJava, specs } from '../../tlcPresent.ts';
 import { createSpecFolder } from './specFolder.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 // `tiny` tunes the JVM for short runs.
 const limits = { timeoutMs: 60_000, memoryMb: 256, tiny: true };
@@ -84,7 +83,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     ]);
   });
 
-  eachOfTier([
+  it.each([
     [
       'ProcessNext',
       [
@@ -156,7 +155,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     await expect(run).rejects.toMatchObject({ code: 'no-actions' });
   });
 
-  eachOfTier([
+  it.each([
     [votingModule, votingCfg],
     [example('lock/Lock.tla'), example('lock/Lock.cfg')],
     [example('twoPhase/TwoPhase.tla'), example('twoPhase/TwoPhase.cfg')],

@@ -14,7 +14,6 @@ import type { ParseResult } from '../../../../conformance/tla/tlc/resident/parse
 import { ParserProcess } from '../../../../conformance/tla/tlc/resident/parserProcess.ts';
 import { SanyMessages } from '../../../../conformance/tla/tlc/sanyMessages.ts';
 import { makeStage, type Stage } from '../../../../conformance/tla/tlc/stage.ts';
-import { isLong } from '../../../tier.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 
 const repository = fileURLToPath(new URL('../../../../', import.meta.url));
@@ -104,7 +103,7 @@ THEOREM ASSUME NEW x PROVE x = x`;
     }
   });
 
-  it.runIf(isLong)('reports the errors that a new JVM reports', async () => {
+  it('reports the errors that a new JVM reports', async () => {
     for (const source of invalid) {
       const { stdout } = await staged(source, (stage) =>
         runJavaTool(stage, ['tla2sany.SANY', 'Main.tla'], {}),
@@ -114,21 +113,17 @@ THEOREM ASSUME NEW x PROVE x = x`;
     }
   });
 
-  it.runIf(isLong)(
-    'exports every spec of the repository as a new JVM does',
-    async () => {
-      const modules = readdirSync(join(repository, 'specs'), { recursive: true, encoding: 'utf8' })
-        .filter((path) => path.endsWith('.tla'))
-        .map((path) => join(repository, 'specs', path));
-      const libraryPaths = [...new Set(modules.map((module) => dirname(module)))];
-      const plusCal = join(repository, 'conformance/templates/lock/pluscal/specs/Lock.tla');
-      for (const [index, module] of [plusCal, ...modules, plusCal].entries()) {
-        await parse(invalid[index % invalid.length]!);
-        await expectSameExport({ module, libraryPaths });
-      }
-    },
-    1_800_000,
-  );
+  it('exports every spec of the repository as a new JVM does', async () => {
+    const modules = readdirSync(join(repository, 'specs'), { recursive: true, encoding: 'utf8' })
+      .filter((path) => path.endsWith('.tla'))
+      .map((path) => join(repository, 'specs', path));
+    const libraryPaths = [...new Set(modules.map((module) => dirname(module)))];
+    const plusCal = join(repository, 'conformance/templates/lock/pluscal/specs/Lock.tla');
+    for (const [index, module] of [plusCal, ...modules, plusCal].entries()) {
+      await parse(invalid[index % invalid.length]!);
+      await expectSameExport({ module, libraryPaths });
+    }
+  }, 1_800_000);
 });
 
 describe.skipIf(!canRun)('a process that keeps a parser', () => {

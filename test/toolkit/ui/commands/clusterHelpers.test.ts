@@ -9,8 +9,7 @@ import { commandWords } from '../../../../conformance/checks/replay/exec/command
 import { clusterExamples } from '../../../../conformance/ui/commands/init/examples.ts';
 import type { ClusterLanguage } from '../../../../conformance/ui/commands/init/examples.ts';
 import { readTemplates } from '../../../../conformance/ui/commands/init/templates.ts';
-import { isLong } from '../../../tier.ts';
-import { hasToolchain, noOptimizationEnvironment, runsExamplesIn } from '../../toolchains.ts';
+import { hasToolchain, noOptimizationEnvironment } from '../../toolchains.ts';
 
 const parent = mkdtempSync(join(tmpdir(), 'bisim-helpers-'));
 afterAll(() => rmSync(parent, { recursive: true, force: true }));
@@ -75,7 +74,7 @@ function renameToCpp(files: Files): void {
 }
 
 for (const language of Object.keys(changes) as ClusterLanguage[]) {
-  const isAvailable = runsExamplesIn(language) && (language !== 'c' || hasToolchain('cpp'));
+  const isAvailable = hasToolchain(language) && (language !== 'c' || hasToolchain('cpp'));
   it.runIf(isAvailable)(`the helper for ${language} passes on changes`, { timeout }, () => {
     const [file, line, added] = changes[language];
     const root = writeExample(language, (files) => {
@@ -175,7 +174,7 @@ describe.runIf(hasToolchain('go'))('a Go cluster with goroutines', { timeout }, 
     expect(exchange(root, './cluster', [hello])).toMatchObject([{ repeatable: false }]);
   });
 
-  it.runIf(isLong)('still runs with a version of Go that the overlay does not fit', () => {
+  it('still runs with a version of Go that the overlay does not fit', () => {
     const unfit = writeExample('go', (files) => {
       useFixture(files);
       const path = 'adapter/repeatable.go';
@@ -185,7 +184,7 @@ describe.runIf(hasToolchain('go'))('a Go cluster with goroutines', { timeout }, 
   });
 
   // The overlay makes Go compile its standard library again.
-  it.runIf(isLong)('makes the same choices for a seed, in any run of any process', () => {
+  it('makes the same choices for a seed, in any run of any process', () => {
     const choices = (seeds: number[]) =>
       exchange(root, launcher, [hello, ...seeds.flatMap((s) => [...begin(s), timer('choose')])])
         .map(({ view }) => view?.['choices'])

@@ -26,7 +26,6 @@ import { packageVersion } from '../../../../conformance/base/installation/packag
 import { shells } from '../../../../conformance/ui/commands/completionScript.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { assertBuildIsFresh } from '../../toyProject.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 const cli = join(repository, 'dist/conformance/cli.js');
@@ -126,7 +125,7 @@ describe('init', () => {
     expect(existsSync(join(directory, '.gitignore'))).toBe(true);
   });
 
-  eachOfTier([
+  it.each([
     [undefined, true],
     ['file:../bisim.tgz', true],
     ['file:bisim.tgz', false],

@@ -14,8 +14,6 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { hasJava } from '../../tlcPresent.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
-import { isLong } from '../../../tier.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 const root = mkdtempSync(join(tmpdir(), 'bisim-init-from-'));
@@ -108,7 +106,6 @@ describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
       status: 0,
       output: '',
     });
-    if (!isLong) return;
     expect(bisim('running', 'types', 'specs/Counter.tla').output).toContain(note);
     const unfinished = bisim('running', 'replay', 'test/counterBinding.ts');
     expect(unfinished.status).not.toBe(0);
@@ -144,7 +141,7 @@ describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
     expect(read('grown/tla/models.json')).toBe(after);
   });
 
-  eachOfTier([
+  it.each([
     [['--from', 'Missing.tla'], 'there is no TLA+ module'],
     [['--from', '../elsewhere/Counter.tla', '--fuzz'], '--from cannot be combined with --fuzz'],
     [['--from', 'Counter.tla', '--async', '--postgres'], 'cannot be combined with --postgres'],

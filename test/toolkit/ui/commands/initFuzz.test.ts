@@ -15,7 +15,7 @@ import { fuzzReportSchema } from '../../../../conformance/report/schemas/fuzzRep
 import { initReportSchema } from '../../../../conformance/report/schemas/initReport.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
-import { hasToolchain, noOptimizationEnvironment, runsExamplesIn } from '../../toolchains.ts';
+import { hasToolchain, noOptimizationEnvironment } from '../../toolchains.ts';
 import { ToyProject } from '../../toyProject.ts';
 
 const cacheOwner = new ToyProject();
@@ -70,7 +70,7 @@ async function checkExample(language: ClusterLanguage | undefined): Promise<void
 
 describe('init --fuzz', () => {
   for (const language of [undefined, ...(Object.keys(clusterExamples) as ClusterLanguage[])]) {
-    it.skipIf(!hasJava || (language !== undefined && !runsExamplesIn(language)))(
+    it.skipIf(!hasJava || (language !== undefined && !hasToolchain(language)))(
       `writes an example in ${language ?? 'TypeScript'} that passes, and fails after its edit`,
       { timeout: 600_000 },
       () => checkExample(language),

@@ -10,7 +10,7 @@ import { lockExamples, type Language } from '../../../../conformance/ui/commands
 import { commandWords } from '../../../../conformance/checks/replay/exec/commandWords.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
-import { runsExamplesIn, noOptimizationEnvironment } from '../../toolchains.ts';
+import { hasToolchain, noOptimizationEnvironment } from '../../toolchains.ts';
 import { ToyProject } from '../../toyProject.ts';
 
 /** Each bug lets the holder of the lock request it again. */
@@ -38,7 +38,7 @@ function emptyProject(): ToyProject {
 
 describe('init --language', () => {
   for (const language of Object.keys(bugs) as Language[]) {
-    it.skipIf(!hasJava || !runsExamplesIn(language))(
+    it.skipIf(!hasJava || !hasToolchain(language))(
       `writes an example in ${language} that conforms, and that catches a bug`,
       { timeout: 600_000 },
       async () => {

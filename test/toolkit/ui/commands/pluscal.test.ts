@@ -12,7 +12,6 @@ import { compareTranslations } from '../../../../conformance/tla/modules/pluscal
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { assertBuildIsFresh } from '../../toyProject.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 const cli = join(repository, 'dist/conformance/cli.js');
@@ -243,7 +242,7 @@ export default defineRunningBinding<{ x: number }>({ ${commonFields}
     expect((await bisim('check', 'Ends.tla', '--write-translation')).exit).toBe(0);
   });
 
-  eachOfTier([
+  it.each([
     ['pure', pureBinding, 'edges'],
     ['pure', pureBinding, 'tours'],
     ['pure', pureBinding, 'simulation'],

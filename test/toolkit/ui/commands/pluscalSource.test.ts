@@ -16,7 +16,6 @@ import { ModuleText } from '../../../../conformance/tla/spec/mistakes/moduleText
 import { translationOf } from '../../../../conformance/tla/tlc/currentTranslation.ts';
 import { keepParser } from '../../../../conformance/tla/tlc/resident/residentParser.ts';
 import { loadExplorerModel } from '../../../../conformance/ui/explore/model/loadModel.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava } from '../../tlcPresent.ts';
 
@@ -221,7 +220,7 @@ function expectMarked(report: CheckReport, { marked, fix }: Pick<Mistake, 'marke
 }
 
 describe.skipIf(!hasJava)('a mistake in an algorithm', () => {
-  eachOfTier(mistakes)(
+  it.each(mistakes)(
     'is located there, with advice in PlusCal: $name',
     async (mistake) => {
       expectMarked(await run(mistake.text, 'check', '--translate', '--checker', 'engine'), mistake);

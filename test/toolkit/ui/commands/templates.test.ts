@@ -11,7 +11,6 @@ import { listFilesUnder } from '../../../../conformance/base/cache/contentHash.t
 import { initReportSchema } from '../../../../conformance/report/schemas/initReport.ts';
 import { configText } from '../../../../conformance/ui/commands/init/configText.ts';
 import { modelsAreComplete, mutantsApply } from '../../../repository/rules/specs.ts';
-import { isLong } from '../../../tier.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
@@ -152,23 +151,19 @@ describe.skipIf(!hasJava)('an example in TypeScript', () => {
     return stdout;
   }
 
-  it.runIf(isLong)(
-    'verifies on PGlite, with the packages that init names',
-    async () => {
-      expect((await runInit(variants['postgres']!)).next[0]).toMatch(
-        /install .*pglite @types\/pg pg/,
-      );
-      await runInExample('postgres', ['verify']);
-    },
-    1_800_000,
-  );
+  it('verifies on PGlite, with the packages that init names', async () => {
+    expect((await runInit(variants['postgres']!)).next[0]).toMatch(
+      /install .*pglite @types\/pg pg/,
+    );
+    await runInExample('postgres', ['verify']);
+  }, 1_800_000);
 
   it('conforms to its PlusCal algorithm', async () => {
     const report = await runInExample('pluscal', ['replay', 'test/lockBinding.ts', '--json']);
     expect(JSON.parse(report)).toMatchObject({ verdict: 'ok', states: 31 });
   });
 
-  it.skipIf(!isLong).each(['pluscal', 'async'])('of init --%s passes verify', async (name) => {
+  it.each(['pluscal', 'async'])('of init --%s passes verify', async (name) => {
     expect(await runInExample(name, ['verify'])).toMatch(/Mutants +2 of 2 killed/);
   });
 });

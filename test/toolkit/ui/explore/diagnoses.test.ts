@@ -11,7 +11,6 @@ import { runInProcess } from '../../runInProcess.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { mailCode, mailKinds, mailProject, walk } from './mailProject.ts';
 import { startExplorer } from './server.ts';
-import { isLong } from '../../../tier.ts';
 
 type AttachmentKind = keyof typeof mailKinds;
 
@@ -67,11 +66,7 @@ describe.skipIf(!hasJava)(
   'the explorer gives the same diagnosis as replay',
   { timeout: 60_000 },
   () => {
-    const cases = bugs.flatMap(({ kinds, ...rest }, index) =>
-      kinds
-        .filter((_, at) => isLong || at === index % kinds.length)
-        .map((kind) => ({ kind, ...rest })),
-    );
+    const cases = bugs.flatMap(({ kinds, ...rest }) => kinds.map((kind) => ({ kind, ...rest })));
 
     it.each(cases)('$kind: $bug', async ({ kind, code }) => {
       const project = mailProject();

@@ -13,7 +13,6 @@ import { hasJava, testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 import { failingFiles } from './failingProject.ts';
 import { startExplorer } from './server.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 interface FailureCase {
   readonly command: string;
@@ -101,7 +100,7 @@ describe.skipIf(!hasJava || executablePath === undefined)(
       return words;
     }
 
-    eachOfTier(cases)('$command', async ({ command, levels, panelTexts, codeLevel }) => {
+    it.each(cases)('$command', async ({ command, levels, panelTexts, codeLevel }) => {
       const { positionals, values } = parseArgs({
         args: await printedExploreArgs(command),
         options: { exec: { type: 'string' } },

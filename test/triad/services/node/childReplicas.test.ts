@@ -25,7 +25,6 @@ import type { Disk } from '../../../../src/platform/disk.ts';
 import { memoryDisk } from '../../../../src/platform/memoryDisk.ts';
 import { threeNodes } from '../region/threeNodes.ts';
 import { tear } from './tear.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const region = threeNodes({ leaseMs: 300, driftMs: 10 }, 1);
 const parent = configuredGroupsMax + 1;
@@ -352,7 +351,7 @@ describe('a group that splits', () => {
     });
   });
 
-  eachOfTier([1, 2, 3])(
+  it.each([1, 2, 3])(
     'creates its child after the logs of %i nodes have lost their tails',
     async (tornCount) => {
       const durable = await newDurableStates();

@@ -9,9 +9,10 @@ import { realClock } from '../../../../src/platform/clock.ts';
 import type { Disk } from '../../../../src/platform/disk.ts';
 import { memoryDisk } from '../../../../src/platform/memoryDisk.ts';
 import { realWire } from '../../../../src/platform/wire.ts';
+import { isLong } from '../../../tier.ts';
 
 /** With BISIM_LONG=1, this exceeds the number of appends that the log can queue. */
-const writeCount = process.env['BISIM_LONG'] === '1' ? pendingMax + 1_000 : 4_000;
+const writeCount = isLong ? pendingMax + 1_000 : 4_000;
 
 /** An in-memory disk whose fsyncs block while it is halted. */
 function haltingDisk(): Disk & { halt(): void; release(): void } {

@@ -10,7 +10,6 @@ import { nodeHealth } from '../../../../src/services/node/status/nodeHealth.ts';
 import type { RecordHeader } from '../../../../src/storage/log/record.ts';
 import { SteppedRegion } from '../replica/steppedRegion.ts';
 import { tear } from './tear.ts';
-import { eachOfTier } from '../../../eachOfTier.ts';
 
 const leaseMs = 1_000;
 const resolved = Promise.resolve();
@@ -34,7 +33,7 @@ describe('a group whose logs have torn tails', () => {
   const inDoubtCountsByNode = (): unknown =>
     [...region.nodes.values()].map(({ hosting }) => hosting!.doubts.waitingReplicas.length);
 
-  eachOfTier([
+  it.each([
     ['all', ['n1', 'n2', 'n3']],
     ['two', ['n1', 'n3']],
     ['one', ['n2']],

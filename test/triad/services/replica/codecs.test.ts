@@ -11,9 +11,10 @@ import {
 } from '../../../../src/services/requests/requestCodec.ts';
 import { ByteReader, ByteWriter, Malformed } from '../../../../src/platform/bytes.ts';
 import { anyMessage, anyRequest, anyResponse } from './arbitraries.ts';
+import { isLong } from '../../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const propertyOptions = { seed, numRuns: process.env['BISIM_LONG'] === '1' ? 1_000_000 : 500 };
+const propertyOptions = { seed, numRuns: isLong ? 1_000_000 : 500 };
 
 function encode(write: (writer: ByteWriter) => void): Buffer {
   const writer = new ByteWriter();

@@ -23,9 +23,10 @@ import { ImageReader } from '../../../../src/services/replica/imageReader.ts';
 import { DeduplicationTable } from '../../../../src/services/replica/deduplicationTable.ts';
 import { Malformed } from '../../../../src/platform/bytes.ts';
 import { anyBallot, anyCommand } from './arbitraries.ts';
+import { isLong } from '../../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const numRuns = process.env['BISIM_LONG'] === '1' ? 100_000 : 300;
+const numRuns = isLong ? 100_000 : 300;
 const group = { id: 'a', members: ['a'], storage: ['a'], leaseMs: 0, driftMs: 0 };
 const configuration = { epoch: 1, members: ['a'], storage: ['a'], opened: 0 };
 

@@ -18,8 +18,8 @@ import { sectorBytes, SimulatedDisk } from '../../../simulation/disk.ts';
 import type { SimulatedFile } from '../../../simulation/disk.ts';
 import { SeededRandom } from '../../../simulation/seededRandom.ts';
 import { groups, options, RecoveredEntries, runWorkload, workloads } from './logModel.ts';
+import { isLong } from '../../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const writesMin = isLong ? 100_000 : 100;
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 

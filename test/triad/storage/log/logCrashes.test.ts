@@ -16,9 +16,9 @@ import {
   runWorkload,
   workloads,
 } from './logModel.ts';
+import { isLong, scaled } from '../../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
-const statesMin = isLong ? 1_000_000 : 4_000;
+const statesMin = isLong ? scaled(1_000_000) : 4_000;
 const timeout = isLong ? 14_400_000 : 120_000;
 
 /** A disk that skips some fsyncs but reports success. */

@@ -25,8 +25,8 @@ import {
   RecoveredEntries,
   runWorkload,
 } from './logModel.ts';
+import { isLong } from '../../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const timeout = isLong ? 14_400_000 : 120_000;
 
 /** `longWorkload` repeats these batches so that it fills more than two segments. */

@@ -16,6 +16,7 @@ import { diskStore } from '../../../../src/storage/archive/objectStore.ts';
 import { rebuiltChecksum } from '../../../../src/storage/log/rebuild.ts';
 import { SimulatedDisk } from '../../../simulation/disk.ts';
 import { entryKind, entryOf, groups, imageKind, options } from './logModel.ts';
+import { isLong } from '../../../tier.ts';
 
 const storeOptions = { pendingBytesMax: 1 << 20 };
 
@@ -149,7 +150,7 @@ describe('a node that crashes', () => {
           archivedSlots += upTo;
         }
       }),
-      { numRuns: process.env['BISIM_LONG'] === '1' ? 3_000 : 40 },
+      { numRuns: isLong ? 3_000 : 40 },
     );
     expect(archivedSlots).toBeGreaterThan(100);
   });

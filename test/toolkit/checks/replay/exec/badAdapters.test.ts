@@ -19,7 +19,6 @@ import {
 import { hasJava, testJar } from '../../../tlcPresent.ts';
 import { waitForExit, assertBuildIsFresh } from '../../../toyProject.ts';
 import { adapter, MailProject } from './mailProject.ts';
-import { eachOfTier } from '../../../../eachOfTier.ts';
 
 const mail = new MailProject();
 const toursMode = ['--mode', 'tours'];
@@ -65,7 +64,7 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
     expect(failure!.summary).toContain('flush stdout after each request');
   });
 
-  eachOfTier([
+  it.each([
     ['not-json', 'it is not JSON. It sent: {"state":'],
     ['wrong-field', '"status" is not one of the fields'],
     ['no-state', 'has no "state"'],

@@ -2,7 +2,6 @@
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { hasJava } from '../../../tlcPresent.ts';
 import { adapter, MailProject } from './mailProject.ts';
-import { eachOfTier } from '../../../../eachOfTier.ts';
 
 const mail = new MailProject();
 const guided = ['--mode', 'guided', '--steps', '300'];
@@ -19,7 +18,7 @@ describe.skipIf(!hasJava)('guided walks through an adapter', () => {
     expect(report.knownBad.map(({ rejected }) => rejected)).toEqual([true, true]);
   });
 
-  eachOfTier([
+  it.each([
     ['lax', 'forbidden', 'Receive', 3],
     ['swaps', 'forbidden', 'Lose', 2],
     ['strict', 'missing', 'Read', 4],

@@ -15,8 +15,8 @@ import { loadGuidedModel } from '../../../../../conformance/checks/replay/guided
 import { loadSteppedModel } from '../../../../../conformance/checks/replay/guided/steppedModel.ts';
 import { cacheFolder } from '../../../../../conformance/base/cache/cacheFolder.ts';
 import { hasJava } from '../../../tlcPresent.ts';
+import { isLong } from '../../../../tier.ts';
 
-const isLong = process.env['BISIM_LONG'] === '1';
 const root = join(import.meta.dirname, '../../../../..');
 const transpileCache = cacheFolder('transpiled');
 const statesMax = 20_000;

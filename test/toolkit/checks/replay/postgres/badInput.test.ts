@@ -12,7 +12,6 @@ import {
   type ScratchDatabaseOptions,
 } from '../../../../../conformance/postgres.ts';
 import { hasPostgres, needsPostgres, password } from '../../../../../bench/postgres/server.ts';
-import { isLong } from '../../../../tier.ts';
 import { hasJava } from '../../../tlcPresent.ts';
 import { cellsSchema as schema, inInstance, useServer } from './fixtures.ts';
 
@@ -157,14 +156,10 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
     const replay = (url: string, ...flags: string[]) =>
       replayFile('postgres/binding.ts', url, ...flags);
 
-    it('keeps nothing after a pass, nor in the long tier after two shards at once', async () => {
-      const shards = isLong
-        ? [
-            ['--shard', '1/2'],
-            ['--shard', '2/2'],
-          ]
-        : [[]];
-      const runs = shards.map((flags) => replay(server().url, '--steps', '60', ...flags));
+    it('keeps nothing after two shards that pass at once', async () => {
+      const runs = ['1/2', '2/2'].map((shard) =>
+        replay(server().url, '--steps', '60', '--shard', shard),
+      );
       for (const { exitCode, all } of await Promise.all(runs)) expect(exitCode, all).toBe(0);
       await expectNoLeftovers();
     });

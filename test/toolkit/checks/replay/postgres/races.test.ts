@@ -101,8 +101,7 @@ describe.skipIf(!hasPostgres)(`isolation levels ${needsPostgres}`, () => {
   for (const [name, preventedFrom, actionsAt] of anomalies) {
     for (const [i, level] of levels.entries()) {
       const occurs = i < preventedFrom;
-      const isAtBorder = i === preventedFrom || i === preventedFrom - 1;
-      it.runIf(isAtBorder || isLong)(`${level} ${occurs ? 'has' : 'has no'} ${name}`, async () => {
+      it(`${level} ${occurs ? 'has' : 'has no'} ${name}`, async () => {
         const { verdict, schedules } = await search(
           database,
           actionsAt(level),

@@ -12,9 +12,10 @@ import {
 import type { LeaseMessage } from '../../../../../src/services/replica/deferredLeases.ts';
 import { readFrameKind } from '../../../../../src/services/replica/messageCodec.ts';
 import { ByteReader, Malformed } from '../../../../../src/platform/bytes.ts';
+import { isLong } from '../../../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const propertyOptions = { seed, numRuns: process.env['BISIM_LONG'] === '1' ? 100_000 : 500 };
+const propertyOptions = { seed, numRuns: isLong ? 100_000 : 500 };
 
 const ballots: readonly Ballot[] = [1, 2, 3].map((round) => ({ epoch: 1, round, replica: 'n1-1' }));
 const types = ['renew', 'grant'] as const;
