@@ -1,6 +1,6 @@
 /** Packs this checkout and installs the tarball in a new project, as a user would. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { assertBuildIsFresh } from '../toolkit/toyProject.ts';
@@ -43,22 +43,10 @@ export function run(
   return { exit: status, out: stdout, err: stderr };
 }
 
-/** Whether anything was compiled after the last `npm run bundle`. */
-function isBundleStale(): boolean {
-  const dist = join(repository, 'dist');
-  const modifiedMs = (path: string): number =>
-    statSync(join(dist, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  const projects = readdirSync(join(dist, 'src')).filter((name) => !name.includes('.'));
-  return ['conformance', 'src', ...projects.map((name) => `src/${name}`)].some(
-    (project) => modifiedMs(`${project}/.tsbuildinfo`) > modifiedMs('.npmignore'),
-  );
-}
-
 /** Writes the tarball to `folder`, and returns its path. */
 export function packRepository(folder: string): string {
   assertBuildIsFresh();
-  // `npm test` has already built the bundles, and concurrent tests run them.
-  if (isBundleStale()) execFileSync('npm', ['run', 'bundle'], { cwd: repository });
+  execFileSync(process.execPath, ['scripts/bundle.js'], { cwd: repository });
   const packed = execFileSync(
     'npm',
     ['pack', '--ignore-scripts', '--json', '--pack-destination', folder],
