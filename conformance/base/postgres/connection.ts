@@ -1,4 +1,5 @@
 import type pg from 'pg';
+import { adapterMark } from './pgCalls.ts';
 import { defaultNowMs, setNowSql } from './virtualFunctions.ts';
 
 export type Outcome = { readonly value: unknown } | { readonly error: unknown };
@@ -30,6 +31,7 @@ export class Connection {
 
   constructor(client: pg.Client) {
     this.#client = client;
+    Reflect.set(client, adapterMark, true);
     client.connection.on('readyForQuery', ({ status }: { status: string }) => {
       this.isInTransaction = status !== 'I';
     });

@@ -6,41 +6,50 @@ import { canonicalDump } from './canonicalDump.ts';
 import { textQuery, textRows, type Query } from './connection.ts';
 import { isAdapterError, messageOf, toAdapterError, usageError } from './errors.ts';
 import type { PoolOptions, ScratchDatabaseOptions, ScratchPool } from './options.ts';
+import { guardMigration } from './ownConnections.ts';
 import { openPglite } from './pglite.ts';
 import { ScheduledPool, type PoolTarget } from './pool.ts';
 import { openServer } from './server.ts';
+import { ServerRules } from './serverRules.ts';
 import type { ServerUrl } from './serverUrl.ts';
 import type { Backend, Session, Sessions } from './sessions.ts';
+import { StatementCheck } from './statementCheck.ts';
 import { Tables, type Seed, type SequenceValues } from './tables.ts';
 import { virtualFunctionsSql } from './virtualFunctions.ts';
 
 export interface DatabaseSettings extends Pick<ScratchDatabaseOptions, 'schema'> {
   readonly url: ServerUrl | undefined;
   readonly ignore: readonly string[];
+  /** The line that declared the database. */
+  readonly source: string;
   readonly getSeed: (own: Seed) => Seed;
 }
 
 export class Database {
   /** Resolves when the latest instance has left. */
-  #isFree: Promise<void> = Promise.resolve();
+  #vacated: Promise<void> = Promise.resolve();
 
   private constructor(
     private readonly backend: Backend,
+    private readonly check: StatementCheck | undefined,
     private readonly tables: Tables,
     private readonly ignore: readonly string[],
   ) {}
 
   static async open(
-    { url, schema, ignore, getSeed }: DatabaseSettings,
+    { url, schema, ignore, source, getSeed }: DatabaseSettings,
     nowMs: number,
   ): Promise<Database> {
     const backend = await (url === undefined ? openPglite() : openServer(url));
     try {
       await backend.monitor.query(virtualFunctionsSql);
-      await migrate(backend, schema, nowMs);
+      const check = url && new StatementCheck(await ServerRules.read(backend.monitor.query));
+      const refusal = typeof schema === 'string' ? check?.refusalOf(schema) : undefined;
+      if (refusal !== undefined) throw refusal(source);
+      await migrate(backend, check, schema, nowMs);
       const tables = await Tables.open(backend.monitor.query, getSeed);
       checkIgnored(tables, ignore);
-      return new Database(backend, tables, ignore);
+      return new Database(backend, check, tables, ignore);
     } catch (error) {
       await backend.close().catch(() => undefined);
       throw error;
@@ -49,13 +58,13 @@ export class Database {
 
   /** Resets the rows for a new instance. `onStop` is called when another one may have them. */
   async lend(host: StoreHost, onStop: () => void): Promise<Loan> {
-    await this.#isFree;
+    await this.#vacated;
     await this.tables.reset(this.backend.monitor.query);
     const sessions = this.backend.createSessions(host);
-    return new Loan(host, sessions, this.tables, this.ignore, () => {
-      this.#isFree = sessions.stop();
+    return new Loan(host, this.check, sessions, this.tables, this.ignore, () => {
+      this.#vacated = sessions.stop();
       // The next instance reports it, if there is one.
-      this.#isFree.catch(() => undefined);
+      this.#vacated.catch(() => undefined);
       onStop();
     });
   }
@@ -75,6 +84,7 @@ export class Loan implements AttachedStore, PoolTarget {
 
   constructor(
     readonly host: StoreHost,
+    readonly check: StatementCheck | undefined,
     private readonly sessions: Sessions,
     private readonly tables: Tables,
     private readonly ignore: readonly string[],
@@ -135,19 +145,24 @@ export class Loan implements AttachedStore, PoolTarget {
 /** Runs the schema on a pool like that of the code, but in real time and without pauses. */
 async function migrate(
   backend: Backend,
+  check: StatementCheck | undefined,
   schema: DatabaseSettings['schema'],
   nowMs: number,
 ): Promise<void> {
   const ignore = (): void => undefined;
+  let fail: StoreHost['fail'] = ignore;
+  // A migration tool may swallow a refusal, or wrap it in an error that quotes a password.
+  const failed = new Promise<never>((_, reject) => (fail = reject));
   const host: StoreHost = {
     nowMs,
     isServingActions: false,
+    hasExternalStore: false,
     generatedIds: new Set(),
     attach: ignore,
     noteBlocked: ignore,
     noteRace: ignore,
     noteGap: ignore,
-    fail: ignore,
+    fail,
     open: (_store, work) => work(),
     awaitStore: (work) => work(),
     captureSite: () => ({}),
@@ -156,13 +171,16 @@ async function migrate(
   const sessions = backend.createSessions(host);
   const target: PoolTarget = {
     host,
+    check,
     execute: (session, config, storeCall) => sessions.execute(session, config, storeCall),
     end: (session) => sessions.end(session),
     dump: () => Promise.reject(new Error('the tables cannot be dumped before the schema has run')),
   };
   const pool = new ScheduledPool(target, {}) as unknown as ScratchPool;
   try {
-    const result = await (typeof schema === 'string' ? pool.query(schema) : schema(pool));
+    const run = async (): Promise<unknown> =>
+      await (typeof schema === 'string' ? pool.query(schema) : schema(pool));
+    const result = await Promise.race([failed, guardMigration({ host, check }, run)]);
     // Kysely's migrator returns its error.
     const { error } = Object(result) as { error?: unknown };
     if (error instanceof Error) throw error;

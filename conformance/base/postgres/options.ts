@@ -6,7 +6,8 @@ import type { Runtime } from '../runtime/runtime.ts';
 export interface ScratchDatabaseOptions {
   /**
    * The server, as in `postgres://user:password@localhost:5432/postgres`. The user needs the right
-   * to create databases. The database in the URL is never changed. Default: PGlite, in this process.
+   * to create databases. Statements that would change another database, such as the one in the URL,
+   * are refused. Default: PGlite, in this process.
    */
   readonly url?: string | undefined;
   /** SQL, or a function that runs migrations. It runs once. Its rows are in place in every run. */

@@ -8,12 +8,17 @@ import type { StoreCall } from '../runtime/controller.ts';
 import type { StoreDump, StoreHost } from '../runtime/storeHost.ts';
 import { usageError } from './errors.ts';
 import type { PoolOptions } from './options.ts';
+import { adapterMark } from './pgCalls.ts';
+import { refuse } from './refusal.ts';
 import type { Session } from './sessions.ts';
+import type { StatementCheck } from './statementCheck.ts';
 import { withVirtualFunctions } from './virtualFunctions.ts';
 
 /** The database of one instance. */
 export interface PoolTarget {
   readonly host: StoreHost;
+  /** Absent on PGlite, which has nothing else to change. */
+  readonly check: StatementCheck | undefined;
   execute(session: Session, config: pg.QueryConfig, storeCall: StoreCall): Promise<unknown>;
   end(session: Session): Promise<void>;
   dump(): Promise<StoreDump>;
@@ -55,6 +60,12 @@ function toRequest(host: StoreHost, [first, ...rest]: readonly unknown[]): Reque
   } as Request;
 }
 
+/** Call this while the code's line is still on the stack. */
+function rejectionOf({ host, check }: PoolTarget, request: Request): Promise<never> | undefined {
+  const refusal = check?.refusalOf(String(request.text), request.values);
+  return refusal && refuse(host, refusal);
+}
+
 /** Returns the promise, or else gives its result to the callback, whose exceptions are uncaught. */
 function answer<T>(result: Promise<T>, callback: Callback | undefined): Promise<T> | undefined {
   if (callback === undefined) return result;
@@ -91,7 +102,8 @@ class ScheduledClient extends BaseClient {
     const { host } = this.#target;
     const request = toRequest(host, args);
     // oxlint-disable-next-line typescript/unbound-method -- it only marks a frame of the stack
-    return answer(this.run(request, host.captureSite(this.query)), request.callback);
+    const site = host.captureSite(this.query);
+    return answer(rejectionOf(this.#target, request) ?? this.run(request, site), request.callback);
   }
 
   end(callback?: Callback): Promise<void> | undefined {
@@ -211,7 +223,7 @@ export class ScheduledPool extends BasePool {
       client.release();
       return value;
     };
-    return answer(this.#take().then(run), request.callback);
+    return answer(rejectionOf(this.#target, request) ?? this.#take().then(run), request.callback);
   }
 
   async dump(): Promise<StoreDump['state']> {
@@ -241,6 +253,7 @@ export class ScheduledPool extends BasePool {
   }
 }
 
+Reflect.set(ScheduledClient, adapterMark, true);
 // Libraries recognize a pool or a client from another copy of `pg` by the name of its class.
 Object.defineProperty(ScheduledPool, 'name', { value: 'BoundPool' });
 Object.defineProperty(ScheduledClient, 'name', { value: 'Client' });

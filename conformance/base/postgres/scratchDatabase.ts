@@ -8,6 +8,13 @@ import type {
   ScratchDatabaseOptions,
   ScratchPool,
 } from './options.ts';
+import {
+  guardBackground,
+  guardInstance,
+  releaseBackground,
+  watchConnections,
+} from './ownConnections.ts';
+import { callerLine } from './refusal.ts';
 import { ServerUrl } from './serverUrl.ts';
 import type { Seed } from './tables.ts';
 
@@ -17,6 +24,7 @@ import type { Seed } from './tables.ts';
  */
 export function scratchDatabase(options: ScratchDatabaseOptions): ScratchDatabase {
   const databases = new Databases(toSettings(options));
+  watchConnections();
   return { pool: (runtime, poolOptions = {}) => databases.pool(runtime, poolOptions) };
 }
 
@@ -35,7 +43,7 @@ function toSettings(options: ScratchDatabaseOptions): DatabaseSettings {
     throw usageError('`ignore` of scratchDatabase is not a list', "Write it as ['table.column'].");
   let seed: Seed | undefined;
   const server = url === undefined || url === '' ? undefined : new ServerUrl(url);
-  return { url: server, schema, ignore, getSeed: (own) => (seed ??= own) };
+  return { url: server, schema, ignore, source: callerLine(), getSeed: (own) => (seed ??= own) };
 }
 
 /** Instances that exist at the same time get a database each. */
@@ -58,6 +66,7 @@ class Databases implements SharedStore {
         'Set `deterministic: true` in the binding, and pass `pool` the runtime that `start` receives.',
       );
     }
+    guardInstance(host);
     let loan = this.#loans.get(host);
     if (loan === undefined) {
       const started = (loan = host.open(this, () => this.#lend(host)));
@@ -73,12 +82,15 @@ class Databases implements SharedStore {
   async close(): Promise<void> {
     // The connections do not keep the process alive.
     const keepAlive = setInterval(() => undefined, 1_000);
+    let refusal: Error | undefined;
     try {
       await Promise.allSettled(this.#starting);
       await Promise.all(this.#idle.splice(0).map((database) => database.close()));
     } finally {
       clearInterval(keepAlive);
+      refusal = releaseBackground();
     }
+    if (refusal !== undefined) throw refusal;
   }
 
   async #lend(host: StoreHost): Promise<Loan> {
@@ -87,6 +99,7 @@ class Databases implements SharedStore {
       const taken = (database = this.#idle.pop() ?? (await this.#open(host.nowMs)));
       const loan = await taken.lend(host, () => this.#idle.push(taken));
       host.attach(loan);
+      guardBackground(host);
       return loan;
     } catch (error) {
       await database?.close().catch(() => undefined);

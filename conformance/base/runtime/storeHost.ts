@@ -43,6 +43,8 @@ export interface StoreHost {
   readonly nowMs: number;
   /** Whether an action has begun and the instance has not stopped. */
   readonly isServingActions: boolean;
+  /** Whether the binding has wrapped a store whose calls run outside the instance. */
+  readonly hasExternalStore: boolean;
   /** The results of `randomUUID` in this instance. */
   readonly generatedIds: ReadonlySet<string>;
   /** Like `awaitStore`, and `stepMs` does not limit it. The end of the run closes `store`. */
@@ -61,6 +63,17 @@ export interface StoreHost {
   /** Ends the run with an error that is not the fault of the code. */
   fail(error: Error): void;
 }
+
+interface Thread {
+  /** For each copy of the runtime: returns the instance whose code is running. */
+  readonly hostFinders: (() => StoreHost | undefined)[];
+  /** Identifies the current job if this is a worker of Bisim, where no unrelated code runs. */
+  job?: object;
+}
+
+const globals = globalThis as Record<symbol, Thread | undefined>;
+/** All copies of the package share it. */
+export const thread: Thread = (globals[Symbol.for('bisim.thread')] ??= { hostFinders: [] });
 
 /** The stores that this thread has opened. */
 export const sharedStores: Set<SharedStore> = new Set();

@@ -15,7 +15,7 @@ import { MemoryNetwork } from './memoryNetwork.ts';
 import { PollingDetector } from './polling.ts';
 import { nextTurn, realTimers } from './realTimers.ts';
 import type { NetworkFaults, Runtime, RuntimeOptions } from './runtime.ts';
-import { sharedStores, storeHostKey } from './storeHost.ts';
+import { sharedStores, storeHostKey, thread } from './storeHost.ts';
 import type { AttachedStore, SharedStore, StoreDump, StoreGapId, StoreHost } from './storeHost.ts';
 import type { StoreUse } from './storeUse.ts';
 import { VirtualClock } from './virtualClock.ts';
@@ -33,6 +33,11 @@ const busyTurnsMax = 1_000;
 /** A query builder puts many frames between the code and its store. */
 const siteFramesMax = 60;
 
+thread.hostFinders.push(() => {
+  const environment = currentEnvironment.getStore();
+  return environment instanceof SubjectRuntime ? environment : undefined;
+});
+
 export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   /** The interface that the binding receives. */
   readonly api: Runtime;
@@ -42,6 +47,7 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   controller: Controller | undefined;
   /** Whether the binding has wrapped a store. */
   hasStore = false;
+  hasExternalStore = false;
   /** Whether a store may now decide the order of events, so that the run may not repeat. */
   hasStoreRace = false;
   readonly generatedIds: Set<string> = new Set();
@@ -94,6 +100,7 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
       pause: () => this.pause({ kind: 'pause' }),
       interleave: (target, options) => {
         this.hasStore = true;
+        this.hasExternalStore ||= options?.external === true;
         return interleave(this, target, options);
       },
       network: <Body>(faults?: NetworkFaults) => new MemoryNetwork<Body>(this, faults),
@@ -115,6 +122,11 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
 
   get nowMs(): number {
     return this.clock.now;
+  }
+
+  /** What `fail` was first given, if anything. */
+  get error(): unknown {
+    return this.failure?.error;
   }
 
   get isOpeningStore(): boolean {

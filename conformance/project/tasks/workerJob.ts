@@ -4,9 +4,10 @@
  * Invariant: an error thrown by a job is sent as data that identifies its kind, because structured
  * cloning does not preserve its class.
  */
-import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
+import { isMainThread, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { EnvironmentError, type EnvironmentErrorCode } from '../../base/errors/environmentError.ts';
+import { thread } from '../../base/runtime/storeHost.ts';
 import type { TaskError } from './runContext.ts';
 import { taskError } from './taskError.ts';
 
@@ -37,6 +38,7 @@ export function createJobHandler<Job, Result, Message = never>(
   work: (job: Job, tools: JobTools<Message>) => Promise<Result>,
 ): (request: JobRequest<Job>) => Promise<Reply<Result>> {
   return async ({ job, port }) => {
+    if (!isMainThread) thread.job = {};
     const cancellation = new AbortController();
     const cancel = (): void => cancellation.abort();
     if (receiveMessageOnPort(port) !== undefined) cancel();

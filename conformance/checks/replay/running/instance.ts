@@ -278,6 +278,8 @@ export class Instance<S> {
       realTimers.clearTimeout(timer);
       this.runtime?.close();
     }
+    // The code may have swallowed it, and nothing settles the runtime after the last call.
+    if (isDatabaseError(this.runtime?.error)) throw this.runtime.error;
   }
 
   private invoke<T>(phase: BindingPhase, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {

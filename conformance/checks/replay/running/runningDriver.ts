@@ -361,7 +361,10 @@ export class RunningDriver<S> implements Driver {
       if (!(error instanceof RunEnded)) rejection = rejectionOf(error, session?.lastRequest);
     } finally {
       await session?.instance.stop().catch((error: unknown) => {
-        if (!(error instanceof RunEnded)) rejection ??= rejectionOf(error);
+        if (error instanceof RunEnded) return;
+        // This rethrows an error of the database, which makes an earlier rejection meaningless.
+        const ofStop = rejectionOf(error);
+        rejection ??= ofStop;
       });
     }
     const result = { steps: session?.steps.length ?? 0, events: session?.events ?? [] };

@@ -1,0 +1,101 @@
+/**
+ * Intercepts the pools and clients of every copy of `pg` in this thread. Their prototypes are
+ * wrapped, which also covers objects that already exist. The wrappers stay, like those of the
+ * runtime's globals, because code that swallowed a refusal may try again after its run.
+ */
+import { EventEmitter } from 'node:events';
+import { createRequire } from 'node:module';
+import type pg from 'pg';
+
+export type Address = Partial<Pick<pg.Client, 'host' | 'port' | 'database'>>;
+
+/** Returns a rejection to stop the call. `text` is absent if the call only connects. */
+export type Interceptor = (address: () => Address, text?: string) => Promise<never> | undefined;
+
+/** Marks the adapter's own clients, for every copy of this package. */
+export const adapterMark: symbol = Symbol.for('bisim.postgresAdapter');
+
+type Method = (this: Internals, ...args: unknown[]) => unknown;
+
+interface QueuedQuery {
+  readonly text?: string;
+  handleError(error: unknown, connection: unknown): void;
+}
+
+/** The fields of a pool, or those of a client. */
+interface Internals extends Address {
+  readonly Client?: new (options: unknown) => Address;
+  readonly options?: unknown;
+  readonly connection?: unknown;
+  readonly _queryQueue?: QueuedQuery[];
+  /** The name of `_queryQueue` in older versions. */
+  readonly queryQueue?: QueuedQuery[];
+}
+
+function wrap(holder: object, name: string, wrapper: (original: Method) => Method): void {
+  Reflect.set(holder, name, wrapper(Reflect.get(holder, name) as Method));
+}
+
+/** Only a client resolves a connection string and the PG* variables. Creating one does not connect. */
+function addressOf(target: Internals): Address {
+  try {
+    return target.Client === undefined ? target : new target.Client(target.options);
+  } catch {
+    return {};
+  }
+}
+
+function wrapConnecting(prototype: object, name: string, intercept: Interceptor): void {
+  wrap(prototype, name, (original) => {
+    return function (...args) {
+      const isOurs = adapterMark in (this.Client ?? this);
+      const refusal = isOurs ? undefined : intercept(() => addressOf(this));
+      if (refusal === undefined) return original.apply(this, args);
+      const callback = args.at(-1);
+      if (typeof callback !== 'function') return refusal;
+      const release = (): void => undefined;
+      refusal.catch((error: unknown) => process.nextTick(callback, error, undefined, release));
+      return undefined;
+    };
+  });
+}
+
+/** `query` calls this method at once, for every form of its arguments, even if it was bound earlier. */
+function wrapQueue(prototype: object, intercept: Interceptor): void {
+  wrap(prototype, '_pulseQueryQueue', (original) => {
+    return function () {
+      const queue = adapterMark in this ? [] : (this._queryQueue ?? this.queryQueue ?? []);
+      const latest = queue.at(-1);
+      const refusal = latest && intercept(() => this, latest.text ?? '');
+      if (refusal !== undefined) {
+        queue.pop();
+        refusal.catch((error: unknown) => latest!.handleError(error, this.connection));
+      }
+      return original.call(this);
+    };
+  });
+}
+
+export function interceptPg(intercept: Interceptor): void {
+  const seen = new WeakSet<object>();
+  const visit = (prototype: unknown): void => {
+    if (typeof prototype !== 'object' || prototype === null || seen.has(prototype)) return;
+    seen.add(prototype);
+    const has = (...names: string[]): boolean => names.every((n) => Object.hasOwn(prototype, n));
+    const [isClient, isPool] = [has('_pulseQueryQueue'), has('_pulseQueue', 'newClient')];
+    if (isClient) wrapQueue(prototype, intercept);
+    if (isClient || isPool) wrapConnecting(prototype, 'connect', intercept);
+    // It calls `connect`, but with a callback, which hides the line that awaits it.
+    if (isPool) wrapConnecting(prototype, 'query', intercept);
+    visit(Object.getPrototypeOf(prototype));
+  };
+  for (const module of Object.values(createRequire(import.meta.url).cache))
+    if (typeof module?.exports === 'function') visit((module.exports as Method).prototype);
+  // The constructor of every emitter calls `init`, which reveals a copy that is bundled or loaded later.
+  wrap(EventEmitter, 'init', (original) => {
+    return function (...args) {
+      visit(Object.getPrototypeOf(this));
+      return original.apply(this, args);
+    };
+  });
+}
