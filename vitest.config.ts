@@ -4,7 +4,6 @@ import { defineConfig } from 'vitest/config';
 import type { Plugin, TestProjectConfiguration } from 'vitest/config';
 import { parseCLI, type Reporter } from 'vitest/node';
 import { cacheFolder } from './conformance/base/cache/cacheFolder.ts';
-import { isFirstTier, longTierFiles } from './test/repository/testTiers.ts';
 
 const root = import.meta.dirname;
 const compiled = /^(src|conformance|test\/simulation)\//;
@@ -58,8 +57,8 @@ const changesProcess = /stubEnv|spyOn|process\.env\[.*\] = |\bruntime\b/;
 
 /** These keep many syntax trees, allocate large buffers or force collections: all are slow in a shared heap. */
 const ownHeap = [
-  'test/repository/tidy.test.ts',
-  'test/triad/api/largeTransactions.test.ts',
+  'test/repository/tidy.slow.test.ts',
+  'test/triad/api/largeTransactions.slow.test.ts',
   ...testFiles.filter((path) => mentions(path, /--expose-gc/)),
 ];
 
@@ -83,9 +82,9 @@ const simulated = testFiles.filter(
 /** Tests that reload modules or replace their exports, which only Vitest's own loader allows. */
 const mocking = [
   'test/triad/services/local/freePorts.test.ts',
-  'test/simulation/transactionStep/checkTransactions.test.ts',
-  'test/triad/storage/log/plantedBugs.test.ts',
-  'test/toolkit/checks/validate/tlcValidator.test.ts',
+  'test/simulation/transactionStep/checkTransactions.slow.test.ts',
+  'test/triad/storage/log/plantedBugs.slow.test.ts',
+  'test/toolkit/checks/validate/tlcValidator.slow.test.ts',
 ];
 
 const inToolkit = (path: string): boolean => /^test\/(toolkit|case-studies)\//.test(path);
@@ -163,21 +162,23 @@ function projectsFor(selected: readonly string[], mode: string): TestProjectConf
   });
 }
 
+const isSlow = (path: string): boolean => path.endsWith('.slow.test.ts');
+
 /**
- * The modes `first` and `rest` divide the test files of CI between them, and `node24` repeats the end-to-end
- * tests of the package. Any other mode has all files.
+ * The files of each mode. A file's name gives its tier: `npm test` runs `NAME.test.ts`, CI also runs
+ * `NAME.slow.test.ts`, and the nightly workflow adds `NAME.long.test.ts`. Any other mode has all files.
  */
-function filesOf(mode: string): string[] {
-  if (mode === 'node24') return ['test/repository/installedPackage.test.ts'];
-  if (mode !== 'first' && mode !== 'rest') return testFiles;
-  return testFiles.filter(
-    (path) => !longTierFiles.includes(path) && isFirstTier(path) === (mode === 'first'),
-  );
-}
+const modes: Readonly<Record<string, (path: string) => boolean>> = {
+  first: (path) => !/\.(slow|long)\.test\.ts$/.test(path),
+  rest: isSlow,
+  toolkit: (path) => isSlow(path) && inToolkit(path),
+  store: (path) => isSlow(path) && !inToolkit(path),
+  node24: (path) => path === 'test/repository/installedPackage.slow.test.ts',
+};
 
 /** Vitest's own summary does not say that files were left out. */
-function omissionReporter(mode: string, count: number): Reporter {
-  const note = `${mode === 'first' ? 'First tier only' : 'Without the long tier'}: ${count} other test files did not run. To run everything: npm run test:all`;
+function omissionReporter(count: number): Reporter {
+  const note = `${count} test files of other tiers or stages did not run. To run everything: npm run test:all`;
   return { onTestRunEnd: () => void process.stdout.write(`${note}\n`) };
 }
 
@@ -186,19 +187,14 @@ function omissionReporter(mode: string, count: number): Reporter {
 export default defineConfig(({ mode }) => {
   // A file that the command line names runs whatever its tier.
   const hasFilter = parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0;
-  const files = hasFilter ? testFiles : filesOf(mode);
-  const omitted =
-    mode === 'rest' && !hasFilter ? longTierFiles.length : testFiles.length - files.length;
-  const report = mode === 'rest' || mode === 'node24' ? `vitest-${mode}` : 'vitest';
+  const files = testFiles.filter((path) => hasFilter || (modes[mode]?.(path) ?? true));
+  const omitted = testFiles.length - files.length;
+  const report = mode in modes && mode !== 'first' ? `vitest-${mode}` : 'vitest';
   return {
     test: {
       // One more than CI has cores: tests of real processes spend much of their time waiting.
       maxWorkers: 3,
-      reporters: [
-        'default',
-        'json',
-        ...(omitted > 0 && mode !== 'node24' ? [omissionReporter(mode, omitted)] : []),
-      ],
+      reporters: ['default', 'json', ...(omitted > 0 ? [omissionReporter(omitted)] : [])],
       outputFile: { json: `reports/${report}.json` },
       projects: projectsFor(files, mode),
     },

@@ -54,7 +54,7 @@ const cases: [name: string, args: string[], exitCodes: number[]][] = [
     [0],
   ],
   ['simulate', ['simulate', registerSpec, '--num', '2'], [0]],
-  // This TypeOK omits a variable, so the proof is inconclusive. prove/verdict.test.ts checks the
+  // This TypeOK omits a variable, so the proof is inconclusive. prove/verdict.slow.test.ts checks the
   // schema of the other results.
   ['prove', ['prove', registerSpec, '--invariant=TypeOK'], [4]],
   ['explore', ['explore', registerSpec, '--out', 'explorer.html'], [0]],

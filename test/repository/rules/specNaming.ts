@@ -124,7 +124,10 @@ export function actionsHaveDescribeBlocks(
   spec: SpecNames,
 ): Violation[] {
   const testStems = stems.map((stem) => stem.replace(/^src\//, 'test/triad/'));
-  const tests = unitFiles(files, [...testStems, ...testStems.map((stem) => `${stem}.test`)]);
+  const tests = unitFiles(files, [
+    ...testStems,
+    ...testStems.flatMap((stem) => [`${stem}.test`, `${stem}.slow.test`]),
+  ]);
   const described = new Set<string>();
   for (const path of tests) {
     for (const [, title] of (files.get(path) ?? '').matchAll(/describe\(\s*['"`](\w+)/g)) {

@@ -1,6 +1,6 @@
 /**
  * Generates specs/README.md from the specs, their cfgs and models.json: how each property is
- * checked, and within which bounds. `npx vitest run test/repository/tidy.test.ts -u` updates the page.
+ * checked, and within which bounds. `npx vitest run test/repository/tidy.slow.test.ts -u` updates the page.
  */
 import { basename, dirname, join } from 'node:path/posix';
 import { parseCfg } from '../../../conformance/tla/spec/cfg.ts';
@@ -69,7 +69,7 @@ and its header says why a log replica is safe and what is assumed. Then read:
    work on their models. Each is the same protocol with some features off, which allows wider models.
 
 In each directory, \`models.json\` lists the proofs and the finite \`MC\` models, and \`mutants.json\` the seeded
-bugs that they must catch. \`npx vitest run test/repository/tidy.test.ts -u\` generates this page.`;
+bugs that they must catch. \`npx vitest run test/repository/tidy.slow.test.ts -u\` generates this page.`;
 
 const proofsIntroduction = `## Proved
 

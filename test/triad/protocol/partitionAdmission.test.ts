@@ -1,6 +1,6 @@
 /**
  * Unit tests of src/protocol/partitionAdmission.ts, one describe per action. Random schedules are
- * in partitionAdmission.schedules.test.ts.
+ * in partitionAdmission.schedules.slow.test.ts.
  *
  * Each partition has three token buckets: its allocated share, its burst savings and its ceiling (a
  * hard limit on both). The node has a bucket too. `led` lists the partitions that the node leads,

@@ -211,7 +211,7 @@ export function generateModule(generator: ExpressionGenerator): GeneratedModule 
     ),
     'Ready§ == ENABLED Move§(1)',
   ];
-  // None of these mentions K, which TLC would substitute twice (see secondOpinion.test.ts).
+  // None of these mentions K, which TLC would substitute twice (see secondOpinion.slow.test.ts).
   const operators = ['Other§', 'Op§', 'Double', 'LAMBDA z : z + 1'];
   const instances = [
     `I§ == INSTANCE Lib§ WITH x <- y, y <- x, K§ <- ${generator.pick(['2', 'K§ + 1'])}, Op§ <- ${generator.pick(operators)}`,

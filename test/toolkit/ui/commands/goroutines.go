@@ -1,4 +1,4 @@
-// A node whose view shows every choice that Go makes at random. clusterHelpers.test.ts drives it.
+// A node whose view shows every choice that Go makes at random. clusterHelpers.slow.test.ts drives it.
 package main
 
 import (

@@ -1,4 +1,4 @@
-/** Tests the mistakes of a script without types. installedPackage.test.ts has the real test runners. */
+/** Tests the mistakes of a script without types. installedPackage.slow.test.ts has the real test runners. */
 import { expect, it } from 'vitest';
 import {
   assertOk,

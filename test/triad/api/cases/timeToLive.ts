@@ -1,5 +1,5 @@
 /**
- * Cases for enabling and disabling time to live. test/triad/api/expiry.test.ts tests the expiry of items.
+ * Cases for enabling and disabling time to live. test/triad/api/expiry.slow.test.ts tests the expiry of items.
  */
 import type { Case, Step } from './case.ts';
 

@@ -1,4 +1,4 @@
-/** Tests when groups may split. test/triad/api/splits.test.ts tests the splits themselves. */
+/** Tests when groups may split. test/triad/api/splits.slow.test.ts tests the splits themselves. */
 import { expect, it } from 'vitest';
 import { splitBlocker } from '../../../../src/services/control/splitter.ts';
 import type { NodeStatus } from '../../../../src/services/node/status/nodeStatus.ts';

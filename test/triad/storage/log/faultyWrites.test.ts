@@ -6,7 +6,7 @@
  * - Recovery delivers no corrupted entry.
  * - A group that is up (not quarantined because of damage) is missing no entry, unless the log
  *   merely appears to end earlier. Only peers can detect that case; see
- *   test/triad/process/staleFolder.test.ts.
+ *   test/triad/process/staleFolder.slow.test.ts.
  *
  * With BISIM_LONG=1, each kind of fault is applied to 100,000 writes.
  */

@@ -118,7 +118,7 @@ async function runCase({
     const [name, message = ''] = expectedError;
     expect([status, String(json['__type']).split('#')[1]]).toEqual([400, name]);
     const actualMessage = String(json['message'] ?? json['Message']);
-    // Not every AWS region adds this prefix. requestRules.test.ts checks which of triad's errors
+    // Not every AWS region adds this prefix. requestRules.slow.test.ts checks which of triad's errors
     // have it.
     const hasPrefix =
       actualMessage.startsWith(validationErrorPrefix + message) &&

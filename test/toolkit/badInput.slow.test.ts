@@ -1,6 +1,6 @@
 /**
  * Gives bad input to each command. Each must print a clear error with a next step, exit with the
- * right code, show no stack trace and leave no files behind. test/toolkit/suites/verify/badInput.test.ts
+ * right code, show no stack trace and leave no files behind. test/toolkit/suites/verify/badInput.slow.test.ts
  * has more cases for `verify`.
  */
 import { execFileSync } from 'node:child_process';

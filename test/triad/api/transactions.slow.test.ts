@@ -1,5 +1,5 @@
 /**
- * Tests transactions and their errors through the AWS SDK. transactionRefusals.test.ts covers
+ * Tests transactions and their errors through the AWS SDK. transactionRefusals.slow.test.ts covers
  * conflicts and capacity.
  */
 import type {

@@ -123,7 +123,7 @@ describe('the packed package', () => {
     expect(links.map(({ page }) => page)).toEqual(
       expect.arrayContaining(['README.md', 'docs/api/bisim.md']),
     );
-    // The README's first screen is about a clone, and tidy.test.ts checks its links to sources there.
+    // The README's first screen is about a clone, and tidy.slow.test.ts checks its links to sources there.
     const packed = links.filter(
       ({ page, link }) => page !== 'README.md' || !/^(src|test)\//.test(link),
     );

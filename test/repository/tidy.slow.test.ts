@@ -1,5 +1,5 @@
 /**
- * Checks the repository against the architecture's rules. test/repository/rules/rules.test.ts shows what each
+ * Checks the repository against the architecture's rules. test/repository/rules/rules.slow.test.ts shows what each
  * rule catches.
  */
 import { fileURLToPath } from 'node:url';

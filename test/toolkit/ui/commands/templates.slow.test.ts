@@ -102,7 +102,7 @@ async function runInit(variant: Variant) {
 
 it('has no template file that no variant of init writes', () => {
   const used = new Set(Object.values(variants).flatMap((each) => [...sourcesOf(each).values()]));
-  // initAgents.test.ts checks the skill, whose links depend on the project.
+  // initAgents.slow.test.ts checks the skill, whose links depend on the project.
   used.add('skills/bisim/SKILL.md');
   expect(templateFiles.filter((file) => !used.has(file))).toEqual([]);
 });
@@ -139,7 +139,7 @@ describe.each(Object.entries(variants))('init for %s', (_name, variant) => {
   });
 });
 
-// init.test.ts replays the asynchronous example, and package.test.ts verifies the default one.
+// init.slow.test.ts replays the asynchronous example, and package.slow.test.ts verifies the default one.
 describe.skipIf(!hasJava)('an example in TypeScript', () => {
   async function runInExample(name: string, args: readonly string[]): Promise<string> {
     const { project } = await runInit(variants[name]!);

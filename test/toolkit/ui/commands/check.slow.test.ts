@@ -200,7 +200,7 @@ describe('bisim fetch', () => {
   });
 });
 
-/** badInput.test.ts has the cases that apply to every command that takes a file. */
+/** badInput.slow.test.ts has the cases that apply to every command that takes a file. */
 describe('incompatible flags', () => {
   const check = (flags: Partial<CheckFlags>): Promise<unknown> =>
     runCheck(

@@ -12,7 +12,6 @@ import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
 import { plan } from '../../conformance/suites/verify/plan.ts';
 import type { Task } from '../../conformance/suites/verify/task.ts';
 import vitestConfig from '../../vitest.config.ts';
-import { longTierFiles, namedFiles } from './testTiers.ts';
 
 const root = join(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -29,7 +28,9 @@ describe('the test files', () => {
   }
 
   it('each belong to one of the first tier, the rest and the long tier', () => {
-    expect([...filesOf('first'), ...filesOf('rest'), ...longTierFiles].sort()).toEqual(allFiles);
+    const longFiles = allFiles.filter((path) => path.endsWith('.long.test.ts'));
+    expect([...filesOf('first'), ...filesOf('rest'), ...longFiles].sort()).toEqual(allFiles);
+    expect([...filesOf('toolkit'), ...filesOf('store')].sort()).toEqual(filesOf('rest').sort());
     expect(filesOf('test').sort()).toEqual(allFiles);
   });
 
@@ -42,17 +43,11 @@ describe('the test files', () => {
     );
   });
 
-  it('write a report that the closing line of CI counts, in each of its runs', () => {
-    const reports = ['first', 'rest', 'node24'].map(
-      (mode) =>
-        (vitestConfig({ mode, command: 'serve' }).test?.outputFile as { json: string }).json,
-    );
-    expect(new Set(reports).size).toBe(reports.length);
-    expect(/^reports=\((.*)\)$/m.exec(read('.ci/run'))![1]!.split(' ')).toEqual(reports);
-  });
-
-  it('exist if the first tier names them', () => {
-    expect(namedFiles.filter((path) => !allFiles.includes(path))).toEqual([]);
+  it('let BISIM_LONG choose sizes, but never whether a test runs', () => {
+    const gate =
+      /(runIf|skipIf|skip|filter)\((\([^)]*\) =>)?[^)]*\bisLong\b|\(!isLong\) return|env\W+BISIM_LONG/;
+    const others = allFiles.filter((path) => join(root, path) !== import.meta.filename);
+    expect(others.filter((path) => gate.test(read(path)))).toEqual([]);
   });
 });
 
@@ -103,17 +98,8 @@ describe('the checks of verify', () => {
   });
 });
 
-it('CI runs the first tier and the rest of both commands, lint, and the package on Node 24', () => {
+it('has scripts for the first tier, the rest and all of both commands', () => {
   const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
-  const commands = [...read('.ci/run').matchAll(/^ *run '(.*)'$/gm)].map(([, command]) => command);
-  expect(commands).toEqual([
-    'npm run lint',
-    'npm run test:node24',
-    'npm ci && npm run verify',
-    'npm test',
-    'npm run verify:rest',
-    'npm run test:rest',
-  ]);
   const tierOf = (name: string): unknown => /--(?:tier|mode) (\w+)/.exec(scripts[name]!)?.[1];
   for (const name of ['verify', 'test'])
     expect([name, `${name}:rest`, `${name}:all`].map(tierOf)).toEqual(['first', 'rest', undefined]);

@@ -1,6 +1,6 @@
 /**
  * The bindings of a group memoize their steps, which assumes that the protocol code retains nothing
- * between calls. `test/repository/tidy.test.ts` rules out clocks and randomness, and this test module state.
+ * between calls. `test/repository/tidy.slow.test.ts` rules out clocks and randomness, and this test module state.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** Goals (`--reach`) in `check` and in each mode of `replay`. parity.test.ts has the other entry points. */
+/** Goals (`--reach`) in `check` and in each mode of `replay`. parity.slow.test.ts has the other entry points. */
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

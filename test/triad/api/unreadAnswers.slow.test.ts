@@ -1,6 +1,6 @@
 /**
  * Tests which connections are closed because the client does not read its responses. The sockets
- * are fakes; slowClients.test.ts uses real ones.
+ * are fakes; slowClients.slow.test.ts uses real ones.
  */
 import type { Socket } from 'node:net';
 import { Writable } from 'node:stream';
