@@ -1,10 +1,12 @@
-// Prints CI's final summary line: `tally.js REPORT... FAILED_COMMANDS` adds up Vitest's JSON reports.
+// Prints CI's final summary line: `tally.js REPORT... PASSED_STAGES FAILED_STAGES` adds up Vitest's reports.
 // A file that failed without a failed test (because its import or a hook threw) counts as one
 // failure, and so does each report that is missing, unreadable or contains no tests.
 // The failures are listed above that line, because a CI service may keep only the end of a log.
 import { readFileSync } from 'node:fs';
+import { relative } from 'node:path';
 
 const listedFailuresMax = 12;
+const listedFilesMax = 10;
 const messageLengthMax = 600;
 
 /** Describes each failed test of a file, or the file itself if none of its tests failed. */
@@ -42,13 +44,24 @@ export function tally(text) {
   const failures = files.flatMap(failuresOf);
   const failed = failures.length;
   const problem = passed + failed === 0 ? 'no test ran' : undefined;
-  return { passed, failed: failed + (problem ? 1 : 0), skipped, failures, problem };
+  return { passed, failed: failed + (problem ? 1 : 0), skipped, failures, problem, files };
 }
 
 /** Formats the summary line, which mentions skipped tests only if there are any. */
 export function closingLine({ passed, failed, skipped }) {
   const line = `${passed} passed, ${failed} failed`;
   return skipped > 0 ? `${line}, ${skipped} skipped` : line;
+}
+
+/** Lists the test files that took longest, which is where to start when CI grows. */
+function slowestText(files) {
+  const lines = files
+    .map(({ name, startTime, endTime }) => ({ name, seconds: (endTime - startTime) / 1000 }))
+    .filter(({ seconds }) => seconds > 0)
+    .sort((a, b) => b.seconds - a.seconds)
+    .slice(0, listedFilesMax)
+    .map(({ name, seconds }) => `${seconds.toFixed(0).padStart(5)} s  ${relative('.', name)}\n`);
+  return lines.length === 0 ? '' : `\nSlowest test files:\n${lines.join('')}`;
 }
 
 function read(path) {
@@ -60,9 +73,11 @@ function read(path) {
 }
 
 if (process.argv[1]?.endsWith('tally.js')) {
-  const counts = { passed: 0, failed: Number(process.argv.at(-1)), skipped: 0 };
-  for (const path of process.argv.slice(2, -1)) {
-    const { problem, failures, ...added } = tally(read(path));
+  const [passed, failed] = process.argv.slice(-2).map(Number);
+  const counts = { passed, failed, skipped: 0 };
+  const reports = process.argv.slice(2, -2).map((path) => ({ path, ...tally(read(path)) }));
+  process.stdout.write(slowestText(reports.flatMap(({ files = [] }) => files)));
+  for (const { path, problem, failures, ...added } of reports) {
     for (const failure of failures.slice(0, listedFailuresMax))
       process.stdout.write(`${failure}\n`);
     if (problem) process.stdout.write(`${path}: ${problem}\n`);

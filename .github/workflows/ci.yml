@@ -13,9 +13,13 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  full:
+  stage:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [lint, verify, test, package, toolkit, store, models]
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
       # The oldest supported version. `.ci/run` installs Node 24 itself.
@@ -29,12 +33,13 @@ jobs:
           java-version: 21
       # `.ci/run` can install these only as root, and would otherwise skip the tests that need them.
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus postgresql
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.stage }}
       - if: always()
         uses: actions/upload-artifact@v6
         with:
-          name: reports
+          name: reports-${{ matrix.stage }}
           path: reports/
+          if-no-files-found: ignore
 
   first-tiers:
     strategy:

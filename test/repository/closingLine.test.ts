@@ -21,7 +21,7 @@ function spawnTally(reports: readonly (string | undefined)[], failedCommands: nu
     if (report !== undefined) writeFileSync(path, report);
     return path;
   });
-  return spawnSync(process.execPath, [tallyScript, ...paths, String(failedCommands)]);
+  return spawnSync(process.execPath, [tallyScript, ...paths, '0', String(failedCommands)]);
 }
 
 /** Returns the script's last line and its exit code. */
@@ -100,6 +100,13 @@ describe('the summary line', () => {
     ];
     expect(spawnTally([report(...files)], 1).stdout.toString()).toContain(
       'FAILED a.test.ts: adds\nexpected 1 to be 2\nFAILED b.test.ts\nno such module\n',
+    );
+  });
+
+  it('lists the slowest files first', () => {
+    const files = [1, 3].map((n) => ({ name: `${n}.test.ts`, startTime: 0, endTime: n * 1_000 }));
+    expect(spawnTally([report(...files)], 0).stdout.toString()).toMatch(
+      /3 s  3.test.ts\n +1 s  1.test.ts/,
     );
   });
 
