@@ -9,6 +9,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  realpathSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -136,7 +137,8 @@ export class ToyProject {
 
   /** The project gets its own cache unless `cache` names one to share. */
   constructor(overrides: Readonly<Record<string, Content>> = {}, cache?: string) {
-    this.root = mkdtempSync(join(tmpdir(), 'bisim-toy-'));
+    // Node resolves links in module URLs and working directories, and macOS has one in this path.
+    this.root = realpathSync(mkdtempSync(join(tmpdir(), 'bisim-toy-')));
     this.temporary = join(this.root, 'tmp');
     this.cache = cache ?? join(this.root, 'cache');
     mkdirSync(this.temporary);
