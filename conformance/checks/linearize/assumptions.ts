@@ -12,15 +12,16 @@ import { dependsOnRealTime, type Consistency } from './consistency.ts';
 import { nowMs } from './coroutine.ts';
 import { sameValue, showValue } from './interner.ts';
 import type { CheckedHistory } from './linearizability.ts';
-import type { Model } from './model.ts';
+import type { CompiledModel } from './model.ts';
 import { toModelOperation } from './models/bigInts.ts';
 import { fieldsAccessedBy } from './models/fieldTracking.ts';
 import { guardModel } from './models/guardedModel.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
+import { compileModel } from './models/compileModel.ts';
 
 interface Check {
   readonly columns: Columns;
-  readonly model: Model;
+  readonly model: CompiledModel;
   readonly consistency: Consistency;
 }
 
@@ -168,8 +169,7 @@ function withRefusals({ columns }: Check): Partial<Check> | undefined {
 /** Partitions by key, if a user's model splits a key and takes no notice of which key it is. */
 function withWholeKeys({ columns, model, consistency }: Check): Partial<Check> | undefined {
   const usesModel = consistency.kind === 'linearizable' || consistency.kind === 'sequential';
-  if (!usesModel || model.resultUse !== undefined || model.partition === undefined)
-    return undefined;
+  if (!usesModel || model.isKeyed || model.partition === undefined) return undefined;
   const guarded = guardModel(model);
   const partitions = new Map<number, unknown>();
   for (let row = 0; row < columns.count; row += 1) {
@@ -179,7 +179,7 @@ function withWholeKeys({ columns, model, consistency }: Check): Partial<Check> |
     if (!partitions.has(key)) partitions.set(key, partition);
     if (sameValue(partitions.get(key), partition)) continue;
     if (!sameValue(guarded.partition!({ ...operation, key: '?' }), partition)) return undefined;
-    return { model: { ...guarded, partition: (each) => each.key } };
+    return { model: compileModel({ ...guarded, partition: (each) => each.key }) };
   }
   return undefined;
 }

@@ -6,10 +6,13 @@ import { FAIL, operationsOf, type Columns } from './columns.ts';
 import type { Consistency, IsolationLevel } from './consistency.ts';
 import { concluded, modelAccounting, readingGaps, withFindings, withGaps } from './evidence.ts';
 import type { CheckedHistory, CheckOptions, HistoryResult } from './linearizability.ts';
-import { withOwnStep, type Machine, type Model, type Partition, type ValueSteps } from './model.ts';
+import type { CompiledModel, Machine, Model, Partition, ValueSteps } from './model.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { settledRows } from './search/timeOrder.ts';
 import { runYielding, type Coroutine } from './coroutine.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { valueStepsOf } from './models/kv.ts';
+import { compileModel } from './models/compileModel.ts';
 
 interface HistoryCheckOptions extends CheckOptions {
   readonly signal?: AbortSignal;
@@ -24,14 +27,29 @@ export async function checkHistory(
 ): Promise<CheckedHistory> {
   // Some checkers take a list of operations, which cannot say what the reader left out.
   const { unread: _fields, torn: _torn, unclosedAt: _end, skippedLines: _lines, ...rows } = columns;
-  const found = await runChecker(rows, withOwnStep(model), consistency, options);
-  const result = withGaps(found, readingGaps(columns));
+  const compiled = compileModel(model);
+  const found = await runChecker(rows, compiled, consistency, options);
+  const result = withGaps(found, [
+    ...readingGaps(columns),
+    ...ignoredModelGaps(compiled, consistency),
+  ]);
   return policy === undefined ? result : concluded(result, policy);
+}
+
+/** The levels that search for no order of steps are defined for registers alone. */
+function ignoredModelGaps(
+  { name, builtInStep, shortcuts }: CompiledModel,
+  { kind }: Consistency,
+): Gap[] {
+  const runsModel = kind === 'linearizable' || kind === 'sequential';
+  if (runsModel || shortcuts.registers !== undefined || builtInStep === 'transactions') return [];
+  const text = `this level treats each key as a register, and uses only the initial state of the model ${name}`;
+  return [gap('ignored-model', text, { name })];
 }
 
 async function runChecker(
   columns: Columns,
-  model: Model,
+  model: CompiledModel,
   consistency: Consistency,
   options: HistoryCheckOptions,
 ): Promise<CheckedHistory> {
@@ -58,12 +76,7 @@ async function runChecker(
     case 'staleness':
       return checkBoundedStaleness(columns, consistency.bound, init, options);
     case 'transactions':
-      return checkIsolation(
-        columns,
-        consistency.level,
-        model.name === 'transactions' ? init : null,
-        options,
-      );
+      return checkIsolation(columns, consistency.level, init, options);
   }
 }
 
@@ -83,7 +96,10 @@ async function checkIsolation(
     const canSearch = level === 'strict-serializable' && !columns.eventual.includes(1);
     if (!(error instanceof RepeatedWrite && canSearch)) throw error;
     const { multiRegister } = await import('./models/multiRegister.ts');
-    return checkLinearizability(columns, multiRegister(init), { limitMs: 10_000, ...options });
+    return checkLinearizability(columns, compileModel(multiRegister(init)), {
+      limitMs: 10_000,
+      ...options,
+    });
   }
 }
 
@@ -189,11 +205,11 @@ const fastPathOperationsMax = 5000;
  */
 async function checkLinearizability(
   history: Columns,
-  model: Model,
+  model: CompiledModel,
   options: HistoryCheckOptions,
 ): Promise<CheckedHistory> {
-  const { registers, partitionColumn, valueSteps } = model;
-  if (registers === undefined || partitionColumn === undefined || history.eventual.includes(1)) {
+  const { registers } = model.shortcuts;
+  if (registers === undefined || history.eventual.includes(1)) {
     const { checkLinearizableAsync } = await import('./linearizability.ts');
     return checkLinearizableAsync(history, model, options);
   }
@@ -203,17 +219,12 @@ async function checkLinearizability(
       withFindings(result, columns, modelAccounting('linearizable', model), options),
       options.signal,
     );
-  const rowPartitions = partitionColumn(columns);
+  const rowPartitions = columns.key;
   const operations = columns.count;
   const areOperationsKnown = columns.names.every((name) => model.operations.includes(name));
-  if (
-    areOperationsKnown &&
-    operations <= fastPathOperationsMax &&
-    options.order !== true &&
-    valueSteps !== undefined
-  ) {
+  if (areOperationsKnown && operations <= fastPathOperationsMax && options.order !== true) {
     const isLegal = await runYielding(
-      isLegalInReturnOrder(columns, rowPartitions, valueSteps(columns)),
+      isLegalInReturnOrder(columns, rowPartitions, valueStepsOf(columns, registers)),
       options.signal,
     );
     if (isLegal) return account({ verdict: 'ok', operations, steps: 0 });

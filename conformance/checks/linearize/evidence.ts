@@ -15,7 +15,7 @@ import { yieldMask, type Coroutine } from './coroutine.ts';
 import { showValue } from './interner.ts';
 import type { CheckedHistory, HistoryResult, HistoryVerdict } from './linearizability.ts';
 import { MixedTypes } from './mixedTypes.ts';
-import type { Model, ResultUse } from './model.ts';
+import type { CompiledModel, ResultUse } from './model.ts';
 import { probedUse } from './models/resultProbe.ts';
 import { wholeResult } from './models/resultUse.ts';
 import { ignoredFieldsOf, type Operation } from '../../project/binding/operation.ts';
@@ -55,13 +55,13 @@ export interface Accounting {
 
 export function modelAccounting(
   consistency: 'linearizable' | 'sequential',
-  model: Model,
+  model: CompiledModel,
 ): Accounting {
   return {
     consistency,
     bounds: `the model ${printable(model.name)}`,
     useOf: (operation) => model.resultUse?.(operation) ?? probedUse(model, operation),
-    isKeyed: model.resultUse !== undefined && model.partition !== undefined,
+    isKeyed: model.isKeyed,
     usesRealTime: consistency === 'linearizable',
     usesProcesses: consistency === 'sequential',
     excusesEventualReads: true,

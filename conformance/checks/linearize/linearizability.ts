@@ -20,8 +20,8 @@ import { describeElementViolation, prefixSearchRowsMax } from './why/elementViol
 import { explain, explainPrefix, briefViolation } from './why/explainViolation.ts';
 import type { Explanation } from './why/explainViolation.ts';
 import { showValue } from './interner.ts';
-import { restartOnNewField } from './models/fieldTracking.ts';
-import { withOwnStep, type Model } from './model.ts';
+import { restartIfStale } from './models/fieldTracking.ts';
+import type { CompiledModel, Model } from './model.ts';
 import type { Operation } from '../../project/binding/operation.ts';
 import { partitionIds } from './search/partitionIds.ts';
 import { findOrder } from './search/findOrder.ts';
@@ -30,6 +30,7 @@ import { allOn } from './search/switches.ts';
 import type { Switches } from './search/switches.ts';
 import { runSync, runYielding } from './coroutine.ts';
 import type { Coroutine } from './coroutine.ts';
+import { compileModel } from './models/compileModel.ts';
 
 /** The result of a check. `unknown` means that it was inconclusive and is not a pass. */
 export type HistoryVerdict = 'ok' | 'violation' | 'unknown';
@@ -127,7 +128,7 @@ export function* checkLinearizableYielding(
   givenModel: Model,
   options: CheckOptions,
 ): Coroutine<CheckedHistory> {
-  const model = withOwnStep(givenModel);
+  const model = compileModel(givenModel);
   const columns = 'table' in history ? history : yield* toColumnsYielding(history);
   const result = yield* decideLinearizability(columns, model, options);
   return yield* withFindings(result, columns, modelAccounting('linearizable', model), options);
@@ -136,18 +137,18 @@ export function* checkLinearizableYielding(
 /** The check without its findings, for checkers that use it as one step. */
 export function decideLinearizability(
   columns: Columns,
-  model: Model,
+  model: CompiledModel,
   options: CheckOptions,
 ): Coroutine<HistoryResult> {
   // The check restarts if the model turns out to read a field, such as `process`, that it was
   // assumed to ignore.
-  const work = restartOnNewField(() => checkColumns(columns, model, options));
+  const work = restartIfStale(() => checkColumns(columns, model, options));
   return withinMemory(columns.count, work);
 }
 
 function* checkColumns(
   history: Columns,
-  originalModel: Model,
+  originalModel: CompiledModel,
   options: CheckOptions,
 ): Coroutine<HistoryResult> {
   const switches: Switches = { ...allOn, ...options.switches };
@@ -156,7 +157,7 @@ function* checkColumns(
   // this check.
   const columns = { ...history };
   const eventualReadViolation = columns.eventual.includes(1)
-    ? findInvalidEventualRead(columns, model.init)
+    ? findInvalidEventualRead(columns, originalModel.init)
     : undefined;
   if (eventualReadViolation !== undefined)
     return { ...eventualReadViolation, operations: columns.count, steps: 0 };
@@ -175,7 +176,7 @@ function* checkColumns(
 /** Turns a decision into a result, with an explanation unless the verdict is `ok`. */
 export function* buildResult(
   columns: Columns,
-  model: Model,
+  model: CompiledModel,
   { partitions, outcome, deadlineMs }: HistoryDecision,
   options: CheckOptions,
 ): Coroutine<HistoryResult> {

@@ -30,7 +30,7 @@ import { auditFile, separateFileGaps } from './fileAudit.ts';
 import { HeapLimit } from '../../base/limits/heapLimit.ts';
 import { readHistoryFile } from './file/historyFile.ts';
 import type { CheckedHistory, HistoryResult, HistoryVerdict } from './linearizability.ts';
-import type { Model } from './model.ts';
+import type { CompiledModel, Model } from './model.ts';
 import { convertFlagResults } from './models/flags.ts';
 import { FAIL } from './columns.ts';
 import type { Columns, FormatDefaults } from './columns.ts';
@@ -42,6 +42,7 @@ import { OperationError } from '../../project/binding/operation.ts';
 import type { Band } from './timeline/data.ts';
 import type { TimelineOptions } from './timeline/timelineHtml.tsx';
 import type { Operation } from '../../project/binding/operation.ts';
+import { compileModel } from './models/compileModel.ts';
 
 /** A model built for one history, with remarks for the report. */
 export interface DerivedModel {
@@ -216,7 +217,7 @@ async function readAndCheck(
   const input = { file, columns, requested: requestedConsistency, startMs };
   if (modelFactory === undefined) {
     const chosenModel = explicitModel ?? (await loadInferredModel(columns, name, init));
-    convertFlagResults(columns, chosenModel);
+    convertFlagResults(columns, compileModel(chosenModel));
     const model = await applyInitialState(chosenModel, init, columns);
     const isInferred = init === undefined && model !== chosenModel;
     const text = 'the first read determines the balances, so it is not compared';
@@ -267,11 +268,12 @@ interface FileInput {
 
 async function checkFile(
   { file, columns, requested: requestedConsistency, startMs }: FileInput,
-  { model, notes: modelNotes, gaps: modelGaps }: DerivedModel,
+  { model: givenModel, notes: modelNotes, gaps: modelGaps }: DerivedModel,
   options: LinearizeOptions,
 ): Promise<FileResult> {
   const { name = file, consistency: consistencyName = 'linearizable' } = options;
-  if (model.name === 'register') checkKeysConsistent(columns, name);
+  const model = compileModel(givenModel);
+  if (model.builtInStep === 'register' && model.isKeyed) checkKeysConsistent(columns, name);
   // `suggested` holds the defaults that the file's format implies.
   const lacksTimestamps = columns.suggested?.timeless === true;
   const consistency = toIsolationLevel(requestedConsistency, model, lacksTimestamps);
@@ -427,11 +429,11 @@ function checkKeysConsistent(
  */
 async function checkWithNormalization(
   columns: Columns,
-  model: Model,
+  { builtInStep = '' }: CompiledModel,
   check: (columns: Columns) => Promise<CheckedHistory>,
 ): Promise<CheckedHistory> {
   const result = await check(columns);
-  if (result.verdict !== 'violation' || !['kv', 'register', 'queue', 'stack'].includes(model.name))
+  if (result.verdict !== 'violation' || !['kv', 'register', 'queue', 'stack'].includes(builtInStep))
     return result;
   const { placeholdersToNull, numbersToStrings } = await import('./models/normalizeReads.ts');
   const withNulls = placeholdersToNull(columns);
@@ -495,7 +497,7 @@ async function loadInferredModel(columns: Columns, name: string, init: unknown):
 }
 
 async function applyInitialState(model: Model, init: unknown, columns: Columns): Promise<Model> {
-  if (init === undefined && model.name !== 'bank') return model;
+  if (init === undefined && compileModel(model).builtInStep !== 'bank') return model;
   const { withUnknownBalances, withInit } = await import('./models/withInit.ts');
   return init === undefined
     ? withUnknownBalances(model, columns.names)
@@ -508,10 +510,10 @@ async function applyInitialState(model: Model, init: unknown, columns: Columns):
  */
 function toIsolationLevel(
   requestedConsistency: Consistency,
-  { name }: Model,
+  { builtInStep }: CompiledModel,
   lacksTimestamps: boolean,
 ): Consistency {
-  if (name !== 'transactions' || requestedConsistency.kind === 'transactions')
+  if (builtInStep !== 'transactions' || requestedConsistency.kind === 'transactions')
     return requestedConsistency;
   if (requestedConsistency.kind === 'linearizable' && !lacksTimestamps) {
     return { kind: 'transactions', level: 'strict-serializable' };

@@ -71,17 +71,33 @@ export interface Model<S = unknown> {
   whyNot?(state: S, operation: Operation): string;
   /** Builds a custom {@link Machine} for the search to use instead of `step`. */
   compile?(columns: Columns, partition: Partition): Coroutine<Machine>;
-  /** Set by the built-in register models, for which the search uses a specialized machine. */
-  readonly registers?: Registers;
-  /**
-   * Set by the built-in queue and set, whose histories need no search if values are unique. `step`
-   * is the function that this holds for.
-   */
+  /** @deprecated Has no effect, and no model sets it. */
+  readonly registers?: Registers & { readonly step?: Model['step'] };
+  /** @deprecated Has no effect, and no model sets it. */
   readonly collection?: { readonly kind: 'queue' | 'set'; readonly step: unknown };
-  /** For built-in models: the transition function on interned values. */
+  /** @deprecated Has no effect, and no model sets it. */
   valueSteps?(columns: Columns): ValueSteps;
-  /** For built-in models: the interned partition ID of each row. */
+  /** @deprecated Has no effect, and no model sets it. */
   partitionColumn?(columns: Columns): Int32Array;
+}
+
+/** A model's fields at the start of a check, and what follows from them (compileModel.ts). */
+export interface CompiledModel extends Model {
+  /** The built-in model whose `step` this has, and whose conventions for files therefore apply. */
+  readonly builtInStep: string | undefined;
+  /** Whether the partitions are taken to be the keys. */
+  readonly isKeyed: boolean;
+  readonly shortcuts: Shortcuts;
+  /** Present if `pure` is only presumed. Makes it false for the operations with this name. */
+  readonly refutePurity?: (op: string) => void;
+}
+
+/** The specialized algorithms that may decide a history without calling the model. */
+export interface Shortcuts {
+  /** The model is one register per key. */
+  readonly registers?: Registers;
+  /** The model is one such collection per key, which starts empty. */
+  readonly monitor?: 'queue' | 'set';
 }
 
 export type RegisterKind = 'get' | 'put' | 'append' | 'cas' | 'delete';
@@ -93,19 +109,6 @@ export interface Registers {
   readonly init: unknown;
   /** The value of a register after a delete. */
   readonly missing: unknown;
-  /** The `step` that the specialized machine stands for. */
-  readonly step?: Model['step'];
-}
-
-/**
- * A copy of a built-in register model with another `step` would inherit shortcuts that never call
- * it. Returns the model without those.
- */
-export function withOwnStep(model: Model): Model {
-  if ((model.registers?.step ?? model.step) === model.step) return model;
-  const { registers: _machine, valueSteps: _steps, resultUse: _use, ...rest } = model;
-  const { partitionColumn: _column, ...own } = rest;
-  return own;
 }
 
 /**

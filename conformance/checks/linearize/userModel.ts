@@ -7,6 +7,7 @@ import { resolve } from 'node:path';
 import type { Model } from './model.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { isModelFile } from './checkFiles.ts';
+import { modelMethods } from './models/compileModel.ts';
 
 export async function modelFor(name: string, cwd: string): Promise<Model> {
   // Load the most common model directly, without importing the others.
@@ -42,7 +43,8 @@ export async function modelFor(name: string, cwd: string): Promise<Model> {
 /** Returns the reason why an export is not a valid model, or undefined if it is one. */
 function validateModel(value: unknown): string | undefined {
   if (typeof value !== 'object' || value === null) return 'exports a model that is not an object';
-  const { name, operations, init, step, ...others } = value as Record<string, unknown>;
+  const fields = value as Record<string, unknown>;
+  const { name, operations, init, step } = fields;
   if (typeof name !== 'string') return 'exports a model whose name is not a string';
   const hasOperationNames =
     Array.isArray(operations) && operations.every((op) => typeof op === 'string');
@@ -53,19 +55,8 @@ function validateModel(value: unknown): string | undefined {
   if (typeof init === 'function') return 'exports a model whose init is a function, not a state';
   if (typeof step !== 'function')
     return 'exports a model without a function step(state, operation)';
-  const optionalMethods = [
-    'partition',
-    'pure',
-    'hash',
-    'equal',
-    'requires',
-    'refuses',
-    'describe',
-    'describeState',
-    'whyNot',
-  ];
-  const invalidMethod = optionalMethods.find(
-    (each) => !['undefined', 'function'].includes(typeof others[each]),
+  const invalidMethod = modelMethods.find(
+    (each) => !['undefined', 'function'].includes(typeof fields[each]),
   );
   return invalidMethod === undefined
     ? undefined

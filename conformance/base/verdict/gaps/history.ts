@@ -14,6 +14,10 @@ export const historyGaps = {
     meaning: 'A record with a result was skipped, because it names no process or operation.',
     next: 'Record the process with every call and response.',
   },
+  'ignored-model': {
+    meaning: 'A consistency level treats each key as a register, whatever the model says.',
+    next: 'Use the model kv or register, or the level linearizable or sequential.',
+  },
   'truncated-history': {
     meaning: 'A history file ends early, so its last operations are missing.',
     next: 'Close the recorder before the file is checked.',

@@ -11,6 +11,7 @@ import { isObject } from '../../../base/collections/isObject.ts';
 import type { Model, Shape } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { compared, flagUse, writeUse } from './resultUse.ts';
+import { builtIn } from './builtIn.ts';
 
 type Balances = Readonly<Record<string, number>>;
 
@@ -74,7 +75,7 @@ const isAccount = (name: unknown): boolean => typeof name === 'string' || typeof
 
 /** Creates a {@link bank} model with the given initial balances. */
 export function bankModel(init: Balances = {}): Model<Balances> {
-  return {
+  return builtIn({
     name: 'bank',
     operations: ['transfer', 'deposit', 'read'],
     init,
@@ -86,7 +87,7 @@ export function bankModel(init: Balances = {}): Model<Balances> {
       if (operation.op === 'read') return compared;
       return operation.op === 'transfer' ? flagUse(operation) : writeUse(operation);
     },
-  };
+  });
 }
 
 /** Bank accounts with `deposit`, `transfer` and a `read` of all balances. */

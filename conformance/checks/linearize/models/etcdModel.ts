@@ -16,6 +16,7 @@ import { sameValue } from '../interner.ts';
 import type { Model, ResultUse, Shape } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { writeUse } from './resultUse.ts';
+import { builtIn } from './builtIn.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -211,7 +212,7 @@ function resultUse(operation: Shape): ResultUse {
   return { role: op === 'get' || op === 'range' ? 'none' : 'write', ignored };
 }
 
-export const etcd: Model<Store> = {
+export const etcd: Model<Store> = builtIn<Store>({
   name: 'etcd',
   operations: [...writeOperations, ...readOnlyOperations],
   init: emptyStore,
@@ -221,4 +222,4 @@ export const etcd: Model<Store> = {
     op === 'get' || op === 'delete' ? ['key'] : op === 'put' ? ['key', 'value'] : [],
   refuses: validate,
   resultUse,
-};
+});

@@ -23,9 +23,10 @@ export function fieldsAccessedBy(model: Model): AccessedFields {
 }
 
 /**
- * Thrown when the model reads a field that was ignored when operations were merged into effects.
+ * Thrown when the model reads a field that was ignored when operations were merged into effects,
+ * or changes the state in an operation that was presumed to be read-only.
  */
-export class NewFieldAccessError extends Error {}
+export class StaleMachineError extends Error {}
 
 /** Wraps an operation so that reading a metadata field adds its name to `accessed`. */
 export function trackFieldAccess(operation: Operation, accessed: AccessedFields): Operation {
@@ -58,13 +59,13 @@ export function trackFieldAccess(operation: Operation, accessed: AccessedFields)
   };
 }
 
-/** Runs `work`, and restarts it whenever the model reads a new field. */
-export function* restartOnNewField<T>(work: () => Coroutine<T>): Coroutine<T> {
+/** Runs `work`, and restarts it whenever the model refutes what its machine assumed. */
+export function* restartIfStale<T>(work: () => Coroutine<T>): Coroutine<T> {
   for (;;) {
     try {
       return yield* work();
     } catch (cause) {
-      if (!(cause instanceof NewFieldAccessError)) throw cause;
+      if (!(cause instanceof StaleMachineError)) throw cause;
     }
   }
 }

@@ -4,7 +4,7 @@
  */
 import { isObject } from '../../../base/collections/isObject.ts';
 import { OK, type Columns } from '../columns.ts';
-import type { Model } from '../model.ts';
+import type { CompiledModel } from '../model.ts';
 import { isSuccessWord } from './resultUse.ts';
 
 const trueWord = /^(?:1|true|t|yes|y|swapped|applied)$/i;
@@ -64,11 +64,10 @@ const isDigit = (result: unknown): boolean => [0, 1, '0', '1'].includes(result a
  * and the first fencing token. It is therefore false only if all results are flags, and there is a
  * 1, or another call of its operation returned true.
  */
-export function convertFlagResults(columns: Columns, model: Model): void {
-  // A user's model may have the name of a built-in one.
-  if (model.resultUse === undefined || !Object.hasOwn(flagOperations, model.name)) return;
+export function convertFlagResults(columns: Columns, { builtInStep = '' }: CompiledModel): void {
+  if (!Object.hasOwn(flagOperations, builtInStep)) return;
   const { table, result, op } = columns;
-  const recorded = completedRows(columns, flagOperations[model.name]!)
+  const recorded = completedRows(columns, flagOperations[builtInStep]!)
     .map((row) => ({ row, value: table.value(result[row]!) }))
     .filter(({ value }) => value !== null)
     .map((each) => ({ ...each, flag: flagOf(each.value) }));

@@ -11,6 +11,7 @@ import { sameValue } from '../interner.ts';
 import type { Model, RegisterKind, Registers, ValueSteps } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { compared, writeUse } from './resultUse.ts';
+import { builtIn } from './builtIn.ts';
 
 const kvKinds = {
   get: 'get',
@@ -70,22 +71,19 @@ function createRegisterModel(
   kinds: Readonly<Record<string, RegisterKind>>,
   required: RequiredFields,
 ): Model {
-  const step = createStep(kinds, missing);
-  return {
+  const model: Model = {
     name,
     operations: Object.keys(kinds),
     init,
-    step,
+    step: createStep(kinds, missing),
     pure: (operation) =>
       kinds[operation.op] === 'get' || (operation.op === 'cas' && operation.result === false),
     requires: (op) => required[op] ?? [],
     resultUse: (operation) =>
       kinds[operation.op] === 'get' || operation.op === 'cas' ? compared : writeUse(operation),
     partition: (operation) => operation.key,
-    partitionColumn: (columns: Columns) => columns.key,
-    valueSteps: (columns: Columns) => valueSteps(columns, kinds, { init, missing }),
-    registers: { kinds, init, missing, step },
   };
+  return builtIn(model, { kinds, missing });
 }
 
 /** Creates a {@link kv} model in which keys start as `init` and deleted keys read as `missing`. */
@@ -105,7 +103,7 @@ export const register: Model = registerModel();
 
 const impossible = -1;
 /**
- * The longest string or list that `valueSteps` appends to. Building a longer one costs more than
+ * The longest string or list that `valueStepsOf` appends to. Building a longer one costs more than
  * the search that it would avoid, so such an append is treated as impossible and left to the
  * search.
  */
@@ -116,11 +114,7 @@ const lengthMax = 512;
  * in a given order. A full search takes so many steps that it compiles the model instead (see
  * kvMachine.ts).
  */
-function valueSteps(
-  columns: Columns,
-  kinds: Readonly<Record<string, RegisterKind>>,
-  { init, missing }: { readonly init: unknown; readonly missing: unknown },
-): ValueSteps {
+export function valueStepsOf(columns: Columns, { kinds, init, missing }: Registers): ValueSteps {
   const { op, value, to, result, status, table } = columns;
   const kindOf = columns.names.map((name) => kinds[name]);
   const missingId = table.intern(missing);

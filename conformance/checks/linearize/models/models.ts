@@ -11,6 +11,7 @@ import { bank } from './bankModel.ts';
 import { etcd } from './etcdModel.ts';
 import { kv, register } from './kv.ts';
 import { compared, flagUse, writeUse } from './resultUse.ts';
+import { builtIn } from './builtIn.ts';
 
 const isRead = (op: string): boolean => op === 'read' || op === 'get';
 
@@ -33,7 +34,7 @@ function numericUse(operation: Shape): ResultUse {
  * A counter per key, initially 0, with `add` (which may be negative), `increment`, `decrement` and
  * `read` or `get`. If an update returns a number, that must be the new count.
  */
-export const counter: Model<number> = {
+export const counter: Model<number> = builtIn<number>({
   name: 'counter',
   operations: ['add', 'increment', 'decrement', 'read', 'get'],
   init: 0,
@@ -47,7 +48,7 @@ export const counter: Model<number> = {
     return isValid ? undefined : `field "result": expected a number, as the operation is ${op}`;
   },
   requires: (op) => (isRead(op) ? ['result'] : op === 'add' ? ['value'] : []),
-};
+});
 
 function mutexStep(isHeld: boolean, { op, result, status }: Operation): boolean | undefined {
   const changesState = op === 'acquire' ? !isHeld : isHeld;
@@ -60,7 +61,7 @@ function mutexStep(isHeld: boolean, { op, result, status }: Operation): boolean 
  * A lock per key, initially free, with `acquire` and `release`. A result of false means that
  * nothing changed, because `acquire` found the lock held or `release` found it free.
  */
-const mutex: Model<boolean> = {
+const mutex: Model<boolean> = builtIn<boolean>({
   name: 'mutex',
   operations: ['acquire', 'release'],
   init: false,
@@ -69,7 +70,7 @@ const mutex: Model<boolean> = {
   pure: ({ status, result }) => status === 'ok' && result === false,
   requires: () => [],
   resultUse: flagUse,
-};
+});
 
 const readOperations = ['get', 'read'];
 const putOperations = ['put', 'write'];
@@ -113,7 +114,7 @@ function validateNumbers({ op, value, result, status }: Shape): string | undefin
  * missing key reads as null and counts from 0. If an update returns a number, that must be the new
  * value. Numeric strings count as numbers, because some stores return them.
  */
-export const numbers: Model<number | null> = {
+export const numbers: Model<number | null> = builtIn<number | null>({
   name: 'numbers',
   operations: [...readOperations, ...putOperations, 'delete', 'increment', 'decrement', 'add'],
   init: null,
@@ -124,7 +125,7 @@ export const numbers: Model<number | null> = {
     readOperations.includes(op) ? ['result'] : putOperations.includes(op) ? ['value'] : [],
   refuses: validateNumbers,
   resultUse: numericUse,
-};
+});
 
 /**
  * The queries that sets, queues and stacks share: `size` returns a number, and `empty` a boolean.
@@ -151,17 +152,16 @@ function queueStep(items: Queue, operation: Operation): Queue | undefined {
  * A FIFO queue per key with `enqueue`, `dequeue` (null if empty), `size` and `empty`. A dequeue
  * with an unknown outcome may have removed a value.
  */
-export const queue: Model<Queue> = {
+export const queue: Model<Queue> = builtIn<Queue>({
   name: 'queue',
   operations: ['enqueue', 'dequeue', ...sizeQueries],
   init: [],
   step: queueStep,
-  collection: { kind: 'queue', step: queueStep },
   partition: (operation) => operation.key,
   pure: ({ op }) => sizeQueries.includes(op),
   requires: (op) => (op === 'enqueue' ? ['value'] : ['result']),
   resultUse: (operation) => (operation.op === 'enqueue' ? writeUse(operation) : compared),
-};
+});
 
 type Stack = readonly unknown[];
 
@@ -178,7 +178,7 @@ function stackStep(items: Stack, operation: Operation): Stack | undefined {
  * A stack per key with `push`, `pop` (null if empty), `size` and `empty`. A pop with an unknown
  * outcome may have removed a value.
  */
-export const stack: Model<Stack> = {
+export const stack: Model<Stack> = builtIn<Stack>({
   name: 'stack',
   operations: ['push', 'pop', ...sizeQueries],
   init: [],
@@ -187,7 +187,7 @@ export const stack: Model<Stack> = {
   pure: ({ op }) => sizeQueries.includes(op),
   requires: (op) => (op === 'push' ? ['value'] : ['result']),
   resultUse: (operation) => (operation.op === 'push' ? writeUse(operation) : compared),
-};
+});
 
 type Members = readonly unknown[];
 
@@ -239,12 +239,11 @@ function hash(members: Members): string {
  * A set per key with `add` or `write`, `remove`, `contains`, `read` (all members, in any order),
  * `size` and `empty`. A boolean result of `add` or `remove` says whether the set changed.
  */
-export const set: Model<Members> = {
+export const set: Model<Members> = builtIn<Members>({
   name: 'set',
   operations: ['add', 'write', 'remove', 'contains', 'read', ...sizeQueries],
   init: [],
   step: setStep,
-  collection: { kind: 'set', step: setStep },
   hash,
   partition: (operation) => operation.key,
   pure: ({ op }) => isSetQuery(op),
@@ -264,7 +263,7 @@ export const set: Model<Members> = {
       : op === 'contains'
         ? ['value', 'result']
         : ['value'],
-};
+});
 
 const builtInModels: Readonly<Record<string, Model>> = {
   kv,

@@ -10,12 +10,12 @@ import type { Columns } from '../columns.ts';
 import { guardModel } from './guardedModel.ts';
 import { HeapLimit, noteRetained } from '../../../base/limits/heapLimit.ts';
 import { Interner, showValue } from '../interner.ts';
-import type { Machine, Model, Partition, MachineOptions } from '../model.ts';
+import type { CompiledModel, Machine, MachineOptions, Model, Partition } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { yieldMask } from '../coroutine.ts';
 import type { Coroutine } from '../coroutine.ts';
 import { registerMachine } from './kvMachine.ts';
-import { fieldsAccessedBy, NewFieldAccessError, trackFieldAccess } from './fieldTracking.ts';
+import { fieldsAccessedBy, StaleMachineError, trackFieldAccess } from './fieldTracking.ts';
 import type { AccessedFields } from './fieldTracking.ts';
 import { toModelOperation } from './bigInts.ts';
 
@@ -29,6 +29,7 @@ class StepMachine implements Machine {
   readonly #columns: Columns;
   readonly #partition: Partition;
   readonly #model: Model;
+  readonly #refutePurity: CompiledModel['refutePurity'];
   /**
    * One representative operation per effect. The others differ only in fields that the model does
    * not read.
@@ -44,13 +45,14 @@ class StepMachine implements Machine {
   constructor(
     columns: Columns,
     partition: Partition,
-    model: Model,
+    model: CompiledModel,
     { init = model.init }: MachineOptions,
   ) {
     this.#columns = columns;
     this.#partition = partition;
-    this.#model = model;
-    this.#accessedFields = fieldsAccessedBy(model);
+    this.#model = guardModel(model);
+    this.#refutePurity = model.refutePurity;
+    this.#accessedFields = fieldsAccessedBy(this.#model);
     this.effect = new Int32Array(partition.rows.length);
     this.#internState(init);
   }
@@ -75,7 +77,7 @@ class StepMachine implements Machine {
       const representative = this.#representatives[effect];
       return representative !== undefined && this.#model.pure?.(representative) === true ? 1 : 0;
     });
-    if (this.#accessedFields.size > extraFields.length) throw new NewFieldAccessError();
+    if (this.#accessedFields.size > extraFields.length) throw new StaleMachineError();
     this.#effectFieldCount = extraFields.length;
   }
 
@@ -87,8 +89,12 @@ class StepMachine implements Machine {
       this.#states[state],
       this.#representatives[effect] as Operation,
     );
-    if (this.#accessedFields.size > this.#effectFieldCount) throw new NewFieldAccessError();
+    if (this.#accessedFields.size > this.#effectFieldCount) throw new StaleMachineError();
     const id = nextState === undefined ? -1 : this.#internState(nextState);
+    if (this.#refutePurity !== undefined && this.pure[effect] === 1 && id >= 0 && id !== state) {
+      this.#refutePurity(this.#representatives[effect]!.op);
+      throw new StaleMachineError();
+    }
     if (this.#memo.size === entriesMax) this.#memo.clear();
     this.#memo.set(memoKey, id);
     // A state that the model hashes itself has an unknown size.
@@ -127,38 +133,32 @@ class StepMachine implements Machine {
 export function* compileMachine(
   columns: Columns,
   partition: Partition,
-  model: Model,
+  model: CompiledModel,
   machineOptions: MachineOptions = {},
 ): Coroutine<Machine> {
-  const { registers } = model;
+  const { registers } = model.shortcuts;
   if (registers !== undefined)
     return yield* registerMachine(columns, partition, registers, machineOptions);
   // A custom machine always starts in the model's initial state.
   if (model.compile !== undefined && machineOptions.init === undefined)
     return yield* model.compile(columns, partition);
-  const machine = new StepMachine(columns, partition, guardModel(model), machineOptions);
+  const machine = new StepMachine(columns, partition, model, machineOptions);
   yield* machine.compile();
   return machine;
 }
 
 /** Combines a model's partitions into one state, to check a history without splitting it by key. */
-export function withoutPartitions(model: Model): Model {
+export function withoutPartitions(model: CompiledModel): CompiledModel {
   const { partition } = model;
   if (partition === undefined) return model;
   const { init, hash, equal, ...others } = model;
-  const { partitionColumn: _column, registers: _registers, ...unpartitioned } = others;
-  const {
-    compile: _compile,
-    valueSteps: _steps,
-    describeState: _state,
-    whyNot: _why,
-    ...rest
-  } = unpartitioned;
+  const { compile: _compile, describeState: _state, whyNot: _why, ...rest } = others;
   type CombinedState = ReadonlyMap<number, unknown>;
   const table = new Interner();
   const partitionIdOf = (operation: Operation): number => table.intern(partition(operation));
   return {
     ...rest,
+    shortcuts: {},
     init: new Map(),
     step: (state, operation) => {
       const key = partitionIdOf(operation);

@@ -6,15 +6,16 @@
 import type { Model, ResultUse, Shape } from '../model.ts';
 import { isLogTransaction, logWorkloadError } from './logWorkload.ts';
 import { compared, comparedWithoutResult, write, writeUse } from './resultUse.ts';
+import { builtIn } from './builtIn.ts';
 
-export const transactionModel: Model = {
+export const transactionModel: Model = builtIn<unknown>({
   name: 'transactions',
   operations: ['txn'],
   init: null,
   step: (state) => state,
   requires: () => ['value', 'result'],
   refuses: validate,
-};
+});
 
 /** A transaction's reads take their results from `result`, and never from the micro-operations. */
 export function transactionUse(operation: Shape): ResultUse {

@@ -1,28 +1,29 @@
 /** Returns a copy of the model with another initial state, as set by `--init`. */
-import { bank, bankModel, bankWithUnknownBalances } from './bankModel.ts';
-import { kvModel, inferMissingValue, registerModel } from './kv.ts';
+import { bank, bankWithUnknownBalances } from './bankModel.ts';
+import { kvModel, inferMissingValue } from './kv.ts';
 import type { Columns } from '../columns.ts';
 import type { Model } from '../model.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
+import { originOf } from './builtIn.ts';
+import { hasBuiltInMeaning, modelMethods } from './compileModel.ts';
 
 export function withInit(model: Model, init: unknown, columns: Columns): Model {
-  // A user's model may have the name of a built-in one.
-  if (model.resultUse === undefined)
-    return { ...model, init: checkInitShape(model.init, init, model) };
-  switch (model.name) {
-    case 'kv':
-      return kvModel(init, inferMissingValue(columns, init));
-    case 'register':
-      return registerModel(init);
-    case 'bank':
-      return bankModel(checkInitShape({}, init, model) as Readonly<Record<string, number>>);
-    case 'numbers':
-      return { ...model, init: init === null ? null : checkInitShape(0, init, model) };
-    case 'etcd':
-      throw new HistoryError(`histories of ${model.name} always start empty: remove --init`);
-    default:
-      return { ...model, init: checkInitShape(model.init, init, model) };
-  }
+  const origin = originOf(model, 'step');
+  if (origin === undefined) return withFields(model, { init });
+  const { model: original, registers } = origin;
+  checkInit(original, init);
+  if (original.name !== 'kv' || registers?.missing !== null) return withFields(model, { init });
+  // What a deleted key reads as is part of `step`, so the built-in functions are made again.
+  const remade = kvModel(init, inferMissingValue(columns, init));
+  const methods = modelMethods
+    .filter((field) => model[field] === original[field])
+    .map((field) => [field, remade[field]] as const);
+  return withFields(model, { ...Object.fromEntries(methods), init });
+}
+
+/** Unlike a spread, this keeps inherited fields, such as the methods of a class. */
+function withFields(model: Model, fields: Partial<Model>): Model {
+  return Object.create(model, Object.getOwnPropertyDescriptors(fields)) as Model;
 }
 
 /**
@@ -30,16 +31,18 @@ export function withInit(model: Model, init: unknown, columns: Columns): Model {
  * reveal. Returns the model that infers them in that case, and otherwise `model`.
  */
 export function withUnknownBalances(model: Model, operations: readonly string[]): Model {
-  return model === bank && !operations.includes('deposit') ? bankWithUnknownBalances : model;
+  const isDefault =
+    model === bank && hasBuiltInMeaning(bank) && Object.keys(bank.init).length === 0;
+  return isDefault && !operations.includes('deposit') ? bankWithUnknownBalances : model;
 }
 
-/**
- * Checks that the initial state has the shape that a built-in model expects. The state of a custom
- * model is not checked.
- */
-function checkInitShape(defaultState: unknown, init: unknown, { name }: Model): unknown {
-  if (!['set', 'queue', 'stack', 'counter', 'numbers', 'mutex', 'bank'].includes(name)) return init;
-  if (describeShape(defaultState) === describeShape(init)) return init;
+/** Checks that the initial state has the shape that a built-in `step` expects. */
+function checkInit({ name, init: builtInInit }: Model, init: unknown): void {
+  if (name === 'etcd')
+    throw new HistoryError(`histories of ${name} always start empty: remove --init`);
+  if (!['set', 'queue', 'stack', 'counter', 'numbers', 'mutex', 'bank'].includes(name)) return;
+  const defaultState = name === 'numbers' && init !== null ? 0 : builtInInit;
+  if (describeShape(defaultState) === describeShape(init)) return;
   const found = JSON.stringify(init);
   throw new HistoryError(
     `the initial state of ${name} must be ${describeShape(defaultState)}, not ${found}`,

@@ -7,7 +7,7 @@
  */
 import type { Columns } from '../columns.ts';
 import type { Coroutine } from '../coroutine.ts';
-import type { Model, Partition } from '../model.ts';
+import type { CompiledModel, Partition } from '../model.ts';
 import type { Decision } from './decision.ts';
 import { decideQueue } from './queue.ts';
 import { isQueueLinearization, isSetLinearization } from './replay.ts';
@@ -21,10 +21,9 @@ const algorithms = {
   set: { decide: decideSet, isLinearization: isSetLinearization },
 };
 
-/** A copy of a built-in model has no monitor if it has another `step`, or starts with elements. */
-export function monitorOf({ collection, step, init }: Model): Monitor | undefined {
-  if (collection?.step !== step || !Array.isArray(init) || init.length > 0) return undefined;
-  const { decide, isLinearization } = algorithms[collection.kind];
+export function monitorOf({ shortcuts: { monitor } }: CompiledModel): Monitor | undefined {
+  if (monitor === undefined) return undefined;
+  const { decide, isLinearization } = algorithms[monitor];
   return function* (columns, partition) {
     const decision = yield* decide(columns, partition);
     if (decision?.verdict !== 'ok') return decision;

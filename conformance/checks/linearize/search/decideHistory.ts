@@ -6,7 +6,7 @@
 import type { Columns } from '../columns.ts';
 import { defaultSearchBytesMax } from '../../../base/limits/heapLimit.ts';
 import type { CheckOptions } from '../linearizability.ts';
-import type { Machine, Model, Partition } from '../model.ts';
+import type { CompiledModel, Machine, Partition } from '../model.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import type { Coroutine } from '../coroutine.ts';
 import type { ElementViolation } from '../monitors/decision.ts';
@@ -16,6 +16,7 @@ import { splitPartitions } from './partition.ts';
 import { passesShortSearch } from './shortSearch.ts';
 import type { Switches } from './switches.ts';
 import { settledRows } from './timeOrder.ts';
+import { valueStepsOf } from '../models/kv.ts';
 
 export interface HistoryDecision {
   /**
@@ -34,19 +35,26 @@ interface DecideOptions extends CheckOptions {
   readonly rowPartitions: Int32Array | undefined;
   /** Decides keys without a machine, if the model has such an algorithm. */
   readonly monitor?: Monitor | undefined;
-  readonly machineOf: (columns: Columns, partition: Partition, model: Model) => Coroutine<Machine>;
+  readonly machineOf: (
+    columns: Columns,
+    partition: Partition,
+    model: CompiledModel,
+  ) => Coroutine<Machine>;
 }
 
 export function* decideHistory(
   columns: Columns,
-  model: Model,
+  model: CompiledModel,
   options: DecideOptions,
 ): Coroutine<HistoryDecision> {
   const { rowPartitions, machineOf, monitor, switches, seed = 1, limitMs = Infinity } = options;
   const deadlineMs = performance.now() + limitMs;
   checkOperationNames(columns, model);
+  const { registers } = model.shortcuts;
   const valueSteps =
-    switches.timeOrder && options.order !== true ? model.valueSteps?.(columns) : undefined;
+    switches.timeOrder && options.order !== true
+      ? registers && valueStepsOf(columns, registers)
+      : undefined;
   const settled =
     valueSteps === undefined
       ? columns.eventual
@@ -81,7 +89,7 @@ export function* decideHistory(
   return { partitions, deadlineMs, outcome: yield* decideInRounds(decisionFactories, budget) };
 }
 
-function checkOperationNames(columns: Columns, model: Model): void {
+function checkOperationNames(columns: Columns, model: CompiledModel): void {
   for (const name of columns.names) {
     if (model.operations.includes(name)) continue;
     throw new HistoryError(

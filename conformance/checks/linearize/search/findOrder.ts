@@ -6,7 +6,7 @@
  */
 import { operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
-import type { Model, Partition } from '../model.ts';
+import type { CompiledModel, Partition } from '../model.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import type { Coroutine } from '../coroutine.ts';
@@ -19,7 +19,7 @@ const stepsPerYield = 1000;
 /** Returns the operations in a valid order, or undefined if the deadline passes first. */
 export function* findOrder(
   columns: Columns,
-  model: Model,
+  model: CompiledModel,
   partitions: readonly Partition[],
   deadlineMs: number,
 ): Coroutine<Operation[] | undefined> {
@@ -29,7 +29,7 @@ export function* findOrder(
 
 export function* linearizedRows(
   columns: Columns,
-  model: Model,
+  model: CompiledModel,
   partitions: readonly Partition[],
   deadlineMs: number,
 ): Coroutine<number[] | undefined> {
@@ -56,7 +56,7 @@ export function* linearizedRows(
 
 function* searchOrder(
   columns: Columns,
-  model: Model,
+  model: CompiledModel,
   partition: Partition,
   deadlineMs: number,
 ): Coroutine<number[] | undefined> {

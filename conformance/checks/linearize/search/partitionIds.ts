@@ -3,12 +3,12 @@
  */
 import { operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
-import type { Model } from '../model.ts';
+import type { CompiledModel } from '../model.ts';
 import { guardModel } from '../models/guardedModel.ts';
 import { toModelOperation } from '../models/bigInts.ts';
 
-export function partitionIds(columns: Columns, model: Model): Int32Array | undefined {
-  if (model.partitionColumn !== undefined) return model.partitionColumn(columns);
+export function partitionIds(columns: Columns, model: CompiledModel): Int32Array | undefined {
+  if (model.shortcuts.registers !== undefined) return columns.key;
   const { partition } = guardModel(model);
   if (partition === undefined) return undefined;
   const ids = new Int32Array(columns.count);

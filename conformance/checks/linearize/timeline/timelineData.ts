@@ -2,9 +2,8 @@
 import { operationAt, operationsOf, type Columns } from '../columns.ts';
 import { Interner, showValue } from '../interner.ts';
 import type { HistoryResult } from '../linearizability.ts';
-import type { Model, Partition } from '../model.ts';
-import { guardModel } from '../models/guardedModel.ts';
-import { restartOnNewField } from '../models/fieldTracking.ts';
+import type { CompiledModel, Model, Partition } from '../model.ts';
+import { restartIfStale } from '../models/fieldTracking.ts';
 import { toModelOperation } from '../models/bigInts.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
@@ -21,6 +20,7 @@ import { nextCandidates, findFrontier } from '../why/frontier.ts';
 import { callText, operationText } from '../why/operationText.ts';
 import type { Describe } from '../why/shortcutViolation.ts';
 import { outcomes, type Band, type KeyOrder, type TimelineData } from './data.ts';
+import { compileModel } from '../models/compileModel.ts';
 
 interface TimelineDataOptions {
   readonly bands?: readonly Band[];
@@ -55,7 +55,7 @@ export function* timelineData(
   }
   if (model === undefined || !('table' in history))
     return assemble(allOperations, table, result, options);
-  const keyOrders = yield* findKeyOrders(history, model, result, limitMs);
+  const keyOrders = yield* findKeyOrders(history, compileModel(model), result, limitMs);
   return assemble(allOperations, table, result, { ...options, keyOrders });
 }
 
@@ -182,7 +182,7 @@ const timeoutReason = 'the time limit for drawing was reached';
  */
 function* findKeyOrders(
   history: Columns,
-  baseModel: Model,
+  baseModel: CompiledModel,
   result: HistoryResult,
   limitMs: number,
 ): Coroutine<KeyOrders> {
@@ -208,7 +208,7 @@ function* findKeyOrders(
   let reason = 'the check was inconclusive';
   try {
     for (const partition of queue) {
-      const work = restartOnNewField(() => findKeyOrder(columns, partition, model, monitor));
+      const work = restartIfStale(() => findKeyOrder(columns, partition, model, monitor));
       let iteration;
       do {
         checkTime();
@@ -232,13 +232,9 @@ function* findKeyOrders(
  * Checks the deadline before each step, because a custom model may be too slow to wait for the
  * search to yield.
  */
-function withDeadlineCheck(model: Model, checkTime: () => void): Model {
-  const { registers } = model;
+function withDeadlineCheck(model: CompiledModel, checkTime: () => void): CompiledModel {
   return {
-    ...guardModel(model),
-    ...(registers && { registers }),
-    ...(model.compile && { compile: model.compile.bind(model) }),
-    ...(model.whyNot && { whyNot: model.whyNot.bind(model) }),
+    ...model,
     step: (state, operation) => {
       checkTime();
       return model.step(state, operation);
@@ -250,7 +246,7 @@ function withDeadlineCheck(model: Model, checkTime: () => void): Model {
 function* findKeyOrder(
   columns: Columns,
   partition: Partition,
-  model: Model,
+  model: CompiledModel,
   monitor: Monitor | undefined,
 ): Coroutine<KeyOrder | undefined> {
   const monitored = monitor && (yield* monitor(columns, partition));
@@ -305,7 +301,7 @@ function* isLinearizable(decision: PartitionDecision): Coroutine<boolean> {
 function* replay(
   columns: Columns,
   rows: readonly number[],
-  model: Model,
+  model: CompiledModel,
 ): Coroutine<{ states: string[]; last: unknown }> {
   const describe = (state: unknown): string => {
     const text = model.describeState?.(state) ?? showValue(state);

@@ -16,8 +16,8 @@ import {
   type CheckOptions,
   type HistoryResult,
 } from '../linearizability.ts';
-import { withOwnStep, type Machine, type Model } from '../model.ts';
-import { restartOnNewField } from '../models/fieldTracking.ts';
+import type { CompiledModel, Machine, Model } from '../model.ts';
+import { restartIfStale } from '../models/fieldTracking.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { linearizedRows } from '../search/findOrder.ts';
@@ -35,6 +35,7 @@ import {
   type SequentialBudget,
   type SequentialInput,
 } from './sequentialSearch.ts';
+import { compileModel } from '../models/compileModel.ts';
 
 /**
  * Checks sequential consistency: whether some legal order of all operations preserves the order
@@ -62,16 +63,16 @@ function* checkSequentialYielding(
   givenModel: Model,
   options: CheckOptions,
 ): Coroutine<CheckedHistory> {
-  const model = withOwnStep(givenModel);
+  const model = compileModel(givenModel);
   const columns = 'table' in history ? { ...history } : yield* toColumnsYielding(history);
-  const work = restartOnNewField(() => searchSequentialOrder(columns, model, options));
+  const work = restartIfStale(() => searchSequentialOrder(columns, model, options));
   const result = yield* withinMemory(columns.count, work);
   return yield* withFindings(result, columns, modelAccounting('sequential', model), options);
 }
 
 function* searchSequentialOrder(
   columns: Columns,
-  model: Model,
+  model: CompiledModel,
   options: CheckOptions,
 ): Coroutine<HistoryResult> {
   const { limitMs = Infinity, maxSteps = Infinity, maxMemoryBytes = Infinity, seed = 1 } = options;
@@ -153,7 +154,7 @@ const seed = 7;
  */
 function* explainViolation(
   columns: Columns,
-  model: Model,
+  model: CompiledModel,
   input: SequentialInput,
   deadlineMs: number,
 ): Coroutine<Partial<HistoryResult>> {
@@ -247,7 +248,7 @@ function prefixOf(
  * Builds the search's input: a compiled state machine per partition, the operations in call order,
  * and the operations of each process.
  */
-function* buildSearchInput(columns: Columns, model: Model): Coroutine<SequentialInput> {
+function* buildSearchInput(columns: Columns, model: CompiledModel): Coroutine<SequentialInput> {
   const partitions = yield* splitPartitions(
     columns,
     partitionIds(columns, model),
@@ -373,7 +374,7 @@ function retime(columns: Columns, ties: readonly Tie[], rankOf: (tie: Tie) => nu
  */
 function* linearizationGuide(
   columns: Columns,
-  model: Model,
+  model: CompiledModel,
   { operations, sessions }: SequentialInput,
   deadlineMs: number,
 ): Coroutine<Guide> {

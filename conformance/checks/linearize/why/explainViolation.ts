@@ -9,9 +9,9 @@
  */
 import { FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
 import { showValue } from '../interner.ts';
-import type { Machine, Model, Partition } from '../model.ts';
+import type { CompiledModel, Machine, Model, Partition } from '../model.ts';
 import { toModelOperation } from '../models/bigInts.ts';
-import { NewFieldAccessError } from '../models/fieldTracking.ts';
+import { StaleMachineError } from '../models/fieldTracking.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import { UnsoundModelError, type Operation } from '../../../project/binding/operation.ts';
 import type { PartitionDecision } from '../search/decidePartition.ts';
@@ -78,7 +78,7 @@ const timeLimitNote = 'no further explanation: the time limit or its own CPU bud
 export function* explain(
   columns: Columns,
   decision: PartitionDecision,
-  model: Model,
+  model: CompiledModel,
   isOutOfTime: () => boolean,
   onProgress: (found: PartialExplanation) => void,
 ): Coroutine<PartialExplanation> {
@@ -125,7 +125,7 @@ export function* explain(
 export function* explainPrefix(
   columns: Columns,
   partition: Partition,
-  model: Model,
+  model: CompiledModel,
   isOutOfTime: () => boolean,
 ): Coroutine<PartialExplanation> {
   const work = function* (): Coroutine<PartialExplanation> {
@@ -143,7 +143,7 @@ export function* explainPrefix(
 
 /** Rethrows the errors that put the violation itself in doubt. */
 export function explanationFailureNote(cause: unknown): string {
-  if (cause instanceof NewFieldAccessError || cause instanceof UnsoundModelError) throw cause;
+  if (cause instanceof StaleMachineError || cause instanceof UnsoundModelError) throw cause;
   return `no further explanation: ${cause instanceof Error ? cause.message : String(cause)}`;
 }
 
@@ -178,7 +178,7 @@ const refusedMax = 5;
 function* describePrefix(
   columns: Columns,
   frontier: Frontier,
-  model: Model,
+  model: CompiledModel,
   describe: Describe,
 ): Coroutine<PrefixInfo> {
   const { partition, machine, order } = frontier;
@@ -213,7 +213,7 @@ function* describePrefix(
 function prefixOf(
   columns: Columns,
   { partition, order }: Frontier,
-  model: Model,
+  model: CompiledModel,
   state: string,
   whyRefused: (op: number, operation: Operation) => string,
 ): LongestPrefix {
@@ -253,7 +253,7 @@ type ReportedRows = Pick<Diagnosis, 'rows' | 'minimal'>;
 interface Violation {
   readonly columns: Columns;
   readonly decision: PartitionDecision;
-  readonly model: Model;
+  readonly model: CompiledModel;
   readonly describe: Describe;
   readonly frontier: Frontier;
   readonly prefixInfo: PrefixInfo;
@@ -281,7 +281,8 @@ function* diagnose(violation: Violation): Coroutine<Diagnosis> {
 /** Explains the violation on the assumption that every status was recorded correctly. */
 function* diagnoseAsRecorded(violation: Violation, finder: CoreFinder): Coroutine<Diagnosis> {
   const { columns, decision, model, describe } = violation;
-  const lostAppend = model.registers && (yield* findLostAppend(columns, decision.partition));
+  const lostAppend =
+    model.shortcuts.registers && (yield* findLostAppend(columns, decision.partition));
   const { key } = decision.partition;
   const rows = Int32Array.from(lostAppend?.rows ?? []);
   if (lostAppend && (yield* checkRows(columns, { key, rows }, model)) === 'violation') {

@@ -12,7 +12,7 @@ import type { SearchVerdict } from '../search/search.ts';
 import { registerMachine } from '../models/kvMachine.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import { allOn } from '../search/switches.ts';
-import type { Machine, Model, Partition } from '../model.ts';
+import type { CompiledModel, Machine, Partition } from '../model.ts';
 import type { Coroutine } from '../coroutine.ts';
 
 export interface Frontier {
@@ -36,11 +36,11 @@ const stepsPerYield = 1000;
 export function* findFrontier(
   columns: Columns,
   decision: Pick<PartitionDecision, 'partition' | 'machine'> & Partial<PartitionDecision>,
-  model: Model,
+  model: CompiledModel,
 ): Coroutine<Frontier> {
   const { partition, exhaustedSearch } = decision;
   if (exhaustedSearch !== undefined) return frontierOf(decision, exhaustedSearch);
-  const { registers } = model;
+  const { registers } = model.shortcuts;
   // `plain` lets each append run in any state, not only in the one that later reads imply.
   const unrestrictedMachine =
     registers && (yield* registerMachine(columns, partition, registers, { plain: true }));
@@ -82,7 +82,7 @@ function* runWithinBudget(search: Search, { rows }: Partition): Coroutine<Search
 function* bisectFrontier(
   columns: Columns,
   searchedFrontier: Frontier,
-  model: Model,
+  model: CompiledModel,
   guess: number | undefined,
 ): Coroutine<Frontier> {
   const { partition } = searchedFrontier;
@@ -118,7 +118,7 @@ function* bisectFrontier(
 function* findOrderUpTo(
   columns: Columns,
   partition: Partition,
-  model: Model,
+  model: CompiledModel,
   returnedOps: Int32Array,
 ): Coroutine<Int32Array | undefined> {
   const { rows, definite, callEntry, returnEntry, infoAt, key } = partition;

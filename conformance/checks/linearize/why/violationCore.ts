@@ -14,7 +14,7 @@ import { PartitionDecision } from '../search/decidePartition.ts';
 import { buildPartition, sortByTimeYielding } from '../search/partition.ts';
 import { allOn } from '../search/switches.ts';
 import type { SearchVerdict } from '../search/search.ts';
-import type { Model, Partition, MachineOptions } from '../model.ts';
+import type { CompiledModel, MachineOptions, Partition } from '../model.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import type { Coroutine } from '../coroutine.ts';
 import type { Frontier } from './frontier.ts';
@@ -42,7 +42,7 @@ export interface ViolationCore {
 export class CoreFinder {
   readonly #columns: Columns;
   readonly #frontier: Frontier;
-  readonly #model: Model;
+  readonly #model: CompiledModel;
   readonly #machineOptions: MachineOptions;
   readonly #status: Uint8Array;
   /** A copy of the columns that uses the relaxed statuses. */
@@ -55,7 +55,7 @@ export class CoreFinder {
   static *create(
     columns: Columns,
     frontier: Frontier,
-    model: Model,
+    model: CompiledModel,
     init: unknown,
   ): Coroutine<CoreFinder> {
     const finder = new CoreFinder(columns, frontier, model, init);
@@ -63,7 +63,7 @@ export class CoreFinder {
     return finder;
   }
 
-  private constructor(columns: Columns, frontier: Frontier, model: Model, init: unknown) {
+  private constructor(columns: Columns, frontier: Frontier, model: CompiledModel, init: unknown) {
     this.#columns = columns;
     this.#frontier = frontier;
     this.#model = model;
@@ -189,7 +189,7 @@ export class CoreFinder {
 export function* checkRows(
   columns: Columns,
   { key, rows }: Pick<Partition, 'key' | 'rows'>,
-  model: Model,
+  model: CompiledModel,
   machineOptions: MachineOptions = {},
 ): Coroutine<SearchVerdict> {
   const partition = yield* buildPartition(columns, key, rows);

@@ -20,6 +20,7 @@ import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
 import { isLinearizableUnder } from './oracle.ts';
 import { isLong, seedOfTier } from '../../../tier.ts';
+import { compileModel } from '../../../../conformance/checks/linearize/models/compileModel.ts';
 
 /**
  * The optional last element has the invoke and return times. A null return is an unknown outcome.
@@ -47,7 +48,8 @@ describe('models', () => {
   });
 
   it('a model with a compile function is run through the state machine that it returns, not through step', () => {
-    const { registers, step, ...rest } = register;
+    const { step, ...rest } = register;
+    const { registers } = compileModel(register).shortcuts;
     let compileCount = 0;
     const custom: Model = {
       name: 'own',
