@@ -5,10 +5,10 @@
  * An observation is a completed operation whose result the model could have rejected. Only
  * observations are evidence for the history. A write is evidence for its own kind if an observation
  * of its key can follow it. So `put(k, 1)` and a `get(k)` that timed out establish nothing, although
- * they are linearizable.
+ * they are linearizable. A history that has only writes has lost no result, and passes with a gap.
  */
 import { conclude, type Verdict } from '../../base/verdict/conclude.ts';
-import { gap, type Claim, type Gap } from '../../base/verdict/findings.ts';
+import { gap, type Claim, type Gap, type GapDetails } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { statusNames, type Columns } from './columns.ts';
 import { yieldMask, type Coroutine } from './coroutine.ts';
@@ -17,7 +17,7 @@ import type { CheckedHistory, HistoryResult, HistoryVerdict } from './linearizab
 import { MixedTypes } from './mixedTypes.ts';
 import type { CompiledModel, ResultUse } from './model.ts';
 import { probedUse } from './models/resultProbe.ts';
-import { wholeResult } from './models/resultUse.ts';
+import { presumedWrite, wholeResult } from './models/resultUse.ts';
 import { ignoredFieldsOf, type Operation } from '../../project/binding/operation.ts';
 import { printable } from '../../base/text/printable.ts';
 
@@ -31,8 +31,9 @@ export interface HistoryFindings {
 /** The option of every history checker that lets gaps decide its verdict. */
 export interface GapOptions {
   /**
-   * With a policy, even `{}`, the verdict is `unknown` if no result was compared or the policy
-   * refuses a gap. Without one, the verdict only says whether the history is consistent.
+   * With a policy, even `{}`, the verdict is `unknown` if the policy refuses a gap, or if no
+   * result was compared although the history has more than writes.
+   * Without one, the verdict only says whether the history is consistent.
    */
   readonly gaps?: GapPolicy | undefined;
 }
@@ -88,8 +89,8 @@ export function* withFindings<Result extends Decided>(
     ...ledger.narrowings(),
     ...readingGaps('table' in history ? history : { unread: ignoredFieldsOf(history) }),
     ...(accounting.gaps ?? []),
-  ].map(attributed);
-  const found = { ...result, claims, gaps };
+  ];
+  const found = withGaps({ ...result, claims, gaps: [] }, gaps);
   return policy === undefined ? found : concluded(found, policy);
 }
 
@@ -136,7 +137,51 @@ export function withGaps<Result extends HistoryFindings>(
   result: Result,
   gaps: readonly Gap[],
 ): Result {
-  return { ...result, gaps: [...result.gaps, ...gaps.map(attributed)] };
+  const all = [...result.gaps, ...gaps.map(attributed)];
+  if (!all.some(({ id }) => lostInputIds.includes(id))) return { ...result, gaps: all };
+  const withoutExcuse = (each: Gap): Gap =>
+    isWriteOnly(each) ? attributed(uncheckedGap(each.text, each.name)) : each;
+  return { ...result, gaps: all.map(withoutExcuse) };
+}
+
+/** A history with one of these gaps may only seem to consist of writes. */
+const lostInputIds: readonly Gap['id'][] = [
+  'ignored-result',
+  'ignored-field',
+  'ignored-record',
+  'truncated-history',
+];
+
+const isWriteOnly = ({ id }: Gap): boolean => id === 'write-only-history';
+
+function uncheckedGap(text: string, name: string | undefined): Gap {
+  const next = 'Record a run in which reads complete, with results that the model compares.';
+  return gap('unchecked-history', text, { name, next });
+}
+
+/** Adds up the evidence of many short histories, any of which may end before a call returns. */
+export class CombinedEvidence {
+  comparedResults = 0;
+  readonly #operations = new Set<string>();
+  readonly #writes = new Set<string>();
+  #hasLostInput = false;
+
+  add(result: HistoryFindings): void {
+    this.comparedResults += comparedResults(result);
+    this.#hasLostInput ||= recordingGaps(result).length > 0;
+    for (const { kind, name } of result.claims) {
+      if (kind !== 'operation') continue;
+      this.#operations.add(name);
+      if (result.gaps.some(isWriteOnly)) this.#writes.add(name);
+    }
+  }
+
+  /** Returns the gap of histories that have only writes, or undefined for any others. */
+  writeOnlyGap(details?: GapDetails): Gap | undefined {
+    const areAllWrites = this.#writes.size > 0 && this.#writes.size === this.#operations.size;
+    if (this.comparedResults > 0 || this.#hasLostInput || !areAllWrites) return undefined;
+    return gap('write-only-history', 'no result was compared: the clients only write', details);
+  }
 }
 
 /** Names and values come from the history, so they must not control a terminal. */
@@ -212,6 +257,7 @@ class Ledger {
   readonly #lastCallByProcess = new Map<unknown, number>();
   readonly #types = new MixedTypes();
   #count = 0;
+  #hasOnlyWrites = false;
   #observations = 0;
   #eventualReads = 0;
   #hasEventualWrite = false;
@@ -252,6 +298,8 @@ class Ledger {
         until !== undefined && (until >= operation.invoke || !this.#accounting.usesRealTime);
       if (isObserved) this.#tallyOf(operation.op).evidence += 1;
     }
+    if (writes.length > 0 && writes.length === this.#completed)
+      this.#hasOnlyWrites = yield* this.#areAllWrites(at, writes);
     if (unansweredReads.length + readsWithValue.length === 0) return;
     // A failed read often carries an error message. A written value shows that it was answered.
     const written = new Set(writes.map((row) => at(row).value));
@@ -260,6 +308,38 @@ class Ledger {
     }
     for (const { op, value } of readsWithValue) {
       if (written.has(value)) this.#ignore(op, 'result in the field "value"');
+    }
+  }
+
+  /** A call that did not complete is judged as if it had, with the result of one that did. */
+  *#areAllWrites(
+    at: (row: number) => Operation,
+    completedRows: readonly number[],
+  ): Coroutine<boolean> {
+    const results = new Map<string, unknown>();
+    for (const row of completedRows) {
+      if ((row & yieldMask) === yieldMask) yield;
+      const { op, result } = at(row);
+      results.set(op, result);
+    }
+    for (let row = 0; row < this.#count; row += 1) {
+      if ((row & yieldMask) === yieldMask) yield;
+      const operation = at(row);
+      const { op, status } = operation;
+      const result = status === 'ok' ? operation.result : (results.get(op) ?? null);
+      if (readOperations.has(op) || !this.#isWrite({ ...operation, status: 'ok', result }))
+        return false;
+    }
+    return true;
+  }
+
+  #isWrite(operation: Operation): boolean {
+    try {
+      const use = this.#accounting.useOf(operation);
+      return use.role === 'write' && use !== presumedWrite;
+    } catch {
+      // A model need not be defined for an outcome that was never recorded.
+      return false;
     }
   }
 
@@ -334,6 +414,9 @@ class Ledger {
     ];
     for (const [op, { evidence }] of this.#tallies)
       claims.push({ kind: 'operation', name: printable(String(op)), evidence, ...common });
+    // Writes alone can only be malformed, so their pass claims no more than this.
+    if (this.#hasOnlyWrites)
+      claims.push({ kind: 'rule', name: 'well-formed writes', evidence: this.#count, ...common });
     return claims;
   }
 
@@ -343,9 +426,10 @@ class Ledger {
       const counts = tallies.map(([op, each]) => `${each.completed} of ${each.calls} ${op}`);
       const detail =
         counts.length === 0 ? 'the history is empty' : `completed calls: ${counts.join(', ')}`;
-      const next = 'Record a run in which reads complete, with results that the model compares.';
-      const name = this.#accounting.consistency;
-      return [gap('unchecked-history', `no result was compared (${detail})`, { name, next })];
+      const [text, name] = [`no result was compared (${detail})`, this.#accounting.consistency];
+      return [
+        this.#hasOnlyWrites ? gap('write-only-history', text, { name }) : uncheckedGap(text, name),
+      ];
     }
     return tallies.flatMap(([name, { calls, completed, evidence, ignored }]) => {
       if (evidence > 0 || ignored.size > 0) return [];

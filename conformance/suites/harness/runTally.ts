@@ -1,6 +1,6 @@
 /** Adds up the runs of one harness into its report and its findings. */
 import type { HarnessRun, ModelBehaviour } from '../../project/binding/harness.ts';
-import { comparedResults, recordingGaps } from '../../checks/linearize/evidence.ts';
+import { CombinedEvidence, recordingGaps } from '../../checks/linearize/evidence.ts';
 import type { DeclaredHarness } from '../../project/config/project.ts';
 import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
 import { deviationText } from '../../report/text/harnessText.ts';
@@ -59,7 +59,7 @@ export class RunTally {
   readonly #claims: Claim[] = [];
   readonly #gaps: Gap[] = [];
   #historyCount = 0;
-  #comparedResults = 0;
+  readonly #evidence = new CombinedEvidence();
   #sample: HistorySample | undefined;
 
   constructor(harness: DeclaredHarness, tier: TierSelection) {
@@ -97,7 +97,7 @@ export class RunTally {
   async #addHistory(title: string, { history = [], historyResult }: CheckedRun): Promise<void> {
     if (historyResult === undefined) return;
     this.#historyCount += 1;
-    this.#comparedResults += comparedResults(historyResult);
+    this.#evidence.add(historyResult);
     for (const { id, text, name, count } of recordingGaps(historyResult))
       this.addGap(id, text, { name, count });
     const { verdict, reason = '' } = historyResult;
@@ -159,13 +159,21 @@ export class RunTally {
   #findings(): Findings {
     const violation = this.failures[0]?.split('\n', 1)[0];
     const runs = this.#claim('rule', 'whole-system runs', this.#runCount);
-    const histories = this.#claim('history', 'whole-system histories', this.#comparedResults);
+    const histories = this.#claim(
+      'history',
+      'whole-system histories',
+      this.#evidence.comparedResults,
+    );
     const claims = [
       { ...runs, ...(violation !== undefined && { violation }) },
       ...(this.#historyCount > 0 ? [histories] : []),
       ...this.#claims,
     ];
-    return { claims, gaps: this.#gaps };
+    const writeOnly = this.#evidence.writeOnlyGap({
+      subject: histories.subject,
+      name: histories.name,
+    });
+    return { claims, gaps: writeOnly === undefined ? this.#gaps : [...this.#gaps, writeOnly] };
   }
 
   #report(findings: Findings): HarnessReport {

@@ -37,7 +37,7 @@ import { withUncheckedProperties } from '../../checks/replay/uncheckedProperties
 import { guidedSummary } from '../../report/text/guidedText.ts';
 import { scheduleCoverageLine } from '../../report/text/scheduleText.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
-import { conclude, hasEvidence } from '../../base/verdict/conclude.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
 import { gap, type Findings, type Gap } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
@@ -45,6 +45,7 @@ import { assertConcluded } from './conclusion.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import type { SuiteOptions } from './conformanceSuite.ts';
 import { historyModelOf, historyText } from './histories.ts';
+import { CombinedEvidence } from '../../checks/linearize/evidence.ts';
 
 interface ReplaySubject {
   readonly binding: CodeBinding;
@@ -353,27 +354,32 @@ function registerStrategyTests(target: GraphTarget, suite: Suite, settings: Repl
   afterAll(() => closeBinding(binding), testTimeout(timeoutMs));
 }
 
-/** Checks the client history of each tour. One tour may compare no result, but not all of them. */
+/** Checks the client history of each tour. It is a gap only if no tour compares a result. */
 class SuiteHistories {
-  #hasEvidence = false;
+  readonly #evidence = new CombinedEvidence();
   readonly #gaps = new Map<string, Gap>();
 
   constructor(private readonly model: SuiteOptions['histories']) {}
 
   get gaps(): Gap[] {
-    if (this.model === undefined || this.#hasEvidence) return [...this.#gaps.values()];
+    if (this.model === undefined || this.#evidence.comparedResults > 0)
+      return [...this.#gaps.values()];
     const next = "Return each call and its result from the binding's `history`.";
-    return [gap('unchecked-history', 'no result of a client operation was compared', { next })];
+    return [
+      this.#evidence.writeOnlyGap() ??
+        gap('unchecked-history', 'no result of a client operation was compared', { next }),
+    ];
   }
 
   add(events: readonly HistoryEvent[]): void {
     if (this.model === undefined) return;
     const result = checkLinearizable(historyOf(events), historyModelOf(this.model));
     if (result.verdict !== 'ok') failIfAny(historyText(result));
-    this.#hasEvidence ||= result.claims.some(hasEvidence);
-    // A tour may well end before an operation returns.
+    this.#evidence.add(result);
+    // A tour may well end before an operation returns, or before any read.
     for (const each of result.gaps)
-      if (!each.isFatal && each.id !== 'unchecked-operation') this.#gaps.set(each.text, each);
+      if (!each.isFatal && each.id !== 'unchecked-operation' && each.id !== 'write-only-history')
+        this.#gaps.set(each.text, each);
   }
 }
 

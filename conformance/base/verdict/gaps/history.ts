@@ -22,6 +22,10 @@ export const historyGaps = {
     meaning: 'A history file ends early, so its last operations are missing.',
     next: 'Close the recorder before the file is checked.',
   },
+  'write-only-history': {
+    meaning: 'A history has only writes, so every order of them is legal.',
+    next: 'Record reads too, such as a final one of each key.',
+  },
   'constant-values': {
     meaning: 'All writes of a history have the same value, so no read could be stale.',
     next: 'Write distinct values, and record them as "value".',

@@ -10,7 +10,7 @@
 import { isObject } from '../../../base/collections/isObject.ts';
 import type { Model, Shape } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
-import { compared, flagUse, writeUse } from './resultUse.ts';
+import { compared, flagUse, isAcknowledgement, presumedWrite, writeUse } from './resultUse.ts';
 import { builtIn } from './builtIn.ts';
 
 type Balances = Readonly<Record<string, number>>;
@@ -113,7 +113,8 @@ export const bankWithUnknownBalances: Model<UnknownBalances | Balances> = {
   // Until the first read, a transfer cannot be wrong.
   resultUse: (operation) => {
     if (operation.op === 'read') return compared;
-    return writeUse(operation.result === false ? { ...operation, result: null } : operation);
+    const isFlag = operation.result === false || isAcknowledgement(operation);
+    return isFlag ? presumedWrite : writeUse(operation);
   },
   step: (state, operation) => {
     const { moved: netChanges } = state as UnknownBalances;

@@ -13,6 +13,7 @@ import {
   isAcknowledgement,
   isSuccessWord,
   nothingCompared,
+  presumedWrite,
   write,
   wholeResult,
 } from './resultUse.ts';
@@ -29,6 +30,9 @@ interface Observed {
   rivalProbes: number;
   /** A read of a number or a string could also have returned a similar one. */
   isInexact: boolean;
+  changesState: boolean;
+  /** A step returned null or a boolean, which its author may have meant as a verdict. */
+  mayReturnVerdict: boolean;
 }
 
 /** The legal steps that are probed for each name and type of result. */
@@ -71,6 +75,8 @@ export class ResultProbe {
       }
     }
     if (nextState === undefined) return;
+    observed.changesState ||= nextState !== state;
+    observed.mayReturnVerdict ||= nextState === null || typeof nextState === 'boolean';
     if (observed.rejectsWrongResult && observed.rivalProbes < rivalProbesMax) {
       observed.rivalProbes += 1;
       this.#probeRivals(observed, state, operation);
@@ -81,15 +87,16 @@ export class ResultProbe {
 
   useOf(operation: Shape): ResultUse {
     const { op, result = null } = operation;
-    const { probes, canFail, rejectsWrongResult, storesResult, isInexact } =
-      this.#observedFor(operation);
+    const observed = this.#observedFor(operation);
+    const { probes, canFail, rejectsWrongResult, storesResult, isInexact } = observed;
     if (this.#wildcards.get(op)?.has(result) === true)
       return ambiguousUse(`${wholeResult} of ${showValue(result)}`);
     if (isInexact) return ambiguousUse(wholeResult);
     if (probes === 0 || rejectsWrongResult || (storesResult && canFail)) return compared;
     const isBare = isAcknowledgement(operation);
     if (canFail) return isBare ? compared : comparedWithoutResult;
-    const use = this.#model.pure?.(operation as Operation) === true ? nothingCompared : write;
+    const update = observed.changesState && !observed.mayReturnVerdict ? write : presumedWrite;
+    const use = this.#model.pure?.(operation as Operation) === true ? nothingCompared : update;
     return isBare ? use : { ...use, ignored: [wholeResult] };
   }
 
@@ -145,6 +152,8 @@ export class ResultProbe {
         storesResult: false,
         rivalProbes: 0,
         isInexact: false,
+        changesState: false,
+        mayReturnVerdict: false,
       };
       byType.set(type, observed);
     }

@@ -5,6 +5,8 @@ import type { ResultUse, Shape } from '../model.ts';
 
 export const compared: ResultUse = { role: 'observation' };
 export const write: ResultUse = { role: 'write' };
+/** Counts as a write, but may be an observation whose result the model fails to compare. */
+export const presumedWrite: ResultUse = { role: 'write' };
 export const nothingCompared: ResultUse = { role: 'none' };
 
 /** The whole result, as a name in `ResultUse.ignored`. */

@@ -22,6 +22,7 @@ import {
   type Operation,
 } from '../../../../conformance/history.ts';
 import { linearize } from '../../../../conformance/checks/linearize/linearize.ts';
+import { CombinedEvidence } from '../../../../conformance/checks/linearize/evidence.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-evidence-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -66,7 +67,7 @@ describe('the claims of a history', () => {
     ['every call timed out', calls(['put', 1, null, timedOut], ['get', null, null, timedOut])],
     ['every read timed out', calls(['put', 1], ['get', null, null, timedOut])],
     ['every read failed', calls(['put', 1], ['get', null, null, { status: 'fail' }])],
-    ['nothing is read', calls(['put', 1], ['put', 2])],
+    ['every write timed out', calls(['put', 1, null, timedOut])],
   ])('have no evidence if %s', async (_title, history) => {
     const result = await checkFile(history);
     expect([result.verdict, gapsOf(result)]).toEqual(['unknown', [nothingCompared]]);
@@ -75,20 +76,74 @@ describe('the claims of a history', () => {
   });
 
   it('decide the verdict of a single check only if it is given a policy', () => {
-    const history = calls(['put', 1]);
+    const history = calls(['put', 1], ['get', null, null, timedOut]);
     expect(checkLinearizable(history, kv)).toMatchObject({
       verdict: 'ok',
       gaps: [{ isFatal: true }],
     });
-    const writeOnly = calls(['txn', [['w', 'k', 1]], []]);
+    const unanswered = calls(
+      ['txn', [['w', 'k', 1]], []],
+      ['txn', [['r', 'k', null]], null, timedOut],
+    );
     const verdicts = [
       checkLinearizable(history, kv, { gaps: {} }),
       checkCausal(history, 'causal', { gaps: {} }),
       checkSessions(history, ['monotonic-reads'], null, { gaps: {} }),
       checkStaleness(history, { staleness: 1, gaps: {} }),
-      checkTransactions(writeOnly, 'serializable', { gaps: {} }),
+      checkTransactions(unanswered, 'serializable', { gaps: {} }),
     ].map(({ verdict }) => verdict);
     expect(verdicts).toEqual(Array(5).fill('unknown'));
+  });
+});
+
+describe('a history of writes only', () => {
+  const puts = calls(['put', 1, 'OK'], ['put', 2, null, timedOut]);
+  const custom = (step: Model['step']): LinearizeOptions => ({
+    model: { name: 'own', operations: ['put', 'lock'], init: 0, step },
+  });
+  const twoLocks = calls(['lock', null, true], ['lock', null, true]);
+
+  it.each<[string, Operation[], LinearizeOptions]>([
+    ['kv', puts, {}],
+    ['sequential', puts, { consistency: 'sequential' }],
+    ['causal', puts, { consistency: 'causal' }],
+    ['session', puts, { consistency: 'session' }],
+    ['queue', calls(['enqueue', 1]), {}],
+    ['transactions', calls(['txn', [['w', 'k', 1]], []]), {}],
+    ['a custom model', puts, custom((_, { value }) => value)],
+  ])('passes with a gap, unless the policy is strict: %s', async (_, history, options) => {
+    const { verdict, gaps, claims } = await checkFile(history, options);
+    expect([verdict, gaps[0]?.id, claims[0]?.evidence]).toEqual(['ok', 'write-only-history', 0]);
+    expect((await checkFile(history, { ...options, gaps: { strict: true } })).verdict).toBe(
+      'unknown',
+    );
+  });
+
+  it.each<[string, Operation[], LinearizeOptions]>([
+    ['a result is not compared', calls(['put', 1, 7]), {}],
+    [
+      'a result is misspelled',
+      calls(['increment', null, null, { reslt: 7 }]),
+      { model: 'counter' },
+    ],
+    ['a query timed out', calls(['add', 1], ['contains', 1, null, timedOut]), { model: 'set' }],
+    ['balances are unknown', calls(['transfer', { from: 1, to: 2, amount: 1 }, true]), {}],
+    ['the model does nothing', twoLocks, custom((state) => state)],
+    ['the model rejects with null', twoLocks, custom((state) => (state === 0 ? 1 : null))],
+  ])('is inconclusive if %s', async (_, history, options) => {
+    const result = await checkFile(history, options);
+    expect([result.verdict, gapsOf(result)[0]]).toEqual(['unknown', nothingCompared]);
+  });
+
+  it.each<[string, Call, string | undefined]>([
+    ['a pending write', ['put', 1, null, timedOut], 'write-only-history'],
+    ['a pending read', ['get', null, null, timedOut], undefined],
+    ['a result that is not compared', ['put', 1, 7], undefined],
+    ['a read', ['get'], undefined],
+  ])('is judged together with another run that has %s', (_, call, id) => {
+    const evidence = new CombinedEvidence();
+    for (const history of [puts, calls(call)]) evidence.add(checkLinearizable(history, kv));
+    expect(evidence.writeOnlyGap()?.id).toBe(id);
   });
 });
 

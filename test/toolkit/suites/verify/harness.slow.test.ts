@@ -173,17 +173,19 @@ describe.skipIf(!hasJava)('a harness', () => {
       ] }),`,
       /history/,
     ],
-    [
-      'its histories have only writes',
-      `run: async () => ({ counts: {}, history: [
-        { process: 'ann', op: 'put', key: 'k', value: 'new', invoke: 0, return: 1, status: 'ok' },
-      ] }),`,
-      /history/,
-    ],
   ])('is inconclusive if %s', async (_, changes, problem) => {
     const { report } = await verify(changes, ['--only', 'whole']);
     expect(report.exitCode).toBe(4);
     expect(report.problems.join('\n')).toMatch(problem);
+  });
+
+  it('passes with a gap if its histories have only writes', async () => {
+    const changes = `run: async () => ({ counts: {}, history: [
+      { process: 'ann', op: 'put', key: 'k', value: 'new', invoke: 0, return: 1, status: 'ok' },
+    ] }), required: [],`;
+    const { report } = await verify(changes, ['--only', 'whole']);
+    expect(report.exitCode).toBe(0);
+    expect(report.gaps).toContainEqual(expect.objectContaining({ id: 'write-only-history' }));
   });
 
   it.each([

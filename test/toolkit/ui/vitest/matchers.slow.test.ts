@@ -217,9 +217,14 @@ describe('toBeLinearizable', () => {
     );
   });
 
+  it('accepts writes alone, but not with a read that was never answered', () => {
+    expect([put]).toBeLinearizable();
+    const unanswered = { ...freshRead, result: null, return: null, status: 'info' };
+    expect(() => expect([put, unanswered]).toBeLinearizable()).toThrow('[unchecked-history]');
+  });
+
   it('never accepts an empty history, and refuses an unknown model', () => {
     expect(() => expect([]).toBeLinearizable()).toThrow('nothing was checked');
-    expect(() => expect([put]).toBeLinearizable()).toThrow('[unchecked-history]');
     expect(() => expect([]).not.toBeLinearizable()).toThrow('nothing was checked');
     expect(() => expect([put]).toBeLinearizable('kw')).toThrow('unknown history model kw');
   });
