@@ -94,14 +94,29 @@ const sourceHashes = {
 
 const isLicence = (fileName) => /^(licen[cs]e|notice|copying)/i.test(fileName);
 
+/** A package without a licence file gets a notice from its manifest. */
+function noticesOf(folder) {
+  const read = (file) => readFileSync(join(folder, file), 'utf8');
+  const files = readdirSync(folder).filter(isLicence);
+  if (files.length > 0) return files.map(read);
+  const { license, author } = JSON.parse(read('package.json'));
+  if (typeof license !== 'string')
+    throw new Error(`${folder} states no licence, so it cannot be inlined. Make it a dependency.`);
+  const credit = author === undefined ? '' : `Author: ${author.name ?? author}\n`;
+  const notice = `${credit}Licence: ${license}, according to the package's manifest.\n`;
+  // This licence requires a copy of its text, which is the same for all who use it.
+  return license === 'Apache-2.0'
+    ? [notice, readFileSync(new URL('../LICENSE', import.meta.url), 'utf8')]
+    : [notice];
+}
+
 /** The licences of the packages that these modules belong to, with each text only once. */
 export function licenceText(moduleIds) {
   const packageOf = /^.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
   const matches = [...moduleIds].map((id) => packageOf.exec(id)).filter(Boolean);
   const namesByText = new Map();
   for (const [folder, name] of [...new Map(matches)].sort()) {
-    for (const file of readdirSync(folder).filter(isLicence)) {
-      const text = readFileSync(join(folder, file), 'utf8');
+    for (const text of noticesOf(folder)) {
       namesByText.set(text, [...(namesByText.get(text) ?? []), name]);
     }
   }
