@@ -32,8 +32,8 @@ export interface HistoryFindings {
 export interface GapOptions {
   /**
    * With a policy, even `{}`, the verdict is `unknown` if the policy refuses a gap, or if no
-   * result was compared although the history has more than writes.
-   * Without one, the verdict only says whether the history is consistent.
+   * result was compared although the history has more than writes. Without one, the verdict
+   * only says whether the history is consistent.
    */
   readonly gaps?: GapPolicy | undefined;
 }

@@ -16,26 +16,15 @@ import {
   linearizeFiles,
   modelNamed,
   set,
-  type HistoryFindings,
   type LinearizeOptions,
   type Model,
   type Operation,
 } from '../../../../conformance/history.ts';
 import { linearize } from '../../../../conformance/checks/linearize/linearize.ts';
-import { CombinedEvidence } from '../../../../conformance/checks/linearize/evidence.ts';
+import { calls, gapsOf, nothingCompared, timedOut, type Call } from './calls.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-evidence-'));
 afterAll(() => rmSync(folder, { recursive: true }));
-
-type Call = readonly [op: string, value?: unknown, result?: unknown, more?: object];
-
-/** One client makes these calls on one key, one after another. */
-function calls(...all: readonly Call[]): Operation[] {
-  return all.map(([op, value = null, result = null, more], at) => {
-    const times = { invoke: 2 * at, return: 2 * at + 1 };
-    return { process: 1, op, key: 'k', value, result, ...times, status: 'ok', ...more };
-  });
-}
 
 function write(name: string, history: readonly object[] | string): string {
   const lines = typeof history === 'string' ? [history] : history.map((o) => JSON.stringify(o));
@@ -45,12 +34,6 @@ function write(name: string, history: readonly object[] | string): string {
 
 const checkFile = (history: readonly object[] | string, options: LinearizeOptions = {}) =>
   linearizeFiles([write('h', history)], options);
-
-const gapsOf = ({ gaps }: HistoryFindings): string[] =>
-  gaps.map(({ id, name }) => (name === undefined ? id : `${id}:${name}`));
-
-const timedOut = { status: 'info', return: null };
-const nothingCompared = 'unchecked-history:linearizable';
 
 describe('the claims of a history', () => {
   it('are its consistency and each kind of operation', async () => {
@@ -93,57 +76,6 @@ describe('the claims of a history', () => {
       checkTransactions(unanswered, 'serializable', { gaps: {} }),
     ].map(({ verdict }) => verdict);
     expect(verdicts).toEqual(Array(5).fill('unknown'));
-  });
-});
-
-describe('a history of writes only', () => {
-  const puts = calls(['put', 1, 'OK'], ['put', 2, null, timedOut]);
-  const custom = (step: Model['step']): LinearizeOptions => ({
-    model: { name: 'own', operations: ['put', 'lock'], init: 0, step },
-  });
-  const twoLocks = calls(['lock', null, true], ['lock', null, true]);
-
-  it.each<[string, Operation[], LinearizeOptions]>([
-    ['kv', puts, {}],
-    ['sequential', puts, { consistency: 'sequential' }],
-    ['causal', puts, { consistency: 'causal' }],
-    ['session', puts, { consistency: 'session' }],
-    ['queue', calls(['enqueue', 1]), {}],
-    ['transactions', calls(['txn', [['w', 'k', 1]], []]), {}],
-    ['a custom model', puts, custom((_, { value }) => value)],
-  ])('passes with a gap, unless the policy is strict: %s', async (_, history, options) => {
-    const { verdict, gaps, claims } = await checkFile(history, options);
-    expect([verdict, gaps[0]?.id, claims[0]?.evidence]).toEqual(['ok', 'write-only-history', 0]);
-    expect((await checkFile(history, { ...options, gaps: { strict: true } })).verdict).toBe(
-      'unknown',
-    );
-  });
-
-  it.each<[string, Operation[], LinearizeOptions]>([
-    ['a result is not compared', calls(['put', 1, 7]), {}],
-    [
-      'a result is misspelled',
-      calls(['increment', null, null, { reslt: 7 }]),
-      { model: 'counter' },
-    ],
-    ['a query timed out', calls(['add', 1], ['contains', 1, null, timedOut]), { model: 'set' }],
-    ['balances are unknown', calls(['transfer', { from: 1, to: 2, amount: 1 }, true]), {}],
-    ['the model does nothing', twoLocks, custom((state) => state)],
-    ['the model rejects with null', twoLocks, custom((state) => (state === 0 ? 1 : null))],
-  ])('is inconclusive if %s', async (_, history, options) => {
-    const result = await checkFile(history, options);
-    expect([result.verdict, gapsOf(result)[0]]).toEqual(['unknown', nothingCompared]);
-  });
-
-  it.each<[string, Call, string | undefined]>([
-    ['a pending write', ['put', 1, null, timedOut], 'write-only-history'],
-    ['a pending read', ['get', null, null, timedOut], undefined],
-    ['a result that is not compared', ['put', 1, 7], undefined],
-    ['a read', ['get'], undefined],
-  ])('is judged together with another run that has %s', (_, call, id) => {
-    const evidence = new CombinedEvidence();
-    for (const history of [puts, calls(call)]) evidence.add(checkLinearizable(history, kv));
-    expect(evidence.writeOnlyGap()?.id).toBe(id);
   });
 });
 
