@@ -22,6 +22,9 @@ import { toModelOperation } from './bigInts.ts';
 /** A `Map` holds at most 2^24 entries. */
 const entriesMax = 2 ** 24 - 1024;
 
+/** A partition of this size is searched quickly without presuming that any operation is read-only. */
+const shortPartitionMax = 10;
+
 class StepMachine implements Machine {
   readonly initial = 0;
   readonly effect: Int32Array;
@@ -77,6 +80,7 @@ class StepMachine implements Machine {
       const representative = this.#representatives[effect];
       return representative !== undefined && this.#model.pure?.(representative) === true ? 1 : 0;
     });
+    if (this.#refutePurity !== undefined && rows.length <= shortPartitionMax) this.pure.fill(0);
     if (this.#accessedFields.size > extraFields.length) throw new StaleMachineError();
     this.#effectFieldCount = extraFields.length;
   }

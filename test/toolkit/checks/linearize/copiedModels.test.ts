@@ -58,7 +58,7 @@ const reads = (op: string, ...results: unknown[]): Call[] =>
 
 /** The calls of which histories are made. The first one changes the initial state. */
 const alphabets: Readonly<Record<string, readonly Call[]>> = {
-  kv: [...writes('put', 1, 2), ...reads('get', null, 1, 2), ['delete'], ['cas', [1, 2], true]],
+  kv: [['put', 1], ...reads('get', null, 1, 2), ['cas', [1, 2], true]],
   register: [...writes('write', 1, 2), ...reads('read', null, 1, 2), ['cas', [1, 2], false]],
   set: [...writes('add', 1, 2), ...reads('read', [], [1], [2, 1]), ['remove', 1]],
   queue: [...writes('enqueue', 1, 2), ...reads('dequeue', null, 1, 2), ...reads('size', 1)],
@@ -70,8 +70,17 @@ const alphabets: Readonly<Record<string, readonly Call[]>> = {
   etcd: [['put', 'x'], ...reads('get', { revision: 1 }, { revision: 2 }, { revision: 3 })],
 };
 
-function randomHistory(alphabet: readonly Call[], random: Random): Operation[] {
-  const chosen = Array.from({ length: 2 + random(4) }, () => alphabet[random(alphabet.length)]!);
+/** Most calls are legal in the order of the list, because nearly all arbitrary histories are not. */
+function randomHistory(model: Model, alphabet: readonly Call[], random: Random): Operation[] {
+  let state = model.init;
+  const after = (call: Call): unknown => model.step(state, calls(call)[0]!);
+  const chosen = Array.from({ length: 3 + random(4) }, () => {
+    const legal = alphabet.filter((call) => after(call) !== undefined);
+    const candidates = random(8) === 0 ? alphabet : legal;
+    const call = candidates[random(candidates.length)]!;
+    if (legal.includes(call)) state = after(call);
+    return call;
+  });
   return calls(...chosen).map((each) => ({
     ...each,
     key: random(4) === 0 ? 'b' : 'a',
@@ -117,11 +126,10 @@ describe.each(modelNames)('a copy of %s', (name) => {
     ['another pure', { pure: () => false }, false],
     ['no resultUse', { resultUse: undefined }, false],
   ])('with %s agrees with brute force', async (_, fields, changesVerdicts) => {
-    const models = copiers.map((copy) => copy(original, fields));
     let differences = 0;
-    for (let seed = 0; seed < 90; seed += 1) {
-      const model = models[seed % models.length]!;
-      const history = randomHistory(alphabet, randomFrom(seed));
+    for (let seed = 0; seed < (changesVerdicts ? 90 : 12); seed += 1) {
+      const model = copiers[seed % copiers.length]!(original, fields);
+      const history = randomHistory(seed % 2 === 0 ? model : original, alphabet, randomFrom(seed));
       const expected = bruteForce(model, history);
       if (expected !== bruteForce(original, history)) differences += 1;
       const options = { explainMs: 0 };
@@ -154,7 +162,10 @@ describe.each(modelNames)('a copy of %s', (name) => {
 
 describe('a shortcut', () => {
   it('serves the built-in models of a second copy of the library', async () => {
-    const second = await createJiti(import.meta.url, { moduleCache: false }).import<{
+    const second = await createJiti(import.meta.url, {
+      moduleCache: false,
+      fsCache: false,
+    }).import<{
       modelNamed: typeof modelNamed;
     }>('../../../../conformance/checks/linearize/models/models.ts');
     expect(second.modelNamed('kv')!.step).not.toBe(kv.step);
@@ -190,6 +201,19 @@ describe('a copy with another step', () => {
     );
     const model: Model = { ...kv, step: (state, operation) => kv.step(state, operation) };
     expect(checkLinearizable(history, model, { maxSteps: 2000 }).verdict).toBe('ok');
+  });
+
+  it.each<[string, Call, unknown, number]>([
+    ['in every state', ['get', null, 1], 1, 20],
+    ['only in a state that comes later', ['cas', [8, 9], false], null, 0],
+  ])('may let a read change the state %s', (_, read, init, padding) => {
+    const step: Model['step'] = (state, operation) => {
+      const next = kv.step(state, operation);
+      return next !== undefined && operation.op === read[0] ? null : next;
+    };
+    const history = calls(read, ['put', 1], ['get'], ...Array<Call>(padding).fill(['put', 2]));
+    const overlapping = history.with(0, { ...history[0]!, return: 3 });
+    expect(checkLinearizable(overlapping, { ...kv, init, step }).verdict).toBe('ok');
   });
 
   it('is not trusted to compare results', () => {

@@ -23,6 +23,8 @@ import { historySection } from '../../../../conformance/ui/reporters/html/articl
 import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
 import { isLinearizable } from './oracle.ts';
 import { isLong } from '../../../tier.ts';
+import { compileModel } from '../../../../conformance/checks/linearize/models/compileModel.ts';
+import { compileMachine } from '../../../../conformance/checks/linearize/models/stepMachine.ts';
 
 function timelineDataOf(
   history: Operation[],
@@ -51,6 +53,9 @@ const operationAtTime = (invoke: number, fields: Partial<Operation>): Operation 
 };
 const put = operationAtTime(0, { op: 'put', value: 1 });
 const staleReadHistory = [put, operationAtTime(2, { result: null })];
+
+const compileKv: NonNullable<typeof kv.compile> = (columns, partition) =>
+  compileMachine(columns, partition, compileModel(kv));
 
 describe('timeline data', () => {
   it('has a legal order for every key, which covers all operations exactly if the key is linearizable', () => {
@@ -133,7 +138,11 @@ describe('timeline data', () => {
 
   it.each([
     ['time runs out', { limitMs: 0 }, /time limit/],
-    ['the model rejects the order', { model: { ...kv, step: () => undefined } }, /replayed/],
+    [
+      'the model rejects the order',
+      { model: { ...kv, step: () => undefined, compile: compileKv } },
+      /replayed/,
+    ],
     ['the model throws', { model: { ...kv, describeState: () => expect.fail('oops') } }, /oops/],
   ])('explains a violation without linearization points if %s', (_, options, note) => {
     const { keys, notes, refusals } = timelineDataOf(staleReadHistory, options);
