@@ -76,14 +76,21 @@ export type Declaration = (
  * A declaration is a property of its function, so that replacing the function also removes it. The
  * key is shared by all copies of this module in the process.
  */
-const declarationKey = Symbol.for('bisim.declaration');
+const declarationKey = Symbol.for('bisim.declaration.2');
+
+interface Mark {
+  /** A proxy, or a wrapper that copies properties, has the mark of another function. */
+  readonly owner: object;
+  readonly declaration: Declaration;
+}
 
 export function withDeclaration<F extends object>(f: F, declaration: Declaration): F {
-  return Object.assign(f, { [declarationKey]: declaration });
+  return Object.assign(f, { [declarationKey]: { owner: f, declaration } });
 }
 
 export function declarationOf(f: object | undefined): Declaration | undefined {
-  return (f as { readonly [declarationKey]?: Declaration } | undefined)?.[declarationKey];
+  const mark = (f as { readonly [declarationKey]?: Mark } | undefined)?.[declarationKey];
+  return mark?.owner === f ? mark?.declaration : undefined;
 }
 
 export function namesOf(nodes: Nodes<unknown>): TlaValue[] {

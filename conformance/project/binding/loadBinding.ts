@@ -82,7 +82,9 @@ export async function loadRecordedSpec(
   path: string,
   cacheFolder: string,
 ): Promise<RecordedSpec | undefined> {
-  return Object.values(await loadModule(path, { cacheFolder })).find(isRecordedSpec);
+  const module = await loadModule(path, { cacheFolder });
+  // A module may also export the original of which its default export is a copy.
+  return [module['default'], ...Object.values(module)].find(isRecordedSpec);
 }
 
 /** Loads the module's only binding, which must be pure. */

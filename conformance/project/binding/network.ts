@@ -65,7 +65,9 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Declares the nodes and the network of a state `S`, which must be a plain object. */
 export function defineNetwork<S, N, M>(options: NetworkOptions<S, M>): NetworkActions<S, N, M> {
-  const network = { ...options } as UntypedNetwork;
+  const { nodes, messages, equal, keeps, memoizeSteps } = options;
+  // A spread alone would lose inherited options.
+  const network = { ...options, nodes, messages, equal, keeps, memoizeSteps } as UntypedNetwork;
   const actionOf = (step: ActionDeclaration['step']): BoundAction<S> => {
     const action: BoundAction<S> = (state, args, choice, constants) => {
       const change = step(state, args, choice, constants);

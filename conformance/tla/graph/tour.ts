@@ -97,15 +97,23 @@ class PathTree {
   }
 }
 
-const pathTreeCache = new WeakMap<StateGraph, PathTree>();
+/** If a caller replaces one of these, the graph has other paths. */
+const pathFields = [
+  'initial',
+  'edgeOffset',
+  'edgeTarget',
+  'edgeLabel',
+  'labels',
+  'states',
+] as const;
+const pathTreeCache = new WeakMap<StateGraph, { fields: readonly unknown[]; tree: PathTree }>();
 
 /** Returns the shortest paths from the graph's initial states. The result is cached per graph. */
 export function pathTree(graph: StateGraph): PathTree {
-  let tree = pathTreeCache.get(graph);
-  if (tree === undefined) {
-    tree = new PathTree(graph, graph.initial);
-    pathTreeCache.set(graph, tree);
-  }
+  const cached = pathTreeCache.get(graph);
+  if (cached?.fields.every((value, i) => value === graph[pathFields[i]!])) return cached.tree;
+  const tree = new PathTree(graph, graph.initial);
+  pathTreeCache.set(graph, { fields: pathFields.map((field) => graph[field]), tree });
   return tree;
 }
 

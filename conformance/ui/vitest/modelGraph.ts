@@ -66,7 +66,7 @@ export async function modelGraph({
     from: dirname(from),
     ...(model !== undefined && { cfg: model }),
   });
-  const key = `${checker} ${files.module} ${files.cfg} ${(files.bound ?? []).join(' ')}`;
+  const key = JSON.stringify([checker, files]);
   const result = modelGraphCache.get(key) ?? exploreModel(files, checker);
   modelGraphCache.set(key, result);
   return result;

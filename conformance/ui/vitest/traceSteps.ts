@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { readItf } from '../../tla/graph/traces/itf.ts';
+import { readItf, withoutStaleNames } from '../../tla/graph/traces/itf.ts';
 import { readNdjsonTrace } from '../../tla/graph/traces/ndjsonTrace.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import type { NamedTrace } from '../../tla/graph/traces/traceFile.ts';
@@ -136,7 +136,7 @@ export function traceSteps(input: unknown, system: GraphSystem): readonly Observ
   }
   const { states, variables } = (input ?? {}) as Partial<Trace>;
   if (states !== undefined && variables !== undefined)
-    return observedSteps(input as Trace, parameterNames);
+    return observedSteps(withoutStaleNames(input as Trace), parameterNames);
   throw new ConformanceError('expected a trace: an array of steps, a Trace object, or a file path');
 }
 

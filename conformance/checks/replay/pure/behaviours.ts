@@ -90,6 +90,8 @@ export class BehaviourRunner<S> {
   private readonly reader: StateReader<S>;
   private readonly row: Int32Array;
   private readonly checkpoints = new Map<number, Checkpoint<S>>();
+  /** The paths on which the checkpoints lie. Another graph may use the same node numbers. */
+  private checkpointTree: object | undefined;
 
   /** Every trace must have the same variables and value table as `template`. */
   constructor(
@@ -123,6 +125,8 @@ export class BehaviourRunner<S> {
    */
   runTour(graph: StateGraph, path: Path): BehaviourResult {
     const tree = pathTree(graph);
+    if (tree !== this.checkpointTree) this.checkpoints.clear();
+    this.checkpointTree = tree;
     const shortestPrefix = [path.start];
     for (const edge of path.edges) {
       const target = graph.edgeTarget[edge]!;

@@ -297,7 +297,11 @@ export class StatesReader {
       values,
       length,
       states: Int32Array.from(this.rows),
-      labels: namedSteps.map((step) => labelOf(step, this.options.parameterNames)),
+      labels: namedSteps.map((step) => {
+        const label = labelOf(step, this.options.parameterNames);
+        if (step !== undefined) labelsAsRead.set(step, label);
+        return label;
+      }),
       named: namedSteps,
       ...(isValidLoop ? { loop } : {}),
       facts: metadata,
@@ -336,4 +340,21 @@ function decodeApalacheLoop(
 ): number | undefined {
   const first = states.findIndex((state) => state[inLoopVariable] === true);
   return first > 0 && areStatesEqual(first - 1, states.length - 1) ? first : undefined;
+}
+
+const labelsAsRead = new WeakMap<NamedStep, Trace['labels'][number]>();
+
+/**
+ * A trace from a file has each step twice. In a copy with other `labels`, `named` still describes the
+ * original, so those of its entries are removed.
+ */
+export function withoutStaleNames(trace: Trace | NamedTrace): Trace | NamedTrace {
+  if (!('named' in trace)) return trace;
+  const { variables, values, length, states, labels, facts } = trace;
+  const named = trace.named.map((step, i) => {
+    if (step === undefined || !labelsAsRead.has(step)) return step;
+    const [original, label] = [labelsAsRead.get(step), labels[i]];
+    return original?.action === label?.action && original?.args === label?.args ? step : undefined;
+  });
+  return { ...trace, variables, values, length, states, labels, facts, named };
 }

@@ -1,5 +1,5 @@
 // Tests the matchers of bisim/vitest: what they accept, and their failure messages.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -72,6 +72,33 @@ describe.skipIf(!hasJava)('toConform', () => {
     const message = await failureMessageOf(expect(flipping).toConform({ model: cfg }));
     expect(await failureMessageOf(expect(flipping).not.toConform({ model: cfg }))).toBe(message);
     expect(message).toMatch(/OffInv[^]*Flip/);
+  });
+
+  it('explores the model again for a copy of a binding with other libraries', async () => {
+    const spec = await writeModule(
+      'Ring',
+      "EXTENDS Naturals, RingSize\nVARIABLE n\nInit == n = 0\nTick == n' = (n + 1) % Size\nNext == Tick",
+    );
+    writeFileSync(spec.replace(/tla$/, 'cfg'), 'INIT Init\nNEXT Next\n');
+    const librariesFor = (size: number): string[] => {
+      const folder = join(dirname(spec), `size${size}`);
+      mkdirSync(folder);
+      writeFileSync(
+        join(folder, 'RingSize.tla'),
+        `---- MODULE RingSize ----\nSize == ${size}\n====\n`,
+      );
+      return [folder];
+    };
+    const ring = defineBinding<number>({
+      name: 'ring',
+      spec,
+      libraries: librariesFor(2),
+      init: () => 0,
+      view: (n) => ({ n }),
+      actions: { Tick: (n) => (n + 1) % 2 },
+    });
+    await expect(ring).toConform();
+    await expect({ ...ring, libraries: librariesFor(3) }).not.toConform();
   });
 
   it('finds a step that the code refuses in tours mode', async () => {
