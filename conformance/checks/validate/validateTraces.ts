@@ -24,7 +24,7 @@ import type { JarOptions } from '../../tla/tlc/jar.ts';
 import type { ExitCode } from '../../base/verdict/exitCodes.ts';
 import { gap, mergeFindings, type Claim, type Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
-import { confirmRejections } from './assumedOrder.ts';
+import { judgeWithSecondAttempts } from './secondAttempts.ts';
 import type { TlcLimits } from './batch.ts';
 import { countKnownBad, TlcValidator } from './tlcValidator.ts';
 import { decodeRun } from './decodeRun.ts';
@@ -372,14 +372,16 @@ async function runValidators(
   recorded: readonly MergedTrace[],
   options: ValidateOptions,
 ): Promise<ValidationFindings> {
-  const plannedTraces = plan.plan(recorded);
   const endMs = performance.now() + (options.timeoutMs ?? timeoutMsDefault);
-  const { engine, tlc, ...judged } = await judgeTraces(target, plan, plannedTraces, options);
-  const results = await confirmRejections(plannedTraces, judged.results, async (doubtful) => {
-    const timeoutMs = Math.max(1, endMs - performance.now());
-    const settings = { ...options, timeoutMs, explain: false, keepRuns: false };
-    return (await judgeTraces(target, plan, doubtful, settings)).results;
+  const attempts: Awaited<ReturnType<typeof judgeTraces>>[] = [];
+  const results = await judgeWithSecondAttempts(plan, recorded, async (reading, planned) => {
+    const timeoutMs = Math.max(1, Math.round(endMs - performance.now()));
+    const settings =
+      attempts.length === 0 ? options : { ...options, timeoutMs, explain: false, keepRuns: false };
+    attempts.push(await judgeTraces(target, reading, planned, settings));
+    return attempts.at(-1)!.results;
   });
+  const tlcRuns = attempts.flatMap(({ tlc }) => tlc.runs);
   const specErrors = results.flatMap(({ specError }) => specError ?? []);
   // If another trace was rejected, report that rejection instead of throwing.
   if (specErrors.length > 0 && !results.some(({ rejection }) => rejection))
@@ -390,11 +392,13 @@ async function runValidators(
     ...(options.keepRuns &&
       each.rejection && { run: rejectedRun(each.trace.trace.constants, each) }),
   }));
-  const { rejected, total } = countKnownBad(tlc.runs);
-  const knownBad = {
-    rejected: rejected + engine.knownBad.rejected,
-    total: total + engine.knownBad.total,
-  };
+  const knownBad = attempts.reduce(
+    ({ rejected, total }, { engine }) => ({
+      rejected: rejected + engine.knownBad.rejected,
+      total: total + engine.knownBad.total,
+    }),
+    countKnownBad(tlcRuns),
+  );
   const counter = new CoverageCounter(plan);
   const matchedSteps = listMatches(results, counter);
   const gaps = remarksByTrace.flatMap((each) => each.gaps);
@@ -407,8 +411,8 @@ async function runValidators(
     matchedSteps,
     knownBad,
     cached: false,
-    seconds: tlc.runs.reduce((sum, { reached: progress }) => sum + progress.seconds, 0),
-    tlc: tlc.runs.find(({ reached: progress }) => progress.version !== '')?.reached.version ?? '',
+    seconds: tlcRuns.reduce((sum, { reached: progress }) => sum + progress.seconds, 0),
+    tlc: tlcRuns.find(({ reached: progress }) => progress.version !== '')?.reached.version ?? '',
   };
 }
 

@@ -5,7 +5,7 @@
  * Times overlap for one of two reasons. A sequential process may add a margin for clock skew, as in
  * `begin = t - 5, end = t + 5`. Or a process may run several calls at once, and record how long
  * each really took. Unless the user says which, equal durations are taken as a margin. That
- * is only a guess, so it never rejects a run (see checks/validate/assumedOrder.ts).
+ * is only a guess, so it never rejects a run (see checks/validate/secondAttempts.ts).
  */
 import { UsageError } from '../../base/errors/usageError.ts';
 import { canonicalText } from '../../tla/value/table.ts';
@@ -22,7 +22,7 @@ const assumptions = {
   declaredSequential: 'keep the order of their lines, as declared',
   concurrent: 'count as concurrent; if each process is sequential, pass --sequential',
   margin:
-    'keep the order of their lines, because equal durations suggest a margin for clock skew; if they are concurrent calls, pass --no-sequential',
+    'keep the order of their lines if that matches, because equal durations suggest a margin for clock skew; if they are concurrent calls, pass --no-sequential',
 };
 
 /** `events` are those of one file. `isSequential` is the user's claim about its processes. */

@@ -154,17 +154,50 @@ describe.skipIf(!hasJava)('an accepted run', () => {
   });
 
   it.each([
-    [undefined, 4],
+    [undefined, 0],
     [true, 1],
     [false, 0],
-  ])('needs a declaration to reorder lines of equal duration: %s', async (sequential, exitCode) => {
-    const paths = run({ ...release, begin: 5, end: 15 }, { ...take, begin: 7, end: 17 });
-    const outcome = await validate(paths, sequential === undefined ? {} : { sequential });
-    expect(outcome.exitCode).toBe(exitCode);
-    expect(/run:2: .*--sequential.*--no-sequential/.test(outcome.problems.join())).toBe(
-      exitCode === 4,
-    );
-  });
+  ])(
+    'keeps lines of equal duration in order only if that is declared: %s',
+    async (sequential, exitCode) => {
+      const paths = run({ ...release, begin: 5, end: 15 }, { ...take, begin: 7, end: 17 });
+      const outcome = await validate(paths, sequential === undefined ? {} : { sequential });
+      expect(outcome.exitCode).toBe(exitCode);
+      expect(openGaps(outcome).includes('reordered-process')).toBe(sequential === undefined);
+    },
+  );
+
+  it.each([
+    [50, 0],
+    [61, 4],
+  ])(
+    'is not lost among endless silent steps, nor rejected for a bound on them: %d',
+    async (k, exitCode) => {
+      const spec = recordings.path('Late.tla');
+      writeFileSync(
+        spec,
+        `---- MODULE Late ----
+EXTENDS Naturals
+VARIABLES key, n, t
+Init == key \\in 1..60 /\\ n = 0 /\\ t = 0
+Step == n' = n + 1 /\\ UNCHANGED <<key, t>>
+Tick == n = 100 /\\ t' = t + 1 /\\ UNCHANGED <<key, n>>
+Open(k) == key = k /\\ n' = 0 /\\ UNCHANGED <<key, t>>
+Next == Step \\/ Tick \\/ \\E k \\in 1..61 : Open(k)
+====
+`,
+      );
+      writeFileSync(recordings.path('Late.cfg'), 'INIT Init NEXT Next');
+      const paths = run(...Array.from({ length: 100 }, () => ({ action: 'Step' })), {
+        action: 'Open',
+        args: { k },
+      });
+      const target = { files: await specFiles({ spec, from }), silent: ['Tick'] };
+      expect(
+        (await validateTraces(target, paths, { from, cache, stepsMax: 15_000 })).exitCode,
+      ).toBe(exitCode);
+    },
+  );
 
   it.each([
     [2, []],

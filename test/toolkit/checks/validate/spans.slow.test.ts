@@ -106,15 +106,18 @@ describe.skipIf(!hasJava)('events with times', () => {
   const specForTlc = spec.replace('Naturals', 'Naturals, TLC\nASSUME TLCSet(999, 0)');
 
   it.each([
-    ['engine', 1, 'unknown', spec],
+    ['engine', 1, 'accepted', spec],
     ['engine', 0, 'rejected', spec],
-    ['tlc', 1, 'unknown', specForTlc],
+    ['tlc', 1, 'accepted', specForTlc],
   ] as const)(
     'of equal duration are rejected only if no order matches (%s, %i)',
     async (judgedBy, left, verdict, text) => {
       const lines = [buy('ann', 0, [5, 15]), buy('ann', left, [7, 17])];
-      const { traces } = await validateFiles([writeRecording('skewed', lines)], [], text);
-      expect(traces).toMatchObject([{ verdict, matched: 0, judgedBy }]);
+      const { traces, gaps } = await validateFiles([writeRecording('skewed', lines)], [], text);
+      expect(traces).toMatchObject([
+        { verdict, matched: verdict === 'accepted' ? 2 : 0, judgedBy },
+      ]);
+      expect(gaps.some(({ id }) => id === 'reordered-process')).toBe(verdict === 'accepted');
     },
   );
 
