@@ -22,5 +22,8 @@ export async function checkCluster<Node, Message>(
 ): Promise<FuzzReport> {
   const from = resolve(dirname(testFile()), options.from ?? '.');
   const search = fuzzCluster(clusterSourceOf(cluster), { ...options, from });
-  return assertOk(await requireAwait('checkCluster', search));
+  return requireAwait(
+    'checkCluster',
+    search.then((report) => assertOk(report)),
+  );
 }

@@ -212,10 +212,20 @@ function asBinding(value: unknown, matcher: string): BindingUnderTest {
 export function registerMatchers(): void {
   expect.extend({
     toConform(...args: Parameters<typeof toConform>) {
-      return requireAwait('toConform', toConform.apply(this, args), this.task);
+      return requireAwait(
+        'toConform',
+        toConform.apply(this, args),
+        ({ pass }) => pass !== Boolean(this.isNot),
+        this.task,
+      );
     },
     toBeBehaviorOf(...args: Parameters<typeof toBeBehaviorOf>) {
-      return requireAwait('toBeBehaviorOf', toBeBehaviorOf.apply(this, args), this.task);
+      return requireAwait(
+        'toBeBehaviorOf',
+        toBeBehaviorOf.apply(this, args),
+        ({ pass }) => pass !== Boolean(this.isNot),
+        this.task,
+      );
     },
     toBeLinearizable,
     toBeStepOf,

@@ -1,14 +1,20 @@
-/** Fails a test that ends before one of its checks. Otherwise, a missing `await` would pass anything. */
+/** Makes a test wait for its checks. Otherwise, a missing `await` would pass anything. */
 import { onTestFinished, type TestContext } from 'vitest';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 
 /** Returns false if the check cannot be scheduled. */
-export function afterTestPasses(check: () => void | Promise<void>, task?: Task): boolean {
+export function afterTestPasses(
+  check: () => void | Promise<void>,
+  task?: Task,
+  timeoutMs?: number,
+): boolean {
   // Vitest cannot tell which of several concurrent tests is the caller.
   if (task?.concurrent === true) return false;
   try {
-    (task?.context.onTestFinished ?? onTestFinished)(({ task: { concurrent, result } }) =>
-      concurrent !== true && result?.state === 'pass' ? check() : undefined,
+    (task?.context.onTestFinished ?? onTestFinished)(
+      ({ task: { concurrent, result } }) =>
+        concurrent !== true && result?.state === 'pass' ? check() : undefined,
+      timeoutMs,
     );
     return true;
   } catch {
@@ -19,10 +25,19 @@ export function afterTestPasses(check: () => void | Promise<void>, task?: Task):
 
 type Task = TestContext['task'];
 
-export function requireAwait<T>(name: string, check: Promise<T>, task?: Task): Promise<T> {
+/** If the test ends first, nobody looks at the result, so the test fails unless that `passes`. */
+export function requireAwait<T>(
+  name: string,
+  check: Promise<T>,
+  passes: (result: T) => boolean = () => true,
+  task?: Task,
+): Promise<T> {
   let isSettled = false;
-  afterTestPasses(() => {
-    if (!isSettled) throw new ConformanceError(`the test ended before ${name} completed: await it`);
-  }, task);
+  const finish = async (): Promise<void> => {
+    if (!isSettled && !passes(await check))
+      throw new ConformanceError(`${name} failed after the test had ended: await it`);
+  };
+  // The checks have time limits of their own.
+  afterTestPasses(finish, task, Infinity);
   return check.finally(() => (isSettled = true));
 }

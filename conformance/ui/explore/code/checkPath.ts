@@ -16,7 +16,11 @@ export function checkPath(
   steps: readonly GivenStep[],
   options: Omit<ReplayTraceOptions, 'seed'> = {},
 ): Promise<PathVerdict> {
-  return requireAwait('checkPath', followPath(spec, steps, options));
+  return requireAwait(
+    'checkPath',
+    followPath(spec, steps, options),
+    ({ allowed, violations }) => allowed === steps.length && violations.length === 0,
+  );
 }
 
 async function followPath(

@@ -208,8 +208,14 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
     onTestFinished(() => expect(stepsWithCustomField).toBeBehaviorOf(twoPhaseBinding, { model }));
   });
 
-  it.fails('fails a test that does not await it', () => {
+  it('completes in a test that does not await it', () => {
     void expect(steps).toBeBehaviorOf(twoPhaseBinding, { model });
+  });
+
+  it.fails('fails a test that does not await its failure', () => {
+    void expect(steps)
+      .not.toBeBehaviorOf(twoPhaseBinding, { model })
+      .catch(() => undefined);
   });
 
   it('never accepts a trace without steps', async () => {
