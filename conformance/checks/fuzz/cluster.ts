@@ -66,7 +66,10 @@ export interface Cluster<Node, Message = unknown> {
    * library does not end a joint configuration by itself, the change `leaveJoint` must.
    */
   readonly changes?: Readonly<Record<string, Handler<Node, [target: string, other: string]>>>;
-  /** The number of nodes that may be down while the others serve. Default: any minority. */
+  /**
+   * Promises that the other nodes serve while so many are down. By default any minority is tried,
+   * and a failure is a violation only under the rules `raft` and `log`.
+   */
   readonly tolerates?: number;
   /** Whether a node may stay behind, or a call unanswered, until the next election. Default: false. */
   readonly needsElections?: boolean;

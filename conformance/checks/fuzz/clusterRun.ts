@@ -8,6 +8,7 @@ import { printable } from '../../base/text/printable.ts';
 import type { ConstantFields } from './constantFields.ts';
 import { claimsToLead, compareTerms } from './membership.ts';
 import type { ClusterEvent, Envelope, EventChoice, Link, Network } from './network.ts';
+import type { ProgressPromise } from './promises.ts';
 import { adapterErrorOf, NodeError, replyProblem } from './protocol.ts';
 import type { NodeRequest, Nodes, Reply, ResetRequest } from './protocol.ts';
 import type { EventKind, Rules, RuleViolation, View } from './rules.ts';
@@ -29,6 +30,8 @@ export interface RunSetup {
   readonly network: Network;
   readonly rules: Rules | undefined;
   readonly waivers: ReadonlySet<string>;
+  /** The undeclared promises that earlier runs did not keep, and for which this one need not wait. */
+  readonly unkeptPromises?: ReadonlySet<ProgressPromise>;
   readonly constantFields?: ConstantFields;
   /** Whether every run asks for the texts of messages, because a repeat could not supply them. */
   readonly describesMessages?: boolean;
@@ -80,6 +83,10 @@ export class ClusterRun {
   isOutageJudged = false;
   /** Why the nodes did not have to make progress, if they made none. */
   progressExcuse: string | undefined;
+  /** The undeclared promises that the nodes did not keep, each with what they did instead. */
+  readonly unkeptPromises = new Map<ProgressPromise, string>();
+  /** The number of events that were spent waiting for those. */
+  wastedEvents = 0;
   /** The nodes that had to converge, once they have. */
   finalMembers: readonly string[] = [];
   /** The view of a member, once the members have converged. */
@@ -175,6 +182,10 @@ export class ClusterRun {
     this.replies.pop();
     if ('node' in event) this.skipped.get(event.node)!.add(choice);
     return false;
+  }
+
+  expects(promise: ProgressPromise): boolean {
+    return !this.unkeptPromises.has(promise) && this.setup.unkeptPromises?.has(promise) !== true;
   }
 
   report(finding: Finding): void {

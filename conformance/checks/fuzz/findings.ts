@@ -8,6 +8,7 @@ import { gap, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, ClaimKind, Findings, Gap } from '../../base/verdict/findings.ts';
 import type { RunSetup } from './clusterRun.ts';
 import { hasFailover, promisesToSurvive } from './outages.ts';
+import { undeclaredGap } from './promises.ts';
 import { convergingFields } from './service.ts';
 import type { Description } from './protocol.ts';
 import type { Rules, View } from './rules.ts';
@@ -307,6 +308,10 @@ class Accounting {
       const next = `Set \`tolerates\` to ${minority}, because an outage always leaves a majority.`;
       gaps.push(gap('no-outage', text, { name: 'tolerates', next }));
     }
+    if (this.result.failure === undefined)
+      for (const [promise, summary] of totals.unkeptPromises)
+        gaps.push(undeclaredGap(promise, summary));
+    if (totals.unkeptPromises.has('outage')) return;
     if (totals.outages > 0 || !this.isComplete || nodes.length < 3 || tolerates === 0) return;
     const name = 'service with a minority down';
     if (this.isWaived('progress')) this.notChecked.push({ name, reason: 'progress is waived' });
@@ -362,7 +367,9 @@ class Accounting {
       this.gaps.push(gap('run-cut-short', text, { name, accepted: `it is waived, so ${text}` }));
       if (!this.isComplete || 2 * runs <= allRuns) continue;
       const share = `${formatInteger(runs)} of ${formatInteger(allRuns)} runs`;
-      this.gaps.push(gap('mostly-waived', `the waiver of ${name} ended ${share}`, { name }));
+      // A waiver of progress ends a run only after the rules have judged all of its faults.
+      const id = name !== 'progress' && runs === allRuns ? 'mostly-waived' : 'often-waived';
+      this.gaps.push(gap(id, `the waiver of ${name} ended ${share}`, { name }));
     }
   }
 

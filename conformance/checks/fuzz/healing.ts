@@ -11,7 +11,9 @@
  * need a round per entry to repair a follower's log, with no change in any view, and starts again
  * after each election. The wait before a timeout therefore grows in proportion to the time spent.
  *
- * Invariant: the healing depends only on the run's seed and schedule, so neither needs to store it.
+ * A phase that fails is repeated without the undeclared promise that may be to blame (`promises.ts`).
+ *
+ * Invariant: the healing depends only on the run's setup, seed and schedule, so it need not be stored.
  */
 import { crc32 } from 'node:zlib';
 import { Random } from '../../base/runtime/random.ts';
@@ -19,6 +21,7 @@ import type { ClientOperation, ClusterRun } from './clusterRun.ts';
 import { configurationOf } from './membership.ts';
 import type { ClusterEvent, EventChoice } from './network.ts';
 import { isTolerable } from './outages.ts';
+import { isDeclared, type ProgressPromise } from './promises.ts';
 import type { Description } from './protocol.ts';
 import { choicesOf, convergingFields, Service, takeInTurn } from './service.ts';
 import { Suspicion } from './suspicion.ts';
@@ -62,6 +65,10 @@ interface Phase {
   timedOutAt: number;
   /** The rounds that went to elections. */
   leaderlessRounds: number;
+  /** Whether a node was kept from timing out, because it had a leader. */
+  hasWithheldTimeout: boolean;
+  /** What the nodes had not done when the wait for them ended. */
+  failure?: string | undefined;
 }
 
 class Healing {
@@ -75,6 +82,8 @@ class Healing {
   /** The more timeouts there are, the more slowly the wait grows, so that each has several turns. */
   private readonly roundsPerWait: number;
   private round = 0;
+  /** Whether nodes have returned from an outage, and are yet to catch up. */
+  private isCatchingUp = false;
 
   constructor(
     private readonly run: ClusterRun,
@@ -98,6 +107,7 @@ class Healing {
     if (down.length > 0) await this.endureOutage(down);
     const cause = down.length > 0 ? `${down.join(', ')} came back` : 'the network healed';
     if (!(await this.settle(`after ${cause}, the nodes`))) return undefined;
+    this.isCatchingUp = false;
     if (this.canChangeMembers && random.below(2) === 0) {
       service.demandChange(random);
       if (!(await this.settle('after a further proposal, the healed nodes'))) return undefined;
@@ -135,6 +145,7 @@ class Healing {
       isServing = await this.settle(subject);
     }
     run.isOutageJudged = isServing;
+    this.isCatchingUp = true;
     const { loss } = this.description.network;
     await run.takeIfPossible(network.recovery(loss && random.below(4) > 0));
     for (const node of this.description.restarts && random.below(3) === 0 ? down : [])
@@ -150,8 +161,8 @@ class Healing {
 
   /** Returns whether the nodes did all that was asked. If they had to and did not, the run fails. */
   private async settle(subject: string): Promise<boolean> {
-    const { run, service, suspicion, round: startedAt } = this;
-    const { down } = run.setup.network;
+    const { run, service, round: startedAt } = this;
+    const eventsBefore = run.decisions.length;
     // A leader that backs off exponentially waits about as long again as its follower was away.
     const roundsMax = this.roundsPerWait * (calmRoundsMin + run.history.length) + 2 * startedAt;
     const phase: Phase = {
@@ -163,7 +174,42 @@ class Healing {
       changedAt: startedAt,
       timedOutAt: startedAt,
       leaderlessRounds: 0,
+      hasWithheldTimeout: false,
     };
+    const isServing = await this.runRounds(phase);
+    if (phase.failure === undefined) return isServing;
+    const promise = this.undeclaredPromiseOf(phase);
+    if (promise === undefined) return this.fail(phase.failure);
+    run.unkeptPromises.set(promise, phase.failure);
+    run.wastedEvents += run.decisions.length - eventsBefore;
+    if (promise === 'outage') {
+      service.demandWrite();
+      if (run.setup.network.down.length > 0) return false;
+    }
+    return this.settle(subject);
+  }
+
+  /** A promise that the failed phase relied on, although the cluster has not made it. */
+  private undeclaredPromiseOf({ hasWithheldTimeout }: Phase): ProgressPromise | undefined {
+    const { run } = this;
+    const { network, waivers } = run.setup;
+    if (waivers.has('progress')) return undefined;
+    const { awaitedPromise } = this.service;
+    const isDueToOutage = network.down.length > 0 && awaitedPromise !== 'answers';
+    const suspects: (ProgressPromise | undefined)[] = [
+      isDueToOutage ? 'outage' : awaitedPromise,
+      this.isCatchingUp ? 'outage' : undefined,
+      hasWithheldTimeout ? 'repair' : undefined,
+    ];
+    return suspects.find(
+      (each) => each && !run.unkeptPromises.has(each) && !isDeclared(each, run.setup),
+    );
+  }
+
+  private async runRounds(phase: Phase): Promise<boolean> {
+    const { run, service, suspicion } = this;
+    const { down } = run.setup.network;
+    const { startedAt } = phase;
     while (!run.isOver && this.hasTime(phase)) {
       this.round += 1;
       await this.deliverAll();
@@ -177,6 +223,7 @@ class Healing {
       for (const choice of this.timers) await run.takeIfPossible(choice);
       if (run.hasShownLeader && suspicion.leader === undefined) phase.leaderlessRounds += 1;
       if (this.isStalled(phase)) await this.timeOut(phase);
+      if (phase.failure !== undefined) return false;
       // A state that may be excused is not worth the whole wait.
       if (this.round - startedAt === 2 * calmRoundsMin && suspicion.excuse !== undefined) break;
     }
@@ -219,7 +266,9 @@ class Healing {
 
   private async timeOut(phase: Phase): Promise<void> {
     const { run, round, service, suspicion, timeouts } = this;
-    const leader = this.description.needsElections ? undefined : suspicion.leader;
+    const needsElections = this.description.needsElections || !run.expects('repair');
+    const leader = needsElections ? undefined : suspicion.leader;
+    phase.hasWithheldTimeout ||= leader !== undefined && timeouts.length > 0;
     const since = round - silentRounds - this.waitOf(phase);
     const suspects =
       leader === undefined
@@ -242,13 +291,12 @@ class Healing {
     const summary = this.summaryOf(phase);
     const fired = await takeInTurn(run, timeouts, (event) => this.mayBeRetry(event));
     // It was an election after all, and must not get the credit for what follows.
-    if (fired !== undefined && !this.mayBeRetry(fired.event) && summary !== undefined)
-      this.fail(summary);
+    if (fired !== undefined && !this.mayBeRetry(fired.event)) phase.failure = summary;
   }
 
   private giveUp(phase: Phase): false {
     const { excuse } = this.suspicion;
-    if (excuse === undefined) this.fail(this.summaryOf(phase)!);
+    if (excuse === undefined) phase.failure = this.summaryOf(phase);
     else this.run.progressExcuse = excuse;
     return false;
   }
@@ -262,21 +310,24 @@ class Healing {
     return `${subject} still ${problem} after ${rounds}${this.run.hasShownLeader ? `; ${reign}` : ''}`;
   }
 
-  private fail(summary: string): void {
+  private fail(summary: string): false {
     const { run } = this;
     run.isProgressJudged = true;
     run.report({ kind: 'progress', name: 'progress', summary, details: this.advice });
+    return false;
   }
 
   /** How the adapter of a correct cluster can cause the failure. */
   private get advice(): string | undefined {
     if (this.service.awaitsOnlyOpenCalls)
       return 'A call of the library never returned. Count in `openCalls` only the calls that must.';
-    if (this.service.awaitsOnlySilentReaders)
+    if (this.service.awaitedPromise === 'answers')
       return 'If such a node is not meant to serve reads, its handler must return false or call `reply.fail`.';
     if (this.run.setup.network.down.length > 0)
       return 'If the cluster does not promise to survive this, set `tolerates` to the number of nodes that may be down. If some nodes do not vote, show `voters` in the views.';
-    return this.suspicion.leader !== undefined && !this.description.needsElections
+    return this.suspicion.leader !== undefined &&
+      !this.description.needsElections &&
+      this.run.expects('repair')
       ? 'This is usually a real bug: the leader stays, because no election starts at a node that hears it. Set `needsElections` only if the cluster is designed to wait for one.'
       : undefined;
   }

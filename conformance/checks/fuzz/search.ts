@@ -11,6 +11,7 @@ import { Pauses, Stalls } from './delays.ts';
 import { abstractState, Guidance } from './guidance.ts';
 import { chooseAwkwardOutage, chooseOutage, promisesToSurvive } from './outages.ts';
 import { Probes } from './probes.ts';
+import type { ProgressPromise } from './promises.ts';
 import { Proposals } from './proposals.ts';
 import { Reigns } from './reigns.ts';
 import { differenceBetween, finishRun, replaySchedule } from './runSchedule.ts';
@@ -39,6 +40,8 @@ export interface Totals {
   readonly members: Set<string>;
   /** For each excuse, the number of runs that made no progress. */
   readonly excusedRuns: Map<string, number>;
+  /** See `ClusterRun.unkeptPromises`. */
+  readonly unkeptPromises: Map<ProgressPromise, string>;
   /** The client histories that were checked, and those that were too hard to check. */
   histories: number;
   undecidedHistories: number;
@@ -85,6 +88,10 @@ function increment(counts: Map<string, number>, key: string): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
 }
 
+/** An empty run must also use up the budget. The wait for an undeclared promise could use all of it. */
+const costOf = ({ decisions, wastedEvents }: ClusterRun): number =>
+  Math.max(1, decisions.length - wastedEvents);
+
 function interjectionsOf(run: ClusterRun, random: Random, hasCrashes = false): Interjection[] {
   const { changes, restarts } = run.setup.nodes.description;
   const showsDisk = restarts && [...run.views.values()].some((view) => 'durable' in view);
@@ -104,6 +111,7 @@ export class Search {
   nondeterminism: string | undefined;
   /** The events of saved schedules that were left out. */
   inapplicableEvents = 0;
+  private spentEvents = 0;
   private readonly probes: Probes;
   private readonly random: Random;
   /** Runs with long delays use neither `random` nor the guidance, so tuning them changes no other run. */
@@ -140,6 +148,7 @@ export class Search {
       outages: 0,
       members: new Set(),
       excusedRuns: new Map(),
+      unkeptPromises: new Map(),
       histories: 0,
       undecidedHistories: 0,
       observations: 0,
@@ -165,8 +174,10 @@ export class Search {
     const deadline = performance.now() + budgetMs;
     const eventsMax = steps / (shard?.count ?? 1);
     let suspect: ClusterRun | undefined;
-    while (totals.events < eventsMax && performance.now() < deadline && !signal.aborted) {
+    while (this.spentEvents < eventsMax && performance.now() < deadline && !signal.aborted) {
       let run = await this.nextRun();
+      if (run.unkeptPromises.size > 0)
+        this.setup = { ...this.setup, unkeptPromises: new Set(totals.unkeptPromises.keys()) };
       // Repeating the 1st, 4th, 16th… run costs little, and finds state that leaks between runs.
       if (Math.log2(totals.runs) % 2 === 0 && run.finding === undefined)
         run = (await this.repeat(run)) ?? run;
@@ -229,8 +240,8 @@ export class Search {
   private nextRun(): Promise<ClusterRun> {
     const { nodes, timeouts, restarts } = this.setup.nodes.description;
     const canAim = nodes.length > 3 && timeouts.length > 0 && this.hasShownLeader;
-    if (canAim && this.aimedEvents < aimedShare * this.totals.events) return this.aimedRun();
-    const events = this.totals.events - this.aimedEvents;
+    if (canAim && this.aimedEvents < aimedShare * this.spentEvents) return this.aimedRun();
+    const events = this.spentEvents - this.aimedEvents;
     if (this.delayedEvents < delayedShare * events) return this.delayedRun();
     return restarts && this.crashEvents < crashShare * events ? this.crashRun() : this.randomRun();
   }
@@ -240,11 +251,11 @@ export class Search {
     const { length } = run.decisions;
     const isDue =
       this.allowsOutage(run) &&
-      this.outageEvents <= outageShare * (this.totals.events - this.aimedEvents);
+      this.outageEvents <= outageShare * (this.spentEvents - this.aimedEvents);
     const outage = isDue ? chooseOutage(run, this.outageRandom) : undefined;
     if (outage !== undefined) await run.takeIfPossible(outage);
     await finishRun(run);
-    if (outage !== undefined) this.outageEvents += run.decisions.length - length;
+    if (outage !== undefined) this.outageEvents += costOf(run) - length;
     this.count(run);
   }
 
@@ -253,6 +264,7 @@ export class Search {
     return (
       !run.isOver &&
       !waivers.has('progress') &&
+      run.expects('outage') &&
       promisesToSurvive(nodes.description, run.views.values().next().value!)
     );
   }
@@ -274,7 +286,7 @@ export class Search {
     if (outage !== undefined) await run.takeIfPossible(outage);
     await finishRun(run);
     this.count(run);
-    this.aimedEvents += Math.max(1, run.decisions.length);
+    this.aimedEvents += costOf(run);
     return run;
   }
 
@@ -287,7 +299,7 @@ export class Search {
     await run.start();
     await run.follow(swarm, interjectionsOf(run, random, true));
     await this.finish(run);
-    this.crashEvents += Math.max(1, run.decisions.length);
+    this.crashEvents += costOf(run);
     return run;
   }
 
@@ -325,7 +337,7 @@ export class Search {
     await run.start();
     await run.follow(swarm, interjectionsOf(run, random), (choices) => delays.allowed(choices));
     await this.finish(run);
-    this.delayedEvents += Math.max(1, run.decisions.length);
+    this.delayedEvents += costOf(run);
     return run;
   }
 
@@ -335,12 +347,14 @@ export class Search {
     const { choiceById } = this.setup.network;
     totals.runs += 1;
     this.hasShownLeader ||= run.hasShownLeader;
-    // An empty run must also use up the budget.
+    this.spentEvents += costOf(run);
     totals.events += Math.max(1, decisions.length);
     if (isProgressJudged) totals.healedRuns += 1;
     if (run.isOutageJudged) totals.outages += 1;
     for (const node of run.finalMembers) totals.members.add(node);
     if (run.progressExcuse !== undefined) increment(totals.excusedRuns, run.progressExcuse);
+    for (const [promise, summary] of run.unkeptPromises)
+      totals.unkeptPromises.set(promise, summary);
     if (historyCheck?.isDecided === true) totals.histories += 1;
     if (historyCheck?.isDecided === false) totals.undecidedHistories += 1;
     totals.checkedCalls.write += historyCheck?.write ?? 0;

@@ -8,6 +8,7 @@ import type { ClientOperation, ClusterRun } from './clusterRun.ts';
 import { configurationOf, leaderAmong, termOf } from './membership.ts';
 import type { ClusterEvent, EventChoice } from './network.ts';
 import { hasFailover, promisesToSurvive } from './outages.ts';
+import type { ProgressPromise } from './promises.ts';
 import type { Description } from './protocol.ts';
 import type { View } from './rules.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -156,11 +157,9 @@ export class Service {
 
   /** Completes the sentence "the nodes still…". Undefined if they have done all that is asked. */
   get problem(): string | undefined {
-    const { run, change } = this;
+    const { change } = this;
     if (!this.isWritten) return 'acknowledge no write';
-    const isElection = !this.description.write && this.hasFailover && run.hasShownLeader;
-    if (isElection && leaderAmong(run.setup.network.up, run.views) === undefined)
-      return 'have no leader';
+    if (this.lacksLeader) return 'have no leader';
     if (change !== undefined)
       return `have carried out none of ${change.accepted} changes of membership`;
     return (
@@ -168,9 +167,12 @@ export class Service {
     );
   }
 
-  get awaitsOnlySilentReaders(): boolean {
+  /** The promise without which `problem` would be none. */
+  get awaitedPromise(): ProgressPromise | undefined {
     const { problem } = this;
-    return problem !== undefined && problem === this.readProblem && this.isReadServed;
+    if (this.lacksLeader) return 'leader';
+    if (problem === undefined || problem !== this.readProblem) return undefined;
+    return this.isReadServed ? 'answers' : 'reads';
   }
 
   get awaitsOnlyOpenCalls(): boolean {
@@ -195,6 +197,16 @@ export class Service {
 
   private get isWritten(): boolean {
     return !this.description.write || this.servedWrite !== undefined;
+  }
+
+  private get lacksLeader(): boolean {
+    const { run } = this;
+    const isElection = !this.description.write && this.hasFailover && run.hasShownLeader;
+    return (
+      isElection &&
+      run.expects('leader') &&
+      leaderAmong(run.setup.network.up, run.views) === undefined
+    );
   }
 
   private get reign(): string {
@@ -259,9 +271,9 @@ export class Service {
   }
 
   private get readProblem(): string | undefined {
-    if (!this.description.read || !this.hasFailover) return undefined;
+    if (!this.description.read || !this.hasFailover || !this.run.expects('reads')) return undefined;
     if (!this.isReadServed) return 'serve no read';
-    const silent = this.run.hasShownLeader ? this.silentReaders : [];
+    const silent = this.run.hasShownLeader && this.run.expects('answers') ? this.silentReaders : [];
     return silent.length > 0 ? `leave the reads at ${silent.join(', ')} unanswered` : undefined;
   }
 

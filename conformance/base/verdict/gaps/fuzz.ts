@@ -22,10 +22,18 @@ export const fuzzGaps = {
     isFatal: true,
   },
   'mostly-waived': {
-    meaning:
-      'A waived crash, hang or failure of progress, or an excused stall, ended more than half of the runs.',
+    meaning: 'A waived crash or hang ended every run, or an excused stall more than half of them.',
     next: 'Correct the cluster, or avoid the known failure in the adapter, and remove the waiver.',
     isFatal: true,
+  },
+  'often-waived': {
+    meaning: 'A waived crash, hang or failure of progress ended more than half of the runs.',
+    next: 'Correct the cluster, or avoid the known failure in the adapter, and remove the waiver.',
+  },
+  'undeclared-progress': {
+    meaning:
+      'A cluster seems built for failover and did not make the progress that this suggests, but never promised it.',
+    next: 'Set `tolerates` to the number of nodes that may be down.',
   },
   'unrepeatable-runs': {
     meaning:

@@ -27,6 +27,7 @@ const modulesByName = new Map([
   ['log', 'LogRules'],
   ['leases', 'LeaseRules'],
 ]);
+const consensusModules = ['RaftRules', 'LogRules'];
 
 /** This file is one level deeper in the build than in the sources. */
 const shippedFolder = ['../../../../specs/rules', '../../../../../specs/rules']
@@ -55,9 +56,18 @@ interface LoadedSpec {
 }
 
 export async function loadRules(request: RulesRequest): Promise<Rules> {
-  const { fields, reach } = request;
-  const hasMembership = membershipFields.some((field) => fields.includes(field));
+  const hasMembership = membershipFields.some((field) => request.fields.includes(field));
   const spec = await loadSpec(await findFiles(request, hasMembership), request);
+  const isConsensus = consensusModules.some((name) => spec.modules.includes(name));
+  return Object.assign(await rulesOf(spec, request, hasMembership), { isConsensus });
+}
+
+async function rulesOf(
+  spec: LoadedSpec,
+  request: RulesRequest,
+  hasMembership: boolean,
+): Promise<Rules> {
+  const { reach } = request;
   const withConditions = [...reach, ...conditionNames];
   if (spec.modules.includes('MembershipRules'))
     return new MembershipJudge([await judgeOf(spec, request, withConditions)], request);

@@ -70,9 +70,12 @@ describe('the list of what was checked', () => {
 
   it('counts the runs whose final state a waiver of progress leaves unchecked', async () => {
     const cluster = primaryBackup('noHeartbeat');
-    const report = await fuzzCluster({ cluster }, { ...small, waivers: { progress: 'known' } });
-    expect(report).toMatchObject({ verdict: 'unknown', checked: ['linearizability'] });
-    expect(report.reason).toMatch(/^the waiver of progress ended \d+ of \d+ runs$/);
+    const report = await fuzzCluster(
+      { cluster },
+      { ...small, gaps: {}, waivers: { progress: 'known' } },
+    );
+    expect(report).toMatchObject({ verdict: 'ok', checked: ['linearizability'] });
+    expect(report.gaps![0]).toMatchObject({ id: 'often-waived', name: 'progress' });
     expect(report.notChecked).toContainEqual({
       name: 'linearizability',
       reason: `the final state of ${report.waivers[0]!.runs} of ${report.runs} runs, because progress is waived`,
@@ -211,6 +214,10 @@ describe('checkCluster', () => {
 
   it.fails('fails a test that does not await it', () => {
     void checkCluster({ exec: `${process.execPath} -e 0` }, small).catch(() => undefined);
+  });
+
+  it('passes a correct cluster in a test that does not await it', () => {
+    void checkCluster(primaryBackup(), { ...small, steps: 300 });
   });
 
   it('rejects an inconclusive result', async () => {

@@ -4,7 +4,11 @@ import { describe, expect, it } from 'vitest';
 import { cacheFolder } from '../../../../conformance/base/cache/cacheFolder.ts';
 import { loadModule } from '../../../../conformance/base/userCode/loadModule.ts';
 import type { ClientReply, Cluster } from '../../../../conformance/checks/fuzz/cluster.ts';
-import { fuzz, type FuzzOptions } from '../../../../conformance/checks/fuzz/fuzz.ts';
+import {
+  concludeReport,
+  fuzz,
+  type FuzzOptions,
+} from '../../../../conformance/checks/fuzz/fuzz.ts';
 import { LocalNodes, type AnyCluster } from '../../../../conformance/checks/fuzz/localNodes.ts';
 import { isTolerable } from '../../../../conformance/checks/fuzz/outages.ts';
 import type { View } from '../../../../conformance/checks/fuzz/rules.ts';
@@ -28,10 +32,12 @@ interface Replica {
 type Raft = Cluster<Replica, Message>;
 
 /** The small Raft of `bisim init --fuzz`. The tests plant their bugs around it. */
-const { cluster: template } = (await loadModule(
+const { cluster: undeclared } = (await loadModule(
   resolve('conformance/templates/cluster/typescript/cluster.ts'),
   { cacheFolder: cacheFolder('transpiled') },
 )) as { cluster: Raft };
+/** Most tests load no rules, which would otherwise declare this. */
+const template: Raft = { ...undeclared, tolerates: 1 };
 
 async function run(
   cluster: object,
@@ -174,6 +180,50 @@ describe('a follower that hears its leader', () => {
   });
 });
 
+describe('an undeclared promise', () => {
+  const runUndeclared: typeof run = (cluster, ...rest) =>
+    run({ ...cluster, tolerates: undefined }, ...rest);
+  const read: Raft['read'] = (node, reply) =>
+    !leads(node) || reply.ok(node.view()['applied'] as number[]);
+
+  it.each<[string, object, string[]?]>([
+    ['outage', needsEveryNode()],
+    ['repair', neverResends()],
+    ['answers', { ...template, read }, []],
+    ['reads', { ...template, read: () => true }, []],
+  ])('is a gap, which a strict project refuses: %s', async (name, cluster, decisions) => {
+    const report = await runUndeclared(cluster, decisions);
+    expect(report.verdict).toBe('ok');
+    const gaps = report.gaps!.filter(({ id }) => id === 'undeclared-progress');
+    expect(gaps.map((each) => each.name)).toContain(name);
+    expect(concludeReport({ ...report, gaps }, { strict: true }).verdict).toBe('unknown');
+  });
+
+  it('takes nothing from the budget of the search', async () => {
+    const declared = await run({ ...needsEveryNode(), tolerates: 0 });
+    const { runs, eventCounts } = await runUndeclared(needsEveryNode());
+    expect(runs).toBeGreaterThan(declared.runs / 2);
+    expect(eventCounts['outage']).toBeLessThanOrEqual(2);
+  });
+
+  it('does not excuse nodes that are stuck although all are up and may time out', async () => {
+    const { failure } = await runUndeclared({ ...template, write: () => true }, ['take down c']);
+    expect(failure?.summary).toContain('still acknowledge no write');
+  });
+
+  it.skipIf(!hasJava)(
+    'is declared by the rules of a consensus protocol, except for answers',
+    async () => {
+      const raft: FuzzOptions['loadRules'] = (fields) => load('raft', fields.join(' '));
+      expect((await runUndeclared(needsEveryNode(), ['take down c'], raft)).failure?.name).toBe(
+        'progress',
+      );
+      expect((await runUndeclared({ ...template, read }, [], raft)).verdict).toBe('ok');
+    },
+    60_000,
+  );
+});
+
 it('demands that the calls which a view counts as open return', async () => {
   const withOpenCalls = (openCalls: (node: Replica) => number): Raft => ({
     ...template,
@@ -190,7 +240,7 @@ it('demands that the calls which a view counts as open return', async () => {
 });
 
 describe('aimed faults', () => {
-  const five = { ...template, nodes: 5 };
+  const five = { ...template, nodes: 5, tolerates: 2 };
 
   it('lose and duplicate nothing on a network that does not', async () => {
     const network = { loss: false, duplication: false };
@@ -224,6 +274,7 @@ describe('members', () => {
     return {
       ...template,
       nodes: 5,
+      tolerates: 2,
       start(context) {
         const isLearner = context.name > 'c';
         const send: typeof context.send = (to, message) => {
