@@ -425,26 +425,5 @@ function resolveMutant(
     const message = `${relative(root, manifestPath)}: ${row.id} cannot be killed by ${model.name}, which is only sampled`;
     throw new UsageError('guided-mutant', message, 'Set killedBy to a model that TLC can finish.');
   }
-  if (kind === 'code')
-    requireCodeKiller(model, `${relative(root, manifestPath)}: the code mutant ${row.id}`);
   return { row, kind, model, control: findModel(row.control) };
-}
-
-/** A code mutant is judged by replaying its model's state graph on a copy of a binding's imports. */
-function requireCodeKiller({ name, row, exec, binding }: Model, mutant: string): void {
-  const reject = (code: string, reason: string, hint: string): never => {
-    throw new UsageError(code, `${mutant} cannot be killed by ${name}, which ${reason}`, hint);
-  };
-  const hint = 'Set killedBy to a model with mode check, and replay or tours.';
-  if (row.mode === 'simulate')
-    reject('simulated-mutant', 'is only simulated and has no state graph', hint);
-  if (exec !== undefined) {
-    const next = 'Remove the mutant, or set killedBy to a model with a TypeScript binding.';
-    reject('unreplayed-mutant', 'runs its code through an adapter (exec)', next);
-  }
-  if (row.expect.verdict !== 'ok') {
-    const next = 'Set killedBy to a model that passes, and has replay or tours.';
-    reject('unreplayed-mutant', 'is expected to fail, and so runs no code', next);
-  }
-  if (binding === undefined) reject('unreplayed-mutant', 'runs no code', hint);
 }

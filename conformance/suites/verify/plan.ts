@@ -253,10 +253,35 @@ function specMutantTasks(
   });
 }
 
+/** A code mutant is judged by replaying its model's state graph on a copy of a binding's imports. */
+function requireCodeKiller({ row: { id }, model }: Mutant): void {
+  const { name, row, exec, binding } = model;
+  const reject = (code: string, reason: string, hint: string): never => {
+    throw new UsageError(
+      code,
+      `the code mutant ${id} cannot be killed by ${name}, which ${reason}`,
+      hint,
+    );
+  };
+  const hint = 'Set killedBy to a model with mode check, and replay or tours.';
+  if (row.mode === 'simulate')
+    reject('simulated-mutant', 'is only simulated and has no state graph', hint);
+  if (exec !== undefined) {
+    const next = 'Remove the mutant, or set killedBy to a model with a TypeScript binding.';
+    reject('unreplayed-mutant', 'runs its code through an adapter (exec)', next);
+  }
+  if (row.expect.verdict !== 'ok') {
+    const next = 'Set killedBy to a model that passes, and has replay or tours.';
+    reject('unreplayed-mutant', 'is expected to fail, and so runs no code', next);
+  }
+  if (binding === undefined) reject('unreplayed-mutant', 'runs no code', hint);
+}
+
 function codeMutantTasks(mutants: readonly Mutant[], isLongTier: boolean): Scheduled<Task>[] {
   const byModel = new Map<Model, Mutant[]>();
   for (const mutant of mutants) {
     if (isSpecMutant(mutant)) continue;
+    requireCodeKiller(mutant);
     byModel.set(mutant.model, [...(byModel.get(mutant.model) ?? []), mutant]);
   }
   return [...byModel].map(([model, groupMutants]) => {

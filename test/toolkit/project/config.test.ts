@@ -11,6 +11,7 @@ import { z } from 'zod';
 import { configSchema, findConfig, loadConfig } from '../../../conformance/config.ts';
 import { loadProject } from '../../../conformance/project/config/project.ts';
 import { modelRow } from '../../../conformance/project/config/manifests.ts';
+import { plan } from '../../../conformance/suites/verify/plan.ts';
 
 let root = '';
 beforeEach(() => {
@@ -144,6 +145,9 @@ const invalidProjects: [string, Record<string, unknown>, string][] = [
     },
     'M1 names No',
   ],
+];
+
+const unkillableMutants: typeof invalidProjects = [
   [
     'a mutant of code names a model that is only simulated',
     { 'specs/models.json': { models: [{ ...model, mode: 'simulate' }], mutants: 'mutants.json' } },
@@ -170,6 +174,14 @@ const invalidProjects: [string, Record<string, unknown>, string][] = [
     'M1 cannot be killed by MCLock, which is expected to fail',
   ],
 ];
+
+it.each(unkillableMutants)(
+  'only a run that selects it is refused if %s',
+  async (_, overrides, message) => {
+    const project = await load(overrides);
+    expect(() => plan(project, { tier: 'fast', java: true })).toThrow(message);
+  },
+);
 
 describe('a project is refused, with a next step, if', () => {
   for (const [title, overrides, message] of invalidProjects) {
