@@ -87,7 +87,9 @@ export function replayGraph<S>(
   options: ReplayOptions,
 ): ReplayResult & ReplayFindings {
   const result = replayGraphGuarded(graph, binding, options);
-  const { replayed: evidence, failures } = result;
+  const { replayed, pairs, failures } = result;
+  // Only a shard, or a model that may stand still, passes without an edge. Its states were compared.
+  const evidence = replayed || pairs;
   return withFindings(result, binding, { evidence, scope: 'exhaustive', failure: failures[0] });
 }
 
@@ -154,9 +156,14 @@ export function replayRunning<S>(
   binding: RunningBinding<S>,
   options: RunnerOptions & TimeLimit & { readonly paths: Iterable<Path> },
 ): Promise<GraphRun & ReplayFindings> {
+  // A path without edges asks only for the comparison of its initial state.
+  let emptyPaths = 0;
   return runGuarded(graph, binding, options, (driver) =>
-    runPaths(driver, options, options.paths, (path) => driver.follow(path)),
-  ).then((run) => withPathFindings(run, binding));
+    runPaths(driver, options, options.paths, (path) => {
+      if (path.edges.length === 0) emptyPaths += 1;
+      return driver.follow(path);
+    }),
+  ).then((run) => withPathFindings(run, binding, run.steps || emptyPaths));
 }
 
 /** Tests a running binding on seeded random walks that favour edges not yet covered. */
@@ -170,9 +177,13 @@ export function walkRunning<S>(
   );
 }
 
-function withPathFindings(run: GraphRun, binding: CodeBinding): GraphRun & ReplayFindings {
+function withPathFindings(
+  run: GraphRun,
+  binding: CodeBinding,
+  evidence = run.steps,
+): GraphRun & ReplayFindings {
   const failure = run.failed[0]?.failure;
-  return withFindings(run, binding, { evidence: run.steps, scope: 'sampled', failure });
+  return withFindings(run, binding, { evidence, scope: 'sampled', failure });
 }
 
 async function runGuarded(
