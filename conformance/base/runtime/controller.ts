@@ -8,6 +8,8 @@ export interface StoreCall {
   readonly site: { stack?: string };
   /** Store calls with the same connection get their replies in order. */
   readonly connection?: object | undefined;
+  /** Whether the method is that of an object which the store handed out, or of which kind of store. */
+  readonly target?: 'handle' | 'external' | 'memory';
   /** Absent until the method has returned or thrown. */
   result?: { readonly value: unknown } | { readonly error: unknown };
 }

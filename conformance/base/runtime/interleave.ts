@@ -99,6 +99,9 @@ function isReplaceable(target: object, key: string): boolean {
   return property?.configurable !== false || property.writable !== false;
 }
 
+/** The pauses in progress in all stores of an instance. */
+const pausesByHost = new WeakMap<InterleaveHost, Set<Pause>>();
+
 class StoreWrapper {
   private readonly wrappedByHandle = new WeakMap<object, { proxy: object; use: HandleUse }>();
 
@@ -114,9 +117,15 @@ class StoreWrapper {
     const { host, connection } = this;
     const interleaved = async (...args: unknown[]): Promise<unknown> => {
       const site = host.captureSite(interleaved);
-      const storeCall: StoreCall = { method: source.name, args, site, connection };
+      const storeCall: StoreCall = {
+        method: source.name,
+        args,
+        site,
+        connection,
+        target: this.targetOf(source),
+      };
       this.storeUse?.noteStoreCall(source.parent);
-      await host.pause({ kind: 'before', storeCall });
+      await this.pause({ kind: 'before', storeCall });
       try {
         const value = await host.callStore(method, args.map(unwrapped), this.isExternal);
         storeCall.result = { value };
@@ -125,11 +134,28 @@ class StoreWrapper {
         storeCall.result = { error };
         throw error;
       } finally {
-        await host.pause({ kind: 'after', storeCall });
+        await this.pause({ kind: 'after', storeCall });
       }
     };
     wrappers.set(interleaved, undefined);
     return interleaved;
+  }
+
+  private targetOf({ parent }: HandleSource): NonNullable<StoreCall['target']> {
+    return parent !== undefined ? 'handle' : this.isExternal ? 'external' : 'memory';
+  }
+
+  /** Returns the host's own promise, since a derived one would resume the code a microtask later. */
+  private pause(pause: Pause): Promise<void> {
+    const { host } = this;
+    const paused = host.pause(pause);
+    if (host.storeUse?.hasConcurrentCalls !== false) return paused;
+    const pauses = pausesByHost.get(host) ?? new Set();
+    pausesByHost.set(host, pauses.add(pause));
+    host.storeUse.hasConcurrentCalls = pauses.size > 1;
+    const onResumed = (): void => void pauses.delete(pause);
+    paused.then(onResumed, onResumed);
+    return paused;
   }
 
   /** Returns a wrapper if the value may lead to the store, and otherwise the value. */
@@ -179,7 +205,13 @@ class StoreWrapper {
       const run = (): unknown => method(...args.map(unwrapped));
       const value = isExternal ? host.runOutside(run) : run();
       if (!isThenable(value)) return this.handle(value, source);
-      const storeCall: StoreCall = { method: source.name, args, site: {}, connection };
+      const storeCall: StoreCall = {
+        method: source.name,
+        args,
+        site: {},
+        connection,
+        target: this.targetOf(source),
+      };
       this.storeUse?.noteStoreCall(source.parent);
       // A query builder has more than `then`, and must not be started before the code awaits it.
       const isLazy = Object.getPrototypeOf(value) !== Promise.prototype;
@@ -191,7 +223,7 @@ class StoreWrapper {
           (result) => this.result((storeCall.result = { value: result }).value, source),
           (error: unknown) => Promise.reject((storeCall.result = { error }).error),
         )
-        .finally(() => host.pause({ kind: 'after', storeCall }));
+        .finally(() => this.pause({ kind: 'after', storeCall }));
     };
   }
 }

@@ -22,6 +22,8 @@ export class StoreUse {
   /** What the adapters of stores could not produce. */
   readonly gaps: Map<StoreGapId, string> = new Map();
   readonly droppedTimers: DroppedTimers = new DroppedTimers();
+  /** Whether two store calls were ever paused at once, so that the pauses decided their order. */
+  hasConcurrentCalls = false;
   readonly #wrappedSources = new Set<string>();
   readonly #sourcesOfStoreCalls = new Set<string>();
 
@@ -45,12 +47,14 @@ export class StoreUse {
 
   /**
    * Returns the sources that were wrapped since the last call, and have never led to a store call,
-   * such as a `get` that returns entities.
+   * such as a `get` that returns entities. If there are none, and no pause can have caused the
+   * failure, it returns the other sources.
    */
-  takeIdleSources(): string[] {
-    const idle = [...this.#wrappedSources].filter((name) => !this.#sourcesOfStoreCalls.has(name));
+  takeSuspects(isFailureSequential: boolean): string[] {
+    const wrapped = [...this.#wrappedSources];
+    const idle = wrapped.filter((name) => !this.#sourcesOfStoreCalls.has(name));
     this.#wrappedSources.clear();
-    return idle;
+    return idle.length === 0 && isFailureSequential && !this.hasConcurrentCalls ? wrapped : idle;
   }
 
   unwrap(sources: readonly string[]): void {

@@ -63,7 +63,8 @@ export interface OverlapOptions {
   /**
    * How many store calls may fail or crash in one schedule, from 0 to 3. By default one may, the
    * schedule then ends, and variables that the code changes outside the store are not compared.
-   * With an explicit number, every variable is compared and further calls follow.
+   * With an explicit number, every variable is compared and further calls follow. Without one, a
+   * failure may be only the gap `undeclared-fault`.
    */
   readonly faults?: number;
   /**
@@ -73,7 +74,8 @@ export interface OverlapOptions {
   readonly timers?: boolean;
   /**
    * The errors that callers must expect when calls overlap, such as `'40001'`. Any other error that
-   * another call causes is a failure. With a spec and without this list, only those of PostgreSQL are.
+   * another call causes is a failure. With a spec and without this list, only the conflicts
+   * of `bisim/postgres` are.
    */
   readonly errors?: readonly ErrorPattern[];
   /**

@@ -20,6 +20,8 @@ interface FirstFailureResult {
   /** A summary of the first failure. Undefined if the code conforms. */
   readonly failure: string | undefined;
   readonly failureDetails: Failure | undefined;
+  /** How the code failed to keep a promise that its binding has not declared. */
+  readonly unkeptPromise: string | undefined;
   /** Why a replay of pure code stopped early. */
   readonly inconclusiveReason: string | undefined;
   /** The number of (model state, code state) pairs explored; 0 for running code. */
@@ -49,6 +51,9 @@ export async function firstFailure(
   return {
     failure: failure?.summary ?? run.histories?.problems[0],
     failureDetails: failure,
+    unkeptPromise: run.findings.gaps.find(
+      ({ id }) => id === 'undeclared-fault' || id === 'undeclared-conflict',
+    )?.text,
     inconclusiveReason: isExhaustive ? run.reason : undefined,
     pairs: isExhaustive ? run.paths : 0,
     warnings: warningsOf(run),

@@ -37,6 +37,7 @@ export function bindQueue(Queue: typeof JobQueue): RunningBinding<Subject> {
     spec: join(import.meta.dirname, 'JobQueue.tla'),
     model: join(import.meta.dirname, 'JobQueue.cfg'),
     deterministic: true,
+    overlap: { faults: 1 },
     // The first `start` creates the database.
     stepMs: 60_000,
     async start({ LeaseTicks, AttemptsMax }, _initial, runtime) {

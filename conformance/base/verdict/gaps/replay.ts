@@ -126,6 +126,15 @@ export const replayGaps = {
     meaning: 'The code has store calls, but none was made to fail.',
     next: 'Raise `overlap.faults` in the binding, or --steps.',
   },
+  'undeclared-fault': {
+    meaning:
+      'The code failed after an injected fault, which its binding does not promise to survive.',
+    next: 'If the store can fail or the process crash there, set `overlap.faults` to 1, which makes this a violation with a schedule. Otherwise, set it to 0.',
+  },
+  'undeclared-conflict': {
+    meaning: 'An error that looks like a conflict in PostgreSQL reached a caller.',
+    next: 'If callers expect it, list it in `overlap.errors`. Otherwise, set that to [], which makes this a violation with a schedule.',
+  },
   'excused-error': {
     meaning: 'An error reached a caller, and was excused because of another call.',
     next: 'Handle the error in the code, or set `overlap.strict` to get a schedule that shows it.',

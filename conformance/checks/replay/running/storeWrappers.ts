@@ -17,21 +17,22 @@ const callbackLengthMax = 60;
 
 /** Removes a possible cause of a failure that lies in the runtime. */
 interface Remedy {
-  takeSuspects(): string[];
+  takeSuspects(failed: ShardResult): string[];
   apply(suspects: readonly string[]): void;
   undo(suspects: readonly string[]): void;
 }
 
 type Run = () => Promise<ShardResult>;
 
-/** Repeats a failed run without the wrappers that have paused nothing. */
+/** Repeats a failed run without the wrappers whose pauses have had no part in it. */
 export function runWithoutIdleWrappers(
   storeUse: StoreUse,
   signal: AbortSignal,
   run: Run,
 ): Promise<ShardResult> {
   return runWithRemedy(signal, run, {
-    takeSuspects: () => storeUse.takeIdleSources(),
+    takeSuspects: ({ failures }) =>
+      storeUse.takeSuspects(failures.every(({ failure }) => failure.overlap === undefined)),
     apply: (sources) => storeUse.unwrap(sources),
     undo: (sources) => storeUse.wrapAgain(sources),
   });
@@ -60,7 +61,7 @@ async function runWithRemedy(signal: AbortSignal, run: Run, remedy: Remedy): Pro
   // The violation stands if a repetition throws, for example because the code cannot start again.
   const repeat = (): Promise<ShardResult | undefined> => run().catch(() => undefined);
   for (let count = 0; count < repetitionsMax && result.verdict === 'violation'; count += 1) {
-    const suspects = remedy.takeSuspects();
+    const suspects = remedy.takeSuspects(result);
     if (suspects.length === 0) break;
     remedy.apply(suspects);
     const repeated = await repeat();

@@ -2,6 +2,7 @@
 import { shorten } from '../../../base/text/shorten.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import type { ScheduledCall } from './callControl.ts';
+import { isDatabaseConflict, thrownBy } from './expectedOutcomes.ts';
 
 /** Messages may contain IDs, so the others of an action are counted with its last one. */
 const messagesPerActionMax = 3;
@@ -14,8 +15,18 @@ export class Excuses {
     return this.#gaps;
   }
 
-  add(action: string, call: ScheduledCall): void {
-    this.#count(action, gapOf(action, call));
+  add(action: string, call: ScheduledCall, hasFault: boolean): void {
+    const excused = gapOf(action, call);
+    const isConflict = !hasFault && isDatabaseConflict(thrownBy(call));
+    this.#count(
+      action,
+      isConflict ? gap('undeclared-conflict', excused.text, { name: action }) : excused,
+    );
+  }
+
+  addUndeclaredFault(name: string, summary: string): void {
+    const known = this.#gaps.find((each) => each.id === 'undeclared-fault' && each.name === name);
+    this.#count(name, gap('undeclared-fault', known?.text ?? summary, { name }));
   }
 
   /** The call ended with an error or a result that the binding declares. */

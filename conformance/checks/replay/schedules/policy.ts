@@ -9,6 +9,7 @@
 import { BindingError } from '../../../project/binding/binding.ts';
 import type { OverlapOptions } from '../../../project/binding/runningBinding.ts';
 import { ModelValue, type TlaValue } from '../../../tla/value/value.ts';
+import type { StoreCall } from '../../../base/runtime/controller.ts';
 import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
 import { hasSpec } from '../../../project/binding/specFreeBinding.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
@@ -52,6 +53,9 @@ export interface Traits {
   sleepsMs: number;
 }
 
+/** These options include the default of one fault. `strict` and `except` are older than faults. */
+const optionsWithFaults = ['caller', 'timers', 'errors', 'refusals', 'results'] as const;
+
 const scannedStatesMax = 2_000;
 const faultsLimit = 3;
 
@@ -66,6 +70,8 @@ export class SchedulePolicy<S> {
   readonly faultsMax: number;
   /** The binding has asked for faults, so its own bookkeeping is assumed to survive them. */
   readonly expectsFaults: boolean;
+  /** The code runs on a database adapter, and so must cope with what that database does. */
+  hasAdapter = false;
   readonly firesTimers: boolean;
   /** One label for each distinct call. Actions that share a function are outcomes of one call. */
   readonly labels: readonly number[];
@@ -133,7 +139,21 @@ export class SchedulePolicy<S> {
 
   /** Whether no rival excuses the error of a call, unless it is expected. */
   mustDeclare(call: ScheduledCall): boolean {
-    return this.options.errors !== undefined || isDatabaseConflict(thrownBy(call));
+    return (
+      this.options.errors !== undefined || (this.hasAdapter && isDatabaseConflict(thrownBy(call)))
+    );
+  }
+
+  /**
+   * Whether the code must survive a fault in this store call. A binding may wrap an object in memory
+   * only to pause it, and does not choose which handles are wrapped.
+   */
+  promisesToSurvive({ target }: StoreCall): boolean {
+    if (this.expectsFaults || this.hasAdapter || !this.hasSpec) return true;
+    if (target === 'handle') return false;
+    return (
+      target === 'external' || optionsWithFaults.some((name) => this.options[name] !== undefined)
+    );
   }
 
   actionOf(label: number): string {

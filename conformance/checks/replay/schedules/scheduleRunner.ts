@@ -49,6 +49,8 @@ const shrinkPatienceMs = 10;
 const stopPatienceMs = 50;
 const socketResource = /^(TCP|UDP|HTTPCLIENT|HTTP2)/;
 
+export const isFault = ({ take }: Decision): boolean => /: (fail|crash|timeout)$/.test(take);
+
 export const stepCountOf = ({ schedule, path = [] }: Failure): number =>
   schedule?.events.at(-1)?.step ?? path.length;
 
@@ -123,9 +125,7 @@ export class ScheduleRunner<S> {
     // A fault rightly leaves a variable behind if the call updates it in memory, after the store.
     const known = policy.memoryColumns.size;
     const watchedAction = policy.actionOf(faulty.label);
-    const faultless = schedule.decisions.filter(
-      ({ take }) => !/: (fail|crash|timeout)$/.test(take),
-    );
+    const faultless = schedule.decisions.filter((each) => !isFault(each));
     for (const decisions of [faultless, schedule.decisions])
       await this.runOnce(new ReplayScheduler(decisions), seed, { watchedAction });
     if (policy.memoryColumns.size === known) return result;

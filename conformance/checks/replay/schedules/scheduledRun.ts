@@ -83,6 +83,8 @@ export class ScheduledRun<S> {
   private readonly runner: CallRunner<S>;
   private preemptions = 0;
   faults = 0;
+  /** The call that got a fault which the binding does not promise to survive. */
+  undeclaredFault: ScheduledCall | undefined;
   /** The other legal results of the last episode, which a late effect may still bring about. */
   private lateResults: readonly Position[] = [];
   /** The state before the next move, if it could be observed and no store call was running. */
@@ -309,7 +311,18 @@ export class ScheduledRun<S> {
     this.faults += step?.cost.faults ?? 0;
     episode.hasPreemption ||= this.preemptions > preemptions;
     this.isSequential &&= this.preemptions + this.faults === 0;
+    this.context.policy.hasAdapter ||= runtime?.hasAdapter === true;
+    if (step !== undefined && step.cost.faults > 0) this.noteFault(step.move);
     return step?.move;
+  }
+
+  private noteFault(move: Move): void {
+    const { policy } = this.context;
+    const struck = 'held' in move ? [move.held] : this.runner.open.flatMap(({ held }) => held);
+    const isUndeclared = struck.some(
+      ({ pause }) => 'storeCall' in pause && !policy.promisesToSurvive(pause.storeCall),
+    );
+    if (isUndeclared && 'call' in move) this.undeclaredFault = move.call;
   }
 
   private begin(label: number, picked: Picked): ScheduledCall | undefined {
@@ -407,8 +420,11 @@ export class ScheduledRun<S> {
 
   private recordExcuses(calls: readonly ScheduledCall[]): void {
     const { excuses, policy } = this.context;
-    for (const call of calls)
-      excuses[policy.isExpected(call) ? 'addExpected' : 'add'](policy.actionOf(call.label), call);
+    for (const call of calls) {
+      const action = policy.actionOf(call.label);
+      if (policy.isExpected(call)) excuses.addExpected(action, call);
+      else excuses.add(action, call, this.episode.hasFault);
+    }
   }
 
   private giveUp(reason: NonNullable<typeof this.unchecked>): false {

@@ -37,6 +37,7 @@ import {
   uncontrolledGaps,
 } from './scheduleGaps.ts';
 import {
+  isFault,
   ScheduleRunner,
   SequentialFailure,
   stepCountOf,
@@ -85,6 +86,7 @@ class Search<S> {
   private shortRaces: ScheduleCoverage['shortRaces'];
   /** The calls that the budget does not count. */
   private freeCalls = 0;
+  private survivesFaults = true;
 
   constructor(
     private readonly runner: ScheduleRunner<S>,
@@ -132,10 +134,33 @@ class Search<S> {
     const isSpent = runner.calls - this.freeCalls >= this.budget * share;
     const scheduler = isOver || isSpent ? undefined : next();
     if (scheduler === undefined) return undefined;
-    const result = await runner.run(scheduler, seed, options);
+    const result = await this.runSchedule(scheduler, seed, options);
     if (result.failure !== undefined) this.found = result;
     this.context.options.onProgress?.(runner.runs);
     return result;
+  }
+
+  /** A failure after an undeclared fault is a gap. A saved schedule declares its own faults. */
+  private async runSchedule(
+    scheduler: Scheduler,
+    seed: number,
+    options: RunOptions,
+  ): Promise<RunResult<S>> {
+    const { runner } = this;
+    const { calls: callsBefore, context } = runner;
+    const result = await runner.run(scheduler, seed, options);
+    const { run, failure } = result;
+    if (failure === undefined || run?.undeclaredFault === undefined) return result;
+    if (this.context.settings.schedules?.some(({ decisions }) => decisions.some(isFault)))
+      return result;
+    context.excuses.addUndeclaredFault(
+      context.policy.actionOf(run.undeclaredFault.label),
+      failure.summary,
+    );
+    this.survivesFaults = false;
+    // The runs that diagnosed the failure must not shorten the search for a violation.
+    this.freeCalls += runner.calls - callsBefore - run.callCount;
+    return { ...result, failure: undefined };
   }
 
   private get isOutOfTime(): boolean {
@@ -358,7 +383,7 @@ class Search<S> {
 
   /** One call cannot race, and without a store there is nothing that could fail. */
   private isWorthClaiming({ calls, faults }: Cost): boolean {
-    return faults > 0 ? this.runner.context.policy.usesStore : calls > 1;
+    return faults > 0 ? this.runner.context.policy.usesStore && this.survivesFaults : calls > 1;
   }
 
   /** Undefined if the first bound is complete, or if no number of steps could complete it. */

@@ -63,6 +63,8 @@ export interface CodeResult extends GeneratedVerdict {
    * being loaded.
    */
   readonly threw?: true;
+  /** Set if the code failed only to keep a promise that its binding has not declared. */
+  readonly isUndeclared?: true;
 }
 
 /** Reported to the parent thread, which restarts its timeout at each stage. */
@@ -107,10 +109,18 @@ function loadStagedBinding({ temporaryRoot }: CodeTarget, entry: string): Promis
   return loadAnyBinding(entry, join(temporaryRoot, 'transpiled'));
 }
 
+/** An undeclared promise kills a mutant only if the unchanged code keeps it. */
+async function tryToKill(job: CodeJob, text?: string): Promise<CodeResult | undefined> {
+  const kill = await checkCopy(job, text);
+  if (kill?.isUndeclared !== true) return kill;
+  if (job.mutant === undefined) return undefined;
+  return (await checkCopy({ target: job.target })) === undefined ? kill : undefined;
+}
+
 /**
  * Checks a copy in which the mutant's file contains `text`. Returns undefined if the copy passes.
  */
-function tryToKill(job: CodeJob, text = ''): Promise<CodeResult | undefined> {
+function checkCopy(job: CodeJob, text = ''): Promise<CodeResult | undefined> {
   const { target, mutant } = job;
   const replacements = new Map(mutant && [[mutant.file, text]]);
   return withStagedCode({ ...target, replacements }, async ({ entry }) => {
@@ -121,7 +131,7 @@ function tryToKill(job: CodeJob, text = ''): Promise<CodeResult | undefined> {
       const kill = await replayForKill(job, await loadStagedBinding(target, entry));
       // Node reports unhandled rejections after the microtasks have run.
       await setImmediate();
-      if (kill !== undefined || uncaught.length === 0) return kill;
+      if ((kill !== undefined && !kill.isUndeclared) || uncaught.length === 0) return kill;
       return killed('replay', `the code threw in the background: ${messageOf(uncaught[0])}`);
     } catch (error) {
       const [, syntaxError] = /cannot be loaded: (ParseError\b.*)/.exec(messageOf(error)) ?? [];
@@ -154,9 +164,12 @@ async function replayForKill(job: CodeJob, binding: CodeBinding): Promise<CodeRe
     pairsMax,
     ...(histories && { histories: histories.model, seed: histories.seed }),
   };
-  const { failure, failureDetails, inconclusiveReason } = await runThenClose(binding, () =>
-    firstFailure({ graph, facts }, replayOptions, checkOptions),
+  const { failure, failureDetails, inconclusiveReason, unkeptPromise } = await runThenClose(
+    binding,
+    () => firstFailure({ graph, facts }, replayOptions, checkOptions),
   );
+  if (failure === undefined && unkeptPromise !== undefined)
+    return { ...killed('replay', firstLine(unkeptPromise)), isUndeclared: true };
   if (failure === undefined)
     return inconclusiveReason === undefined ? undefined : killed('limit', inconclusiveReason);
   const kill = killed(histories ? 'history' : 'replay', firstLine(failure));

@@ -251,6 +251,28 @@ describe('overlapping calls', () => {
     expect([verdict, gaps]).toEqual(['ok', []]);
   });
 
+  it.each([
+    ['ok', atomically],
+    ['violation', async () => true],
+  ])(
+    'are %s if the code needs the identity of a handle that leads to the store',
+    async (expected, change: Change) => {
+      const issued = new WeakSet<object>();
+      const connectorOf = pooled((row) => {
+        const client = clientOf(row);
+        issued.add(client);
+        return client;
+      });
+      const checked: Change = async (client, next) =>
+        (await change(client, next)) && issued.has(client);
+      const { verdict, gaps } = await search(connectorOf, checked);
+      expect([verdict, gaps.includes('unwrapped-handle:connect')]).toEqual([
+        expected,
+        expected === 'ok',
+      ]);
+    },
+  );
+
   describe('on a store that also returns entities', () => {
     class Owner {
       readonly #id = 1;
@@ -288,8 +310,8 @@ describe('overlapping calls', () => {
     });
 
     it('still report a failure if the repetition throws', async () => {
-      const storeUse = { takeIdleSources: () => ['owner'], unwrap() {}, wrapAgain() {} };
-      const failed = { verdict: 'violation' } as ShardResult;
+      const storeUse = { takeSuspects: () => ['owner'], unwrap() {}, wrapAgain() {} };
+      const failed: ShardResult = { verdict: 'violation', paths: 1, steps: 1, failures: [] };
       const run = vi.fn().mockResolvedValueOnce(failed).mockRejectedValue(new Error('port in use'));
       const { signal } = new AbortController();
       expect(await runWithoutIdleWrappers(storeUse as never, signal, run)).toBe(failed);
@@ -477,16 +499,50 @@ describe('overlapping calls', () => {
     });
 
     it.each([
-      [{}, 'threw'],
-      [{ errors: ['23505'] }, undefined],
+      [{}, undefined, true],
+      [{ errors: [] }, 'threw', false],
+      [{ errors: ['23505'] }, undefined, false],
     ])(
       'must declare a conflict of PostgreSQL that reaches a caller (%#)',
-      async (overlap, kind) => {
+      async (overlap, kind, isGap) => {
         const cause = { code: '23505', severity: 'ERROR' };
         const wrap = () => Promise.reject(new Error('query failed', { cause }));
         const Deliver = async (db: ReturnType<typeof createInbox>['store']) =>
           (await db.has()) || (await db.insert().catch(wrap), true);
-        expect((await searchWith(inbox, createInbox, { Deliver }, overlap)).kind).toBe(kind);
+        const result = await searchWith(inbox, createInbox, { Deliver }, overlap);
+        expect([result.kind, result.gaps.includes('undeclared-conflict:Deliver')]).toEqual([
+          kind,
+          isGap,
+        ]);
+      },
+    );
+
+    it.each([
+      [{}, 'ok'],
+      [{ faults: 1 }, 'violation'],
+    ])(
+      'need to survive a fault in a handle only if that is declared: %j',
+      async (overlap, expected) => {
+        const payment = modelOf<{ paid: boolean; sent: boolean }>(
+          { paid: false, sent: false },
+          { Pay: () => ({ paid: true, sent: true }) },
+        );
+        const create = () => {
+          const row = { paid: false, sent: false };
+          const transaction = {
+            set: async (key: keyof typeof row) => !row[key] && (row[key] = true),
+          };
+          return { store: { begin: async () => transaction }, observe: () => ({ ...row }) };
+        };
+        const Pay = async (db: ReturnType<typeof create>['store']) => {
+          const transaction = await db.begin();
+          return !(await transaction.set('paid')) || transaction.set('sent');
+        };
+        const { verdict, gaps } = await searchWith(payment, create, { Pay }, overlap);
+        expect([verdict, gaps.includes('undeclared-fault:Pay')]).toEqual([
+          expected,
+          expected === 'ok',
+        ]);
       },
     );
 

@@ -101,6 +101,7 @@ type Options = Partial<RunningBinding<Subject>> & {
 
 const failureOf = async (...args: Parameters<typeof search>) =>
   (await search(...args)).failures[0]?.failure;
+const oneFault = { overlap: { faults: 1 } };
 const sleep = (ms: number) => new Promise((done) => setTimeout(done, ms));
 
 describe('a job with an owner', () => {
@@ -247,10 +248,26 @@ describe('a payment with an outbox', () => {
     (await db.write({ paid: true }, { paid: false })) && db.write({ event: true });
 
   it('fails if a fault can separate its two writes, unless faults are off', async () => {
-    const failure = await failureOf(model, { Pay: torn });
+    const failure = await failureOf(model, { Pay: torn }, oneFault);
     expect(failure?.summary).toMatch(/and it took effect only in part$/);
     expect(failure?.text).toContain('faults: 0');
     expect(await failureOf(model, { Pay: torn }, { overlap: { faults: 0 } })).toBeUndefined();
+  });
+
+  it('has a gap for a fault that the binding does not declare, unless it is in a saved schedule', async () => {
+    const { verdict, gaps, schedules } = await search(model, { Pay: torn }, { steps: 200 });
+    expect([verdict, gaps]).toMatchObject(['ok', [{ id: 'undeclared-fault', name: 'Pay' }]]);
+    expect(schedules!.completed.filter(({ faults }) => faults > 0)).toEqual([]);
+    const failure = await failureOf(model, { Pay: torn }, { overlap: { caller: [] } });
+    expect(
+      await failureOf(model, { Pay: torn }, { schedules: [failure!.schedule!] }),
+    ).toBeDefined();
+  });
+
+  it('fails by a race although it also fails by an undeclared fault', async () => {
+    const Pay: Actions[string] = async ({ db }) =>
+      !(await db.read()).paid && (await db.write({ paid: true })) && db.write({ event: true });
+    expect((await failureOf(model, { Pay }))?.summary).toMatch(/^Pay and Pay overlapped/);
   });
 
   it('fails by a crash even if it retries a failed write', async () => {
@@ -265,7 +282,7 @@ describe('a payment with an outbox', () => {
       { 'Pay(client)': (s) => !s.paid && { paid: true, event: true } },
       ['a'],
     );
-    expect((await failureOf(alone, { Pay }))?.summary).toMatch(/^Pay\("a"\) crashed/);
+    expect((await failureOf(alone, { Pay }, oneFault))?.summary).toMatch(/^Pay\("a"\) crashed/);
   });
 
   it('passes with one write, although the injected failure makes it throw', async () => {
@@ -278,7 +295,9 @@ describe('a payment with an outbox', () => {
   it('fails if it reports success for a write that failed', async () => {
     const Pay: Actions[string] = ({ db }) =>
       db.write({ paid: true, event: true }, { paid: false }).catch(() => true);
-    expect((await failureOf(model, { Pay }))?.summary).toMatch(/^a store call of Pay failed/);
+    expect((await failureOf(model, { Pay }, oneFault))?.summary).toMatch(
+      /^a store call of Pay failed/,
+    );
   });
 
   it('may leave a variable in memory behind after a fault, unless the binding asks for faults', async () => {
@@ -326,7 +345,9 @@ describe('a counter', () => {
 
   it('fails if it retries a write whose reply was lost', async () => {
     const Add: Actions[string] = async (s) => (await tryAdd(s).catch(() => tryAdd(s))) === true;
-    expect((await failureOf(model, { Add }))?.text).toContain('the reply to write is lost');
+    expect((await failureOf(model, { Add }, oneFault))?.text).toContain(
+      'the reply to write is lost',
+    );
   });
 
   it('fails if its own timeout makes it repeat a write that is only slow', async () => {
@@ -350,7 +371,9 @@ describe('a counter', () => {
       clearTimeout(timer);
       return result === 'late' ? db.write({}) : result;
     };
-    expect((await failureOf(model, { Add }, { start }))?.summary).toMatch(/^a timer of Add/);
+    expect((await failureOf(model, { Add }, { start, ...oneFault }))?.summary).toMatch(
+      /^a timer of Add/,
+    );
   });
 
   it('passes behind a spin lock, whose holder is paused or fails while others spin', async () => {

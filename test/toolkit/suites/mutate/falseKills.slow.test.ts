@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { graphOf, labelsOf } from '../../../../bench/modelGraph.ts';
+import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
 import { CodeJudge, createCodeTarget } from '../../../../conformance/suites/mutate/judge/code.ts';
 import { codeClosure } from '../../../../conformance/base/userCode/codeClosure.ts';
 import { loadModule } from '../../../../conformance/base/userCode/loadModule.ts';
@@ -54,6 +55,25 @@ it('rejects code whose unmutated copy fails', async () => {
     /fails without any mutant.*limits\.json/,
   );
 }, 60_000);
+
+it('counts a kill by an undeclared fault only if the unmutated code survives faults', async () => {
+  const pressing = (press: string): string => `
+    export const light = { name: 'light', spec: 'Light.tla', deterministic: true,
+      start(_constants, _initial, runtime) {
+        const row = { on: false };
+        return { row, db: runtime.interleave({ flip: async () => ((row.on = !row.on), true) }) };
+      },
+      observe: ({ row }) => ({ ...row }), actions: { Press: ({ db }) => ${press} } };`;
+  const mutated = pressing('db.flip().catch(() => true)');
+  const verdictAgainst = async (name: string, original: string): Promise<string> => {
+    const entry = writeFile(name, original);
+    const target = { ...targetOf(entry), settings: replaySettings({ steps: 100 }) };
+    await judge.assertCopyPasses({ target }, signal);
+    return (await judge.judge({ target, mutant: { file: entry, mutated } }, signal)).verdict;
+  };
+  expect(await verdictAgainst('careful.ts', pressing('db.flip()'))).toBe('killed');
+  expect(await verdictAgainst('careless.ts', mutated)).toBe('hole');
+}, 120_000);
 
 const file = writeFile('light.ts', lightBinding());
 
