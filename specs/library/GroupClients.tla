@@ -173,7 +173,8 @@ Reply(r, c) ==
   /\ \E w \in waiting[r] :
        /\ w.call = c
        /\ w.slot <= commit[r]
-       /\ ~w.ok => IsEstablishedLeader(r) /\ HasLease(r)
+       /\ ~w.ok => IF EpochOpen(r) THEN Serving(r)
+                   ELSE IsEstablishedLeader(r) /\ HasLease(r)
        /\ \A v \in waiting[r] : v.slot >= w.slot
        /\ waiting' = [waiting EXCEPT ![r] = @ \ {w}]
        /\ calls' = StatusAfterReply(c, w.ok, w.value)

@@ -17,7 +17,7 @@ Chosen(r) ==
   Max({0} \cup {n \in 1 .. Len(log[r]) : IsQuorum(Holders(r, n), members[r])})
 
 \* Slot n of r's log is the stop sign of r's epoch.
-IsStopSign(r, n) == n > opened[r] /\ log[r][n] \in Change
+IsStopSign(r, n) == EndsWithStopSign(SubSeq(log[r], 1, n), opened[r])
 
 \* r learns that n slots are chosen. If the last of them is a stop sign, r
 \* enters the next epoch.

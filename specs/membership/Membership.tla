@@ -14,8 +14,8 @@
 (* - Fsync as a separate step. Writes are durable at once.                 *)
 (* - Retransmission, because the network keeps every message available.    *)
 (*                                                                         *)
-(* A cfg that replaces an operator of the protocol must name the module    *)
-(* that defines it, as in `Useful <- [GroupNetwork] NotExpired`.           *)
+(* For plain TLC, an override of an operator of the protocol must name its *)
+(* module, as in `Useful <- [GroupNetwork] NotExpired`. Bisim adds that.   *)
 (*                                                                         *)
 (* Refines Consensus across all epochs (as ConsensusBar).                  *)
 (***************************************************************************)
@@ -89,13 +89,12 @@ ASSUME
   /\ Renewing \cup Keeping \cup Crashable \subseteq Replica
   /\ {Lease, CrashLimit} \subseteq Nat
 
-\* The invariants cover only such plans of membership changes.
+\* Other plans can violate OneByOneInv or NeededInv. This is not assumed, because
+\* a model may check the remaining properties for them.
 PlanIsCovered ==
   /\ Group!PlanIsWellFormed
   /\ Group!PlanRemovesOneAtATime
   /\ Keeping # {} => Group!PlanReadmitsNoReplica
-
-ASSUME PlanIsCovered
 
 -------------------------------------------------------------------------------
 (* Actions *)

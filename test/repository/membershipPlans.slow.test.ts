@@ -1,8 +1,9 @@
-/** The specs must refuse a plan of membership changes that their invariants do not cover. */
+/** PaxosGroup refuses a plan that its invariants do not cover. Membership was released without that limit. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { checkModel } from '../../conformance/checks/modelCheck/checkModel.ts';
+import type { ModelResult } from '../../conformance/checks/modelCheck/checkTypes.ts';
 import { createSpecFolder } from '../toolkit/tla/spec/specFolder.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 
@@ -22,26 +23,44 @@ const models = {
   Membership: { directory: 'membership', cfg: 'MCMembership-Truncate.cfg' },
 };
 
+async function check(
+  spec: keyof typeof models,
+  plan: string,
+  edit = (cfg: string): string => cfg,
+): Promise<ModelResult> {
+  const directory = join(specs, models[spec].directory);
+  const listedCfg = await readFile(join(directory, models[spec].cfg), 'utf8');
+  const cfg = join(folder, `${spec}-${plan}.cfg`);
+  await writeFile(cfg, edit(listedCfg.replace(/Plan <- \w+/, `Plan <- ${plan}`)));
+  const module = await writeModule(`Plans${spec}`, `EXTENDS MC${spec}${plans}`);
+  const libraryPaths = [directory, join(specs, 'library')];
+  return checkModel(
+    { module, cfg, libraryPaths },
+    { checker: 'engine', timeoutMs: 300_000, memoryMb: 512 },
+  );
+}
+
 describe.skipIf(!hasJava)('a plan of membership changes', () => {
   it.each([
-    ['PaxosGroup', 'RemoveTwo', 'PlanRemovesOneAtATime'],
-    ['PaxosGroup', 'ReadmitC', 'PlanReadmitsNoReplica'],
-    ['Membership', 'RemoveTwo', 'PlanIsCovered'],
-    ['Membership', 'ReadmitC', 'PlanIsCovered'],
-  ] as const)('is refused by %s if it is %s, naming %s', async (spec, plan, assumption) => {
-    const directory = join(specs, models[spec].directory);
-    const listedCfg = await readFile(join(directory, models[spec].cfg), 'utf8');
-    const cfg = join(folder, `${spec}-${plan}.cfg`);
-    await writeFile(cfg, listedCfg.replace(/Plan <- \w+/, `Plan <- ${plan}`));
-    const module = await writeModule(`Plans${spec}`, `EXTENDS MC${spec}${plans}`);
-    const libraryPaths = [directory, join(specs, 'library')];
-
-    const result = await checkModel(
-      { module, cfg, libraryPaths },
-      { checker: 'engine', timeoutMs: 300_000, memoryMb: 512 },
-    );
-
+    ['RemoveTwo', 'PlanRemovesOneAtATime'],
+    ['ReadmitC', 'PlanReadmitsNoReplica'],
+  ])('is refused by PaxosGroup if it is %s, naming %s', async (plan, assumption) => {
+    const result = await check('PaxosGroup', plan);
     expect(result).toMatchObject({ verdict: 'violation', kind: 'assume' });
     expect(result.tlc.diagnostic?.source).toContain(assumption);
+  });
+
+  it('is judged in Membership by the invariants that the cfg names', async () => {
+    const only =
+      (name: string) =>
+      (cfg: string): string =>
+        cfg.replace(/^INVARIANT.*/ms, `INVARIANT ${name} CHECK_DEADLOCK FALSE`);
+    expect(await check('Membership', 'RemoveTwo', only('AgreementInv'))).toMatchObject({
+      verdict: 'ok',
+    });
+    expect(await check('Membership', 'RemoveTwo', only('OneByOneInv'))).toMatchObject({
+      verdict: 'violation',
+      property: 'OneByOneInv',
+    });
   });
 });
