@@ -54,11 +54,10 @@ export type {
 export { BehaviourRunner, replayGraph, runBehaviour } from './checks/replay/library.ts';
 export type { Failure, ReplayOptions, ReplayResult } from './checks/replay/pure/replayGraph.ts';
 export { traceOf } from './checks/replay/pure/behaviours.ts';
-export { stateGraph, simulate } from './checks/modelCheck/library.ts';
+export { runTlc, stateGraph, simulate } from './checks/modelCheck/library.ts';
 export { readSpec } from './tla/spec/declarations.ts';
 export { findJava } from './tla/tlc/java.ts';
 export { getJar } from './tla/tlc/jar.ts';
-export { runTlc } from './tla/tlc/run.ts';
 export type { TlcOptions } from './tla/tlc/run.ts';
 export type { TlcResult } from './tla/tlc/result.ts';
 export { edgeTours, shortestPath } from './tla/graph/tour.ts';

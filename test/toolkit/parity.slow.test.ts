@@ -44,6 +44,14 @@ Allowed == 0..Top
 ====
 `;
 
+/** It has the form of the shipped module. */
+const aliasSpec = `---- MODULE Replication ----
+LOCAL Group == INSTANCE GroupProtocol
+Top == Group!Top
+Allowed == Group!Allowed
+====
+`;
+
 /** The correct implementation of `Raise`. */
 const raise = 'level < 3 ? level + 1 : undefined';
 
@@ -265,6 +273,29 @@ const rows: readonly Row[] = [
   { title: 'ALIAS', cfg: 'ALIAS Shown', verdict: 'ok', appliesTo: allEntries },
   { title: '_PERIODIC', cfg: '_PERIODIC Report', verdict: 'ok', appliesTo: allEntries },
   {
+    title: 'an override of an alias in Replication',
+    specEdit: [
+      'TLC\nVARIABLE level',
+      'TLC, Replication\nVARIABLE level\nFits == level \\in Allowed',
+    ],
+    cfg: 'CONSTANT Top = 3\nINVARIANT Fits',
+    verdict: 'ok',
+    appliesTo: allEntries,
+    long: true,
+  },
+  {
+    title: 'an override that is bypassed',
+    specEdit: [
+      'Init == level = 0',
+      'B == INSTANCE Bounds\nTop == B!Top\nInit == level \\in B!Allowed',
+    ],
+    cfg: 'CONSTANT Top = 4',
+    verdict: 'inconclusive',
+    expectedOutput: ['override of Top', /^(?!.*Established for Dial)/s],
+    appliesTo: [...searchingEntries, 'simulate', 'validate'],
+    long: true,
+  },
+  {
     title: 'an override within a module',
     specEdit: [
       'Post ==',
@@ -364,6 +395,8 @@ function filesOf(row: Row, project: Project): Record<string, string> {
     'bisim.config.ts': `export default ${JSON.stringify({ timeoutMs: timeout * 1_000, rooms: [specDirectory] })};`,
     'specs/Dial.tla': dialSpec.replace(find, replacement),
     'specs/Bounds.tla': boundsSpec,
+    'specs/GroupProtocol.tla': boundsSpec.replace('Bounds', 'GroupProtocol'),
+    'specs/Replication.tla': aliasSpec,
     'specs/Dial.cfg': `SPECIFICATION Spec\nINVARIANT InRange\n${row.cfg ?? ''}\n`,
     'specs/models.json': JSON.stringify({ models: [{ ...model, reach: row.reach }] }),
     'run.ndjson': recording.map((line) => `${JSON.stringify(line)}\n`).join(''),
@@ -418,7 +451,7 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
       const root = join(folder, `row${index}`);
       // Earlier rows have cached this row's graph, so the short limit applies only to running the
       // code.
-      const timeout = row.verdict === 'inconclusive' && !row.reach ? 5 : 120;
+      const timeout = row.verdict === 'inconclusive' && !row.reach && !row.specEdit ? 5 : 120;
       const exec =
         row.code === 'adapter' ? `${shellWord(process.execPath)} adapter.mjs` : undefined;
       const project = {

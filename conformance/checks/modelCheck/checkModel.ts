@@ -140,6 +140,7 @@ async function collectCaveats(
     : { lints: [], falsePremises: [], gaps: [], sharedGaps: [] };
   const tlcWarnings = [
     ...editedAlgorithms(original),
+    ...(original.cfgNotes ?? []),
     ...original.gaps.map(caveatText),
     ...tlc.warnings,
     ...lints.map(lintText),

@@ -3,6 +3,9 @@
  * signatures.
  */
 import { assertSpecExists } from '../../tla/spec/contentKey.ts';
+import type { TlcResult } from '../../tla/tlc/result.ts';
+import { effectiveCfg } from '../../tla/spec/effectiveCfg.ts';
+import { runTlc as runTlcAsGiven, type TlcOptions } from '../../tla/tlc/run.ts';
 import type { GraphOptions, GraphResult, SimulationResult } from '../../tla/spec/graphOf.ts';
 import type { SimulateMode } from '../../tla/tlc/flags.ts';
 import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
@@ -70,4 +73,11 @@ export async function simulate(
   const mode = { simulate: { num, depth, seed } };
   const { result, publicResult } = await checkForLibrary(options, { output: 'traces', mode });
   return { ...publicResult, traces: result.traces };
+}
+
+/** Runs TLC on a temporary copy of the spec and parses its output. */
+export async function runTlc(options: TlcOptions): Promise<TlcResult> {
+  const { text, notes } = effectiveCfg(options);
+  const result = await runTlcAsGiven(notes.length > 0 ? { ...options, cfg: text } : options);
+  return { ...result, warnings: [...notes, ...result.warnings] };
 }

@@ -5,7 +5,13 @@
 import { basename } from 'node:path';
 import { nextStep } from '../../report/text/nextStep.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
-import { isSelfNamedModelValue, namesIn, type Cfg } from '../../tla/spec/cfg.ts';
+import {
+  formatConstant,
+  isSelfNamedModelValue,
+  namesIn,
+  type Cfg,
+  type CfgConstant,
+} from '../../tla/spec/cfg.ts';
 import type { TlcResult, TlcVerdict } from '../../tla/tlc/result.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import {
@@ -29,11 +35,16 @@ export const subjectOf = ({ name, module }: ModelFiles): string => name ?? basen
 
 /** The constants and constraints of a cfg, such as `Nodes = {a, b}, CONSTRAINT Small`. */
 export function boundsOf({ constants, constraints, actionConstraints }: Cfg): string {
+  const targetOf = ({ name, at, module }: CfgConstant): string => [name, at, module].join();
+  const substituted = new Set(constants.filter(({ kind }) => kind === '<-').map(targetOf));
   const assignments = constants
+    // TLC prefers `<-` to `=`, in either order.
+    .filter((each) => each.kind === '<-' || !substituted.has(targetOf(each)))
     .filter((each) => !isSelfNamedModelValue(each))
-    .map(({ name, at = '', kind, value }) => {
-      const compact = value.replace(/("(?:[^"\\]|\\.)*")|(?<=[{[(<]) | (?=[,}\])>])/g, '$1');
-      return [name + at, `${name}${at} ${kind} ${shorten(compact, valueLengthMax)}`] as const;
+    .map((each) => {
+      const compact = each.value.replace(/("(?:[^"\\]|\\.)*")|(?<=[{[(<]) | (?=[,}\])>])/g, '$1');
+      const value = shorten(compact, valueLengthMax);
+      return [targetOf(each), formatConstant({ ...each, value })] as const;
     });
   return [
     // Of two values for one constant, TLC takes the last.

@@ -8,8 +8,9 @@ import { specClosure } from '../../tla/modules/specClosure.ts';
 import { checkDirectories, hashToolkitSources } from '../../base/installation/toolkitHash.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { isSelfNamedModelValue, parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
+import { effectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
-import { cfgName, cfgText as cfgTextOf } from '../../tla/tlc/cfgText.ts';
+import { cfgName } from '../../tla/tlc/cfgText.ts';
 import type { Jar } from '../../tla/tlc/jar.ts';
 import { specBytesMax, type GeneratedModule } from '../../tla/tlc/stage.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
@@ -36,6 +37,8 @@ export interface ModelInput {
   /** Absolute paths of the module and all modules that it may import, sorted. */
   readonly closure: readonly string[];
   readonly cfgText: string;
+  /** How `cfgText` differs from what the user wrote. */
+  readonly cfgNotes?: readonly string[];
   /** Empty if there is a `cfgError`. */
   readonly cfg: Cfg;
   readonly cfgError?: SpecError;
@@ -50,11 +53,12 @@ export interface ModelInput {
 
 export function readModelInput(files: ModelFiles): ModelInput {
   const closure = specClosure(files.module, files.libraryPaths).files;
-  const cfgText = cfgTextOf(files.cfg);
+  const { text: cfgText, notes: cfgNotes } = effectiveCfg(files);
   const commonFields = {
     files,
     closure,
     cfgText,
+    cfgNotes,
     unrepeatableOperator: findUnrepeatableName(closure, cfgText),
   };
   try {

@@ -1,9 +1,9 @@
 import { readModule } from '../../tla/modules/readModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
+import { effectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { loadSyntax, type SpecSource } from '../../tla/spec/loadSpec.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
-import { readCfgText } from '../../tla/tlc/cfgText.ts';
 import { assertProcessIds } from '../modelCheck/pluscal/processIds.ts';
 import type { ProofRequest } from './request.ts';
 import { withDefinitions } from '../../tla/modules/withDefinitions.ts';
@@ -15,11 +15,12 @@ export async function loadInput(
   source: SpecSource,
   cfgPath: string,
   assume: readonly string[] = [],
-): Promise<ParsedSpec & Pick<ProofRequest, 'cfg'>> {
-  const cfg = parseCfg(readCfgText(cfgPath), cfgPath);
+): Promise<ParsedSpec & Pick<ProofRequest, 'cfg' | 'cfgNotes'>> {
+  const { text, notes: cfgNotes } = effectiveCfg({ ...source, cfg: cfgPath });
+  const cfg = parseCfg(text, cfgPath);
   const spec = { source, syntax: await loadSyntax(source) };
   await assertProcessIds(source, cfg);
-  return { cfg, ...(assume.length === 0 ? spec : await withAssumptions(spec, assume)) };
+  return { cfg, cfgNotes, ...(assume.length === 0 ? spec : await withAssumptions(spec, assume)) };
 }
 
 /** Parses a copy of the spec in which `text` ends the root module. No file is changed. */

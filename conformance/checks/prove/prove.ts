@@ -220,7 +220,7 @@ function emptyReport(run: ProofRun): ProofReport {
     satisfiability: [],
     problems: [],
     unused: [],
-    notes: [],
+    notes: [...(request.cfgNotes ?? [])],
     solver: { name, version, build, rlimit: request.rlimit ?? defaultRlimit },
     ...costOf(run),
   };
@@ -278,6 +278,11 @@ function reportOf(
     satisfiability: vacuity.reports,
     problems: [...(isUndecided ? solverProblems : []), ...vacuity.problems],
     unused: unusedCfgEntries(run.request, [...lemmas, ...intermediateLemmas]),
-    notes: [...translation.notes, ...(isUndecided ? [] : failures), ...stallNotes(run)],
+    notes: [
+      ...(run.request.cfgNotes ?? []),
+      ...translation.notes,
+      ...(isUndecided ? [] : failures),
+      ...stallNotes(run),
+    ],
   };
 }

@@ -15,7 +15,7 @@ import type { SpecFiles } from '../../project/config/specFiles.ts';
 import { hasSpec } from '../../project/binding/specFreeBinding.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
-import { readCfg } from '../../tla/spec/cfg.ts';
+import { readEffectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
 import type { Findings } from '../../base/verdict/findings.ts';
 import { type ActionCoverage, EdgeCoverage, sumByAction } from './coverage.ts';
@@ -173,7 +173,7 @@ export function mergeResults(
   const comparison = { ...compared, ...(goals && { goals }) };
   const lacksSpec = request.binding !== undefined && !hasSpec(request.binding);
   const subject = spec?.files.name ?? (lacksSpec ? specFreeSubject : 'the model');
-  const bounds = spec === undefined ? '' : boundsOf(readCfg(spec.files.cfg));
+  const bounds = spec === undefined ? '' : boundsOf(readEffectiveCfg(spec.files));
   const findings = replayFindings(comparison, { subject, bounds, settings, shard, defersGoals });
   const { gaps: _, ...run } = { ...comparison, findings };
   // A part may have no path to run, which matters only if no other part has one.

@@ -7,8 +7,8 @@ import { findTlcIfAvailable } from '../modelCheck/modelGraph.ts';
 import { isStackOverflow, shouldFallBackToTlc } from '../../tla/engine/entry/values.ts';
 import { loadProgram, type ModelSource } from '../../tla/engine/entry/programs.ts';
 import { readCfg } from '../../tla/spec/cfg.ts';
+import { effectiveCfg, readEffectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
-import { readCfgText } from '../../tla/tlc/cfgText.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { ReplayRequest, ReplayRun } from './replay.ts';
 
@@ -17,9 +17,10 @@ type Spec = ReplayRequest['spec'];
 /** The model as the engine reads it. Undefined if it has no PROPERTY, or if Java is missing. */
 export async function propertySource(spec: Spec): Promise<ModelSource | undefined> {
   if (spec === undefined || readCfg(spec.files.cfg).properties.length === 0) return undefined;
-  const { module, libraryPaths, cfg } = spec.files;
+  const { module, libraryPaths } = spec.files;
+  const cfgText = effectiveCfg(spec.files).text;
   const tlc = await findTlcIfAvailable(spec.jar);
-  return tlc && { module, libraryPaths, cfgText: readCfgText(cfg), jar: { jar: tlc.jar } };
+  return tlc && { module, libraryPaths, cfgText, jar: { jar: tlc.jar } };
 }
 
 /** Adds a gap for each unchecked property, if the run has passed. */
@@ -28,7 +29,7 @@ export async function withUncheckedProperties(
   { spec, settings }: Pick<ReplayRequest, 'spec' | 'settings'>,
 ): Promise<ReplayRun> {
   if (spec === undefined || run.verdict !== 'ok' || settings.histories !== undefined) return run;
-  const { invariants, properties } = readCfg(spec.files.cfg);
+  const { invariants, properties } = readEffectiveCfg(spec.files);
   const withGaps = (names: readonly string[], reason: string, accepted?: string): ReplayRun => {
     const added = [...new Set(names)].map((name) =>
       gap('property-unchecked-for-code', `not checked for the code: ${name} (${reason})`, {

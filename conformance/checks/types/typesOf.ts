@@ -20,7 +20,8 @@ import {
   resolveOverride,
   type BehaviourSpec,
 } from '../../tla/spec/behaviourSpec.ts';
-import { parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
+import type { Cfg } from '../../tla/spec/cfg.ts';
+import { readEffectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { checkCfg } from '../../tla/spec/checkCfg.ts';
 import { declarationsOf, type SpecDeclarations } from '../../tla/spec/declarations.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
@@ -29,7 +30,6 @@ import { callOf } from '../../tla/spec/rewritten.ts';
 import { readSources } from '../../tla/spec/sourceText.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { translationHint } from '../../tla/spec/untranslated.ts';
-import { readCfgText } from '../../tla/tlc/cfgText.ts';
 import type { BehaviourFormulas } from './assignments.ts';
 import {
   actionTypes,
@@ -227,7 +227,7 @@ export async function inferTypes(
     ...(options.jar !== undefined && { jar: { jar: options.jar } }),
     ...(options.signal && { signal: options.signal }),
   };
-  const cfg = parseCfg(readCfgText(files.cfg), files.cfg);
+  const cfg = readEffectiveCfg(files);
   const syntax = await loadSyntax(source);
   const declarations = declarationsOf(syntax);
   rejectUntranslatedPlusCal(declarations, files.module);

@@ -1,8 +1,8 @@
 // Checks code against its spec step by step while it runs, in a test or a simulation. A step that the
 // spec does not allow is reported at once, with the false conjunct.
 
-import { readFile } from 'node:fs/promises';
 import type { CodeView } from '../../project/binding/binding.ts';
+import { effectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import {
   equal,
   fromTla,
@@ -140,8 +140,8 @@ export async function createOracle<S>(
     );
   }
   const files = await modelFiles(binding, { from }, projectRoot(from));
-  const { module, libraryPaths, cfg } = files;
-  const cfgText = await readFile(cfg, 'utf8');
+  const { module, libraryPaths } = files;
+  const cfgText = effectiveCfg(files).text;
   const program = await loadProgram({
     module,
     libraryPaths,

@@ -13,6 +13,7 @@ import { specClosure } from '../../tla/modules/specClosure.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { collectModelValues } from '../../tla/spec/instances.ts';
 import { parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
+import { effectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { readSpecBehaviour, type SpecBehaviour } from '../../tla/spec/declarations.ts';
 import { contentKey } from '../../tla/spec/contentKey.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
@@ -25,7 +26,6 @@ import { RecordableActions } from '../../tla/spec/recordableActions.ts';
 import { readSources, type TextAt } from '../../tla/spec/sourceText.ts';
 import { spanOf, type SpecSyntax } from '../../tla/spec/syntax.ts';
 import { type JarOptions, getJar } from '../../tla/tlc/jar.ts';
-import { cfgText } from '../../tla/tlc/cfgText.ts';
 import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
 import { specOrder } from '../../tla/tlc/stringOrder/specOrder.ts';
 import { canonicalText, ValueTable } from '../../tla/value/table.ts';
@@ -87,7 +87,7 @@ export async function isModelCacheable(
   { key }: LoadedModel,
 ): Promise<boolean> {
   try {
-    const text = cfgText(source.cfg);
+    const text = effectiveCfg(source).text;
     const { files } = specClosure(source.module, source.libraryPaths);
     if (findUnrepeatableName(files, text) !== undefined) return false;
     return (await modelCacheKey(source, parseCfg(text, source.cfg))) === key;
@@ -97,7 +97,7 @@ export async function isModelCacheable(
 }
 
 export async function loadModel(source: ModelSource): Promise<LoadedModel> {
-  const cfg = parseCfg(cfgText(source.cfg), source.cfg);
+  const cfg = parseCfg(effectiveCfg(source).text, source.cfg);
   const key = await modelCacheKey(source, cfg);
   const cached = (await source.cache?.getJson(key)) as SpecBehaviour | undefined;
   const spec = cached ?? (await readSpecBehaviour({ ...source, cfg }));
@@ -125,7 +125,7 @@ export async function loadModel(source: ModelSource): Promise<LoadedModel> {
       preamble: (each.definitions ?? []).map(text),
     })),
     unsupported,
-    stringOrder: specOrder(source, cfgText(source.cfg), await getJar(source.jar)),
+    stringOrder: specOrder(source, effectiveCfg(source).text, await getJar(source.jar)),
     sourceGaps: await findSourceGaps(source),
   };
 }

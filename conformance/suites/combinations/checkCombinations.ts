@@ -20,12 +20,14 @@ import { Cache, cacheKey } from '../../base/cache/cache.ts';
 import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { hashToolkitSources } from '../../base/installation/toolkitHash.ts';
-import { formatCfg, parseCfg } from '../../tla/spec/cfg.ts';
+import { formatCfg, parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
+import { readEffectiveCfg } from '../../tla/spec/effectiveCfg.ts';
+import { bypassGaps } from '../../checks/modelCheck/lint/staticLints.ts';
 import { contentKey, isContentUnchanged } from '../../tla/spec/contentKey.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import type { SpecSyntax } from '../../tla/spec/syntax.ts';
 import { readCfgText } from '../../tla/tlc/cfgText.ts';
-import type { Findings } from '../../base/verdict/findings.ts';
+import type { Findings, Gap } from '../../base/verdict/findings.ts';
 import {
   invalidEntryError,
   buildCombinationCfg,
@@ -181,11 +183,28 @@ export async function checkCombinations(
     seconds: (performance.now() - startedAt) / 1_000,
   };
   const findings = combinationsFindings(report, variation.base);
+  const cfgs = assignments.map((each) => buildCombinationCfg(variation, each));
+  const bypassed = await spec.compute(['overrides', cfgs], (each) =>
+    Promise.resolve(overrideGaps(cfgs, each)),
+  );
+  const gaps = [...findings.gaps, ...bypassed.map((each) => ({ ...each, subject: entry.name }))];
   return {
     report,
-    findings,
+    findings: { ...findings, gaps },
     ...(failure?.counterexample && { counterexample: failure.counterexample }),
   };
+}
+
+/** A limited search runs no lints. Models that override the same definitions have the same gaps. */
+function overrideGaps(
+  cfgs: readonly Cfg[],
+  { source, syntax }: SearchContext & { readonly syntax: SpecSyntax },
+): Gap[] {
+  const overridesOf = ({ constants }: Cfg): string =>
+    JSON.stringify(constants.filter(({ name }) => syntax.named(name)?.kind !== 'constant'));
+  return [...new Map(cfgs.map((cfg) => [overridesOf(cfg), cfg])).values()].flatMap((cfg) =>
+    bypassGaps(syntax, readEffectiveCfg({ ...source, cfg: formatCfg(cfg) })),
+  );
 }
 
 interface Plan {

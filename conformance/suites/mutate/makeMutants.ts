@@ -9,9 +9,8 @@ import { readModule } from '../../tla/modules/readModule.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { behaviourSpec } from '../../tla/spec/behaviourSpec.ts';
-import { parseCfg } from '../../tla/spec/cfg.ts';
+import { readEffectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
-import { readCfgText } from '../../tla/tlc/cfgText.ts';
 import { isToolkit, mutantsOf, type Edit, type Mutant } from './edit.ts';
 import { SourceText, specEdits, specOperators } from './specEdits.ts';
 import {
@@ -366,7 +365,7 @@ async function collectSpecEdits(
 ): Promise<Edit[]> {
   const { module, libraryPaths } = files;
   const source = { module, libraryPaths, signal, ...(jar !== undefined && { jar: { jar } }) };
-  const cfg = parseCfg(readCfgText(files.cfg), files.cfg);
+  const cfg = readEffectiveCfg(files);
   const syntax = await loadSyntax(source);
   const sources = new Map<string, SourceText>();
   for (const path of specClosure(module, libraryPaths).files) {

@@ -35,8 +35,8 @@ import { hashParts } from '../../base/cache/contentHash.ts';
 import { codeRoot } from '../../base/userCode/stageCode.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
+import { effectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { prepareModel } from '../../tla/spec/graphOf.ts';
-import { cfgText } from '../../tla/tlc/cfgText.ts';
 import { defaultLimits } from '../../base/limits/limits.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import { mergeFindings, withSubject } from '../../base/verdict/findings.ts';
@@ -364,7 +364,8 @@ async function createCodeJudge(
 }
 
 async function createSpecJudge(mutants: readonly Mutant[], run: MutationRun): Promise<MutantJudge> {
-  const { module, cfg, libraryPaths, bound } = run.bound.files;
+  const { module, libraryPaths, bound } = run.bound.files;
+  const cfg = effectiveCfg(run.bound.files).text;
   const { timeoutMs, memoryMb, signal, jar } = run.options;
   const { graph } = run.model;
   const source = { module, cfg, libraryPaths, bound, ...(jar !== undefined && { jar: { jar } }) };
@@ -383,7 +384,7 @@ async function createSpecJudge(mutants: readonly Mutant[], run: MutationRun): Pr
   const baseline = {
     tlc,
     model,
-    cfg: parseCfg(cfgText(cfg)),
+    cfg: parseCfg(cfg),
     graph,
     facts: run.model.facts,
     code: run.code,

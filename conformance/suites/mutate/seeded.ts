@@ -33,7 +33,8 @@ import { hashParts, isHashUnchanged } from '../../base/cache/contentHash.ts';
 import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
 import { hashToolkitSources } from '../../base/installation/toolkitHash.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { formatCfg, parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
+import { formatCfg, type Cfg } from '../../tla/spec/cfg.ts';
+import { effectiveCfg, readEffectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { readCfgText } from '../../tla/tlc/cfgText.ts';
 import { breachText, findViolatedConjunct } from './brokenGuard.ts';
 import { applyPatch, type Patch } from './edit.ts';
@@ -120,9 +121,10 @@ function mutatedModel({ row, model }: Mutant, { context, tools }: SeededRun): Tl
     );
   }
   const { file, mutated } = patchedFile(row, context.root);
+  const cfg = readEffectiveCfg({ ...model, libraryPaths: context.libraries });
   return {
     module: model.module,
-    cfg: formatCfg(withOnlyProperty(row, model.cfg)),
+    cfg: formatCfg(withOnlyProperty(row, cfg, model.cfg)),
     modules: asModule(file, mutated),
     libraryPaths: [...context.libraries],
     ...context.limits,
@@ -133,8 +135,7 @@ function mutatedModel({ row, model }: Mutant, { context, tools }: SeededRun): Tl
   };
 }
 
-function withOnlyProperty({ id, property }: MutantRow, path: string): Cfg {
-  const cfg = parseCfg(readCfgText(path), path);
+function withOnlyProperty({ id, property }: MutantRow, cfg: Cfg, path: string): Cfg {
   const invariants = cfg.invariants.filter((name) => name === property);
   const properties = cfg.properties.filter((name) => name === property);
   if (invariants.length + properties.length === 1) return { ...cfg, invariants, properties };
@@ -384,7 +385,8 @@ async function withViolatedConjunct(
   const { module } = run.model;
   const { libraries: libraryPaths, tlc } = run.context;
   const jar = tlc ? { jar: tlc.jar } : {};
-  const source = { module, libraryPaths, jar, cfgText: readCfgText(run.model.cfg) };
+  const cfgText = effectiveCfg({ ...run.model, libraryPaths }).text;
+  const source = { module, libraryPaths, jar, cfgText };
   const violatedConjunct = step && (await findViolatedConjunct(step, source));
   if (violatedConjunct === undefined) return { verdict: 'killed', reason, breaks: null };
   return {

@@ -1,23 +1,23 @@
 /** Runs the guided walks of a model with `specOnly`, and derives their claims and gaps. */
 import { withDeadline } from '../../base/limits/deadline.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
-import { gap, type Claim, type Findings, type Gap } from '../../base/verdict/findings.ts';
+import { gap, type Claim, type Findings } from '../../base/verdict/findings.ts';
 import { boundsOf } from '../../checks/modelCheck/modelFindings.ts';
 import { projectModelInputs } from '../../checks/modelCheck/modelGraph.ts';
 import { failureView } from '../../checks/replay/failureView.ts';
 import { prepareGoals } from '../../checks/replay/goals.ts';
-import { loadGuidedModel } from '../../checks/replay/guided/guidedModel.ts';
+import { loadGuidedModel, type GuidedModel } from '../../checks/replay/guided/guidedModel.ts';
 import { walkSpec, type SpecWalks } from '../../checks/replay/guided/specWalks.ts';
 import { timeoutAfterBudget, walkLimits } from '../../checks/replay/guided/walkLimits.ts';
 import { replayVerdict } from '../../checks/replay/replay.ts';
 import type { Model } from '../../project/config/project.ts';
 import { verifyOnlyCommand } from '../../report/text/verifyOnly.ts';
-import { readCfg } from '../../tla/spec/cfg.ts';
+import { parseCfg } from '../../tla/spec/cfg.ts';
 import type { ModelReplayResult, ReplayTaskContext } from './replayTask.ts';
 
-function findingsOf(model: Model, walks: SpecWalks, specGaps: readonly Gap[]): Findings {
+function findingsOf(model: Model, walks: SpecWalks, { specGaps, cfgText }: GuidedModel): Findings {
   const { coverage, goals, failure } = walks;
-  const bounds = boundsOf(readCfg(model.cfg));
+  const bounds = boundsOf(parseCfg(cfgText));
   const common = { subject: model.name, scope: 'sampled', bounds } as const;
   const claim = (kind: Claim['kind'], name: string, evidence: number): Claim => ({
     ...common,
@@ -47,7 +47,10 @@ function findingsOf(model: Model, walks: SpecWalks, specGaps: readonly Gap[]): F
     .map(({ action: name }) =>
       gap('untaken-action', `no guided walk took ${name}`, { name, next }),
     );
-  return { claims, gaps: [...unreached, ...untaken, ...specGaps] };
+  return {
+    claims,
+    gaps: [...unreached, ...untaken, ...specGaps.map((each) => ({ ...each, subject: model.name }))],
+  };
 }
 
 export async function walkSpecOnly(taskContext: ReplayTaskContext): Promise<ModelReplayResult> {
@@ -63,7 +66,7 @@ export async function walkSpecOnly(taskContext: ReplayTaskContext): Promise<Mode
   const walks = await withDeadline(tools.signal, timeoutMs, (signal) =>
     walkSpec(guided, { limits, seed: context.seed, goals, signal, onProgress }),
   );
-  const findings = findingsOf(model, walks, guided.specGaps);
+  const findings = findingsOf(model, walks, guided);
   const failures = walks.failure === undefined ? [] : [walks.failure];
   const fatalGaps = findings.gaps.filter(({ isFatal }) => isFatal);
   const repeat = verifyOnlyCommand(name);

@@ -14,6 +14,7 @@ import { cacheKey, type Cache } from '../../base/cache/cache.ts';
 import { findUnrepeatableName } from '../modules/repeatable.ts';
 import { specClosure } from '../modules/specClosure.ts';
 import { cfgText } from '../tlc/cfgText.ts';
+import { readEffectiveCfg } from './effectiveCfg.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import type { SimulateMode } from '../tlc/flags.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
@@ -23,7 +24,7 @@ import {
   type EvaluatedArguments,
   type ConstantEvaluator,
 } from './arguments.ts';
-import { parseCfg, readCfg, type Cfg } from './cfg.ts';
+import { parseCfg, type Cfg } from './cfg.ts';
 import { contentKey, isContentUnchanged } from './contentKey.ts';
 import {
   checkReplayable,
@@ -116,7 +117,7 @@ export async function prepareModel(
   >,
   kind: 'replay' | 'simulate',
 ): Promise<{ model?: PreparedModel; tlc?: TlcResult }> {
-  const cfg = readCfg(options.cfg);
+  const cfg = readEffectiveCfg(options);
   const specKey = await contentKey(options);
   const key = cacheKey([
     specKey,

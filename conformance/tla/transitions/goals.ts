@@ -18,12 +18,12 @@ import type { GoalResult } from './goalSchema.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { resolveOverride } from '../spec/behaviourSpec.ts';
 import { type Cfg, formatCfg, parseCfg, withoutSearchSections } from '../spec/cfg.ts';
+import { effectiveCfg } from '../spec/effectiveCfg.ts';
 import { contentKey } from '../spec/contentKey.ts';
 import { loadSyntax, type SpecSource } from '../spec/loadSpec.ts';
 import type { Requirement } from '../spec/requirements.ts';
 import { callOf } from '../spec/rewritten.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
-import { readCfgText } from '../tlc/cfgText.ts';
 
 /** The goals of a run, as plain data that a worker thread can receive. */
 export interface GoalSpec {
@@ -52,7 +52,7 @@ export async function prepareGoals(
     ...(modules && { modules }),
     ...(jar !== undefined && { jar: { jar } }),
   };
-  const [cfgText, specKey] = [readCfgText(files.cfg), await contentKey(source)];
+  const [cfgText, specKey] = [effectiveCfg(files).text, await contentKey(source)];
   const spec = { names: [...new Set(names)], source, cfgText, specKey };
   (await Goals.load(spec)).probe();
   return spec;

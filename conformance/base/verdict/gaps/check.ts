@@ -47,6 +47,12 @@ export const checkGaps = {
     meaning:
       'The cfg replaces only an alias or a copy of an instantiated definition, and the original is still used.',
     next: 'Name the module of the original in the cfg, as in Name <- [Module] Other.',
+    isFatal: true,
+  },
+  'partial-override': {
+    meaning:
+      'An override applies, but the original is still used in a property or under another name.',
+    next: 'Add Name <- [Module] Other to the cfg, or accept the gap if those uses are meant to stay.',
   },
   'assumed-property': {
     meaning:

@@ -10,7 +10,9 @@ import {
   type ActionRoute,
 } from '../../../tla/engine/entry/programs.ts';
 import type { Term } from '../../../tla/engine/entry/terms.ts';
-import { parseCfg, type Cfg } from '../../../tla/spec/cfg.ts';
+import { parseCfg, withoutChecks, type Cfg } from '../../../tla/spec/cfg.ts';
+import { effectiveCfg } from '../../../tla/spec/effectiveCfg.ts';
+import { bypassGaps } from '../../modelCheck/lint/staticLints.ts';
 import { checkConstants } from '../../../tla/spec/checkCfg.ts';
 import { declarationsOf, leavesOf } from '../../../tla/spec/declarations.ts';
 import { loadSyntax, type SpecSource } from '../../../tla/spec/loadSpec.ts';
@@ -19,7 +21,6 @@ import { findExtraSafetyConjunct } from '../../../tla/spec/requirements.ts';
 import { SpecError } from '../../../tla/spec/specError.ts';
 import { levelOf, spanLocation, spanOf, type SpecSyntax } from '../../../tla/spec/syntax.ts';
 import { EngineSystem, fixedTable } from '../../../tla/transitions/engineSystem.ts';
-import { cfgText } from '../../../tla/tlc/cfgText.ts';
 import { findSourceGaps } from '../../../tla/tlc/sourceGaps.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import type { Signature } from './mapping.ts';
@@ -51,7 +52,7 @@ export async function compileSpec(
   source: SpecSource & { readonly cfg: string },
   selectActions: (operators: readonly string[]) => readonly string[],
 ): Promise<CompiledSpec> {
-  const text = cfgText(source.cfg);
+  const text = effectiveCfg(source).text;
   const cfg = parseCfg(text, source.cfg);
   const syntax = await loadSyntax(source);
   const declarations = declarationsOf(syntax);
@@ -98,7 +99,7 @@ export async function compileSpec(
     { ...source, cfgText: text },
     fixedTable(allActions, specActions),
   );
-  const sourceGaps = await findSourceGaps(source);
+  const sourceGaps = [...(await findSourceGaps(source)), ...bypassGaps(syntax, withoutChecks(cfg))];
   return { system, ranges, actions, variables: system.variables, cfg, sourceGaps };
 }
 

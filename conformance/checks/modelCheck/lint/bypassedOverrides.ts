@@ -20,6 +20,7 @@ import {
 } from '../../../tla/engine/entry/terms.ts';
 import { UnsupportedError } from '../../../tla/engine/entry/values.ts';
 import { formatConstant, namesIn, type CfgConstant } from '../../../tla/spec/cfg.ts';
+import { aliasModules, unforwardedAlias } from '../../../tla/spec/effectiveCfg.ts';
 import type { SpecSyntax } from '../../../tla/spec/syntax.ts';
 import type { Lint } from '../checkTypes.ts';
 import {
@@ -46,6 +47,8 @@ interface Instantiated {
   /** Equal for a definition and its copy. */
   readonly key: string;
 }
+
+type Original = Pick<Instantiated, 'operator' | 'key'>;
 
 const ownName = ({ name }: Operator): string => name.split('!').at(-1)!;
 
@@ -144,7 +147,7 @@ function usesFrom(roots: readonly Term[], replaced: ReadonlySet<string>): Uses {
     }
     const written = writtenOperator(term);
     const isReplaced = written !== undefined && replaced.has(written.id);
-    hasEffect ||= isReplaced;
+    hasEffect ||= isReplaced && 'overridden' in term;
     if (isReplaced || !('operator' in term) || term.operator === undefined) continue;
     // A substitute is a definition of the root module.
     const isSubstitute = term.kind !== 'operator' && term.operator !== written;
@@ -178,6 +181,25 @@ function fixFor(entry: CfgConstant, original: Operator, callsOriginal: boolean):
     : advice;
 }
 
+/** Whether this definition of Replication or Membership was once the one that their actions used. */
+const hasMoved = (syntax: SpecSyntax, { module }: Operator): boolean =>
+  aliasModules.includes(module) && syntax.modules.includes('GroupProtocol');
+
+/** The definitions that replaced a moved one, which need not refer to them, as `leaderVars` does not. */
+const successorsOf = (operator: Operator, { unreplaced }: Uses): Original[] =>
+  [...unreplaced].flatMap(([key, use]) => {
+    const used = writtenOperator(use);
+    const isSuccessor = used?.module.startsWith('Group') && ownName(used) === ownName(operator);
+    return used && isSuccessor ? [{ operator: used, key }] : [];
+  });
+
+/** TLC does not apply `Inv <- [Module] Other` to `INVARIANT Inv`. */
+function bypassInSection(entry: CfgConstant, { span }: Term): Lint {
+  const message = `${formatConstant(entry)} has no effect, because it does not apply where a section of the cfg names ${entry.name}`;
+  const fix = `Remove [${entry.module}] from that line.`;
+  return { span, property: entry.name, gap: 'bypassed-override', message, fix };
+}
+
 /** `copied` has the names of all definitions that some INSTANCE copies. */
 function bypassOf(
   model: SpecTerms,
@@ -186,29 +208,48 @@ function bypassOf(
   copied: ReadonlySet<string>,
 ): Lint[] {
   const { reader } = model;
-  const operators = overriddenDefinitions(reader.syntax, entry)
+  const { syntax } = reader;
+  const operators = overriddenDefinitions(syntax, entry)
     .filter(({ kind }) => kind === 'operator')
-    .map((each) => reader.operator(each));
+    .map((each) => reader.operator(each))
+    .filter((each) => !(hasMoved(syntax, each) && ownName(each) === unforwardedAlias));
+  const replaced = new Set(operators.map(({ id }) => id));
+  const inSection = roots.find(
+    (root) => root.kind === 'call' && !root.overridden && replaced.has(root.operator.id),
+  );
+  if (inSection && !usesFrom(roots, replaced).hasEffect) return [bypassInSection(entry, inSection)];
   // Most overrides have nothing to do with an INSTANCE, and need no search of the spec.
   const isRelated = (each: Operator): boolean =>
-    copied.has(ownName(each)) || originalsOf(reader.syntax, each, false).length > 1;
+    copied.has(ownName(each)) ||
+    hasMoved(syntax, each) ||
+    originalsOf(syntax, each, false).length > 1;
   if (!operators.some(isRelated)) return [];
-  const replaced = new Set(operators.map(({ id }) => id));
-  const { unreplaced, hasEffect } = usesFrom(roots, replaced);
+  const [all, system] = [usesFrom(roots, replaced), usesFrom(model.systemRoots(), replaced)];
   for (const operator of operators) {
-    // An action such as `Abstract!Next /\ UNCHANGED x` is a definition in its own right. It is
-    // taken for its namesake only if the override would otherwise do nothing.
-    const originals = originalsOf(reader.syntax, operator, !hasEffect);
-    const use = originals.map(({ key }) => unreplaced.get(key)).find(Boolean);
+    const originals = [
+      // An action such as `Abstract!Next /\ UNCHANGED x` is a definition in its own right. It is
+      // taken for its namesake only if the override would otherwise do nothing.
+      ...originalsOf(syntax, operator, !all.hasEffect),
+      ...(hasMoved(syntax, operator) ? successorsOf(operator, system) : []),
+    ];
+    const useIn = ({ unreplaced }: Uses): Term | undefined =>
+      originals.map(({ key }) => unreplaced.get(key)).find(Boolean);
+    const use = useIn(system) ?? useIn(all);
     if (use === undefined) continue;
     const original = originals.at(-1)!.operator;
     const substitute = entry.kind === '<-' ? reader.named(entry.value) : undefined;
-    const ofSubstitute = usesFrom(substitute ? [substitute.body] : [], replaced).unreplaced;
-    const callsOriginal = originals.some(({ key }) => ofSubstitute.has(key));
+    const callsOriginal =
+      useIn(usesFrom(substitute ? [substitute.body] : [], replaced)) !== undefined;
     const message = `the cfg's override of ${entry.name} does not reach this use of ${ownName(original)} through an INSTANCE, so the original definition applies here`;
-    const isNested = isCopy(reader.syntax, original) && isInOwnFile(original);
+    const isNested = isCopy(syntax, original) && isInOwnFile(original);
     const fix = isNested ? nestedModuleFix : fixFor(entry, original, callsOriginal);
-    return [{ span: use.span, property: entry.name, gap: 'bypassed-override', message, fix }];
+    // A property may compare the changed system with the original. And `Retries == Net!Limit` may
+    // be a setting of its own, for which Limit is only the default.
+    const mayBeIntended = useIn(system)
+      ? system.hasEffect && ownName(operator) !== ownName(original)
+      : all.hasEffect;
+    const gap = mayBeIntended ? 'partial-override' : 'bypassed-override';
+    return [{ span: use.span, property: entry.name, gap, message, fix }];
   }
   return [];
 }

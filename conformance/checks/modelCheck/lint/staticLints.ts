@@ -6,12 +6,13 @@ import type { Cfg } from '../../../tla/spec/cfg.ts';
 import type { Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
 import type { SpecSource } from '../../../tla/spec/loadSpec.ts';
 import { specClosure } from '../../../tla/modules/specClosure.ts';
+import type { Gap } from '../../../base/verdict/findings.ts';
 import { isModelProblem } from '../engineSearch.ts';
 import type { Lint } from '../checkTypes.ts';
 import { assumedProperties } from './assumedProperties.ts';
 import { misalignedBullets } from './bullets.ts';
 import { bypassedOverrides } from './bypassedOverrides.ts';
-import { formulaLints, replacedActions, replacedProperties } from './formulaLints.ts';
+import { formulaLints, gapsOfLints, replacedActions, replacedProperties } from './formulaLints.ts';
 import { unknownStrings } from './literals.ts';
 import { lookalikes } from './lookalikes.ts';
 import { SpecTerms, type PropertyTerms } from './modelTerms.ts';
@@ -87,6 +88,12 @@ export function unlessUnsupported(work: () => unknown): unknown {
   } catch (error) {
     return ignore(error);
   }
+}
+
+/** Even a check that runs no other lint must not pass with an override that was not applied. */
+export function bypassGaps(syntax: SpecSyntax, cfg: Cfg): Gap[] {
+  const lints = unlessUnsupported(() => bypassedOverrides(new SpecTerms(syntax, cfg), []));
+  return gapsOfLints(lints ?? []);
 }
 
 interface ParsedModel {

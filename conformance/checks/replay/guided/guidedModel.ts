@@ -20,10 +20,10 @@ import { toBehaviourView } from '../../../report/views/behaviourView.ts';
 import { Cache } from '../../../base/cache/cache.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { parseCfg } from '../../../tla/spec/cfg.ts';
+import { effectiveCfg } from '../../../tla/spec/effectiveCfg.ts';
 import { type PreparedModel, prepareModel } from '../../../tla/spec/graphOf.ts';
 import { loadSyntax, type SpecSource } from '../../../tla/spec/loadSpec.ts';
 import { findExtraSafetyConjunct } from '../../../tla/spec/requirements.ts';
-import { readCfgText } from '../../../tla/tlc/cfgText.ts';
 import { findSourceGaps } from '../../../tla/tlc/sourceGaps.ts';
 import { EnvironmentError } from '../../../base/errors/environmentError.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
@@ -79,7 +79,7 @@ export async function loadGuidedModel(
     warnings: runArguments.warnings ?? [],
   };
   const allowance = { timeoutMs, memoryMb };
-  const cfgText = readCfgText(cfg);
+  const cfgText = effectiveCfg({ ...source, cfg }).text;
   const syntax = await loadSyntax({ ...source, signal });
   const parsedCfg = parseCfg(cfgText, cfg);
   await assertProcessIds(source, parsedCfg);

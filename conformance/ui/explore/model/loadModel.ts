@@ -11,6 +11,7 @@ import { UsageError } from '../../../base/errors/usageError.ts';
 import { readNext } from '../../../tla/spec/actions.ts';
 import { behaviourSpec, resolveOverride } from '../../../tla/spec/behaviourSpec.ts';
 import { parseCfg, type Cfg } from '../../../tla/spec/cfg.ts';
+import { effectiveCfg } from '../../../tla/spec/effectiveCfg.ts';
 import { declarationsOf, splitRulesFor } from '../../../tla/spec/declarations.ts';
 import { loadSyntax, type SpecSource } from '../../../tla/spec/loadSpec.ts';
 import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
@@ -24,7 +25,6 @@ import {
   type SpecSyntax,
 } from '../../../tla/spec/syntax.ts';
 import { isTerminating } from '../../../tla/spec/terminating.ts';
-import { readCfgText } from '../../../tla/tlc/cfgText.ts';
 import { importedCode } from '../../../tla/tlc/sideEffects.ts';
 import type { ModelSignature } from './codeUnderTest.ts';
 import { withLimits, tryEvaluate } from './limits.ts';
@@ -122,7 +122,7 @@ function signatureOf(model: Model): ModelSignature {
 }
 
 async function load(files: ModelFiles): Promise<LoadedModel> {
-  const cfgText = files.cfgText ?? readCfgText(files.cfg);
+  const cfgText = effectiveCfg({ ...files, cfg: files.cfgText ?? files.cfg }).text;
   const cfg = parseCfg(cfgText, files.cfg);
   const syntax = await loadSyntax(files);
   const declarations = declarationsOf(syntax);

@@ -67,6 +67,9 @@ NamedNext == Named!Next
 BoardNext == Board!Turn
 OfNext == Of(n)!Next
 OwnNext == Alias(n + 1) /\ n' = n + 1
+MixedNext == Alias(n) /\ Named!Next
+CopyNext == Fits(n) /\ Next
+NamedSteps == [][Named!Next]_n
 Refines == [][Board!Turn]_n`,
   ),
 });
@@ -131,6 +134,22 @@ describe.skipIf(!hasJava)('an override', { timeout: 300_000 }, () => {
     expect((await fixesOf(cfgOf(sections, constants))).map(lineOf)).toEqual(lines);
   });
 
+  it.each([
+    ['that has no effect', 'NEXT NamedNext', 'Alias <- Roomy', 'bypassed'],
+    ['that some uses of its name miss', 'NEXT CopyNext', 'Fits <- Roomy', 'bypassed'],
+    ['that a section of the cfg misses', 'NEXT OwnNext', 'OwnNext <- [Root] Stay', 'bypassed'],
+    ['of a setting with its own name', 'NEXT MixedNext', 'Alias <- Roomy', 'partial'],
+    [
+      'that is compared with the original',
+      'NEXT OwnNext PROPERTY NamedSteps',
+      'Alias <- Roomy',
+      'partial',
+    ],
+  ])('%s (%s, %s) is %s', async (_, sections, constants, kind) => {
+    const model = new SpecTerms(await loadSyntax(source), parseCfg(cfgOf(sections, constants)));
+    expect(bypassedOverrides(model, [])).toMatchObject([{ gap: `${kind}-override` }]);
+  });
+
   it('warns that a substitute which calls the original would call itself', async () => {
     const fixes = await fixesOf(cfgOf('NEXT NamedNext', 'Alias <- Wrapping'));
     expect(fixes).toEqual([expect.stringContaining('Wrapping calls the original')]);
@@ -148,7 +167,7 @@ describe.skipIf(!hasJava)('an override', { timeout: 300_000 }, () => {
       { gap: 'bypassed-override', property: 'Fits', span: { module: 'Dial', line: 7 } },
     ]);
     expect(new RuleLints(syntax, cfg, [], []).gaps(true)).toMatchObject([
-      { id: 'bypassed-override', name: 'Fits' },
+      { id: 'bypassed-override', name: 'Fits', isFatal: true },
     ]);
   });
 });
