@@ -281,7 +281,6 @@ const rows: readonly Row[] = [
     cfg: 'CONSTANT Top = 3\nINVARIANT Fits',
     verdict: 'ok',
     appliesTo: allEntries,
-    long: true,
   },
   {
     title: 'an override that is bypassed',
@@ -293,7 +292,6 @@ const rows: readonly Row[] = [
     verdict: 'inconclusive',
     expectedOutput: ['override of Top', /^(?!.*Established for Dial)/s],
     appliesTo: [...searchingEntries, 'simulate', 'validate'],
-    long: true,
   },
   {
     title: 'an override within a module',

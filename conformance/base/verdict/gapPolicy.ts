@@ -1,5 +1,4 @@
 /** A project's decision about its gaps: the key `gaps` of its config. */
-import { UsageError } from '../errors/usageError.ts';
 import { nearNames } from '../text/closestName.ts';
 import type { Gap } from './findings.ts';
 import { gapKinds, isGapId, type GapKind } from './gapKinds.ts';
@@ -28,11 +27,7 @@ export function strictVersionOf(policy: GapPolicy): StrictVersion | undefined {
   const strict = policy.strict ?? false;
   if (typeof strict === 'boolean') return strict ? strictVersions[0] : undefined;
   if (strictVersions.includes(strict)) return strict;
-  throw new UsageError(
-    'invalid-option',
-    unknownStrictnessText(strict),
-    'Correct `gaps.strict`, or upgrade Bisim.',
-  );
+  throw new RangeError(unknownStrictnessText(strict));
 }
 
 /** The version that introduced the kind of this gap, if it is later than `version`. */
@@ -44,10 +39,12 @@ export function laterVersionOf({ id }: Gap, version: StrictVersion): StrictVersi
 
 /** The keys of `accept` that match a gap, most specific first. */
 export function acceptanceKeys({ id, subject, name, group }: Gap): string[] {
-  return [
-    ...[name, group, subject].flatMap((each) => (each === undefined ? [] : `${id}:${each}`)),
-    id,
-  ];
+  // A saved report may have an id of a later version.
+  const { formerId }: Partial<GapKind> = isGapId(id) ? gapKinds[id] : {};
+  const suffixes = [name, group, subject].flatMap((each) => (each === undefined ? [] : `:${each}`));
+  return [id, formerId ?? []]
+    .flat()
+    .flatMap((each) => [...suffixes, ''].map((suffix) => each + suffix));
 }
 
 /** Says why `key` cannot be a key of `accept`, or returns undefined if it can. */
@@ -58,7 +55,8 @@ export function acceptanceProblem(key: string): string | undefined {
     return `there is no gap "${id}"; the nearest ids are ${near.join(', ')}`;
   }
   const kind: GapKind = gapKinds[id];
-  return kind.isFatal
+  const hasSuccessor = Object.values<GapKind>(gapKinds).some(({ formerId }) => formerId === id);
+  return kind.isFatal && !hasSuccessor
     ? `the gap "${id}" is always inconclusive, and cannot be accepted`
     : undefined;
 }

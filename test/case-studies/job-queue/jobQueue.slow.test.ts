@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isLong } from '../../tier.ts';
-import { checkConforms, checkFinds, type Race, raceNames } from './study.ts';
+import { checkConforms, checkFinds, raceNames } from './study.ts';
 
 describe('the job queue', () => {
   it('has each planted race in its table and in its README', () => {

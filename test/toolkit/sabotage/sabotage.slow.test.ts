@@ -136,7 +136,7 @@ describe.skipIf(!hasJava)('with a spec', () => {
     const schemaOf = (schema: z.ZodType): object =>
       z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
     const sabotages = [
-      ...ofTier(sabotagesOf(settings)),
+      ...sabotagesOf(settings),
       ...settingsOf(schemaOf(modelRow), ['manifest', 'models', '*']),
       // The CommunityModules would be downloaded.
       ...settingsOf(schemaOf(configSchema), ['config']).filter(

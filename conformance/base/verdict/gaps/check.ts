@@ -53,6 +53,8 @@ export const checkGaps = {
     meaning:
       'An override applies, but the original is still used in a property or under another name.',
     next: 'Add Name <- [Module] Other to the cfg, or accept the gap if those uses are meant to stay.',
+    strictSince: '0.3',
+    formerId: 'bypassed-override',
   },
   'assumed-property': {
     meaning:

@@ -29,11 +29,13 @@ export const fuzzGaps = {
   'often-waived': {
     meaning: 'A waived crash, hang or failure of progress ended more than half of the runs.',
     next: 'Correct the cluster, or avoid the known failure in the adapter, and remove the waiver.',
+    strictSince: '0.3',
   },
   'undeclared-progress': {
     meaning:
       'A cluster seems built for failover and did not make the progress that this suggests, but never promised it.',
     next: 'Set `tolerates` to the number of nodes that may be down.',
+    strictSince: '0.3',
   },
   'unrepeatable-runs': {
     meaning:

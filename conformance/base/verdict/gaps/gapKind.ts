@@ -14,6 +14,8 @@ export interface GapKind {
    * projects that pass today. An older version suits only a gap that replaces a failure of that release.
    */
   readonly strictSince?: StrictVersion;
+  /** The id under which a release reported this gap. A config that accepts that id accepts this one. */
+  readonly formerId?: string;
   /** Nothing reports it any more. The row stays, because configs may still accept it. */
   readonly isRetired?: true;
 }

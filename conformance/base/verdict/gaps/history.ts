@@ -17,6 +17,7 @@ export const historyGaps = {
   'ignored-model': {
     meaning: 'A consistency level treats each key as a register, whatever the model says.',
     next: 'Use the model kv or register, or the level linearizable or sequential.',
+    strictSince: '0.4',
   },
   'truncated-history': {
     meaning: 'A history file ends early, so its last operations are missing.',
@@ -25,6 +26,7 @@ export const historyGaps = {
   'write-only-history': {
     meaning: 'A history has only writes, so every order of them is legal.',
     next: 'Record reads too, such as a final one of each key.',
+    strictSince: '0.3',
   },
   'constant-values': {
     meaning: 'All writes of a history have the same value, so no read could be stale.',

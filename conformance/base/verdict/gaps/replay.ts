@@ -130,10 +130,12 @@ export const replayGaps = {
     meaning:
       'The code failed after an injected fault, which its binding does not promise to survive.',
     next: 'If the store can fail or the process crash there, set `overlap.faults` to 1, which makes this a violation with a schedule. Otherwise, set it to 0.',
+    strictSince: '0.3',
   },
   'undeclared-conflict': {
     meaning: 'An error that looks like a conflict in PostgreSQL reached a caller.',
     next: 'If callers expect it, list it in `overlap.errors`. Otherwise, set that to [], which makes this a violation with a schedule.',
+    strictSince: '0.3',
   },
   'excused-error': {
     meaning: 'An error reached a caller, and was excused because of another call.',

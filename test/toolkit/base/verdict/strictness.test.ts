@@ -53,6 +53,13 @@ it('keeps a retired id valid in a config', () => {
   expect(gapPolicySchema.safeParse({ accept: { 'retired:M': 'safe' } }).success).toBe(true);
 });
 
+it('accepts a gap by its former id, but never the fatal gap that kept that id', () => {
+  const policy = gapPolicySchema.parse({ strict: true, accept: { 'bypassed-override': 'meant' } });
+  expect(conclude(passWith('partial-override'), { strict: true }).exitCode).toBe(4);
+  expect(conclude(passWith('partial-override'), policy).exitCode).toBe(0);
+  expect(conclude(passWith('bypassed-override'), policy).exitCode).toBe(4);
+});
+
 it.each(['0.9', '0.4.0', 0.4, 'true'])('refuses strict: %j, and lists the versions', (strict) => {
   const known = "false, true and the strings '0.3', '0.4'";
   expect(() => gapPolicySchema.parse({ strict })).toThrow(known);

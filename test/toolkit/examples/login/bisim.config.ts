@@ -3,7 +3,7 @@ import { defineConfig } from 'bisim';
 export default defineConfig({
   rooms: [{ specs: 'specs', binding: 'test/loginBinding.ts' }],
   gaps: {
-    strict: true,
+    strict: '0.4',
     accept: { 'hidden-variable:left': 'it shows in the tick at which the lock ends' },
   },
 });
