@@ -68,7 +68,7 @@ export interface Cluster<Node, Message = unknown> {
   readonly changes?: Readonly<Record<string, Handler<Node, [target: string, other: string]>>>;
   /**
    * Promises that the other nodes serve while so many are down. By default any minority is tried,
-   * and a failure is a violation only under the rules `raft` and `log`.
+   * and a failure is a violation only under the rules of a consensus protocol.
    */
   readonly tolerates?: number;
   /** Whether a node may stay behind, or a call unanswered, until the next election. Default: false. */

@@ -27,7 +27,8 @@ const modulesByName = new Map([
   ['log', 'LogRules'],
   ['leases', 'LeaseRules'],
 ]);
-const consensusModules = ['RaftRules', 'LogRules'];
+/** Without one of these, `log` judges any replicated log, such as a chain that needs all of its nodes. */
+const consensusFields = ['promised', 'ballot', 'term', 'voters'];
 
 /** This file is one level deeper in the build than in the sources. */
 const shippedFolder = ['../../../../specs/rules', '../../../../../specs/rules']
@@ -58,7 +59,10 @@ interface LoadedSpec {
 export async function loadRules(request: RulesRequest): Promise<Rules> {
   const hasMembership = membershipFields.some((field) => request.fields.includes(field));
   const spec = await loadSpec(await findFiles(request, hasMembership), request);
-  const isConsensus = consensusModules.some((name) => spec.modules.includes(name));
+  const isConsensus =
+    spec.modules.includes('RaftRules') ||
+    (spec.modules.includes('LogRules') &&
+      consensusFields.some((name) => request.fields.includes(name)));
   return Object.assign(await rulesOf(spec, request, hasMembership), { isConsensus });
 }
 

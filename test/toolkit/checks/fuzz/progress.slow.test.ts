@@ -199,6 +199,11 @@ describe('an undeclared promise', () => {
     expect(concludeReport({ ...report, gaps }, { strict: true }).verdict).toBe('unknown');
   });
 
+  it.skipIf(!hasJava)('is declared by the rules of a log only if it has ballots', async () => {
+    expect((await load('log', 'decided applied')).isConsensus).toBe(false);
+    expect((await load('log', 'decided applied promised')).isConsensus).toBe(true);
+  });
+
   it('takes nothing from the budget of the search', async () => {
     const declared = await run({ ...needsEveryNode(), tolerates: 0 });
     const { runs, eventCounts } = await runUndeclared(needsEveryNode());
