@@ -185,6 +185,9 @@ export class ClusterRun {
   }
 
   expects(promise: ProgressPromise): boolean {
+    // The backlog of a failed outage multiplies each further wait, so later runs try the other
+    // promises. None of them is declared, since every declaration includes outages.
+    if (this.unkeptPromises.has('outage')) return false;
     return !this.unkeptPromises.has(promise) && this.setup.unkeptPromises?.has(promise) !== true;
   }
 

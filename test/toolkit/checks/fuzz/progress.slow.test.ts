@@ -211,6 +211,15 @@ describe('an undeclared promise', () => {
     expect(eventCounts['outage']).toBeLessThanOrEqual(2);
   });
 
+  it('is left to later runs if an outage has already failed', async () => {
+    const namesIn = async (decisions?: string[]): Promise<unknown[]> =>
+      (await runUndeclared({ ...template, read: () => true }, decisions))
+        .gaps!.filter(({ id }) => id === 'undeclared-progress')
+        .map(({ name }) => name);
+    expect(await namesIn(['take down c'])).toEqual(['outage']);
+    expect(await namesIn()).toContain('reads');
+  });
+
   it('does not excuse nodes that are stuck although all are up and may time out', async () => {
     const { failure } = await runUndeclared({ ...template, write: () => true }, ['take down c']);
     expect(failure?.summary).toContain('still acknowledge no write');
