@@ -203,7 +203,7 @@ async function runMutationTests(
   // judged concurrently share that limit; `subjects` below is each mutant's share.
   const { hasImmutableStates, instancesMax = requested.parallel } = capabilitiesOf(binding);
   const options = { ...requested, parallel: Math.min(requested.parallel, instancesMax) };
-  const policy = requested.gaps ?? (await readGapPolicy(dirname(bound.path)));
+  const policy = requested.gaps ?? (await readGapPolicy(dirname(bound.path), dirname(files.cfg)));
   const { mutants: allMutants, texts, emptyParts } = await makeMutants(bound, options);
   const sampledMutants = randomSample(allMutants, max, seed);
   const folder = requested.cache ? cacheFolder('results') : join(temporary, 'cache');

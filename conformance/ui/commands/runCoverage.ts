@@ -30,7 +30,8 @@ export async function runCoverage(
   const { config, trace = [], timeout, memory, ...rest } = flags;
   validateArguments(paths, flags);
   const { signal, cwd: from, environment } = context;
-  const policy = await readGapPolicy(dirname(resolve(from, paths[0]!)));
+  const inputs = [paths, config ?? [], trace].flat();
+  const policy = await readGapPolicy(...inputs.map((each) => dirname(resolve(from, each))));
   const progress = makeProgress({ sink: context.progress, environment, total: paths.length });
   const results: BindingCoverage[] = [];
   let unchecked: Gap[] = [];

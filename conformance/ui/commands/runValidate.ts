@@ -46,8 +46,9 @@ export async function runValidate(
   const { signal, cwd, progress } = context;
   const { timeout, memory, jar, merge } = flags;
   const target = await resolveTarget(path, flags, cwd);
+  const inputs = [path, target.files.cfg, ...files];
   const options: ValidateOptions = {
-    gaps: await readGapPolicy(...[path, ...files].map((each) => dirname(resolve(cwd, each)))),
+    gaps: await readGapPolicy(...inputs.map((each) => dirname(resolve(cwd, each)))),
     merge,
     keepRuns: true,
     from: cwd,

@@ -28,5 +28,12 @@ it.skipIf(!hasJava)(
       );
     expect(await check()).toMatchObject({ exitCode: 0, strict: false });
     expect(await check('--config', 'Own.cfg')).toMatchObject({ exitCode: 4, strict: true });
+    const both = ['--config', join(outside, 'Flip.cfg'), '--config', 'Own.cfg'];
+    expect(await check(...both)).toMatchObject({ exitCode: 4, strict: true });
+
+    const log = join(outside, 'run.ndjson');
+    writeFileSync(log, '{"bisim":"trace","version":1,"process":"p"}\n{"action":"Next"}\n');
+    const { stdout } = await project.run(['validate', spec, log, '--config', 'Own.cfg', '--json']);
+    expect(JSON.parse(stdout)).toMatchObject({ strict: true });
   },
 );

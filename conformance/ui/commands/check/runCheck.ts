@@ -66,7 +66,10 @@ export async function runCheck(
   const files = await Promise.all(
     cfgPaths.map((cfg) => resolveModelFiles(spec, cfg, flags, context.cwd)),
   );
-  const policy = await readGapPolicy(dirname(files[0]!.module), dirname(files[0]!.cfg));
+  const policy = await readGapPolicy(
+    dirname(files[0]!.module),
+    ...files.map(({ cfg }) => dirname(cfg)),
+  );
   const workers = workerCount(flags.workers);
   const concurrency = Math.max(1, Math.min(files.length, Math.floor(cores() / workers)));
   const memoryMb = flags.memory ?? Math.max(memoryMbMin, defaultMemoryMb(concurrency));
