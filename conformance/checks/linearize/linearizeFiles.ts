@@ -42,6 +42,7 @@ import { OperationError } from '../../project/binding/operation.ts';
 import type { Band } from './timeline/data.ts';
 import type { TimelineOptions } from './timeline/timelineHtml.tsx';
 import type { Operation } from '../../project/binding/operation.ts';
+import { conventionsOf } from './models/builtIn.ts';
 import { compileModel } from './models/compileModel.ts';
 
 /** A model built for one history, with remarks for the report. */
@@ -273,7 +274,9 @@ async function checkFile(
 ): Promise<FileResult> {
   const { name = file, consistency: consistencyName = 'linearizable' } = options;
   const model = compileModel(givenModel);
-  if (model.builtInStep === 'register' && model.isKeyed) checkKeysConsistent(columns, name);
+  const original = conventionsOf(givenModel)?.model;
+  if (original?.name === 'register' && original.partition === givenModel.partition)
+    checkKeysConsistent(columns, name);
   // `suggested` holds the defaults that the file's format implies.
   const lacksTimestamps = columns.suggested?.timeless === true;
   const consistency = toIsolationLevel(requestedConsistency, model, lacksTimestamps);
@@ -429,11 +432,11 @@ function checkKeysConsistent(
  */
 async function checkWithNormalization(
   columns: Columns,
-  { builtInStep = '' }: CompiledModel,
+  { conventions = '' }: CompiledModel,
   check: (columns: Columns) => Promise<CheckedHistory>,
 ): Promise<CheckedHistory> {
   const result = await check(columns);
-  if (result.verdict !== 'violation' || !['kv', 'register', 'queue', 'stack'].includes(builtInStep))
+  if (result.verdict !== 'violation' || !['kv', 'register', 'queue', 'stack'].includes(conventions))
     return result;
   const { placeholdersToNull, numbersToStrings } = await import('./models/normalizeReads.ts');
   const withNulls = placeholdersToNull(columns);

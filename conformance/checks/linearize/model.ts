@@ -83,8 +83,10 @@ export interface Model<S = unknown> {
 
 /** A model's fields at the start of a check, and what follows from them (compileModel.ts). */
 export interface CompiledModel extends Model {
-  /** The built-in model whose `step` this has, and whose conventions for files therefore apply. */
+  /** The built-in model whose `step` this has. */
   readonly builtInStep: string | undefined;
+  /** The built-in model whose conventions for files apply. */
+  readonly conventions: string | undefined;
   /** Whether the partitions are taken to be the keys. */
   readonly isKeyed: boolean;
   readonly shortcuts: Shortcuts;

@@ -30,6 +30,15 @@ export function builtIn<S>(definition: Model<S>, registers?: Origin['registers']
   return { ...model, operations: [...model.operations] };
 }
 
+/**
+ * The built-in model whose conventions for files apply, such as a lock's 0 for false. A copy with
+ * another `step` usually wraps the original, so it keeps them for as long as it keeps the name.
+ */
+export function conventionsOf(model: Model): Origin | undefined {
+  const origins = markedFields.map((field) => originOf(model, field));
+  return originOf(model, 'step') ?? origins.find((origin) => origin?.model.name === model.name);
+}
+
 /** The built-in model from which this field was taken, if any. */
 export function originOf(model: Model, field: (typeof markedFields)[number]): Origin | undefined {
   const origin = (model[field] as { readonly [originKey]?: Origin } | undefined)?.[originKey];

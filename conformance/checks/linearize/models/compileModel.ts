@@ -7,7 +7,7 @@
  * `{ ...kv, partition }` gets the general search.
  */
 import type { CompiledModel, Model, Shortcuts } from '../model.ts';
-import { originOf } from './builtIn.ts';
+import { conventionsOf, originOf } from './builtIn.ts';
 
 /** The functions that a shortcut never calls, although they decide which orders are legal. */
 const semanticMethods = ['step', 'partition', 'pure', 'hash', 'equal', 'compile'] as const;
@@ -46,7 +46,8 @@ export function compileModel(model: Model): CompiledModel {
     fields.partition !== undefined &&
     (original === undefined || original.partition === model.partition);
   const purity = describesOtherStep(model, 'pure') && provisionalPurity(fields);
-  const compiled = { ...fields, ...purity, builtInStep: original?.name, isKeyed, shortcuts };
+  const origins = { builtInStep: original?.name, conventions: conventionsOf(model)?.model.name };
+  const compiled = { ...fields, ...purity, ...origins, isKeyed, shortcuts };
   cache.set(model, { inputs, compiled });
   compiledModels.add(compiled);
   return compiled;

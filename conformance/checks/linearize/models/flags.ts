@@ -64,10 +64,10 @@ const isDigit = (result: unknown): boolean => [0, 1, '0', '1'].includes(result a
  * and the first fencing token. It is therefore false only if all results are flags, and there is a
  * 1, or another call of its operation returned true.
  */
-export function convertFlagResults(columns: Columns, { builtInStep = '' }: CompiledModel): void {
-  if (!Object.hasOwn(flagOperations, builtInStep)) return;
+export function convertFlagResults(columns: Columns, { conventions = '' }: CompiledModel): void {
+  if (!Object.hasOwn(flagOperations, conventions)) return;
   const { table, result, op } = columns;
-  const recorded = completedRows(columns, flagOperations[builtInStep]!)
+  const recorded = completedRows(columns, flagOperations[conventions]!)
     .map((row) => ({ row, value: table.value(result[row]!) }))
     .filter(({ value }) => value !== null)
     .map((each) => ({ ...each, flag: flagOf(each.value) }));

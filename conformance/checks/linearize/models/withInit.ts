@@ -4,17 +4,26 @@ import { kvModel, inferMissingValue } from './kv.ts';
 import type { Columns } from '../columns.ts';
 import type { Model } from '../model.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
-import { originOf } from './builtIn.ts';
+import { conventionsOf } from './builtIn.ts';
 import { hasBuiltInMeaning, modelMethods } from './compileModel.ts';
 
 export function withInit(model: Model, init: unknown, columns: Columns): Model {
-  const origin = originOf(model, 'step');
+  const origin = conventionsOf(model);
   if (origin === undefined) return withFields(model, { init });
   const { model: original, registers } = origin;
-  checkInit(original, init);
+  const hasOwnStep = model.step !== original.step;
+  if (!hasOwnStep) checkInit(original, init);
   if (original.name !== 'kv' || registers?.missing !== null) return withFields(model, { init });
+  const missing = inferMissingValue(columns, init);
+  if (hasOwnStep) {
+    const step: Model['step'] = (state, operation) => {
+      const next = model.step(state, operation);
+      return next === null && operation.op === 'delete' ? missing : next;
+    };
+    return withFields(model, { init, step });
+  }
   // What a deleted key reads as is part of `step`, so the built-in functions are made again.
-  const remade = kvModel(init, inferMissingValue(columns, init));
+  const remade = kvModel(init, missing);
   const methods = modelMethods
     .filter((field) => model[field] === original[field])
     .map((field) => [field, remade[field]] as const);

@@ -237,11 +237,23 @@ describe('the check of a file', () => {
     op === 'put' ? value : result === state ? state : undefined;
 
   it.each([...modelNames, 'transactions'])('gives the name %s no meaning', async (name) => {
-    const model = { ...kv, name, step };
+    const model = { ...(name === 'kv' ? modelNamed('register')! : kv), name, step };
     for (const options of [{ model }, { model, init: 'none' }]) {
       expect(await fileVerdict(calls(['put', 1], ['get', null, 1]), options)).toBe('ok');
       expect(await fileVerdict(calls(['put', 1], ['get', null, '1']), options)).toBe('violation');
     }
+  });
+
+  it.each<[string, Call[], string, LinearizeOptions?]>([
+    ['mutex', reads('acquire', 1, 0), 'ok'],
+    ['mutex', reads('acquire', 'no'), 'violation'],
+    ['queue', reads('dequeue', '<nil>'), 'ok'],
+    ['kv', [['put', 1], ...reads('get', '1')], 'ok'],
+    ['kv', [['delete'], ...reads('get', 0)], 'ok', { init: 0 }],
+  ])('keeps the conventions of %s for a wrapped step: %j', async (name, all, verdict, options) => {
+    const original = modelNamed(name)!;
+    const model: Model = { ...original, step: (state, each) => original.step(state, each) };
+    expect(await fileVerdict(calls(...all), { ...options, model })).toBe(verdict);
   });
 
   it('reads the flags of a renamed lock', async () => {
