@@ -50,8 +50,15 @@ function refusalOf({ host, port, database }: Address, outcome: string, next: str
     );
 }
 
+/** Whom to blame for a call outside any instance, or undefined if such calls are allowed. */
+function outsideOwner(): Pick<StoreHost, 'fail'> | undefined {
+  return [thread.closings?.getStore(), background].find(
+    (owner) => owner !== undefined && guarded.has(owner.latest) && !owner.latest.hasExternalStore,
+  );
+}
+
 const intercept: Interceptor = (address, text) => {
-  const stop = (host: StoreHost | Background, next: string): Promise<never> =>
+  const stop = (host: Pick<StoreHost, 'fail'>, next: string): Promise<never> =>
     refuse(host, refusalOf(address(), 'it was stopped', next));
   const migration = migrations.getStore();
   if (migration !== undefined) {
@@ -62,8 +69,13 @@ const intercept: Interceptor = (address, text) => {
     return refusal && refuse(host, refusal);
   }
   const host = thread.hostFinders.map((find) => find()).find(Boolean);
-  if (host === undefined)
-    return background?.latest.hasExternalStore === false ? stop(background, codeAdvice) : undefined;
+  if (host === undefined) {
+    const copy = thread.idleCopies?.getStore();
+    // A rejection might crash the command, and the copy that runs reports the same call.
+    if (copy?.hasStore === true && copy.isLoaded) return new Promise(() => undefined);
+    const owner = outsideOwner();
+    return owner && stop(owner, codeAdvice);
+  }
   const isDeclared = thread.job !== undefined && thread.job === declaration?.job;
   const isAboutToAsk = isDeclared && !host.isServingActions && !host.hasExternalStore;
   if (guarded.has(host) || isAboutToAsk) return stop(host, codeAdvice);
@@ -78,6 +90,8 @@ const intercept: Interceptor = (address, text) => {
 export function watchConnections(): void {
   if (declaration === undefined) interceptPg(intercept);
   declaration = { job: thread.job };
+  const copy = thread.idleCopies?.getStore();
+  if (copy !== undefined) copy.hasStore = true;
 }
 
 /** Stops the connections of an instance, for good. Throws if the run has already used one. */

@@ -5,6 +5,7 @@
  * An adapter may belong to another copy of the package than the runtime, which the command loads
  * from its bundle. It therefore reaches the runtime only through a `StoreHost`.
  */
+import type { AsyncLocalStorage } from 'node:async_hooks';
 import type { Pause, StoreCall } from './controller.ts';
 
 /** The property of a `Runtime` that holds its `StoreHost`. */
@@ -64,11 +65,25 @@ export interface StoreHost {
   fail(error: Error): void;
 }
 
+/** A binding that a command has loaded only to read it. Its modules may still start timers. */
+export interface IdleCopy {
+  /** An adapter sets this when the binding declares its store. */
+  hasStore: boolean;
+  isLoaded: boolean;
+}
+
+/** A call of a binding's `close`. */
+export interface Closing extends Pick<StoreHost, 'fail'> {
+  readonly latest: StoreHost;
+}
+
 interface Thread {
   /** For each copy of the runtime: returns the instance whose code is running. */
   readonly hostFinders: (() => StoreHost | undefined)[];
   /** Identifies the current job if this is a worker of Bisim, where no unrelated code runs. */
   job?: object;
+  idleCopies?: AsyncLocalStorage<IdleCopy>;
+  closings?: AsyncLocalStorage<Closing>;
 }
 
 const globals = globalThis as Record<symbol, Thread | undefined>;

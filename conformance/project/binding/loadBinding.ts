@@ -3,6 +3,7 @@
  * the given path, which may be a patched copy, as in mutation testing.
  */
 import { loadModule } from '../../base/userCode/loadModule.ts';
+import { inLoadScope } from '../../base/runtime/storeScopes.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Binding } from './binding.ts';
 import { checkSubjects, explainIncomplete } from './fields.ts';
@@ -49,16 +50,22 @@ export async function loadAnyBinding(
   return (await loadExportedBinding(path, cacheFolder, timeoutMs)).binding;
 }
 
+interface ExportedBinding {
+  readonly name: string;
+  readonly binding: AnyBinding | AnyRunningBinding;
+}
+
 /** Like `loadAnyBinding`, but also returns the name under which the binding is exported. */
-export async function loadExportedBinding(
+export function loadExportedBinding(
   path: string,
   cacheFolder?: string,
   timeoutMs?: number,
-): Promise<{ readonly name: string; readonly binding: AnyBinding | AnyRunningBinding }> {
-  const module = await loadModule(path, {
-    timeoutMs,
-    ...(cacheFolder !== undefined && { cacheFolder }),
-  });
+): Promise<ExportedBinding> {
+  const options = { timeoutMs, ...(cacheFolder !== undefined && { cacheFolder }) };
+  return inLoadScope(async () => findBinding(await loadModule(path, options), path));
+}
+
+function findBinding(module: Record<string, unknown>, path: string): ExportedBinding {
   const candidates = Object.values(module).filter((value) => isPure(value) || isRunning(value));
   // A module may also export the common part from which it builds a binding with a spec.
   const exportedBindings = candidates.some(hasSpec) ? candidates.filter(hasSpec) : candidates;

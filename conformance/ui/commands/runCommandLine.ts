@@ -15,6 +15,7 @@ import {
   type StricliIntegration,
   type StricliProcess,
 } from '@stricli/core';
+import { markBindingsAsIdle } from '../../base/runtime/storeScopes.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { CliContext, Startup } from './command.ts';
 import { subcommandsFor } from './subcommands.ts';
@@ -87,6 +88,7 @@ const helpFlag: NonNullable<StricliIntegration<CommandContext>['flag']> = {
 };
 
 export async function runCommandLine(args: readonly string[], startup?: Startup): Promise<void> {
+  markBindingsAsIdle();
   const application = buildApplication<CliContext>(
     buildRouteMap({
       routes: await subcommandsFor(args[0]),

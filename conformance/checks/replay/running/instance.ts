@@ -22,6 +22,7 @@ import { Random } from '../../../base/runtime/random.ts';
 import { realTimers } from '../../../base/runtime/realTimers.ts';
 import type { Runtime } from '../../../base/runtime/runtime.ts';
 import { closeSharedStores } from '../../../base/runtime/storeHost.ts';
+import { inCloseScope, noteLatestHost } from '../../../base/runtime/storeScopes.ts';
 import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
 import { EnvironmentError } from '../../../base/errors/environmentError.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
@@ -104,6 +105,7 @@ export class InstanceFactory<S> {
     const { binding, limit } = this;
     const { constants } = this.options;
     const runtime = binding.deterministic ? await this.#createRuntime(seed) : undefined;
+    if (binding.close !== undefined) noteLatestHost(binding.name, runtime);
     let startResult: Awaitable<S> | undefined;
     const recordEnd = this.options.startTimes?.begin();
     try {
@@ -335,9 +337,13 @@ async function tryOwnClose(binding: AnyRunningBinding): Promise<string | undefin
   if (binding.close === undefined) return undefined;
   const limit = new CallTimeLimit(binding.stepMs);
   try {
-    await limit.enforce('stop', binding.close());
+    await limit.enforce(
+      'stop',
+      inCloseScope(binding.name, () => binding.close!()),
+    );
     return undefined;
   } catch (error) {
+    if (isDatabaseError(error)) return `${error.message}. Remove that call from close.`;
     const problem = error instanceof NoAnswer ? 'timed out' : `threw: ${errorOf(error).message}`;
     return `close of binding ${binding.name} ${problem}`;
   } finally {

@@ -16,6 +16,7 @@ import { driverFor } from '../../../checks/replay/driver.ts';
 import { errorOf } from '../../../checks/replay/failure.ts';
 import { runThenClose } from '../../../checks/replay/running/instance.ts';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
+import { thread } from '../../../base/runtime/storeHost.ts';
 import type { Call, PathNode } from '../model/codeUnderTest.ts';
 import { CodeRunner } from './codeRunner.ts';
 import {
@@ -29,6 +30,8 @@ import {
 // Hides the IPC channel, so that code that reports to a process manager does not write to it.
 const send: (message: HostMessage) => void = process.send!.bind(process);
 delete process.send;
+// As in a worker, nothing but the binding runs here.
+thread.job = {};
 
 const onBeforeCall = (nextCall: Call): void => send({ nextCall });
 const nodes: PathNode[] = [];

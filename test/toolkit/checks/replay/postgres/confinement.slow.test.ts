@@ -11,6 +11,11 @@ import { Kysely, PostgresDialect, sql } from 'kysely';
 import pg from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { hasPostgres, needsPostgres, password } from '../../../../../bench/postgres/server.ts';
+import {
+  closeBinding,
+  InstanceFactory,
+} from '../../../../../conformance/checks/replay/running/instance.ts';
+import type { AnyRunningBinding } from '../../../../../conformance/project/binding/loadBinding.ts';
 import { scratchDatabase, type ScratchDatabase } from '../../../../../conformance/postgres.ts';
 import { cellsSchema, inInstance, search, useServer } from './fixtures.ts';
 
@@ -217,6 +222,24 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
     expect(rows).toEqual([{ n: 7 }]);
   });
 
+  it('stops `close` only if its binding has asked for a scratch database', async () => {
+    const closeAfter = async (start: AnyRunningBinding['start'], text: string): Promise<void> => {
+      const binding: AnyRunningBinding = {
+        ...{ name: 'notes', spec: 'Notes.tla', deterministic: true, stepMs: 120_000, start },
+        ...{ actions: {}, observe: () => ({}) },
+        close: () => shopPool.query(text).then(swallow, swallow),
+      };
+      const factory = new InstanceFactory(binding, { constants: {}, parameterNames: {} });
+      await (await factory.start({})).stop();
+      factory.limit.end();
+      await closeBinding(binding);
+    };
+    await expect(closeAfter((_c, _i, runtime) => database.pool(runtime), wipe)).rejects.toThrow(
+      here,
+    );
+    await expect(closeAfter(() => ({}), 'SELECT')).resolves.toBeUndefined();
+  });
+
   it.each([
     ['the beginning of start', 'await wipe()', ''],
     ["a module's background work", '', 'wake()'],
@@ -225,6 +248,7 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
     writeFileSync(
       join(cwd, 'binding.ts'),
       `import pg from 'pg';
+      import { isMainThread } from 'node:worker_threads';
       import { defineRunningBinding } from 'bisim';
       import { scratchDatabase } from 'bisim/postgres';
       const own = new pg.Pool({ connectionString: '${url}', allowExitOnIdle: true });
@@ -233,6 +257,7 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
       let wake;
       new Promise((resolve) => (wake = resolve)).then(wipe);
       const database = scratchDatabase({ url: '${url}', schema: 'CREATE TABLE t ()' });
+      if (isMainThread) setInterval(wipe, 1).unref();
       export const binding = defineRunningBinding({
         name: 'notes', stepMs: 120_000,
         async start(_constants, _initial, runtime) { ${inStart}; return database.pool(runtime); },
@@ -245,6 +270,6 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
       reject: false,
       all: true,
     });
-    expect([exitCode, all]).toEqual([2, expect.stringMatching(/binding\.ts:6[^]*next: Pass/)]);
+    expect([exitCode, all]).toEqual([2, expect.stringMatching(/binding\.ts:7[^]*next: Pass/)]);
   });
 });
