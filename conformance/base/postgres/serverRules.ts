@@ -32,16 +32,19 @@ const leaveOut = 'Leave it out when Bisim runs the code.';
 const databaseAdvice =
   "Leave it out: Bisim creates and drops the scratch database itself. To configure that one, write DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET …', current_database()); END $$.";
 const roleAdvice =
-  'Leave it out, or create a role in `schema` that no other database uses. ALTER ROLE … IN DATABASE may name the scratch database.';
+  'Leave it out, or use a role that no other database uses, and send its CREATE ROLE in every run of `schema`, if need be in a DO block. ALTER ROLE … IN DATABASE may name the scratch database.';
 const serverChange: Objection = ['would change the whole server', leaveOut];
 
 const list = String.raw`(\S+(?: , \S+)*)`;
+/** Tells the keyword in `ON DATABASE shop` from a table or a schema, as in `ON database TO ann`. */
+const nameFollows = '(?!(?:to|from|is|[,.]) )';
 const always: readonly (readonly [RegExp, Objection])[] = [
   [/^(create|drop) database /, ['would create or drop a database', databaseAdvice]],
   [/^alter database \S+ rename /, ['would rename a database', databaseAdvice]],
   [/^\\ c(onnect)? /, ['is the command of psql that opens another database', databaseAdvice]],
-  [/^alter (system|tablespace) |^(grant|revoke) .* on parameter (?!to |from )/, serverChange],
-  [/^revoke .* on tablespace (?!from )/, serverChange],
+  [/^alter (system|tablespace) /, serverChange],
+  [new RegExp(`^(grant|revoke) .* on parameter ${nameFollows}`), serverChange],
+  [new RegExp(`^revoke .* on tablespace ${nameFollows}`), serverChange],
   [/^copy .* (to '|program ')/, ['would write a file or run a program on the server', leaveOut]],
   [
     /^create (subscription |server .* wrapper (?!file_fdw))/,
@@ -49,11 +52,11 @@ const always: readonly (readonly [RegExp, Objection])[] = [
   ],
 ];
 const databaseNames = new RegExp(
-  String.raw`^(?:alter|alter (?:role|user) \S+ in|(?:comment|security label|grant|revoke)(?: .*)? on) database (?!to |from )${list}`,
+  String.raw`^(?:alter|alter (?:role|user) \S+ in|(?:comment|security label|grant|revoke)(?: .*)? on) database ${nameFollows}${list}`,
 );
 const catalogWrite =
   /^(update|delete from|insert into) (only )?(pg_catalog \. )?pg_(database|authid|auth_members|db_role_setting|tablespace) /;
-const sessionEnd = /\bpg_(terminate|cancel)_backend \(.* datname /;
+const sessionEnd = /^(?=.*\bpg_(terminate|cancel)_backend \().* datname /;
 const roleChange = new RegExp(
   `^(?:alter|drop|comment on) (?:role|user|group) (if exists )?${list}`,
 );
@@ -126,7 +129,8 @@ export class ServerRules {
     const [, direction, groups, members] = membership.exec(keys) ?? [];
     if (!groups || !members) return false;
     const hasRights = (group: Role): boolean => group.isInUse || group.name.startsWith('pg_');
-    if (direction === 'revoke') return some(groups, hasRights) && some(members, isShared);
+    if (!some(groups, hasRights)) return false;
+    if (direction === 'revoke') return some(members, isShared);
     // SET ROLE needs the user of the URL to be a member.
     const gainsRights = ({ name, memberOf }: Role): boolean =>
       name !== this.user &&

@@ -103,8 +103,10 @@ export function assign(tokens: readonly Token[], values: Values): void {
   const [target, expression] = split(tokens, ':=', '=', 'default', 'in');
   const [first, second] = target!.map(({ key }) => key);
   if (first === 'select') {
-    const name = split(tokens, 'into')[1]?.find(({ key }) => key !== 'strict')?.key;
-    if (name !== undefined) values.set(name, evaluate(tokens, values));
+    const name = split(tokens, 'into')[1]?.find(({ key }) => key !== 'strict');
+    if (name === undefined) return;
+    const start = second === 'into' ? tokens.indexOf(name) + 1 : 0;
+    values.set(name.key, evaluate(tokens.slice(start), values));
   } else if (first !== undefined && expression !== undefined)
     values.set(
       /^for(each)?$/.test(first) ? (second ?? first) : first,

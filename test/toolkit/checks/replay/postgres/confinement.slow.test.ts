@@ -64,6 +64,7 @@ const refused = [
   ),
   "SELECT run('ALTER DATABASE shop RESET ALL')",
   'CALL lock_out()',
+  "WITH s AS (SELECT pid FROM pg_stat_activity WHERE datname = 'shop') SELECT pg_terminate_backend(pid) FROM s",
 ];
 
 const allowed = [
@@ -78,6 +79,12 @@ const allowed = [
   'CREATE ROLE tenant; ALTER ROLE tenant NOBYPASSRLS; GRANT tenant, reader TO CURRENT_USER',
   'DROP OWNED BY leftover; DROP ROLE IF EXISTS leftover; CREATE ROLE leftover; ALTER ROLE leftover LOGIN',
   'GRANT reader TO analyst',
+  'CREATE SCHEMA parameter CREATE TABLE t (); GRANT SELECT ON parameter.t TO app',
+  "CREATE TABLE database (n int CONSTRAINT c CHECK (n > 0)); GRANT SELECT ON database, cells TO app; COMMENT ON CONSTRAINT c ON database IS 'x'",
+  block(
+    "CREATE ROLE team; FOREACH d IN ARRAY ARRAY['visitor'] LOOP EXECUTE format('GRANT team TO %I', d); END LOOP",
+  ),
+  block("SELECT INTO d current_database(); EXECUTE format('ALTER DATABASE %I SET a.b = 1', d)"),
   'CREATE EXTENSION pgcrypto; ALTER PROCEDURE lock_out() OWNER TO app',
 ];
 
