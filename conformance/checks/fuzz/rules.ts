@@ -31,7 +31,7 @@ export interface RuleViolation {
 export interface Rules {
   /** The name of a shipped spec, or the file name of the user's. */
   readonly name: string;
-  /** Whether the spec is or extends `raft` or `log`, whose protocols promise that a majority serves. */
+  /** Whether these are the rules of a consensus protocol, which promises that a majority serves. */
   readonly isConsensus?: boolean;
   /** The names of the rules that are checked. */
   readonly names: readonly string[];

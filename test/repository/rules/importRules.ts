@@ -35,8 +35,6 @@ export function directoryOf(path: string): string {
 /** For the mutual-import rule, each group and top-level file of the toolkit counts separately. */
 function importUnitOf(path: string): string {
   const directory = directoryOf(path);
-  // Vitest's config reads this list, which imports nothing.
-  if (path === 'test/repository/testTiers.ts') return path;
   if (directory !== 'conformance') return directory;
   return path.split('/').slice(0, 2).join('/');
 }
