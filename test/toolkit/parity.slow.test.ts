@@ -313,7 +313,7 @@ const rows: readonly Row[] = [
   {
     title: 'an override within a module, which applies inside an invariant',
     specEdit: ['Post ==', 'Safe == Low\nPost =='],
-    cfg: 'CONSTANT Low <- [Dial]Post InRange <- [Dial]Never\nINVARIANT Safe',
+    cfg: 'CONSTANT Low <- [Dial]Post\nINVARIANT Safe',
     verdict: 'ok',
     appliesTo: allEntries,
   },
