@@ -50,7 +50,7 @@ export class StoreUse {
    * such as a `get` that returns entities. If there are none, and no pause can have caused the
    * failure, it returns the other sources.
    */
-  takeSuspects(isFailureSequential: boolean): string[] {
+  takeIdleSources(isFailureSequential = false): string[] {
     const wrapped = [...this.#wrappedSources];
     const idle = wrapped.filter((name) => !this.#sourcesOfStoreCalls.has(name));
     this.#wrappedSources.clear();

@@ -20,6 +20,7 @@ function modelOf(name: string, row: object): Model {
     module: `${name}.tla`,
     cfg,
     hash: name,
+    binding: {},
   } as Model;
 }
 
