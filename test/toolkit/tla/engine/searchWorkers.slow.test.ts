@@ -113,7 +113,7 @@ describe.skipIf(!hasJava)(`a search with several threads, with BISIM_SEED=${seed
     expect(new Set(collidingNames.map((name) => model(name).hash)).size).toBe(1);
     const program = await load(`NEXT Next ${sections}`);
     const { outcome } = await outcomeOf(program, {});
-    const threaded = await outcomeOf(program, inThreads);
+    const threaded = await outcomeOf(program, { ...inThreads, memoPolicy: withoutWarmUp });
     expect(threaded.outcome).toEqual(outcome);
     expect(threaded.workers.count).toBe(3);
     expect(threaded.workers.delegated).toBeGreaterThan(outcome.distinct / 2);
