@@ -188,6 +188,11 @@ function totals(report: VerifyReport): string[] {
     ),
     ...breachRows(mutants.list),
     ...rowIf(
+      report.models.filter(({ secondOpinion }) => secondOpinion?.status === 'off').length,
+      'Checker',
+      'TLC only, for the models that were not given to the engine',
+    ),
+    ...rowIf(
       knownBad.total,
       'Known bad',
       `${knownBad.rejected} of ${knownBad.total} cases rejected`,
