@@ -219,6 +219,18 @@ function compileTemporalOperand(c: Compiler, operand: Term, scope: Scope): strin
   return c.thunk(() => c.truth(operand, withinEnabled({ ...scope, isNext: true })));
 }
 
+/** WF is `<>[]ENABLED <<A>>_v => []<><<A>>_v`, and SF has `[]<>` in its premise. */
+const fairness =
+  (outer: string, inner: string): BuiltinCompiler =>
+  (c, args, scope, term) => {
+    const apply = (name: string, ...operands: Term[]): Term =>
+      ({ ...term, name, args: operands }) as Term;
+    const step = apply('$AngleAct', ...args.toReversed());
+    const enabled = compileTemporalOperand(c, apply('ENABLED', step), scope);
+    const taken = compileTemporalOperand(c, step, scope);
+    return `(!lasso.${outer}(() => lasso.${inner}(${enabled})) || lasso.always(() => lasso.eventually(${taken})))`;
+  };
+
 export const builtins: Readonly<Record<string, BuiltinCompiler>> = {
   // Internal operators, not part of TLA+, that restrict an action to given arguments. They call an
   // `ArgumentFilter` of conformance/tla/engine/actionSteps.ts.
@@ -260,6 +272,8 @@ export const builtins: Readonly<Record<string, BuiltinCompiler>> = {
   DOMAIN: runtimeCall('domainSet'),
   '[]': (c, [a], scope) => `lasso.always(${compileTemporalOperand(c, a!, scope)})`,
   '<>': (c, [a], scope) => `lasso.eventually(${compileTemporalOperand(c, a!, scope)})`,
+  $WF: fairness('eventually', 'always'),
+  $SF: fairness('always', 'eventually'),
   '~>': (c, [a, b], scope) =>
     `lasso.always(() => !(${compileTemporalOperand(c, a!, scope)})() || lasso.eventually(${compileTemporalOperand(c, b!, scope)}))`,
   '\\cdot': (c, actions, scope) => `(${c.compileComposition(actions, scope)}.length > 0)`,
