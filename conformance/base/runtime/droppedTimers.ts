@@ -43,7 +43,7 @@ export class DroppedTimers {
   }
 
   /** Returns, only once, the sources that one instance dropped and no later one set. */
-  takeIdleSources(): string[] {
+  takeSuspects(): string[] {
     const suspects = [...this.#bySource].filter(
       ([, { isSuspect, instance }]) => isSuspect && instance < this.#instances,
     );
