@@ -17,7 +17,7 @@ const callbackLengthMax = 60;
 
 /** Removes a possible cause of a failure that lies in the runtime. */
 interface Remedy {
-  takeIdleSources(failed: ShardResult): string[];
+  takeSuspects(failed: ShardResult): string[];
   apply(suspects: readonly string[]): void;
   undo(suspects: readonly string[]): void;
 }
@@ -31,7 +31,7 @@ export function runWithoutIdleWrappers(
   run: Run,
 ): Promise<ShardResult> {
   return runWithRemedy(signal, run, {
-    takeIdleSources: ({ failures }) =>
+    takeSuspects: ({ failures }) =>
       storeUse.takeIdleSources(failures.every(({ failure }) => failure.overlap === undefined)),
     apply: (sources) => storeUse.unwrap(sources),
     undo: (sources) => storeUse.wrapAgain(sources),
@@ -46,7 +46,7 @@ export function runWithModuleTimers(
 ): Promise<ShardResult> {
   const { carriedSources } = droppedTimers;
   return runWithRemedy(signal, run, {
-    takeIdleSources: () => droppedTimers.takeSuspects(),
+    takeSuspects: () => droppedTimers.takeSuspects(),
     apply: (sources) => sources.forEach((source) => carriedSources.add(source)),
     undo: (sources) => sources.forEach((source) => carriedSources.delete(source)),
   });
@@ -61,7 +61,7 @@ async function runWithRemedy(signal: AbortSignal, run: Run, remedy: Remedy): Pro
   // The violation stands if a repetition throws, for example because the code cannot start again.
   const repeat = (): Promise<ShardResult | undefined> => run().catch(() => undefined);
   for (let count = 0; count < repetitionsMax && result.verdict === 'violation'; count += 1) {
-    const suspects = remedy.takeIdleSources(result);
+    const suspects = remedy.takeSuspects(result);
     if (suspects.length === 0) break;
     remedy.apply(suspects);
     const repeated = await repeat();
