@@ -73,7 +73,7 @@ it.each(['ci', 'lint'])('stops once npm %s fails, and says how to continue', (fa
   expect(stdout).toContain('To continue: .ci/run lint verify test package toolkit store models');
 });
 
-it('goes on after a failure with --keep-going, and still fails', () => {
+it('continues after a failure with --keep-going, and still fails', () => {
   expect(runCi(['--keep-going'], 'verify')).toMatchObject({
     status: 1,
     calls: allCalls,
