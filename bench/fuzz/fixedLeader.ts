@@ -7,7 +7,8 @@ interface Entry {
 }
 
 export type Message =
-  { readonly log: Entry[]; readonly commit: number } | { readonly match: number };
+  | { readonly log: Entry[]; readonly commit: number }
+  | { readonly match: number };
 
 export interface Node {
   readonly context: NodeContext<Message>;

@@ -46,7 +46,8 @@ interface StepSide {
 /** Returns the view function for a spec. Both states of a step are computed together and cached. */
 function createView({ statesOf }: ValidationTarget): (side: StepSide) => StateView {
   let cached:
-    { readonly step: ReplicaStep; readonly states: readonly [StateView, StateView] } | undefined;
+    | { readonly step: ReplicaStep; readonly states: readonly [StateView, StateView] }
+    | undefined;
   return ({ step, isAfter }) => {
     if (cached?.step !== step) cached = { step, states: statesOf(step) };
     return cached.states[isAfter ? 1 : 0];

@@ -94,7 +94,8 @@ export class BulkWorkload {
     if (error !== undefined && !noEffectErrors.includes(error))
       return this.endpoints.expectTransient('BatchWriteItem', error, json);
     const unprocessedByTable = json['UnprocessedItems'] as
-      Record<string, typeof writes> | undefined;
+      | Record<string, typeof writes>
+      | undefined;
     const unprocessed = (unprocessedByTable?.[TableName] ?? []).map(({ PutRequest }) =>
       Number(PutRequest.Item.s.N),
     );

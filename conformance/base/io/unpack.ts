@@ -13,7 +13,8 @@ interface Encoding {
   readonly magicOffset?: number;
   /** A decoder, or the shell command to suggest if the format is unsupported. */
   readonly decoderOrCommand:
-    string | ((source: AsyncIterable<Buffer>, name: string) => AsyncIterable<Buffer>);
+    | string
+    | ((source: AsyncIterable<Buffer>, name: string) => AsyncIterable<Buffer>);
 }
 
 const encodings: readonly Encoding[] = [

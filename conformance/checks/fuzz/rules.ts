@@ -6,7 +6,14 @@ import type { QuotedConjunct } from '../../tla/value/conjunct.ts';
 export type View = Readonly<Record<string, unknown>>;
 
 export type EventKind =
-  'deliver' | 'timer' | 'client' | 'fault' | 'change' | 'restart' | 'reconnect' | 'time';
+  | 'deliver'
+  | 'timer'
+  | 'client'
+  | 'fault'
+  | 'change'
+  | 'restart'
+  | 'reconnect'
+  | 'time';
 
 /** A node's view after an event. It is reported only if the view, the time or `acknowledged` is new. */
 export interface Observation {

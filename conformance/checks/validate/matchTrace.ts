@@ -25,7 +25,9 @@ import { DepthFirstFrontier, FairFrontier, type Frontier } from './frontier.ts';
 
 /** `any` is a step of Next or a stuttering step. An optional call is skipped where it is disabled. */
 export type EventStep<C = Call> =
-  'any' | 'stutter' | { readonly call: C; readonly isOptional?: boolean };
+  | 'any'
+  | 'stutter'
+  | { readonly call: C; readonly isOptional?: boolean };
 
 /**
  * Tests whether a variable changed as recorded, given its values before and after the whole event.

@@ -159,7 +159,8 @@ const memoryMbDefault = 768;
  * latter case, recordings must use the spec's own names.
  */
 export type ValidationTarget =
-  Pick<BoundModel | BoundModel<RecordedSpec>, 'binding' | 'files'> | UnboundModel;
+  | Pick<BoundModel | BoundModel<RecordedSpec>, 'binding' | 'files'>
+  | UnboundModel;
 
 export interface UnboundModel {
   readonly binding?: undefined;

@@ -66,7 +66,11 @@ export interface DeliveryDeclaration {
 }
 
 export type Declaration = (
-  FieldDeclaration | SetDeclaration | ViewDeclaration | ActionDeclaration | DeliveryDeclaration
+  | FieldDeclaration
+  | SetDeclaration
+  | ViewDeclaration
+  | ActionDeclaration
+  | DeliveryDeclaration
 ) & {
   /** Must be called before the parts are evaluated without a call of the function itself. */
   readonly onStart?: () => void;

@@ -4,7 +4,8 @@ import type { RunningBinding } from './runningBinding.ts';
 
 /** The arguments of an action: values for each parameter, in every combination, or a list of calls. */
 export type ArgumentValues =
-  Readonly<Record<string, readonly unknown[]>> | readonly Readonly<Record<string, unknown>>[];
+  | Readonly<Record<string, readonly unknown[]>>
+  | readonly Readonly<Record<string, unknown>>[];
 
 /**
  * Checks that concurrent calls, faults and crashes give only results that the code also gives when

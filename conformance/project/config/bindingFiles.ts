@@ -38,7 +38,11 @@ type CodeBinding = AnyBinding | AnyRunningBinding;
  * thread, as it does for the commands. A value runs in the caller's thread, and is never cached.
  */
 export type BindingSource<S = unknown> =
-  string | URL | Binding<S> | RunningBinding<S> | SpecFreeBinding<S>;
+  | string
+  | URL
+  | Binding<S>
+  | RunningBinding<S>
+  | SpecFreeBinding<S>;
 
 /** A loaded binding and its files. By default, `B` is a binding that runs code. */
 export interface BoundModel<B = CodeBinding> {

@@ -11,7 +11,11 @@ import { isModelValue, type TlaValue } from '../../tla/value/value.ts';
 import { shareClass } from '../../base/errors/sharedClass.ts';
 
 export type JsonValue =
-  string | number | boolean | readonly JsonValue[] | { readonly [name: string]: JsonValue };
+  | string
+  | number
+  | boolean
+  | readonly JsonValue[]
+  | { readonly [name: string]: JsonValue };
 
 /** Reports that a recorded value has no TLA+ representation. */
 export class NotRecordableError extends Error {

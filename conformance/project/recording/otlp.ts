@@ -9,7 +9,12 @@ import { BadValueError } from './decodeValue.ts';
 
 /** The value of an attribute. An integer is a `bigint` only beyond 2^53. */
 export type OtlpValue =
-  string | number | bigint | boolean | readonly OtlpValue[] | { readonly [key: string]: OtlpValue };
+  | string
+  | number
+  | bigint
+  | boolean
+  | readonly OtlpValue[]
+  | { readonly [key: string]: OtlpValue };
 
 type Attributes = Readonly<Record<string, OtlpValue>>;
 

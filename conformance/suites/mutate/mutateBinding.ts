@@ -104,7 +104,15 @@ const optionNames = exhaustiveFieldList<MutateBindingOptions>()([
 ]);
 
 type DefaultedName =
-  'spec' | 'code' | 'only' | 'seed' | 'parallel' | 'timeoutMs' | 'memoryMb' | 'cache' | 'signal';
+  | 'spec'
+  | 'code'
+  | 'only'
+  | 'seed'
+  | 'parallel'
+  | 'timeoutMs'
+  | 'memoryMb'
+  | 'cache'
+  | 'signal';
 
 type MutateOptions = MutateBindingOptions & {
   readonly [Name in DefaultedName]: NonNullable<MutateBindingOptions[Name]>;

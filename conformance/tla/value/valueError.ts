@@ -5,7 +5,13 @@
 import { shareClass } from '../../base/errors/sharedClass.ts';
 
 export type ValueErrorCode =
-  'syntax' | 'depth' | 'duplicate-key' | 'infinite-set' | 'too-large' | 'not-a-value' | 'frozen';
+  | 'syntax'
+  | 'depth'
+  | 'duplicate-key'
+  | 'infinite-set'
+  | 'too-large'
+  | 'not-a-value'
+  | 'frozen';
 
 export class ValueError extends Error {
   readonly code: ValueErrorCode;

@@ -9,7 +9,8 @@ export interface BillingRequest {
   readonly mode: string | undefined;
   /** Undefined if the request has no `ProvisionedThroughput`. */
   readonly units:
-    { readonly read: number | undefined; readonly write: number | undefined } | undefined;
+    | { readonly read: number | undefined; readonly write: number | undefined }
+    | undefined;
 }
 
 export function parseBilling(input: Parameters): BillingRequest {

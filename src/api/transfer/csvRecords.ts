@@ -12,7 +12,8 @@ import type { Line } from './inputLines.ts';
  * DynamoDB JSON, and `length` estimates its memory use.
  */
 export type InputRecord = { readonly line: number; readonly length: number } & (
-  { readonly json: Json } | { readonly fault: string }
+  | { readonly json: Json }
+  | { readonly fault: string }
 );
 
 export interface CsvFormat {

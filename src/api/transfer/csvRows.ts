@@ -8,7 +8,8 @@ import type { Line } from './inputLines.ts';
 
 /** A row's fields, or the reason why it is invalid (`fault`). `line` is its line number. */
 export type Row = { readonly line: number } & (
-  { readonly fields: readonly string[] } | { readonly fault: string }
+  | { readonly fields: readonly string[] }
+  | { readonly fault: string }
 );
 
 /**

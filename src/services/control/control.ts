@@ -263,7 +263,8 @@ async function fetchDiskSpace(
   await Promise.all(
     nodes.map(async ({ id, http }) => {
       const space = (await fetchJson(http, diskSpacePath).catch(() => undefined)) as
-        Space | undefined;
+        | Space
+        | undefined;
       if (space !== undefined && space.sizeBytes > 0) disks.set(id, space);
     }),
   );

@@ -208,7 +208,8 @@ async function isPlanOutdated(
 ): Promise<boolean> {
   const { http } = context.nodes.find(({ id }) => id === sourceNode)!;
   const page = (await context.fetchPage(http, '/status').catch(() => undefined)) as
-    NodeStatus | undefined;
+    | NodeStatus
+    | undefined;
   return (
     page?.groups.some((replica) => replica.group === group && replica.commit < commit) === true
   );

@@ -331,7 +331,8 @@ async function waitUntilReady(
   const deadlineMs = performance.now() + limitMs;
   while (!signal.aborted) {
     const page = (await fetchPage(address, '/health', { keys }).catch(() => undefined)) as
-      { readonly node?: string } | undefined;
+      | { readonly node?: string }
+      | undefined;
     // An unhealthy process still counts as up, because it serves what it can.
     if (page !== undefined && (page.node ?? 'control') === role) return;
     if (performance.now() > deadlineMs)

@@ -172,7 +172,8 @@ export interface Answers {
   readonly forget: Done;
   readonly mark: { readonly kind: 'marked'; readonly slot: number };
   readonly copy:
-    { readonly kind: 'copy'; readonly copy: ItemCopy; readonly isMarked: boolean } | Stale;
+    | { readonly kind: 'copy'; readonly copy: ItemCopy; readonly isMarked: boolean }
+    | Stale;
   readonly merge: Done | Locked | Stale;
   readonly unmark: Done | Stale;
   readonly vote: VoteReply | Stale;

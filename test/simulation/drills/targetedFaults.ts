@@ -130,8 +130,8 @@ interface Election {
  */
 function successorOrder(region: SimulatedRegion): readonly [string, string] {
   const { leader, config } = region;
-  const { storage } = region.machine(leader).node!.replicas.get(targetGroup)!.stateWithoutLeases
-    .group;
+  const { storage } = region.machine(leader).node!.replicas.get(targetGroup)!
+    .stateWithoutLeases.group;
   const nodes = storage.map((replica) => nodeOf(config.groups[0], replica));
   return nodes.filter((node) => node !== leader) as [string, string];
 }

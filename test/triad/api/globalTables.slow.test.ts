@@ -111,108 +111,105 @@ async function recordsIn(url: string, StreamArn: string | undefined): Promise<re
   return records;
 }
 
-it.concurrent(
-  'copies the items, indexes, stream and settings of a table to a replica, and deletes the replica',
-  async () => {
-    const TableName = 'music';
-    const ProvisionedThroughput = { ReadCapacityUnits: 5, WriteCapacityUnits: 6 };
-    await east.createTable({
-      ...plainTable(TableName),
-      BillingMode: 'PROVISIONED',
-      ProvisionedThroughput,
-      StreamSpecification: streamSpecification,
-    });
-    await east.putItem({ TableName, Item });
-    const override = {
-      RegionName: 'west',
-      ProvisionedThroughputOverride: { ReadCapacityUnits: 9 },
-    };
-    const updated = await changeReplicas(
-      { TableName, ReplicaUpdates: [{ Create: override }] },
-      'west',
-    );
-    expect(updated?.TableDescription ?? (await describeTable(east, TableName))).toMatchObject({
-      GlobalTableVersion: '2019.11.21',
-      GlobalTableSettingsReplicationMode: 'ENABLED_WITH_OVERRIDES',
-      Replicas: [
-        {
-          ...override,
-          ...(updated && { ReplicaStatus: 'CREATING' }),
-          GlobalTableSettingsReplicationMode: 'ENABLED_WITH_OVERRIDES',
+it.concurrent('copies the items, indexes, stream and settings of a table to a replica, and deletes the replica', async () => {
+  const TableName = 'music';
+  const ProvisionedThroughput = { ReadCapacityUnits: 5, WriteCapacityUnits: 6 };
+  await east.createTable({
+    ...plainTable(TableName),
+    BillingMode: 'PROVISIONED',
+    ProvisionedThroughput,
+    StreamSpecification: streamSpecification,
+  });
+  await east.putItem({ TableName, Item });
+  const override = {
+    RegionName: 'west',
+    ProvisionedThroughputOverride: { ReadCapacityUnits: 9 },
+  };
+  const updated = await changeReplicas(
+    { TableName, ReplicaUpdates: [{ Create: override }] },
+    'west',
+  );
+  expect(updated?.TableDescription ?? (await describeTable(east, TableName))).toMatchObject({
+    GlobalTableVersion: '2019.11.21',
+    GlobalTableSettingsReplicationMode: 'ENABLED_WITH_OVERRIDES',
+    Replicas: [
+      {
+        ...override,
+        ...(updated && { ReplicaStatus: 'CREATING' }),
+        GlobalTableSettingsReplicationMode: 'ENABLED_WITH_OVERRIDES',
+      },
+    ],
+  });
+  await waitUntilActive(TableName, east, west);
+  const { LatestStreamArn } = await describeTable(west, TableName);
+  expect(await recordsIn(endpoints[1]!.url, LatestStreamArn)).toMatchObject([
+    { eventName: 'INSERT', dynamodb: { NewImage: Item } },
+  ]);
+
+  await east.updateTable({
+    TableName,
+    ProvisionedThroughput: { ...ProvisionedThroughput, WriteCapacityUnits: 7 },
+  });
+  await east.updateTable({
+    TableName,
+    AttributeDefinitions: [{ AttributeName: 'v', AttributeType: 'S' }],
+    GlobalSecondaryIndexUpdates: [
+      {
+        Create: {
+          IndexName: 'byV',
+          KeySchema: [{ AttributeName: 'v', KeyType: 'HASH' }],
+          Projection: { ProjectionType: 'ALL' },
+          ProvisionedThroughput,
         },
-      ],
-    });
-    await waitUntilActive(TableName, east, west);
-    const { LatestStreamArn } = await describeTable(west, TableName);
-    expect(await recordsIn(endpoints[1]!.url, LatestStreamArn)).toMatchObject([
-      { eventName: 'INSERT', dynamodb: { NewImage: Item } },
-    ]);
+      },
+    ],
+  });
+  await east.updateTimeToLive({
+    TableName,
+    TimeToLiveSpecification: { Enabled: true, AttributeName: 'ends' },
+  });
+  await eventually(async () =>
+    expect(await west.describeTimeToLive({ TableName })).toMatchObject({
+      TimeToLiveDescription: { AttributeName: 'ends' },
+    }),
+  );
+  await east.updateTable({
+    TableName,
+    ReplicaUpdates: [
+      { Update: { RegionName: 'west', TableClassOverride: 'STANDARD_INFREQUENT_ACCESS' } },
+    ],
+  });
+  await eventually(async () =>
+    expect(await describeTable(west, TableName)).toMatchObject({
+      ProvisionedThroughput: { ReadCapacityUnits: 9, WriteCapacityUnits: 7 },
+      GlobalSecondaryIndexes: [{ IndexName: 'byV', IndexStatus: 'ACTIVE' }],
+      TableClassSummary: { TableClass: 'STANDARD_INFREQUENT_ACCESS' },
+    }),
+  );
+  await east.putItem({ TableName, Item: { k: { S: 'c' }, v: { S: 'd' } } });
+  await eventually(async () =>
+    expect(await west.scan({ TableName, IndexName: 'byV' })).toMatchObject({ Count: 2 }),
+  );
 
-    await east.updateTable({
-      TableName,
-      ProvisionedThroughput: { ...ProvisionedThroughput, WriteCapacityUnits: 7 },
-    });
-    await east.updateTable({
-      TableName,
-      AttributeDefinitions: [{ AttributeName: 'v', AttributeType: 'S' }],
-      GlobalSecondaryIndexUpdates: [
-        {
-          Create: {
-            IndexName: 'byV',
-            KeySchema: [{ AttributeName: 'v', KeyType: 'HASH' }],
-            Projection: { ProjectionType: 'ALL' },
-            ProvisionedThroughput,
-          },
-        },
-      ],
-    });
-    await east.updateTimeToLive({
-      TableName,
-      TimeToLiveSpecification: { Enabled: true, AttributeName: 'ends' },
-    });
-    await eventually(async () =>
-      expect(await west.describeTimeToLive({ TableName })).toMatchObject({
-        TimeToLiveDescription: { AttributeName: 'ends' },
-      }),
-    );
-    await east.updateTable({
-      TableName,
-      ReplicaUpdates: [
-        { Update: { RegionName: 'west', TableClassOverride: 'STANDARD_INFREQUENT_ACCESS' } },
-      ],
-    });
-    await eventually(async () =>
-      expect(await describeTable(west, TableName)).toMatchObject({
-        ProvisionedThroughput: { ReadCapacityUnits: 9, WriteCapacityUnits: 7 },
-        GlobalSecondaryIndexes: [{ IndexName: 'byV', IndexStatus: 'ACTIVE' }],
-        TableClassSummary: { TableClass: 'STANDARD_INFREQUENT_ACCESS' },
-      }),
-    );
-    await east.putItem({ TableName, Item: { k: { S: 'c' }, v: { S: 'd' } } });
-    await eventually(async () =>
-      expect(await west.scan({ TableName, IndexName: 'byV' })).toMatchObject({ Count: 2 }),
-    );
+  const scaling = { TableName, ProvisionedWriteCapacityAutoScalingUpdate: { MaximumUnits: 10 } };
+  expect(await errorOf(east.updateTableReplicaAutoScaling(scaling))).toMatch(
+    /Auto scaling is not supported/,
+  );
+  expect(
+    (await east.describeTableReplicaAutoScaling({ TableName })).TableAutoScalingDescription
+      ?.Replicas,
+  ).toHaveLength(2);
 
-    const scaling = { TableName, ProvisionedWriteCapacityAutoScalingUpdate: { MaximumUnits: 10 } };
-    expect(await errorOf(east.updateTableReplicaAutoScaling(scaling))).toMatch(
-      /Auto scaling is not supported/,
-    );
-    expect(
-      (await east.describeTableReplicaAutoScaling({ TableName })).TableAutoScalingDescription
-        ?.Replicas,
-    ).toHaveLength(2);
-
-    await west.deleteItem({ TableName, Key });
-    await changeReplicas({ TableName, ReplicaUpdates: deleteUpdates('west') });
-    await eventually(async () =>
-      expect(await errorOf(describeTable(west, TableName))).toMatch(/^ResourceNotFound/),
-    );
-    await eventually(async () =>
-      expect(await describeTable(east, TableName)).not.toHaveProperty('Replicas'),
-    );
-    expect(await east.getItem({ TableName, Key, ConsistentRead: true })).not.toHaveProperty('Item');
-  },
-);
+  await west.deleteItem({ TableName, Key });
+  await changeReplicas({ TableName, ReplicaUpdates: deleteUpdates('west') });
+  await eventually(async () =>
+    expect(await errorOf(describeTable(west, TableName))).toMatch(/^ResourceNotFound/),
+  );
+  await eventually(async () =>
+    expect(await describeTable(east, TableName)).not.toHaveProperty('Replicas'),
+  );
+  expect(await east.getItem({ TableName, Key, ConsistentRead: true })).not.toHaveProperty('Item');
+});
 
 it.concurrent('turns a disassociated replica into an independent table', async () => {
   const TableName = 'parted';
@@ -233,55 +230,52 @@ it.concurrent('turns a disassociated replica into an independent table', async (
   }
 });
 
-it.concurrent(
-  'makes a strongly consistent write visible in every region at once, and rejects what AWS rejects',
-  async () => {
-    const TableName = 'strong';
-    const strong = { TableName, MultiRegionConsistency: 'STRONG' } as const;
-    await east.createTable(plainTable(TableName));
-    expect(
-      await errorOf(east.updateTable({ ...strong, ReplicaUpdates: createUpdates('west') })),
-    ).toMatch(/two more replicas/);
-    await changeReplicas(
-      { ...strong, ReplicaUpdates: createUpdates('west', 'north') },
-      'west',
-      'north',
-    );
-    await waitUntilActive(TableName, east, west, north);
-    const largeItem = { ...Key, v: { S: '"\u0001'.repeat(200_000) } };
-    const conditionalPut = {
-      TableName,
-      Item: largeItem,
-      ConditionExpression: 'attribute_not_exists(k)',
-    };
-    await sendNonIdempotent(
-      () => west.putItem(conditionalPut),
-      async () => (await west.getItem({ TableName, Key, ConsistentRead: true })).Item !== undefined,
-    );
-    expect(await errorOf(north.putItem(conditionalPut))).toMatch(/^ConditionalCheckFailed/);
-    const { Responses } = await east.batchGetItem({
-      RequestItems: { strong: { Keys: [Key], ConsistentRead: true } },
-    });
-    expect(Responses).toEqual({ strong: [largeItem] });
-    for (const unsupportedCall of [
-      () => east.transactWriteItems({ TransactItems: [{ Put: { TableName, Item } }] }),
-      () =>
-        east.updateTimeToLive({
-          TableName,
-          TimeToLiveSpecification: { Enabled: true, AttributeName: 'ends' },
-        }),
-      () => east.updateTable({ TableName, ReplicaUpdates: deleteUpdates('west') }),
-      () => east.deleteTable({ TableName }),
-    ])
-      expect(await errorOf(unsupportedCall())).toMatch(/^ValidationException: .*STRONG/);
-    await north.putItem({ TableName, Item });
-    await changeReplicas({ TableName, ReplicaUpdates: deleteUpdates('west', 'north') });
-    await eventually(async () =>
-      expect(await describeTable(east, TableName)).not.toHaveProperty('Replicas'),
-    );
-    expect(await east.getItem({ TableName, Key, ConsistentRead: true })).toMatchObject({ Item });
-  },
-);
+it.concurrent('makes a strongly consistent write visible in every region at once, and rejects what AWS rejects', async () => {
+  const TableName = 'strong';
+  const strong = { TableName, MultiRegionConsistency: 'STRONG' } as const;
+  await east.createTable(plainTable(TableName));
+  expect(
+    await errorOf(east.updateTable({ ...strong, ReplicaUpdates: createUpdates('west') })),
+  ).toMatch(/two more replicas/);
+  await changeReplicas(
+    { ...strong, ReplicaUpdates: createUpdates('west', 'north') },
+    'west',
+    'north',
+  );
+  await waitUntilActive(TableName, east, west, north);
+  const largeItem = { ...Key, v: { S: '"\u0001'.repeat(200_000) } };
+  const conditionalPut = {
+    TableName,
+    Item: largeItem,
+    ConditionExpression: 'attribute_not_exists(k)',
+  };
+  await sendNonIdempotent(
+    () => west.putItem(conditionalPut),
+    async () => (await west.getItem({ TableName, Key, ConsistentRead: true })).Item !== undefined,
+  );
+  expect(await errorOf(north.putItem(conditionalPut))).toMatch(/^ConditionalCheckFailed/);
+  const { Responses } = await east.batchGetItem({
+    RequestItems: { strong: { Keys: [Key], ConsistentRead: true } },
+  });
+  expect(Responses).toEqual({ strong: [largeItem] });
+  for (const unsupportedCall of [
+    () => east.transactWriteItems({ TransactItems: [{ Put: { TableName, Item } }] }),
+    () =>
+      east.updateTimeToLive({
+        TableName,
+        TimeToLiveSpecification: { Enabled: true, AttributeName: 'ends' },
+      }),
+    () => east.updateTable({ TableName, ReplicaUpdates: deleteUpdates('west') }),
+    () => east.deleteTable({ TableName }),
+  ])
+    expect(await errorOf(unsupportedCall())).toMatch(/^ValidationException: .*STRONG/);
+  await north.putItem({ TableName, Item });
+  await changeReplicas({ TableName, ReplicaUpdates: deleteUpdates('west', 'north') });
+  await eventually(async () =>
+    expect(await describeTable(east, TableName)).not.toHaveProperty('Replicas'),
+  );
+  expect(await east.getItem({ TableName, Key, ConsistentRead: true })).toMatchObject({ Item });
+});
 
 it.concurrent('joins empty tables with the legacy (2017) operations', async () => {
   const [TableName, GlobalTableName] = ['older', 'older'];

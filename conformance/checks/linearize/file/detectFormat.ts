@@ -10,7 +10,13 @@ import { recognizeFields } from './foreign/fieldNames.ts';
  * group transactions by client session.
  */
 export type Format =
-  'lines' | 'json' | 'edn' | 'jepsen-log' | 'csv' | 'session-lines' | 'session-json';
+  | 'lines'
+  | 'json'
+  | 'edn'
+  | 'jepsen-log'
+  | 'csv'
+  | 'session-lines'
+  | 'session-json';
 
 const ednStart = /^(?:[\s([,]|;[^\n]*\n)*(?:#[\w./-]+\s*)?\{\s*:/;
 

@@ -18,7 +18,12 @@ export type Decision =
  * - resurrected: it was found after its removal.
  */
 export type ElementAnomaly =
-  'lost' | 'stale' | 'duplicated' | 'reordered' | 'phantom' | 'resurrected';
+  | 'lost'
+  | 'stale'
+  | 'duplicated'
+  | 'reordered'
+  | 'phantom'
+  | 'resurrected';
 
 export interface ElementViolation {
   readonly verdict: 'violation';

@@ -45,7 +45,13 @@ export interface Edge {
  */
 export interface DirectAnomaly {
   readonly anomaly:
-    'G1a' | 'G1b' | 'future-read' | 'internal' | 'phantom' | 'lost-update' | ListAnomaly;
+    | 'G1a'
+    | 'G1b'
+    | 'future-read'
+    | 'internal'
+    | 'phantom'
+    | 'lost-update'
+    | ListAnomaly;
   /**
    * Whether read committed allows the anomaly, as it does a non-repeatable read or a lost update.
    */

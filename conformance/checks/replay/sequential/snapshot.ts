@@ -3,7 +3,12 @@ import { inspect } from 'node:util';
 import type { TlaValue } from '../../../tla/value/value.ts';
 
 export type Data =
-  null | boolean | number | string | readonly Data[] | { readonly [key: string]: Data };
+  | null
+  | boolean
+  | number
+  | string
+  | readonly Data[]
+  | { readonly [key: string]: Data };
 
 const depthMax = 20;
 

@@ -207,7 +207,13 @@ export interface ShardResult {
 export const emptyResult: ShardResult = { verdict: 'ok', paths: 0, steps: 0, failures: [] };
 
 type MergedField =
-  'reusedSteps' | 'diverged' | 'dropped' | 'failureCount' | 'counts' | 'knownBad' | 'seconds';
+  | 'reusedSteps'
+  | 'diverged'
+  | 'dropped'
+  | 'failureCount'
+  | 'counts'
+  | 'knownBad'
+  | 'seconds';
 
 export type MergedResult = ShardResult &
   Required<Pick<ShardResult, MergedField>> & {

@@ -20,7 +20,8 @@ export type Meaning =
 
 /** A list of the names in scope, innermost first. */
 export type Names =
-  { readonly id: string; readonly meaning: Meaning; readonly outer: Names } | undefined;
+  | { readonly id: string; readonly meaning: Meaning; readonly outer: Names }
+  | undefined;
 
 export const bind = (outer: Names, id: string, meaning: Meaning): Names => ({ id, meaning, outer });
 

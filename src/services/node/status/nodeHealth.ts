@@ -45,7 +45,8 @@ export interface MonitoredNode {
   readonly handshakes?: { readonly refusals: readonly string[] };
   /** Undefined if the region has no archive. `failing` is the current error, if any. */
   readonly archiver:
-    { readonly failing: Error | undefined; readonly msSinceLastSuccess: number } | undefined;
+    | { readonly failing: Error | undefined; readonly msSinceLastSuccess: number }
+    | undefined;
 }
 
 export interface NodeHealth {

@@ -77,7 +77,8 @@ export class SnapshotReceiver {
   #installing: Promise<void> | undefined;
   /** Set while `install`, which writes the items, is waiting for the next chunk. */
   #waitingWriter:
-    { resolve: (chunk: ItemsMessage) => void; reject: (error: Error) => void } | undefined;
+    | { resolve: (chunk: ItemsMessage) => void; reject: (error: Error) => void }
+    | undefined;
 
   constructor(options: SnapshotReceiverOptions) {
     this.#options = options;

@@ -8,7 +8,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { format, resolveConfig } from 'prettier';
+import { format } from 'prettier';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { z } from 'zod';
 import type { StateGraph } from '../../../../conformance/tla/graph/graph.ts';
@@ -193,7 +193,7 @@ export const actions: Bound<string> = { ${actions} };\n`;
   }, 60_000);
 
   it('is formatted as Prettier would format it', async () => {
-    const options = await resolveConfig(inToolkit('index.ts'));
+    const options = { singleQuote: true, printWidth: 100 };
     for (const { text } of generatedFiles.values()) {
       expect(text).toBe(await format(text, { ...options, parser: 'typescript' }));
     }

@@ -5,7 +5,8 @@
 export type Outcome = 'commit' | 'abort';
 export type Phase = 'working' | 'prepared' | 'committed' | 'aborted';
 export type Message =
-  { readonly type: 'prepared'; readonly rm: string } | { readonly type: Outcome };
+  | { readonly type: 'prepared'; readonly rm: string }
+  | { readonly type: Outcome };
 
 export interface Coordinator {
   readonly decision: Outcome | 'none';
