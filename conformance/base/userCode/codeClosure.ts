@@ -102,7 +102,7 @@ export function codeClosure(entry: string, loadedFiles: readonly string[] = []):
 }
 
 /** Node loads files other than TypeScript itself, and keeps them for the life of the thread. */
-export const isKeptByNode = (path: string): boolean => !/\.[cm]?tsx?$/.test(path);
+const isKeptByNode = (path: string): boolean => !/\.[cm]?tsx?$/.test(path);
 
 const hashesByKeptFile = new Map<string, Set<string>>();
 

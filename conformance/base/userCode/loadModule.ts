@@ -12,6 +12,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
 import type { ModuleCache } from 'jiti';
 import { withDefaultSignals } from '../io/signals.ts';
+import { cachingTransform } from './transpile.ts';
 import { TimeLimitError, withWatchdog } from './watchdog.ts';
 import { isBundled, preferBundle } from '../installation/bundle.ts';
 import { detectSpecialEncoding } from '../io/textEncoding.ts';
@@ -71,7 +72,10 @@ export async function loadModule(
   const { createJiti } = await import('jiti');
   const jiti = createJiti(path, {
     moduleCache: false,
-    fsCache: options.cacheFolder ?? false,
+    fsCache: false,
+    ...(options.cacheFolder !== undefined && {
+      transform: cachingTransform(createJiti(path, { fsCache: false }), options.cacheFolder),
+    }),
     tryNative: false,
     interopDefault: false,
     // A binding's `import 'bisim'` resolves to the running toolkit, not to a transpiled second

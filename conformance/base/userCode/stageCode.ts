@@ -6,7 +6,7 @@
 import { copyFileSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { threadId } from 'node:worker_threads';
-import { isKeptByNode, type CodeClosure } from './codeClosure.ts';
+import type { CodeClosure } from './codeClosure.ts';
 import { readManifestField } from './installedPackages.ts';
 import { UsageError } from '../errors/usageError.ts';
 
@@ -26,6 +26,8 @@ interface StageCodeOptions {
   readonly temporaryRoot: string;
 }
 
+let copyCount = 0;
+
 export function stageCode({
   root,
   closure,
@@ -40,19 +42,12 @@ export function stageCode({
       'Name a model whose binding imports the mutated file.',
     );
   }
-  const slot = allocateSlot();
-  const needsFreshPath = closure.files.some(isKeptByNode);
-  const outermost = join(
-    temporaryRoot,
-    `code-${threadId}-${slot}${needsFreshPath ? `-${(copyCount += 1)}` : ''}`,
-  );
+  // Node keeps some modules by their path, so no path is used twice.
+  const outermost = join(temporaryRoot, `code-${threadId}-${(copyCount += 1)}`);
   // Node searches every ancestor for a package, so the copy has an ancestor for each node_modules.
   const packageFolders = packageFoldersOf(root);
   const folder = join(outermost, ...packageFolders.slice(1).map(() => 'project'));
-  const dispose = (): void => {
-    rmSync(outermost, { recursive: true, force: true });
-    usedSlots.delete(slot);
-  };
+  const dispose = (): void => rmSync(outermost, { recursive: true, force: true });
   try {
     mkdirSync(folder, { recursive: true });
     for (const path of closure.files) copyInto(folder, root, path, replacements.get(path));
@@ -77,18 +72,6 @@ export async function withStagedCode<T>(
   } finally {
     staged.dispose();
   }
-}
-
-const usedSlots = new Set<number>();
-let copyCount = 0;
-
-// Reuses the lowest free folder number, so that files that are the same in successive mutants are
-// transpiled only once.
-function allocateSlot(): number {
-  let slot = 0;
-  while (usedSlots.has(slot)) slot += 1;
-  usedSlots.add(slot);
-  return slot;
 }
 
 function copyInto(folder: string, root: string, path: string, text: string | undefined): void {

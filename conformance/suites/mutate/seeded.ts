@@ -291,8 +291,8 @@ async function cachedCounterexample(
 }
 
 /**
- * The idle judges, by memory limit. Their workers are reused from model to model, so that each file
- * is transpiled once. Idle workers do not keep the process alive.
+ * The idle judges, by memory limit. Their workers are reused from model to model, so that the
+ * transpiler is loaded once. Idle workers do not keep the process alive.
  */
 const idleJudges = new Map<number, CodeJudge[]>();
 

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -24,5 +24,38 @@ describe('a user module', () => {
   ])('is rejected with a description of its actual format: %s', async (name, bytes, message) => {
     writeFileSync(join(folder, name), bytes);
     await expect(loadModule(join(folder, name))).rejects.toThrow(`${name} ${message}`);
+  });
+});
+
+describe('the cache of transpiled modules', () => {
+  function createCache() {
+    const cacheFolder = mkdtempSync(join(folder, 'cache-'));
+    const load = (name: string, text: string) => {
+      writeFileSync(join(folder, name), text);
+      return loadModule(join(folder, name), { cacheFolder });
+    };
+    return { load, entries: () => readdirSync(cacheFolder).map((name) => join(cacheFolder, name)) };
+  }
+
+  it('has one entry for copies of a file, and another after an edit', async () => {
+    const { load, entries } = createCache();
+    for (const name of ['b.ts', 'c.ts']) expect(await load(name, source)).toEqual({ lock: 1 });
+    expect(entries()).toHaveLength(1);
+    expect(await load('b.ts', source.replace('1', '2'))).toEqual({ lock: 2 });
+  });
+
+  it('gives each copy its own path, also in errors', async () => {
+    const { load } = createCache();
+    for (const name of ['d.ts', 'e.ts']) {
+      expect((await load(name, 'export const url = import.meta.url;'))['url']).toContain(name);
+      await expect(load(name, 'export const = ;')).rejects.toThrow(`${name}:1`);
+    }
+  });
+
+  it('never runs a damaged entry', async () => {
+    const { load, entries } = createCache();
+    await load('f.ts', source);
+    writeFileSync(entries()[0]!, 'hash\nexports.lock = 3;');
+    expect(await load('f.ts', source)).toEqual({ lock: 1 });
   });
 });

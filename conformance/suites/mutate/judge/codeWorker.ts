@@ -10,7 +10,6 @@
  * The second replay cannot show that stateful code is equivalent, so for such code every survivor
  * that the model reaches counts as a hole.
  */
-import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { type AnyBinding, loadAnyBinding } from '../../../project/binding/loadBinding.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
@@ -20,6 +19,7 @@ import { createJobHandler } from '../../../project/tasks/workerJob.ts';
 import { capabilitiesOf, type CodeBinding } from '../../../checks/replay/driver.ts';
 import type { FailureReport } from '../../../checks/replay/failure.ts';
 import { runThenClose } from '../../../checks/replay/running/instance.ts';
+import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import type { CodeClosure } from '../../../base/userCode/codeClosure.ts';
 import { withStagedCode } from '../../../base/userCode/stageCode.ts';
 import type { MutatedFile } from '../edit.ts';
@@ -92,7 +92,7 @@ export const run = createJobHandler<CodeJob, CodeResult, CodeStage>(
     reportStage('survived');
     if ((await tryToKill(job, mutant.probed)) === undefined)
       return survived('outside', 'no step of this model runs the mutated code');
-    const original = await loadStagedBinding(target, target.closure.entry);
+    const original = await loadStagedBinding(target.closure.entry);
     if (!capabilitiesOf(original).hasImmutableStates)
       return survived('hole', 'the replay runs the mutated code, but observes no difference');
     const differingCall = await findFirstDifference(job, mutant, original as AnyBinding);
@@ -105,8 +105,8 @@ export const run = createJobHandler<CodeJob, CodeResult, CodeStage>(
   },
 );
 
-function loadStagedBinding({ temporaryRoot }: CodeTarget, entry: string): Promise<CodeBinding> {
-  return loadAnyBinding(entry, join(temporaryRoot, 'transpiled'));
+function loadStagedBinding(entry: string): Promise<CodeBinding> {
+  return loadAnyBinding(entry, cacheFolder('transpiled'));
 }
 
 /** An undeclared promise kills a mutant only if the unchanged code keeps it. */
@@ -128,7 +128,7 @@ function checkCopy(job: CodeJob, text = ''): Promise<CodeResult | undefined> {
     const recordUncaught = (error: unknown): void => void uncaught.push(error);
     process.on('uncaughtException', recordUncaught).on('unhandledRejection', recordUncaught);
     try {
-      const kill = await replayForKill(job, await loadStagedBinding(target, entry));
+      const kill = await replayForKill(job, await loadStagedBinding(entry));
       // Node reports unhandled rejections after the microtasks have run.
       await setImmediate();
       if ((kill !== undefined && !kill.isUndeclared) || uncaught.length === 0) return kill;
@@ -197,7 +197,7 @@ function findFirstDifference(
         state.firstDifference = '';
         await replayForKill(
           job,
-          sideBySide(original, (await loadStagedBinding(target, twin.entry)) as AnyBinding, state),
+          sideBySide(original, (await loadStagedBinding(twin.entry)) as AnyBinding, state),
         );
         return state.firstDifference;
       },
