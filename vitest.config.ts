@@ -162,6 +162,7 @@ function projectsFor(selected: readonly string[], mode: string): TestProjectConf
   });
 }
 
+const onNode24 = 'test/repository/installedPackage.slow.test.ts';
 const isSlow = (path: string): boolean => path.endsWith('.slow.test.ts');
 
 /**
@@ -172,8 +173,8 @@ const modes: Readonly<Record<string, (path: string) => boolean>> = {
   first: (path) => !/\.(slow|long)\.test\.ts$/.test(path),
   rest: isSlow,
   toolkit: (path) => isSlow(path) && inToolkit(path),
-  store: (path) => isSlow(path) && !inToolkit(path),
-  node24: (path) => path === 'test/repository/installedPackage.slow.test.ts',
+  store: (path) => isSlow(path) && !inToolkit(path) && path !== onNode24,
+  node24: (path) => path === onNode24,
 };
 
 /** Vitest's own summary does not say that files were left out. */

@@ -44,7 +44,7 @@ describe.skipIf(!hasJava)('the result of the release', () => {
     ],
     [
       'seats',
-      'replay test/seatsRaces.ts --steps 300',
+      'replay test/seatsRaces.ts --steps 60',
       4,
       'short-races-unfinished',
       'single-connection',

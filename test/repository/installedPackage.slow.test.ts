@@ -1,6 +1,6 @@
 /**
  * End-to-end tests of the installed package: every subcommand, and the library under `node:test` and
- * Jest. CI runs this file again on Node 24, with `npm run test:node24`.
+ * Jest. CI runs this file on Node 24, with `npm run test:node24`, and the nightly workflow on Node 20.
  */
 import { once } from 'node:events';
 import {
@@ -187,13 +187,11 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
     jestCommand!,
     /^Tests: +(\d+) passed/m,
   ];
-  /** The two runs of CI take one runner each. */
-  const runners = [otherNodeMajor ? nodeTest : jestTest];
   let project = '';
 
   beforeAll(() => {
     // Packages resolve upwards, and the subcommands' project has no Jest among its own.
-    if (runners.includes(jestTest)) installWithNpm(folder, jest);
+    installWithNpm(folder, jest);
     project = join(productionProject, 'runners');
     cpSync(join(import.meta.dirname, 'runnerProject'), project, { recursive: true });
     const typeScript = (define: string, file: string): string =>
@@ -216,7 +214,7 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
     writeFileSync(join(project, 'cases.json'), JSON.stringify(withReports));
   }, 2 * installTimeoutMs);
 
-  it.each(runners)(
+  it.each([nodeTest, jestTest])(
     "passes the manual's example, and returns the commands' claims and gaps: %s",
     (runner, command, summary) => {
       const parity = "import { registerTests } from './parity.mjs';\nregisterTests(test);\n";

@@ -143,7 +143,9 @@ testOf(
   'validate',
   'accepts the steps that the region recorded',
   async () => {
-    expect(JSON.parse(await run('validate steps --json'))).toMatchObject({ verdict: 'ok' });
+    const output = await run('validate steps');
+    expect(output).toMatch(/^accepted .*group-1\.ndjson: \d+ events$/m);
+    expect(output).toMatch(/^Not checked:$[^]*^ {2}- range reads/m);
   },
   hasJava,
 );

@@ -10,7 +10,6 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { RegionReport } from '../../../src/recorded/regionReport.ts';
 import { hasJava } from '../../toolkit/tlcPresent.ts';
 import { savedRecordings, unpackRecording } from './savedRecording.ts';
-import { startProcessRegion } from './processRegion.ts';
 
 const main = join(import.meta.dirname, '../../../dist/src/main.js');
 const folder = mkdtempSync(join(tmpdir(), 'triad-validate-'));
@@ -21,17 +20,6 @@ function validate(name: string): { exit: number | null; output: string } {
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
   return { exit: status, output: stdout + stderr };
 }
-
-it.runIf(hasJava)('accepts what triad dev --record wrote', { timeout: 300_000 }, async () => {
-  const record = join(folder, 'run');
-  const region = await startProcessRegion({ groups: 1, record });
-  await region.client.put('k', 'v');
-  await region.close();
-  const { exit, output } = validate('run');
-  expect(exit, output).toBe(0);
-  expect(output).toMatch(/^accepted .*group-1\.ndjson: \d+ events$/m);
-  expect(output).toMatch(/^Not checked:\n {2}- range reads/m);
-});
 
 it('explains which folder to pass if it finds no recordings', () => {
   mkdirSync(join(folder, 'empty'));

@@ -1,7 +1,7 @@
 /**
  * Tests that trace validation notices a wrong step. One step of a saved recording of real processes
  * is falsified at a time, and validation must reject exactly that step, for every kind of
- * step in every phase.
+ * step.
  *
  * The recording has three replication groups: one for a key of triad's native (non-DynamoDB) API, a
  * table's partition (the parent), and the child that splits off from it. `lower` translates a
@@ -20,13 +20,14 @@ import { readGroups } from '../../../src/recorded/membershipTrace/rawSteps.ts';
 import type { RawStep } from '../../../src/recorded/membershipTrace/rawSteps.ts';
 import { writeRun } from '../../../src/recorded/membershipTrace/writeRun.ts';
 import { hasJava } from '../../toolkit/tlcPresent.ts';
+import { isLong } from '../../tier.ts';
 import { savedRecordings, unpackRecording } from './savedRecording.ts';
 
 /**
  * The recorded scenario repeats its requests in each of these phases. Every written value begins
- * with its phase, as in `after-put-a`.
+ * with its phase, as in `after-put-a`. Every phase repeats the same faults.
  */
-const phases = ['before', 'during', 'after', 'healed'];
+const phases = isLong ? ['before', 'during', 'after', 'healed'] : ['before', 'after'];
 
 interface Fault {
   /** The first step with this action that contains both the phase's name and `find` is falsified. */

@@ -53,7 +53,8 @@ describe('a simulated region', () => {
   it.each(seeds.slice(0, 250))(
     'loses nothing while groups split and move, with seed %i',
     async (seed) => {
-      expect((await runSimulation({ seed, splits: true })).failure).toBeUndefined();
+      const size = !isLong && { briefUs: 4_000_000, clients: 3 };
+      expect((await runSimulation({ seed, splits: true, ...size })).failure).toBeUndefined();
     },
   );
 

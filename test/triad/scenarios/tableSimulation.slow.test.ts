@@ -44,7 +44,8 @@ describe('a table in a simulated region', () => {
   const [seedsPerSplitRun, seedsPerCheckedRun] = isLong ? [4, 8] : [2, 2];
   const runner = new SeedRunner((seed) => ({
     seed,
-    clients: 2,
+    clients: isLong ? 2 : 1,
+    ...(!isLong && { briefUs: 2_000_000 }),
     tables: true,
     splits: seed % seedsPerSplitRun === 0,
     // `held` checks each step of a replica against the specs.
