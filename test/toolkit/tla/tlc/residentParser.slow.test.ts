@@ -15,6 +15,7 @@ import { ParserProcess } from '../../../../conformance/tla/tlc/resident/parserPr
 import { SanyMessages } from '../../../../conformance/tla/tlc/sanyMessages.ts';
 import { makeStage, type Stage } from '../../../../conformance/tla/tlc/stage.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
+import { isLong } from '../../../tier.ts';
 
 const repository = fileURLToPath(new URL('../../../../', import.meta.url));
 const root = mkdtempSync(join(tmpdir(), 'bisim-resident-'));
@@ -113,13 +114,15 @@ THEOREM ASSUME NEW x PROVE x = x`;
     }
   });
 
-  it('exports every spec of the repository as a new JVM does', async () => {
+  it('exports the specs of the repository as a new JVM does', async () => {
     const modules = readdirSync(join(repository, 'specs'), { recursive: true, encoding: 'utf8' })
       .filter((path) => path.endsWith('.tla'))
       .map((path) => join(repository, 'specs', path));
     const libraryPaths = [...new Set(modules.map((module) => dirname(module)))];
     const plusCal = join(repository, 'conformance/templates/lock/pluscal/specs/Lock.tla');
-    for (const [index, module] of [plusCal, ...modules, plusCal].entries()) {
+    const proof = join(repository, 'specs/replication/PaxosProof.tla');
+    const sample = isLong ? modules : [proof, modules[0]!];
+    for (const [index, module] of [plusCal, ...sample, plusCal].entries()) {
       await parse(invalid[index % invalid.length]!);
       await expectSameExport({ module, libraryPaths });
     }
