@@ -3,79 +3,16 @@
  * fail after the edit that its comment describes.
  */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
-import {
-  clusterExamples,
-  type ClusterLanguage,
-} from '../../../../conformance/ui/commands/init/examples.ts';
-import { commandWords } from '../../../../conformance/checks/replay/exec/commandWords.ts';
-import { fuzzReportSchema } from '../../../../conformance/report/schemas/fuzzReport.ts';
-import { initReportSchema } from '../../../../conformance/report/schemas/initReport.ts';
+import { describe, expect, it } from 'vitest';
+import { clusterExamples } from '../../../../conformance/ui/commands/init/examples.ts';
 import { runInProcess } from '../../runInProcess.ts';
-import { hasJava, testJar } from '../../tlcPresent.ts';
 import { hasToolchain, noOptimizationEnvironment } from '../../toolchains.ts';
-import { ToyProject } from '../../toyProject.ts';
-
-const cacheOwner = new ToyProject();
-const projects = [cacheOwner];
-afterAll(() => projects.forEach((project) => project.remove()));
-
-function emptyProject(): ToyProject {
-  const project = new ToyProject({}, cacheOwner.cache);
-  projects.push(project);
-  for (const name of ['bisim.config.ts', 'package.json', 'specs', 'src', 'test'])
-    rmSync(join(project.root, name), { recursive: true, force: true });
-  return project;
-}
-
-/** Does to the next line what the comment "To see a failure, …" says. */
-const withDocumentedEdit = (source: string): string =>
-  source.replace(
-    /To see a failure, (?:delete the next line|change (\w+) to (\w+)).*\n(.*\n)/,
-    (_, from: string | undefined, to: string, line: string) =>
-      `\n${from === undefined ? '' : line.replace(from, to)}`,
-  );
-
-async function checkExample(language: ClusterLanguage | undefined): Promise<void> {
-  const project = emptyProject();
-  const environment = { ...noOptimizationEnvironment, TLA2TOOLS_JAR: (await testJar()).path };
-  const flags = language === undefined ? [] : ['--language', language];
-  const { stdout } = await runInProcess(project, ['init', '--fuzz', ...flags, '--json']);
-  const { written, next } = initReportSchema.parse(JSON.parse(stdout));
-  expect(next.at(-1)).toMatch(/^npx bisim fuzz /);
-  const fuzz = async (steps: number) => {
-    const args = [...commandWords(next.at(-1)!).slice(2), '--steps', `${steps}`, '--json'];
-    const result = await runInProcess(project, args, environment);
-    expect(result.stdout, result.stderr).toContain('bisim.fuzz.1');
-    return fuzzReportSchema.parse(JSON.parse(result.stdout));
-  };
-  // Build in advance: on a busy machine, the first build can exceed the adapter's startup timeout.
-  if (language === 'go' || language === 'rust') {
-    const [program, ...args] = commandWords(clusterExamples[language].command);
-    const env = { ...process.env, ...environment };
-    execFileSync(program!, args, { cwd: project.root, env, input: '' });
-  }
-  const passed = await fuzz(3_000);
-  expect(passed).toMatchObject({ verdict: 'ok', reason: null });
-  expect(passed.gaps?.filter(({ accepted }) => accepted === undefined)).toEqual([]);
-  expect(passed.checked).toEqual(
-    expect.arrayContaining(['Agreement', 'linearizability', 'progress']),
-  );
-  for (const file of written)
-    project.write({ [file]: withDocumentedEdit(readFileSync(join(project.root, file), 'utf8')) });
-  expect((await fuzz(50_000)).failure).toMatchObject({ kind: 'rule' });
-}
+import { emptyProject, otherLanguages, testClusterExamples } from './languageExamples.ts';
 
 describe('init --fuzz', () => {
-  for (const language of [undefined, ...(Object.keys(clusterExamples) as ClusterLanguage[])]) {
-    it.skipIf(!hasJava || (language !== undefined && !hasToolchain(language)))(
-      `writes an example in ${language ?? 'TypeScript'} that passes, and fails after its edit`,
-      { timeout: 600_000 },
-      () => checkExample(language),
-    );
-  }
+  testClusterExamples([undefined, ...otherLanguages(clusterExamples)]);
 
   it.skipIf(!hasToolchain('go'))(
     'writes a Go helper that reports a panic, and continues to serve',

@@ -2,7 +2,7 @@
  * Compares what each variant of `bisim init` writes with the files under conformance/templates. The
  * build type-checks those in TypeScript, and the other tests of `init` run the examples.
  */
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +12,6 @@ import { initReportSchema } from '../../../../conformance/report/schemas/initRep
 import { configText } from '../../../../conformance/ui/commands/init/configText.ts';
 import { modelsAreComplete, mutantsApply } from '../../../repository/rules/specs.ts';
 import { runInProcess } from '../../runInProcess.ts';
-import { hasJava, testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
@@ -97,7 +96,7 @@ async function runInit(variant: Variant) {
   const texts = written
     .filter((path) => !path.endsWith('.tgz'))
     .map((path) => [path, readFileSync(join(root, path), 'utf8')] as const);
-  return { project, next, files: new Map(texts) };
+  return { next, files: new Map(texts) };
 }
 
 it('has no template file that no variant of init writes', () => {
@@ -139,31 +138,6 @@ describe.each(Object.entries(variants))('init for %s', (_name, variant) => {
   });
 });
 
-// init.slow.test.ts replays the asynchronous example, and package.slow.test.ts verifies the default one.
-describe.skipIf(!hasJava)('an example in TypeScript', () => {
-  async function runInExample(name: string, args: readonly string[]): Promise<string> {
-    const { project } = await runInit(variants[name]!);
-    mkdirSync(join(project.root, 'node_modules'));
-    symlinkSync(repository, join(project.root, 'node_modules/bisim'));
-    const environment = { TLA2TOOLS_JAR: (await testJar()).path };
-    const { exitCode, stdout, stderr } = await runInProcess(project, args, environment);
-    expect(exitCode, stdout + stderr).toBe(0);
-    return stdout;
-  }
-
-  it('verifies on PGlite, with the packages that init names', async () => {
-    expect((await runInit(variants['postgres']!)).next[0]).toMatch(
-      /install .*pglite @types\/pg pg/,
-    );
-    await runInExample('postgres', ['verify']);
-  }, 1_800_000);
-
-  it('conforms to its PlusCal algorithm', async () => {
-    const report = await runInExample('pluscal', ['replay', 'test/lockBinding.ts', '--json']);
-    expect(JSON.parse(report)).toMatchObject({ verdict: 'ok', states: 31 });
-  });
-
-  it.each(['pluscal', 'async'])('of init --%s passes verify', async (name) => {
-    expect(await runInExample(name, ['verify'])).toMatch(/Mutants +2 of 2 killed/);
-  });
+it('names the packages that the PostgreSQL example needs', async () => {
+  expect((await runInit(variants['postgres']!)).next[0]).toMatch(/install .*pglite @types\/pg pg/);
 });
