@@ -12,72 +12,14 @@ import { explore } from '../../../../conformance/tla/engine/explore.ts';
 import { readProgram } from '../../../../conformance/tla/engine/readProgram.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { loadSyntax } from '../../../../conformance/tla/spec/loadSpec.ts';
-import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
+import { bypasses, cfgOf, dialFiles, roomy } from './dialSpecs.ts';
 
-const moduleText = (name: string, body: string): string =>
-  `---- MODULE ${name} ----\n${body}\n====`;
-
-const project = new ToyProject({
-  'Limits.tla': moduleText('Limits', 'EXTENDS Naturals\nTop == 2'),
-  'Dial.tla': moduleText(
-    'Dial',
-    String.raw`EXTENDS Limits
-VARIABLE n
-Fits(k) == k <= Top
-Start == 0
-Init == n = Start
-Next == Fits(n + 1) /\ n' = n + 1
-Spec == Init /\ [][Next]_n`,
-  ),
-  'Panel.tla': moduleText(
-    'Panel',
-    String.raw`VARIABLE p
-LOCAL Inner == INSTANCE Dial WITH n <- p
-Room(k) == Inner!Fits(k)
-Turn == Inner!Next`,
-  ),
-  'Root.tla': moduleText(
-    'Root',
-    String.raw`EXTENDS Limits
-${moduleText('Nested', "VARIABLE m\nDelta == 1\nStep == m' = m + Delta")}
-VARIABLE n
-INSTANCE Nested WITH m <- n
-INSTANCE Dial
-Named == INSTANCE Dial
-Shifted == INSTANCE Dial WITH n <- n + 1
-Of(v) == INSTANCE Dial WITH n <- v
-Board == INSTANCE Panel WITH p <- n
-Alias(k) == Named!Fits(k)
-Bulleted(k) == /\ Named!Fits(k)
-Indirect(k) == Alias(k)
-ShiftedAlias(k) == Shifted!Fits(k)
-Deep(k) == Board!Room(k)
-OfAlias(k) == Of(n)!Fits(k)
-Stricter(k) == Named!Fits(k) /\ k > 0
-FitsOne == Named!Fits(1)
-First == Named!Start
-Turn == Board!Turn /\ n >= 0
-Four == 4
-Roomy(k) == k <= 4
-Wrapping(k) == Named!Fits(k) \/ k <= 4
-Stay == UNCHANGED n
-NamedNext == Named!Next
-BoardNext == Board!Turn
-OfNext == Of(n)!Next
-OwnNext == Alias(n + 1) /\ n' = n + 1
-MixedNext == Alias(n) /\ Named!Next
-CopyNext == Fits(n) /\ Next
-NamedSteps == [][Named!Next]_n
-Refines == [][Board!Turn]_n`,
-  ),
-});
+const project = new ToyProject(dialFiles);
 afterAll(() => project.remove());
 
 const source = { module: join(project.root, 'Root.tla') };
-const cfgOf = (sections: string, constants: string): string =>
-  `INIT Init ${sections} CHECK_DEADLOCK FALSE CONSTANTS ${constants}`;
 
 async function fixesOf(cfgText: string): Promise<string[]> {
   const model = new SpecTerms(await loadSyntax(source), parseCfg(cfgText));
@@ -87,26 +29,11 @@ const lineOf = (fix: string): string => fix.split(': ').at(-1)!;
 
 async function stateCount(cfgText: string): Promise<number> {
   const { program } = await readProgram({ ...source, cfgText }, await loadSyntax(source));
-  const { distinct } = explore(program, { checkDeadlock: false });
-  const limits = { tiny: true, workers: 1, timeoutMs: 150_000, memoryMb: 512 };
-  expect(await runTlc({ ...source, cfg: cfgText, ...limits })).toMatchObject({ distinct });
-  return distinct;
+  return explore(program, { checkDeadlock: false }).distinct;
 }
 
 describe.skipIf(!hasJava)('an override', { timeout: 300_000 }, () => {
-  const roomy = 'Fits <- [Dial] Roomy';
-
-  it.each([
-    ['an unnamed INSTANCE', 'Next', 'Fits <- Roomy', roomy],
-    ['a named INSTANCE', 'NamedNext', 'Named!Fits <- Roomy', roomy],
-    ['an alias', 'NamedNext', 'Alias <- Roomy', roomy],
-    ['an alias in a list', 'NamedNext', 'Bulleted <- Roomy', roomy],
-    ['an alias of an alias', 'NamedNext', 'Indirect <- Roomy', roomy],
-    ['an alias within two INSTANCEs', 'BoardNext', 'Deep <- Roomy', roomy],
-    ['an alias in the module that it names', 'BoardNext', 'Room <- [Panel] Roomy', roomy],
-    ['an alias into an INSTANCE with a parameter', 'OfNext', 'OfAlias <- Roomy', roomy],
-    ['the same INSTANCE under another name', 'Next', 'Alias <- Roomy', roomy],
-  ])('of %s misses the original', async (_, next, constants, line) => {
+  it.each(bypasses)('of %s misses the original', async (_, next, constants, line) => {
     const cfg = cfgOf(`NEXT ${next}`, constants);
     expect((await fixesOf(cfg)).map(lineOf)).toEqual([line]);
     expect(await stateCount(cfg)).toBe(3);

@@ -8,31 +8,9 @@ import type { Program } from '../../../../conformance/tla/engine/program.ts';
 import { shouldFallBackToTlc } from '../../../../conformance/tla/engine/errors.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
-import { moduleOf, valuesByTlc } from './valuesByTlc.ts';
+import { constants, typedCases } from './typedModelValues.ts';
 
 const { writeModule } = createSpecFolder();
-
-const typedCases: readonly (readonly [string, boolean | 'stops'])[] = [
-  ['A1 = A1 /\\ A1 # A2 /\\ A1 # m /\\ m # B1', true],
-  ['Short = 1 \\/ Long = "s" \\/ Short = A1', false],
-  ['A1 \\in {A2, m, A1} /\\ A1 \\notin {A2, m}', true],
-  ['(A1 :> 1 @@ A2 :> 2)[A2] = 2', true],
-  ['{A1, A2} = {B1}', false],
-  ['{A1} = {B1}', 'stops'],
-  ['<<1, A1>> = <<2, B1>>', false],
-  ['A1 \\in {A1} \\cup Nat', true],
-  ['A1 \\in 1..0', false],
-  ['(CHOOSE v \\in {A2, A1} : TRUE) = A1', true],
-  ['A1 = B1', 'stops'],
-  ['A1 # 1', 'stops'],
-  ['"s" = A1', 'stops'],
-  ['{} = A1', 'stops'],
-  ['<<A1, 1>> = <<B1, 2>>', 'stops'],
-  ['[f |-> A1, g |-> 1] = [f |-> B1, g |-> 1]', 'stops'],
-  ['A1 \\in Nat', 'stops'],
-  ['A1 \\in 1..3', 'stops'],
-  ['A1 \\in [f : Nat]', 'stops'],
-];
 
 /** The result of each expression in TLC 2.18. 'stops' means that TLC fails with an error. */
 const cases: readonly (readonly [string, boolean | 'stops'])[] = [
@@ -49,8 +27,6 @@ const cases: readonly (readonly [string, boolean | 'stops'])[] = [
   ['[f |-> 1] = (m :> 1)', 'stops'],
   ...typedCases,
 ];
-
-const constants = 'CONSTANTS m = m A1 = a_1 A2 = a_2 B1 = b_1 Short = a_ Long = ab_1';
 
 const body = `EXTENDS Naturals, FiniteSets, TLC
 CONSTANTS m, A1, A2, B1, Short, Long
@@ -88,17 +64,5 @@ describe.skipIf(!hasJava)('the engine', () => {
     expect(holds).toThrow(
       'the model value a_1 (of type a) compared with the model value b_1 (of type b)',
     );
-  });
-
-  // Each failure ends a run of TLC, so this takes a JVM per case.
-  it('expects what TLC gives', { timeout: 600_000 }, async () => {
-    const results = [];
-    for (const [expression] of typedCases) {
-      const text = moduleOf([expression], 'CONSTANTS m, A1, A2, B1, Short, Long');
-      const model = { module: await writeModule('One', text), cfg: constants, count: 1 };
-      const [value = 'stops'] = await valuesByTlc(model).catch(() => []);
-      results.push([expression, value]);
-    }
-    expect(results).toEqual(typedCases);
   });
 });
