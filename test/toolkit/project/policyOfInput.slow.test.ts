@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { hasJava } from '../tlcPresent.ts';
+import { runInProcess } from '../runInProcess.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 import { ToyProject } from '../toyProject.ts';
 
 it.skipIf(!hasJava)(
@@ -22,10 +23,10 @@ it.skipIf(!hasJava)(
       "---- MODULE Flip ----\nVARIABLE x\nInit == x = TRUE\nNext == x' = ~x\n====",
     );
     writeFileSync(join(outside, 'Flip.cfg'), cfg);
+    const environment = { TLA2TOOLS_JAR: (await testJar()).path };
+    const run = (args: string[]) => runInProcess(project, args, environment);
     const check = async (...flags: string[]): Promise<unknown> =>
-      JSON.parse(
-        (await project.run(['check', spec, '--checker', 'engine', '--json', ...flags])).stdout,
-      );
+      JSON.parse((await run(['check', spec, '--checker', 'engine', '--json', ...flags])).stdout);
     expect(await check()).toMatchObject({ exitCode: 0, strict: false });
     expect(await check('--config', 'Own.cfg')).toMatchObject({ exitCode: 4, strict: true });
     const both = ['--config', join(outside, 'Flip.cfg'), '--config', 'Own.cfg'];
@@ -33,7 +34,7 @@ it.skipIf(!hasJava)(
 
     const log = join(outside, 'run.ndjson');
     writeFileSync(log, '{"bisim":"trace","version":1,"process":"p"}\n{"action":"Next"}\n');
-    const { stdout } = await project.run(['validate', spec, log, '--config', 'Own.cfg', '--json']);
+    const { stdout } = await run(['validate', spec, log, '--config', 'Own.cfg', '--json']);
     expect(JSON.parse(stdout)).toMatchObject({ strict: true });
   },
 );

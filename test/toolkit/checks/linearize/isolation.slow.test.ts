@@ -160,11 +160,11 @@ describe('long histories of a strictly serializable store', () => {
   );
 
   it('fail if a transaction is moved after others that read its write', () => {
-    const history = serialHistory(randomFrom(7), isLong ? 3000 : 1500, 150);
+    const history = serialHistory(randomFrom(7), isLong ? 3000 : 300, 150);
     const writer = history.findIndex(({ value }, at) => {
       const write = (value as Part[]).find(([kind]) => kind === 'w');
       return (
-        at > 1000 &&
+        at > history.length / 3 &&
         write !== undefined &&
         history.some(({ result }, reader) => {
           return reader > at + 50 && (result as unknown[]).includes(write[2]);

@@ -44,7 +44,7 @@ function recordClientAndServer(run: string, options: { omitsClock?: boolean } = 
 }
 
 const flags: ValidateFlags = { merge: false, cache: false };
-const bindingPath = fileURLToPath(new URL('./voting.ts', import.meta.url));
+const bindingPath = fileURLToPath(new URL('./votingBinding.ts', import.meta.url));
 
 async function runValidateCommand(
   files: readonly string[],

@@ -20,6 +20,7 @@ import type {
   ValidateOutcome,
   ValidationTarget,
 } from '../../../../conformance/checks/validate/validateTraces.ts';
+import { votingBinding } from './votingBinding.ts';
 
 const specs = fileURLToPath(new URL('../../specs/', import.meta.url));
 const none = modelValue('None');
@@ -27,21 +28,8 @@ const servers = ['s1', 's2'].map(modelValue);
 
 type Message = Readonly<Record<string, TlaValue>>;
 
-/**
- * Only the fields that validation needs are real. The rest are stubs, because this binding is never
- * replayed.
- */
-export const votingBinding: Binding<unknown> = {
-  name: 'voting',
-  spec: join(specs, 'Voting.tla'),
-  model: join(specs, 'MCVoting.cfg'),
-  init: () => ({}),
-  view: () => ({}),
-  actions: { Ask: () => undefined, Answer: () => undefined, Choose: () => undefined },
-};
-
 export function votingModel(bindingOverrides: Partial<Binding<unknown>> = {}): Promise<BoundModel> {
-  const path = fileURLToPath(import.meta.url);
+  const path = fileURLToPath(new URL('./votingBinding.ts', import.meta.url));
   return boundModel({ ...votingBinding, ...bindingOverrides }, { path, from: specs });
 }
 

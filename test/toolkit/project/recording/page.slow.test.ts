@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { exampleFiles } from '../../lockExample.ts';
 import { runInProcess } from '../../runInProcess.ts';
-import { hasJava } from '../../tlcPresent.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
 import { noOptimizationEnvironment } from '../../toolchains.ts';
 import { ToyProject } from '../../toyProject.ts';
 
@@ -60,6 +60,7 @@ describe.each(languages)(
         const name = file.replace(/\..*/, '');
         const recording = `runs/${name}.ndjson`;
         const validate = ['validate', 'specs/Lock.tla', recording, '--json'];
+        const jar = { TLA2TOOLS_JAR: (await testJar()).path };
         // Go's build cache then has the standard library from the other tests.
         const env = { ...process.env, ...noOptimizationEnvironment };
         const runProgram = (text: string): void => {
@@ -67,14 +68,14 @@ describe.each(languages)(
           execFileSync(program, [...args, file], { cwd: project.root, stdio: 'pipe', env });
         };
         runProgram(writer);
-        const validRun = await runInProcess(project, validate);
+        const validRun = await runInProcess(project, validate, jar);
         expect(JSON.parse(validRun.stdout), validRun.stderr).toMatchObject({
           verdict: 'ok',
           hidden: ['line'],
           traces: [{ name: recording, verdict: 'accepted', events: 2 }],
         });
         runProgram(writer.replace('"Ask"', '"GiveBack"'));
-        const invalidRun = await runInProcess(project, validate);
+        const invalidRun = await runInProcess(project, validate, jar);
         expect(JSON.parse(invalidRun.stdout), invalidRun.stderr).toMatchObject({
           verdict: 'violation',
           traces: [{ matched: 0, rejection: { falseGuard: { text: 'holder = c' } } }],

@@ -63,10 +63,13 @@ describe.skipIf(!hasJava || process.platform !== 'linux')('the sockets of TLC', 
       memoryMb: 256,
       workers,
       signal: controller.signal,
-      // States are being explored, so the fingerprint set exists.
-      onProgress() {
-        addresses ??= childTlcPids().map(listeningAddresses);
-        controller.abort();
+      // An edge shows that the fingerprint set exists, seconds before TLC first reports progress.
+      async dump(stream) {
+        for await (const chunk of stream) {
+          if (!Buffer.from(chunk).includes(' -> ')) continue;
+          addresses ??= childTlcPids().map(listeningAddresses);
+          controller.abort();
+        }
       },
     });
     expect(addresses).toEqual([[]]);

@@ -1,10 +1,8 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { findJava } from '../../../../conformance/tla/tlc/java.ts';
@@ -243,7 +241,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
   });
 
   it('stops a run that exceeds its timeout', async () => {
-    const result = await runEndless('Next', { timeoutMs: 3_000 });
+    const result = await runEndless('Next', { timeoutMs: 500 });
     expect(result).toMatchObject({ verdict: 'unknown', kind: 'timeout' });
     await expectNothingLeft();
   });
@@ -294,8 +292,8 @@ describe.skipIf(!hasJava)('runTlc', () => {
   });
 
   it('kills its JVM on Ctrl-C, and leaves no files or processes', async () => {
-    const script = join(folder, 'script.ts');
-    const run = fileURLToPath(new URL('../../../../conformance/tla/tlc/run.ts', import.meta.url));
+    const script = join(folder, 'script.mjs');
+    const run = new URL('../../../../dist/conformance/tla/tlc/run.js', import.meta.url).href;
     await writeFile(
       script,
       `import { runTlc } from '${run}';
@@ -305,10 +303,8 @@ await runTlc({
 });
 `,
     );
-    const jiti = createRequire(import.meta.url).resolve('jiti/package.json');
-    const cli = join(jiti, '..', 'lib', 'jiti-cli.mjs');
-    const child = spawn(process.execPath, [cli, script], {
-      env: { ...process.env, TMPDIR: folder, JITI_FS_CACHE: 'false' },
+    const child = spawn(process.execPath, [script], {
+      env: { ...process.env, TMPDIR: folder },
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     await once(child.stdout, 'data');

@@ -1,4 +1,4 @@
-/** Tests bisim check, simulate, graph and fetch through the built command line. */
+/** Tests bisim check, simulate, graph and fetch through the command line. */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -28,6 +28,7 @@ import { simulateReportSchema } from '../../../../conformance/report/schemas/sim
 import { UsageError } from '../../../../conformance/base/errors/usageError.ts';
 import { hasJava, testJar, specs } from '../../tlcPresent.ts';
 import { waitForExit, assertBuildIsFresh, ToyProject, type CliResult } from '../../toyProject.ts';
+import { runInProcess } from '../../runInProcess.ts';
 
 const endlessSpec = readFileSync(join(specs, 'Endless.tla'), 'utf8');
 
@@ -50,7 +51,9 @@ beforeAll(async () => {
 });
 afterAll(() => toy.remove());
 
-const run = (...args: string[]): Promise<CliResult> => toy.run(args, jarEnvironment);
+const run = (...args: string[]): Promise<CliResult> => runInProcess(toy, args, jarEnvironment);
+/** For the tests of what a process leaves behind. */
+const runProcess = (...args: string[]): Promise<CliResult> => toy.run(args, jarEnvironment);
 const model = 'specs/MCBad.tla';
 const passingCfg = 'specs/MCRegister.cfg';
 
@@ -70,7 +73,7 @@ async function expectNothingLeft(): Promise<void> {
 
 describe.skipIf(!hasJava)('bisim check', () => {
   it('prints one JSON object for several cfgs, with the worst result at the top level and every run listed', async () => {
-    const { exitCode, stdout } = await run(
+    const { exitCode, stdout } = await runProcess(
       ...['check', model, '--config', passingCfg, '--config', 'specs/Bad.cfg', '--json'],
       ...['--save', 'kept'],
     );
@@ -126,8 +129,8 @@ describe.skipIf(!hasJava)('bisim check', () => {
   });
 
   it('accepts a cfg whose name begins with a dash, and stops at the timeout', async () => {
-    const args = ['check', 'specs/Endless.tla', '--config', './-x.cfg', '--timeout', '2'];
-    expect((await run(...args)).exitCode).toBe(4);
+    const args = ['check', 'specs/Endless.tla', '--config', './-x.cfg', '--timeout', '1'];
+    expect((await runProcess(...args)).exitCode).toBe(4);
     await expectNothingLeft();
   });
 });

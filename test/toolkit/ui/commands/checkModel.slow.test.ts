@@ -164,7 +164,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     const cache = new Cache({ folder: join(folder, 'limits') });
     const files = filesOf(join(specs, 'Endless.tla'), 'INIT Init\nNEXT Next\n');
     for (const _time of [1, 2]) {
-      const result = await check(files, { cache, timeoutMs: 1_500 });
+      const result = await check(files, { cache, timeoutMs: 300 });
       expect([result.verdict, result.kind, result.cached]).toEqual(['unknown', 'timeout', false]);
       expect(conclude(result.findings).exitCode).toBe(4);
     }

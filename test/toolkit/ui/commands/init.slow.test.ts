@@ -55,6 +55,16 @@ function createFolder(name: string): string {
   return path;
 }
 
+/** A project that has bisim installed, so that init need not pack it. */
+function createProject(name: string): string {
+  const path = createFolder(name);
+  const manifest = { type: 'module', devDependencies: { bisim: 'file:bisim.tgz' } };
+  writeFileSync(join(path, 'package.json'), JSON.stringify(manifest));
+  mkdirSync(join(path, 'node_modules'));
+  symlinkSync(repository, join(path, 'node_modules/bisim'));
+  return path;
+}
+
 describe('init', () => {
   it('writes a complete project with a package.json into a new folder, and prints the next steps', () => {
     const { exit, out } = bisim(createFolder('a'), ['init', 'my protocol', '--json']);
@@ -113,7 +123,7 @@ describe('init', () => {
   });
 
   it('keeps existing configuration files, and explains what to add to them', () => {
-    const directory = createFolder('kept');
+    const directory = createProject('kept');
     writeFileSync(join(directory, 'tsconfig.json'), '{}');
     writeFileSync(join(directory, 'vite.config.ts'), 'export default {};');
     const { exit, out } = bisim(directory, ['init']);
@@ -152,9 +162,7 @@ describe('init', () => {
   });
 
   it.skipIf(!hasJava)('with --async, writes code that conforms until the printed edit', () => {
-    const directory = createFolder('async');
-    mkdirSync(join(directory, 'node_modules'));
-    symlinkSync(repository, join(directory, 'node_modules/bisim'));
+    const directory = createProject('async');
     const { out } = bisim(directory, ['init', '--async']);
     expect(out).toContain('\n  npx bisim replay test/leaseBinding.ts\n');
     // Unlike the default budget, a number of steps does not depend on the machine's speed.
@@ -199,10 +207,8 @@ describe('doctor', () => {
   );
 
   it.skipIf(!hasJava)('names the spec that does not parse, and the location of the error', () => {
-    const directory = createFolder('f');
+    const directory = createProject('f');
     expect(bisim(directory, ['init', '.']).exit).toBe(0);
-    mkdirSync(join(directory, 'node_modules'));
-    symlinkSync(repository, join(directory, 'node_modules/bisim'));
     writeFileSync(
       join(directory, 'specs/Lock.tla'),
       exampleFiles['specs/Lock.tla']!.replace('Append(', 'Apend('),

@@ -14,6 +14,9 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { hasJava } from '../../tlcPresent.ts';
+import { cacheFolder } from '../../../../conformance/base/cache/cache.ts';
+import { isLong } from '../../../tier.ts';
+import { runInProcess } from '../../runInProcess.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 const root = mkdtempSync(join(tmpdir(), 'bisim-init-from-'));
@@ -26,20 +29,20 @@ function write(path: string, text: string): void {
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
-function run(project: string, script: string, args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(
-    process.execPath,
-    [join(repository, script), ...args],
-    {
-      cwd: join(root, project),
-      env: { ...process.env, NO_COLOR: '1', npm_config_user_agent: '' },
-      encoding: 'utf8',
-    },
-  );
+function compile(project: string) {
+  const tsc = join(repository, 'node_modules/typescript7/bin/tsc');
+  const { status, stdout, stderr } = spawnSync(process.execPath, [tsc, '-p', join(root, project)], {
+    encoding: 'utf8',
+  });
   return { status, output: stdout + stderr };
 }
 
-const bisim = (project: string, ...args: string[]) => run(project, 'dist/conformance/cli.js', args);
+async function bisim(name: string, ...args: string[]) {
+  const project = { root: join(root, name), temporary: tmpdir(), cache: cacheFolder(process.env) };
+  const environment = { NO_COLOR: '1', npm_config_user_agent: '' };
+  const { exitCode, stdout, stderr } = await runInProcess(project, args, environment);
+  return { status: exitCode, output: stdout + stderr };
+}
 
 /** A project that has bisim installed, so that init need not pack it. */
 function createProject(name: string): void {
@@ -65,19 +68,19 @@ write('elsewhere/Steps.tla', '---- MODULE Steps ----\nEXTENDS Naturals\nSizes ==
 write('elsewhere/Counter.cfg', 'INIT Init NEXT Next CONSTANT Limit = 3\n');
 
 describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
-  it('writes a skeleton that compiles and fails, and passes once it is filled in', () => {
+  it('writes a skeleton that compiles and fails, and passes once it is filled in', async () => {
     createProject('fresh');
-    expect(bisim('fresh', 'init', '--from', '../elsewhere/Counter.tla')).toEqual({
+    expect(await bisim('fresh', 'init', '--from', '../elsewhere/Counter.tla')).toEqual({
       status: 0,
       output: expect.stringContaining('run init again with --async'),
     });
     expect(read('fresh/specs/Counter.tla')).toBe(counter);
-    expect(bisim('fresh', 'types', 'specs/Counter.tla', '--check').status).toBe(0);
-    expect(run('fresh', 'node_modules/typescript7/bin/tsc', ['-p', '.'])).toEqual({
+    expect((await bisim('fresh', 'types', 'specs/Counter.tla', '--check')).status).toBe(0);
+    expect(compile('fresh')).toEqual({
       status: 0,
       output: '',
     });
-    const unfinished = bisim('fresh', 'replay', 'test/counterBinding.ts');
+    const unfinished = await bisim('fresh', 'replay', 'test/counterBinding.ts');
     expect(unfinished.status).not.toBe(0);
     expect(unfinished.output).toContain('init is not connected to the code yet');
     const filled = read('fresh/test/counterBinding.ts')
@@ -88,26 +91,26 @@ describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
         '(code.count + args.new > 3 ? undefined : { count: code.count + args.new })',
       );
     write('fresh/test/counterBinding.ts', filled);
-    expect(bisim('fresh', 'verify')).toMatchObject({ status: 0 });
+    expect(await bisim('fresh', 'verify')).toMatchObject({ status: 0 });
   });
 
-  it('with --async, writes such a skeleton of a running binding, and notes a renamed action', () => {
+  it('with --async, writes such a skeleton of a running binding, and notes a renamed action', async () => {
     createProject('running');
     const resetting = "Become(n) == count' = n\nReset == Become(0)\n";
     write('running/specs/Counter.tla', counter.replace(/Reset == .*\n/, resetting));
     for (const name of ['Steps.tla', 'Counter.cfg'])
       write(`running/specs/${name}`, read(`elsewhere/${name}`));
     const note = 'note: specs/Counter.tla:8:1: the action Reset appears as Become';
-    expect(bisim('running', 'init', '--from', 'specs/Counter.tla', '--async')).toEqual({
+    expect(await bisim('running', 'init', '--from', 'specs/Counter.tla', '--async')).toEqual({
       status: 0,
       output: expect.stringContaining(note),
     });
-    expect(run('running', 'node_modules/typescript7/bin/tsc', ['-p', '.'])).toEqual({
+    expect(compile('running')).toEqual({
       status: 0,
       output: '',
     });
-    expect(bisim('running', 'types', 'specs/Counter.tla').output).toContain(note);
-    const unfinished = bisim('running', 'replay', 'test/counterBinding.ts');
+    expect((await bisim('running', 'types', 'specs/Counter.tla')).output).toContain(note);
+    const unfinished = await bisim('running', 'replay', 'test/counterBinding.ts');
     expect(unfinished.status).not.toBe(0);
     expect(unfinished.output).toContain('start is not connected to the code yet');
     const filled = read('running/test/counterBinding.ts')
@@ -116,10 +119,13 @@ describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
       .replace("todo('Add')", 'subject.count + args.new <= 3 && void (subject.count += args.new)')
       .replace("todo('observe')", '{ count: subject.count }');
     write('running/test/counterBinding.ts', filled);
-    expect(bisim('running', 'replay', 'test/counterBinding.ts')).toMatchObject({ status: 0 });
+    const budget = isLong ? [] : ['--steps', '300'];
+    expect(await bisim('running', 'replay', 'test/counterBinding.ts', ...budget)).toMatchObject({
+      status: 0,
+    });
   });
 
-  it('adds one row to an existing models.json, and changes nothing when run again', () => {
+  it('adds one row to an existing models.json, and changes nothing when run again', async () => {
     createProject('grown');
     const before = '{ "models": [ {"model": "Old", "cfg": "Old.cfg", "mode": "check"} ] }\n';
     write('grown/tla/models.json', before);
@@ -128,13 +134,13 @@ describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
     write('grown/tla/Steps.tla', read('elsewhere/Steps.tla'));
     write('grown/tla/small.cfg', 'INIT Init NEXT Next CONSTANT Limit = 3 VIEW Sizes\n');
     const args = ['init', '--from', 'tla/Counter.tla', '--config', 'small'];
-    expect(bisim('grown', ...args).output).toContain('bisim.config.ts is kept');
+    expect((await bisim('grown', ...args)).output).toContain('bisim.config.ts is kept');
     const after = read('grown/tla/models.json');
     expect(after).toContain(before.slice(before.indexOf('[') + 1));
     expect(JSON.parse(after)).toMatchObject({
       models: [{ model: 'Counter-small', cfg: 'small.cfg', mode: 'guided' }, { model: 'Old' }],
     });
-    expect(bisim('grown', ...args)).toEqual({
+    expect(await bisim('grown', ...args)).toEqual({
       status: 2,
       output: expect.stringContaining('nothing was written'),
     });
@@ -147,9 +153,9 @@ describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
     [['--from', 'Counter.tla', '--async', '--postgres'], 'cannot be combined with --postgres'],
     [['--config', 'Counter.cfg'], '--config needs --from'],
     [['--from', '../elsewhere/Counter.tla'], 'models.json'],
-  ])('writes nothing for %j', (args, message) => {
+  ])('writes nothing for %j', async (args, message) => {
     write('refused/specs/models.json', '{ "models": [');
-    const { status, output } = bisim('refused', 'init', ...args);
+    const { status, output } = await bisim('refused', 'init', ...args);
     expect([status, output]).toEqual([2, expect.stringContaining(message)]);
     expect(existsSync(join(root, 'refused/package.json'))).toBe(false);
   });
