@@ -16,8 +16,8 @@ import {
 } from '../../checks/modelCheck/modelGraph.ts';
 import { configSchema, findConfig, loadConfig, type Config } from '../../config.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
-import { boundModel } from '../../project/config/bindingFiles.ts';
-import type { SpecFiles } from '../../project/config/specFiles.ts';
+import { actionNamesOf, modelFiles } from '../../project/config/bindingFiles.ts';
+import { projectRoot, type SpecFiles } from '../../project/config/specFiles.ts';
 import { otherThanGaps } from '../../report/text/tlcOutputText.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { configNames } from '../../base/io/configNames.ts';
@@ -61,11 +61,9 @@ export async function modelGraph({
   model,
   checker,
 }: ModelGraphRequest): Promise<ModelGraph> {
-  const { files } = await boundModel(binding, {
-    path: from,
-    from: dirname(from),
-    ...(model !== undefined && { cfg: model }),
-  });
+  const folder = dirname(from);
+  const resolved = await modelFiles(binding, { from: folder, cfg: model }, projectRoot(folder));
+  const files = { ...resolved, bound: actionNamesOf(binding) };
   const key = JSON.stringify([checker, files]);
   const result = modelGraphCache.get(key) ?? exploreModel(files, checker);
   modelGraphCache.set(key, result);
@@ -107,7 +105,7 @@ async function exploreModel(
 
 async function loadProjectConfig(root: string): Promise<Config> {
   const hasConfigFile = configNames.some((name) => existsSync(join(root, name)));
-  if (hasConfigFile) return (await loadConfig(findConfig(root))).config;
+  if (hasConfigFile) return (await loadConfig(findConfig(root), cacheFolder('transpiled'))).config;
   return configSchema.parse({ rooms: [{ specs: '.' }] });
 }
 
