@@ -49,6 +49,8 @@ export interface Round {
   readonly uses: Readonly<Record<string, readonly string[]>> | undefined;
   /** The attempts that proved the obligation in an earlier run. */
   readonly stored: readonly Attempt[];
+  /** The stored attempts of imported proofs for the same goal, whatever their action. */
+  readonly imported: readonly Attempt[];
   /** Yields the sets of lemmas that suffice in small instances, the most promising first. */
   readonly cores: () => AsyncIterable<readonly string[]>;
   /** Tries a core before all lemmas, since that proof is more likely to survive an edit. */
@@ -100,6 +102,7 @@ export async function* attemptsAt(
   }
   if (isFirstRound) {
     if (kind === 'consecution') yield { ...quickAttempt([]), isDefault: true };
+    yield* round.imported;
     for (const attempt of stored) if (attempt.lemmas) yield* assuming(attempt.lemmas);
     if (!round.prefersCores) yield* withAllLemmas.slice(0, 2);
   }

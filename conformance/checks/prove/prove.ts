@@ -39,19 +39,27 @@ export interface Proof {
   readonly open?: readonly string[];
 }
 
-export async function prove(request: ProofRequest, tools: ProofTools): Promise<Proof> {
-  checkFormulaNames(request);
+function startRun(request: ProofRequest, tools: ProofTools): ProofRun {
   const rlimit = request.rlimit ?? defaultRlimit;
-  const run: ProofRun = {
+  return {
     ...tools,
     request,
     scopes: new Scopes(request, tools.signal),
     answers: new AnswerCache(tools.solver, tools.cache, Math.max(1, rlimit / defaultRlimit)),
+    imports: (request.imports ?? []).map((each) => ({
+      name: each.name,
+      run: startRun(each, tools),
+    })),
     modelChecks: new Map(),
     limits: escalatingLimits(rlimit),
     ...(request.onlyRefutes && { limits: [firstRlimit], isPreliminary: true }),
     startedMs: performance.now(),
   };
+}
+
+export async function prove(request: ProofRequest, tools: ProofTools): Promise<Proof> {
+  checkFormulaNames(request);
+  const run = startRun(request, tools);
   try {
     const proof = await proveInWidestScope(run);
     const separation = await findSeparation(run, proof);
@@ -129,8 +137,8 @@ async function withOtherInstances(run: ProofRun, scope: WidestScope, proof: Proo
 async function proveInScope(run: ProofRun, widest: WidestScope): Promise<Proof> {
   checkHints(run.request, widest.scope.translation);
   const generalProof = new ScopeProof(run, widest.scope);
-  const instance = await createInstanceProof(run, generalProof);
   const isSpecialCase = run.scopes.restoredDefinitions(widest.scope).length === 0;
+  const instance = await createInstanceProof(run, generalProof, isSpecialCase);
   const problems: ProofProblem[] = [];
   try {
     await instance?.attempt();
@@ -170,12 +178,14 @@ async function proveInScope(run: ProofRun, widest: WidestScope): Promise<Proof> 
 async function createInstanceProof(
   run: ProofRun,
   general: ScopeProof,
+  isSpecialCase: boolean,
 ): Promise<ScopeProof | undefined> {
   if (run.request.skipInstance || general.scope.open.length === 0) return undefined;
   const scope = await run.scopes.get([]);
   if (scope instanceof Untranslatable) return undefined;
   const side = sideRun(run, general.counts, 'cfg constants');
-  return new ScopeProof({ ...side, limits: run.limits.slice(0, 1), isPreliminary: true }, scope);
+  const quick = { ...side, limits: run.limits.slice(0, 1), isPreliminary: true };
+  return new ScopeProof(quick, scope, isSpecialCase ? general : undefined);
 }
 
 function instanceResult({ vacuity, result }: ScopeProof): ProofReport['instance'] {
@@ -203,8 +213,13 @@ function problemOf(
   return { kind: 'timeout', message: `the time limit was reached${when}`, open, next };
 }
 
-function costOf({ answers, startedMs }: ProofRun): Pick<ProofReport, 'cached' | 'seconds'> {
-  return { cached: answers.isCached, seconds: (performance.now() - startedMs) / 1_000 };
+function costOf({
+  answers,
+  imports,
+  startedMs,
+}: ProofRun): Pick<ProofReport, 'cached' | 'seconds'> {
+  const cached = answers.isCached && !imports.some(({ run }) => run.answers.hasCalledSolver);
+  return { cached, seconds: (performance.now() - startedMs) / 1_000 };
 }
 
 function emptyReport(run: ProofRun): ProofReport {
@@ -251,6 +266,11 @@ function reportOf(
       : '';
     return { ...constant, isGeneralizable, reason: locationPrefix + obstacle.message };
   });
+  const imports = run.imports.map(({ name, run: { answers } }) => ({
+    name,
+    obligations: obligations.filter(({ importedFrom }) => importedFrom === name).length,
+    cached: answers.isCached,
+  }));
   const assumed = [...(run.request.assume ?? []), ...translation.assumed];
   const failures = [...run.answers.failures]
     .sort()
@@ -272,6 +292,7 @@ function reportOf(
     ],
     lemmas,
     ...(intermediateLemmas.length > 0 && { intermediateLemmas }),
+    ...(imports.length > 0 && { imports }),
     constants,
     ...(assumed.length > 0 && { assumed }),
     obligations,

@@ -23,6 +23,10 @@ export interface ProofRequest {
   /** The formulas that `withAssumptions` added to `source` and `syntax`. */
   readonly assume?: readonly string[];
   readonly invariants: readonly string[];
+  /** The proofs to reuse, each after those that it imports itself. */
+  readonly imports?: readonly ImportedProof[];
+  /** `invariants`, before those of the imports were added. */
+  readonly ownInvariants?: readonly string[];
   /**
    * Intermediate lemmas: state predicates that are proved in this order from the invariants, and are
    * then hypotheses for the steps and the properties.
@@ -63,6 +67,10 @@ export interface ProofRequest {
   readonly stopAtFailure?: boolean;
   /** Tries only to refute this lemma, invariant or property. The result is never `proved`. */
   readonly focus?: string;
+}
+
+export interface ImportedProof extends ProofRequest {
+  readonly name: string;
 }
 
 /** The properties that are proved if none is named. */

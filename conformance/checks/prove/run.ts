@@ -37,6 +37,8 @@ export interface ProofRun extends ProofTools {
   /** The spec's translation for each choice of which constants are arbitrary. */
   readonly scopes: Scopes;
   readonly answers: AnswerCache;
+  /** A run for each of the request's imports, which solves only the queries that are reused. */
+  readonly imports: readonly { readonly name: string; readonly run: ProofRun }[];
   /** The short model checks, by the text of their cfg. */
   readonly modelChecks: Map<string, Promise<ModelCheck>>;
   /** The solver's resource limit for each round, in increasing order. */

@@ -5,24 +5,23 @@
 import { formatInteger } from '../../report/text/columns.ts';
 import type { ObligationReport, ProofReport } from '../../report/schemas/proveReport.ts';
 import type { Obligation, Query } from '../../tla/smt/translation.ts';
-import { smallInstanceCores } from './cores.ts';
-import { attemptsAt, decide, type Attempt, type FoundHints, type Round } from './portfolio.ts';
+import { proveByImport } from './imports.ts';
+import { attemptsAt, decide, type Attempt, type FoundHints } from './portfolio.ts';
 import { refute, refuteByModelCheck, type Refutation } from './refute.ts';
 import { locate } from './request.ts';
+import { roundOf } from './round.ts';
 import { forEachInParallel, type ProofProgress, type ProofRun } from './run.ts';
 import type { Scope } from './scope.ts';
-import { strategyCount } from './solver/strategies.ts';
 import { anySatisfiable, VacuityCheck } from './vacuity.ts';
-
-/** An attempt that ended just in time when it was stored must not be abandoned in a later run. */
-const storedAttemptPatience = 3;
 
 interface Goal {
   readonly obligation: Obligation;
   /** The queries not yet shown unsatisfiable. The obligation is proved when none is left. */
   readonly remaining: Set<Query>;
-  /** The attempts that proved the other queries. */
+  /** The attempts that proved the other queries, unless an import did. */
   readonly provedBy: Attempt[];
+  /** The last imported proof that proved one of the queries. */
+  importedFrom?: string;
   /** The resource limit of the last round in which the solver began to work on the obligation. */
   lastRlimit?: number;
   /**
@@ -50,10 +49,13 @@ export class ScopeProof {
   readonly vacuity: VacuityCheck;
   readonly #run: ProofRun;
   readonly #goals: readonly Goal[];
+  readonly #general: ScopeProof | undefined;
 
-  constructor(run: ProofRun, scope: Scope) {
+  /** If `scope` is a special case of that of `general`, what `general` imports holds here too. */
+  constructor(run: ProofRun, scope: Scope, general?: ScopeProof) {
     if (scope.maxSize !== undefined) throw new Error('a size-limited scope proves nothing');
     this.#run = run;
+    this.#general = general;
     this.scope = scope;
     this.vacuity = new VacuityCheck(run, scope, (activity) => this.#reportProgress(activity));
     this.#goals = scope.translation.obligations.map((obligation) => ({
@@ -163,24 +165,13 @@ export class ScopeProof {
   }
 
   async #tryToProve(goal: Goal, rlimit: number): Promise<void> {
-    const { request, solver, answers, limits, isPreliminary } = this.#run;
+    const { answers, limits, isPreliminary } = this.#run;
     const activity = `${goal.obligation.id}, resource limit ${formatInteger(rlimit)}`;
     this.#reportProgress(activity);
     goal.lastRlimit = rlimit;
     const started = performance.now();
-    const round: Round = {
-      rlimit,
-      strategyCount: strategyCount(solver.program),
-      lemmas: this.scope.translation.lemmas.map(({ name }) => name),
-      uses: request.uses,
-      stored: (request.hints?.get(goal.obligation.id) ?? []).map((attempt) => ({
-        ...attempt,
-        rlimit: Math.min(attempt.rlimit, limits.at(-1)!),
-        patience: storedAttemptPatience,
-      })),
-      cores: () => smallInstanceCores(this.#run, this.scope, goal.obligation),
-      prefersCores: request.prefersCores,
-    };
+    await this.#tryToImport(goal, rlimit);
+    const round = roundOf(this.#run, this.scope, goal.obligation, rlimit);
     for (const query of goal.remaining) {
       const attempts = isPreliminary ? [{ rlimit }] : attemptsAt(goal.obligation, round);
       const { answer, attempt } = await decide(query, attempts, answers);
@@ -195,6 +186,24 @@ export class ScopeProof {
     }
     this.#run.onProgress?.({ ...this.counts, activity });
     goal.seconds += (performance.now() - started) / 1_000;
+  }
+
+  async #tryToImport(goal: Goal, rlimit: number): Promise<void> {
+    const general = this.#general;
+    if (general !== undefined) {
+      const wider = general.#goals.find(({ obligation }) => obligation.id === goal.obligation.id);
+      if (wider === undefined) return;
+      await general.#tryToImport(wider, rlimit);
+      if (wider.importedFrom === undefined || !isProved(wider)) return;
+      goal.importedFrom = wider.importedFrom;
+      return goal.remaining.clear();
+    }
+    for (const query of goal.remaining) {
+      const name = await proveByImport(this.#run, goal.obligation, query, rlimit);
+      if (name === undefined) continue;
+      goal.importedFrom = name;
+      goal.remaining.delete(query);
+    }
   }
 
   async #tryToRefute(goal: Goal, rlimit: number): Promise<void> {
@@ -252,7 +261,9 @@ export class ScopeProof {
         chosenConstants,
       };
     }
-    if (isProved(goal)) return { ...report, status: 'proved' };
+    const importedFrom = goal.provedBy.length === 0 && goal.importedFrom;
+    if (isProved(goal))
+      return { ...report, status: 'proved', ...(importedFrom && { importedFrom }) };
     if (giveUpReason === undefined)
       return { ...report, status: 'skipped', lastRlimit: goal.lastRlimit };
     const whyUnproved = failedQuery?.isExact()

@@ -84,6 +84,12 @@ function hintsOf(proofs: StoredProofs | undefined, key: string): Hints {
   return new Map(stored.map(([id, attempts]) => [id, attempts.map(toAttempt)]));
 }
 
+const keyOf = ({ invariants, ownInvariants = invariants }: ProofRequest): string =>
+  ownInvariants.join(',');
+
+export const readHints = (request: ProofRequest): Hints =>
+  hintsOf(readProofs(hintsPath(request.source.module)), keyOf(request));
+
 /** An unfinished proof replaces the hints of the obligations that it proved, and keeps all others. */
 function mergeHints(stored: Hints, { attempts, open }: FoundHints): Hints {
   const merged = new Map(stored);
@@ -125,7 +131,7 @@ export async function proveWithStoredHints(
   shouldSave = false,
 ): Promise<Proof> {
   const path = hintsPath(request.source.module);
-  const [name, key] = [basename(path), request.invariants.join(',')];
+  const [name, key] = [basename(path), keyOf(request)];
   const proofs = readProofs(path);
   const hints = hintsOf(proofs, key);
   let savedCount = 0;

@@ -94,6 +94,8 @@ const proofRow = z.strictObject({
   module: z.string().min(1),
   cfg: z.string().endsWith('.cfg'),
   invariant: z.string().min(1),
+  /** The names of the proofs to reuse, with their invariants, intermediate lemmas and hints. */
+  imports: z.array(z.string().min(1)).optional(),
   /** State predicates that are proved in this order from the invariant, and then used as hypotheses. */
   lemmas: z.array(z.string()).optional(),
   /** The default is the cfg's invariants. */

@@ -58,6 +58,8 @@ const obligation = z.object({
   lastRlimit: count.optional(),
   /** The number of solver queries. Zero if simplification proved the obligation. */
   queries: count,
+  /** The imported proof that proved the obligation, so that none of its own queries was solved. */
+  importedFrom: z.string().optional(),
   /** Set if the goal is a property that is true in every state, whatever the invariant. */
   isTrivial: z.boolean().optional(),
   reason: z.string().optional(),
@@ -104,6 +106,13 @@ export const proofSchema = z.object({
   lemmas: z.array(z.string()),
   /** The conjuncts of the predicates of `--lemma`, in the order in which they are proved. */
   intermediateLemmas: z.array(z.string()).optional(),
+  /**
+   * The imported proofs, direct or not, each with the number of obligations that it proved. Unless
+   * it is `cached`, the solver had to prove some of its queries again.
+   */
+  imports: z
+    .array(z.object({ name: z.string(), obligations: count, cached: z.boolean() }))
+    .optional(),
   /**
    * The scope of the result. An open constant ranges over every value that the assumptions allow.
    * `reason` says why a constant had to stay fixed.

@@ -4,7 +4,7 @@
  */
 import type { NamedArgument } from '../../tla/value/stepText.ts';
 import { behaviourText } from './behaviourText.ts';
-import { formatColumns, formatInteger, formatSeconds } from './columns.ts';
+import { counted, formatColumns, formatInteger, formatSeconds } from './columns.ts';
 import { conclusionText } from './conclusionText.ts';
 import type { ReportCase } from '../outcomes/outcome.ts';
 import { fixedValue, vacuityGaps } from '../outcomes/proofFindings.ts';
@@ -68,9 +68,18 @@ export function scopeText({ constants, assumed = [] }: ProofReport): string {
     .join(', ');
 }
 
+function importTexts({ imports = [] }: ProofReport): string[] {
+  return imports.map(({ name, obligations, cached }) => {
+    if (obligations === 0) return `no obligation from ${name}`;
+    return `${counted(obligations, 'obligation')} from ${name} (${cached ? 'cached' : 'proved again'})`;
+  });
+}
+
 /** The result in one line. */
 export function proofSummary(proof: ProofReport): string {
-  return proof.result === 'proved' ? `proved ${scopeText(proof)}`.trimEnd() : proof.result;
+  if (proof.result !== 'proved') return proof.result;
+  const imported = proof.imports ? `; imported ${importTexts(proof).join(', ')}` : '';
+  return `proved ${scopeText(proof)}`.trimEnd() + imported;
 }
 
 export function constantText(constant: ProofReport['constants'][number]): string {
@@ -248,6 +257,7 @@ export function proofText(report: ProveReport): string {
     Lemmas: lemmas.length === 0 ? [] : [lemmas.join(', ')],
     'Intermediate lemmas': intermediateLemmas ? [intermediateLemmas.join(', ')] : [],
     Obligations: obligations.length === 0 ? [] : [obligationCounts(report)],
+    Imported: importTexts(report),
     Instance:
       instance === 'proved' && result !== 'proved'
         ? ['holds for the cfg’s constants (--finite)']

@@ -9,9 +9,8 @@ import type { MutantRow } from '../../project/config/manifests.ts';
 import { asModule } from '../mutate/judge/spec.ts';
 import { judgeEach, patchedFile, proofVerdict } from '../mutate/seeded.ts';
 import { withDeadline } from '../../base/limits/deadline.ts';
-import { loadInput } from '../../checks/prove/loadInput.ts';
+import { listedRequest } from '../../checks/prove/listedRequest.ts';
 import type { ProofRequest } from '../../checks/prove/request.ts';
-import { defaultProperties } from '../../checks/prove/request.ts';
 import type { ProofTools } from '../../checks/prove/run.ts';
 import { openSolver } from '../../checks/prove/solver/solver.ts';
 import { specGaps } from '../../checks/prove/specGaps.ts';
@@ -37,21 +36,9 @@ async function buildProofRequest(
   { proof, context, tools }: ProofTaskContext,
   modules: readonly GeneratedModule[] = [],
 ): Promise<ProofRequest> {
-  const { module, cfg, row } = proof;
   const jar = context.tlc && { jar: { jar: context.tlc.jar } };
-  const source = { module, modules, libraryPaths: context.libraries, signal: tools.signal, ...jar };
-  const input = await loadInput(source, cfg, row.assume);
-  const invariants = [row.invariant];
-  return {
-    ...input,
-    invariants,
-    lemmas: row.lemmas,
-    properties: row.properties ?? defaultProperties(input.cfg, invariants),
-    scope: { any: row.any },
-    uses: row.uses,
-    rlimit: row.rlimit,
-    stopAtFailure: true,
-  };
+  const source = { modules, libraryPaths: context.libraries, signal: tools.signal, ...jar };
+  return { ...(await listedRequest(proof, source)), stopAtFailure: true };
 }
 
 async function judgeMutant(

@@ -374,6 +374,7 @@ export class Obligations {
     const allPremises = allOf(premises());
     const simplified = simplifyAssuming(allPremises, formula);
     if (and(allPremises, simplified) === FALSE) return [];
+    const assertions: Query['assertions'] = (lemmas) => [...premises(lemmas), simplified];
     const symbolicModel = {
       atoms: environment.atoms,
       constants: values,
@@ -383,10 +384,11 @@ export class Obligations {
     };
     return [
       {
+        assertions,
         script: (lemmas, hasTriggerHints) =>
-          new Script([...premises(lemmas), simplified], [], hasTriggerHints).text,
+          new Script(assertions(lemmas), [], hasTriggerHints).text,
         selectableScript: (hasTriggerHints) =>
-          selectableScript([...premises([]), simplified], hypotheses ?? [], hasTriggerHints),
+          selectableScript(assertions([]), hypotheses ?? [], hasTriggerHints),
         suspects: (subject, lemmas) =>
           findSuspects([
             { ...subject, formula: simplified },
@@ -394,8 +396,8 @@ export class Obligations {
             { ...subject, name: 'the action', formula: step?.guard ?? TRUE },
             { ...subject, name: 'ASSUME', formula: assumptions },
           ]),
-        isExact: () => new Script([...premises(), simplified]).isExact,
-        findModel: (send) => findModel([...premises(), simplified], symbolicModel, send),
+        isExact: () => new Script(assertions()).isExact,
+        findModel: (send) => findModel(assertions(), symbolicModel, send),
       },
     ];
   }

@@ -3,6 +3,7 @@
 import type { Cfg } from '../spec/cfg.ts';
 import type { Span, SpecSyntax } from '../spec/syntax.ts';
 import type { TlaValue } from '../value/value.ts';
+import type { Expr } from './logic/expr.ts';
 
 export interface TranslationInput {
   readonly syntax: SpecSyntax;
@@ -106,6 +107,8 @@ export interface Query {
    * nothing. `hasTriggerHints` adds quantifier triggers, which help some queries and hinder others.
    */
   script(lemmas?: readonly string[], hasTriggerHints?: boolean): string;
+  /** The formulas that `script` prints. */
+  assertions(lemmas?: readonly string[]): readonly Expr[];
   /** Returns the script from which a solver can extract an unsatisfiable core of the lemmas. */
   selectableScript(hasTriggerHints?: boolean): SelectableScript;
   /** Analyses the query under these lemmas. `subject` names the formula that is to be proved. */

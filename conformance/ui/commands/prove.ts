@@ -37,6 +37,9 @@ const flags = {
   lemma: nameListFlag(
     'An intermediate lemma, which is proved from the invariant and earlier ones, and then used as a hypothesis',
   ),
+  import: nameListFlag(
+    'A proof in the models.json beside the spec or in a library, whose invariant, lemmas, hints and proved obligations are reused',
+  ),
   property: nameListFlag('A safety property that must follow (default: the cfg’s INVARIANTs)'),
   config: specConfig,
   any: nameListFlag('Generalize exactly these constants (default: as many as possible)'),

@@ -38,6 +38,10 @@ export class AnswerCache {
     this.#cache = cache;
   }
 
+  get hasCalledSolver(): boolean {
+    return this.#solverCalls > 0;
+  }
+
   get isCached(): boolean {
     return this.#answers.size > 0 && this.#solverCalls === 0;
   }

@@ -29,6 +29,8 @@ function excludedTriggers({ args: [body, ...bound] }: Expr): readonly Expr[] {
     );
 }
 
+const builtinSorts = ['Bool', 'Int', 'Array'];
+
 const sanitizeName = (name: string): string => name.replace(/[^A-Za-z0-9.]/g, '').slice(0, 40);
 
 export const integerText = (value: bigint): string => (value < 0n ? `(- ${-value})` : `${value}`);
@@ -89,7 +91,7 @@ export class Script {
   readonly atoms = new Map<string, { readonly expr: Expr; readonly name: string }>();
   readonly #useCounts = new Map<Expr, number>();
   readonly #texts = new Map<Expr, string>();
-  readonly #sorts = new Set<string>(['Bool', 'Int', 'Array']);
+  readonly #sorts = new Set<string>(builtinSorts);
   readonly #lines: string[] = [];
   #nameCount = 0;
 
@@ -114,6 +116,17 @@ export class Script {
     for (const each of mentioned) this.textOf(each);
     const commands = [...this.#distinctAtoms(), ...formulas].map((each) => `(assert ${each})`);
     this.text = `${[...this.#lines, ...commands].join('\n')}\n`;
+  }
+
+  /** The text with a number for each declared name. Scripts that agree in it are equisatisfiable. */
+  get anonymousText(): string {
+    const numbers = new Map<string, number>();
+    return this.text.replace(/[^\s()]+/g, (token) => {
+      const isDeclaredSort = this.#sorts.has(token) && !builtinSorts.includes(token);
+      if (!isDeclaredSort && !token.startsWith('$')) return token;
+      if (!numbers.has(token)) numbers.set(token, numbers.size);
+      return `$${numbers.get(token)}`;
+    });
   }
 
   textOf(expr: Expr): string {

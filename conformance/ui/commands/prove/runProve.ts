@@ -4,8 +4,10 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
+import { findImport } from '../../../project/config/declaredProof.ts';
 import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 import { specFiles } from '../../../project/config/specFiles.ts';
+import { withImports } from '../../../checks/prove/listedRequest.ts';
 import { loadInput } from '../../../checks/prove/loadInput.ts';
 import { defaultProperties, type ProofRequest } from '../../../checks/prove/request.ts';
 import type { ProofProgress } from '../../../checks/prove/run.ts';
@@ -75,6 +77,8 @@ export async function runProve(
     community: flags.community,
     from: cwd,
   });
+  const searchPath = { folder: dirname(module), libraries: libraryPaths };
+  const imports = (flags.import ?? []).map((name) => findImport(name, searchPath));
   const policy = await readGapPolicy(dirname(module), dirname(cfg));
   const solverProgram = await findSolver({
     solver: flags.solver,
@@ -98,7 +102,8 @@ export async function runProve(
       const properties = [...new Set(flags.property ?? defaultProperties(input.cfg, invariants))];
       const { lemma: lemmas, rlimit } = flags;
       const uses = Object.fromEntries(flags.uses ?? []);
-      const request = { ...input, invariants, lemmas, properties, scope, uses, rlimit };
+      const own = { ...input, invariants, lemmas, properties, scope, uses, rlimit };
+      const request = await withImports(own, imports);
       const tools = {
         solver,
         signal,
