@@ -6,7 +6,7 @@
 // answer counts only for the very script that the solver was given.
 
 import { matchConjuncts, subsumes } from '../../tla/smt/logic/subsumption.ts';
-import type { Obligation, Query } from '../../tla/smt/translation.ts';
+import { Untranslatable, type Obligation, type Query } from '../../tla/smt/translation.ts';
 import { attemptsAt, decide } from './portfolio.ts';
 import { roundOf } from './round.ts';
 import type { ProofRun } from './run.ts';
@@ -20,9 +20,14 @@ export async function proveByImport(
 ): Promise<string | undefined> {
   const specific = query.assertions();
   for (const { name, run } of imports) {
-    const { scope } = await run.scopes.widest();
+    const { scope } = await run.scopes.widest().catch((error: unknown) => {
+      if (!(error instanceof Untranslatable)) throw error;
+      const message = `the proof ${name} cannot be imported: ${error.message}`;
+      throw new Untranslatable(message, error.hint, error.span);
+    });
     for (const obligation of scope.translation.obligations) {
-      if (obligation.kind !== kind || obligation.goal !== goal) continue;
+      const isSameGoal = goal === obligation.goal || goal?.endsWith(`!${obligation.goal}`);
+      if (obligation.kind !== kind || !isSameGoal) continue;
       for (const general of obligation.queries) {
         if (matchConjuncts(general.assertions([]), specific) === undefined) continue;
         const round = roundOf(run, scope, obligation, Math.min(rlimit, run.limits.at(-1)!));

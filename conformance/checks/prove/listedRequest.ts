@@ -58,9 +58,7 @@ export async function withImports(
   const imports = [...byName.values()];
   const merged = (field: 'invariants' | 'lemmas'): string[] => {
     const inherited = imports.flatMap(({ syntax, [field]: names = [] }) =>
-      names.filter(
-        (name) => request.syntax.named(name)?.span.module === syntax.named(name)!.span.module,
-      ),
+      names.filter((name) => request.syntax.homeModule(name) === syntax.homeModule(name)),
     );
     return [...new Set([...inherited, ...(request[field] ?? [])])];
   };

@@ -191,6 +191,13 @@ export class SpecSyntax {
     return isIdentity ? this.#stripIdentitySubstitutions(child(body, 'body')?.children[0]) : body;
   }
 
+  /** The module in which a visible operator is written, even if an INSTANCE brought it here. */
+  homeModule(name: string): string | undefined {
+    let body = this.named(name)?.body;
+    while (body?.name === 'SubstInNode') body = child(body, 'body')?.children[0];
+    return body && spanOf(body).module;
+  }
+
   definition(id: string): Definition | undefined {
     return this.#definitions.get(id);
   }

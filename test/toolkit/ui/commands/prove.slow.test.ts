@@ -55,6 +55,7 @@ describe.skipIf(!hasJava)('bisim prove', () => {
     [['--finite', '--any', 'Clients'], 2],
     [['--uses', 'Bounded'], 2],
     [['--lemma', 'Bounded,Refill'], 2],
+    [['--import', 'Missing'], 2],
     [['--dump', 'specs/Bucket.cfg'], 2],
     [['--solver', 'no-such-solver'], 3],
   ])('refuses %j', async (flags, exitCode) => {
@@ -108,7 +109,8 @@ describe('proofs in models.json', () => {
   it.skipIf(!hasJava)('are verified with their mutants', async () => {
     await writeManifests(
       [
-        proof,
+        // What is imported from the unmutated spec must not keep a mutant alive.
+        { ...proof, imports: ['Disabled'] },
         { ...proof, name: 'Weak', invariant: 'Weak' },
         { ...proof, name: 'Disabled', cfg: 'Overflow.cfg' },
         { ...proof, name: 'Recursive', properties: ['Recursive'] },
@@ -142,6 +144,7 @@ describe('proofs in models.json', () => {
     expect(exitCode).toBe(1);
     const { text, cases } = verifyOutcome(report, noAttachments);
     expect(text).toMatch(/Safe +proved for any Capacity that ASSUME allows, with Clients fixed/);
+    expect(text).toMatch(/Safe .*; imported \d+ obligations from Disabled/);
     expect(text).toMatch(/Disabled: .*Overflow is never enabled/);
     expect(cases.find(({ name }) => name === 'Weak')).toMatchObject({
       verdict: 'failed',
@@ -157,6 +160,14 @@ describe('proofs in models.json', () => {
     const outcome = verifyOutcome(report, noAttachments);
     for (const text of [outcome.text, formatJunit(outcome), githubSummary(outcome)])
       expect(text).toMatch(/proved for any Capacity .* fixed, assuming that Capacity \/= 7/);
+  });
+
+  it.skipIf(!hasJava)('can be imported on the command line', async () => {
+    await writeManifests([proof]);
+    const args = [...proveWeakArgs, '--import', 'Safe', '--any', 'Capacity'];
+    const { stdout, exitCode } = await runInProcess(project, args, environment);
+    expect(stdout).toMatch(/Imported +\d+ obligations from Safe/);
+    expect(exitCode).toBe(0);
   });
 
   it.each([
