@@ -18,10 +18,14 @@ export function hashParts(parts: readonly (string | Uint8Array)[]): string {
 }
 
 /** Hashes the names and contents of the files. The order of `paths` does not matter. */
-export function hashFiles(root: string, paths: Iterable<string>): string {
+export function hashFiles(
+  root: string,
+  paths: Iterable<string>,
+  read: (path: string) => string | Uint8Array = readFileSync,
+): string {
   const parts: (string | Uint8Array)[] = [];
   for (const path of [...new Set(paths)].sort()) {
-    parts.push(relative(root, path).split(sep).join('/'), readFileSync(path));
+    parts.push(relative(root, path).split(sep).join('/'), read(path));
   }
   return hashParts(parts);
 }

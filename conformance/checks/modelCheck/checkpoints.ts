@@ -28,19 +28,19 @@ interface OpenCheckpoints {
 
 /**
  * Locks the directory. `minutes` is the checkpoint interval; if it is undefined, the directory must
- * already contain a checkpoint to resume. `key` identifies the spec, cfg and jar.
+ * already contain a checkpoint to resume. Each of `keys` identifies the spec, cfg and jar.
  */
 export async function openCheckpoints(options: {
   folder: string;
   minutes: number | undefined;
-  key: string;
+  keys: readonly string[];
 }): Promise<OpenCheckpoints> {
-  const { folder, minutes, key } = options;
+  const { folder, minutes, keys } = options;
   if (minutes !== undefined) await ensureOutputFolder(folder);
   else await requireFolder(folder);
   const unlock = await lockFolder(folder);
   try {
-    const checkpointToResume = await findLatestCheckpoint(folder, key);
+    const checkpointToResume = await findLatestCheckpoint(folder, keys);
     if (checkpointToResume === undefined && minutes === undefined) {
       throw new UsageError(
         'no-checkpoint',
@@ -48,7 +48,7 @@ export async function openCheckpoints(options: {
         'Correct --recover, or add --checkpoint MINUTES to begin a search that writes them there.',
       );
     }
-    await writeFile(join(folder, metadataFileName), `${JSON.stringify({ search: key })}\n`);
+    await writeFile(join(folder, metadataFileName), `${JSON.stringify({ search: keys[0] })}\n`);
     const flags = { folder, minutes: minutes ?? defaultIntervalMinutes };
     return {
       flags: checkpointToResume === undefined ? flags : { ...flags, recover: checkpointToResume },
@@ -107,17 +107,20 @@ async function listRunFolders(folder: string): Promise<string[]> {
 }
 
 /** Returns the directory of the latest run that wrote a checkpoint. */
-async function findLatestCheckpoint(folder: string, key: string): Promise<string | undefined> {
+async function findLatestCheckpoint(
+  folder: string,
+  keys: readonly string[],
+): Promise<string | undefined> {
   for (const runFolder of (await listRunFolders(folder)).reverse()) {
     const names = await readdir(runFolder);
     if (!names.some((name) => name.endsWith('.chkpt'))) continue;
-    await requireSameSearch(folder, key);
+    await requireSameSearch(folder, keys);
     return runFolder;
   }
   return undefined;
 }
 
-async function requireSameSearch(folder: string, key: string): Promise<void> {
+async function requireSameSearch(folder: string, keys: readonly string[]): Promise<void> {
   const text = await readFile(join(folder, metadataFileName), 'utf8').catch(() => '{}');
   let search: unknown;
   try {
@@ -125,7 +128,7 @@ async function requireSameSearch(folder: string, key: string): Promise<void> {
   } catch {
     search = undefined;
   }
-  if (search === key) return;
+  if (keys.some((key) => key === search)) return;
   throw new UsageError(
     'other-checkpoint',
     `${folder} holds the checkpoint of another spec, cfg or jar`,

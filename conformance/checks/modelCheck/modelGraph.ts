@@ -27,7 +27,6 @@ import { hashParts, isHashUnchanged } from '../../base/cache/contentHash.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
-import { specClosure } from '../../tla/modules/specClosure.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 import { readCfgText } from '../../tla/tlc/cfgText.ts';
@@ -42,12 +41,14 @@ import type { CheckOptions, ModelResult, SharedGap } from './checkTypes.ts';
 import { endingOf, passedClaims } from './modelFindings.ts';
 import { readModelInput } from './modelInput.ts';
 import {
+  currentFacts,
   readRecording,
   recordedStatesMax,
   recordingPath,
   writeRecording,
 } from './recordedGraph.ts';
 import { caveatText, cfgWarnings, gapsAmong } from './warnings.ts';
+import { positionedText } from '../../tla/modules/significantText.ts';
 
 /** A model's actions and constants, as plain data. */
 export interface ModelFacts {
@@ -443,8 +444,9 @@ async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
   const path = recordingPath(files);
   const bytes = await readFile(path).catch(() => undefined);
   if (bytes === undefined) return notExplored('no Java, and no recorded graph');
-  const { hash, facts, graph } = readRecording(path, bytes);
-  if (hash !== modelHash(files.root, specClosure(files.module, files.libraryPaths), files.cfg)) {
+  const recording = readRecording(path, bytes);
+  const facts = currentFacts(recording, files);
+  if (facts === undefined) {
     const notCheckedReason =
       'no Java, and the recorded graph is of an older spec or cfg: run bisim verify --record where there is Java';
     return { ...notExplored(notCheckedReason), isStale: true };
@@ -465,7 +467,7 @@ async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
     key: hashParts(['recording', bytes]),
     findings: withSubject(findings, files.name),
     facts: { ...facts, ...(warnings.length > 0 && { warnings }) },
-    graph: () => Promise.resolve(decodeGraph(graph)),
+    graph: () => Promise.resolve(decodeGraph(recording.graph)),
   };
 }
 
@@ -473,5 +475,5 @@ export const isRepeatable = ({ closure, cfg }: Model): boolean =>
   findUnrepeatableName(closure.files, readCfgText(cfg)) === undefined;
 
 /** Whether the modules and the cfg are unchanged since the project was loaded. */
-export const isModelUnchanged = (root: string, { hash, closure, cfg }: Model): boolean =>
-  isHashUnchanged(hash, () => modelHash(root, closure, cfg));
+export const isModelUnchanged = (context: RunContext, model: Model): boolean =>
+  isHashUnchanged(model.positionedHash, () => modelHash(context, model, positionedText));

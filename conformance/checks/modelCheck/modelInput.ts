@@ -14,6 +14,11 @@ import { cfgName } from '../../tla/tlc/cfgText.ts';
 import type { Jar } from '../../tla/tlc/jar.ts';
 import { specBytesMax, type GeneratedModule } from '../../tla/tlc/stage.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
+import {
+  positionedText,
+  significantText,
+  type TextReducer,
+} from '../../tla/modules/significantText.ts';
 
 /** The largest integer TLC can hold. */
 const integerMax = 2n ** 31n - 1n;
@@ -116,18 +121,22 @@ function unknownConstantGaps(cfg: Cfg, files: ModelFiles, closure: readonly stri
   return [gap('ignored-constant', `${problem}: TLC ignores that`)];
 }
 
-const readNamesAndContents = (closure: readonly string[]): (string | Buffer)[] =>
-  closure.flatMap((path) => [basename(path), newTranslationOf(path) ?? readFileSync(path)]);
+function reducedTexts({ files, cfgText }: ModelInput, reduce: TextReducer): string[] {
+  const paths = specClosure(files.module, files.libraryPaths, reduce).files;
+  const modules = paths.flatMap((path) => [basename(path), reduce(readModule(path))]);
+  return [reduce(cfgText, { isCfg: true }), ...modules];
+}
 
 /**
  * The cache key of a check. It covers everything that can change the verdict or its presentation,
  * including this toolkit.
  */
 export function checkKey(
-  { files, closure, cfgText }: ModelInput,
+  model: ModelInput,
   jar: Jar,
   options: Readonly<Record<string, unknown>>,
 ): string {
+  const { files } = model;
   return cacheKey([
     'check',
     hashToolkitSources(...checkDirectories),
@@ -135,24 +144,25 @@ export function checkKey(
     basename(files.module),
     // The cfg's file name is included because it appears in messages.
     JSON.stringify([options, files.modules, files.bound, basename(cfgName(files.cfg))]),
-    cfgText,
-    ...readNamesAndContents(closure),
+    ...reducedTexts(model, positionedText),
   ]);
 }
 
 /**
  * The key of a checkpoint, which covers everything that the checkpoint depends on. Users store
- * checkpoints, so the key must stay stable across releases.
+ * checkpoints, so the key must stay stable across releases. It is followed by the key of releases
+ * up to 0.3, which covers comments too.
  */
-export function checkpointKey({ files, closure, cfgText, cfg }: ModelInput, jar: Jar): string {
+export function checkpointKeys(model: ModelInput, jar: Jar): string[] {
+  const { files, closure, cfgText, cfg } = model;
   // A newer key version invalidates older multi-worker checkpoints, which may lack behaviours that
   // a temporal property needs.
   const keyVersion = cfg.properties.length > 0 ? 'search-2' : 'search';
-  return cacheKey([
-    keyVersion,
-    jar.sha256,
-    basename(files.module),
-    cfgText,
-    ...readNamesAndContents(closure),
+  const modules = closure.flatMap((path) => [
+    basename(path),
+    newTranslationOf(path) ?? readFileSync(path),
   ]);
+  return [reducedTexts(model, significantText), [cfgText, ...modules]].map((texts) =>
+    cacheKey([keyVersion, jar.sha256, basename(files.module), ...texts]),
+  );
 }

@@ -7,11 +7,15 @@ import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import type { StateGraph } from '../../tla/graph/graph.ts';
 import { encodeGraph, readSavedGraphHeader } from '../../tla/graph/saved/savedGraph.ts';
-import type { Model } from '../../project/config/project.ts';
+import { modelHash, type Model } from '../../project/config/project.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { writeAtomically } from '../../base/io/writeAtomically.ts';
 import type { ModelCheckResult } from './modelGraph.ts';
+import { positionedText } from '../../tla/modules/significantText.ts';
+import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
+import type { SpecFiles } from '../../project/config/specFiles.ts';
+import { specClosure } from '../../tla/modules/specClosure.ts';
 
 /** Larger models are not recorded, because recordings are committed to version control. */
 export const recordedStatesMax = 50_000;
@@ -20,6 +24,7 @@ const magic = Buffer.from('bisimr1\n');
 
 const headerSchema = z.object({
   hash: z.string(),
+  positionedHash: z.string().optional(),
   facts: z.object({
     verdict: z.enum(['ok', 'violation', 'error', 'unknown']),
     distinct: z.number(),
@@ -35,6 +40,8 @@ const headerSchema = z.object({
 
 interface Recording {
   readonly hash: string;
+  /** Present if there are warnings, which may cite lines. */
+  readonly positionedHash?: string | undefined;
   /** The verdict, statistics and constants of the TLC run. */
   readonly facts: ModelCheckResult;
   /** The encoded graph, for `decodeGraph`. */
@@ -62,6 +69,26 @@ export function readRecording(path: string, bytes: Buffer): Recording {
   }
 }
 
+/** Returns undefined if the recording is of another spec or cfg. */
+export function currentFacts(
+  { hash, positionedHash, facts }: Recording,
+  files: SpecFiles,
+): ModelCheckResult | undefined {
+  const { root, module, cfg, libraryPaths: libraries } = files;
+  if (hash !== modelHash({ root, libraries }, files)) {
+    // Releases up to 0.3 hashed the comments too.
+    const parts = [specClosure(module, libraries).files, [cfg]].map((each) =>
+      hashFiles(root, each),
+    );
+    return hash === hashParts(parts) ? facts : undefined;
+  }
+  if (!facts.warnings || positionedHash === modelHash({ root, libraries }, files, positionedText))
+    return facts;
+  const moved =
+    'the model had warnings when it was recorded, but its lines have since moved: run bisim verify where there is Java to see them';
+  return { ...facts, warnings: [moved] };
+}
+
 function corruptRecordingError(path: string, cause?: unknown): UsageError {
   const advice =
     'Take the file from version control again, or run bisim verify --record where there is Java.';
@@ -77,7 +104,11 @@ export async function writeRecording(
   graph: StateGraph,
 ): Promise<string> {
   const path = recordingPath(model);
-  const header = JSON.stringify({ hash: model.hash, facts: { ...facts, seconds: 0 } });
+  const header = JSON.stringify({
+    hash: model.hash,
+    positionedHash: facts.warnings && model.positionedHash,
+    facts: { ...facts, seconds: 0 },
+  });
   const bytes = Buffer.concat([
     magic,
     Buffer.from(`${header}\n`),

@@ -30,7 +30,7 @@ import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
 import { openCheckpoints } from './checkpoints.ts';
 import { confirmCounterexample, traceToWalk, type RepeatedSimulation } from './counterexample.ts';
 import { locateEvaluationError, addStepArguments } from './tlcFailureDetails.ts';
-import { checkpointKey } from './modelInput.ts';
+import { checkpointKeys } from './modelInput.ts';
 import { rejectEmptySearch } from './warnings.ts';
 
 const simulationOptions = ({
@@ -120,8 +120,8 @@ async function withCheckpoints(
 ): Promise<SearchOutcome> {
   const { folder, minutes } = context.options.checkpoints ?? {};
   if (folder === undefined) return runSearch(tlcOptions(context));
-  const key = checkpointKey(context.original, context.jar);
-  const checkpoints = await openCheckpoints({ folder, minutes, key });
+  const keys = checkpointKeys(context.original, context.jar);
+  const checkpoints = await openCheckpoints({ folder, minutes, keys });
   try {
     const outcome = await runSearch({ ...tlcOptions(context), checkpoints: checkpoints.flags });
     await checkpoints.onSearchEnd(outcome.tlc.verdict);

@@ -11,6 +11,7 @@ import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
+import { significantText } from '../../tla/modules/significantText.ts';
 
 /**
  * Changing this makes every generated file stale, which fails its project's CI. A generator that
@@ -45,8 +46,15 @@ type GeneratorInputs = Pick<SpecFiles, 'module' | 'cfg' | 'libraryPaths'> & {
 
 /** Hashes everything that affects the generated text, which excludes comments. */
 function hashInputs(inputs: GeneratorInputs): string {
-  return hashInputsWith(inputs, (path) => withoutComments(readFileSync(path, 'utf8')));
+  const read = (path: string): string =>
+    significantText(readFileSync(path, 'utf8'), { isCfg: path === inputs.cfg });
+  const { files } = specClosure(inputs.module, inputs.libraryPaths, significantText);
+  return hashParts([generatorVersion, inputs.from, ...files.map(read).sort(), read(inputs.cfg)]);
 }
+
+/** Computes the source hash as releases up to 0.3 did, including the cfg's comments. */
+const hashInputsWithCfgComments = (inputs: GeneratorInputs): string =>
+  hashInputsWith(inputs, (path) => withoutComments(readFileSync(path, 'utf8')));
 
 /** Computes the source hash as the first release did, including the modules' comments. */
 const hashInputsLegacy = (inputs: GeneratorInputs): string =>
@@ -127,8 +135,9 @@ export function stalenessReason(path: string, text: string): string | undefined 
   try {
     const inputs = { ...files, from: header.from };
     // `made` is the hash of the inputs at the time when the file was generated.
-    const areInputsUnchanged =
-      (header.form === 2 ? hashInputs : hashInputsLegacy)(inputs) === header.made;
+    const hashers =
+      header.form === 2 ? [hashInputs, hashInputsWithCfgComments] : [hashInputsLegacy];
+    const areInputsUnchanged = hashers.some((hash) => hash(inputs) === header.made);
     return areInputsUnchanged
       ? undefined
       : `${header.spec} or ${header.cfg} changed since it was generated`;

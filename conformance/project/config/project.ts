@@ -2,7 +2,7 @@
  * Loads a project from its config. It links each model to its modules and to the binding that
  * replays it, and each mutant to the model that must kill it.
  */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { basename, isAbsolute, join, parse, relative, resolve } from 'node:path';
 import type { Config, LoadedConfig } from '../../config.ts';
 import { hashClosure, type CodeClosure } from '../../base/userCode/codeClosure.ts';
@@ -21,6 +21,7 @@ import type { ModelRow, MutantRow, ProofRow } from './manifests.ts';
 import { closureOf, actionNamesOf } from './bindingFiles.ts';
 import { resolveLibraries, requireFile } from './specFiles.ts';
 import { readModels, readMutants } from './manifests.ts';
+import { positionedText, significantText } from '../../tla/modules/significantText.ts';
 
 interface BindingFile {
   readonly path: string;
@@ -49,6 +50,8 @@ export interface Model {
   readonly closure: SpecClosure;
   /** The hash of its modules and cfg. A recorded graph is valid only if it has the same hash. */
   readonly hash: string;
+  /** Like `hash`, but it also changes if a comment moves a formula. */
+  readonly positionedHash: string;
   readonly binding?: BindingFile;
   /** The action names that its binding uses, if it has one. */
   readonly bound?: readonly string[];
@@ -309,9 +312,10 @@ function readModel(context: SpecDirectoryContext, row: ModelRow): Model {
   }
   const module = rootModule(folder, row);
   const closure = specClosure(module, libraries);
-  const hash = modelHash(root, closure, cfg);
+  const hash = modelHash(context, { module, cfg });
   const specDirectory = relative(root, folder);
-  const model = { name, row, specDirectory, module, cfg, closure, hash };
+  const positionedHash = modelHash(context, { module, cfg }, positionedText);
+  const model = { name, row, specDirectory, module, cfg, closure, hash, positionedHash };
   if (!isReplayed(row)) return model;
   const candidates = bindings.filter(({ spec }) => includesModule(closure, spec));
   // Ignore comments to resolve an ambiguity, since a comment may mention another spec in the
@@ -354,9 +358,16 @@ function withExec(model: Model, exec: string): Model {
   );
 }
 
-/** Hashes the current contents of a model's modules and cfg. Recorded graphs store this hash. */
-export function modelHash(root: string, { files }: SpecClosure, cfg: string): string {
-  return hashParts([hashFiles(root, files), hashFiles(root, [cfg])]);
+/** Hashes a model's current modules and cfg, without comments. Recorded graphs store this hash. */
+export function modelHash(
+  { root, libraries }: Pick<Project, 'root' | 'libraries'>,
+  { module, cfg }: Pick<Model, 'module' | 'cfg'>,
+  reduce = significantText,
+): string {
+  const { files } = specClosure(module, libraries, reduce);
+  const read = (path: string): string =>
+    reduce(readFileSync(path, 'utf8'), { isCfg: path === cfg });
+  return hashParts([basename(module), hashFiles(root, [...files, cfg], read)]);
 }
 
 /**

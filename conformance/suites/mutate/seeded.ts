@@ -6,6 +6,7 @@
  * Invariant: a mutant is killed only by the property that it names. A limit, a crash or a patch
  * that no longer applies is an error.
  */
+import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import type { ModelBehaviour } from '../../project/binding/harness.ts';
 import {
@@ -148,17 +149,20 @@ function withOnlyProperty({ id, property }: MutantRow, cfg: Cfg, path: string): 
 
 /** The cache entry for a result of a spec mutant. `kind` names the result and its options. */
 function specCacheEntry({ row, model }: Mutant, { context, cache }: SeededRun, ...kind: string[]) {
-  const { module, closure, cfg, hash } = model;
+  const { closure, cfg, hash } = model;
   const toolkitHashes = [
     context.tlc?.sha256 ?? '',
     graphReaderHash(),
     hashToolkitSources('tla/engine', 'tla/transitions', 'suites/mutate'),
   ];
-  const key = hashParts([...kind, basename(module), hash, ...toolkitHashes, JSON.stringify(row)]);
+  // The hash omits comments, in which the text to replace may occur too.
+  const file = closure.files.find((path) => path === resolve(context.root, row.file));
+  const occurrences = file && readFileSync(file, 'utf8').split(row.find).length - 1;
+  const key = hashParts([...kind, hash, ...toolkitHashes, JSON.stringify([row, occurrences])]);
   return {
     cache,
     key: findUnrepeatableName(closure.files, readCfgText(cfg)) === undefined ? key : undefined,
-    isReusable: (): boolean => isHashUnchanged(hash, () => modelHash(context.root, closure, cfg)),
+    isReusable: (): boolean => isHashUnchanged(hash, () => modelHash(context, model)),
   };
 }
 

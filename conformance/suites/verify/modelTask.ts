@@ -324,7 +324,7 @@ async function withResultCache(
     (result.histories?.problems.length ?? 0) === 0 &&
     knownBadOf(result).every(({ rejected }) => rejected);
   const areSourcesUnchanged =
-    isModelUnchanged(context.root, model) &&
+    isModelUnchanged(context, model) &&
     (binding === undefined || isUnchanged(context.root, binding));
   if (isCacheable && hasPassed && areSourcesUnchanged) await cache.putJson(cacheKey, result);
   return { result, cached: false };
@@ -462,7 +462,7 @@ async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResul
     );
   if (!isGuided && context.checker === 'engine')
     return skippedModelResult(model, '--checker engine: TLC generates its behaviours');
-  const key = hashParts([mode, model.hash, context.tlc.sha256]);
+  const key = hashParts([mode, model.positionedHash, context.tlc.sha256]);
   const { result, cached } = await withResultCache(taskContext, key, async () => ({
     replayed: await sample(taskContext),
   }));

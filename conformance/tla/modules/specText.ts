@@ -7,7 +7,7 @@ import { createTokenizer } from './tokenizer.ts';
 /** A text may start inside a comment, so an unmatched `*)` counts as one. */
 const tokenize = createTokenizer(/\*\)/);
 
-function replaceComments(text: string, replace: (comment: string) => string): string {
+export function replaceComments(text: string, replace: (comment: string) => string): string {
   const segments: string[] = [];
   let from = 0;
   for (const token of tokenize(text)) {

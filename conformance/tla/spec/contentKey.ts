@@ -3,7 +3,8 @@
 // Invariants:
 // - The key covers the jar and every .tla file that TLC could load.
 // - Computing it loads none of the code that runs TLC, because most lookups are cache hits.
-// - Afterwards, `readModule` returns the text from which the results under this key were derived.
+// - Afterwards, `readModule` returns the text from which the results under this key were derived,
+//   apart from its comments.
 
 import { access, readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, extname, join, resolve } from 'node:path';
@@ -15,6 +16,7 @@ import { jarFor } from '../tlc/jar.ts';
 import { specBytesMax } from '../tlc/stage.ts';
 import type { SpecSource } from './loadSpec.ts';
 import { SpecError } from './specError.ts';
+import { positionedText } from '../modules/significantText.ts';
 
 /** Change this whenever the format of the cached data changes. */
 const cacheFormatVersion = 'spec-1';
@@ -35,8 +37,8 @@ export async function assertSpecExists(module: string): Promise<void> {
 let readerCodeHash: string | undefined;
 
 /**
- * A key for everything that SANY can read for this spec. It depends on content, not on paths or
- * times.
+ * A key for everything that SANY can read for this spec. It depends on content, not on paths,
+ * times or the wording of comments.
  */
 export async function contentKey(source: SpecSource): Promise<string> {
   await assertSpecExists(source.module);
@@ -53,7 +55,7 @@ export async function contentKey(source: SpecSource): Promise<string> {
       // Folders and oversized files are never copied for SANY, so they cannot affect the result.
       const stats = await stat(join(folder, name)).catch(() => undefined);
       if (!stats?.isFile() || stats.size > specBytesMax) continue;
-      parts.push(name, await readFile(join(folder, name), 'utf8'));
+      parts.push(name, positionedText(await readFile(join(folder, name), 'utf8')));
     }
   }
   if (parts.some(hasChecksum))

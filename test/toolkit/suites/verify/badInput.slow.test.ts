@@ -178,7 +178,7 @@ describe('verify on a machine', () => {
   it('without Java refuses a recorded graph of an older spec', async () => {
     const project = createProject(noMutants);
     await project.verify(['--record'], { TLA2TOOLS_JAR: jar });
-    project.write({ 'specs/Register.tla': `${spec}\n` });
+    project.write({ 'specs/Register.tla': spec.replace('VARIABLES', 'Changed == 1\nVARIABLES') });
     const { report, exitCode } = await project.verify([], noJava);
     expect([exitCode, report.verdict, report.edges]).toEqual([3, 'error', 0]);
     expect(report.skipped[0]?.reason).toMatch(/older spec or cfg/);

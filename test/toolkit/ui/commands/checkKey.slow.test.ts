@@ -6,7 +6,7 @@ import { afterAll, expect, it } from 'vitest';
 import {
   readModelInput,
   checkKey,
-  checkpointKey,
+  checkpointKeys,
 } from '../../../../conformance/checks/modelCheck/modelInput.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-key-'));
@@ -46,15 +46,23 @@ function computeKeys(
     root: folder,
   };
   const model = readModelInput(files);
-  return [checkKey(model, tlcJar, checkOptions), checkpointKey(model, tlcJar)];
+  return [checkKey(model, tlcJar, checkOptions), checkpointKeys(model, tlcJar)[0]!];
 }
+
+it('ignores comments, but does not reuse a verdict whose lines have moved', () => {
+  const [verdict, checkpoint] = computeKeys({});
+  const edited = (text: string): string[] =>
+    computeKeys({ 'Low.tla': originalFiles['Low.tla'].replace('A == Top', text) });
+  expect(edited('A == Top \\* why')).toEqual([verdict, checkpoint]);
+  expect(edited('\\* why\nA == Top')).toEqual([expect.not.stringContaining(verdict!), checkpoint]);
+});
 
 it('includes every input that affects the verdict in the cache key', () => {
   const originalKeys = computeKeys({});
   expect(computeKeys({})).toEqual(originalKeys);
   const changedKeys = [
-    computeKeys({ 'Top.tla': `${originalFiles['Top.tla']}\\* changed` }),
-    computeKeys({ 'Low.tla': `${originalFiles['Low.tla']}\\* changed` }),
+    computeKeys({ 'Top.tla': originalFiles['Top.tla'].replace('====', 'B == 1\n====') }),
+    computeKeys({ 'Low.tla': originalFiles['Low.tla'].replace('====', 'B == 1\n====') }),
     computeKeys({ 'Top.cfg': `${originalFiles['Top.cfg']}INVARIANT B\n` }),
     computeKeys({}, options, { ...jar, sha256: 'b' } as unknown as typeof jar),
     computeKeys({}, options, jar, 'Low'),

@@ -204,7 +204,7 @@ describe('without Java', () => {
       expect(failed.stderr).toContain(
         'forbidden: the code can do Ask("ann") here, the model cannot',
       );
-      replaceInFile('specs/Lock.tla', 'ASSUME Nobody', '\\* changed\nASSUME Nobody');
+      replaceInFile('specs/Lock.tla', 'ASSUME Nobody', 'Changed == 1\nASSUME Nobody');
       const outdatedGraphRun = await waitForExit(startVitest(['run'], noJava));
       expect(outdatedGraphRun.stderr).toContain('the recorded graph is of an older spec or cfg');
       expect(outdatedGraphRun.exitCode).toBe(1);
