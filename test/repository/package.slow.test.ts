@@ -31,7 +31,7 @@ import {
 } from './packedPackage.ts';
 import type { ProcessResult } from './packedPackage.ts';
 import { plainTable } from '../triad/api/officialClient.ts';
-import { hasJava } from '../toolkit/tlcPresent.ts';
+import { hasJava, testJar } from '../toolkit/tlcPresent.ts';
 
 const bin = (name: string): string => join(repository, 'node_modules/.bin', name);
 /**
@@ -110,7 +110,7 @@ describe('the packed package', () => {
       /^dist\/bundle-triad\/leveldb\/(index\.cjs|prebuilds\/.*\.node)$/,
       /^dist\/bundle(-triad(\/cli|\/leveldb)?)?\/LICENSES\.txt$/,
       /^conformance\/templates\//,
-      /^(specs|src\/recorded)\/\w+\/\w+\.(tla|cfg)$/,
+      /^(specs|src\/recorded)\/\w+\/[\w-]+\.(tla|cfg)$/,
     ];
     const unexpected = listed
       .map((path) => path.slice('package/'.length))
@@ -197,6 +197,22 @@ describe('the packed package', () => {
     );
     const triad = join(productionProject, 'node_modules/.bin/triad');
     expect(run(triad, ['--help'], productionProject).out).toContain('Run a complete region');
+  });
+
+  it.skipIf(!hasJava)('has a model of Paxos that plain TLC checks as the manual says', async () => {
+    const installed = join(productionProject, 'node_modules/bisim');
+    const [command] = /^java .*/m.exec(
+      readFileSync(join(installed, 'docs/bisim/changing.md'), 'utf8'),
+    )!;
+    // Java's optimizing compiler would double the cost of so short a run.
+    const variables = [
+      `JAR=${(await testJar()).path}`,
+      'JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1',
+    ];
+    const specs = join(folder, 'specs');
+    cpSync(join(installed, 'specs'), specs, { recursive: true });
+    const { out } = run('env', [...variables, 'sh', '-c', command], join(specs, 'replication'));
+    expect(out).toContain('No error has been found');
   });
 
   it.skipIf(!hasJava)(

@@ -210,7 +210,7 @@ export function readMutants(path: string): MutantRow[] {
   return readManifest(path, mutantsSchema);
 }
 
-function readManifest<T>(path: string, schema: z.ZodType<T>): T {
+export function readManifest<T>(path: string, schema: z.ZodType<T>, advice?: string): T {
   let json: unknown;
   try {
     json = JSON.parse(readFileSync(path, 'utf8'));
@@ -218,13 +218,13 @@ function readManifest<T>(path: string, schema: z.ZodType<T>): T {
     const reason = cause instanceof Error ? cause.message : String(cause);
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     const next = isMissing ? 'Create it there, or move it there.' : 'Correct it.';
-    throw new UsageError('bad-table', `${path} cannot be read: ${reason}`, next, cause);
+    throw new UsageError('bad-table', `${path} cannot be read: ${reason}`, advice ?? next, cause);
   }
   const result = schema.safeParse(json);
   if (result.success) return result.data;
   throw new UsageError(
     'bad-table',
     `${path} is not as expected:\n${z.prettifyError(result.error)}`,
-    'Correct the entries listed above.',
+    advice ?? 'Correct the entries listed above.',
   );
 }

@@ -107,13 +107,28 @@ function listOf({
 export const isSampled = ({ mode }: ModelReport): boolean =>
   mode === 'guided' || mode === 'simulate';
 
+/** A changed count fails the run as a violation does, but is no fault of the spec or the code. */
+export function verdictWord(check: { verdict: string; changedCounts?: unknown }): string {
+  return check.verdict === 'violation' && check.changedCounts ? 'counts changed' : check.verdict;
+}
+
+export const hasOnlyChangedCounts = ({ verdict, claims, models }: VerifyReport): boolean =>
+  verdict === 'violation' &&
+  claims !== undefined &&
+  claims.every(
+    ({ kind, subject, violation }) =>
+      violation === undefined ||
+      (kind === 'property' && models.some((each) => each.name === subject && each.changedCounts)),
+  );
+
 /** The worst verdict wins, so that a summary never hides a failed or skipped check. */
 function verdictOf(
   checks: Checks,
   { isInconclusive, isIncomplete }: { isInconclusive: boolean; isIncomplete: boolean },
 ): string {
-  const verdicts = listOf(checks).map(({ verdict }) => verdict);
+  const verdicts = listOf(checks).map(verdictWord);
   if (verdicts.includes('violation') || verdicts.includes('survived')) return 'violation';
+  if (verdicts.includes('counts changed')) return 'counts changed';
   if (verdicts.includes('error')) return 'error';
   if (verdicts.includes('unknown') || isInconclusive) return 'unknown';
   const skippedCount = verdicts.filter((verdict) => verdict === 'skipped').length;

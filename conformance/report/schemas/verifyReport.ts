@@ -45,6 +45,11 @@ const modelReport = z.object({
   distinct: count,
   generated: count,
   depth: count,
+  /**
+   * The new values of the counts that differ from models.json, if the model passes otherwise.
+   * The verdict is `ok` if `--record` wrote them, and else `violation`.
+   */
+  changedCounts: z.record(z.string(), count).optional(),
   /** The time that TLC took. For a cached result, the time of the original run. */
   seconds: z.number(),
   /** The number of distinct edges in the graph, and the number that were replayed on the code. */
@@ -139,6 +144,24 @@ const omittedTier = z.object({
   directories: z.array(z.string()),
 });
 
+const guardsReport = z.object({
+  total: count,
+  /** The guards that decide no step of the measured models. `file` is relative to the root. */
+  idle: z.array(
+    z.object({
+      file: z.string(),
+      line: count,
+      definition: z.string(),
+      text: z.string(),
+      /** `unrecorded` if there is no record from which to tell whether it is new. */
+      status: z.enum(['new', 'recorded', 'unrecorded']),
+      /** The other models in which it decided a step when they were last measured. */
+      decidesIn: z.array(z.string()),
+    }),
+  ),
+  unmeasured: z.array(z.object({ model: z.string(), reason: z.string() })),
+});
+
 const otherProblem = z.object({
   text: z.string(),
   /** The spec directory that it concerns. If absent, it may concern any. */
@@ -183,6 +206,8 @@ export const verifyReportSchema = z.object({
    */
   edges: count,
   edgesTotal: count,
+  /** Present if a state graph was replayed. */
+  guards: guardsReport.optional(),
   behaviours: count,
   histories: count,
   mutants: z.object({ killed: count, total: count, list: z.array(mutantReport) }),
@@ -218,6 +243,7 @@ export type VerifiedProof = z.output<typeof verifiedProof>;
 export type VerifiedCluster = z.output<typeof verifiedCluster>;
 export type OtherProblem = z.output<typeof otherProblem>;
 export type OmittedTier = z.output<typeof omittedTier>;
+export type GuardsReport = z.output<typeof guardsReport>;
 export type Breach = z.output<typeof breach>;
 /** The results for one model in a {@link VerifyReport}. */
 export type ModelReport = z.output<typeof modelReport>;

@@ -90,7 +90,7 @@ export function claimLines(claims: readonly Claim[], namesMax = Infinity): strin
   });
 }
 
-function listOf(names: readonly string[], max: number): string {
+export function listOf(names: readonly string[], max: number): string {
   const distinct = [...new Set(names)];
   const more = distinct.length > max ? ` and ${formatInteger(distinct.length - max)} more` : '';
   return `${distinct.slice(0, max).join(', ')}${more}`;

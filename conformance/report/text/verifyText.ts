@@ -28,10 +28,13 @@ import {
   scopeOf,
   subjectsOf,
   unselectedChecks,
+  verdictWord,
+  hasOnlyChangedCounts,
 } from '../outcomes/protocolChecks.ts';
 import { scheduleFacts } from './scheduleText.ts';
 import type { MutantReport, OmittedTier, VerifyReport } from '../schemas/verifyReport.ts';
 import { otherThanGaps } from './tlcOutputText.ts';
+import { guardLines } from './guardsText.ts';
 
 const namesMax = 12;
 
@@ -57,7 +60,7 @@ export function formatVerifyReport(
     clusterTable(report.clusters ?? []),
     proofTable(report),
     ...(verbose ? (report.combinations ?? []).map(combinationsDetails) : []),
-    totals(report).join('\n'),
+    totals(report, verbose).join('\n'),
     (isSummary ? establishedByProtocol(report) : establishedText(report)).trimEnd(),
     gapsText(withoutOmissions(report), verbose ? Infinity : undefined).trimEnd(),
     omittedList(report),
@@ -111,7 +114,7 @@ function proofTable({ proofs = [] }: VerifyReport): string {
 // check the model, so that case is not reported as "ok".
 function verdictText(model: VerifyReport['models'][number]): string {
   const isRecorded = model.source === 'recording';
-  const word = isRecorded && model.verdict === 'ok' ? 'replayed, not checked' : model.verdict;
+  const word = isRecorded && model.verdict === 'ok' ? 'replayed, not checked' : verdictWord(model);
   const notes = [
     isRecorded ? 'recorded graph' : model.mode === 'guided' ? 'sampled' : '',
     model.cached ? 'cached' : '',
@@ -127,7 +130,7 @@ function percent(part: number, whole: number): string {
 }
 
 /** A row is omitted if it would only say that nothing was done. */
-function totals(report: VerifyReport): string[] {
+function totals(report: VerifyReport, verbose: boolean): string[] {
   const {
     models,
     harnesses = [],
@@ -150,6 +153,10 @@ function totals(report: VerifyReport): string[] {
       'Edges',
       `${formatInteger(edges)} of ${formatInteger(edgesTotal)} replayed (${percent(edges, edgesTotal)})${leastReplayed(report)}`,
     ),
+    ...(report.guards ? guardLines(report.guards, verbose) : []).map((line, i) => [
+      i === 0 ? 'Guards' : '',
+      line,
+    ]),
     ...models.flatMap(({ name, guided }) =>
       guided
         ? [
@@ -323,7 +330,7 @@ function problemList({ problems }: VerifyReport): string {
 function closingLine(report: VerifyReport): string {
   const words = {
     ok: hasRunCode(report) ? 'conforms' : 'ok, without running any code,',
-    violation: 'VIOLATION',
+    violation: hasOnlyChangedCounts(report) ? 'COUNTS CHANGED' : 'VIOLATION',
     error: 'ERROR',
     unknown: 'INCONCLUSIVE',
     interrupted: 'INTERRUPTED',

@@ -18,7 +18,7 @@ export type Fact = readonly [label: string, value: string];
 
 export interface ReportPage extends PageSections {
   readonly title: string;
-  readonly verdict: ReportVerdict;
+  readonly verdict: ReportVerdict | 'counts changed';
   /** Shown in the page's header. */
   readonly facts: readonly Fact[];
   /** If present, the page itself has only failures, and all other sections belong to a protocol. */

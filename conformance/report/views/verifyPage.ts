@@ -16,6 +16,8 @@ import {
   cacheNoteOf,
   checksByCluster,
   checksByDirectory,
+  hasOnlyChangedCounts,
+  verdictWord,
   isSampled,
   omittedChecksText,
   scopeOf,
@@ -44,7 +46,7 @@ export function verifyPage(report: VerifyReport, attachments: ReportAttachments)
   const notChecked = omissionsOf(report);
   return {
     title: 'bisim verify',
-    verdict: report.verdict,
+    verdict: hasOnlyChangedCounts(report) ? 'counts changed' : report.verdict,
     facts: factsOf(report),
     problems: report.problems,
     counterexamples: attachments.counterexamples.filter(({ expectedBy }) => !expectedBy),
@@ -301,7 +303,7 @@ function modelRow(model: ModelReport, attachments: ReportAttachments): ModelRow 
   const passed = source === 'recording' ? 'replayed, not checked' : 'ok';
   return {
     ...model,
-    verdict: verdict !== 'ok' ? verdict : isSampled(model) ? 'ok, sampled' : passed,
+    verdict: verdict !== 'ok' ? verdictWord(model) : isSampled(model) ? 'ok, sampled' : passed,
     search: searchText(model, attachments) + (cached || model.modelCheckCached ? ' (cached)' : ''),
   };
 }

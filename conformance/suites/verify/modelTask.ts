@@ -49,6 +49,9 @@ import {
   type Findings,
   type Gap,
 } from '../../base/verdict/findings.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
+import { guardsOfModel } from './idleGuards.ts';
+import { verdictWord } from '../../report/outcomes/protocolChecks.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {
   readonly cache: Cache;
@@ -106,21 +109,31 @@ async function checkExhaustively(
   const exploration = await exploreForExpectation(task, taskContext);
   const { facts: checkResult, secondOpinion, error: explorationError } = exploration;
   if (checkResult === undefined) return skippedModelResult(task.model, exploration.missing ?? '');
-  const mismatchProblems =
-    context.tlc === undefined ? [] : expectationMismatches(task.model, checkResult, exploration);
   const codeRun =
     explorationError === undefined
       ? await runOnCode(taskContext, exploration, checkResult)
       : undefined;
+  const changedCounts = countsToRecord(taskContext, exploration, codeRun?.result);
+  const mismatchProblems =
+    context.tlc === undefined || (changedCounts && context.record)
+      ? []
+      : expectationMismatches(task.model, checkResult, exploration);
+  if (changedCounts && !context.record)
+    mismatchProblems.push(
+      `${mismatchProblems.pop()}\nnext: If you meant to change the model, run bisim verify --record to update models.json.`,
+    );
   // The result counts as cached only if the code was not run again, even if the model check was
   // cached.
   const cached = exploration.cached && codeRun?.cached !== false;
-  const report = buildModelReport(task.model, {
-    facts: checkResult,
-    mismatchProblems,
-    codeResults: codeRun?.result,
-    exploration,
-  });
+  const report = {
+    ...buildModelReport(task.model, {
+      facts: checkResult,
+      mismatchProblems,
+      codeResults: codeRun?.result,
+      exploration,
+    }),
+    ...(changedCounts && { changedCounts }),
+  };
   return {
     ...emptyResult,
     findings: withSubject(
@@ -131,6 +144,7 @@ async function checkExhaustively(
       ]),
       task.model.name,
     ),
+    ...(codeRun?.result.replayed && { guards: await guardsOfModel(taskContext, exploration) }),
     sharedGaps: exploration.sharedGaps ?? [],
     models: [{ ...report, cached, ...(secondOpinion && { secondOpinion }) }],
     knownBad: knownBadOf(codeRun?.result),
@@ -209,12 +223,36 @@ function expectationMismatches(
     found.push(`models.json expects ${expect.property} to fail; ${checkResult.property} failed`);
   }
   if (checkResult.verdict !== 'ok') return found;
-  for (const name of ['distinct', 'generated', 'depth'] as const) {
-    const expected = expect[name];
-    if (expected === undefined || expected === checkResult[name]) continue;
-    found.push(`models.json expects ${name} ${expected}; ${checker} finds ${checkResult[name]}`);
-  }
+  for (const name of differingCounts(row, checkResult))
+    found.push(
+      `models.json expects ${name} ${expect[name]}; ${checker} finds ${checkResult[name]}`,
+    );
   return found;
+}
+
+const countNames = ['distinct', 'generated', 'depth'] as const;
+
+const differingCounts = (
+  { expect }: Model['row'],
+  facts: ModelCheckResult,
+): (typeof countNames)[number][] =>
+  countNames.filter((name) => expect[name] !== undefined && expect[name] !== facts[name]);
+
+/** The counts that have changed, provided that the model and its code have passed in full. */
+function countsToRecord(
+  { model, context }: ModelTaskContext,
+  { facts, source, findings }: Exploration,
+  code: CodeResults | undefined,
+): ModelReport['changedCounts'] {
+  const { verdict, property } = model.row.expect;
+  if (source !== 'tlc' || facts?.verdict !== 'ok' || verdict !== 'ok' || property) return undefined;
+  const names = differingCounts(model.row, facts);
+  const isRecordable =
+    names.length > 0 &&
+    [code?.replayed, code?.histories].every((each) => (each?.verdict ?? 'ok') === 'ok') &&
+    conclude(mergeFindings([findings, ...codeFindings(code)])).verdict === 'ok' &&
+    isModelUnchanged(context, model);
+  return isRecordable ? Object.fromEntries(names.map((name) => [name, facts[name]])) : undefined;
 }
 
 /**
@@ -434,10 +472,11 @@ function progressLine(report: ModelReport, { row }: Model): string {
   const { verdict, distinct, edges, replayed, histories, cached } = report;
   const isExpectedFailure = verdict === 'ok' && row.expect.verdict === 'violation';
   const parts = [
-    `${isExpectedFailure ? 'violated as expected' : verdict}, ${distinct} states`,
+    `${isExpectedFailure ? 'violated as expected' : verdictWord(report)}, ${distinct} states`,
     edges > 0 ? `${replayed} of ${edges} edges` : '',
     histories > 0 ? `${histories} histories` : '',
     cached ? 'cached' : '',
+    verdict === 'ok' && report.changedCounts ? 'counts updated in models.json' : '',
   ];
   return parts.filter((part) => part !== '').join(', ');
 }

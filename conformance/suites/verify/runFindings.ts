@@ -23,12 +23,14 @@ import { gap, mergeFindings, type Claim, type Findings } from '../../base/verdic
 import { directoryFindings, skipGaps } from './projectFindings.ts';
 import type { TaskResult } from './task.ts';
 import { unreachedActions, type UnreachedAction } from './unreachedActions.ts';
+import { newGuardGaps } from './idleGuards.ts';
 
 export interface Run extends Checks {
   readonly project: Project;
   readonly results: readonly TaskResult[];
   readonly skipped: VerifyReport['skipped'];
   readonly omitted: readonly OmittedTier[];
+  readonly guards?: VerifyReport['guards'];
   readonly tier: TierSelection;
   /** False if `--only` was given. */
   readonly complete: boolean;
@@ -62,6 +64,7 @@ export function judgeRun(run: Run): { findings: Findings; otherProblems: OtherPr
       errors.map((each) => errorFindings(each, directory, findings)),
     ),
     ...actionFindings(run),
+    { claims: [], gaps: newGuardGaps(project, run.guards) },
     ...directories.map((directory) => directoryFindings(directory, run)),
     { claims: [], gaps: (project.settingsFiles ?? []).flatMap(repeatedKeyGaps) },
     ...nothingRanFindings(checksOf(run)),

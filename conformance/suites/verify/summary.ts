@@ -19,6 +19,7 @@ export interface SummaryInput {
   readonly titles: ReadonlyMap<string, string>;
   readonly results: readonly TaskResult[];
   readonly skipped: VerifyReport['skipped'];
+  readonly guards?: VerifyReport['guards'];
   readonly tier: TierSelection;
   readonly omitted: OmittedTier[];
   readonly environment: VerifyReport['environment'];
@@ -106,6 +107,7 @@ export function summarize(input: SummaryInput): VerifyReport {
     ...(input.titles.size > 0 && { titles: Object.fromEntries(input.titles) }),
     edges: sum(models, (result) => result.replayed),
     edgesTotal: sum(models, (result) => result.edges),
+    ...(input.guards && { guards: input.guards }),
     behaviours: sum(models, (result) => result.behaviours),
     histories: sum(models, (result) => result.histories),
     mutants: {

@@ -24,6 +24,8 @@ import type {
   VerifyReport,
 } from '../../report/schemas/verifyReport.ts';
 import type { ReportAttachments } from '../../report/views/reportPage.ts';
+import type { Measurement } from './guardRecord.ts';
+import { verdictWord } from '../../report/outcomes/protocolChecks.ts';
 
 export interface ModelTask {
   readonly kind: 'model';
@@ -124,6 +126,8 @@ export interface TaskResult {
    * selects those that remain.
    */
   readonly sharedGaps?: readonly SharedGap[];
+  /** The guards of a replayed model, or the reason why they were not measured. */
+  readonly guards?: Measurement | string;
   /** The spec directory of the task. */
   readonly directory?: string | undefined;
   readonly models: readonly ModelReport[];
@@ -187,7 +191,7 @@ export function uncheckedMutantsResult(
   task: CodeMutantsTask,
   report: ModelReport | undefined,
 ): TaskResult {
-  const mutants = unjudgedReports(task.mutants, report?.verdict ?? 'not run');
+  const mutants = unjudgedReports(task.mutants, report ? verdictWord(report) : 'not run');
   const skipped = mutants
     .filter(({ verdict }) => verdict === 'skipped')
     .map(({ id, file, reason }) => ({ what: `mutant ${id} (${file})`, reason }));

@@ -37,6 +37,9 @@ import {
   type Task,
   type TaskResult,
 } from './task.ts';
+import { writeCounts } from '../../project/config/writeCounts.ts';
+import { readGuardRecord } from './guardRecord.ts';
+import { judgeGuards } from './idleGuards.ts';
 
 /** Options for {@link verify}. Most correspond to flags of `bisim verify`. */
 export interface VerifyOptions {
@@ -80,6 +83,9 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
   const loadedConfig = await loadConfig(config, transpileCacheFolder);
   const project = await loadProject(loadedConfig, transpileCacheFolder);
   const titles = titlesOf(loadedConfig);
+  const recordedGuards = new Map(
+    project.directories.flatMap((each) => readGuardRecord(join(project.root, each.specDirectory))),
+  );
   const java = await findJavaFor(options.tier);
   const jar = java === undefined ? undefined : await getJar(jarOption(options));
   const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
@@ -97,6 +103,7 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
       titles,
       results: completed.results,
       skipped: completed.skipped,
+      guards: await judgeGuards(project, completed.results, recordedGuards, context),
       tier: options.tier,
       omitted: completed.omitted,
       environment: {
@@ -232,6 +239,7 @@ async function runAll(
           detail: (text) => progress.detail(task.name, text),
           warn: (text) => progress.note(`warning: ${text}`, heading),
         })
+        .then((done) => (context.record ? recordCounts(task, done, project) : done))
         .catch((error: unknown) => errorResult(task, error)));
     results.push({ ...result, directory });
     progress.finished(task.name, result.line, heading);
@@ -243,6 +251,14 @@ async function runAll(
     await pool.close();
   }
   return { results, skipped, omitted };
+}
+
+/** Only the main thread writes models.json, which the models of a directory share. */
+function recordCounts(task: Task, result: TaskResult, { root }: Project): TaskResult {
+  const counts = result.models[0]?.changedCounts;
+  if (counts && task.kind === 'model')
+    writeCounts(join(root, task.model.specDirectory, 'models.json'), task.model.row.cfg, counts);
+  return result;
 }
 
 /** If any directory has a title, every task needs a heading, or it would seem to belong to that one. */

@@ -22,6 +22,7 @@ import {
 import type { ProgramWithSource } from './readProgram.ts';
 import { withPortableForm } from './search/portableProgram.ts';
 import { FirstSeenOrder, type OrderRules } from './value/tlcOrder.ts';
+import type { GuardUnit } from './compile/probes.ts';
 
 export interface ModelSource extends SpecSource {
   /** The cfg's text. */
@@ -46,7 +47,7 @@ export interface ModelSource extends SpecSource {
    * With `actions`: running an action reports each guard that it evaluates. See
    * `Program.watchGuards`.
    */
-  readonly reportsGuards?: boolean;
+  readonly reportsGuards?: GuardUnit;
   /**
    * With `actions`: evaluated as the program's action properties, in place of the properties of the
    * cfg.

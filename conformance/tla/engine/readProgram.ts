@@ -136,7 +136,7 @@ export async function readProgram(
       replacements,
       tracksPosition,
       actions: source.actions,
-      reportsGuards: source.reportsGuards === true,
+      reportsGuards: source.reportsGuards,
       requirements: source.requirements,
       assumed: assumptions,
       ...optionOverrides,

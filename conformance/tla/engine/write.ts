@@ -9,7 +9,7 @@ import { Compiler, type Declared } from './compile/compiler.ts';
 import { NextActions } from './compile/nextActions.ts';
 import { UnchangedAnalysis } from './compile/unchanged.ts';
 import { StepCheckCompiler } from './compile/stepCheck.ts';
-import { Branches, Guards, type Probes } from './compile/probes.ts';
+import { Branches, Guards, type GuardUnit, type Probes } from './compile/probes.ts';
 import { rootScope, withNames, type ScopeEntry, type Scope } from './compile/scope.ts';
 import { compileComposition, compileEnabled } from './compile/innerSearches.ts';
 import { SearchCompiler } from './compile/steps.ts';
@@ -339,7 +339,7 @@ export interface WriteOptions {
   /** Instruments the actions so that they report each conjunct, with its operands. */
   readonly probes?: Probes | undefined;
   /** Instruments the actions so that they report the truth value of each guard. */
-  readonly reportsGuards: boolean;
+  readonly reportsGuards: GuardUnit | undefined;
   /** Formulas to check on each step instead of the cfg's action properties. */
   readonly requirements: readonly Requirement[] | undefined;
   /** The ASSUMEs that TLC would evaluate. */
@@ -393,7 +393,8 @@ export function writeProgram(
     behaviour.symmetry !== undefined;
   if (tracksPosition) c.trackedSpans = [];
   const terms = (options.actions ?? []).map((action, i) => actionSteps(reader, action, i));
-  const [guards, branches] = options.reportsGuards ? [new Guards(), new Branches()] : [];
+  const guards = options.reportsGuards && new Guards(options.reportsGuards);
+  const branches = guards?.unit === 'tests' ? new Branches() : undefined;
   // An operator is compiled only once, so the actions must come first if its branches are to count.
   c.branches = branches;
   const instrumentedActions = guards && writer.defineActions(terms, guards);
@@ -407,7 +408,7 @@ export function writeProgram(
       options.actions ? 'writeCompletions' : 'writeSolutions',
     );
   const nextActions = new NextActions(c, reader, cfg);
-  if (behaviour.next !== undefined && !options.omitsNext)
+  if (behaviour.next !== undefined && !options.omitsNext && guards?.unit !== 'conjuncts')
     writer.defineSearch('step', [behaviour.next], false, 'writeSolutions', nextActions);
   else c.code.defineFunction('step', [], () => undefined);
   const checkedNext = withStepCheck ? behaviour.next : undefined;

@@ -5,7 +5,7 @@
  */
 import { replaceComments } from './specText.ts';
 
-export type TextReducer = (text: string, options?: { readonly isCfg: boolean }) => string;
+export type TextReducer = (text: string, options?: { readonly isCfg?: boolean }) => string;
 
 const rememberedModulesMax = 500;
 const readByTools = /--(?:fair\s+)?algorithm\b|(?:BEGIN|END)\s+TRANSLATION|--->|----\s*CONFIG/;

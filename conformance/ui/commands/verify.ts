@@ -17,7 +17,7 @@ import { delayOptimization } from './v8Tuning.ts';
 const flags = {
   cache,
   record: toggle(
-    'Save the state graphs of small models to recorded/, so that verify can run without Java, and update the hint files of proofs',
+    'Update the expected counts in models.json and the hint files of proofs, and save the guards and state graphs of small models to recorded/, so that verify can run without Java',
     false,
   ),
   tier: choice(

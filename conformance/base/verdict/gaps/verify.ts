@@ -43,6 +43,12 @@ export const verifyGaps = {
     meaning: 'A spec directory names its `code`, but nothing runs that code.',
     next: 'Give the directory a binding, an exec or a harness in bisim.config.ts.',
   },
+  'idle-guard': {
+    meaning:
+      'A guard that was added after `verify --record` decides no step of the replayed models.',
+    next: 'Run bisim verify --record on a model in which only this guard forbids a step. If there is none, add one.',
+    strictSince: '0.4',
+  },
   'unlisted-cfg': {
     meaning: 'A spec directory has a cfg that no check uses.',
     next: 'Add a model for it to models.json, or move it to another directory.',

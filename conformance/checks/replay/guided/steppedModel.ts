@@ -157,7 +157,11 @@ export function pathOf(visit: Visit): Visit[] {
 }
 
 /** Throws `UnsupportedError` for a spec that the engine does not support. */
-export async function loadSteppedModel(model: GuidedModel, picks?: Picks): Promise<SteppedModel> {
+export async function loadSteppedModel(
+  model: GuidedModel,
+  picks?: Picks,
+  reportsGuards: 'tests' | 'conjuncts' = 'tests',
+): Promise<SteppedModel> {
   const { source, bound, prepared } = model;
   const syntax = await loadSyntax(source);
   const actions = leavesOf(syntax, { ...source, cfg: prepared.cfg, bound }).map((leaf, i) => {
@@ -168,9 +172,9 @@ export async function loadSteppedModel(model: GuidedModel, picks?: Picks): Promi
   const hasSearchOptions = (cfg.symmetry ?? cfg.view ?? cfg.postcondition) !== undefined;
   const cfgText = hasSearchOptions ? formatCfg(withoutSearchSections(cfg)) : model.cfgText;
   const system = await EngineSystem.load(
-    { ...source, cfgText, reportsGuards: true },
+    { ...source, cfgText, reportsGuards },
     fixedTable(actions),
-    { withChecks: true },
+    { withChecks: reportsGuards === 'tests' },
   );
   const [unsupported] = system.program.behaviour.unsupportedFeatures;
   if (unsupported !== undefined) throw new UnsupportedError(`${unsupported}, which the cfg names`);
@@ -245,7 +249,7 @@ export class SteppedModel {
   readonly #searches: readonly (readonly Search[])[];
   readonly #checksDeadlock: boolean;
   readonly #limits: Allowance;
-  #trail = new GuardTrail(false);
+  #trail: Pick<GuardTrail, 'branch' | 'recordOutcome'> = new GuardTrail(false);
 
   constructor(
     system: EngineSystem,
@@ -435,6 +439,49 @@ export class SteppedModel {
       throw error;
     }
     return { outcomes: [...trail.outcomes], steps, nearMisses };
+  }
+
+  /**
+   * Removes from `idle` each guard that decides a step from this state: with TRUE in its place, an
+   * action has a further successor, or is undefined.
+   */
+  removeDecidingGuards(state: State, idle: Set<number>): void {
+    const { program } = this.#system;
+    const falseGuards = new Set<number>();
+    let waived: number | undefined;
+    const recordOutcome = (guard: number, holds: boolean): boolean => {
+      if (!holds && waived === undefined && idle.has(guard)) falseGuards.add(guard);
+      return holds || guard === waived;
+    };
+    this.#trail = { branch: 0, recordOutcome };
+    const targetsOf = (label: number, without?: number): State[] => {
+      const targets: State[] = [];
+      waived = without;
+      for (const search of this.#searches[label]!)
+        search(program, state, () => void targets.push([...program.next]));
+      return targets;
+    };
+    const distinctCount = (targets: State[]): number => new Set(targets.map(fingerprintOf)).size;
+    withinLazyBudget(this.#limits, () => {
+      for (const label of this.labels.keys()) {
+        const allowed = targetsOf(label);
+        for (const guard of falseGuards) {
+          falseGuards.delete(guard);
+          try {
+            const targets = targetsOf(label, guard);
+            if (targets.length > allowed.length && distinctCount(targets) > distinctCount(allowed))
+              idle.delete(guard);
+          } catch (error) {
+            if (
+              error instanceof LimitReached ||
+              !(shouldFallBackToTlc(error) || error instanceof RangeError)
+            )
+              throw error;
+            idle.delete(guard);
+          }
+        }
+      }
+    });
   }
 
   /** The name of an invariant or action property that the state or its last step violates. */

@@ -5,6 +5,7 @@
 import type { Mutant, Project } from '../../../project/config/project.ts';
 import type { Breach, ModelReport, MutantReport } from '../../../report/schemas/verifyReport.ts';
 import type { Cache } from '../../../base/cache/cache.ts';
+import { verdictWord } from '../../../report/outcomes/protocolChecks.ts';
 
 /** The verdict on a generated mutant, which any check may kill. */
 export interface GeneratedVerdict {
@@ -105,16 +106,13 @@ export function applyControlVerdicts(
       const name = controlNameByMutant.get(keyOf(mutant));
       const control = models.find((model) => model.name === name);
       if (mutant.verdict !== 'killed' || control?.verdict === 'ok') return mutant;
-      const reason = `its control ${name ?? ''} did not pass (${control?.verdict ?? 'not run'})`;
+      const reason = `its control ${name ?? ''} did not pass (${control ? verdictWord(control) : 'not run'})`;
       return { ...mutant, verdict: 'error' as const, reason };
     });
 }
 
 /** The reports of code mutants that are not run, because their model did not pass. */
-export function unjudgedReports(
-  mutants: readonly Mutant[],
-  modelVerdict: ModelReport['verdict'] | 'not run',
-): MutantReport[] {
+export function unjudgedReports(mutants: readonly Mutant[], modelVerdict: string): MutantReport[] {
   const verdict = modelVerdict === 'skipped' ? modelVerdict : 'error';
   const problem =
     modelVerdict === 'skipped' ? 'has no graph here' : `did not pass (${modelVerdict})`;

@@ -335,10 +335,18 @@ export class Probes {
   }
 }
 
+/**
+ * What counts as one guard. In `/\ Up(r) /\ (a \/ b)`, the `tests` are `a`, `b` and those inside
+ * `Up`. The `conjuncts` are `Up(r)`, `a \/ b` and those inside `Up`.
+ */
+export type GuardUnit = 'tests' | 'conjuncts';
+
 export class Guards {
   /** Indexed by guard number. */
   readonly spans: Span[] = [];
   readonly #numbers = new Map<string, number>();
+
+  constructor(readonly unit: GuardUnit) {}
 
   /**
    * Wraps `js`, the truth value of `term`, in a call that reports it. A guard keeps its number if
@@ -346,7 +354,8 @@ export class Guards {
    */
   instrument(c: Compiler, term: Term, js: string, isBranch: boolean): string {
     const { free, readsState } = c.analysis.dependencies(term);
-    const isConstant = free.size === 0 && !readsState;
+    const isConstant =
+      this.unit === 'tests' ? free.size === 0 && !readsState : /^(TRUE|FALSE)$/.test(nameOf(term));
     if (isConstant || [...free].some(isFilterParameterId)) return js;
     const key = JSON.stringify(term.span);
     if (!this.#numbers.has(key)) this.#numbers.set(key, this.spans.push(term.span) - 1);

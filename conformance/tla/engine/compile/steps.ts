@@ -27,6 +27,7 @@ import type { NextActions } from './nextActions.ts';
 import type { Branch, Guards, Probes } from './probes.ts';
 import { withoutLocals, withNames, type ScopeEntry, type Scope } from './scope.ts';
 import { rejectPlaceholder } from './standard.ts';
+import { nameOf } from './falsePart.ts';
 
 type Continuation = () => void;
 
@@ -250,6 +251,11 @@ export class SearchCompiler {
 
   #compileGuard(term: Term, scope: Scope, isBranch = false): string {
     const truth = this.#c.truth(term, scope);
+    if (this.#guards?.unit === 'conjuncts') {
+      // Only here is it known that a conjunct with primes, such as `x' < 3`, assigns nothing.
+      const isEffect = ['=', 'UNCHANGED'].includes(nameOf(term));
+      if (isBranch || isEffect || !this.#dependsOnNext(term, scope)) return truth;
+    }
     return this.#guards?.instrument(this.#c, term, truth, isBranch) ?? truth;
   }
 
@@ -378,7 +384,18 @@ export class SearchCompiler {
 
   #searchConjunction([first, ...others]: readonly Term[], scope: Scope, then: Continuation): void {
     if (first === undefined) return then();
-    this.#searchWithProbes(first, scope, () => this.#searchConjunction(others, scope, then));
+    const searchOthers = (): void => this.#searchConjunction(others, scope, then);
+    if (
+      this.#guards?.unit !== 'conjuncts' ||
+      nameOf(first) === '\\land' ||
+      this.#dependsOnNext(first, scope)
+    )
+      return this.#searchWithProbes(first, scope, searchOthers);
+    const { code } = this.#c;
+    const holds = code.fresh('q');
+    code.add(`let ${holds} = false;`);
+    code.block('', () => this.#searchWithProbes(first, scope, () => code.add(`${holds} = true;`)));
+    code.block(`if (${this.#guards.instrument(this.#c, first, holds, false)})`, searchOthers);
   }
 
   /** Emits a continuation once, as a closure, so that several branches can share it. */

@@ -22,7 +22,7 @@ function tone(verdict: string): string {
   const [word = ''] = verdict.split(/[ ,(]/);
   if (['ok', 'passed', 'killed', 'conforms', 'linearizable', 'proved'].includes(word))
     return 'good';
-  if (['violation', 'failed', 'survived', 'error', 'rejected', 'refuted'].includes(word))
+  if (['violation', 'failed', 'survived', 'error', 'rejected', 'refuted', 'counts'].includes(word))
     return 'bad';
   return ['unknown', 'interrupted', 'incomplete', 'inconclusive', 'undecided'].includes(word)
     ? 'warn'

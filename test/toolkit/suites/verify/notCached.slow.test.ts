@@ -17,8 +17,8 @@ import { hasJava, testJar } from '../../tlcPresent.ts';
 import { toyFiles, toyModel, ToyProject } from '../../toyProject.ts';
 
 const spec = toyFiles['specs/Register.tla'];
-const specWithComment = (text: string): Record<string, string> => ({
-  'specs/Register.tla': spec.replace('VARIABLES', `\\* ${text}\nVARIABLES`),
+const specWithNote = (text: string): Record<string, string> => ({
+  'specs/Register.tla': spec.replace('VARIABLES', `Note == "${text}"\nVARIABLES`),
 });
 
 let project: ToyProject;
@@ -55,10 +55,10 @@ describe.skipIf(!hasJava)('a spec that is edited after the cache lookup', () => 
         expect((await runInProcess(project, ['graph', modelOptions().module])).exitCode).toBe(0),
     ],
   ])('does not cache its %s under the key of its old text', async (_, read) => {
-    project.write(specWithComment('before'));
+    project.write(specWithNote('before'));
     const put = vi.spyOn(Cache.prototype, 'put');
     const get = vi.spyOn(Cache.prototype, 'get').mockImplementationOnce(() => {
-      project.write(specWithComment('after'));
+      project.write(specWithNote('after'));
       return Promise.resolve(undefined);
     });
 
@@ -74,7 +74,7 @@ describe.skipIf(!hasJava)('a simulation that passed', () => {
     ['may read its environment', 'IOEnv', 'IOEnv'],
     ['was edited during the run', 'before', 'after'],
   ])('is not cached if the spec %s', async (_, before, after) => {
-    project.write(specWithComment(before));
+    project.write(specWithNote(before));
     const { models } = await loadProject(await loadConfig(join(project.root, 'bisim.config.ts')));
     const { path: jar, sha256 } = await testJar();
     const { root, cache, temporary } = project;
@@ -85,7 +85,7 @@ describe.skipIf(!hasJava)('a simulation that passed', () => {
     };
     const tools = { signal: new AbortController().signal, detail: vi.fn(), warn: vi.fn() };
     const put = vi.spyOn(Cache.prototype, 'putJson');
-    project.write(specWithComment(after));
+    project.write(specWithNote(after));
 
     const result = await runModel(
       { kind: 'model', name: 'toy', model: models[0] as Model },

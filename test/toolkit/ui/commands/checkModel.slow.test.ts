@@ -250,14 +250,18 @@ describe('openCheckpoints', () => {
   it('requires a checkpoint to resume from, unless checkpointing is enabled', async () => {
     const checkpointFolder = join(folder, 'begun');
     await expect(
-      openCheckpoints({ folder: checkpointFolder, minutes: undefined, key }),
+      openCheckpoints({ folder: checkpointFolder, minutes: undefined, keys: [key] }),
     ).rejects.toMatchObject({
       code: 'no-checkpoint',
     });
-    const checkpoints = await openCheckpoints({ folder: checkpointFolder, minutes: 5, key });
+    const checkpoints = await openCheckpoints({
+      folder: checkpointFolder,
+      minutes: 5,
+      keys: [key],
+    });
     expect(checkpoints.flags).toEqual({ folder: checkpointFolder, minutes: 5 });
     await expect(
-      openCheckpoints({ folder: checkpointFolder, minutes: 5, key }),
+      openCheckpoints({ folder: checkpointFolder, minutes: 5, keys: [key] }),
     ).rejects.toMatchObject({
       code: 'busy',
     });
@@ -266,7 +270,11 @@ describe('openCheckpoints', () => {
 
   it('resumes only from the newest checkpoint of the same search, and removes it at the end', async () => {
     const checkpointFolder = join(folder, 'made');
-    const checkpoints = await openCheckpoints({ folder: checkpointFolder, minutes: 5, key });
+    const checkpoints = await openCheckpoints({
+      folder: checkpointFolder,
+      minutes: 5,
+      keys: [key],
+    });
     for (const [run, file] of [
       ['26-01-02-03-04-05', 'queue.chkpt'],
       ['26-01-02-03-04-06', 'states.st'],
@@ -276,9 +284,9 @@ describe('openCheckpoints', () => {
     }
     writeFileSync(join(checkpointFolder, 'notes.txt'), 'the user’s own');
     await checkpoints.release();
-    const otherSearch = { folder: checkpointFolder, minutes: undefined, key: 'b'.repeat(64) };
+    const otherSearch = { folder: checkpointFolder, minutes: undefined, keys: ['b'.repeat(64)] };
     await expect(openCheckpoints(otherSearch)).rejects.toMatchObject({ code: 'other-checkpoint' });
-    const resumed = await openCheckpoints({ ...otherSearch, key });
+    const resumed = await openCheckpoints({ ...otherSearch, keys: ['newer', key] });
     expect(resumed.flags.recover).toBe(join(checkpointFolder, '26-01-02-03-04-05'));
     await resumed.onSearchEnd('ok');
     await resumed.release();

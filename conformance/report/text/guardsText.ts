@@ -1,0 +1,30 @@
+/** Formats the guards that decide no step of the replayed models. */
+import type { GuardsReport } from '../schemas/verifyReport.ts';
+import { groupedBy, listOf } from './conclusionText.ts';
+
+const guardsShownMax = 10;
+const modelsShownMax = 3;
+
+export function idleGuardText(guard: GuardsReport['idle'][number]): string {
+  const { file, line, definition, text, decidesIn } = guard;
+  const elsewhere =
+    decidesIn.length === 0 ? '' : ` (decides in ${listOf(decidesIn, modelsShownMax)})`;
+  return `${file}:${line}: ${definition}: ${text}${elsewhere}`;
+}
+
+/** New guards are among the gaps, and recorded ones are only counted, so that they hide no other. */
+export function guardLines({ total, idle, unmeasured }: GuardsReport, verbose: boolean): string[] {
+  const others = idle.filter(({ status }) => status !== 'new');
+  const shown = verbose
+    ? others
+    : others.filter(({ status }) => status === 'unrecorded').slice(0, guardsShownMax);
+  const hint = shown.length < others.length ? '; --verbose lists the others' : '';
+  return [
+    ...(total === 0 ? [] : [`${total - idle.length} of ${total} decide a replayed step${hint}`]),
+    ...shown.map((guard) => `decides none: ${idleGuardText(guard)}`),
+    ...groupedBy(unmeasured, ({ reason }) => reason).map((group) => {
+      const models = group.map(({ model }) => model);
+      return `not measured in ${listOf(models, modelsShownMax)}: ${group[0]!.reason}`;
+    }),
+  ];
+}

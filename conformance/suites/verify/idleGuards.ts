@@ -1,0 +1,160 @@
+/**
+ * Reports the guards that replay cannot test. A guard decides a step if its action would have
+ * another successor without it, in a state of a replayed model. Otherwise it is idle, and code that
+ * lacks it conforms too.
+ *
+ * Invariant: recording never excuses a new guard. It stays new until it decides a step of a replay
+ * that passes.
+ */
+import { readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { Cache, cacheKey } from '../../base/cache/cache.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import {
+  isModelUnchanged,
+  isRepeatable,
+  type Exploration,
+  type ExplorationRequest,
+} from '../../checks/modelCheck/modelGraph.ts';
+import { recordedStatesMax } from '../../checks/modelCheck/recordedGraph.ts';
+import type { Model, Project } from '../../project/config/project.ts';
+import type { RunContext } from '../../project/tasks/runContext.ts';
+import type { GuardsReport } from '../../report/schemas/verifyReport.ts';
+import { idleGuardText } from '../../report/text/guardsText.ts';
+import { significantLines } from '../../tla/modules/significantText.ts';
+import { readGuardRecord, writeGuardRecord, type Guard, type Measurement } from './guardRecord.ts';
+import type { TaskResult } from './task.ts';
+
+/** Keyed by the model's name. */
+type Measurements = ReadonlyMap<string, Measurement>;
+
+const keyOf = ({ hash, binding }: Model, { environmentHash }: RunContext): string =>
+  cacheKey(['guards', hash, environmentHash, ...(binding?.names ?? [])]);
+const definitionOf = ({ file, definition }: Guard): string => `${file} ${definition}`;
+const idOf = (guard: Guard): string => `${definitionOf(guard)} ${guard.text}`;
+const guardsOf = ({ deciding, idle }: Measurement): Guard[] => [...deciding, ...idle];
+const decidingIds = (models: Measurements): Set<string> =>
+  new Set([...models.values()].flatMap(({ deciding }) => deciding.map(idOf)));
+
+/** Returns the measurement of a model that has passed its check, or the reason why there is none. */
+export async function guardsOfModel(
+  request: ExplorationRequest,
+  exploration: Exploration,
+): Promise<Measurement | string> {
+  const { model, context, cache, tools } = request;
+  const recorded = new Map(readGuardRecord(join(context.root, model.specDirectory))).get(
+    model.name,
+  );
+  if (recorded?.hash === model.hash && !context.record) return recorded;
+  if (context.tlc === undefined) return 'there is no Java to parse the spec';
+  if (context.checker === 'tlc' || context.secondOpinion === false) return 'the engine is off';
+  if (!isRepeatable(model)) return 'the spec is not repeatable';
+  if (exploration.facts!.distinct > recordedStatesMax)
+    return `more than ${recordedStatesMax} states`;
+  const cached = (await cache.getJson(keyOf(model, context))) as Measurement | undefined;
+  if (cached !== undefined) return cached;
+  try {
+    const measured = await (await import('./measureGuards.ts')).measureGuards(request, exploration);
+    if (!isModelUnchanged(context, model)) return 'the spec was edited during the run';
+    await cache.putJson(keyOf(model, context), measured);
+    return measured;
+  } catch (error) {
+    // A spec that only TLC can evaluate must still pass.
+    if (tools.signal.aborted || !(error instanceof Error)) throw error;
+    return error.message.split('\n', 1)[0]!;
+  }
+}
+
+/** Compares the run's measurements with the recorded ones, which it updates under `--record`. */
+export async function judgeGuards(
+  project: Project,
+  results: readonly TaskResult[],
+  recorded: Measurements,
+  context: RunContext,
+): Promise<GuardsReport | undefined> {
+  const [measured, passed] = [new Map<string, Measurement>(), new Map<string, Measurement>()];
+  const others = new Map<string, Measurement>();
+  const unmeasured: GuardsReport['unmeasured'] = [];
+  const cache = new Cache({ folder: context.cache, warn: () => undefined });
+  for (const model of project.models.filter(({ row }) => row.replay)) {
+    const { name } = model;
+    const { guards, models } = results.find((each) => each.models[0]?.name === name) ?? {};
+    if (typeof guards === 'object') {
+      measured.set(name, guards);
+      if (models![0]!.verdict === 'ok') passed.set(name, guards);
+      continue;
+    }
+    if (guards !== undefined) unmeasured.push({ model: name, reason: guards });
+    const last = (await cache.getJson(keyOf(model, context))) ?? recorded.get(name);
+    if (last !== undefined) others.set(name, last as Measurement);
+  }
+  if (measured.size + unmeasured.length === 0) return undefined;
+  const statusOf = statusLookup(measured, recorded);
+  if (context.record) record(project, passed, recorded, (guard) => statusOf(guard) === 'new');
+  const deciding = decidingIds(measured);
+  const all = new Map([...measured.values()].flatMap(guardsOf).map((each) => [idOf(each), each]));
+  const idle = [...all]
+    .filter(([id]) => !deciding.has(id))
+    .map(([id, guard]) => {
+      const { file, definition, text, lineIndex } = guard;
+      const line = significantLines(readFileSync(join(project.root, file), 'utf8'))[lineIndex] ?? 0;
+      const decidesIn = [...others].flatMap(([name, other]) =>
+        other.deciding.some((each) => idOf(each) === id) ? name : [],
+      );
+      return { file, line, definition, text, status: statusOf(guard), decidesIn };
+    });
+  return { total: all.size, idle, unmeasured };
+}
+
+/** A guard can be known to be new only if its definition or one of its models was recorded. */
+function statusLookup(
+  measured: Measurements,
+  recorded: Measurements,
+): (guard: Guard) => GuardsReport['idle'][number]['status'] {
+  const listed = [...recorded.values()].flatMap(guardsOf);
+  const old = new Set(listed.filter(({ isNew }) => !isNew).map(idOf));
+  const ofRecordedModels = [...measured].flatMap(([name, each]) =>
+    recorded.has(name) ? guardsOf(each) : [],
+  );
+  const definitions = new Set([...listed, ...ofRecordedModels].map(definitionOf));
+  return (guard) =>
+    old.has(idOf(guard)) ? 'recorded' : definitions.has(definitionOf(guard)) ? 'new' : 'unrecorded';
+}
+
+function record(
+  { root, directories, models }: Project,
+  passed: Measurements,
+  recorded: Measurements,
+  isNew: (guard: Guard) => boolean,
+): void {
+  const tested = decidingIds(passed);
+  const marked = (guard: Guard): Guard =>
+    isNew(guard) && !tested.has(idOf(guard)) ? { ...guard, isNew: true } : guard;
+  const updated = new Map(recorded);
+  for (const [name, each] of passed) updated.set(name, { ...each, idle: each.idle.map(marked) });
+  for (const { specDirectory } of directories) {
+    const own = models.filter(
+      (each) => each.specDirectory === specDirectory && updated.has(each.name),
+    );
+    if (own.some(({ name }) => passed.has(name)))
+      writeGuardRecord(
+        join(root, specDirectory),
+        own.map(({ name }) => [name, updated.get(name)!]),
+      );
+  }
+}
+
+export function newGuardGaps({ root }: Project, report: GuardsReport | undefined): Gap[] {
+  return (report?.idle ?? [])
+    .filter(({ status }) => status === 'new')
+    .map((guard) =>
+      gap(
+        'idle-guard',
+        `a new guard decides no step, so the code may lack it\n${idleGuardText(guard)}`,
+        {
+          name: `${guard.definition}: ${guard.text}`,
+          location: { file: relative(process.cwd(), join(root, guard.file)), line: guard.line },
+        },
+      ),
+    );
+}

@@ -1,0 +1,77 @@
+/** Finds the guards that decide a step of one model, and names them independently of their lines. */
+import { readFileSync } from 'node:fs';
+import { basename, relative, sep } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import {
+  projectModelInputs,
+  type Exploration,
+  type ExplorationRequest,
+} from '../../checks/modelCheck/modelGraph.ts';
+import { loadGuidedModel } from '../../checks/replay/guided/guidedModel.ts';
+import { loadSteppedModel } from '../../checks/replay/guided/steppedModel.ts';
+import { graphStateReader } from '../../tla/engine/entry/values.ts';
+import { isOnBound } from '../../tla/graph/boundedLeaves.ts';
+import { writtenSpan } from '../../tla/modules/origin.ts';
+import { significantLines } from '../../tla/modules/significantText.ts';
+import { withoutComments } from '../../tla/modules/specText.ts';
+import { loadSyntax } from '../../tla/spec/loadSpec.ts';
+import { readSources } from '../../tla/spec/sourceText.ts';
+import type { Guard, Measurement } from './guardRecord.ts';
+
+const statesBetweenYields = 256;
+
+export async function measureGuards(
+  request: ExplorationRequest,
+  exploration: Exploration,
+): Promise<Measurement> {
+  const { model, context, tools } = request;
+  const deadline = performance.now() + context.limits.timeoutMs;
+  const guided = await loadGuidedModel(...projectModelInputs(request));
+  const stepped = await loadSteppedModel(guided, undefined, 'conjuncts');
+  const graph = (await exploration.graph())!;
+  const stateAt = graphStateReader(stepped, graph);
+  const idle = new Set(stepped.guards.keys());
+  for (let node = 0; node < graph.nodeCount && idle.size > 0; node++) {
+    if (node % statesBetweenYields === 0) await setImmediate(undefined, { signal: tools.signal });
+    if (performance.now() > deadline) throw new Error('the time limit was reached');
+    if (!isOnBound(graph, exploration.facts?.boundedLeaves, node))
+      stepped.removeDecidingGuards(stateAt(node), idle);
+  }
+
+  const syntax = await loadSyntax(guided.source);
+  const textAt = await readSources({ ...guided.source, names: syntax.modules });
+  const operators = [...syntax.definitions]
+    .filter(({ kind }) => kind === 'operator')
+    .sort((a, b) => a.span.line - b.span.line || a.span.column - b.span.column);
+  const spans = [...stepped.guards.entries()].sort(
+    ([, a], [, b]) => a.line - b.line || a.column - b.column,
+  );
+  const measurement = { hash: model.hash, deciding: [] as Guard[], idle: [] as Guard[] };
+  for (const path of model.closure.files) {
+    const file = relative(context.root, path).split(sep).join('/');
+    const lines = significantLines(readFileSync(path, 'utf8'));
+    const names: string[] = [];
+    for (const [number, span] of spans) {
+      if (span.module !== basename(path, '.tla') || span.origin?.kind === 'generated') continue;
+      const definition =
+        operators
+          .find(
+            ({ span: { module, line, endLine } }) =>
+              module === span.module && line <= span.line && span.line <= endLine,
+          )
+          ?.name.replace(/.*!/, '') ?? span.module;
+      const formula = withoutComments(textAt(span), ' ').replace(/\s+/g, ' ').trim();
+      names.push(`${definition} ${formula}`);
+      const ordinal = names.filter((name) => name === names.at(-1)).length;
+      const text = ordinal === 1 ? formula : `${formula} (${ordinal})`;
+      const lineIndex = lines.indexOf(writtenSpan(span).line);
+      measurement[idle.has(number) ? 'idle' : 'deciding'].push({
+        file,
+        definition,
+        text,
+        lineIndex,
+      });
+    }
+  }
+  return measurement;
+}
