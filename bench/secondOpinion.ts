@@ -7,7 +7,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { appendFileSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -38,7 +38,8 @@ function measure({ name, module, cfg }: Model): string[] {
   const sum = { off: 0, edited: 0, unchanged: 0 };
   let status = '';
   for (let run = 0; run < Number(runs); run++) {
-    appendFileSync(spec, `${randomUUID()}\n`);
+    const edit = `BenchEdit == "${randomUUID()}"\n====`;
+    writeFileSync(spec, readFileSync(module, 'utf8').replace(/^====/m, edit));
     sum.off += check([...args, '--no-second-opinion']).seconds;
     sum.edited += check(args).seconds;
     const { seconds, report } = check(args);

@@ -91,7 +91,7 @@ describe('a project', () => {
     const unrelated = { 'specs/Unrelated.tla': '---- MODULE Unrelated ----\n====\n' };
     expect(await hashOf(unrelated)).toBe(before);
     expect(await hashOf(spec)).not.toBe(before);
-    expect(await hashOf({ 'specs/MCLock.cfg': 'SPECIFICATION Spec \n' })).not.toBe(before);
+    expect(await hashOf({ 'specs/MCLock.cfg': 'SPECIFICATION Other\n' })).not.toBe(before);
   });
 
   it('changes the hash of a binding when a file that it imports changes', async () => {
