@@ -69,7 +69,14 @@ and its header says why a log replica is safe and what is assumed. Then read:
    work on their models. Each is the same protocol with some features off, which allows wider models.
 
 In each directory, \`models.json\` lists the proofs and the finite \`MC\` models, and \`mutants.json\` the seeded
-bugs that they must catch. \`npx vitest run test/repository/tidy.slow.test.ts -u\` generates this page.`;
+bugs that they must catch. \`npx vitest run test/repository/tidy.slow.test.ts -u\` generates this page.
+
+## Plain TLC and the editor
+
+The shared modules are in \`library\`. From \`replication\`, in a clone or in the installed package, run
+\`java -DTLA-Library=../library -cp "$JAR" tlc2.TLC -config MCPaxosGroup-Copy.cfg MCPaxosGroup\`, where \`JAR\` is the path
+that \`npx bisim fetch\` prints. In the TLA+ extension for VS Code, set \`"tlaplus.moduleSearchPaths": ["../library"]\`.
+[Changing a spec](../docs/bisim/changing.md) has the steps for both, and for changing a guard.`;
 
 const proofsIntroduction = `## Proved
 
