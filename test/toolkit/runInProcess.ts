@@ -3,6 +3,7 @@
  * separate process, such as signals and exiting. Calls must not overlap, because each replaces the
  * process's working directory, environment and output streams.
  */
+import type { VerifyReport } from '../../conformance/report/schemas/verifyReport.ts';
 import { runCommandLine } from '../../conformance/ui/commands/runCommandLine.ts';
 import type { CliResult, ToyProject } from './toyProject.ts';
 
@@ -32,6 +33,16 @@ export async function runInProcess(
       else process.env[name] = savedEnvironment[name];
     }
   }
+}
+
+/** Runs `verify --json` and parses its report. */
+export async function verifyInProcess(
+  toy: ToyProject,
+  args: readonly string[] = [],
+  environment: NodeJS.ProcessEnv = {},
+): Promise<CliResult & { readonly report: VerifyReport }> {
+  const result = await runInProcess(toy, ['verify', '--json', ...args], environment);
+  return { ...result, report: JSON.parse(result.stdout) as VerifyReport };
 }
 
 function captureOutput(stream: NodeJS.WriteStream): { text(): string; restore(): void } {

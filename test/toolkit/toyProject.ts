@@ -127,6 +127,11 @@ export const toyFiles = {
 
 export const toyModel = model;
 
+/** Makes `verify` use one thread, because starting another costs more than the toy's checks do. */
+export const oneThread = {
+  'bisim.config.ts': toyFiles['bisim.config.ts'].replace('libraries', 'parallel: 1, libraries'),
+} as const;
+
 type Content = string | object;
 
 export class ToyProject {

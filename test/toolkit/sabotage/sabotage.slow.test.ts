@@ -111,8 +111,11 @@ describe.skipIf(!hasJava)('with a spec', () => {
 
   describe('fuzz', () => {
     const sabotages = sabotagesOf(flawed.cluster, { view: { applied: [] } });
+    // `fuzz` caches no result, so the module can stay the same, and its worker need not transpile it.
+    const reader = `JSON.parse(process.getBuiltinModule('node:fs').readFileSync('sabotage.json', 'utf8'))`;
     sabotage('fuzz cluster.ts --steps 1000', sabotages, (each) => ({
-      'cluster.ts': moduleOf('flawed.cluster', each),
+      'cluster.ts': moduleOf(`sabotaged(flawed.cluster, ${reader}.each)`),
+      'sabotage.json': { each },
     }));
   });
 

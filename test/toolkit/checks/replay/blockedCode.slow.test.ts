@@ -7,7 +7,9 @@ import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { hasJava } from '../../tlcPresent.ts';
+import { blockForever } from '../../blockForever.ts';
+import { verifyInProcess } from '../../runInProcess.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
 import {
   waitForExit,
   externalToolkit,
@@ -25,7 +27,7 @@ const originalBinding = toyFiles['test/register.ts'];
  * the loop has started.
  */
 const blockSource = `import { writeFileSync } from 'node:fs';
-const block = (): never => { writeFileSync('blocked', ''); for (;;); };\n`;
+const block = (): never => { writeFileSync('blocked', ''); ${blockForever} };\n`;
 
 const blockingBindings = {
   action: blockSource + originalBinding.replace('apply(s, c)', 'block()'),
@@ -36,7 +38,7 @@ const blockingBindings = {
 };
 
 const config = (timeoutMs: number): string =>
-  `export default { timeoutMs: ${timeoutMs}, rooms: [{ specs: 'specs', binding: 'test/register.ts' }] };`;
+  `export default { timeoutMs: ${timeoutMs}, parallel: 1, rooms: [{ specs: 'specs', binding: 'test/register.ts' }] };`;
 
 describe.skipIf(!hasJava)('code that blocks its thread', () => {
   let project: ToyProject;
@@ -44,12 +46,20 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
 
   beforeAll(async () => {
     assertBuildIsFresh();
-    project = new ToyProject({ 'specs/models.json': { models: [toyModel] } });
+    project = new ToyProject({
+      'bisim.config.ts': config(600_000),
+      'specs/models.json': { models: [toyModel] },
+    });
+    // Without this, the separate cache would download the TLC jar again.
+    vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
     // Caches the graph, so that a short time limit does not apply to TLC.
-    expect((await project.verify()).exitCode).toBe(0);
+    expect((await verifyInProcess(project)).exitCode).toBe(0);
   });
 
-  afterAll(() => project.remove());
+  afterAll(() => {
+    vi.unstubAllEnvs();
+    project.remove();
+  });
 
   it('makes verify name the blocked function, whether it is a pure action or the history callback', async () => {
     for (const [binding, name] of [
@@ -57,7 +67,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
       [blockingBindings.history, 'history'],
     ] as const) {
       project.write({ 'test/register.ts': binding, 'bisim.config.ts': config(8_000) });
-      const { exitCode, report } = await project.verify();
+      const { exitCode, report } = await verifyInProcess(project);
       expect([exitCode, report.problems.join()]).toEqual([
         4,
         expect.stringContaining(`(last started: ${name})`),
@@ -113,7 +123,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
       'test/blocked.test.ts': `import { conformanceSuite } from 'bisim/vitest';
         import { register } from './register.ts';
         const model = '../specs/MCRegister.cfg';
-        const block = () => { for (;;); };
+        const block = () => { ${blockForever} };
         const actions = { ...register.actions, Apply: block };
         conformanceSuite({ ...register, name: 'pure', actions }, { model, timeoutMs: 1000 });
         const late = async () => { await new Promise((resolve) => setTimeout(resolve)); block(); };

@@ -17,6 +17,7 @@ import {
   replayReportSchema,
 } from '../../../../conformance/report/schemas/replayReport.ts';
 import { taskError } from '../../../../conformance/project/tasks/taskError.ts';
+import { blockForever } from '../../blockForever.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { type CliResult, assertBuildIsFresh, toyFiles, ToyProject } from '../../toyProject.ts';
@@ -281,7 +282,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     const hang = 'if (name === answer) return new Promise(() => {});';
     project.write({
       'test/hang.ts': runningBindingSource.replace('const next =', `${hang} const next =`),
-      'test/loop.ts': runningBindingSource.replace('const next =', 'for (;;); const next ='),
+      'test/loop.ts': runningBindingSource.replace('const next =', `${blockForever} const next =`),
       'test/stray.ts': runningBindingSource.replace(
         'const next =',
         "void Promise.reject(new Error('stray')); const next =",

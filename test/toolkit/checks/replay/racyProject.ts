@@ -58,7 +58,8 @@ export const job = defineRunningBinding({
 export function racyProject(): ToyProject {
   const row = { model: 'Job', cfg: 'Job.cfg', mode: 'check', replay: true, steps: 3_000 };
   const project = new ToyProject({
-    'bisim.config.ts': "export default { rooms: [{ specs: 'specs', binding: 'job.ts' }] };",
+    'bisim.config.ts':
+      "export default { parallel: 1, rooms: [{ specs: 'specs', binding: 'job.ts' }] };",
     'vitest.config.mts': `export default { ${externalToolkit} };`,
     'job.ts': jobBinding('racy'),
     'specs/Job.tla': spec,

@@ -23,6 +23,7 @@ import {
   type ReplayBindingOptions,
 } from '../../../../conformance/checks/replay/replayBinding.ts';
 import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
+import { verifyInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { waitForExit, externalToolkit, assertBuildIsFresh, ToyProject } from '../../toyProject.ts';
 
@@ -63,7 +64,8 @@ beforeAll(async () => {
   const mutant = { id: 'overbook', title: 'a fourth seat', file: 'test/seats.ts' };
   const patch = { find: '=== 3', replace: '=== 4', property: 'replay' };
   project = new ToyProject({
-    'bisim.config.ts': "export default { rooms: [{ specs: 'specs', binding: 'test/seats.ts' }] };",
+    'bisim.config.ts':
+      "export default { parallel: 1, rooms: [{ specs: 'specs', binding: 'test/seats.ts' }] };",
     'specs/Seats.tla': spec,
     'specs/Seats.cfg': 'INIT Init\nNEXT Next\n',
     'specs/models.json': {
@@ -179,7 +181,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
   });
 
   it('is replayed by verify, which also kills its mutants', async () => {
-    const { exitCode, report } = await project.verify();
+    const { exitCode, report } = await verifyInProcess(project);
     expect(report).toMatchObject({ problems: [], edges: 6, mutants: { killed: 1, total: 1 } });
     expect(exitCode).toBe(0);
   });
@@ -191,7 +193,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     project.write({ 'test/seats.ts': `let seated = 0;\n${bindingSource(failsAfter300Seats)}` });
     for (const steps of [5, 2_000]) {
       project.write({ 'specs/models.json': { models: [{ ...row, steps }] } });
-      exitCodes.push((await project.verify()).exitCode);
+      exitCodes.push((await verifyInProcess(project)).exitCode);
     }
     project.write({ 'test/seats.ts': bindingSource() });
     expect(exitCodes).toEqual([0, 1]);

@@ -12,6 +12,7 @@ import type { ReplayReport } from '../../../../conformance/report/schemas/replay
 import { verifyReportSchema } from '../../../../conformance/report/schemas/verifyReport.ts';
 import { executablePath, launchChromium } from '../../report/chromium.ts';
 import { seriousFindings, watchProblems } from '../../report/chromium.ts';
+import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { waitForExit, type CliResult, type ToyProject } from '../../toyProject.ts';
 import { jobBinding, racyProject } from './racyProject.ts';
@@ -28,7 +29,7 @@ describe.skipIf(!hasJava)('a failing schedule', () => {
   let report: ReplayReport;
   let saved: string;
   const read = (file: string): string => readFileSync(join(project.root, file), 'utf8');
-  const run = (...args: string[]): Promise<CliResult> => project.run(args, environment);
+  const run = (...args: string[]): Promise<CliResult> => runInProcess(project, args, environment);
   const fix = (): void => project.write({ 'job.ts': jobBinding('fixed') });
 
   beforeAll(async () => {
@@ -94,22 +95,22 @@ describe.skipIf(!hasJava)('a failing schedule', () => {
   it('becomes Vitest tests that fail with the bug and pass after the fix', async () => {
     expect(found.stdout).toContain('saved a regression test to test/race.test.ts');
     project.write({
-      'job.ts': jobBinding('unguarded'),
+      'unguarded.ts': jobBinding('unguarded'),
       'test/suite.test.ts': `import { conformanceSuite } from 'bisim/vitest';
         import { job } from '../job.ts';
-        conformanceSuite(job, { traces: ['../failures'], steps: 3000 });`,
+        conformanceSuite(job, { traces: ['../failures'], steps: 1000 });`,
     });
-    await run('replay', 'job.ts', '--save-test', 'test/sequential.test.ts');
+    await run('replay', 'unguarded.ts', '--save-test', 'test/sequential.test.ts');
     expect(read('test/sequential.test.ts')).toContain('const trace = ');
-    expect((await runVitest('sequential')).stdout).toMatch(/× test\/sequential/);
 
-    project.write({ 'job.ts': jobBinding('racy') });
-    const racy = await runVitest('race', 'suite', '-t', 'schedule');
+    const racy = await runVitest('race', 'suite', 'sequential');
+    expect(racy.stdout).toMatch(/× test\/sequential/);
     expect(racy.stdout).toMatch(/× test\/race.test.ts/);
     expect(racy.stdout).toMatch(/× test\/suite.test.ts .*\.schedule\.json/);
     expect(racy.stderr).toContain('schedule, with a lane per call');
 
     fix();
+    project.write({ 'unguarded.ts': jobBinding('fixed') });
     const fixed = await runVitest('race', 'suite', 'sequential');
     expect(fixed.exitCode, fixed.stdout + fixed.stderr).toBe(0);
     expect(fixed.stdout).toMatch(/Test Files +3 passed/);
@@ -120,7 +121,10 @@ describe.skipIf(!hasJava)('a failing schedule', () => {
     const verify = async (): Promise<string[]> => {
       const github = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: join(project.root, 'out.md') };
       project.write({ 'out.md': '' });
-      const { stdout } = await project.run(['verify', ...reporters], { ...environment, ...github });
+      const { stdout } = await runInProcess(project, ['verify', ...reporters], {
+        ...environment,
+        ...github,
+      });
       return [stdout, read('out.html'), read('out.xml'), read('out.md')];
     };
     const json = (): unknown => verifyReportSchema.parse(JSON.parse(read('out.json')));

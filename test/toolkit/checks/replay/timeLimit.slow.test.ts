@@ -10,6 +10,7 @@ import {
   replayRunning,
   walkRunning,
 } from '../../../../conformance/index.ts';
+import { blockForever } from '../../blockForever.ts';
 import { waitForExit, assertBuildIsFresh } from '../../toyProject.ts';
 import { runningVoting } from './runningVoting.ts';
 import { parameterNames, voting, votingGraph } from './voting.ts';
@@ -33,7 +34,7 @@ const switchScript = (
     edgeOffset: ints(0, 1, 2), edgeTarget: ints(1, 0), edgeLabel: ints(0, 1),
   };
   const paths = [{ start: 0, edges: ints(0, 1) }];
-  const spin = () => { for (;;); };
+  const block = () => { ${blockForever} };
   const correct = [() => {}, 60_000];
   for (const [off, timeoutMs] of [correct, [${off}, 1_000], correct]) {
     const pure = {
@@ -63,15 +64,16 @@ const switchScript = (
 describe('code that blocks the calling thread', () => {
   beforeAll(assertBuildIsFresh);
 
-  const afterAwait = 'async () => { await new Promise((resolve) => setTimeout(resolve)); spin(); }';
+  const afterAwait =
+    'async () => { await new Promise((resolve) => setTimeout(resolve)); block(); }';
   it.concurrent.each([
-    ['replayGraph(graph, pure, options)', 'spin', 'unknown'],
-    ['runBehaviour(bisim.traceOf(graph, paths[0]), pure, options)', 'spin', 'TimeLimitError'],
-    ['replayRunning(graph, running, options)', 'spin', 'unknown'],
-    ['replayRunning(graph, { ...running, deterministic: true }, options)', 'spin', 'unknown'],
+    ['replayGraph(graph, pure, options)', 'block', 'unknown'],
+    ['runBehaviour(bisim.traceOf(graph, paths[0]), pure, options)', 'block', 'TimeLimitError'],
+    ['replayRunning(graph, running, options)', 'block', 'unknown'],
+    ['replayRunning(graph, { ...running, deterministic: true }, options)', 'block', 'unknown'],
     [
       'walkRunning(graph, running, options)',
-      '() => new Promise(() => setTimeout(spin))',
+      '() => new Promise(() => setTimeout(block))',
       'unknown',
     ],
     ['walkRunning(graph, running, options)', afterAwait, 'unknown'],
@@ -105,7 +107,7 @@ describe('a script whose binding loops in the callback of a timer', () => {
         states: ints(values.intern(0), values.intern(1)), initial: ints(0),
         edgeOffset: ints(0, 1, 1), edgeTarget: ints(1), edgeLabel: ints(0),
       };
-      const spin = () => { for (;;); };
+      const block = () => { ${blockForever} };
       const binding = {
         name: 'b', spec: 'S.tla', start: () => ({ x: 0 }), observe: (s) => s, stop() {},
         actions: { Inc: () => new Promise(() => ${loop}) },
@@ -126,9 +128,9 @@ describe('a script whose binding loops in the callback of a timer', () => {
   };
 
   it.concurrent.each([
-    'setTimeout(spin, 5)',
-    'setInterval(spin, 5)',
-    "setTimeout(() => new AsyncResource('inner').runInAsyncScope(spin), 5)",
+    'setTimeout(() => { for (;;); }, 5)',
+    'setInterval(block, 5)',
+    "setTimeout(() => new AsyncResource('inner').runInAsyncScope(block), 5)",
   ])('continues after %s, with one diagnosis and no warning', async (loop) => {
     const { stdout, stderr, exitCode } = await runScript(loop);
     expect(stdout).toMatch(/\(last started: Inc\)\nfinished\n$/);
@@ -141,20 +143,23 @@ describe('a script whose binding loops in the callback of a timer', () => {
       for (const event of ['uncaughtException', 'uncaughtExceptionMonitor'])
         process.on(event, () => console.log(event));
       process.on('exit', () => console.log('exit'));`;
-    const { stdout, exitCode } = await runScript('setTimeout(spin, 5)', prelude);
+    const { stdout, exitCode } = await runScript('setTimeout(block, 5)', prelude);
     expect([exitCode, stdout.split('\n').slice(1)]).toEqual([0, ['finished', 'exit', '']]);
   });
 
-  it.concurrent('is killed with an explanation if Node lacks the handler that repairs it', async () => {
-    const prelude = 'delete process._fatalException;';
-    const { stdout, stderr, exitCode } = await runScript('setTimeout(spin, 5)', prelude);
-    expect(stderr).toMatch(/last started: Inc.*\n.*cannot continue after the interruption/);
-    expect([exitCode, stdout]).toEqual([null, '']);
-  });
+  it.concurrent(
+    'is killed with an explanation if Node lacks the handler that repairs it',
+    async () => {
+      const prelude = 'delete process._fatalException;';
+      const { stdout, stderr, exitCode } = await runScript('setTimeout(block, 5)', prelude);
+      expect(stderr).toMatch(/last started: Inc.*\n.*cannot continue after the interruption/);
+      expect([exitCode, stdout]).toEqual([null, '']);
+    },
+  );
 
   it.concurrent('fails if the timer cannot be closed, because later timers are lost', async () => {
     const prelude = 'Object.getPrototypeOf(setTimeout(() => {})).close = () => {};';
-    const { stderr, exitCode } = await runScript('setTimeout(spin, 5)', prelude);
+    const { stderr, exitCode } = await runScript('setTimeout(block, 5)', prelude);
     expect(stderr).toContain('an interruption broke its timers');
     expect(exitCode).toBe(1);
   });

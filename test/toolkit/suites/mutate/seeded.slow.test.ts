@@ -3,13 +3,14 @@
  * fails for an unrelated reason.
  */
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { verifyInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
-import { toyFiles, ToyProject } from '../../toyProject.ts';
+import { oneThread, toyFiles, ToyProject } from '../../toyProject.ts';
 
 const [, codeMutant] = toyFiles['specs/mutants.json'];
 
 function projectWith(files: ConstructorParameters<typeof ToyProject>[0]): ToyProject {
-  const project = new ToyProject(files);
+  const project = new ToyProject({ ...oneThread, ...files });
   onTestFinished(() => project.remove());
   return project;
 }
@@ -23,7 +24,9 @@ describe.skipIf(!hasJava)('a seeded mutant', () => {
       codeMutant,
     ];
     const project = projectWith({ 'specs/mutants.json': mutants });
-    const { report } = await project.verify([], { TLA2TOOLS_JAR: (await testJar()).path });
+    const { report } = await verifyInProcess(project, [], {
+      TLA2TOOLS_JAR: (await testJar()).path,
+    });
     expect(report.mutants.list).toMatchObject([
       { verdict: 'error', reason: expect.stringContaining('ParseError') },
       { verdict: 'error', reason: 'replay is inconclusive: it ended its thread' },

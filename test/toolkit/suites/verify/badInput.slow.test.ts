@@ -12,10 +12,11 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { getJar } from '../../../../conformance/tla/tlc/jar.ts';
-import { runInProcess } from '../../runInProcess.ts';
+import { runInProcess, verifyInProcess } from '../../runInProcess.ts';
 import {
   waitForExit,
   assertBuildIsFresh,
+  oneThread,
   toyFiles,
   toyModel,
   ToyProject,
@@ -30,7 +31,7 @@ beforeAll(async () => {
 const sharedProject = new ToyProject();
 const projects: ToyProject[] = [sharedProject];
 const createProject = (changedFiles: Record<string, string | object> = {}): ToyProject => {
-  const project = new ToyProject(changedFiles, sharedProject.cache);
+  const project = new ToyProject({ ...oneThread, ...changedFiles }, sharedProject.cache);
   projects.push(project);
   return project;
 };
@@ -118,7 +119,7 @@ describe('bad input', () => {
   for (const [title, changedFiles, code, pattern] of badInputs) {
     it(`exits with ${code}: ${title}`, async () => {
       // All cases use the same paths, so that unchanged files are transpiled only once.
-      sharedProject.write({ ...toyFiles, ...noMutants, ...changedFiles });
+      sharedProject.write({ ...toyFiles, ...oneThread, ...noMutants, ...changedFiles });
       const { exitCode, stdout, stderr } = await runInProcess(sharedProject, ['verify'], {
         TLA2TOOLS_JAR: jar,
       });
@@ -148,7 +149,7 @@ describe('bad input', () => {
 describe('verify on a machine', () => {
   it('without Java replays recorded graphs, reports what it skipped, and passes', async () => {
     const project = createProject();
-    const recorded = await project.verify(['--record'], { TLA2TOOLS_JAR: jar });
+    const recorded = await verifyInProcess(project, ['--record'], { TLA2TOOLS_JAR: jar });
     expect(recorded.exitCode).toBe(0);
     expect(existsSync(join(project.root, 'specs/recorded/MCRegister.graph'))).toBe(true);
     const { report, exitCode } = await project.verify([], noJava);
@@ -177,7 +178,7 @@ describe('verify on a machine', () => {
 
   it('without Java refuses a recorded graph of an older spec', async () => {
     const project = createProject(noMutants);
-    await project.verify(['--record'], { TLA2TOOLS_JAR: jar });
+    await verifyInProcess(project, ['--record'], { TLA2TOOLS_JAR: jar });
     project.write({ 'specs/Register.tla': spec.replace('VARIABLES', 'Changed == 1\nVARIABLES') });
     const { report, exitCode } = await project.verify([], noJava);
     expect([exitCode, report.verdict, report.edges]).toEqual([3, 'error', 0]);
@@ -244,9 +245,9 @@ const endlessModelFiles = {
 
 describe('a run that is stopped', () => {
   it('by its time limit is inconclusive and exits with 4', async () => {
-    const config = toyFiles['bisim.config.ts'].replace('libraries', 'timeoutMs: 6000, libraries');
+    const config = toyFiles['bisim.config.ts'].replace('libraries', 'timeoutMs: 1000, libraries');
     const project = createProject({ ...endlessModelFiles, 'bisim.config.ts': config });
-    const { report, exitCode } = await project.verify([], { TLA2TOOLS_JAR: jar });
+    const { report, exitCode } = await verifyInProcess(project, [], { TLA2TOOLS_JAR: jar });
     expect([exitCode, report.verdict]).toEqual([4, 'unknown']);
     expect(report.problems.join('\n')).toMatch(/timeout[^]*next: Make the model smaller/);
     expect(readdirSync(project.temporary)).toEqual([]);
@@ -254,7 +255,8 @@ describe('a run that is stopped', () => {
 
   it('by Ctrl-C kills its JVMs, removes its folders, and exits with 130', async () => {
     const project = createProject(endlessModelFiles);
-    const child = project.start(['verify', '--json'], { TLA2TOOLS_JAR: jar });
+    // Otherwise the engine would search for seconds before the first JVM starts.
+    const child = project.start(['verify', '--json', '--checker', 'tlc'], { TLA2TOOLS_JAR: jar });
     const result = waitForExit(child);
     const tlcFolders = (): string[] =>
       readdirSync(project.temporary).filter((name) => name.startsWith('bisim-tlc-'));

@@ -6,12 +6,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { blockForever } from '../../blockForever.ts';
+import { verifyInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { waitForExit, toyFiles, toyModel, ToyProject } from '../../toyProject.ts';
 
 const [specMutant] = toyFiles['specs/mutants.json'];
 
-const configWith = (extraFields = ''): string =>
+const configWith = (extraFields = 'parallel: 1'): string =>
   `export default { rooms: [{ specs: 'specs', binding: 'test/register.ts', harness: 'test/whole.ts' }], libraries: [], ${extraFields} };`;
 
 /**
@@ -49,10 +51,10 @@ describe.skipIf(!hasJava)('a harness', () => {
   }
 
   const verify = async (changes?: string, args: string[] = [], config?: string) =>
-    project.verify(args, await writeHarness(changes, config));
+    verifyInProcess(project, args, await writeHarness(changes, config));
 
   it("follows tours and mutants' counterexamples, and reports each deviation with its step", async () => {
-    const { report } = await verify('', ['--reporter', 'html=report.html']);
+    const { report } = await verify('', ['--reporter', 'html=report.html'], 'parallel: 2');
     expect(report.exitCode).toBe(0);
     expect(report.harnesses).toMatchObject([
       {
@@ -128,9 +130,9 @@ describe.skipIf(!hasJava)('a harness', () => {
     const uncachedProject = new ToyProject({ 'specs/mutants.json': [specMutant] });
     uncachedProject.write({ 'bisim.config.ts': configWith(), 'test/whole.ts': harnessWith() });
     const args = ['--only', 'whole', '--no-second-opinion', '--tier', 'long'];
-    const { report } = await uncachedProject
-      .verify(args, await writeHarness())
-      .finally(() => uncachedProject.remove());
+    const { report } = await verifyInProcess(uncachedProject, args, await writeHarness()).finally(
+      () => uncachedProject.remove(),
+    );
     expect(report.problems).toEqual([]);
     expect(report.harnesses).toMatchObject([
       { seeds: 5, deviations: [{ step: 2, action: 'Apply("c1")' }] },
@@ -207,7 +209,7 @@ describe.skipIf(!hasJava)('a harness', () => {
     project.write({
       'specs/Register.tla': toyFiles['specs/Register.tla'].replace('value # "none"', 'FALSE'),
     });
-    const { report } = await project.verify(['--only', 'whole'], environment);
+    const { report } = await verifyInProcess(project, ['--only', 'whole'], environment);
     project.write({ 'specs/Register.tla': toyFiles['specs/Register.tla'] });
     expect(report.verdict).toBe('unknown');
     expect(report.problems).toEqual([
@@ -215,7 +217,7 @@ describe.skipIf(!hasJava)('a harness', () => {
     ]);
   });
 
-  const endlessRun = "run() { process.stderr.write('spinning'); for (;;); },";
+  const endlessRun = `run() { process.stderr.write('blocking'); ${blockForever} },`;
 
   it('is inconclusive if a run exceeds the time limit', async () => {
     const { report } = await verify(endlessRun, ['--only', 'whole'], 'timeoutMs: 8000');
@@ -225,7 +227,7 @@ describe.skipIf(!hasJava)('a harness', () => {
 
   it('is stopped by Ctrl-C', async () => {
     const child = project.start(['verify', '--only', 'whole'], await writeHarness(endlessRun));
-    child.stderr!.on('data', (text: Buffer) => text.includes('spinning') && child.kill('SIGINT'));
+    child.stderr!.on('data', (text: Buffer) => text.includes('blocking') && child.kill('SIGINT'));
     expect((await waitForExit(child)).exitCode).toBe(130);
   });
 });

@@ -3,8 +3,9 @@
  */
 import { expect, it, onTestFinished } from 'vitest';
 import { formatVerifyReport } from '../../../../conformance/report/text/verifyText.ts';
+import { verifyInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
-import { assertBuildIsFresh, toyFiles, ToyProject } from '../../toyProject.ts';
+import { assertBuildIsFresh, oneThread, toyFiles, ToyProject } from '../../toyProject.ts';
 
 it.skipIf(!hasJava)('names the action and the guard of a code mutant', async () => {
   assertBuildIsFresh();
@@ -14,15 +15,15 @@ it.skipIf(!hasJava)('names the action and the guard of a code mutant', async () 
     find: "s.call[c] === 'applied' ?",
     replace: "s.call[c] !== 'idle' ?",
   };
-  const project = new ToyProject({ 'specs/mutants.json': [answersTooSoon] });
+  const project = new ToyProject({ ...oneThread, 'specs/mutants.json': [answersTooSoon] });
   onTestFinished(() => project.remove());
   const environment = { TLA2TOOLS_JAR: (await testJar()).path };
-  const { report: fastTierReport } = await project.verify([], environment);
+  const { report: fastTierReport } = await verifyInProcess(project, [], environment);
   const { reason } = fastTierReport.mutants.list[0]!;
   expect(reason).toContain('Answer');
   expect(formatVerifyReport(fastTierReport)).not.toContain('named');
   // The second run must not reuse the cached result of the first.
-  const { report } = await project.verify(['--tier', 'long'], environment);
+  const { report } = await verifyInProcess(project, ['--tier', 'long'], environment);
   // The guard at that location is `call[c] = "applied"`.
   expect(report.mutants.list[0]).toMatchObject({
     reason: `${reason}: a guard of Answer is false (Register.tla:11:14)`,

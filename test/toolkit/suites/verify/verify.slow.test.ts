@@ -1,5 +1,5 @@
 /**
- * Tests `bisim verify` on a small project through the built CLI: a passing run, caching, and the
+ * Tests `bisim verify` on a small project: a passing run, caching, and the
  * detection of each seeded bug.
  */
 import { readFileSync, rmSync } from 'node:fs';
@@ -8,8 +8,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { verifyReportSchema } from '../../../../conformance/report/schemas/verifyReport.ts';
 import { getJar } from '../../../../conformance/tla/tlc/jar.ts';
 import { listFilesUnder } from '../../../../conformance/base/cache/contentHash.ts';
-import { runInProcess } from '../../runInProcess.ts';
-import { assertBuildIsFresh, toyFiles, toyModel, ToyProject } from '../../toyProject.ts';
+import { runInProcess, verifyInProcess } from '../../runInProcess.ts';
+import { assertBuildIsFresh, oneThread, toyFiles, toyModel, ToyProject } from '../../toyProject.ts';
 
 let jar = '';
 beforeAll(async () => {
@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 
 const verify = (project: ToyProject, args: readonly string[] = []) =>
-  project.verify(args, { TLA2TOOLS_JAR: jar });
+  verifyInProcess(project, args, { TLA2TOOLS_JAR: jar });
 
 /**
  * All cases overwrite the same project, so that unchanged files are not checked or transpiled
@@ -28,7 +28,7 @@ const sharedProject = new ToyProject();
 afterAll(() => sharedProject.remove());
 
 function resetProject(changedFiles: Record<string, string | object> = {}): ToyProject {
-  sharedProject.write({ ...toyFiles, ...changedFiles });
+  sharedProject.write({ ...toyFiles, ...oneThread, ...changedFiles });
   return sharedProject;
 }
 
@@ -38,11 +38,11 @@ const leftoverFiles = (project: ToyProject): string[] =>
 describe('a project that conforms', () => {
   let project: ToyProject;
   beforeAll(() => {
-    project = resetProject();
+    project = resetProject(toyFiles);
   });
 
   it('passes, and reports states, edges, histories, mutants and known-bad cases', async () => {
-    const { report, exitCode, stderr } = await verify(project);
+    const { report, exitCode, stderr } = await project.verify([], { TLA2TOOLS_JAR: jar });
     expect([exitCode, report.problems]).toEqual([0, []]);
     expect(verifyReportSchema.parse(report)).toEqual(report);
     const [model] = report.models;
@@ -70,7 +70,7 @@ describe('a project that conforms', () => {
     const { report, exitCode } = await verify(project);
     expect([exitCode, report.cached, report.models[0]?.cached]).toEqual([0, true, true]);
     expect(report.models[0]?.modelCheckCached).toBe(true);
-    const { stdout } = await project.run(['verify'], { TLA2TOOLS_JAR: jar });
+    const { stdout } = await runInProcess(project, ['verify'], { TLA2TOOLS_JAR: jar });
     expect(stdout).toMatch(/MCRegister .* ok \(cached\)/);
     expect(stdout).toMatch(/conforms in .* all from the cache \(exit 0\)/);
   });
