@@ -1,15 +1,14 @@
 /** Goals (`--reach`) in `check` and in each mode of `replay`. parity.slow.test.ts has the other entry points. */
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { CheckReport } from '../../conformance/report/schemas/checkReport.ts';
 import type { ReplayReport } from '../../conformance/report/schemas/replayReport.ts';
-import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
 import { shellWord } from '../../conformance/base/text/shellWord.ts';
 import { runInProcess } from './runInProcess.ts';
 import { hasJava, testJar } from './tlcPresent.ts';
-import type { CliResult } from './toyProject.ts';
+import { createEmptyCache, type CliResult } from './toyProject.ts';
 
 const spec = String.raw`---- MODULE Lift ----
 EXTENDS Naturals
@@ -115,8 +114,7 @@ describe.skipIf(!hasJava)('goals', () => {
     folder = realpathSync(mkdtempSync(join(tmpdir(), 'bisim-goals-')));
     for (const name of ['root', 'temporary', 'cache'] as const)
       mkdirSync((project[name] = join(folder, name)));
-    mkdirSync(cacheFolder('classes'), { recursive: true });
-    symlinkSync(cacheFolder('classes'), join(project.cache, 'classes'));
+    createEmptyCache(project.cache);
     vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
     for (const [name, text] of Object.entries(files)) writeFileSync(join(project.root, name), text);
   });

@@ -3,13 +3,12 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
 import { shellWord } from '../../conformance/base/text/shellWord.ts';
 import { blockForever } from './blockForever.ts';
 import { entryPoints, repository, runVitest, suiteText } from './parityEntryPoints.ts';
 import type { EntryPoint, Observation, Project } from './parityEntryPoints.ts';
 import { testJar } from './tlcPresent.ts';
-import { externalToolkit } from './toyProject.ts';
+import { createEmptyCache, externalToolkit } from './toyProject.ts';
 import { isLong } from '../tier.ts';
 
 const dialSpec = String.raw`---- MODULE Dial ----
@@ -223,10 +222,8 @@ export function testParity(rows: readonly Row[]): void {
   beforeAll(async () => {
     folder = realpathSync(mkdtempSync(join(tmpdir(), 'bisim-parity-')));
     const [cache, temporary] = [join(folder, 'cache'), join(folder, 'tmp')];
-    for (const directory of [cache, temporary, cacheFolder('classes')])
-      mkdirSync(directory, { recursive: true });
-    // Share the JVM's class data archive, which takes longer to write than most of these runs.
-    symlinkSync(cacheFolder('classes'), join(cache, 'classes'));
+    mkdirSync(temporary);
+    createEmptyCache(cache);
     symlinkSync(join(repository, 'node_modules'), join(folder, 'node_modules'));
     const config = externalToolkit.replace('{', '{ isolate: false, maxWorkers: 1,');
     writeFileSync(join(folder, 'vitest.config.mjs'), `export default { ${config} };`);

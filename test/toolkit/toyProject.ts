@@ -132,6 +132,18 @@ export const oneThread = {
   'bisim.config.ts': toyFiles['bisim.config.ts'].replace('libraries', 'parallel: 1, libraries'),
 } as const;
 
+/**
+ * Creates a cache without results. It shares the machine's archive of JVM classes and its transpiled
+ * modules, which take longer to write than most tests take to run.
+ */
+export function createEmptyCache(folder: string): void {
+  mkdirSync(folder, { recursive: true });
+  for (const kind of ['classes', 'transpiled']) {
+    mkdirSync(cacheFolder(kind), { recursive: true });
+    symlinkSync(cacheFolder(kind), join(folder, kind));
+  }
+}
+
 type Content = string | object;
 
 export class ToyProject {
@@ -147,19 +159,8 @@ export class ToyProject {
     this.temporary = join(this.root, 'tmp');
     this.cache = cache ?? join(this.root, 'cache');
     mkdirSync(this.temporary);
-    if (cache === undefined) this.#shareClasses();
+    if (cache === undefined) createEmptyCache(this.cache);
     this.write({ ...toyFiles, ...overrides });
-  }
-
-  /**
-   * Shares the machine's JVM class data archive for TLC, since writing it takes longer than most
-   * test runs.
-   */
-  #shareClasses(): void {
-    const classes = cacheFolder('classes');
-    mkdirSync(classes, { recursive: true });
-    mkdirSync(this.cache);
-    symlinkSync(classes, join(this.cache, 'classes'));
   }
 
   write(files: Readonly<Record<string, Content>>): void {

@@ -147,15 +147,12 @@ describe('a script whose binding loops in the callback of a timer', () => {
     expect([exitCode, stdout.split('\n').slice(1)]).toEqual([0, ['finished', 'exit', '']]);
   });
 
-  it.concurrent(
-    'is killed with an explanation if Node lacks the handler that repairs it',
-    async () => {
-      const prelude = 'delete process._fatalException;';
-      const { stdout, stderr, exitCode } = await runScript('setTimeout(block, 5)', prelude);
-      expect(stderr).toMatch(/last started: Inc.*\n.*cannot continue after the interruption/);
-      expect([exitCode, stdout]).toEqual([null, '']);
-    },
-  );
+  it.concurrent('is killed with an explanation if Node lacks the handler that repairs it', async () => {
+    const prelude = 'delete process._fatalException;';
+    const { stdout, stderr, exitCode } = await runScript('setTimeout(block, 5)', prelude);
+    expect(stderr).toMatch(/last started: Inc.*\n.*cannot continue after the interruption/);
+    expect([exitCode, stdout]).toEqual([null, '']);
+  });
 
   it.concurrent('fails if the timer cannot be closed, because later timers are lost', async () => {
     const prelude = 'Object.getPrototypeOf(setTimeout(() => {})).close = () => {};';

@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { cacheFolder } from '../../../../conformance/base/cache/cacheFolder.ts';
+import { createEmptyCache } from '../../toyProject.ts';
 import { bindingFiles } from '../../../../conformance/project/config/bindingFiles.ts';
 import { codeEdits, codeOperators } from '../../../../conformance/suites/mutate/makeMutants.ts';
 import { applyEdit, mutantsOf, randomSample } from '../../../../conformance/suites/mutate/edit.ts';
@@ -424,8 +424,7 @@ describe('a mutation run', () => {
 it('does not cache a verdict for code that was edited while its mutants were checked', async () => {
   // Only results need a new cache. Fetching TLC and archiving its classes take longer than the test.
   const cache = join(workspace, 'cache');
-  for (const folder of [cache, cacheFolder('classes')]) mkdirSync(folder, { recursive: true });
-  symlinkSync(cacheFolder('classes'), join(cache, 'classes'));
+  createEmptyCache(cache);
   vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
   vi.stubEnv('BISIM_CACHE', cache);
   const bindingSources = await bindingFiles({ path: 'test/gate.ts', from: root });
