@@ -65,9 +65,12 @@ Keep(r) ==
   /\ SendNothing
 
 \* A member drops slots that the durable commit index of every member covers.
+\* Its entry into the epoch must be durable. Otherwise a crash could return it
+\* to an epoch with other members, one of which still needs those slots.
 Truncate(r) ==
   /\ alive[r]
   /\ r \in members[r]
+  /\ IsEpochDurable(r)
   /\ \E n \in first[r] + 1 .. kept[r] :
        /\ \A q \in members[r] : n <= DurableCommit(q)
        /\ first' = [first EXCEPT ![r] = n]
