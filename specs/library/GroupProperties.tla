@@ -133,10 +133,22 @@ HealedProp ==
 DroppedInv ==
   \A r \in Replica : first[r] <= kept[r] /\ kept[r] <= commit[r]
 
-\* No member of an epoch needs a slot that another member has dropped.
+\* Some replica has dropped as much as r, and is durably in a later epoch without
+\* q. A new member r can copy from it, and then enter an epoch that has already
+\* ended, on an old announcement.
+IsDroppedAfterRemoval(r, q) ==
+  \E p \in Replica :
+    /\ EpochOf(Durable(p).promised) > epoch[r]
+    /\ q \notin members[p]
+    /\ first[p] >= first[r]
+
+\* No member of an epoch needs a slot that another member has dropped, unless the
+\* group has removed it since.
 NeededInv ==
   \A r \in Replica : \A q \in members[r] :
-    epoch[q] > 0 => first[r] <= IF HasDurablyJoined(q) THEN kept[q] ELSE commit[q]
+    epoch[q] > 0 =>
+      \/ first[r] <= IF HasDurablyJoined(q) THEN kept[q] ELSE commit[q]
+      \/ IsDroppedAfterRemoval(r, q)
 
 \* A durable commit index never decreases.
 KeptProp ==

@@ -87,7 +87,9 @@ Truncate(r) ==
 \* A member copies no slot of its own epoch, and gets those from a leader
 \* instead. It enters having promised nothing, so it may still join a deposed
 \* leader, whose log would replace slots that a later ballot has committed.
-\* Dropped slots are exempt, because every member has committed them.
+\* Dropped slots are exempt, because every member has committed them. Truncate
+\* waits for r too, so no model needs the exemption. It admits the recorded step
+\* of a member that starts again after its disk lost records (see specs/repair).
 Copy(r, q) ==
   /\ alive[r]
   /\ alive[q]

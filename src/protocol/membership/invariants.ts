@@ -42,6 +42,20 @@ function servingLeaders(group: ObservedGroup): readonly State[] {
 const everyReplica = (group: ObservedGroup, holds: (state: State) => boolean): boolean =>
   group.replicas.every(({ state }) => holds(state));
 
+/** Whether a replica has truncated as much as `holder`, in a later epoch without `member`. */
+function isDroppedAfterRemoval(
+  replicas: ObservedGroup['replicas'],
+  holder: State,
+  member: string,
+): boolean {
+  return replicas.some(
+    ({ state }) =>
+      durable(state).promised.epoch > holder.epoch &&
+      !state.group.members.includes(member) &&
+      state.log.base >= holder.log.base,
+  );
+}
+
 /** Whether the first `length` slots of a log equal those of `lin`. Truncated slots are skipped. */
 function matchesLinearization({ log }: Image, lin: readonly Command[], length: number): boolean {
   if (length > log.length || length > lin.length) return false;
@@ -163,12 +177,18 @@ export const invariants: Readonly<Record<string, Invariant>> = {
       ({ state, kept: durableCommit }) =>
         state.log.base <= durableCommit && durableCommit <= state.commit,
     ),
-  /** No member of an epoch needs a slot that another member has truncated. */
+  /** No member of an epoch needs a slot that another member has truncated, unless it was removed. */
   NeededInv: ({ replicas }) =>
-    replicas.every(({ state: { log, group } }) =>
+    replicas.every(({ state: holder }) =>
       replicas
-        .filter(({ state }) => group.members.includes(state.group.id) && hasEnteredEpoch(state))
-        .every(({ kept: durableCommit }) => log.base <= durableCommit),
+        .filter(
+          ({ state }) => holder.group.members.includes(state.group.id) && hasEnteredEpoch(state),
+        )
+        .every(
+          ({ state, kept: durableCommit }) =>
+            holder.log.base <= durableCommit ||
+            isDroppedAfterRemoval(replicas, holder, state.group.id),
+        ),
     ),
   /** A reconfiguration removes at most one member. */
   OneByOneInv: ({ lin, first }) =>

@@ -20,19 +20,32 @@
  * - `restart` throws if the durable commit index lies outside the log, because rebuilding a replica
  *   is cheaper than a wrong answer.
  */
+import { sameBallot } from '../replication/ballot.ts';
 import { CommandLog } from '../replication/commandLog.ts';
 import type { Command } from '../replication/commandLog.ts';
-import { write } from '../replication/operators.ts';
-import { enter, withinEpoch } from './operators.ts';
+import { durable, persistableCommit, write } from '../replication/operators.ts';
+import { enter, isEpochDurable, withinEpoch } from './operators.ts';
 import type { EpochStart, State, Step } from './state.ts';
 
 /**
+ * Returns the commit index to persist, if it exceeds `kept`. An unsynced join or entry into an epoch
+ * must become durable first, because a crash that undid it would leave the index with an older log.
+ */
+export function keep(state: State, args: { readonly kept: number }): number | undefined {
+  if (!sameBallot(durable(state).logBallot, state.logBallot)) return undefined;
+  const slot = persistableCommit(state);
+  return slot > args.kept ? slot : undefined;
+}
+
+/**
  * A member drops the slots up to `through`. The truncation need not be durable: if a crash undoes
- * it, the old slots simply reappear.
+ * it, the old slots simply reappear. Its entry into the epoch must be, because the members of the
+ * previous epoch may need those slots.
  */
 export function truncate(state: State, args: { readonly through: number }): Step | undefined {
   const { log, group } = state;
   if (!group.members.includes(group.id)) return undefined;
+  if (!isEpochDurable(state)) return undefined;
   if (args.through <= log.base || args.through > state.commit) return undefined;
   return { state: { ...state, log: log.truncate(args.through) }, outputs: [] };
 }

@@ -80,7 +80,7 @@ export const actions = {
   EventualRead: onRead('eventual', sameEpoch(calls.eventualRead)),
   // GroupStorage
   Persisted: persisted,
-  Keep: (world, { r }) => environment.keep(world, r),
+  Keep: (world, { r }) => environment.storeCommit(world, r),
   Truncate: (world, { r }, through) => environment.truncateLog(world, r, through as number),
   Copy: (world, args, last) => environment.copyReplica(world, args, last as number),
   Crash: (world, { r }) => environment.crash(world, r),

@@ -7,10 +7,15 @@ import { defineBinding } from '../../../conformance/project/binding/binding.ts';
 import { defineView } from '../../../conformance/project/binding/view.ts';
 import { withinEpoch } from '../../../src/protocol/membership/operators.ts';
 import * as append from '../../../src/protocol/replication/append.ts';
+import { sameBallot } from '../../../src/protocol/replication/ballot.ts';
 import * as calls from '../../../src/protocol/replication/calls.ts';
 import * as election from '../../../src/protocol/replication/election.ts';
 import * as lease from '../../../src/protocol/replication/lease.ts';
-import { persistableCommit } from '../../../src/protocol/replication/operators.ts';
+import {
+  durable,
+  persistableCommit,
+  reportedLength,
+} from '../../../src/protocol/replication/operators.ts';
 import { restart } from '../../../src/protocol/replication/recovery.ts';
 import { actions as group, choicesOf, range } from './paxosGroup.ts';
 import { decode } from './paxosGroup/decode.ts';
@@ -54,9 +59,20 @@ function recoverWith(kept: number): Recover {
   };
 }
 
-/** The spec has no `kept`. Instead, any commit index that could have been persisted may survive. */
+/**
+ * The spec has no `kept`. Instead, any commit index that could have been persisted may survive. If
+ * the crash undoes a join, the index is older than that join, and so lies within its log.
+ */
 function persistableCommits(world: World, { r }: Args): readonly number[] {
-  return range(0, world.model.persistingCommit.has(r) ? persistableCommit(replicaOf(world, r)) : 0);
+  if (!world.model.persistingCommit.has(r)) return [0];
+  const state = replicaOf(world, r);
+  const losesJoin = !sameBallot(durable(state).logBallot, state.logBallot);
+  const joinLengths = world.msgs.flatMap((m) =>
+    losesJoin && m.type === 'join' && m.to === r && sameBallot(m.ballot, state.logBallot)
+      ? [reportedLength(m)]
+      : [],
+  );
+  return range(0, Math.min(persistableCommit(state), ...joinLengths));
 }
 
 const actions = {

@@ -5,11 +5,10 @@
  */
 import { restart } from '../../../../src/protocol/membership/recovery.ts';
 import type { EpochStart, State } from '../../../../src/protocol/membership/state.ts';
-import { copy, truncate } from '../../../../src/protocol/membership/truncation.ts';
-import { sameBallot } from '../../../../src/protocol/replication/ballot.ts';
+import { copy, keep, truncate } from '../../../../src/protocol/membership/truncation.ts';
 import type { ReplicaId } from '../../../../src/protocol/replication/ballot.ts';
 import { relinquish } from '../../../../src/protocol/replication/lease.ts';
-import { durable, persistableCommit } from '../../../../src/protocol/replication/operators.ts';
+import { durable } from '../../../../src/protocol/replication/operators.ts';
 import { statusAfterReply } from '../../../../src/protocol/replication/outcome.ts';
 import type { Image } from '../../../../src/protocol/replication/state.ts';
 import { mapByName, none } from './model.ts';
@@ -76,16 +75,11 @@ function withStored(world: World, change: WorldChange, r: ReplicaId, slot: numbe
   return { ...change, set: { ...change.set, stored: { ...world.stored, [r]: slot } } };
 }
 
-/**
- * Records a replica's commit index. A node appends that record to its write-ahead log, so it cannot
- * become durable before an earlier entry into an epoch or join of a ballot.
- */
-export function keep(world: World, r: ReplicaId): WorldChange | undefined {
+/** Records a replica's commit index on its disk. */
+export function storeCommit(world: World, r: ReplicaId): WorldChange | undefined {
   if (world.alive[r] !== true || !world.model.persistingCommit.has(r)) return undefined;
-  const state = replicaOf(world, r);
-  if (!sameBallot(durable(state).logBallot, state.logBallot)) return undefined;
-  const slot = persistableCommit(state);
-  return slot > keptOf(world, r) ? withStored(world, {}, r, slot) : undefined;
+  const slot = keep(replicaOf(world, r), { kept: keptOf(world, r) });
+  return slot === undefined ? undefined : withStored(world, {}, r, slot);
 }
 
 /** The commit index after a crash. Until it has durably joined, a replica keeps its synced copy. */

@@ -10,9 +10,9 @@ import { announce, install } from '../../../../src/protocol/membership/change.ts
 import { join, promise, receivePromise } from '../../../../src/protocol/membership/epoch.ts';
 import { base, init } from '../../../../src/protocol/membership/state.ts';
 import type { EpochStart, State, Step } from '../../../../src/protocol/membership/state.ts';
-import { copy, truncate } from '../../../../src/protocol/membership/truncation.ts';
-import { withinEpoch } from '../../../../src/protocol/membership/operators.ts';
-import { resend } from '../../../../src/protocol/replication/append.ts';
+import { copy, keep, truncate } from '../../../../src/protocol/membership/truncation.ts';
+import { enter, withinEpoch } from '../../../../src/protocol/membership/operators.ts';
+import { persisted, resend } from '../../../../src/protocol/replication/append.ts';
 import {
   b11,
   b12,
@@ -31,7 +31,37 @@ const log = [write('x'), write('y'), write('z')];
 const sentWhenDurable = (step: Step | undefined) =>
   expectEnabled(step).state.unsynced.flatMap(({ send }) => send.map(({ message }) => message));
 
+const synced = (state: State): State =>
+  expectEnabled(withinEpoch(state, persisted(state, { writes: state.unsynced.length }))).state;
+
+/** Returns a member whose entry into epoch 2, with four slots, awaits its fsync. */
+function enteringMember(): State {
+  const state = member('b', [...log, swap]);
+  return enter(state, { ...nextConfiguration, epoch: 2, opened: 4 }, state.log).state;
+}
+
+describe('Keep', () => {
+  it('is enabled only if it advances the durable commit index', () => {
+    const state = member('b', log, { commit: 2 });
+    expect([keep(state, { kept: 1 }), keep(state, { kept: 2 })]).toEqual([2, undefined]);
+  });
+  it('waits until a join is durable, even if the disk has the same commands', () => {
+    const message = { type: 'join', ballot: b12, to: 'c', start: 0, entries: log } as const;
+    const joined = expectEnabled(join(member('c', log, { promised: b12 }), { message }));
+    const state = { ...joined.state, commit: 3 };
+    expect([keep(state, { kept: 0 }), keep(synced(state), { kept: 0 })]).toEqual([undefined, 3]);
+  });
+  it('waits until the entry into the epoch is durable', () => {
+    const state = enteringMember();
+    expect([keep(state, { kept: 0 }), keep(synced(state), { kept: 0 })]).toEqual([undefined, 4]);
+  });
+});
+
 describe('Truncate', () => {
+  it('waits until the entry into the epoch is durable', () => {
+    expect(truncate(enteringMember(), { through: 1 })).toBeUndefined();
+    expect(truncate(synced(enteringMember()), { through: 1 })?.state.log.base).toBe(1);
+  });
   it('drops slots that are known to be chosen, and preserves the slot numbers', () => {
     const { state, outputs } = expectEnabled(
       truncate(member('b', log, { commit: 2 }), { through: 2 }),

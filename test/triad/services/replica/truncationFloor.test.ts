@@ -3,7 +3,8 @@
  * the epoch and the archive must hold the slots up to it. Each member reports its durable commit
  * index to the leader in a `kept` message, and the leader announces the floor.
  */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { enter } from '../../../../src/protocol/membership/operators.ts';
 import { init } from '../../../../src/protocol/membership/state.ts';
 import type { State } from '../../../../src/protocol/membership/state.ts';
 import { truncate } from '../../../../src/protocol/membership/truncation.ts';
@@ -70,6 +71,36 @@ describe('the last truncation message of an idle group', () => {
     expect(member.floor.dueMs).toBeLessThan(Infinity);
     member.tick();
     expect(member.sentMessages).toEqual([firstMessage, firstMessage]);
+  });
+});
+
+describe('a member whose entry into an epoch awaits its fsync', () => {
+  const next = { epoch: 3, members, storage: members, opened: slotCount };
+
+  it('truncates after the fsync, even if the floor does not move again', () => {
+    const member = new Member('follower');
+    member.state = enter(member.state, next, member.state.log).state;
+    member.floor.receive({ type: 'floor', epoch: 3, floor: 3_000 });
+    member.tick();
+    expect(member.state.log.base).toBe(0);
+    expect(member.floor.dueMs).toBeLessThan(Infinity);
+    member.state = { ...member.state, unsynced: [] };
+    member.tick();
+    expect(member.state.log.base).toBe(3_000);
+  });
+
+  it('asserts that only an earlier commit index becomes durable first', () => {
+    const member = new Member('follower');
+    const before = { ...member.state, commit: 10 };
+    member.applied = 0;
+    member.state = enter(before, next, before.log).state;
+    const onDurable = vi.fn<() => void>();
+    const onFsync = member.floor.assertingLogOrder(before, member.state, onDurable);
+    member.applied = 11;
+    expect(onFsync).toThrow('commit index 11');
+    member.applied = 10;
+    onFsync();
+    expect(onDurable).toHaveBeenCalledOnce();
   });
 });
 
