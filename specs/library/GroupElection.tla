@@ -100,35 +100,65 @@ BecomeLeader(r, received) ==
   IN  /\ ResetRole(r, "leader", b, {}, Len(newLog), oldLeases)
       /\ Write(r, [Image(r) EXCEPT !.logBallot = b, !.log = newLog], {}, joins)
 
-\* A candidate counts a promise, and leads once it has a quorum of its epoch.
-\* Its own commit index must cover the prefix that the promise omits. If r is
-\* already the leader, it answers the late promise with a join message.
+\* Candidate r and the senders of the promises `received` are a quorum.
+HasQuorumOfPromises(r, received) ==
+  IsQuorum({r} \cup {v.from : v \in received}, members[r])
+
+\* A candidate counts a new promise, and still lacks a quorum.
+CountPromise(r, m) ==
+  /\ phase[r] = "candidate"
+  /\ m \notin votes[r]
+  /\ ~HasQuorumOfPromises(r, votes[r] \cup {m})
+  /\ votes' = [votes EXCEPT ![r] = @ \cup {m}]
+  /\ UNCHANGED <<phase, ballot, barrier, acked, waiting, held, waits,
+                 acceptorVars>>
+  /\ SendNothing
+
+\* A promise completes the candidate's quorum.
+WinElection(r, m) ==
+  /\ phase[r] = "candidate"
+  /\ HasQuorumOfPromises(r, votes[r] \cup {m})
+  /\ BecomeLeader(r, votes[r] \cup {m})
+
+\* The leader sends its log to a member that has acknowledged none of it.
+AnswerLatePromise(r, m) ==
+  /\ phase[r] = "leader"
+  /\ acked[r][m.from] = 0
+  /\ UNCHANGED <<acceptorVars, leaderVars>>
+  /\ Send({JoinMessage(m.bal, m.from, m.start, log[r])})
+
+\* r receives a promise for its ballot. Its own commit index must cover the
+\* prefix that the promise omits.
 ReceivePromise(r) ==
   /\ alive[r]
   /\ \E m \in msgs :
        /\ m.type = "promise"
        /\ m.bal = ballot[r]
        /\ m.start <= commit[r]
-       /\ phase[r] = "leader" => acked[r][m.from] = 0
-       /\ phase[r] = "candidate" => m \notin votes[r]
        /\ UNCHANGED <<contextVars, clientVars, commit, grantorVars>>
-       /\ LET received == votes[r] \cup {m}
-          IN  CASE phase[r] = "leader" ->
-                     /\ UNCHANGED <<acceptorVars, leaderVars>>
-                     /\ Send({JoinMessage(m.bal, m.from, m.start, log[r])})
-                [] phase[r] = "candidate" /\
-                   IsQuorum({r} \cup {v.from : v \in received}, members[r]) ->
-                     BecomeLeader(r, received)
-                [] OTHER ->
-                     /\ votes' = [votes EXCEPT ![r] = received]
-                     /\ UNCHANGED <<phase, ballot, barrier, acked, waiting,
-                                    held, waits, acceptorVars>>
-                     /\ SendNothing
+       /\ \/ CountPromise(r, m)
+          \/ WinElection(r, m)
+          \/ AnswerLatePromise(r, m)
 
-\* A member joins the ballot that it promised, replacing its whole unchosen
-\* suffix with the leader's in one durable write. Its commit index must cover
-\* the slots before the message's first entry. A member that has already joined
-\* repeats its acknowledgement.
+\* A member replaces its whole unchosen suffix with the leader's in one durable
+\* write. Its commit index must cover the slots before the message's first entry.
+AdoptLeaderLog(r, m) ==
+  LET joined == SubSeq(log[r], 1, m.start) \o m.entries
+  IN  /\ logBallot[r] # m.bal
+      /\ m.start <= commit[r]
+      /\ Follow(r)
+      /\ Write(r, [Image(r) EXCEPT !.logBallot = m.bal, !.log = joined],
+               {AcceptedMessage(r, m.bal, Len(joined))}, {})
+
+\* A member that has already joined repeats its acknowledgement, once its whole
+\* log is durable.
+AcknowledgeJoinAgain(r, m) ==
+  /\ logBallot[r] = m.bal
+  /\ unsynced[r] = <<>>
+  /\ UNCHANGED <<acceptorVars, leaderVars>>
+  /\ Send({AcceptedMessage(r, m.bal, Len(log[r]))})
+
+\* A member joins the ballot that it promised.
 Join(r) ==
   \E m \in msgs :
     /\ m.type = "join"
@@ -136,13 +166,6 @@ Join(r) ==
     /\ ParticipatesIn(r, m.bal)
     /\ promised[r] = m.bal
     /\ UNCHANGED <<contextVars, clientVars, commit, grantorVars>>
-    /\ IF logBallot[r] = m.bal
-       THEN /\ unsynced[r] = <<>>
-            /\ UNCHANGED <<acceptorVars, leaderVars>>
-            /\ Send({AcceptedMessage(r, m.bal, Len(log[r]))})
-       ELSE /\ m.start <= commit[r]
-            /\ Follow(r)
-            /\ LET joined == SubSeq(log[r], 1, m.start) \o m.entries
-               IN  Write(r, [Image(r) EXCEPT !.logBallot = m.bal, !.log = joined],
-                         {AcceptedMessage(r, m.bal, Len(joined))}, {})
+    /\ \/ AdoptLeaderLog(r, m)
+       \/ AcknowledgeJoinAgain(r, m)
 ===============================================================================

@@ -14,6 +14,7 @@
 (*   GroupClients     writes, retries, replies and reads                   *)
 (*   GroupStorage     Persisted, Keep, Truncate, Copy, Crash, Restart      *)
 (*   GroupProperties  what the group guarantees                            *)
+(*   GroupPruning     not protocol: the messages that models leave out     *)
 (*                                                                         *)
 (* PaxosGroup runs all of the actions. Replication and Membership are      *)
 (* instances of this module with some features switched off.               *)

@@ -195,11 +195,13 @@ LogReplicaInv == Group!LogReplicaInv
 AgreementInv == Group!AgreementInv
 DurableInv == Group!DurableInv
 TwoZonesInv == Group!TwoZonesInv
+LeaderLogInv == Group!LeaderLogInv
 OneLogInv == Group!OneLogInv
 LastEntryInv == Group!LastEntryInv
 SealedInv == Group!SealedInv
 RetiredInv == Group!RetiredInv
 CaughtUpInv == Group!CaughtUpInv
+EnteredInv == Group!EnteredInv
 DroppedInv == Group!DroppedInv
 NeededInv == Group!NeededInv
 OneByOneInv == Group!OneByOneInv
@@ -215,6 +217,31 @@ ConsensusBar == INSTANCE Consensus WITH
   chosen <- [s \in Slots |-> IF s \in DOMAIN lin THEN {lin[s]} ELSE {}]
 
 ConsensusSpec == ConsensusBar!Spec
+
+-------------------------------------------------------------------------------
+(* Claims, which finite models check. They have no proofs in this module. *)
+
+THEOREM Spec => []TypeOK
+
+\* The replicas agree on one durable log.
+THEOREM Spec => ConsensusSpec /\ AppendOnlyProp /\ CommittedPrefixProp
+THEOREM Spec => [](AgreementInv /\ DurableInv /\ TwoZonesInv)
+THEOREM Spec => [](LogReplicaInv /\ LeaderLogInv /\ OneLogInv)
+
+\* At most one leader serves, and it has committed that whole log.
+THEOREM Spec => [](OneServingLeaderInv /\ FreshLeaderInv)
+
+\* An epoch ends at its stop sign, and the next begins with all that was chosen.
+THEOREM Spec => [](LastEntryInv /\ SealedInv /\ RetiredInv)
+THEOREM Spec => [](CaughtUpInv /\ EnteredInv)
+THEOREM PlanIsCovered /\ Spec => []OneByOneInv
+
+\* Truncation drops nothing that a member needs.
+THEOREM Spec => []DroppedInv /\ KeptProp
+THEOREM PlanIsCovered /\ Spec => []NeededInv
+
+\* Omits AcknowledgedInv, NoDirtyReadInv: clients get no replies here.
+\* Omits ConditionsHoldInv: no write has a condition.
 
 -------------------------------------------------------------------------------
 (* Operators for the modules that extend this one *)

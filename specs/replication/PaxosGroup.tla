@@ -127,4 +127,30 @@ ConsensusBar == INSTANCE Consensus WITH
   chosen <- [s \in Slots |-> IF s \in DOMAIN lin THEN {lin[s]} ELSE {}]
 
 ConsensusSpec == ConsensusBar!Spec
+
+-------------------------------------------------------------------------------
+(* Claims, which finite models check. They have no proofs in this module. *)
+
+THEOREM Spec => []TypeOK
+
+\* The replicas agree on one durable log.
+THEOREM Spec => ConsensusSpec /\ AppendOnlyProp /\ CommittedPrefixProp
+THEOREM Spec => [](AgreementInv /\ DurableInv /\ TwoZonesInv)
+THEOREM Spec => [](LogReplicaInv /\ LeaderLogInv /\ OneLogInv)
+
+\* At most one leader serves, and it has committed that whole log.
+THEOREM Spec => [](OneServingLeaderInv /\ FreshLeaderInv)
+
+\* An epoch ends at its stop sign, and the next begins with all that was chosen.
+THEOREM Spec => [](LastEntryInv /\ SealedInv /\ RetiredInv)
+THEOREM Spec => [](CaughtUpInv /\ EnteredInv)
+THEOREM Spec => []OneByOneInv
+
+\* Truncation drops nothing that a member needs.
+THEOREM Spec => []DroppedInv /\ KeptProp
+THEOREM Spec => []NeededInv
+
+\* Clients see a linearizable store.
+THEOREM Spec => KeyValueStoreSpec /\ ReadProp
+THEOREM Spec => [](AcknowledgedInv /\ ConditionsHoldInv /\ NoDirtyReadInv)
 ===============================================================================

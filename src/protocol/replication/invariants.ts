@@ -112,7 +112,7 @@ export const invariants: Readonly<Record<string, Invariant>> = {
     }),
 
   /** In every log, a conditional write follows the value that its condition expected. */
-  PremiseInv: (group) => {
+  ConditionsHoldInv: (group) => {
     const logs = [group.lin, ...group.members.map(({ state }) => state.log.slice(1))];
     return group.calls
       .filter((call) => call.kind === 'cas')
@@ -144,7 +144,7 @@ export const invariants: Readonly<Record<string, Invariant>> = {
   },
 
   /** Every value that a client received comes from a chosen write, so it cannot be rolled back. */
-  SeenInv: (group) =>
+  NoDirtyReadInv: (group) =>
     group.calls.every(
       (call) =>
         call.value === null ||

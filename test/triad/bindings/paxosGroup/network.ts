@@ -1,7 +1,7 @@
 /**
  * The network of specs/library/GroupNetwork.tla: a set of messages, each of which may be received at
  * any time, any number of times, or never. A message is dropped once it can no longer change any
- * receiver's state (`Useful` in the spec).
+ * receiver's state (`Useful` in GroupPruning.tla).
  */
 import type { BoundChoices } from '../../../../conformance/project/binding/binding.ts';
 import { defineNetwork } from '../../../../conformance/project/binding/network.ts';
