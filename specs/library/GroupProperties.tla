@@ -2,6 +2,9 @@
 (***************************************************************************)
 (* What a replication group guarantees. The properties are stated in terms *)
 (* of `lin`, the commands that any leader of any epoch has committed.      *)
+(*                                                                         *)
+(* Every safety model checks TypeOK and each invariant of this module,     *)
+(* unless a comment in its cfg or its spec says "Omits Name: the reason".  *)
 (***************************************************************************)
 EXTENDS GroupClients, GroupEpochs
 

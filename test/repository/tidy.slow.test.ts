@@ -68,6 +68,7 @@ const rules: Record<string, Rule> = {
   'has cfgs that state what they check': specs.cfgsAreExplicit,
   'lists every model in its manifest': specs.modelsAreComplete,
   'checks the refinement in every model with client calls': specs.replicationModelsCheckRefinement,
+  'checks every invariant in every safety model of the group': specs.groupModelsCheckAllInvariants,
   'has mutants that apply': specs.mutantsApply,
   'binds only protocol code that production uses': boundCodeRunsInProduction,
   'has a test for each guarantee ("hard rule") that its docs state': hardRulesNameTests,

@@ -424,6 +424,27 @@ describe('the tidy rules', () => {
     });
   }
 
+  it.each([
+    ['TypeOK AInv BInv', '', 0],
+    ['TypeOK AInv', '', 1],
+    ['AInv BInv', '', 1],
+    ['TypeOK AInv \\* BInv', '', 1],
+    ['TypeOK AInv\n\\* Omits BInv:\n', '', 1],
+    ['TypeOK\n\\* Omits AInv, BInv: a reason', '', 0],
+    ['TypeOK AInv', '\\* Omits BInv: a reason', 0],
+  ])(
+    'finds in a group model that lists %j, of a spec with %j, %i faults',
+    (listed, spec, count) => {
+      const files = repository({
+        'specs/library/GroupProperties.tla': 'AInv == TRUE\nBInv == TRUE\n',
+        'specs/other/Wrapper.tla': `EXTENDS Membership\n${spec}`,
+        'specs/lock/MCLock.tla': 'EXTENDS Wrapper\n',
+        'specs/lock/MCLock.cfg': `INVARIANTS ${listed}`,
+      });
+      expect(specs.groupModelsCheckAllInvariants(files)).toHaveLength(count);
+    },
+  );
+
   it('lets the code of a spec be split into a folder whose helper exports are used only internally', () => {
     const files = repository({
       'src/protocol/lock/queue.ts': 'export const shift = 1;\n',

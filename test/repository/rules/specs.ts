@@ -10,6 +10,7 @@ import type { FileSet, Violation } from './fileSet.ts';
 interface ModelRow {
   readonly model: string;
   readonly module?: string;
+  readonly mode?: string;
   readonly cfg: string;
 }
 interface ProofRow {
@@ -128,13 +129,43 @@ export function modelsAreComplete(files: FileSet): Violation[] {
   return violations;
 }
 
-/** Whether a module is `base`, or extends it through modules of its own directory. */
-function extendsModule(files: FileSet, path: string, base: string): boolean {
-  if (basename(path, '.tla') === base) return true;
-  const extended = /^EXTENDS\s+(\w+(?:\s*,\s*\w+)*)/m.exec(files.get(path) ?? '')?.[1];
-  return (extended?.split(',') ?? []).some((name) =>
-    extendsModule(files, join(dirname(path), `${name.trim()}.tla`), base),
-  );
+/** A module and those of specs/ that it extends. One in its own directory takes precedence. */
+function extendedModules(files: FileSet, root: string): string[] {
+  const modules = [...files.keys()].filter((path) => /^specs\/.*\.tla$/.test(path));
+  const found = new Set([root]);
+  for (const path of found) {
+    const extended = /^EXTENDS\s+(\w+(?:\s*,\s*\w+)*)/m.exec(files.get(path) ?? '')?.[1];
+    for (const name of extended?.split(/\s*,\s*/) ?? []) {
+      const own = join(dirname(path), `${name}.tla`);
+      const other = modules.find((each) => each.endsWith(`/${name}.tla`));
+      found.add(files.has(own) ? own : (other ?? own));
+    }
+  }
+  return [...found];
+}
+
+interface ListedModel {
+  readonly cfg: string;
+  readonly mode: string | undefined;
+  readonly modules: readonly string[];
+}
+
+/** The models of any models.json whose module is one of `specs`, or extends one. */
+function modelsOf(
+  files: FileSet,
+  specs: readonly string[],
+  violations: Violation[],
+): ListedModel[] {
+  return [...files.keys()]
+    .filter((path) => /^specs\/.*\/models\.json$/.test(path))
+    .flatMap((path) =>
+      modelsAndProofs(files, path, violations).map((row) => ({
+        cfg: join(dirname(path), row.cfg),
+        mode: row.mode,
+        modules: extendedModules(files, moduleOf(files, dirname(path), row)),
+      })),
+    )
+    .filter(({ modules }) => modules.some((path) => specs.includes(basename(path, '.tla'))));
 }
 
 const specsWithClientCalls: readonly string[] = ['PaxosGroup', 'Replication'];
@@ -145,16 +176,40 @@ const specsWithClientCalls: readonly string[] = ['PaxosGroup', 'Replication'];
  */
 export function replicationModelsCheckRefinement(files: FileSet): Violation[] {
   const violations: Violation[] = [];
-  for (const path of files.keys()) {
-    if (!/^specs\/.*\/models\.json$/.test(path)) continue;
-    const directory = dirname(path);
-    for (const row of modelsAndProofs(files, path, violations)) {
-      const module = moduleOf(files, directory, row);
-      if (!specsWithClientCalls.some((spec) => extendsModule(files, module, spec))) continue;
-      const cfg = join(directory, row.cfg);
-      if (parseCfg(files.get(cfg) ?? '').properties.includes('KeyValueStoreSpec')) continue;
-      violations.push({ path: cfg, message: 'does not list KeyValueStoreSpec under PROPERTIES' });
-    }
+  for (const { cfg } of modelsOf(files, specsWithClientCalls, violations)) {
+    if (parseCfg(files.get(cfg) ?? '').properties.includes('KeyValueStoreSpec')) continue;
+    violations.push({ path: cfg, message: 'does not list KeyValueStoreSpec under PROPERTIES' });
+  }
+  return violations;
+}
+
+const groupSpecs: readonly string[] = [...specsWithClientCalls, 'Membership', 'GroupProtocol'];
+const groupProperties = 'specs/library/GroupProperties.tla';
+
+/** The names in comments of the form `\* Omits A, B: the reason`. */
+const omissionsIn = (text: string): string[] =>
+  [...text.matchAll(/^ *\\\* Omits (\w+(?:, \w+)*): +\S/gm)].flatMap(([, names]) =>
+    names!.split(', '),
+  );
+
+/**
+ * A model that picks its invariants may reach a bad state and pass. Every safety model of the
+ * replication group therefore lists all of them, one by one so that a failure names the invariant.
+ */
+export function groupModelsCheckAllInvariants(files: FileSet): Violation[] {
+  const violations: Violation[] = [];
+  const shared = files.get(groupProperties)?.match(/^\w+Inv(?= ==)/gm) ?? [];
+  for (const { cfg, mode, modules } of modelsOf(files, groupSpecs, violations)) {
+    if (shared.length === 0) return [{ path: groupProperties, message: 'defines no invariant' }];
+    if (mode === 'liveness') continue;
+    const covered = new Set([
+      ...parseCfg(files.get(cfg) ?? '').invariants,
+      ...[cfg, ...modules].flatMap((path) => omissionsIn(files.get(path) ?? '')),
+    ]);
+    const missing = ['TypeOK', ...shared].filter((name) => !covered.has(name));
+    if (missing.length === 0) continue;
+    const message = `does not check ${missing.join(', ')}: list each under INVARIANTS, or add "\\* Omits Name: the reason"`;
+    violations.push({ path: cfg, message });
   }
   return violations;
 }
