@@ -15,7 +15,7 @@
 (* - Retransmission, because the network keeps every message available.    *)
 (*                                                                         *)
 (* For plain TLC, an override of an operator of the protocol must name its *)
-(* module, as in `Useful <- [GroupNetwork] NotExpired`. Bisim adds that.   *)
+(* module, as in `Useful <- [GroupPruning] NotExpired`. Bisim adds that.   *)
 (*                                                                         *)
 (* Refines Consensus across all epochs (as ConsensusBar).                  *)
 (***************************************************************************)

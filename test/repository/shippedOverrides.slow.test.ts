@@ -46,6 +46,17 @@ describe('the effective cfg', () => {
     expect(effectiveCfg({ ...source, cfg: text })).toEqual({ text, notes: [] });
   });
 
+  it.each(['Useful', 'Receivers', 'Participants', 'CanReachOwner'])(
+    'follows %s from GroupNetwork to GroupPruning',
+    (name) => {
+      const module = join(specs, 'replication/MCReplication.tla');
+      const cfgWith = (owner: string): string =>
+        `CONSTANTS ${name} <- X ${name} <- [${owner}] Y Send <- [GroupNetwork] Z`;
+      const { text } = effectiveCfg({ module, libraryPaths, cfg: cfgWith('GroupNetwork') });
+      expect(parseCfg(text).constants).toEqual(parseCfg(cfgWith('GroupPruning')).constants);
+    },
+  );
+
   it('replaces each former name with one that its module defines', () => {
     for (const [path, pairs] of formerNames) {
       const module = join(specs, `${path}.tla`);

@@ -7,7 +7,7 @@
 (* matter, which its operator Useful decides. A real network still         *)
 (* delivers it, so a replica may, for example, send a promise to a         *)
 (* candidate that gave up long ago. Under a cfg with                       *)
-(* `Useful <- [GroupNetwork] NotExpired`, only expired lease messages are  *)
+(* `Useful <- [GroupPruning] NotExpired`, only expired lease messages are  *)
 (* dropped.                                                                *)
 (***************************************************************************)
 EXTENDS Replication
