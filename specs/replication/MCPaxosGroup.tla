@@ -288,8 +288,8 @@ ReadsAfterHandovers ==
 -------------------------------------------------------------------------------
 (* Truncate *)
 
-\* Here the log replicas d and e are added first, and c is removed afterwards.
-AddDAndEThenRemoveC ==
+\* Here e is an initial member too. d is added first, and c is removed afterwards.
+AddDThenRemoveC ==
   [p \in {"add", "remove"} |->
      IF p = "add" THEN [epoch |-> 1, members |-> ABCDE]
      ELSE [epoch |-> 2, members |-> ABCDE \ {"c"}]]
@@ -300,7 +300,8 @@ FiveZones == [r \in Replica |-> r]
 \* from it again, and receives the old announcement of epoch 2.
 TruncateSchedule ==
   /\ InOrder(<<IsInvoked("put1"), IsLogged("a", "put1"), IsLogged("a", "add"),
-               Len(Durable("a").log) >= 2, log["b"] # <<>>, lin # <<>>,
+               Len(Durable("a").log) >= 2, log["b"] # <<>>,
+               Len(Durable("b").log) >= 2, log["e"] # <<>>, lin # <<>>,
                kept["a"] > 0, HasReturned("put1"), epoch["b"] = 2, kept["b"] > 0,
                log["d"] # <<>>, epoch["e"] = 2, kept["e"] > 0, promised["a"] >= 21,
                promised["b"] = 21, promised["e"] = 21, logBallot["b"] = 21,
@@ -308,6 +309,7 @@ TruncateSchedule ==
                Len(log["e"]) = 4, Len(lin) = 4, first["a"] > 0, commit["d"] > 1>>)
   /\ Cardinality({r \in Replica : unsynced[r] # <<>>}) <= 1
   /\ epoch["c"] = 1 /\ Len(lin) # 1 /\ kept["a"] # 3
+  /\ \A r \in Replica : acked["a"][r] # 1
   /\ \A r \in Replica \ {"a"} : commit[r] <= 2 /\ Len(unsynced[r]) <= 1
   /\ crashes = 1 => Len(lin) = 4 /\ ~alive["a"] /\ commit["d"] = 1
   /\ \A m \in msgs :
