@@ -27,13 +27,13 @@
 (*   altered. Here they are never removed, and need never be received.     *)
 (* - Nothing is assumed about time.                                        *)
 (* - A ballot is won at most once (Lead), because its owner syncs its own  *)
-(*   promise first. PaxosProof proves that for fixed members.              *)
+(*   promise first. EpochLease has that as a theorem.                      *)
 (*                                                                         *)
-(* Omitted: unsynced writes, the transfer of entries, and truncation, with *)
-(* the copies of truncated logs that new members make. Here a message      *)
-(* names a prefix of a leader's log, and the receiver reads it from        *)
-(* `proposed`. PaxosGroup adds these, and leases and clients. That it      *)
-(* refines this module is model-checked (EpochRefinement), not proved.     *)
+(* Omitted: the transfer of entries. Here a message names a prefix of a    *)
+(* leader's log, and the receiver reads it from `proposed`. EpochLease     *)
+(* adds leases and restarts, and EpochStorage truncation and copies.       *)
+(* PaxosGroup adds the rest. That it refines them is model-checked         *)
+(* (EpochRefinement, GroupRefinement), not proved.                         *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences
 
@@ -296,4 +296,8 @@ OneMembershipInv ==
   \A r \in Replica : epoch[r] > 0 =>
     /\ epoch[r] <= Len(epochs)
     /\ epochs[epoch[r]] = [config |-> config[r], opened |-> opened[r]]
+
+THEOREM Spec => [](LeadersAgreeInv /\ DurableInv) /\ AppendOnlyProp
+THEOREM Spec => [](AgreementInv /\ CaughtUpInv) /\ CommittedPrefixProp
+THEOREM Spec => []OneMembershipInv
 ================================================================================
