@@ -14,14 +14,9 @@
 (* until the core has caught up. That ends after finitely many steps, and  *)
 (* no auxiliary variable disables a step in any other way.                 *)
 (*                                                                         *)
-(* Two kinds of copied slots are hidden from the core, so the proof says   *)
-(* nothing about them. AgreementInv and CommittedPrefixProp of PaxosGroup  *)
-(* cover them in finite models.                                            *)
-(* - Those that a replica copies before it is in any epoch.                *)
-(* - Those of its own epoch, which Copy allows only if the source has      *)
-(*   dropped them. They stay hidden until the replica joins a ballot. The  *)
-(*   check fails if a leader inherits them from it, or if it then joins a  *)
-(*   leader that lacks them.                                               *)
+(* The slots that a replica copies before it is in any epoch are hidden    *)
+(* from the core. GroupRefinement extends this mapping to them, and to     *)
+(* leases and truncation.                                                  *)
 (***************************************************************************)
 EXTENDS PaxosGroup
 
@@ -68,11 +63,9 @@ ASSUME Core!Assumptions
 \* The core writes 0 for the lowest ballot of every epoch, which nobody leads.
 CoreBallot(b) == IF b \in Ballot THEN b ELSE 0
 
-\* The slots of `disk` after the start of its epoch, if it has any, are hidden.
-\* Its replica has dropped the first `dropped` slots.
-HidesCopy(disk, dropped) ==
-  \/ disk.promised = 0
-  \/ disk.logBallot \notin Ballot /\ Len(disk.log) <= dropped
+\* The replica of `disk` is in no epoch, so its slots are hidden. The unused
+\* parameter remains for modules that extend this one.
+HidesCopy(disk, dropped) == disk.promised = 0
 
 CoreDisk(disk, dropped) ==
   LET start == OpenedOn(disk)
@@ -204,13 +197,16 @@ AugmentedSpec == AugmentedInit /\ [][AugmentedNext]_<<vars, auxiliaryVars>>
 EpochCoreSpec == Core!Spec
 
 \* What is proved of the core applies to the replicas: the core sees a member
-\* with no unsynced write exactly as it is, apart from a hidden copy.
+\* with no unsynced write exactly as it is.
 FaithfulViewInv ==
   HasCaughtUp =>
     \A r \in Replica : epoch[r] > 0 /\ unsynced[r] = <<>> =>
       /\ seen[r].epoch = epoch[r]
       /\ seen[r].config = members[r]
       /\ seen[r].opened = opened[r]
-      /\ \/ seen[r].log = log[r] /\ learned[r] = commit[r]
-         \/ HidesCopy(Image(r), first[r])
+      /\ seen[r].log = log[r]
+      /\ learned[r] = commit[r]
+
+\* Model-checked only.
+THEOREM AugmentedSpec => EpochCoreSpec /\ []FaithfulViewInv
 ================================================================================
