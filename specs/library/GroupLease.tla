@@ -10,7 +10,7 @@
 (* renewal. A clock is assumed to miss at most Drift ticks per lease,      *)
 (* unless its machine is suspended, which the replica detects. To stay     *)
 (* finite, this module allows only Drift ticks in a whole behaviour.       *)
-(* LeaseCore proves the general case for fixed members.                    *)
+(* EpochLease proves reads consistent, given such a bound in real time.    *)
 (***************************************************************************)
 EXTENDS GroupNetwork
 

@@ -70,6 +70,8 @@ RejoinSchedule ==
 \* l1 is a member of epoch 2, but does not enter it at first. s1 commits with s2,
 \* removes l1 again, and truncates its log before its entry into epoch 3 is
 \* synced. It crashes back to epoch 2, and only then does l1 copy from it.
+\* Truncate forbids that, so no listed model uses this schedule or its goal
+\* HidesDroppedSlots. Both remain for cfgs that name them.
 DroppedSchedule ==
   /\ InOrder(<<Durable("s1").promised >= 20, epoch["s2"] = 2, promised["s1"] >= 21,
                Len(lin) >= 2, kept["s1"] >= 2, kept["s2"] >= 2,

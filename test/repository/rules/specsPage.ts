@@ -39,34 +39,34 @@ const introduction = `# The specifications
 \`\`\`mermaid
 flowchart BT
   code[src/protocol] -->|replayed| PaxosGroup
-  code -->|replayed| Replication
-  code -->|replayed| Membership
-  PaxosGroup -.->|extends| GroupProtocol[GroupProtocol: each action, once]
-  Replication -.->|instantiates| GroupProtocol
-  Membership -.->|instantiates| GroupProtocol
   PaxosGroup -->|model-checked| KeyValueStore[KeyValueStore: linearizable]
-  PaxosGroup -->|model-checked| EpochCore
-  Replication -->|model-checked| LeaseCore
-  Replication -->|model-checked| PaxosCore
-  EpochCore ==>|proved| across[one chosen log, across all epochs]
-  LeaseCore ==>|proved| lease[one serving leader, with fixed members]
-  PaxosCore ==>|proved| fixed[one chosen log, with fixed members]
+  PaxosGroup -->|model-checked| EpochStorage
+  EpochStorage -.->|extends| EpochLease
+  EpochLease -.->|extends| EpochCore
+  EpochStorage ==>|proved| dropped[no member needs a dropped slot]
+  EpochLease ==>|proved| lease[one serving leader, with the whole chosen log]
+  EpochCore ==>|proved| across[one chosen log]
 \`\`\`
 
-A solid arrow means "refines" or "satisfies". _Proved_ holds for any number of replicas and ballots.
+A solid arrow means "refines" or "satisfies". _Proved_ holds for any number of replicas, ballots and epochs.
 _Model-checked_ holds in every state of small models, and _replayed_ compares each of their transitions
 with the code. PaxosGroup's listed models follow a written schedule of milestones; its generated models and
-walks do not. Truncation, and leases and reads across a change of members, are checked and replayed, but not proved.
+walks do not.
 
 **Read [EpochCore](replication/EpochCore.tla) first.** It is Paxos with changing members in nine actions,
 and its header says why a log replica is safe and what is assumed. Then read:
 
-1. [KeyValueStore](replication/KeyValueStore.tla), for what clients may rely on.
-2. [PaxosGroup](replication/PaxosGroup.tla), the protocol as it is implemented: log replicas, epochs,
-   truncation, fsyncs, leases, handover and retries. [GroupProtocol](library/GroupProtocol.tla) lists the
-   modules that define its actions.
-3. [Replication](replication/Replication.tla) and [Membership](membership/Membership.tla), only if you
-   work on their models. Each is the same protocol with some features off, which allows wider models.
+1. [EpochLease](replication/EpochLease.tla), which adds leases, handover and restarts.
+2. [EpochStorage](replication/EpochStorage.tla), which adds truncation and the copies of new members.
+3. [PaxosGroup](replication/PaxosGroup.tla), the protocol as it is implemented, with messages, fsyncs,
+   clocks and clients. [GroupProtocol](library/GroupProtocol.tla) lists the modules that define its actions,
+   and [GroupRefinement](replication/GroupRefinement.tla) maps it onto EpochStorage.
+4. [KeyValueStore](replication/KeyValueStore.tla), for what clients may rely on.
+
+You need the other modules of replication only to work on their models. [Replication](replication/Replication.tla)
+and [Membership](membership/Membership.tla) are PaxosGroup with some features off, which allows wider
+models, and are replayed too. [PaxosCore](replication/PaxosCore.tla) and [LeaseCore](replication/LeaseCore.tla)
+abstract Replication, whose members are fixed.
 
 In each directory, \`models.json\` lists the proofs and the finite \`MC\` models, and \`mutants.json\` the seeded
 bugs that they must catch. \`npx vitest run test/repository/tidy.slow.test.ts -u\` generates this page.
@@ -81,10 +81,9 @@ that \`npx bisim fetch\` prints. In the TLA+ extension for VS Code, set \`"tlapl
 const proofsIntroduction = `## Proved
 
 [\`bisim prove\`](../docs/bisim/reference/prove.md) proves these properties under each module's assumptions.
-[EpochCore](replication/EpochCore.tla) omits unsynced writes, truncation, log transfer, leases, clients
-and disk loss, and [PaxosCore](replication/PaxosCore.tla) also membership changes.
-[LeaseCore](replication/LeaseCore.tla) assumes fixed members, bounded drift per lease, and that a suspended
-leader steps down, so leases across epochs are not proved. The admission proofs assume no drift,
+The [proofs of replication](../docs/internals/proofs.md) omit log transfer, clients and disk loss. Those of
+leases assume that clock drift is bounded, and that a suspended leader resigns. PaxosProof and LeaseProof
+assume fixed members. The admission proofs assume no drift,
 and that of PartitionAdmission also fixed leaders.`;
 
 const modelsIntroduction = `## Model-checked and replayed
