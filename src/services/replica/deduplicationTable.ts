@@ -137,7 +137,12 @@ export class DeduplicationTable implements KnownCalls {
       }
     }
     const first = Math.max(commonPrefix + 1, log.length - this.#tokensMax + 1);
-    if (first > commonPrefix + 1) this.#markEvicted(first - 1);
+    if (first > commonPrefix + 1) {
+      // A table that is restored from this one takes its oldest token as proof that no later one is
+      // missing, so none may precede the skipped slots.
+      for (const { token } of this.tokensThrough(first - 1)) this.#delete(token);
+      this.#markEvicted(first - 1);
+    }
     for (let slot = first; slot <= log.length; slot += 1) {
       const command = log.at(slot);
       if (command.kind === 'write') this.#insert(command.call, slot);

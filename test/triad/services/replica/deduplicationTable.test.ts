@@ -174,3 +174,12 @@ describe('the deduplication tables of groups that split', () => {
     expect([child.slotOf('t1'), child.slotOf(`t${count}`)]).toEqual([1, undefined]);
   });
 });
+
+it('a copy of a table that has skipped slots knows that their tokens are missing', () => {
+  const writes = ['b', 'c'].map((call) => ({ kind: 'write', call, key: 'k', value: '' }) as const);
+  const table = new DeduplicationTable([{ token: 'a', slot: 1 }], 2);
+  table.trackLog(CommandLog.of([...writes, { kind: 'noop' }], 1), 4);
+  const copy = new DeduplicationTable(table.tokensThrough(4), 2);
+  copy.trackLog(CommandLog.of([], 4), 4);
+  expect([copy.slotOf('b'), copy.forgotten]).toEqual([undefined, 2]);
+});
