@@ -47,6 +47,8 @@ export class SimulatedDisk implements Disk {
   /** The folder as seen through the page cache. */
   readonly files = new Map<string, FileContent>();
   hook: Hook = () => undefined;
+  /** Called when a sync succeeds, with the content that the disk has thereby promised to keep. */
+  onSynced: (name: string, content: Buffer) => void = () => undefined;
   /** How many of the requested bytes a write accepts. Replace it to simulate short writes. */
   bytesAccepted: (length: number) => number = (length) => length;
   /** If set, an fsync reports success without making anything durable. */
@@ -122,7 +124,7 @@ export class SimulatedDisk implements Disk {
     const operation = (what: string): void => this.hook(`${what} ${name}`);
     const startSync = (): (() => void) => {
       operation('sync');
-      if (this.ignoresSyncs) return () => undefined;
+      if (this.ignoresSyncs) return () => this.onSynced(name, content.cached);
       const coveredWrites = new Set(content.pending);
       if (this.dropsWritesOnSync) {
         content.pending = [];
@@ -136,6 +138,7 @@ export class SimulatedDisk implements Disk {
         const longest = Math.max(length, content.durable.length);
         content.durable = resize(content.durable, Math.min(longest, content.cached.length));
         content.pending = content.pending.filter((sector) => !coveredWrites.has(sector));
+        this.onSynced(name, content.durable);
       };
     };
     return {

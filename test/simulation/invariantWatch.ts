@@ -2,22 +2,24 @@
  * Checks the running groups of a simulated region against the invariants of
  * specs/membership/Membership.tla. Cheap invariants are checked after every event that changed a
  * replica, and all of them periodically. Invariants about the disks of powered-off machines are
- * omitted.
+ * omitted. Every change also goes to the lemmas of the proofs (lemmas/), which do see those disks.
  */
 import { invariants } from '../../src/protocol/membership/invariants.ts';
 import type { ObservedGroup } from '../../src/protocol/membership/invariants.ts';
 import type { State } from '../../src/protocol/membership/state.ts';
 import type { ZoneOf } from '../../src/protocol/membership/zones.ts';
-import { compareBallots, noBallot, sameBallot } from '../../src/protocol/replication/ballot.ts';
+import { compareBallots, noBallot } from '../../src/protocol/replication/ballot.ts';
 import type { Ballot } from '../../src/protocol/replication/ballot.ts';
 import type { Command, Write } from '../../src/protocol/replication/commandLog.ts';
 import { zoneOfNode } from '../../src/services/region/nodeZones.ts';
 import { nodeOf } from '../../src/services/region/replicaNames.ts';
+import type { Replica } from '../../src/services/replica/replica.ts';
 import { rangeKey } from '../../src/storage/placement.ts';
 import { readRange } from '../../src/storage/rangeText.ts';
 import { recentWritesMax, checkDeduplication } from './deduplication.ts';
 import { DurabilityChecker } from './durability.ts';
 import type { RestartCheck } from './durability.ts';
+import { LemmaWatch } from './lemmas/lemmaWatch.ts';
 import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
@@ -33,6 +35,7 @@ const fullCheckIntervalUs = 1_000_000;
 const noObservations: Observation[] = [];
 
 interface Observation {
+  replica: Replica;
   state: State;
   alive: boolean;
   nowMs: number;
@@ -80,35 +83,6 @@ function createGroup(number: number, first: readonly string[], zoneOf: ZoneOf, b
     lastObserved: new Map(),
     ballot: noBallot,
   };
-}
-
-/** Both clocks are read in whole milliseconds. */
-const roundingMs = 3;
-
-/**
- * Checks the inductive step of LeaseCore.tla: a leader relies on a grant no longer than its grantor
- * honours it. This fails as soon as a lease is miscounted, whereas two leaders would serve only if
- * a partition and an election happened just then.
- */
-function checkLeases(replicas: ReadonlyMap<Machine, Observation>): string | undefined {
-  const aliveReplicas = [...replicas].filter(([, { alive }]) => alive);
-  for (const [machine, { state, nowMs }] of aliveReplicas) {
-    if (state.phase !== 'leader') continue;
-    for (const [grantorMachine, grantor] of aliveReplicas) {
-      const { group, epoch, grants } = grantor.state;
-      // `held` is the time until which the leader relies on each member's grant.
-      const reliedOnMs = ((state.held[group.id] ?? 0) - nowMs) / machine.clocks.rate;
-      // After a restart, a replica assumes that it has granted a lease to every ballot.
-      const remainingMs = grants
-        .filter(({ ballot }) => ballot.replica === '' || sameBallot(ballot, state.ballot))
-        .map(({ untilMs }) => untilMs - grantor.nowMs);
-      const honouredMs = Math.max(0, ...remainingMs) / grantorMachine.clocks.rate;
-      if (epoch !== state.epoch || reliedOnMs <= honouredMs + roundingMs) continue;
-      const [reliedOn, honoured] = [Math.round(reliedOnMs), Math.round(honouredMs)];
-      return `${state.group.id} counts on a lease of ${group.id} for ${reliedOn} ms, which ends in ${honoured} ms`;
-    }
-  }
-  return undefined;
 }
 
 /**
@@ -163,10 +137,12 @@ export class InvariantWatch {
   #durabilityFailure: string | undefined;
   /** The numbers of leader changes and of membership changes. */
   readonly counts = { leaders: 0, changes: 0 };
+  readonly lemmas: LemmaWatch;
 
   constructor(region: SimulatedRegion, callbacks: WatchCallbacks) {
     this.#region = region;
     this.#callbacks = callbacks;
+    this.lemmas = new LemmaWatch(region);
     const zoneOf = zoneOfNode(region.config.nodes);
     this.#zoneOf = (member) => zoneOf(nodeOf(undefined, member));
     this.#progress = [...region.machines.values()].map((machine): MachineProgress => {
@@ -208,7 +184,8 @@ export class InvariantWatch {
     for (const group of this.#groups) {
       const runningBefore = group.lastObserved.size;
       const changed = this.#collectChanges(group, isFullCheck);
-      if (changed.length === 0 && !isFullCheck) continue;
+      const hasStopped = group.lastObserved.size < runningBefore;
+      if (changed.length === 0 && !isFullCheck && !hasStopped) continue;
       const observedGroup = this.#observe(group);
       const changedOnly = { ...observedGroup, replicas: changed };
       if (this.#durabilityFailure !== undefined)
@@ -217,7 +194,7 @@ export class InvariantWatch {
       // that it was given.
       const shouldCheckTokens = isFullCheck || group.lastObserved.size > runningBefore;
       const latentViolation =
-        (isFullCheck ? checkLeases(group.lastObserved) : undefined) ??
+        this.lemmas.monitorOf(group.number).check(nowUs / 1_000) ??
         checkNeededSlots(group, observedGroup) ??
         (shouldCheckTokens
           ? checkGroupTokens(group, this.#inherited.get(group.number))
@@ -268,16 +245,21 @@ export class InvariantWatch {
       if (!isFullCheck && replica?.stateWithoutLeases === before?.state) continue;
       const state = replica?.state;
       if (state === before?.state) continue;
-      if (state === undefined) {
+      if (replica === undefined || state === undefined) {
         lastObserved.delete(machine);
         // The replica may have acknowledged data that became durable in the event in which its
         // process ended.
         const ended = machine.replica(number);
         if (ended !== undefined) durability.recordEnd(ended.state, ended.floor.durableCommit);
+        // A node that shuts down hands over and drops its replicas in one event.
+        this.lemmas.observe(number, machine, before!.replica.state);
+        this.lemmas.monitorOf(number).stopped(before!.state.group.id);
         continue;
       }
+      this.lemmas.observe(number, machine, state);
       if (before !== undefined) this.#reportProposals(group, before.state, state);
-      const observation = before ?? { state, alive: true, nowMs: 0, kept: 0 };
+      const observation = before ?? { replica, state, alive: true, nowMs: 0, kept: 0 };
+      observation.replica = replica;
       observation.state = state;
       observation.kept = state.commit;
       if (before === undefined) {
@@ -292,6 +274,8 @@ export class InvariantWatch {
       changed.push(observation);
       this.#countLeader(group, state);
     }
+    if (isFullCheck)
+      for (const [machine, { state }] of lastObserved) this.lemmas.observe(number, machine, state);
     for (const { state } of changed) this.#recordChosen(group, state);
     return changed;
   }

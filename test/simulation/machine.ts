@@ -4,7 +4,7 @@ import type { HealthContext } from '../../src/services/node/status/nodeHealth.ts
 import type { StorageNode } from '../../src/services/node/storageNode.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import type { Replica } from '../../src/services/replica/replica.ts';
-import type { Log } from '../../src/storage/log/log.ts';
+import type { Log, LogEntry } from '../../src/storage/log/log.ts';
 import { SimulatedDisk } from './disk.ts';
 import type { DiskState } from './processDisk.ts';
 import type { MachineClocks, SimulatedProcess } from './simulatedProcess.ts';
@@ -19,6 +19,8 @@ export interface NodeData {
 export class Machine {
   readonly id: string;
   readonly clocks: MachineClocks;
+  /** A rate of the clocks that is within the region's drift. */
+  readonly initialRate: number;
   readonly state: DiskState;
   disk = new SimulatedDisk();
   itemEngine = new SimulatedItemEngine();
@@ -32,6 +34,8 @@ export class Machine {
   initialTimerCount = 0;
   /** The log that the current process has open. */
   log: Log | undefined;
+  /** Called when a process has opened the log, with the records that it has read. */
+  onLogRecovered: (records: readonly LogEntry[]) => void = () => undefined;
   /** What the health check needs to know about the rest of the region. */
   healthContext: HealthContext | undefined;
   /** The disk has lost durable data or is going to, so the node may refuse to start. */
@@ -73,6 +77,7 @@ export class Machine {
   constructor(id: string, rate: number, state: DiskState) {
     this.id = id;
     this.clocks = { rate, monotonicLagUs: 0, wallOffsetUs: 0 };
+    this.initialRate = rate;
     this.state = state;
   }
 

@@ -263,8 +263,9 @@ export class SimulatedRegion {
     const store = watchedStore(this.objects.storeOf(proc), clock);
     const random = this.#random;
     const processDisk = createProcessDisk(proc, disk, state, random);
-    onLogOpened(processDisk, (log) => {
+    onLogOpened(processDisk, (log, recovered) => {
       machine.log = log;
+      machine.onLogRecovered(recovered);
       const lostRecordProblem = checkDurableRecords(machine, log);
       const groups = region.groups.map(({ number }) => number);
       this.failure ??= lostRecordProblem ?? checkQuarantine(machine, log, groups);

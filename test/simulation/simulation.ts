@@ -259,7 +259,11 @@ class Simulation {
     const { digest, count } = events;
     const [failure, failedUs, injectedKinds] = [this.#failure, this.#failedUs, this.#injectedKinds];
     const { logLines } = region;
-    const checks = { ...this.#storageWatch?.counts, ...this.#tables?.counts };
+    const checks = {
+      ...this.#storageWatch?.counts,
+      ...this.#tables?.counts,
+      ...watch.lemmas.counts,
+    };
     const splits = region.controls.reduce((sum, control) => sum + control.splits, 0);
     const observations = { digest, simulatedMs, events: count, injectedKinds, history, checks };
     const results = {

@@ -42,17 +42,26 @@ const rankOf = ({ epoch: era, round, replica }: Ballot): number[] => [
   nodes.indexOf(replica) + 1,
 ];
 
+/** Sees what a member does, so that a check can look at the whole group. */
+export interface Observer {
+  readonly onStep: (step: Step) => void;
+  /** All writes so far are on the disk, with this commit index. */
+  readonly onSaved: (kept: number) => void;
+}
+
 export class GroupMember {
   private readonly context: NodeContext<Message>;
   private readonly actions: Protocol;
+  private readonly observer: Observer | undefined;
   private readonly clients = new Map<string, ClientReply>();
   private state: State;
   private applied: number[] = [];
 
-  constructor(context: NodeContext<Message>, actions: Protocol) {
+  constructor(context: NodeContext<Message>, actions: Protocol, observer?: Observer) {
     const identity = { id: context.name, leaseMs, driftMs: 0 };
     this.context = context;
     this.actions = actions;
+    this.observer = observer;
     this.state = init(identity, first.members.includes(context.name) ? first : undefined);
     if (!context.disk.has('saved')) {
       this.save();
@@ -166,6 +175,7 @@ export class GroupMember {
     const { promised, logBallot, log } = operators.durable(this.state);
     const kept = operators.persistableCommit(this.state);
     this.context.disk.set('saved', { promised, logBallot, commands: log.slice(1), kept });
+    this.observer?.onSaved(kept);
   }
 
   private stepOn(message: Message): Step | undefined {
@@ -207,6 +217,7 @@ export class GroupMember {
   private perform(step: Step | undefined): boolean {
     if (step === undefined) return false;
     this.state = step.state;
+    this.observer?.onStep(step);
     for (const output of step.outputs) {
       if (output.kind === 'send') {
         for (const to of output.to) this.context.send(to, output.message);

@@ -4,8 +4,10 @@ import { fuzzCluster } from '../../../conformance/checks/fuzz/fuzzCluster.ts';
 import { withinEpoch } from '../../../src/protocol/membership/operators.ts';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
 import { put } from '../../../src/protocol/replication/calls.ts';
+import { grant } from '../../../src/protocol/replication/lease.ts';
 import { isStorage } from '../../../src/protocol/replication/operators.ts';
 import { GroupMember, protocol, type Protocol } from './groupMember.ts';
+import { lemmaObserver } from './lemmaObserver.ts';
 import { cluster } from './replicationGroup.ts';
 
 const mutants: [bug: string, summary: RegExp, mutation: Partial<Protocol>][] = [
@@ -36,4 +38,24 @@ it.each(mutants)('fails if %s', { timeout: 600_000 }, async (_, summary, mutatio
     { steps: 50_000 },
   );
   expect(failure?.summary).toMatch(summary);
+});
+
+const lemmaMutants: [lemma: string, bug: string, mutation: Partial<Protocol>][] = [
+  [
+    'GrantInv',
+    'a member grants a lease before its entry is durable',
+    { grant: (state, args) => withinEpoch(state, grant(state, args)) },
+  ],
+  [
+    'WaitedInv',
+    'a new leader does not wait',
+    { commit: (state, args) => protocol.commit({ ...state, waits: [] }, args) },
+  ],
+];
+
+it.each(lemmaMutants)('violates %s if %s', { timeout: 600_000 }, async (lemma, _, mutation) => {
+  const start: typeof cluster.start = (context) =>
+    new GroupMember(context, { ...protocol, ...mutation }, lemmaObserver(context));
+  const { failure } = await fuzzCluster({ cluster: { ...cluster, start } }, { steps: 50_000 });
+  expect(failure?.summary).toContain(lemma);
 });

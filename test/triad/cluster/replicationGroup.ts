@@ -2,6 +2,7 @@
 import type { Cluster } from '../../../conformance/checks/fuzz/cluster.ts';
 import type { Message } from '../../../src/protocol/membership/state.ts';
 import { GroupMember, leaseMs, nodes, protocol } from './groupMember.ts';
+import { lemmaObserver } from './lemmaObserver.ts';
 
 export const cluster: Cluster<GroupMember, Message> = {
   name: 'replication group',
@@ -9,7 +10,7 @@ export const cluster: Cluster<GroupMember, Message> = {
   rules: 'log',
   restarts: true,
   tickMs: leaseMs / 4,
-  start: (context) => new GroupMember(context, protocol),
+  start: (context) => new GroupMember(context, protocol, lemmaObserver(context)),
   receive: (node, _from, message) => node.receive(message),
   timers: { heartbeat: (node) => node.heartbeat(), flush: (node) => node.flush() },
   timeouts: { election: (node) => node.campaign() },
