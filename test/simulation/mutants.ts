@@ -83,6 +83,7 @@ const root = join(import.meta.dirname, '../../..');
 const mutantLists = {
   past: 'test/simulation/pastBugs.json',
   node: 'test/simulation/nodeBugs.json',
+  failover: 'test/simulation/failoverBugs.json',
   tables: 'test/simulation/tableBugs.json',
   bank: 'test/simulation/bankBugs.json',
   disasters: 'test/simulation/disasterBugs.json',

@@ -4,6 +4,7 @@
  */
 import { runSimulation } from './simulation.ts';
 import type { SimulationOptions } from './simulationOptions.ts';
+import { variantNamed } from './variants.ts';
 
 const [firstSeed, cpuBudgetSeconds] = process.argv.slice(2, 4).map(Number) as [number, number];
 /**
@@ -14,12 +15,16 @@ const workloads: Readonly<Record<string, Partial<SimulationOptions>>> = {
   replication: { held: true, aimed: true },
   membership: { held: true, aimed: true },
   node: { held: true },
+  failover: { ...variantNamed('partitions'), drills: ['unsyncedEntry', 'leaderLost'] },
   never: { aimed: true },
   tables: { clients: 2, tables: true, aimed: true },
   bank: { clients: 1, transactions: true, splits: true },
   disasters: { disasters: true },
 };
-const options = workloads[process.argv[4] ?? ''];
+const workload = process.argv[4] ?? '';
+/** Some mutants of replication need an unsynced entry into an epoch, which a failover drill builds. */
+const optionsOf = (seed: number) =>
+  workloads[workload === 'replication' && seed % 4 === 0 ? 'failover' : workload];
 const cpuSeconds = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
@@ -28,7 +33,7 @@ let seed = firstSeed;
 let failure: string | undefined;
 // At least one seed runs, because startup alone exceeds the budget of a single-seed run.
 do {
-  failure = await runSimulation({ seed, ...options }).then(
+  failure = await runSimulation({ seed, ...optionsOf(seed) }).then(
     (result) => result.failure,
     (error: unknown) => String(error),
   );

@@ -100,13 +100,16 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
   },
   failovers: {
     ...hasty('isolate', 'mute', 'kill', 'close', 'powerOff', 'powerOffAtIo', 'blackout'),
-    drills: ['copyAbortedAtStart'],
+    drills: ['copyAbortedAtStart', 'leaderLost'],
   },
   'log-damage': {
     ...hasty(...logDamageFaults, 'garbleTail', 'wipe'),
     drills: ['doubtWithShorterLog', 'doubtWithOlderLog'],
   },
-  partitions: hasty('unplug', 'deafen', 'part', 'fade', 'unseen', 'overtaken', 'stopControl'),
+  partitions: {
+    ...hasty('unplug', 'deafen', 'part', 'fade', 'unseen', 'overtaken', 'stopControl'),
+    drills: ['unsyncedEntry'],
+  },
   pauses: {
     ...hasty('suspend', 'stop', 'setClock', 'relinquish', 'startTwice'),
     drills: ['lapsedLease'],

@@ -15,6 +15,7 @@ import type { SimulatedRegion } from '../simulatedRegion.ts';
 import type { Trigger } from '../traps.ts';
 import { DrillFailure, usPerSecond } from './drillContext.ts';
 import type { Drill, DrillContext } from './drillContext.ts';
+import { failoverDrills } from './failoverDrills.ts';
 import { targetGroup } from './openLoopClients.ts';
 
 const logHost = 'l1';
@@ -235,6 +236,7 @@ export const rareStateDrills = {
   copyAbortedMidway,
   doubtWithShorterLog,
   doubtWithOlderLog,
+  ...failoverDrills,
 };
 
 export type RareStateDrill = keyof typeof rareStateDrills;

@@ -107,12 +107,16 @@ describe('a bank in a simulated region', () => {
 });
 
 describe('the seeded bugs that the simulator must find', () => {
-  const bugs = ['nodeBugs.json', 'tableBugs.json', 'bankBugs.json', 'disasterBugs.json'].flatMap(
-    (name) => {
-      const text = readFileSync(join(import.meta.dirname, '../../simulation', name), 'utf8');
-      return JSON.parse(text) as { title: string; file: string; find: string }[];
-    },
-  );
+  const bugs = [
+    'nodeBugs.json',
+    'failoverBugs.json',
+    'tableBugs.json',
+    'bankBugs.json',
+    'disasterBugs.json',
+  ].flatMap((name) => {
+    const text = readFileSync(join(import.meta.dirname, '../../simulation', name), 'utf8');
+    return JSON.parse(text) as { title: string; file: string; find: string }[];
+  });
 
   it.each(bugs)('can be applied: $title', ({ file, find }) => {
     const code = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
