@@ -153,6 +153,11 @@ function totals(report: VerifyReport, verbose: boolean): string[] {
       'Edges',
       `${formatInteger(edges)} of ${formatInteger(edgesTotal)} replayed (${percent(edges, edgesTotal)})${leastReplayed(report)}`,
     ),
+    ...models.flatMap(({ name, verdict, changedCounts = {} }) => {
+      const counts = verdict === 'ok' ? Object.entries(changedCounts) : [];
+      const text = counts.map((each) => each.join(' ')).join(', ');
+      return rowIf(counts.length, 'Recorded', `${name}: models.json now expects ${text}`);
+    }),
     ...(report.guards ? guardLines(report.guards, verbose) : []).map((line, i) => [
       i === 0 ? 'Guards' : '',
       line,

@@ -21,6 +21,11 @@ const guardSchema = z.object({
 });
 export type Guard = z.output<typeof guardSchema>;
 
+export const definitionOf = ({ file, definition }: Guard): string => `${file} ${definition}`;
+/** Omits spaces, so that reformatting makes no guard new. */
+export const idOf = (guard: Guard): string =>
+  `${definitionOf(guard)} ${guard.text.replaceAll(' ', '')}`;
+
 export interface Measurement {
   /** The model's hash. */
   readonly hash: string;

@@ -22,7 +22,14 @@ import type { RunContext } from '../../project/tasks/runContext.ts';
 import type { GuardsReport } from '../../report/schemas/verifyReport.ts';
 import { idleGuardText } from '../../report/text/guardsText.ts';
 import { significantLines } from '../../tla/modules/significantText.ts';
-import { readGuardRecord, writeGuardRecord, type Guard, type Measurement } from './guardRecord.ts';
+import {
+  definitionOf,
+  idOf,
+  readGuardRecord,
+  writeGuardRecord,
+  type Guard,
+  type Measurement,
+} from './guardRecord.ts';
 import type { TaskResult } from './task.ts';
 
 /** Keyed by the model's name. */
@@ -30,8 +37,6 @@ type Measurements = ReadonlyMap<string, Measurement>;
 
 const keyOf = ({ hash, binding }: Model, { environmentHash }: RunContext): string =>
   cacheKey(['guards', hash, environmentHash, ...(binding?.names ?? [])]);
-const definitionOf = ({ file, definition }: Guard): string => `${file} ${definition}`;
-const idOf = (guard: Guard): string => `${definitionOf(guard)} ${guard.text}`;
 const guardsOf = ({ deciding, idle }: Measurement): Guard[] => [...deciding, ...idle];
 const decidingIds = (models: Measurements): Set<string> =>
   new Set([...models.values()].flatMap(({ deciding }) => deciding.map(idOf)));
@@ -41,11 +46,19 @@ export async function guardsOfModel(
   request: ExplorationRequest,
   exploration: Exploration,
 ): Promise<Measurement | string> {
+  const { model, context } = request;
+  const folder = join(context.root, model.specDirectory);
+  const recorded = new Map(readGuardRecord(folder)).get(model.name);
+  if (recorded?.hash !== model.hash) return measure(request, exploration);
+  const measured = context.record ? await measure(request, exploration) : recorded;
+  return typeof measured === 'string' ? recorded : measured;
+}
+
+async function measure(
+  request: ExplorationRequest,
+  exploration: Exploration,
+): Promise<Measurement | string> {
   const { model, context, cache, tools } = request;
-  const recorded = new Map(readGuardRecord(join(context.root, model.specDirectory))).get(
-    model.name,
-  );
-  if (recorded?.hash === model.hash && !context.record) return recorded;
   if (context.tlc === undefined) return 'there is no Java to parse the spec';
   if (context.checker === 'tlc' || context.secondOpinion === false) return 'the engine is off';
   if (!isRepeatable(model)) return 'the spec is not repeatable';
@@ -90,7 +103,7 @@ export async function judgeGuards(
   }
   if (measured.size + unmeasured.length === 0) return undefined;
   const statusOf = statusLookup(measured, recorded);
-  if (context.record) record(project, passed, recorded, (guard) => statusOf(guard) === 'new');
+  if (context.record) record(project, passed, (guard) => statusOf(guard) === 'new');
   const deciding = decidingIds(measured);
   const all = new Map([...measured.values()].flatMap(guardsOf).map((each) => [idOf(each), each]));
   const idle = [...all]
@@ -124,23 +137,22 @@ function statusLookup(
 function record(
   { root, directories, models }: Project,
   passed: Measurements,
-  recorded: Measurements,
   isNew: (guard: Guard) => boolean,
 ): void {
   const tested = decidingIds(passed);
   const marked = (guard: Guard): Guard =>
     isNew(guard) && !tested.has(idOf(guard)) ? { ...guard, isNew: true } : guard;
-  const updated = new Map(recorded);
-  for (const [name, each] of passed) updated.set(name, { ...each, idle: each.idle.map(marked) });
   for (const { specDirectory } of directories) {
-    const own = models.filter(
-      (each) => each.specDirectory === specDirectory && updated.has(each.name),
+    const own = models.filter((each) => each.specDirectory === specDirectory);
+    if (!own.some(({ name }) => passed.has(name))) continue;
+    const folder = join(root, specDirectory);
+    // Another run may have recorded other models since this one began.
+    const updated = new Map(readGuardRecord(folder));
+    for (const [name, each] of passed) updated.set(name, { ...each, idle: each.idle.map(marked) });
+    writeGuardRecord(
+      folder,
+      own.flatMap(({ name }) => (updated.has(name) ? [[name, updated.get(name)!]] : [])),
     );
-    if (own.some(({ name }) => passed.has(name)))
-      writeGuardRecord(
-        join(root, specDirectory),
-        own.map(({ name }) => [name, updated.get(name)!]),
-      );
   }
 }
 

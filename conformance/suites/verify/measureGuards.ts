@@ -9,6 +9,7 @@ import {
 } from '../../checks/modelCheck/modelGraph.ts';
 import { loadGuidedModel } from '../../checks/replay/guided/guidedModel.ts';
 import { loadSteppedModel } from '../../checks/replay/guided/steppedModel.ts';
+import { groupedBy } from '../../report/text/conclusionText.ts';
 import { graphStateReader } from '../../tla/engine/entry/values.ts';
 import { isOnBound } from '../../tla/graph/boundedLeaves.ts';
 import { writtenSpan } from '../../tla/modules/origin.ts';
@@ -16,7 +17,7 @@ import { significantLines } from '../../tla/modules/significantText.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import { readSources } from '../../tla/spec/sourceText.ts';
-import type { Guard, Measurement } from './guardRecord.ts';
+import { idOf, type Guard, type Measurement } from './guardRecord.ts';
 
 const statesBetweenYields = 256;
 
@@ -46,11 +47,10 @@ export async function measureGuards(
   const spans = [...stepped.guards.entries()].sort(
     ([, a], [, b]) => a.line - b.line || a.column - b.column,
   );
-  const measurement = { hash: model.hash, deciding: [] as Guard[], idle: [] as Guard[] };
+  const found = new Map<number, Guard>();
   for (const path of model.closure.files) {
     const file = relative(context.root, path).split(sep).join('/');
     const lines = significantLines(readFileSync(path, 'utf8'));
-    const names: string[] = [];
     for (const [number, span] of spans) {
       if (span.module !== basename(path, '.tla') || span.origin?.kind === 'generated') continue;
       const definition =
@@ -60,17 +60,21 @@ export async function measureGuards(
               module === span.module && line <= span.line && span.line <= endLine,
           )
           ?.name.replace(/.*!/, '') ?? span.module;
-      const formula = withoutComments(textAt(span), ' ').replace(/\s+/g, ' ').trim();
-      names.push(`${definition} ${formula}`);
-      const ordinal = names.filter((name) => name === names.at(-1)).length;
-      const text = ordinal === 1 ? formula : `${formula} (${ordinal})`;
-      const lineIndex = lines.indexOf(writtenSpan(span).line);
-      measurement[idle.has(number) ? 'idle' : 'deciding'].push({
+      const text = withoutComments(textAt(span), ' ').replace(/\s+/g, ' ').trim();
+      found.set(number, {
         file,
         definition,
         text,
-        lineIndex,
+        lineIndex: lines.indexOf(writtenSpan(span).line),
       });
+    }
+  }
+  const measurement = { hash: model.hash, deciding: [] as Guard[], idle: [] as Guard[] };
+  for (const copies of groupedBy([...found], ([, guard]) => idOf(guard))) {
+    for (const [i, [number, guard]] of copies.entries()) {
+      // With the total in its text, an inserted copy cannot take the identity of an old one.
+      const text = guard.text + (copies.length > 1 ? ` (${i + 1} of ${copies.length})` : '');
+      measurement[idle.has(number) ? 'idle' : 'deciding'].push({ ...guard, text });
     }
   }
   return measurement;

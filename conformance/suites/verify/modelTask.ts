@@ -476,7 +476,6 @@ function progressLine(report: ModelReport, { row }: Model): string {
     edges > 0 ? `${replayed} of ${edges} edges` : '',
     histories > 0 ? `${histories} histories` : '',
     cached ? 'cached' : '',
-    verdict === 'ok' && report.changedCounts ? 'counts updated in models.json' : '',
   ];
   return parts.filter((part) => part !== '').join(', ');
 }

@@ -341,6 +341,19 @@ export class Probes {
  */
 export type GuardUnit = 'tests' | 'conjuncts';
 
+/** Whether a formula only asserts or prints, and so can forbid no step. */
+function isDiagnostic(c: Compiler, term: Term): boolean {
+  if (term.kind === 'let') return isDiagnostic(c, term.body);
+  if (term.kind === 'builtin' || term.kind === 'binding')
+    return ['=>', '$BoundedForall'].includes(term.name) && isDiagnostic(c, term.args.at(-1)!);
+  if (term.kind !== 'call') return false;
+  const { operator, args } = term;
+  if (!c.calls.isStandard(operator))
+    return !c.analysis.isRecursive(operator) && isDiagnostic(c, operator.body);
+  if (operator.name === 'Print') return nameOf(args[1]!) === 'TRUE';
+  return ['Assert', 'PrintT'].includes(operator.name);
+}
+
 export class Guards {
   /** Indexed by guard number. */
   readonly spans: Span[] = [];
@@ -355,7 +368,9 @@ export class Guards {
   instrument(c: Compiler, term: Term, js: string, isBranch: boolean): string {
     const { free, readsState } = c.analysis.dependencies(term);
     const isConstant =
-      this.unit === 'tests' ? free.size === 0 && !readsState : /^(TRUE|FALSE)$/.test(nameOf(term));
+      this.unit === 'tests'
+        ? free.size === 0 && !readsState
+        : /^(TRUE|FALSE)$/.test(nameOf(term)) || isDiagnostic(c, term);
     if (isConstant || [...free].some(isFilterParameterId)) return js;
     const key = JSON.stringify(term.span);
     if (!this.#numbers.has(key)) this.#numbers.set(key, this.spans.push(term.span) - 1);

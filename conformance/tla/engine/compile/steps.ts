@@ -34,6 +34,11 @@ type Continuation = () => void;
 /** Returns the scope for the body of an operator that the search enters. */
 const operatorScope = (scope: Scope): Scope => ({ ...withoutLocals(scope), isSearching: true });
 
+/** `x' = e` and `UNCHANGED x` state an effect, even if an INSTANCE has made `x` an expression. */
+const isEffect = (term: Term): boolean =>
+  term.kind === 'builtin' &&
+  (term.name === 'UNCHANGED' || (term.name === '=' && nameOf(term.args[0]!) === "'"));
+
 export const nextValues = (c: Compiler): string =>
   `[${[...c.declared.variables.values()].map((i) => `n${i}`).join(', ')}]`;
 
@@ -54,6 +59,8 @@ export class SearchCompiler {
 
   /** The variables that are certain to have no next value yet. */
   #unassigned: ReadonlySet<number>;
+  /** The variables that are certain to have a next value. */
+  readonly #assigned: number[] = [];
 
   /**
    * `innerStatement` is set for a search inside an expression, such as ENABLED. It is the statement to run
@@ -253,8 +260,7 @@ export class SearchCompiler {
     const truth = this.#c.truth(term, scope);
     if (this.#guards?.unit === 'conjuncts') {
       // Only here is it known that a conjunct with primes, such as `x' < 3`, assigns nothing.
-      const isEffect = ['=', 'UNCHANGED'].includes(nameOf(term));
-      if (isBranch || isEffect || !this.#dependsOnNext(term, scope)) return truth;
+      if (isBranch || isEffect(term) || !this.#dependsOnNext(term, scope)) return truth;
     }
     return this.#guards?.instrument(this.#c, term, truth, isBranch) ?? truth;
   }
@@ -450,8 +456,13 @@ export class SearchCompiler {
   }
 
   /** Assigns the variable's next value, or compares with it if it is already assigned. */
-  #assign(variable: number, js: string, then: Continuation): void {
+  #assign(variable: number, js: string, writeRest: Continuation): void {
     const { code } = this.#c;
+    const then = (): void => {
+      this.#assigned.push(variable);
+      writeRest();
+      this.#assigned.pop();
+    };
     if (this.#unassigned.has(variable)) {
       code.add(`n${variable} = ${js};`);
       this.#withUnassigned(
@@ -496,10 +507,14 @@ export class SearchCompiler {
     const variable = this.#assignedVariable(term.args[0]!, scope);
     if (variable === undefined) return this.#writeTest(term, scope, then);
     const { code } = this.#c;
+    // After `x' = x + 1`, the conjunct `x' \in 0..Max` is a guard.
+    const isGuard = this.#guards?.unit === 'conjuncts' && this.#assigned.includes(variable);
     this.#shareContinuation(then, (next) => {
       const set = code.toVariable(this.#c.value(term.args[1]!, scope));
       code.block(`if (n${variable} !== undefined)`, () => {
-        code.block(`if (isIn(${this.#c.read(`n${variable}`)}, ${set}))`, next);
+        const test = `isIn(${this.#c.read(`n${variable}`)}, ${set})`;
+        const truth = isGuard ? this.#guards.instrument(this.#c, term, test, false) : test;
+        code.block(`if (${truth})`, next);
       });
       const items = (this.#isInTlcOrder ? inTlcOrder : inAnyOrder)(this.#c, term.args[1]!, set);
       code.block(`else for (const each of ${this.#c.reorderChoices(items)})`, () => {

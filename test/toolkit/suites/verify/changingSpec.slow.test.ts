@@ -63,8 +63,10 @@ it.skipIf(!hasJava)('follows a change of guards from the spec to the record', as
 
   const recorded = await verify('--record');
   expect(read('specs/models.json')).toBe(manifest.replace('22', '16'));
+  expect(formatVerifyReport(recorded)).toContain('models.json now expects distinct 16');
   expect(recorded.exitCode).toBe(4);
   expect(recorded.gaps![0]).toMatchObject({ id: 'idle-guard', name: 'Apply: Differs(c)' });
+  expect(idleOf(await verify('--record', '--checker', 'tlc'))).toEqual(idleOf(recorded));
 
   project.write({ 'specs/Other.tla': '---- MODULE Other ----\n====\n' });
   edit('specs/Register.tla', 'VARIABLES', '\\* Unlike Other\n$&');
@@ -72,4 +74,23 @@ it.skipIf(!hasJava)('follows a change of guards from the spec to the record', as
   const { report } = await project.verify([], { PATH: '', JAVA_HOME: '' });
   expect(report.models[0]).toMatchObject({ source: 'recording', verdict: 'ok' });
   expect(idleOf(report)).toEqual(['new 12 Differs(c)', 'recorded 13 value # "none"']);
+
+  // Spacing and diagnostics add no guard. Tests of the next state and a copy of an old guard do.
+  edit('specs/Register.tla', 'value # "none"', 'value#"none"');
+  edit('specs/Register.tla', 'Naturals', '$&, TLC Check(p) == Assert(p, "broken")');
+  edit('specs/Register.tla', 'Answer(c) ==', '$& Check(c \\in Clients) /\\ PrintT(c) /\\');
+  edit('specs/Register.tla', "value' = c", `$& /\\ value' \\in Clients /\\ call'[c] = "applied"`);
+  edit(
+    'specs/Register.tla',
+    'Invoke(c) ==',
+    '$& (c = "none" /\\ Differs(c) /\\ UNCHANGED vars) \\/ (',
+  );
+  edit('specs/Register.tla', 'UNCHANGED value', '$&)');
+  expect(idleOf(await verify('--checker', 'engine'))).toEqual([
+    'new 11 Differs(c) (1 of 2)',
+    'new 12 Differs(c)',
+    "new 12 value' \\in Clients",
+    `new 12 call'[c] = "applied"`,
+    'recorded 13 value#"none"',
+  ]);
 });
