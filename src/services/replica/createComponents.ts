@@ -68,7 +68,7 @@ export const createCatchUp = (
     copiedEntries: context.copied,
     persistEntries: (startSlot, entries) => context.persist([copyRecord(startSlot, entries)]),
     restartLogAfter: (slot, from, tokens) => {
-      context.tokens.restore(tokens);
+      context.tokens.skipTo(slot, tokens);
       context.act('Copy', actions.Copy, { start: slot, entries: [], from });
     },
     items: options.willStoreItems ? options.items : undefined,

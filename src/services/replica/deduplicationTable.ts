@@ -7,6 +7,7 @@
  * - A token is remembered while it is among the latest `tokensMax` tokens and these fit in
  *   `tokensBytesMax`, even if its slot has been truncated from the log.
  * - Only the tokens of the slots up to `forgotten` may be missing.
+ * - No token is missing after the oldest one. A table that is restored from this one relies on that.
  */
 import type { KnownCalls } from '../../protocol/replication/calls.ts';
 import type { CommandLog } from '../../protocol/replication/commandLog.ts';
@@ -73,8 +74,8 @@ export class DeduplicationTable implements KnownCalls {
   #bytes = 0;
   #evictedThrough = 0;
   /**
-   * The slot before the first restored token. The table from which the tokens were restored may
-   * have evicted those up to this slot.
+   * The slot before the first restored token, or the last truncated slot if none was restored. The
+   * table from which the tokens were restored may have evicted those up to this slot.
    */
   #missingThrough = 0;
   #log: CommandLog | undefined;
@@ -93,6 +94,19 @@ export class DeduplicationTable implements KnownCalls {
     for (const { token, slot } of truncatedTokens) this.#insert(token, slot);
     this.#evictOverflow();
     this.#missingThrough = Math.max(this.#missingThrough, (truncatedTokens[0]?.slot ?? 1) - 1);
+  }
+
+  /** Like `restore`, for a snapshot at slot `base` that may lie far beyond an earlier one. */
+  skipTo(base: number, truncatedTokens: readonly TokenSlot[]): void {
+    this.#evictBefore(truncatedTokens[0]?.slot ?? base + 1);
+    this.restore(truncatedTokens);
+  }
+
+  #evictBefore(firstSlot: number): void {
+    for (const { token, slot } of this.tokensThrough(firstSlot - 1)) {
+      this.#delete(token);
+      this.#markEvicted(slot);
+    }
   }
 
   /** The tokens of the slots up to this one may have been evicted. */
@@ -121,6 +135,7 @@ export class DeduplicationTable implements KnownCalls {
     const previousLog = this.#log;
     if (previousLog === log) return;
     this.#log = log;
+    if (this.#size === 0 && log.base > (previousLog?.length ?? 0)) this.#missingThrough = log.base;
     const isExtension = previousLog !== undefined && log.extends(previousLog);
     let commonPrefix = isExtension
       ? previousLog.length
@@ -138,9 +153,7 @@ export class DeduplicationTable implements KnownCalls {
     }
     const first = Math.max(commonPrefix + 1, log.length - this.#tokensMax + 1);
     if (first > commonPrefix + 1) {
-      // A table that is restored from this one takes its oldest token as proof that no later one is
-      // missing, so none may precede the skipped slots.
-      for (const { token } of this.tokensThrough(first - 1)) this.#delete(token);
+      this.#evictBefore(first);
       this.#markEvicted(first - 1);
     }
     for (let slot = first; slot <= log.length; slot += 1) {

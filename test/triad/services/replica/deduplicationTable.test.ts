@@ -183,3 +183,23 @@ it('a copy of a table that has skipped slots knows that their tokens are missing
   copy.trackLog(CommandLog.of([], 4), 4);
   expect([copy.slotOf('b'), copy.forgotten]).toEqual([undefined, 2]);
 });
+
+it('a copy that receives no tokens knows that those of truncated slots may be missing', () => {
+  const writes = ['a', 'b', 'c'].map(
+    (call) => ({ kind: 'write', call, key: 'k', value: '' }) as const,
+  );
+  const log = CommandLog.of(writes);
+  const table = new DeduplicationTable([], 2);
+  table.trackLog(log, 3);
+  const copy = new DeduplicationTable(table.tokensThrough(1), 2);
+  copy.trackLog(log.truncate(1), 3);
+  expect([copy.slotOf('a'), copy.forgotten]).toEqual([undefined, 1]);
+});
+
+it('a copy of a table that has taken two snapshots knows of the gap between them', () => {
+  const table = new DeduplicationTable([{ token: 'a', slot: 1 }], 2);
+  table.skipTo(5, [{ token: 'e', slot: 5 }]);
+  const copy = new DeduplicationTable(table.tokensThrough(5), 2);
+  copy.trackLog(CommandLog.of([], 5), 5);
+  expect(copy.forgotten).toBe(4);
+});
