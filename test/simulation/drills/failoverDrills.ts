@@ -7,6 +7,8 @@ import { failedAfterMs } from '../../../src/services/control/healer.ts';
 import { electionTimes } from '../../../src/services/node/hosting/electionTimes.ts';
 import { retentionFactor } from '../../../src/services/replica/copying/logRetention.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
+import type { Client } from '../../../src/services/requests/client.ts';
+import { OutcomeUnknown } from '../../../src/services/requests/requestErrors.ts';
 import { hasOnlyMembers } from '../quiescence.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
 import { DrillFailure, usPerSecond } from './drillContext.ts';
@@ -136,6 +138,23 @@ function servesWithLogReplica(replica: Replica): boolean {
   return logReplica !== undefined && (acked[logReplica] ?? 0) >= commit && replica.serving;
 }
 
+/**
+ * The model never evicts a token. A region with a small limit may do so during the failover, and
+ * then rightly refuses the retry. The write is then made again, within the same bound.
+ */
+async function putUntilAnswered(region: SimulatedRegion, client: Client, value: string) {
+  try {
+    await client.put(key, value);
+  } catch (error) {
+    const mayHaveEvicted = replicasOn(region, region.hosts).some(
+      ({ stateWithoutLeases: { log } }) => log.length > region.times.limits.tokens,
+    );
+    if (!(error instanceof OutcomeUnknown && mayHaveEvicted)) throw error;
+    region.log(`failover: writing again after ${String(error)}`);
+    await client.put(key, value);
+  }
+}
+
 /** Fails the leader at this point of a write. It stays down until every stage is complete. */
 export function failOver(
   context: DrillContext,
@@ -153,7 +172,7 @@ export function failOver(
     let readValue: string | null | undefined;
     // A call that fails leaves its stage incomplete.
     const logError = (error: unknown): void => region.log(String(error));
-    client.put(key, value).then(() => (isAnswered = true), logError);
+    putUntilAnswered(region, client, value).then(() => (isAnswered = true), logError);
     await reachPoint(context, leader, value, point);
 
     const failure = `${kind} of the leader ${leader}, whose write was ${point}`;

@@ -3,6 +3,7 @@
  * and with drifting clocks. BISIM_LONG=1 repeats each point of the write 100 times.
  */
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import { Replica } from '../../../src/services/replica/replica.ts';
 import { failOver, leaderFailures, writePoints } from '../../simulation/drills/failoverDrills.ts';
 import { repeatFault } from '../../simulation/faultTrial.ts';
@@ -28,6 +29,24 @@ it(
     );
   },
 );
+
+it('a failover that outlasts the token of its write still ends in time', { timeout }, async () => {
+  await repeatFault(
+    1,
+    async ({ context, region }) => {
+      // While the drill's client waits for the silent node, the next leader takes other writes.
+      const survivors = region.config.nodes.filter(({ id }) => id !== region.leader);
+      const { client } = region.clientOn('c9', 10_000, { ...region.config, nodes: survivors });
+      const write = (): void => {
+        for (let i = 0; i < 10; i += 1) client.put(`other ${i}`, '').catch(() => undefined);
+      };
+      region.machine(region.leader).proc!.onExit(() => region.events.schedule(750_000, write));
+      await failOver(context, 'proposed', 'powerOff');
+      expect(region.logLines.map(({ message }) => message).join()).toContain('writing again');
+    },
+    { leaseMs: 500, limits: { ...defaultLimits, tokens: 5, commitSampleMs: 20 } },
+  );
+});
 
 it('a failover that is merely slow misses its bound', { timeout }, async () => {
   const slowFailover = repeatFault(
