@@ -26,9 +26,11 @@ export interface Layout {
 
 /**
  * The initial members run on the storage nodes. If a model has only two, the third node receives no
- * messages, which a quorum of two tolerates. Returns the reason if the region is too small.
+ * messages, which a quorum of two tolerates. Returns the reason if no region fits the model.
  */
 export function layoutOf(constants: SpecConstants): Layout | string {
+  // The proved modules, such as EpochCore, have mutants too, but no messages to deliver.
+  if (!Object.hasOwn(constants, 'Lease')) return 'the model is more abstract than the nodes';
   const { Replica, First = Replica, InitialMembers = First } = constants;
   const { Storage, Zone, Lease, Drift = 0 } = constants;
   const initialMembers = [...InitialMembers].sort();
