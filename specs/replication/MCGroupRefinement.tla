@@ -47,6 +47,24 @@ WaitsOutLease == 22 \in waited /\ 21 \notin resigned /\ missed["a"] = 1 /\ crash
 HandoverEndsWait == 22 \in waited /\ relied[21]["d"] > 0
 
 --------------------------------------------------------------------------------
+(* Renewal *)
+
+\* Values for Plan and Cut: the members are fixed, and only b hears from a.
+NoChanges == [p \in {} |-> {}]
+CutAC == {<<"a", "c">>, <<"c", "a">>}
+
+\* a renews a lease of two ticks, so a renewal or a grant may arrive a tick late.
+\* c then elects b, which alone knows of the last grant.
+RenewalSchedule ==
+  /\ promised["a"] = 11 /\ logBallot["c"] = 11
+  /\ grants["c"] # {} => grants["a"] = grants["c"] /\ missed["a"] = 0
+  /\ promised["b"] = 12 => grants["c"] = {} /\ relied[11]["a"] <= relied[11]["b"]
+
+GrantIsLate ==
+  \E m \in msgs : m.type = "grant" /\ m.left < Lease /\ held["a"]["b"] = 0
+WaitsForOwnGrant == Serving("a") /\ waits["b"] # {} /\ grants["c"] = {}
+
+--------------------------------------------------------------------------------
 (* Truncation *)
 
 \* a commits a write and the swap with b, while c has failed. d copies from a

@@ -51,6 +51,16 @@ const lemmaMutants: [lemma: string, bug: string, mutation: Partial<Protocol>][] 
     'a new leader does not wait',
     { commit: (state, args) => protocol.commit({ ...state, waits: [] }, args) },
   ],
+  [
+    'FencedInv',
+    'a new leader ignores its own grant',
+    {
+      receivePromise(state, args) {
+        const step = protocol.receivePromise({ ...state, grants: [] }, args);
+        return step && { ...step, state: { ...step.state, grants: state.grants } };
+      },
+    },
+  ],
 ];
 
 it.each(lemmaMutants)('violates %s if %s', { timeout: 600_000 }, async (lemma, _, mutation) => {
