@@ -112,13 +112,11 @@ export function toSavedFailure(
     failure,
     probe,
   );
-  // A final call that the model allows is a step too, although the path does not include it.
-  const finalSteps = probe !== undefined && probe.allowed.length > 0 ? 1 : 0;
   return {
     failure: { ...failure, failing },
     trace,
-    steps: failing.edges.length + finalSteps,
-    foundSteps: stepsBeforeShrinking + finalSteps,
+    steps: failing.edges.length,
+    foundSteps: stepsBeforeShrinking,
   };
 }
 

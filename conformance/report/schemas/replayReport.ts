@@ -94,7 +94,10 @@ const failure = z.object({
   schedule: scheduleReportSchema.optional(),
   /** The whole failure as human-readable text. */
   text: z.string(),
-  /** The number of steps after the failure was shrunk (`steps`), and before (`foundSteps`). */
+  /**
+   * The number of steps after the failure was shrunk (`steps`), and before (`foundSteps`). A call that
+   * was tried at the end of the path is not counted.
+   */
   steps: count.optional(),
   foundSteps: count.optional(),
   /**

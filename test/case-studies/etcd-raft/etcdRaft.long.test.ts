@@ -41,12 +41,12 @@ describe.skipIf(!hasJava || !hasToolchain('go'))('go.etcd.io/raft/v3', () => {
 
   it('fails the replay if it forgets a vote that the application did not persist', async () => {
     const [failure] = (await replay('-fault lost-vote')).failures;
-    expect(failure).toMatchObject({ kind: 'forbidden', action: 'Restart', steps: 2 });
+    expect(failure).toMatchObject({ kind: 'forbidden', action: 'Restart', steps: 1 });
     expect(failure!.differences).toMatchObject([{ variable: 'vote' }]);
   });
 
   it('fails the replay if a node was given the wrong voters', async () => {
     const [failure] = (await replay('-fault wrong-voters')).failures;
-    expect(failure).toMatchObject({ kind: 'forbidden', action: 'Campaign', steps: 1 });
+    expect(failure).toMatchObject({ kind: 'forbidden', action: 'Campaign', steps: 0 });
   });
 });
