@@ -31,12 +31,13 @@ export function overriddenDefinitions(
 ): readonly Definition[] {
   // TLC ignores a name that the spec does not declare.
   if (module === undefined) return [syntax.named(name) ?? []].flat();
+  const home = syntax.definingModule(module, name);
   const found = [...syntax.definitions].filter(
     (each) =>
-      each.kind === 'operator' && each.name.split('!').at(-1) === name && moduleOf(each) === module,
+      each.kind === 'operator' && each.name.split('!').at(-1) === name && moduleOf(each) === home,
   );
   // The name is ambiguous if a LET in that module uses it too.
-  if (found.filter(({ span }) => span.module === module).length === 1) return found;
+  if (found.filter(({ span }) => span.module === home).length === 1) return found;
   throw new UnsupportedError(`the cfg's override of ${name} in module ${module}`);
 }
 
@@ -55,7 +56,15 @@ export function resolveOverrides(syntax: SpecSyntax, entries: readonly CfgConsta
   for (const entry of byPrecedence(entries)) {
     if (entry.at !== undefined)
       throw new UnsupportedError(`the cfg's override of ${entry.name} for particular arguments`);
-    for (const { id } of overriddenDefinitions(syntax, entry)) deciding.set(id, entry);
+    for (const { id } of overriddenDefinitions(syntax, entry)) {
+      const rival = deciding.get(id)?.module;
+      // TLC decides between these by the order in which it loads the modules.
+      if (rival !== undefined && entry.module !== undefined && rival !== entry.module)
+        throw new UnsupportedError(
+          `the cfg's overrides of ${entry.name} in both ${rival} and ${entry.module}`,
+        );
+      deciding.set(id, entry);
+    }
   }
   const values = new Map<string, Value>();
   const definitions = new Map<string, Definition>();

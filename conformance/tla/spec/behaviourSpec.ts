@@ -191,11 +191,15 @@ function overrideOf(syntax: SpecSyntax, definition: Definition, cfg: Cfg): CfgCo
   const entries = cfg.constants.filter(
     (each) => each.name === name && (each.kind === '<-' || each.module !== undefined),
   );
-  const targetsOtherDefinition = ({ module }: CfgConstant): boolean =>
-    sourceModule(definition) !== module &&
-    [...syntax.definitions].some(
-      (each) => each.kind === 'operator' && each.name === name && each.span.module === module,
+  const targetsOtherDefinition = ({ module }: CfgConstant): boolean => {
+    const home = module && syntax.definingModule(module, name);
+    return (
+      sourceModule(definition) !== home &&
+      [...syntax.definitions].some(
+        (each) => each.kind === 'operator' && each.name === name && each.span.module === home,
+      )
     );
+  };
   // As in TLC, a later entry replaces an earlier one.
   return (
     entries.findLast(({ module }) => module === undefined) ??

@@ -2,7 +2,7 @@
 //
 // Replication and Membership once defined the protocol, and now have aliases such as
 // `Holders(r, n) == Group!Holders(r, n)`. TLC applies `Holders <- Eager` only to the alias, so
-// `Holders <- [GroupCommit] Eager` is added. An operator's former name or module is replaced too.
+// `Holders <- [GroupCommit] Eager` is added. The former name of an operator is replaced too.
 //
 // Invariants:
 // - Whatever evaluates a spec reads its cfg from here, so all checkers and cache keys agree.
@@ -78,14 +78,6 @@ class Modules {
     return [...names];
   }
 
-  defines(module: string, name: string): boolean {
-    return (
-      this.code(module)
-        .match(/^\w+(?=.*==)/gm)
-        ?.includes(name) ?? false
-    );
-  }
-
   /** All identifiers in these modules, with repetitions. */
   words(names: readonly string[]): string[] {
     return names.flatMap((name) => this.code(name).match(/"[^"\n]*"|\w+/g) ?? []);
@@ -124,13 +116,19 @@ function forwardedEntries(
     const name = aliases.find((alias) => alias['name'] === written.name)?.['original'];
     if (name === undefined || name === unforwardedAlias) return [];
     if (!modules.closure(written.module ?? modules.root, extendsClause).includes(owner)) return [];
-    const module = protocol.find((each) => modules.defines(each, name));
+    const definition = new RegExp(String.raw`^${name}\b.*==`, 'm');
+    const module = protocol.find((each) => definition.test(modules.code(each)));
     // The entry would also change the spec's other instances of that module.
     if (module === undefined || outside.includes(module)) return [];
     const isUsedBesidesAlias =
       modules.words(protocol).filter((word) => word === name).length > 1 ||
       modules.code(owner).match(new RegExp(String.raw`Group!${name}\b`, 'g'))!.length > 1;
-    const isGiven = constants.some((each) => each.name === name && each.module === module);
+    const isGiven = constants.some(
+      (each) =>
+        each.name === name &&
+        each.module !== undefined &&
+        modules.closure(each.module, extendsClause).includes(module),
+    );
     const isOutranked =
       written.module !== undefined &&
       constants.some((each) => each.name === written.name && each.module === undefined) &&
@@ -138,22 +136,6 @@ function forwardedEntries(
     if (!isUsedBesidesAlias || isGiven || isOutranked) return [];
     return [{ written, added: { ...written, name, module } }];
   });
-}
-
-/**
- * Redirects `Useful <- [GroupNetwork] X` and the like to GroupPruning. TLC finds a definition through
- * EXTENDS by itself, so this needs no note, but the engine must be given the module that has it.
- */
-function withCurrentModules(text: string, modules: Modules): string {
-  const [former, current] = ['GroupNetwork', 'GroupPruning'];
-  const moved = cfgTokens(text, 'the cfg').filter((token, i, tokens) => {
-    if (token.text !== former || tokens[i - 1]?.text !== '[') return false;
-    const name = tokens[i - 3]?.text ?? '';
-    return (
-      modules.closure(former, extendsClause).includes(current) && modules.defines(current, name)
-    );
-  });
-  return replaceTokens(text, new Map(moved.map((each) => [each, current])));
 }
 
 function adapt(text: string, modules: Modules): EffectiveCfg {
@@ -178,8 +160,7 @@ function adapt(text: string, modules: Modules): EffectiveCfg {
 export function effectiveCfg(source: CfgSource): EffectiveCfg {
   const text = cfgText(source.cfg);
   try {
-    const modules = new Modules(source);
-    return adapt(withCurrentModules(text, modules), modules);
+    return adapt(text, new Modules(source));
   } catch (error) {
     // The caller reports a malformed cfg or an unreadable module in its own terms.
     const isFileError = (error as NodeJS.ErrnoException).syscall !== undefined;

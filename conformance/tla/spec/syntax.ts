@@ -116,6 +116,7 @@ const namedFormula = ({ name, children }: XmlElement): XmlElement | undefined =>
 export class SpecSyntax {
   readonly root: string;
   readonly #definitions = new Map<string, Definition>();
+  readonly #moduleNodes = new Map<string, XmlElement>();
   /** The definitions that are visible in the root module, in SANY's order. */
   readonly visible: readonly Definition[];
   readonly modules: readonly string[];
@@ -128,7 +129,7 @@ export class SpecSyntax {
   constructor(xml: XmlElement) {
     this.root = childText(xml, 'RootModule');
     const context = child(xml, 'context');
-    const modules = new Map<string, XmlElement>();
+    const modules = this.#moduleNodes;
     for (const entry of context?.children ?? []) {
       const id = childText(entry, 'UID');
       const element = entry.children.find((each) => each.name !== 'UID');
@@ -214,6 +215,14 @@ export class SpecSyntax {
 
   named(name: string): Definition | undefined {
     return this.visible.find((each) => each.name === name);
+  }
+
+  /** The module from which `module` has this operator through EXTENDS, or else `module` itself. */
+  definingModule(module: string, name: string): string {
+    const operators = this.#listDefinitions(this.#moduleNodes.get(module), [
+      'UserDefinedOpKindRef',
+    ]);
+    return operators.find((each) => each.name === name)?.span.module ?? module;
   }
 
   /** The operator that an application applies. Undefined for numbers, strings, LET and labels. */

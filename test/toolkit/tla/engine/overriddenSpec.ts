@@ -15,6 +15,8 @@ Three == 3
 Double(n) == 2 * n
 Triple(n) == 3 * n
 Always == TRUE
+Bits == {0, 1}
+IsNat == IF 5 \in Nat THEN 1 ELSE 0
 Offset == 0
 Total(n) == 0
 Sum(n) == IF n = 0 THEN 0 ELSE n + Total(n - 1)
@@ -49,6 +51,9 @@ const results: [title: string, constants: string, result: number][] = [
   ['within a module yields to a later one', 'Unit <- [Inner] Double Unit <- [Inner] Triple', 3],
   ['within a module yields to one in the root', 'Unit <- Double Unit <- [Inner] Triple', 2],
   ['within a module follows one in the root', 'Unit <- [Inner] Double Double <- Triple', 3],
+  ['within a module reaches a module that it extends', 'Unit <- [Overridden] Triple', 3],
+  ['within a module reaches the instances of one that it extends', 'Tens = [Overridden] 30', 11],
+  ['within a module reaches a standard module', 'Offset <- IsNat Nat <- [Inner] Bits', 1],
 ];
 
 /** Each cfg has an invariant that holds only for the expected result. */

@@ -58,6 +58,11 @@ describe.skipIf(!hasJava)('an override', () => {
     await expect(programOf(spec, cfg)).rejects.toThrow(UnsupportedError);
   });
 
+  it('is left to TLC if two modules override the same definition', async () => {
+    const cfg = cfgOf('Unit <- [Overridden] Triple Unit <- [Inner] Double');
+    await expect(programOf(spec, cfg)).rejects.toThrow(UnsupportedError);
+  });
+
   it('of a predicate by a number is an error', async () => {
     const cfg = cfgOf('Flag = 3', 'NEXT Flagged');
     expect((await tlc(cfg)).verdict).toBe('error');
