@@ -101,71 +101,84 @@ BecomeLeader(r, received) ==
       /\ Write(r, [Image(r) EXCEPT !.logBallot = b, !.log = newLog], {}, joins)
 
 \* Candidate r and the senders of the promises `received` are a quorum.
-HasQuorumOfPromises(r, received) ==
+LOCAL HasQuorumOfPromises(r, received) ==
   IsQuorum({r} \cup {v.from : v \in received}, members[r])
 
+\* m is a promise for r's ballot, and r has committed the prefix that it omits.
+LOCAL IsPromiseFor(r, m) ==
+  /\ m.type = "promise"
+  /\ m.bal = ballot[r]
+  /\ m.start <= commit[r]
+
 \* A candidate counts a new promise, and still lacks a quorum.
-CountPromise(r, m) ==
+LOCAL CountPromise(r) ==
   /\ phase[r] = "candidate"
-  /\ m \notin votes[r]
-  /\ ~HasQuorumOfPromises(r, votes[r] \cup {m})
-  /\ votes' = [votes EXCEPT ![r] = @ \cup {m}]
-  /\ UNCHANGED <<phase, ballot, barrier, acked, waiting, held, waits,
-                 acceptorVars>>
-  /\ SendNothing
+  /\ \E m \in msgs :
+       /\ IsPromiseFor(r, m)
+       /\ m \notin votes[r]
+       /\ ~HasQuorumOfPromises(r, votes[r] \cup {m})
+       /\ votes' = [votes EXCEPT ![r] = @ \cup {m}]
+       /\ UNCHANGED <<phase, ballot, barrier, acked, waiting, held, waits,
+                      acceptorVars>>
+       /\ SendNothing
 
 \* A promise completes the candidate's quorum.
-WinElection(r, m) ==
+LOCAL WinElection(r) ==
   /\ phase[r] = "candidate"
-  /\ HasQuorumOfPromises(r, votes[r] \cup {m})
-  /\ BecomeLeader(r, votes[r] \cup {m})
+  /\ \E m \in msgs :
+       /\ IsPromiseFor(r, m)
+       /\ HasQuorumOfPromises(r, votes[r] \cup {m})
+       /\ BecomeLeader(r, votes[r] \cup {m})
 
 \* The leader sends its log to a member that has acknowledged none of it.
-AnswerLatePromise(r, m) ==
+LOCAL AnswerLatePromise(r) ==
   /\ phase[r] = "leader"
-  /\ acked[r][m.from] = 0
-  /\ UNCHANGED <<acceptorVars, leaderVars>>
-  /\ Send({JoinMessage(m.bal, m.from, m.start, log[r])})
+  /\ \E m \in msgs :
+       /\ IsPromiseFor(r, m)
+       /\ acked[r][m.from] = 0
+       /\ UNCHANGED <<acceptorVars, leaderVars>>
+       /\ Send({JoinMessage(m.bal, m.from, m.start, log[r])})
 
-\* r receives a promise for its ballot. Its own commit index must cover the
-\* prefix that the promise omits.
+\* r receives a promise for its ballot.
 ReceivePromise(r) ==
   /\ alive[r]
-  /\ \E m \in msgs :
-       /\ m.type = "promise"
-       /\ m.bal = ballot[r]
-       /\ m.start <= commit[r]
-       /\ UNCHANGED <<contextVars, clientVars, commit, grantorVars>>
-       /\ \/ CountPromise(r, m)
-          \/ WinElection(r, m)
-          \/ AnswerLatePromise(r, m)
+  /\ UNCHANGED <<contextVars, clientVars, commit, grantorVars>>
+  /\ \/ CountPromise(r)
+     \/ WinElection(r)
+     \/ AnswerLatePromise(r)
+
+\* m invites r to join the ballot that it has promised.
+LOCAL IsJoinFor(r, m) ==
+  /\ m.type = "join"
+  /\ m.to = r
+  /\ ParticipatesIn(r, m.bal)
+  /\ promised[r] = m.bal
 
 \* A member replaces its whole unchosen suffix with the leader's in one durable
 \* write. Its commit index must cover the slots before the message's first entry.
-AdoptLeaderLog(r, m) ==
-  LET joined == SubSeq(log[r], 1, m.start) \o m.entries
-  IN  /\ logBallot[r] # m.bal
-      /\ m.start <= commit[r]
-      /\ Follow(r)
-      /\ Write(r, [Image(r) EXCEPT !.logBallot = m.bal, !.log = joined],
-               {AcceptedMessage(r, m.bal, Len(joined))}, {})
+LOCAL AdoptLeaderLog(r) ==
+  \E m \in msgs :
+    /\ IsJoinFor(r, m)
+    /\ logBallot[r] # m.bal
+    /\ m.start <= commit[r]
+    /\ Follow(r)
+    /\ LET joined == SubSeq(log[r], 1, m.start) \o m.entries
+       IN  Write(r, [Image(r) EXCEPT !.logBallot = m.bal, !.log = joined],
+                 {AcceptedMessage(r, m.bal, Len(joined))}, {})
 
 \* A member that has already joined repeats its acknowledgement, once its whole
 \* log is durable.
-AcknowledgeJoinAgain(r, m) ==
-  /\ logBallot[r] = m.bal
-  /\ unsynced[r] = <<>>
-  /\ UNCHANGED <<acceptorVars, leaderVars>>
-  /\ Send({AcceptedMessage(r, m.bal, Len(log[r]))})
+LOCAL AcknowledgeJoinAgain(r) ==
+  \E m \in msgs :
+    /\ IsJoinFor(r, m)
+    /\ logBallot[r] = m.bal
+    /\ unsynced[r] = <<>>
+    /\ UNCHANGED <<acceptorVars, leaderVars>>
+    /\ Send({AcceptedMessage(r, m.bal, Len(log[r]))})
 
 \* A member joins the ballot that it promised.
 Join(r) ==
-  \E m \in msgs :
-    /\ m.type = "join"
-    /\ m.to = r
-    /\ ParticipatesIn(r, m.bal)
-    /\ promised[r] = m.bal
-    /\ UNCHANGED <<contextVars, clientVars, commit, grantorVars>>
-    /\ \/ AdoptLeaderLog(r, m)
-       \/ AcknowledgeJoinAgain(r, m)
+  /\ UNCHANGED <<contextVars, clientVars, commit, grantorVars>>
+  /\ \/ AdoptLeaderLog(r)
+     \/ AcknowledgeJoinAgain(r)
 ===============================================================================

@@ -1,17 +1,20 @@
 /** A cfg's override of an operator of a shipped spec means what it meant when that was released. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../conformance/checks/modelCheck/checkModel.ts';
 import { bypassedOverrides } from '../../conformance/checks/modelCheck/lint/bypassedOverrides.ts';
 import { SpecTerms } from '../../conformance/checks/modelCheck/lint/modelTerms.ts';
 import { boundsOf } from '../../conformance/checks/modelCheck/modelFindings.ts';
 import { loadInput } from '../../conformance/checks/prove/loadInput.ts';
 import { loadModel } from '../../conformance/checks/validate/loadModel.ts';
+import { overriddenDefinitions } from '../../conformance/tla/engine/overrides.ts';
 import { formatConstant, parseCfg } from '../../conformance/tla/spec/cfg.ts';
 import { effectiveCfg, readEffectiveCfg } from '../../conformance/tla/spec/effectiveCfg.ts';
 import { formerNames } from '../../conformance/tla/spec/formerNames.ts';
+import { splitAtHandlers } from '../../conformance/tla/spec/handlers.ts';
 import { loadSyntax } from '../../conformance/tla/spec/loadSpec.ts';
+import type { SpecSyntax } from '../../conformance/tla/spec/syntax.ts';
 import { createSpecFolder } from '../toolkit/tla/spec/specFolder.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 
@@ -28,6 +31,8 @@ describe('the effective cfg', () => {
     [extending, 'Holders <- X Holders <- [Replication] Y', [holders]],
     [extending, 'Noop = 0 \\* a comment', ['Noop = [GroupState] 0']],
     [extending, 'Holders <- X Holders <- [GroupCommit] Y', []],
+    [extending, 'Useful <- X Useful <- [GroupNetwork] Y', []],
+    [extending, 'PremiseInv <- X SeenInv <- Y', []],
     [extending, 'Accept <- X Message <- Y', []],
     [extending, 'Seen = Seen', []],
     [`${extending}\nBetter == 1`, 'Better <- X', []],
@@ -45,17 +50,6 @@ describe('the effective cfg', () => {
     expect(notes).toHaveLength(added.length);
     expect(effectiveCfg({ ...source, cfg: text })).toEqual({ text, notes: [] });
   });
-
-  it.each(['Useful', 'Receivers', 'Participants', 'CanReachOwner'])(
-    'follows %s from GroupNetwork to GroupPruning',
-    (name) => {
-      const module = join(specs, 'replication/MCReplication.tla');
-      const cfgWith = (owner: string): string =>
-        `CONSTANTS ${name} <- X ${name} <- [${owner}] Y Send <- [GroupNetwork] Z`;
-      const { text } = effectiveCfg({ module, libraryPaths, cfg: cfgWith('GroupNetwork') });
-      expect(parseCfg(text).constants).toEqual(parseCfg(cfgWith('GroupPruning')).constants);
-    },
-  );
 
   it('replaces each former name with one that its module defines', () => {
     for (const [path, pairs] of formerNames) {
@@ -103,7 +97,11 @@ describe.skipIf(!hasJava)('an override without a module', { timeout: 300_000 }, 
           kind === 'operator' && span.module === spec && !name.includes('!'),
       )
       .map(({ name }) => name);
-    const properties = names.filter((name) => /(Inv|Prop|Spec|TypeOK)$/.test(name)).join(' ');
+    // A released cfg lists these as PremiseInv and SeenInv.
+    const renamed = ['ConditionsHoldInv', 'NoDirtyReadInv'];
+    const properties = names
+      .filter((name) => /(Inv|Prop|Spec|TypeOK)$/.test(name) && !renamed.includes(name))
+      .join(' ');
     const bypassed = names.filter((name) => {
       const cfg = `SPECIFICATION Spec PROPERTIES ${properties} CONSTANT ${name} = 0`;
       const model = new SpecTerms(syntax, readEffectiveCfg({ ...source, cfg }));
@@ -135,5 +133,22 @@ describe.skipIf(!hasJava)('an override without a module', { timeout: 300_000 }, 
     expect(result.warnings).toContainEqual(expect.stringContaining(added));
     for (const loaded of [await loadInput(source, cfg), await loadModel(source)])
       expect(boundsOf(loaded.cfg)).toContain(added);
+  });
+});
+
+describe.skipIf(!hasJava)('a module that extends PaxosGroup', { timeout: 300_000 }, () => {
+  let syntax: SpecSyntax;
+  beforeAll(async () => {
+    const body = 'EXTENDS MCPaxosGroup\nWinElection == 1\nFiveZones == 2';
+    syntax = await loadSyntax({ module: await writeModule('OwnNames', body), libraryPaths });
+  }, 300_000);
+
+  it('has no handlers, which would replace the released actions in its counts and gaps', () => {
+    expect(splitAtHandlers(syntax, parseCfg('SPECIFICATION Spec'))).toHaveLength(0);
+  });
+
+  it('may override Useful in the module that first defined it', () => {
+    const [entry] = parseCfg('CONSTANT Useful <- [GroupNetwork] X').constants;
+    expect(overriddenDefinitions(syntax, entry!)).toContain(syntax.named('Useful'));
   });
 });
