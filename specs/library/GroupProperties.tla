@@ -136,14 +136,16 @@ HealedProp ==
 DroppedInv ==
   \A r \in Replica : first[r] <= kept[r] /\ kept[r] <= commit[r]
 
-\* Some replica has dropped as much as r, and is durably in a later epoch without
-\* q. A new member r can copy from it, and then enter an epoch that has already
-\* ended, on an old announcement.
-IsDroppedAfterRemoval(r, q) ==
-  \E p \in Replica :
-    /\ EpochOf(Durable(p).promised) > epoch[r]
-    /\ q \notin members[p]
-    /\ first[p] >= first[r]
+\* A new member r can copy from a replica p that has truncated in a later epoch
+\* without q, and then enter an epoch that has already ended, on an old
+\* announcement. It then lacks only slots from before that epoch.
+LOCAL IsDroppedAfterRemoval(r, q) ==
+  /\ r \notin InitialMembers
+  /\ first[r] <= opened[r]
+  /\ \E p \in Replica :
+       /\ EpochOf(Durable(p).promised) > epoch[r]
+       /\ q \notin members[p]
+       /\ first[p] >= first[r]
 
 \* No member of an epoch needs a slot that another member has dropped, unless the
 \* group has removed it since.

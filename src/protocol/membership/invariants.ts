@@ -42,12 +42,13 @@ function servingLeaders(group: ObservedGroup): readonly State[] {
 const everyReplica = (group: ObservedGroup, holds: (state: State) => boolean): boolean =>
   group.replicas.every(({ state }) => holds(state));
 
-/** Whether a replica has truncated as much as `holder`, in a later epoch without `member`. */
+/** Whether `holder` may have copied a log that was truncated in a later epoch without `member`. */
 function isDroppedAfterRemoval(
-  replicas: ObservedGroup['replicas'],
+  { replicas, first }: ObservedGroup,
   holder: State,
   member: string,
 ): boolean {
+  if (first.includes(holder.group.id) || holder.log.base > holder.opened) return false;
   return replicas.some(
     ({ state }) =>
       durable(state).promised.epoch > holder.epoch &&
@@ -178,16 +179,16 @@ export const invariants: Readonly<Record<string, Invariant>> = {
         state.log.base <= durableCommit && durableCommit <= state.commit,
     ),
   /** No member of an epoch needs a slot that another member has truncated, unless it was removed. */
-  NeededInv: ({ replicas }) =>
-    replicas.every(({ state: holder }) =>
-      replicas
+  NeededInv: (group) =>
+    group.replicas.every(({ state: holder }) =>
+      group.replicas
         .filter(
           ({ state }) => holder.group.members.includes(state.group.id) && hasEnteredEpoch(state),
         )
         .every(
           ({ state, kept: durableCommit }) =>
             holder.log.base <= durableCommit ||
-            isDroppedAfterRemoval(replicas, holder, state.group.id),
+            isDroppedAfterRemoval(group, holder, state.group.id),
         ),
     ),
   /** A reconfiguration removes at most one member. */

@@ -8,6 +8,7 @@
 import { describe, expect, it } from 'vitest';
 import { announce, install } from '../../../../src/protocol/membership/change.ts';
 import { join, promise, receivePromise } from '../../../../src/protocol/membership/epoch.ts';
+import { invariants } from '../../../../src/protocol/membership/invariants.ts';
 import { base, init } from '../../../../src/protocol/membership/state.ts';
 import type { EpochStart, State, Step } from '../../../../src/protocol/membership/state.ts';
 import { copy, keep, truncate } from '../../../../src/protocol/membership/truncation.ts';
@@ -54,6 +55,29 @@ describe('Keep', () => {
   it('waits until the entry into the epoch is durable', () => {
     const state = enteringMember();
     expect([keep(state, { kept: 0 }), keep(synced(state), { kept: 0 })]).toEqual([undefined, 4]);
+  });
+});
+
+describe('NeededInv, for a member c that has kept nothing', () => {
+  const first = ['a', 'b', 'c'];
+  const inEpoch = (id: string, epoch: number, members: string[], dropped: number): State => ({
+    ...init({ id, leaseMs: 0, driftMs: 0 }, { epoch, members, storage: members }),
+    opened: epoch,
+    log: member('a', log).log.truncate(dropped),
+  });
+
+  it.each([
+    ['excuses a new member that copied after the removal of c', 'd', 2, 3, true],
+    ['does not excuse an initial member', 'b', 2, 3, false],
+    ['does not excuse dropping a slot of the epoch itself', 'd', 3, 3, false],
+    ['does not excuse dropping more than the source', 'd', 2, 1, false],
+  ])('%s', (_, id, dropped, droppedBySource, holds) => {
+    const replicas = [
+      inEpoch('a', 3, ['a', 'b', 'd'], droppedBySource),
+      inEpoch(id, 2, [...first, 'd'], dropped),
+      inEpoch('c', 1, first, 0),
+    ].map((state) => ({ state, alive: true, nowMs: 0, kept: state.group.id === 'c' ? 0 : 3 }));
+    expect(invariants['NeededInv']!({ replicas, lin: log, first, zoneOf: (r) => r })).toBe(holds);
   });
 });
 

@@ -17,6 +17,7 @@ const slotCount = 4_000;
 
 class Member {
   nowMs = 0;
+  hasItems = true;
   applied = slotCount;
   archived = slotCount;
   retainAfter = Infinity;
@@ -35,7 +36,8 @@ class Member {
       nowMs: () => this.nowMs,
       leader: () => 'b',
       send: (_, message) => this.sentMessages.push(message),
-      items: () => ({ durable: this.applied, durableCommit: this.applied }),
+      items: () =>
+        this.hasItems ? { durable: this.applied, durableCommit: this.applied } : undefined,
       archived: () => this.archived,
       retainAfter: () => this.retainAfter,
       write: () => Promise.resolve(),
@@ -87,6 +89,20 @@ describe('a member whose entry into an epoch awaits its fsync', () => {
     member.state = { ...member.state, unsynced: [] };
     member.tick();
     expect(member.state.log.base).toBe(3_000);
+  });
+
+  it('persists its commit index after the fsync, even if the group is idle', async () => {
+    const member = new Member('follower');
+    member.hasItems = false;
+    member.state = enter(member.state, next, member.state.log).state;
+    member.tick();
+    await Promise.resolve();
+    expect(member.floor.durableCommit).toBe(0);
+    expect(member.floor.dueMs).toBeLessThan(Infinity);
+    member.state = { ...member.state, unsynced: [] };
+    member.tick();
+    await Promise.resolve();
+    expect(member.floor.durableCommit).toBe(slotCount);
   });
 
   it('asserts that only an earlier commit index becomes durable first', () => {
