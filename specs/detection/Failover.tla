@@ -23,6 +23,7 @@
 (*   that ended the old one (replica.ts).                                  *)
 (* - The healer asks for the replacement from ReplaceAfter ticks after the *)
 (*   failure (healer.ts), and the client keeps retrying (client.ts).       *)
+(* - No follower holds back because of a slow disk (slowDiskDetector.ts).  *)
 (* - Each clock misses at most Drift ticks during the failover.            *)
 (*                                                                         *)
 (* Omitted:                                                                *)
@@ -254,6 +255,30 @@ RecoveredInTimeInv == elapsed <= RecoveryBound
 \* The bounds would also hold if time stopped, or if steps went on for ever
 \* between two ticks. This property excludes both.
 RecoversProp == <>[]Recovered
+
+\* The constants leave room for a recovery: the leader may fail, a log replica may
+\* replace it, each follower has a ballot in both epochs, and a leader recognizes
+\* the retried write.
+CanRecover ==
+  /\ CrashLimit > 0 /\ Owner[Min(Ballot)] = Leader /\ FirstEpoch = 1
+  /\ Change # {}
+  /\ \A p \in Change :
+       /\ Plan[p].epoch = 1
+       /\ \E r \in Replica \ Storage : Plan[p].members = Followers \cup {r}
+       /\ KeepsSpread(InitialMembers, Plan[p].members)
+  /\ \A r \in Followers, e \in {1, 2} :
+       \E b \in Ballot : Owner[b] = r /\ EpochOf(b) = e
+  /\ Op["write"].kind = "put" /\ Op["read"].kind = "read"
+  /\ Op["write"].key = Op["read"].key
+  /\ DedupWindow >= 4  \* the write, the change, and a barrier in each epoch
+
+\* Claims, which finite models check. They have no proofs.
+THEOREM CanRecover /\ Spec => RecoversProp
+THEOREM CanRecover /\ Spec =>
+          [](ElectedInTimeInv /\ WrittenInTimeInv /\ RecoveredInTimeInv)
+
+\* Omits NeededInv: no log is truncated.
+\* Omits ConditionsHoldInv: the write has no condition.
 
 \* Goals. A model that reaches one shows that the bound cannot be lowered.
 ElectionBoundIsTight == ~Elected /\ elapsed = ElectionBound

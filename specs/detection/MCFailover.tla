@@ -6,6 +6,8 @@
 (***************************************************************************)
 EXTENDS Failover
 
+ASSUME CanRecover
+
 \* The values for Zone, Plan, Owner and Op.
 ThreeZones == [a |-> "z1", b |-> "z2", c |-> "z3", d |-> "z1"]
 ReplaceAWithD == [swap |-> [epoch |-> 1, members |-> {"b", "c", "d"}]]

@@ -201,9 +201,11 @@ export function groupModelsCheckAllInvariants(files: FileSet): Violation[] {
   const shared = files.get(groupProperties)?.match(/^\w+Inv(?= ==)/gm) ?? [];
   for (const { cfg, mode, modules } of modelsOf(files, groupSpecs, violations)) {
     if (shared.length === 0) return [{ path: groupProperties, message: 'defines no invariant' }];
-    if (mode === 'liveness') continue;
+    const listed = parseCfg(files.get(cfg) ?? '').invariants;
+    const checksOnlyLiveness = mode === 'liveness' && listed.every((name) => name === 'TypeOK');
+    if (checksOnlyLiveness) continue;
     const covered = new Set([
-      ...parseCfg(files.get(cfg) ?? '').invariants,
+      ...listed,
       ...[cfg, ...modules].flatMap((path) => omissionsIn(files.get(path) ?? '')),
     ]);
     const missing = ['TypeOK', ...shared].filter((name) => !covered.has(name));
