@@ -46,29 +46,28 @@ type GeneratorInputs = Pick<SpecFiles, 'module' | 'cfg' | 'libraryPaths'> & {
 
 /** Hashes everything that affects the generated text, which excludes comments. */
 function hashInputs(inputs: GeneratorInputs): string {
-  const read = (path: string): string =>
-    significantText(readFileSync(path, 'utf8'), { isCfg: path === inputs.cfg });
-  const { files } = specClosure(inputs.module, inputs.libraryPaths, significantText);
-  return hashParts([generatorVersion, inputs.from, ...files.map(read).sort(), read(inputs.cfg)]);
+  const cfg = significantText(readFileSync(inputs.cfg, 'utf8'), { isCfg: true });
+  return hashInputsWith(inputs, readWithoutComments, cfg);
 }
+
+const readWithoutComments = (path: string): string => withoutComments(readFileSync(path, 'utf8'));
 
 /** Computes the source hash as releases up to 0.3 did, including the cfg's comments. */
 const hashInputsWithCfgComments = (inputs: GeneratorInputs): string =>
-  hashInputsWith(inputs, (path) => withoutComments(readFileSync(path, 'utf8')));
+  hashInputsWith(inputs, readWithoutComments);
 
 /** Computes the source hash as the first release did, including the modules' comments. */
 const hashInputsLegacy = (inputs: GeneratorInputs): string =>
   hashInputsWith(inputs, (path) => hashFiles(dirname(path), [path]));
 
-function hashInputsWith(inputs: GeneratorInputs, fingerprint: (path: string) => string): string {
+function hashInputsWith(
+  inputs: GeneratorInputs,
+  fingerprint: (path: string) => string,
+  cfg: string | Uint8Array = readFileSync(inputs.cfg),
+): string {
   const { files } = specClosure(inputs.module, inputs.libraryPaths);
   const moduleHashes = files.map((path) => hashParts([basename(path), fingerprint(path)]));
-  return hashParts([
-    generatorVersion,
-    inputs.from,
-    ...moduleHashes.sort(),
-    readFileSync(inputs.cfg),
-  ]);
+  return hashParts([generatorVersion, inputs.from, ...moduleHashes.sort(), cfg]);
 }
 
 /**
