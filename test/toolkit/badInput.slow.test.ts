@@ -341,7 +341,7 @@ describe('Ctrl-C', () => {
     const result = waitForExit(child);
     await vi.waitFor(() => expect(jvmsOf(toy.temporary).length).toBeGreaterThan(0), {
       timeout: 60_000,
-      interval: 50,
+      interval: 250,
     });
     child.kill('SIGINT');
     const { exitCode, stdout, stderr } = await result;

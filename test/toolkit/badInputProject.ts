@@ -138,8 +138,14 @@ function writeNoise(path: string, bytes: number): void {
 
 /** Lists all files in the project, except its cache and temporary files. */
 export function listProjectFiles({ root }: ToyProject): string[] {
-  const paths = readdirSync(root, { recursive: true }).map(String);
-  return paths.filter((path) => !/^(cache|tmp)(\/|$)/.test(path)).sort();
+  const below = (folder: string): string[] =>
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((path) =>
+      join(folder, path),
+    );
+  return readdirSync(root, { withFileTypes: true })
+    .filter(({ name }) => name !== 'cache' && name !== 'tmp')
+    .flatMap((entry) => [entry.name, ...(entry.isDirectory() ? below(entry.name) : [])])
+    .sort();
 }
 
 /** Lists the Java processes whose command line mentions the folder. */
