@@ -193,8 +193,8 @@ export default defineConfig(({ mode }) => {
   const report = mode in modes && mode !== 'first' ? `vitest-${mode}` : 'vitest';
   return {
     test: {
-      // One more than CI has cores: tests of real processes spend much of their time waiting.
-      maxWorkers: 3,
+      // One more than CI has cores, except for the toolkit: tests of triad's processes mostly wait.
+      maxWorkers: mode === 'toolkit' ? 2 : 3,
       reporters: ['default', 'json', ...(omitted > 0 ? [omissionReporter(omitted)] : [])],
       outputFile: { json: `reports/${report}.json` },
       projects: projectsFor(files, mode),
