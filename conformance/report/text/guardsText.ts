@@ -22,6 +22,11 @@ export function guardLines({ total, idle, unmeasured }: GuardsReport, verbose: b
   return [
     ...(total === 0 ? [] : [`${total - idle.length} of ${total} decide a replayed step${hint}`]),
     ...shown.map((guard) => `decides none: ${idleGuardText(guard)}`),
+    ...(idle.some(({ status }) => status === 'unrecorded')
+      ? [
+          'the code may lack these; check that, and run verify --record so that any new one is a gap',
+        ]
+      : []),
     ...groupedBy(unmeasured, ({ reason }) => reason).map((group) => {
       const models = group.map(({ model }) => model);
       return `not measured in ${listOf(models, modelsShownMax)}: ${group[0]!.reason}`;
