@@ -55,6 +55,7 @@ async function expectSameEdgesAsTlc(model: Model, libraryPaths: readonly string[
   const queue = steppedModel.initialStates();
   const graph = new GrowingGraph(steppedModel, queue.slice(0, 1));
   for (const reachedState of queue) {
+    if (!reachedState.isWithinConstraints) continue;
     const { steps, isAtModelBound } = steppedModel.successors(reachedState);
     // Builds a graph of just this state and its steps, to format them like TLC's edges.
     graph.reset();
@@ -68,7 +69,10 @@ async function expectSameEdgesAsTlc(model: Model, libraryPaths: readonly string[
     uncheckedTlcNodes.delete(text);
     if (!isAtModelBound) queue.push(...steps);
   }
-  expect(uncheckedTlcNodes.size, model.name).toBe(0);
+  // States beyond a constraint have no edges, and were compared as the targets of steps.
+  const missedEdges = [...uncheckedTlcNodes.values()].flatMap((node) => edgeTexts(tlcGraph, node));
+  expect(missedEdges, model.name).toEqual([]);
+  expect(tlcGraph.nodeCount - uncheckedTlcNodes.size, model.name).toBe(model.row.expect.distinct);
 }
 
 describe.skipIf(!hasJava)('a model that is evaluated state by state', () => {
