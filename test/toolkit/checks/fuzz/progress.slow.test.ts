@@ -16,6 +16,7 @@ import type { FuzzReport } from '../../../../conformance/report/schemas/fuzzRepo
 import { hasJava } from '../../tlcPresent.ts';
 import { load } from './scriptedRuns.ts';
 import { primaryBackup, stream, type ToyCluster } from './toyClusters.ts';
+import { isLong } from '../../../tier.ts';
 
 interface Message {
   readonly type: string;
@@ -47,9 +48,13 @@ async function run(
   const nodes = new LocalNodes(cluster as AnyCluster);
   const schedules = decisions && [{ seed: 1, decisions: decisions.map((take) => ({ take })) }];
   const { signal } = new AbortController();
-  return fuzz(nodes, { steps: 1_500, depth: 40, schedules, loadRules, signal }).finally(() =>
-    nodes.close(),
-  );
+  return fuzz(nodes, {
+    steps: isLong ? 1_500 : 800,
+    depth: 40,
+    schedules,
+    loadRules,
+    signal,
+  }).finally(() => nodes.close());
 }
 
 const takesOf = ({ failure }: FuzzReport): string[] =>

@@ -34,7 +34,7 @@ import { guaranteesHold, worstStaleness } from './sessionOracle.ts';
 import { isLong } from '../../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const numRuns = isLong ? 10_000 : 150;
+const numRuns = isLong ? 10_000 : 75;
 
 function expectAgreement(
   histories: fc.Arbitrary<Operation[]>,

@@ -26,6 +26,7 @@ import type { ReplayReport } from '../../../../conformance/report/schemas/replay
 import { verifyInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { waitForExit, externalToolkit, assertBuildIsFresh, ToyProject } from '../../toyProject.ts';
+import { isLong } from '../../../tier.ts';
 
 const spec = String.raw`---- MODULE Seats ----
 EXTENDS Naturals
@@ -69,7 +70,15 @@ beforeAll(async () => {
     'specs/Seats.tla': spec,
     'specs/Seats.cfg': 'INIT Init\nNEXT Next\n',
     'specs/models.json': {
-      models: [{ model: 'Seats', cfg: 'Seats.cfg', mode: 'check', replay: true }],
+      models: [
+        {
+          model: 'Seats',
+          cfg: 'Seats.cfg',
+          mode: 'check',
+          replay: true,
+          ...(!isLong && { steps: 100 }),
+        },
+      ],
       mutants: 'mutants.json',
     },
     'specs/mutants.json': [{ ...mutant, ...patch, killedBy: 'Seats', control: 'Seats' }],

@@ -9,6 +9,7 @@ import { searchSchedules } from '../../../../conformance/checks/replay/schedules
 import { replaySettings, sumResults } from '../../../../conformance/checks/replay/shards/shard.ts';
 import { scheduleCoverageLine } from '../../../../conformance/report/text/scheduleText.ts';
 import type { Runtime } from '../../../../conformance/base/runtime/runtime.ts';
+import { isLong } from '../../../tier.ts';
 
 type Row = Record<string, string | number | boolean>;
 type Rule = (state: Row, argument: string) => Row | false;
@@ -59,7 +60,7 @@ function search(
   { graph, parameterNames }: ReturnType<typeof modelOf>,
   actions: Actions,
   {
-    steps = 1_500,
+    steps = isLong ? 1_500 : 700,
     shard = { index: 0, count: 1 },
     schedules,
     budgetMs,
@@ -159,7 +160,9 @@ describe('a job with an owner', () => {
   });
 
   it('passes with the owner in the condition, and states the bound that it completed', async () => {
-    const { verdict, schedules } = await search(model, jobActions(true), { steps: 4_000 });
+    const { verdict, schedules } = await search(model, jobActions(true), {
+      steps: isLong ? 4_000 : 1_500,
+    });
     expect(verdict).toBe('ok');
     expect(schedules).toMatchObject({ states: 5, hasPauses: true, neverOverlapped: [] });
     expect(schedules!.completed).toContainEqual({ calls: 1, preemptions: 0, faults: 1 });

@@ -1,6 +1,6 @@
 // Differential tests of the memo on generated protocols: however it is configured, a search must
 // find the same states in the same order, with the same counts, violations and errors, as without
-// it. The long tier (BISIM_LONG=1) tries 20 seeds.
+// it. The long tier (BISIM_LONG=1) tries 20 seeds, with more searches for each.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EvaluationError } from '../../../../conformance/tla/engine/errors.ts';
@@ -125,7 +125,8 @@ describe.skipIf(!hasJava)('the memo', () => {
     const verdicts = new Set<string>();
     let restarts = 0;
     for (const [i, protocol] of protocols.entries()) {
-      for (const ending of new Set([cfgEndings[0]!, cfgEndings[i % cfgEndings.length]!])) {
+      const ownEnding = cfgEndings[i % cfgEndings.length]!;
+      for (const ending of new Set(isLong ? [cfgEndings[0]!, ownEnding] : [ownEnding])) {
         const cfgText = `INIT Init§ NEXT Next§ ${protocolConstants} ${ending}`.replaceAll(
           '§',
           `${i}`,
@@ -148,7 +149,7 @@ describe.skipIf(!hasJava)('the memo', () => {
   });
 
   it.each(seeds)('counts the same states as TLC, with BISIM_SEED=%i', async (seed) => {
-    const protocols = fc.sample(anyTotalProtocol, { seed: seed + 1_000, numRuns: 8 });
+    const protocols = fc.sample(anyTotalProtocol, { seed: seed + 1_000, numRuns: isLong ? 8 : 3 });
     const { module, programOf } = await loadModule(`Counted${seed}`, moduleOfProtocols(protocols));
     const cfg = `INIT Init NEXT Next ${protocolConstants} CONSTRAINT Within ACTION_CONSTRAINT Allowed CHECK_DEADLOCK FALSE`;
     const { verdict, message, distinct, generated } = await runTlc({

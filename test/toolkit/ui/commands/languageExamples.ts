@@ -17,6 +17,7 @@ import { hasJava, testJar } from '../../tlcPresent.ts';
 import { hasToolchain, noOptimizationEnvironment } from '../../toolchains.ts';
 import { ToyProject } from '../../toyProject.ts';
 import { cacheFolder } from '../../../../conformance/base/cache/cache.ts';
+import { isLong } from '../../../tier.ts';
 
 /** These compilers take seconds, so languageExamples.long.test.ts runs their examples. */
 export const nightlyLanguages = ['rust', 'java'] as const;
@@ -59,7 +60,7 @@ async function checkCluster(language: ClusterLanguage | undefined): Promise<void
     const env = { ...process.env, ...environment };
     execFileSync(program!, args, { cwd: project.root, env, input: '' });
   }
-  const passed = await fuzz(3_000);
+  const passed = await fuzz(isLong ? 3_000 : 1_500);
   expect(passed).toMatchObject({ verdict: 'ok', reason: null });
   expect(passed.gaps?.filter(({ accepted }) => accepted === undefined)).toEqual([]);
   expect(passed.checked).toEqual(

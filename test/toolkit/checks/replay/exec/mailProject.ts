@@ -9,6 +9,7 @@ import { shellWord } from '../../../../../conformance/base/text/shellWord.ts';
 import { runInProcess } from '../../../runInProcess.ts';
 import { testJar } from '../../../tlcPresent.ts';
 import { ToyProject } from '../../../toyProject.ts';
+import { isLong } from '../../../../tier.ts';
 
 const readFixture = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
 
@@ -21,7 +22,15 @@ export class MailProject {
     'mail/Mail.tla': readFixture('Mail.tla'),
     'mail/Mail.cfg': readFixture('Mail.cfg'),
     'mail/models.json': {
-      models: [{ model: 'Mail', cfg: 'Mail.cfg', mode: 'check', replay: true }],
+      models: [
+        {
+          model: 'Mail',
+          cfg: 'Mail.cfg',
+          mode: 'check',
+          replay: true,
+          ...(!isLong && { steps: 300 }),
+        },
+      ],
     },
     'mail.mjs': readFixture('mail.mjs'),
   });

@@ -14,6 +14,7 @@ import {
 import { hasPostgres, needsPostgres, password } from '../../../../../bench/postgres/server.ts';
 import { hasJava } from '../../../tlcPresent.ts';
 import { cellsSchema as schema, inInstance, useServer } from './fixtures.ts';
+import { isLong } from '../../../../tier.ts';
 
 const server = useServer(afterEach);
 const root = join(import.meta.dirname, '../../../../..');
@@ -158,7 +159,7 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
 
     it('keeps nothing after two shards that pass at once', async () => {
       const runs = ['1/2', '2/2'].map((shard) =>
-        replay(server().url, '--steps', '60', '--shard', shard),
+        replay(server().url, '--steps', isLong ? '60' : '20', '--shard', shard),
       );
       for (const { exitCode, all } of await Promise.all(runs)) expect(exitCode, all).toBe(0);
       await expectNoLeftovers();
@@ -169,7 +170,7 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
         'postgres/races.ts',
         server().url,
         '--steps',
-        '400',
+        isLong ? '400' : '150',
       );
       expect(exitCode, all).toBe(0);
       await expectNoLeftovers();
