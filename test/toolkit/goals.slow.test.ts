@@ -82,7 +82,7 @@ const files = {
   'Lift.cfg': 'INIT Init\nNEXT Next\n',
   'Low.cfg': 'INIT Init\nNEXT Next\nCONSTRAINT BelowTop\n',
   'code.mjs': code,
-  'bisim.config.ts': "export default { rooms: [{ specs: '.', binding: 'pure.ts' }] };",
+  'bisim.config.ts': "export default { parallel: 1, rooms: [{ specs: '.', binding: 'pure.ts' }] };",
   'models.json': JSON.stringify({
     models: [
       {

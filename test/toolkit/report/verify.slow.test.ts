@@ -3,20 +3,21 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { testJar } from '../tlcPresent.ts';
-import { assertBuildIsFresh, toyFiles, ToyProject } from '../toyProject.ts';
+import { assertBuildIsFresh, oneThread, toyFiles, ToyProject } from '../toyProject.ts';
+import { verifyInProcess } from '../runInProcess.ts';
 
 let project: ToyProject;
 beforeAll(() => {
   assertBuildIsFresh();
   const buggyCode = toyFiles['src/register.ts'].replace(', value: c }', ' }');
-  project = new ToyProject({ 'src/register.ts': buggyCode });
+  project = new ToyProject({ ...oneThread, 'src/register.ts': buggyCode });
 });
 afterAll(() => project.remove());
 
 it('writes JSON, JUnit and HTML from one run, with the graph and the failing steps', async () => {
   const files = ['html=out/report.html', 'junit=out/junit.xml'];
   const reporterFlags = files.flatMap((file) => ['--reporter', file]);
-  const { report, exitCode } = await project.verify(reporterFlags, {
+  const { report, exitCode } = await verifyInProcess(project, reporterFlags, {
     GITHUB_ACTIONS: '',
     TLA2TOOLS_JAR: (await testJar()).path,
   });

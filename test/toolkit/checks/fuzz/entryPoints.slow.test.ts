@@ -10,6 +10,7 @@ import { verifyReportSchema } from '../../../../conformance/report/schemas/verif
 import { getJar } from '../../../../conformance/tla/tlc/jar.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { assertBuildIsFresh, ToyProject, waitForExit, type CliResult } from '../../toyProject.ts';
+import { runInProcess, verifyInProcess } from '../../runInProcess.ts';
 
 const clusterFile = (bugs: string): string =>
   `import { primaryBackup } from './toyClusters.ts';\nexport default primaryBackup(${bugs});\n`;
@@ -22,7 +23,7 @@ const toy = new ToyProject({
   'toyClusters.ts': readFileSync(new URL('toyClusters.ts', import.meta.url), 'utf8'),
   'good.ts': clusterFile(''),
   'stale.ts': clusterFile("'staleRead'"),
-  'bisim.config.ts': `export default ${JSON.stringify({ clusters })};`,
+  'bisim.config.ts': `export default ${JSON.stringify({ clusters, parallel: 1 })};`,
 });
 beforeAll(assertBuildIsFresh);
 afterAll(() => toy.remove());
@@ -64,9 +65,9 @@ describe('bisim fuzz', () => {
   });
 
   it('prints a command that runs the saved schedule, which the corrected cluster passes', async () => {
-    const again = await toy.run(printedCommand('again', found));
+    const again = await runInProcess(toy, printedCommand('again', found));
     expect([again.exitCode, again.stdout]).toEqual([1, expect.stringContaining(': 1 run,')]);
-    expect((await toy.run(['fuzz', 'good.ts', '--trace', 'saved'])).exitCode).toBe(0);
+    expect((await runInProcess(toy, ['fuzz', 'good.ts', '--trace', 'saved'])).exitCode).toBe(0);
   });
 
   it('prints a command that serves the lanes and the views', async () => {
@@ -92,7 +93,7 @@ describe('bisim verify', () => {
   });
 
   it('fuzzes the clusters of its tier, in shards, and says how to repeat a failure', async () => {
-    const result = await toy.run(['verify', ...reporters], environment);
+    const result = await runInProcess(toy, ['verify', ...reporters], environment);
     expect(result.exitCode, result.stdout + result.stderr).toBe(1);
     const report = verifyReportSchema.parse(JSON.parse(read('json')));
     expect(report.clusters).toMatchObject([
@@ -108,14 +109,14 @@ describe('bisim verify', () => {
       expect(text).toContain('an old bug (never applied)');
     expect(read('junit')).toMatch(/<testsuites [^>]*failures="1" errors="0"/);
     expect(printedCommand('explore', result)).toHaveLength(2);
-    const again = await toy.run([...printedCommand('again', result), '--json']);
+    const again = await runInProcess(toy, [...printedCommand('again', result), '--json']);
     expect(fuzzReportSchema.parse(JSON.parse(again.stdout)).failure?.schedule).toEqual(
       report.clusters![2]!.failure!.schedule,
     );
   });
 
   it('selects a cluster with --only', async () => {
-    const { exitCode, report } = await toy.verify(['--only', 'good'], environment);
+    const { exitCode, report } = await verifyInProcess(toy, ['--only', 'good'], environment);
     expect([exitCode, report.cached, report.clusters?.length]).toEqual([0, false, 2]);
   });
 

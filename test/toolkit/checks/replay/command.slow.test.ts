@@ -267,7 +267,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
   });
 
   it('prints what failed, what the model allows there, and how to reproduce it', async () => {
-    const { stdout, stderr, exitCode } = await project.run(['replay', 'test/lossy.ts']);
+    const { stdout, stderr, exitCode } = await runInProcess(project, ['replay', 'test/lossy.ts']);
     expect(exitCode).toBe(1);
     expect(stdout).toContain('the code\'s Apply("c1") reaches a state that the model\'s does not');
     expect(stdout).toMatch(/^failure 1, the shortest of \d+ similar failures$/m);

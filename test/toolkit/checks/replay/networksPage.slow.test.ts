@@ -53,7 +53,7 @@ describe.skipIf(!hasJava)('the example of docs/bisim/reference/networks.md (need
     const model = { model: 'Gossip', cfg: 'Gossip.cfg', mode: 'check', replay: true };
     project = new ToyProject({
       'bisim.config.ts':
-        "export default { rooms: [{ specs: 'specs', binding: 'test/gossip.ts' }], libraries: [] };\n",
+        "export default { parallel: 1, rooms: [{ specs: 'specs', binding: 'test/gossip.ts' }], libraries: [] };\n",
       'specs/Gossip.tla': spec,
       'specs/Gossip.cfg': 'INIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n',
       'specs/models.json': { models: [{ ...model, expect: { verdict: 'ok' } }] },

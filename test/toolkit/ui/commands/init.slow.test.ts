@@ -1,5 +1,4 @@
-// Tests the commands that a new user runs first (init, doctor and completion) through the built
-// command line.
+// Tests the commands that a new user runs first (init, doctor and completion).
 import { spawnSync } from 'node:child_process';
 import {
   existsSync,
@@ -26,6 +25,8 @@ import { packageVersion } from '../../../../conformance/base/installation/packag
 import { shells } from '../../../../conformance/ui/commands/completionScript.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { assertBuildIsFresh } from '../../toyProject.ts';
+import { runInProcess } from '../../runInProcess.ts';
+import { cacheFolder } from '../../../../conformance/base/cache/cache.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 const cli = join(repository, 'dist/conformance/cli.js');
@@ -47,6 +48,17 @@ function bisim(cwd: string, args: readonly string[], environment: NodeJS.Process
     encoding: 'utf8',
   });
   return { exit: status, out: stdout, err: stderr };
+}
+
+async function bisimInProcess(
+  root: string,
+  args: readonly string[],
+  environment: NodeJS.ProcessEnv = {},
+) {
+  const project = { root, temporary: tmpdir(), cache: cacheFolder(process.env) };
+  const env = { NO_COLOR: '1', npm_config_user_agent: '', ...environment };
+  const { exitCode, stdout, stderr } = await runInProcess(project, args, env);
+  return { exit: exitCode, out: stdout, err: stderr };
 }
 
 function createFolder(name: string): string {
@@ -97,11 +109,11 @@ describe('init', () => {
     });
   });
 
-  it('leaves an existing package.json unchanged, and prints the commands that complete it', () => {
+  it('leaves an existing package.json unchanged, and prints the commands that complete it', async () => {
     const directory = createFolder('b');
     const manifest = '{"name":"mine","scripts":{"test":"mocha"},"devDependencies":{"bisim":"*"}}';
     writeFileSync(join(directory, 'package.json'), manifest);
-    const { exit, out } = bisim(directory, ['init']);
+    const { exit, out } = await bisimInProcess(directory, ['init']);
     expect(exit).toBe(0);
     expect(readFileSync(join(directory, 'package.json'), 'utf8')).toBe(manifest);
     expect(out).toContain(`npm install --save-dev file:${tarball} vitest typescript@^6.0.0\n`);
@@ -109,24 +121,24 @@ describe('init', () => {
     expect(out).not.toContain('scripts.test');
   });
 
-  it('writes nothing if any of its files already exists', () => {
+  it('writes nothing if any of its files already exists', async () => {
     const directory = createFolder('c');
     mkdirSync(join(directory, 'specs'));
     writeFileSync(join(directory, 'specs/Lock.tla'), 'mine');
     mkdirSync(join(directory, 'src'));
     symlinkSync('/nowhere', join(directory, 'src/lock.ts'));
-    const { exit, out, err } = bisim(directory, ['init']);
+    const { exit, out, err } = await bisimInProcess(directory, ['init']);
     expect([exit, out]).toEqual([2, '']);
     expect(err).toContain('has specs/Lock.tla, src/lock.ts: nothing was written');
     expect(readdirSync(directory).sort()).toEqual(['specs', 'src']);
     expect(readFileSync(join(directory, 'specs/Lock.tla'), 'utf8')).toBe('mine');
   });
 
-  it('keeps existing configuration files, and explains what to add to them', () => {
+  it('keeps existing configuration files, and explains what to add to them', async () => {
     const directory = createProject('kept');
     writeFileSync(join(directory, 'tsconfig.json'), '{}');
     writeFileSync(join(directory, 'vite.config.ts'), 'export default {};');
-    const { exit, out } = bisim(directory, ['init']);
+    const { exit, out } = await bisimInProcess(directory, ['init']);
     expect(exit).toBe(0);
     expect(out).toMatch(/tsconfig\.json is kept: [^\n]*allowImportingTsExtensions/);
     expect(out).toMatch(/vite\.config\.ts is kept: add bisimPlugin\(\)/);
@@ -139,20 +151,20 @@ describe('init', () => {
     [undefined, true],
     ['file:../bisim.tgz', true],
     ['file:bisim.tgz', false],
-  ])('given the bisim dependency %s, adds its own tarball: %s', (source, isAdded) => {
+  ])('given the bisim dependency %s, adds its own tarball: %s', async (source, isAdded) => {
     const directory = mkdtempSync(join(folder, 'existing-'));
     writeFileSync(
       join(directory, 'package.json'),
       JSON.stringify({ devDependencies: { bisim: source } }),
     );
-    const { out } = bisim(directory, ['init']);
+    const { out } = await bisimInProcess(directory, ['init']);
     expect(out).toContain(`npm install --save-dev ${isAdded ? `file:${tarball} ` : ''}vitest`);
     expect(existsSync(join(directory, tarball))).toBe(isAdded);
   });
 
-  it('writes commands and a workflow for pnpm when run by pnpm', () => {
+  it('writes commands and a workflow for pnpm when run by pnpm', async () => {
     const directory = createFolder('pnpm');
-    const { out } = bisim(directory, ['init'], {
+    const { out } = await bisimInProcess(directory, ['init'], {
       npm_config_user_agent: 'pnpm/12.1.0 npm/? node/?',
     });
     expect(out).toContain('pnpm install\n  pnpm test\n  pnpm exec bisim verify');
@@ -161,31 +173,37 @@ describe('init', () => {
     );
   });
 
-  it.skipIf(!hasJava)('with --async, writes code that conforms until the printed edit', () => {
-    const directory = createProject('async');
-    const { out } = bisim(directory, ['init', '--async']);
-    expect(out).toContain('\n  npx bisim replay test/leaseBinding.ts\n');
-    // Unlike the default budget, a number of steps does not depend on the machine's speed.
-    const replay = () => bisim(directory, ['replay', 'test/leaseBinding.ts', '--steps', '1000']);
-    const correct = replay();
-    expect(correct.exit, correct.out).toBe(0);
-    expect(correct.out).toContain('schedules: exhaustive');
+  it.skipIf(!hasJava)(
+    'with --async, writes code that conforms until the printed edit',
+    async () => {
+      const directory = createProject('async');
+      const { out } = await bisimInProcess(directory, ['init', '--async']);
+      expect(out).toContain('\n  npx bisim replay test/leaseBinding.ts\n');
+      // Unlike the default budget, a number of steps does not depend on the machine's speed.
+      const replay = () =>
+        bisimInProcess(directory, ['replay', 'test/leaseBinding.ts', '--steps', '1000']);
+      const correct = await replay();
+      expect(correct.exit, correct.out).toBe(0);
+      expect(correct.out).toContain('schedules: exhaustive');
 
-    const [, find, replacement, file] = /To see a race, replace (.+) with (.+) in (.+)\./.exec(
-      out,
-    )!;
-    const path = join(directory, file!);
-    writeFileSync(path, readFileSync(path, 'utf8').replace(find!, replacement!));
-    const racy = replay();
-    expect(racy.exit).toBe(1);
-    for (const client of ['ann', 'bob'])
-      expect(racy.out).toMatch(new RegExp(`Acquire\\("${client}"\\): set\\(.*src/lease\\.ts:\\d+`));
-  });
+      const [, find, replacement, file] = /To see a race, replace (.+) with (.+) in (.+)\./.exec(
+        out,
+      )!;
+      const path = join(directory, file!);
+      writeFileSync(path, readFileSync(path, 'utf8').replace(find!, replacement!));
+      const racy = await replay();
+      expect(racy.exit).toBe(1);
+      for (const client of ['ann', 'bob'])
+        expect(racy.out).toMatch(
+          new RegExp(`Acquire\\("${client}"\\): set\\(.*src/lease\\.ts:\\d+`),
+        );
+    },
+  );
 
-  it('refuses a folder that is a file', () => {
+  it('refuses a folder that is a file', async () => {
     const directory = createFolder('d');
     writeFileSync(join(directory, 'file'), '');
-    const { exit, err } = bisim(directory, ['init', 'file/below']);
+    const { exit, err } = await bisimInProcess(directory, ['init', 'file/below']);
     expect(exit).toBe(2);
     expect(err).toMatch(/file is not a folder\nnext: Give a folder/);
   });
@@ -206,17 +224,20 @@ describe('doctor', () => {
     },
   );
 
-  it.skipIf(!hasJava)('names the spec that does not parse, and the location of the error', () => {
-    const directory = createProject('f');
-    expect(bisim(directory, ['init', '.']).exit).toBe(0);
-    writeFileSync(
-      join(directory, 'specs/Lock.tla'),
-      exampleFiles['specs/Lock.tla']!.replace('Append(', 'Apend('),
-    );
-    const { exit, out } = bisim(directory, ['doctor']);
-    expect(exit).toBe(2);
-    expect(out).toMatch(/WRONG +specs\/Lock\.tla +[^]*Apend/);
-  });
+  it.skipIf(!hasJava)(
+    'names the spec that does not parse, and the location of the error',
+    async () => {
+      const directory = createProject('f');
+      expect((await bisimInProcess(directory, ['init', '.'])).exit).toBe(0);
+      writeFileSync(
+        join(directory, 'specs/Lock.tla'),
+        exampleFiles['specs/Lock.tla']!.replace('Append(', 'Apend('),
+      );
+      const { exit, out } = await bisimInProcess(directory, ['doctor']);
+      expect(exit).toBe(2);
+      expect(out).toMatch(/WRONG +specs\/Lock\.tla +[^]*Apend/);
+    },
+  );
 
   it('reports missing Java and a missing jar, and how to install them', () => {
     const environment = {
@@ -283,12 +304,12 @@ describe('completion', () => {
     expect(status).toBe(0);
   });
 
-  it('prints a script for each supported shell, and refuses others', () => {
+  it('prints a script for each supported shell, and refuses others', async () => {
     for (const shell of shells) {
-      const { exit, out } = bisim(folder, ['completion', shell]);
+      const { exit, out } = await bisimInProcess(folder, ['completion', shell]);
       expect([exit, out.includes('__complete')]).toEqual([0, true]);
     }
-    const { exit, err } = bisim(folder, ['completion', 'tcsh']);
+    const { exit, err } = await bisimInProcess(folder, ['completion', 'tcsh']);
     expect([exit, err]).toEqual([2, expect.stringContaining('unsupported shell tcsh')]);
   });
 });

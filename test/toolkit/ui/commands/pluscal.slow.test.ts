@@ -12,6 +12,7 @@ import { compareTranslations } from '../../../../conformance/tla/modules/pluscal
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { assertBuildIsFresh } from '../../toyProject.ts';
+import { isLong } from '../../../tier.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 const cli = join(repository, 'dist/conformance/cli.js');
@@ -41,6 +42,8 @@ async function bisim(...args: string[]) {
   return { exit: exitCode, out: stdout, err: stderr };
 }
 
+const engineAlone = ['--checker', 'engine'];
+
 const countingSpec = (limit: number): string => `---- MODULE Count ----
 EXTENDS Naturals
 (* --algorithm count
@@ -68,7 +71,12 @@ describe.skipIf(!hasJava)('the page on PlusCal', () => {
       onTestFinished(() => rmSync(join(folder, 'bisim.config.ts'), { force: true }));
       const page = readFileSync(join(repository, 'docs/bisim/reference/pluscal.md'), 'utf8');
       const blocks = [...page.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, text]) => text);
-      const { exit, out, err } = run('bash', ['-c', `set -euo pipefail\n${blocks.join('\n')}`]);
+      // npx takes longer to start than most of these commands take to run.
+      const npx = 'npx() { "node_modules/.bin/$1" "${@:2}"; }';
+      const { exit, out, err } = run('bash', [
+        '-c',
+        `set -euo pipefail\n${npx}\n${blocks.join('\n')}`,
+      ]);
       expect(exit, `${out}\n${err}`).toBe(0);
       expect(out).toMatch(/Ask +\d+ +\d+\n +Enter +\d+ +\d+\n +Leave/);
       expect(out).toContain('conforms: lock on Lock: 57 of 57 edges');
@@ -102,7 +110,9 @@ describe.skipIf(!hasJava)('check --translate', () => {
       }
       expect((await bisim('check', 'Count.tla', '--translate')).out).toContain('5 distinct states');
       expect(readSpec()).toBe(countingSpec(3));
-      expect((await bisim('check', 'Count.tla', '--write-translation')).exit).toBe(0);
+      expect((await bisim('check', 'Count.tla', '--write-translation', ...engineAlone)).exit).toBe(
+        0,
+      );
       expect(readSpec()).toMatch(/BEGIN TRANSLATION \(chksum/);
       writeFileSync(
         join(folder, 'Count.tla'),
@@ -115,7 +125,9 @@ describe.skipIf(!hasJava)('check --translate', () => {
         { id: 'different-translation' },
         { id: 'no-property' },
       ]);
-      expect((await bisim('check', 'Count.tla', '--write-translation')).exit).toBe(0);
+      expect((await bisim('check', 'Count.tla', '--write-translation', ...engineAlone)).exit).toBe(
+        0,
+      );
       expect(readSpec()).toMatch(/BEGIN TRANSLATION \(chksum/);
       expect(await gapsOfCheck()).toMatchObject([{ id: 'no-property' }]);
     },
@@ -127,7 +139,7 @@ describe.skipIf(!hasJava)('check --translate', () => {
     const spec = countingSpec(3).replace('Count', 'Edited');
     writeFileSync(path, spec);
     writeFileSync(join(folder, 'Edited.cfg'), 'SPECIFICATION Spec');
-    await bisim('check', 'Edited.tla', '--checker', 'engine', '--write-translation');
+    await bisim('check', 'Edited.tla', ...engineAlone, '--write-translation');
     const edited = readFileSync(path, 'utf8')
       .replace(/TRANSLATION \(chksum.*/, 'TRANSLATION')
       .replace('x < 3 do', 'x < 4 do')
@@ -156,7 +168,7 @@ describe.skipIf(!hasJava)('check --translate', () => {
       '---- MODULE Outer ----\nEXTENDS Inner\nLow == x < 4\n====',
     );
     writeFileSync(join(folder, 'Outer.cfg'), 'SPECIFICATION Spec INVARIANT Low');
-    const check = ['check', 'Outer.tla', '--checker', 'engine'];
+    const check = ['check', 'Outer.tla', ...engineAlone];
     expect((await bisim(...check, '--write-translation')).exit).toBe(0);
     expect((await bisim('types', 'Outer.tla')).exit).toBe(0);
     const edited = readFileSync(inner, 'utf8').replace('x < 3 do', 'x < 5 do');
@@ -188,7 +200,7 @@ describe.skipIf(!hasJava)('check --translate', () => {
     writeFileSync(cfg, 'SPECIFICATION Spec');
     expect((await bisim('check', 'Unset.tla', '--translate')).exit).toBe(0);
     expect(readFileSync(cfg, 'utf8')).toBe('SPECIFICATION Spec');
-    expect((await bisim('check', 'Unset.tla', '--write-translation')).exit).toBe(0);
+    expect((await bisim('check', 'Unset.tla', '--write-translation', ...engineAlone)).exit).toBe(0);
     const line = 'CONSTANT defaultInitValue = defaultInitValue';
     expect(readFileSync(cfg, 'utf8')).toBe(`SPECIFICATION Spec\n${line}\n`);
     expect((await bisim('check', 'Unset.tla')).exit).toBe(0);
@@ -239,7 +251,7 @@ export default defineRunningBinding<{ x: number }>({ ${commonFields}
   beforeAll(async () => {
     writeFileSync(join(folder, 'Ends.tla'), countingSpec(3).replace('Count', 'Ends'));
     writeFileSync(join(folder, 'Ends.cfg'), 'SPECIFICATION Spec\n');
-    expect((await bisim('check', 'Ends.tla', '--write-translation')).exit).toBe(0);
+    expect((await bisim('check', 'Ends.tla', '--write-translation', ...engineAlone)).exit).toBe(0);
   });
 
   it.each([
@@ -252,6 +264,7 @@ export default defineRunningBinding<{ x: number }>({ ${commonFields}
     'conforms if the last step of the model changes only pc: %s',
     async (name, binding, mode) => {
       const flags = ['--mode', mode, ...(mode === 'simulation' ? ['--num', '10'] : [])];
+      if (mode === 'walk' && !isLong) flags.push('--steps', '100');
       writeFileSync(join(folder, `${name}.ts`), binding);
       const ok = await bisim('replay', `${name}.ts`, ...flags);
       expect([ok.exit, ok.out]).toEqual([0, expect.stringContaining('conforms: count')]);

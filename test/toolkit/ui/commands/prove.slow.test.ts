@@ -14,7 +14,7 @@ import { formatJunit } from '../../../../conformance/ui/reporters/junit.ts';
 import { verifyOutcome } from '../../../../conformance/report/outcomes/verifyOutcome.ts';
 import { planProofs } from '../../../../conformance/suites/verify/plan.ts';
 import { noAttachments } from '../../../../conformance/suites/verify/task.ts';
-import { runInProcess } from '../../runInProcess.ts';
+import { runInProcess, verifyInProcess } from '../../runInProcess.ts';
 import { bucketCfg, bucketSpec } from '../../checks/prove/bucketSpec.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { waitForExit, ToyProject } from '../../toyProject.ts';
@@ -128,7 +128,7 @@ describe('proofs in models.json', () => {
         { ...mutant, id: 'NoControl', killedBy: 'Weak', control: 'Weak' },
       ],
     );
-    const { report, exitCode } = await project.verify([], environment);
+    const { report, exitCode } = await verifyInProcess(project, [], environment);
     expect(report.proofs?.map(({ verdict }) => verdict)).toEqual([
       'ok',
       'violation',
@@ -150,12 +150,12 @@ describe('proofs in models.json', () => {
       verdict: 'failed',
       file: 'specs/Bucket.tla',
     });
-    expect((await project.verify(['--only', 'Recursive'], environment)).exitCode).toBe(4);
+    expect((await verifyInProcess(project, ['--only', 'Recursive'], environment)).exitCode).toBe(4);
   });
 
   it.skipIf(!hasJava)('state their lemmas, and what they assume in every reporter', async () => {
     await writeManifests([{ ...proof, lemmas: ['Bounded'], assume: ['Capacity /= 7'] }]);
-    const { report } = await project.verify([], environment);
+    const { report } = await verifyInProcess(project, [], environment);
     expect(report.proofs).toMatchObject([{ intermediateLemmas: ['Bounded'] }]);
     const outcome = verifyOutcome(report, noAttachments);
     for (const text of [outcome.text, formatJunit(outcome), githubSummary(outcome)])

@@ -16,7 +16,8 @@ import { checkReportSchema } from '../../../../conformance/report/schemas/checkR
 import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
-import { toyFiles, ToyProject } from '../../toyProject.ts';
+import { oneThread, toyFiles, ToyProject } from '../../toyProject.ts';
+import { verifyInProcess } from '../../runInProcess.ts';
 
 const { folder, writeModule } = createSpecFolder();
 const { signal } = new AbortController();
@@ -248,13 +249,14 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
   it('fails verify, and stops the engine from deciding the seeded bugs (mutants) of that model', async () => {
     const [mutant] = toyFiles['specs/mutants.json'];
     const toy = new ToyProject({
+      ...oneThread,
       'specs/Register.tla': toyFiles['specs/Register.tla']
         .replace('Naturals', 'Naturals, Sequences')
         .replace('TypeOK ==', `TypeOK == ${miscomputedNine} = 0 /\\`),
       'specs/mutants.json': [{ ...mutant, replace: "value' \\in {c}", property: 'TypeOK' }],
     });
     onTestFinished(() => toy.remove());
-    const { report } = await toy.verify([], { TLA2TOOLS_JAR: (await testJar()).path });
+    const { report } = await verifyInProcess(toy, [], { TLA2TOOLS_JAR: (await testJar()).path });
     expect(report.models).toMatchObject([
       { verdict: 'unknown', secondOpinion: { status: 'disagreed' } },
     ]);

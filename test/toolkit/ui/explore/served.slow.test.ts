@@ -364,7 +364,7 @@ Next == UNCHANGED x
 ====`,
       'Env.cfg': 'INIT Init NEXT Next',
     });
-    const { stdout } = await waitForExit(project.start(['explore', 'Env.tla', '--out=a.html']));
+    const { stdout } = await runInProcess(project, ['explore', 'Env.tla', '--out=a.html']);
     expect(stdout).toContain('contains the values of these environment variables: PATH\n');
   });
 

@@ -12,10 +12,11 @@ import { exampleFiles } from '../../lockExample.ts';
 import { bisimPlugin } from '../../../../conformance/vitest.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { waitForExit, externalToolkit, assertBuildIsFresh } from '../../toyProject.ts';
+import { runInProcess } from '../../runInProcess.ts';
+import { cacheFolder } from '../../../../conformance/base/cache/cache.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 const vitest = join(repository, 'node_modules/vitest/vitest.mjs');
-const cli = join(repository, 'dist/conformance/cli.js');
 let root = '';
 
 const path = (name: string): string => join(root, name);
@@ -41,6 +42,7 @@ beforeAll(() => {
   write('specs/none.json', '[]');
   // Guided walks and recorded graphs have gaps, which a strict project would have to accept.
   replaceInFile('bisim.config.ts', "strict: '0.4'", 'strict: false');
+  replaceInFile('bisim.config.ts', 'rooms:', 'parallel: 1, rooms:');
   write('package.json', '{"name":"stranger","private":true,"type":"module"}');
   mkdirSync(path('node_modules'));
   symlinkSync(repository, path('node_modules/bisim'));
@@ -191,11 +193,8 @@ describe('without Java', () => {
   it.skipIf(!hasJava)(
     'uses the recorded graph, finds a bug with it, and refuses a graph of an older spec',
     async () => {
-      const recording = spawn(process.execPath, [cli, 'verify', '--record'], {
-        cwd: root,
-        stdio: ['ignore', 'pipe', 'pipe'],
-      });
-      expect((await waitForExit(recording)).exitCode).toBe(0);
+      const project = { root, temporary: tmpdir(), cache: cacheFolder(process.env) };
+      expect((await runInProcess(project, ['verify', '--record'])).exitCode).toBe(0);
       const passed = await waitForExit(startVitest(['run'], noJava));
       expect(passed.stdout).toContain('Lock: recorded graph of 31 states');
       expect(passed.stdout).toMatch(/Tests +8 passed \(8\)/);

@@ -134,7 +134,7 @@ Next == Win \/ Lose
   });
 
   it('runs from bisim.config.ts, and never from the cache', async () => {
-    const config = { rooms: [{ specs: 'mail', exec: adapter() }] };
+    const config = { parallel: 1, rooms: [{ specs: 'mail', exec: adapter() }] };
     mail.toy.write({ 'bisim.config.ts': `export default ${JSON.stringify(config)};` });
     const passed = await mail.run(['verify']);
     expect(passed.exitCode, passed.stdout + passed.stderr).toBe(0);

@@ -36,7 +36,8 @@ let project: ToyProject;
 beforeAll(async () => {
   project = new ToyProject({
     ...mailFiles,
-    'bisim.config.ts': "export default { rooms: [{ specs: 'specs', binding: 'test/mail.ts' }] };",
+    'bisim.config.ts':
+      "export default { parallel: 1, rooms: [{ specs: 'specs', binding: 'test/mail.ts' }] };",
     'specs/models.json': { models: [modelRow] },
     'test/mail.ts': bindingFile('pureMail()'),
     'test/empty.ts': '',
