@@ -1,5 +1,4 @@
 /** Searches the schedules of code on a real server: anomalies, waits, deadlocks and faults. */
-import type { Pool, PoolClient } from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { scratchDatabase, type ScratchDatabase } from '../../../../../conformance/postgres.ts';
 import { isLong } from '../../../../tier.ts';
@@ -12,6 +11,7 @@ import {
   useServer,
   type Actions,
 } from './fixtures.ts';
+import { read, setsOnce, testAnomalies, valueOf, write } from './anomalies.ts';
 
 const server = useServer(afterAll);
 let database: ScratchDatabase;
@@ -19,101 +19,13 @@ beforeAll(() => {
   if (hasPostgres) database = scratchDatabase({ url: server().url, schema: cellsSchema });
 });
 
-type Client = Pool | PoolClient;
-const valueOf = async (db: Client, sql: string): Promise<number> =>
-  Number((await db.query<[unknown]>({ text: sql, rowMode: 'array' })).rows[0]![0]);
-const read = (db: Client, name: string, lock = ''): Promise<number> =>
-  valueOf(db, `SELECT n FROM cells WHERE name = '${name}' ${lock}`);
-const write = async (db: Client, name: string, n: number): Promise<boolean> =>
-  (await db.query('UPDATE cells SET n = $2 WHERE name = $1', [name, n])).rowCount === 1;
-const readsTwice = (level: string, sql: string): Actions[string] => [
-  () => ({}),
-  (pool) =>
-    transaction(pool, level, async (db) => (await valueOf(db, sql)) === (await valueOf(db, sql))),
-];
-const setsOnce = (level: string, lock = ''): Actions[string] => [
-  ({ x }) => x === 0 && { x: 1 },
-  (pool) =>
-    transaction(pool, level, async (db) => (await read(db, 'x', lock)) === 0 && write(db, 'x', 1)),
-];
 const eventsOf = ({ failures }: Awaited<ReturnType<typeof search>>) =>
   failures[0]!.failure.schedule!.events;
 
-const levels = ['READ UNCOMMITTED', 'READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE'];
-
-/** The table "Transaction Isolation Levels" of PostgreSQL's manual, and the lost update. */
-const anomalies: [name: string, preventedFrom: number, (level: string) => Actions][] = [
-  [
-    'dirty read',
-    0,
-    (level) => ({
-      Abort: [
-        () => ({}),
-        (pool) =>
-          transaction(pool, level, (db) => write(db, 'x', 1).then(() => db.query('ROLLBACK'))),
-      ],
-      Read: [
-        () => ({}),
-        (pool) => transaction(pool, level, async (db) => (await read(db, 'x')) === 0),
-      ],
-    }),
-  ],
-  [
-    'nonrepeatable read',
-    2,
-    (level) => ({
-      Write: [() => ({ x: 1 }), (pool) => write(pool, 'x', 1)],
-      Read: readsTwice(level, "SELECT n FROM cells WHERE name = 'x'"),
-    }),
-  ],
-  [
-    'phantom read',
-    2,
-    (level) => ({
-      Insert: [
-        () => ({ z: 1 }),
-        (pool) => pool.query("INSERT INTO cells VALUES ('z', 1) ON CONFLICT DO NOTHING"),
-      ],
-      Read: readsTwice(level, 'SELECT count(*) FROM cells WHERE n > 0'),
-    }),
-  ],
-  ['lost update', 2, (level) => ({ Set: setsOnce(level) })],
-  [
-    'serialization anomaly (write skew)',
-    3,
-    (level) => {
-      const setIfNone = (name: string): Actions[string] => [
-        ({ x, y }) => x + y === 0 && { [name]: 1 },
-        (pool) =>
-          transaction(
-            pool,
-            level,
-            async (db) =>
-              (await valueOf(db, 'SELECT sum(n) FROM cells')) === 0 && write(db, name, 1),
-          ),
-      ];
-      return { X: setIfNone('x'), Y: setIfNone('y') };
-    },
-  ],
-];
-
-describe.skipIf(!hasPostgres)(`isolation levels ${needsPostgres}`, () => {
-  for (const [name, preventedFrom, actionsAt] of anomalies) {
-    for (const [i, level] of levels.entries()) {
-      const occurs = i < preventedFrom;
-      it(`${level} ${occurs ? 'has' : 'has no'} ${name}`, async () => {
-        const { verdict, schedules } = await search(
-          database,
-          actionsAt(level),
-          isLong ? 5_000 : 150,
-        );
-        expect(verdict).toBe(occurs ? 'violation' : 'ok');
-        if (isLong && !occurs)
-          expect(schedules!.completed).toContainEqual({ calls: 2, preemptions: 1, faults: 0 });
-      });
-    }
-  }
-});
+// races.long.test.ts has the other levels.
+describe.skipIf(!hasPostgres)(`isolation levels ${needsPostgres}`, () =>
+  testAnomalies(() => database, 'boundary'),
+);
 
 describe.skipIf(!hasPostgres)(`locks ${needsPostgres}`, () => {
   const setBoth = (names: string[], retried: string[]): Actions[string] => [
