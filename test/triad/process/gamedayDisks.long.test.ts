@@ -1,6 +1,6 @@
 /** Game days on disks that lose what was not synced. BISIM_LONG=1 runs 500 rounds, which take hours. */
 import { execa } from 'execa';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -28,13 +28,11 @@ describe('a long game day', () => {
       skip(noDisksReason !== undefined, noDisksReason);
       const find = 'this.hasSyncWrites = hasSyncWrites;';
       const withoutSync = `${find} if (hasSyncWrites) this.sync = async () => {};`;
-      const bug = buildMutant({ file: 'platform/disk.js', find, replace: withoutSync });
-      onTestFinished(() => bug.remove());
-      const path = join(bug.program, '../platform/disk.js');
-      writeFileSync(
-        path,
-        readFileSync(path, 'utf8').replace('createFlags | syncFlags', 'createFlags'),
+      const bug = buildMutant(
+        { find, replace: withoutSync },
+        { find: 'createFlags | syncFlags', replace: 'createFlags' },
       );
+      onTestFinished(() => bug.remove());
       const result = await gameday(
         '--data unsynced --nodes 3 --rounds 4 --seed 1 --disks --json',
         bug.program,

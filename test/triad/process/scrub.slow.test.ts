@@ -154,7 +154,6 @@ describe('a scrub', { timeout: limitMs }, () => {
    * Interrupts a scrub that is waiting for a suspended node. It must remove its temporary folder.
    */
   async function expectCleanInterrupt(
-    region: ProcessRegion,
     run: () => Promise<{ exitCode?: number }> & { kill(signal: 'SIGINT'): boolean },
   ): Promise<void> {
     const tempFolders = () =>
@@ -165,7 +164,7 @@ describe('a scrub', { timeout: limitMs }, () => {
     let newFolder: string | undefined;
     while (newFolder === undefined && performance.now() < deadline) {
       newFolder = tempFolders().find((name) => !before.includes(name));
-      await region.client.get('key-1');
+      await setTimeout(10);
     }
     running.kill('SIGINT');
     expect((await running).exitCode).toBe(130);
@@ -176,9 +175,8 @@ describe('a scrub', { timeout: limitMs }, () => {
   it('run as a command with an S3 archive, reports an unavailable node and a bug in all replicas', async () => {
     const s3 = await startS3Server();
     const mutantBuild = buildMutant({
-      file: 'services/replica/items.js',
-      find: "if (command.kind !== 'write')",
-      replace: "if (command.kind !== 'write' || command.key === 'key-31')",
+      find: 'writes.push(toItemWrite(command));',
+      replace: "if (command.key !== 'key-31') writes.push(toItemWrite(command));",
     });
     const region = await startProcessRegion({
       groups: 1,
@@ -203,7 +201,7 @@ describe('a scrub', { timeout: limitMs }, () => {
       const leader = await region.leaderOf(1);
       const follower = ['n1', 'n2', 'n3'].find((node) => node !== leader)!;
       region.kill(follower, 'SIGSTOP');
-      await expectCleanInterrupt(region, run);
+      await expectCleanInterrupt(run);
       await region.dev.halt(follower);
       await putKeys(region, 31, 32);
       const differingRun = await run();

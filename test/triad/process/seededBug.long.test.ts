@@ -90,7 +90,6 @@ async function recordPartitionHistory(seededBug?: SeededBug): Promise<Operation[
 describe('a leader that is partitioned beyond its lease', () => {
   it('serves a stale read if it ignores its lease, and the history check detects that', async () => {
     const history = await recordPartitionHistory({
-      file: 'protocol/replication/operators.js',
       find: 'return isQuorum(grantCount, state.group.members.length);',
       replace: 'return true;',
     });

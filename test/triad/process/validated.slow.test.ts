@@ -139,7 +139,6 @@ describe.skipIf(!hasJava)('the recording of a region of processes', () => {
 
   it('exposes a leader that counts its own log as a quorum', { timeout: limitMs }, async () => {
     const { history, trace } = await checkPartitionWithBug({
-      file: 'protocol/replication/operators.js',
       find: 'isQuorum(holders(state, n), members.length)',
       replace: 'holders(state, n) > 0',
     });
@@ -152,7 +151,6 @@ describe.skipIf(!hasJava)('the recording of a region of processes', () => {
 
   it('exposes a leader that reads without its lease', { timeout: limitMs }, async () => {
     const { history, trace } = await checkPartitionWithBug({
-      file: 'protocol/replication/operators.js',
       find: 'return isQuorum(grantCount, state.group.members.length);',
       replace: 'return true;',
     });
