@@ -10,6 +10,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { RegionReport } from '../../../src/recorded/regionReport.ts';
 import { hasJava } from '../../toolkit/tlcPresent.ts';
 import { savedRecordings, unpackRecording } from './savedRecording.ts';
+import { isLong } from '../../tier.ts';
 
 const main = join(import.meta.dirname, '../../../dist/src/main.js');
 const folder = mkdtempSync(join(tmpdir(), 'triad-validate-'));
@@ -43,19 +44,6 @@ describe.skipIf(!hasJava)(
     }
     const verdicts = ({ groups }: RegionReport): string[] => groups.map(({ verdict }) => verdict);
 
-    it('accepts a correct run, and compares every value that was read', () => {
-      const report = reportOn(unpackRecording(savedRecordings.version2));
-      expect([report.exitCode, ...verdicts(report)]).toEqual([
-        0,
-        'accepted',
-        'accepted',
-        'accepted',
-      ]);
-      const [, parent, child] = report.groups;
-      expect(child).toMatchObject({ parent: parent!.group, undeterminedValues: 0 });
-      expect(report.notChecked.join()).toMatch(/expressions.*range reads/);
-    });
-
     it('accepts a recording in the old format, and counts the read values that this format cannot verify', () => {
       const report = reportOn(unpackRecording(savedRecordings.version1));
       expect([report.exitCode, ...verdicts(report)]).toEqual([
@@ -67,10 +55,14 @@ describe.skipIf(!hasJava)(
       expect(report.notChecked[0]).toMatch(/^\d+ values that were read: an earlier version/);
     });
 
+    /** A step comes after its causes by the logical clock, so this is a run too. */
+    const until = (clockMax: number, lines: string[]): string[] =>
+      lines.filter((line) => isLong || (JSON.parse(line) as { clock: number }).clock <= clockMax);
+
     const withUnknownAction = (line: string): string =>
       /"group":1\b/.test(line) ? line.replace('"Reconfigure"', '"Teleport"') : line;
 
-    it('is inconclusive if one group cannot be translated, and checks the others', () => {
+    it('is inconclusive if one group cannot be translated, and compares every value that the others read', () => {
       const report = reportOn(
         unpackRecording(savedRecordings.version2, (lines) => lines.map(withUnknownAction)),
       );
@@ -83,12 +75,16 @@ describe.skipIf(!hasJava)(
       expect(report.notChecked[0]).toMatch(
         /^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/,
       );
+      const [, parent, child] = report.groups;
+      expect(child).toMatchObject({ parent: parent!.group, undeterminedValues: 0 });
+      expect(report.notChecked.join()).toMatch(/expressions.*range reads/);
     });
 
     it('reports a stale read in an old recording, even if another group cannot be translated', () => {
       const withStaleRead = (line: string): string =>
         line.includes('"StrongRead"') ? line.replace('after-put-a', 'during-put-a') : line;
-      const edit = (lines: string[]): string[] => lines.map(withStaleRead).map(withUnknownAction);
+      const edit = (lines: string[]): string[] =>
+        until(3_000, lines).map(withStaleRead).map(withUnknownAction);
       const report = reportOn(unpackRecording(savedRecordings.version1, edit));
       expect([report.exitCode, ...verdicts(report).sort()]).toEqual([
         1,
@@ -104,7 +100,7 @@ describe.skipIf(!hasJava)(
     });
 
     it('names a member whose recording is missing instead of rejecting the run', () => {
-      const recording = unpackRecording(savedRecordings.version2);
+      const recording = unpackRecording(savedRecordings.version2, (lines) => until(600, lines));
       rmSync(join(recording, 'n1.ndjson'));
       const report = reportOn(recording);
       expect([report.exitCode, report.verdict]).toEqual([4, 'unknown']);

@@ -27,7 +27,7 @@ import { savedRecordings, unpackRecording } from './savedRecording.ts';
  * The recorded scenario repeats its requests in each of these phases. Every written value begins
  * with its phase, as in `after-put-a`. Every phase repeats the same faults.
  */
-const phases = isLong ? ['before', 'during', 'after', 'healed'] : ['before', 'after'];
+const phases = isLong ? ['before', 'during', 'after', 'healed'] : ['before', 'during'];
 
 interface Fault {
   /** The first step with this action that contains both the phase's name and `find` is falsified. */
