@@ -2,11 +2,9 @@
  * Describes the public interface of a built checkout as lists of strings, so that compatibility is list
  * inclusion. To add a release, save `describeInterface(checkout)` as `interface-COMMIT.json`.
  */
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { promisify } from 'node:util';
 import { z } from 'zod';
 
 export type Lists = Readonly<Record<string, readonly string[]>>;
@@ -77,9 +75,19 @@ function fieldsOf(root: JsonSchema): string[] {
   );
 }
 
+/** Runs the command line of the module `program` in this process, because there are about sixty calls. */
 async function runForStdout(program: string, ...args: string[]): Promise<string> {
-  const options = { maxBuffer: 1 << 24 };
-  return (await promisify(execFile)(process.execPath, [program, ...args], options)).stdout;
+  const { runCommandLine } = (await import(pathToFileURL(program).href)) as {
+    runCommandLine: (args: readonly string[]) => Promise<void>;
+  };
+  const { write } = process.stdout;
+  let output = '';
+  process.stdout.write = (text: string): boolean => {
+    output += text;
+    return true;
+  };
+  await runCommandLine(args).finally(() => (process.stdout.write = write));
+  return output;
 }
 
 /** Describes one entry of a command's help, such as `--config FILE  A cfg file (repeatable)`. */
@@ -138,7 +146,7 @@ export async function describeInterface(root: string): Promise<Interface> {
     exports: Record<string, { types: string; default: string }>;
   };
   const entries = Object.entries(exports).filter(([, entry]) => entry.types !== undefined);
-  const bisim = join(root, 'dist/conformance/cli.js');
+  const bisim = join(root, 'dist/conformance/ui/commands/runCommandLine.js');
   const reports = (await runForStdout(bisim, 'schema', '--list')).trim().split(/\s+/);
   const { gapKinds } = await load('dist/conformance/base/verdict/gapKinds.js');
   const { acceptanceProblem } = (await load('dist/conformance/base/verdict/gapPolicy.js')) as {
@@ -150,7 +158,7 @@ export async function describeInterface(root: string): Promise<Interface> {
     declarations: await mapValues(entries, ({ types }) => declarationsOf(join(root, types))),
     gaps: { all: gapIds, acceptable: gapIds.filter((id) => acceptanceProblem(id) === undefined) },
     bisim: await commandsOf(bisim),
-    triad: await commandsOf(join(root, 'dist/src/main.js')),
+    triad: await commandsOf(join(root, 'dist/src/main/commandLine.js')),
     reports: await mapValues(
       reports.map((name) => [name, name] as const),
       async (name) => fieldsOf(JSON.parse(await runForStdout(bisim, 'schema', name)) as JsonSchema),

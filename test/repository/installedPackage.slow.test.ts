@@ -15,7 +15,7 @@ import {
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 import {
@@ -41,6 +41,8 @@ const bisim = (...args: string[]): ProcessResult =>
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'bisim-installed-'));
+  // Node 22 and later then compile each module once for all the processes below.
+  vi.stubEnv('NODE_COMPILE_CACHE', join(folder, 'compiled'));
   productionProject = join(folder, 'production install');
   installWithNpm(productionProject, packRepository(folder));
   copyExample('twoPhase', join(productionProject, 'twoPhase'));

@@ -54,6 +54,9 @@ const npmInstallWrapper = `npm() {
   else command npm "$@"; fi
 }`;
 
+/** Starting npm costs more than most commands, so only the first page of the guide uses the real `npx`. */
+const directNpx = 'npx() { "node_modules/.bin/$1" "${@:2}"; }';
+
 const bisim = (...args: string[]): ProcessResult =>
   run(join(productionProject, 'node_modules/.bin/bisim'), args, productionProject);
 
@@ -267,7 +270,7 @@ describe('the packed package', () => {
           .replace('{ defineBinding }', '{ defineBinding, readItf }')
           .replace("code.decide(s, 'abort')", "readItf('not a trace')"),
       );
-      const { exit, out } = bisim('replay', 'twoPhase/throws.ts', '--json');
+      const { exit, out } = bisim('replay', 'twoPhase/throws.ts', '--checker=engine', '--json');
       expect(exit).toBe(1);
       expect(out).toMatch(/thrown by \S+ \([^)]*dist\/bundle\//);
     },
@@ -472,7 +475,7 @@ describe('the guide', () => {
       const project = join(folder, 'my-protocol');
       mkdirSync(project);
       cpSync(tarball, join(project, 'bisim-0.3.0.tgz'));
-      const script = `set -euo pipefail\n${npmInstallWrapper}\n${shellBlocks('ten-minutes.md')}\n${shellBlocks('logs.md')}`;
+      const script = `set -euo pipefail\n${npmInstallWrapper}\n${shellBlocks('ten-minutes.md')}\n${directNpx}\n${shellBlocks('logs.md')}`;
       const { exit, out, err } = run('bash', ['-c', script], project);
       expect(exit, `${out}\n${err}`).toBe(0);
       expect(out).toContain('nothing is missing (exit 0)');
@@ -501,12 +504,12 @@ describe('the guide', () => {
     const types = join(project, 'specs/Lock.types.ts');
     const generated = readFileSync(types, 'utf8');
     writeFileSync(types, `${generated}export const more = 1;\n`);
-    const tests = run('npx', ['vitest', 'run'], project);
+    const tests = run('node_modules/.bin/vitest', ['run', '-t', 'is up to date'], project);
     expect(tests.err).toMatch(/specs\/Lock\.types\.ts is up to date with the spec/);
     expect(tests.err).toContain(
       'regenerate it: bisim types specs/Lock.tla --config specs/Lock.cfg',
     );
-    const doctor = run('npx', ['bisim', 'doctor', '--offline'], project);
+    const doctor = run('node_modules/.bin/bisim', ['doctor', '--offline'], project);
     const stale: unknown = expect.stringMatching(/STALE +specs\/Lock\.types/);
     expect([doctor.exit, doctor.out]).toEqual([1, stale]);
     writeFileSync(types, generated);
@@ -528,7 +531,7 @@ describe('the guide', () => {
         text.replace('${{ matrix.shard }}', '1'),
       );
       expect(commands.length).toBeGreaterThan(3);
-      const script = ['export GITHUB_ACTIONS=true', ...commands].join('\n');
+      const script = ['export GITHUB_ACTIONS=true', directNpx, ...commands].join('\n');
       const { exit, out, err } = run('bash', ['-euc', script], project);
       expect([exit, err, out]).toEqual([
         0,

@@ -69,20 +69,27 @@ export function parse(path: string, text: string): ts.SourceFile {
   const key = `${path}\0${text}`;
   let source = parsed.get(key);
   if (!source) {
-    source = ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true);
+    const options = {
+      languageVersion: ts.ScriptTarget.ES2023,
+      jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
+    };
+    source = ts.createSourceFile(path, text, options, true);
     parsed.set(key, source);
   }
   return source;
 }
+
+const scanned = new Map<string, readonly ts.FileReference[]>();
 
 /**
  * Returns a file's imports, including type imports. Relative imports are resolved to repository
  * paths, and others are returned as written.
  */
 export function importsOf(path: string, text: string): { target: string; relative: boolean }[] {
-  return ts
-    .preProcessFile(text, true, true)
-    .importedFiles.map(({ fileName }) =>
+  if (!scanned.has(text)) scanned.set(text, ts.preProcessFile(text, true, true).importedFiles);
+  return scanned
+    .get(text)!
+    .map(({ fileName }) =>
       fileName.startsWith('.')
         ? { target: normalize(join(dirname(path), fileName)), relative: true }
         : { target: fileName, relative: false },

@@ -29,6 +29,8 @@ export function noDefaultExports(files: FileSet): Violation[] {
       )
     )
       continue;
+    // Parsing is most of the cost, and few files have these words.
+    if (!/\bdefault\b|\bexport\s*=/.test(text)) continue;
     if (exportsOf(path, text).some(({ name }) => name === 'default')) {
       violations.push({ path, message: 'has a default export' });
     }
@@ -46,6 +48,7 @@ export function onlyEntriesAreBarrels(files: FileSet): Violation[] {
       violations.push({ path, message: 'is an index file; only conformance/index.ts is one' });
       continue;
     }
+    if (!/\bexport\s*(type\s*)?[{*]/.test(text)) continue;
     const exported = exportsOf(path, text);
     const reExports = exported.filter(({ reExport }) => reExport);
     const hasExportStar = reExports.some(({ name }) => name === '*');

@@ -1,7 +1,9 @@
 import running from './running.mjs';
 
+/** Never returns to the event loop, but leaves the CPU to other tests. */
 function loop() {
-  for (;;);
+  const cell = new Int32Array(new SharedArrayBuffer(4));
+  for (;;) Atomics.wait(cell, 0, 0, 10);
 }
 
 const Release = () => new Promise(() => setTimeout(loop));
