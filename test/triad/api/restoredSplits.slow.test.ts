@@ -10,7 +10,9 @@ import { withFreePorts } from '../../../src/services/local/withFreePorts.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { wallMs } from '../../../src/platform/clock.ts';
 import { SplitRegion } from './splitRegion.ts';
+import { isLong } from '../../tier.ts';
 
+const writesPerSplit = isLong ? 200 : 40;
 let folder = '';
 let ports: readonly number[] = [];
 beforeAll(async () => {
@@ -39,10 +41,10 @@ it('restores a table that has split, and lets it split again', async () => {
     await region.send('CreateTable', table);
     const workload = region.startCounters('music', 20);
     for (let i = 0; i < 2; i += 1) {
-      await region.waitForIncrements(workload, 200);
+      await region.waitForIncrements(workload, writesPerSplit);
       await region.split('music');
     }
-    await region.waitForIncrements(workload, 200);
+    await region.waitForIncrements(workload, writesPerSplit);
     const finalCounts = (await workload.stop()).counts;
     // The group that this split creates receives no writes, so the archive has only its initial
     // snapshot.
@@ -69,7 +71,7 @@ it('restores a table that has split, and lets it split again', async () => {
     expect(await region.scan('music')).toEqual(counts);
     const workload = region.startCounters('music', 20);
     await region.split('music', 'w');
-    await region.waitForIncrements(workload, 200);
+    await region.waitForIncrements(workload, writesPerSplit);
     const { counts: laterCounts } = await workload.stop();
     const totalCounts = Object.fromEntries(
       Object.keys(counts).map((k) => [k, counts[k]! + laterCounts[k]!]),

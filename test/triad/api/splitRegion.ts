@@ -4,6 +4,7 @@
  * splitter is the component that carries splits out.
  */
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import pino from 'pino';
 import { expect } from 'vitest';
 import { startEndpoint } from '../../../src/api/http/endpoint.ts';
@@ -28,6 +29,7 @@ import { realClock, wallMs } from '../../../src/platform/clock.ts';
 import { securedWire } from '../../../src/platform/wire.ts';
 import { hostedGroups, dedicatedGroupNumbers, waitForArchive } from './inspectRegion.ts';
 import { sendRequest } from './startedEndpoint.ts';
+import { isLong } from '../../tier.ts';
 
 const host = '127.0.0.1';
 const sharedGroupCount = 1;
@@ -192,6 +194,8 @@ export class SplitRegion {
         });
         expect(response).toEqual({});
         workload.counts[i] = (workload.counts[i] ?? 0) + 1;
+        // Only the long tier saturates the machine. The pauses differ, so that writes do not bunch.
+        if (!isLong) await setTimeout(10 * (i + 1));
       }
     };
     const loops = Array.from({ length: clients }, (_, i) => incrementLoop(i));

@@ -6,6 +6,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { TableRecords } from '../../../src/services/metadata/tableRecords.ts';
@@ -236,8 +237,10 @@ it('shows a split in the metrics while it is in progress', { timeout: timeoutMs 
       op.kind === 'split' &&
       !gaugeValues.has('1') &&
       (await region.dedicatedGroups()).length === length
-    )
+    ) {
       gaugeValues.add(await splitsInProgress());
+      await setTimeout(50);
+    }
     return send();
   };
   while (!gaugeValues.has('1')) await region.split('watched');

@@ -1,6 +1,6 @@
 /**
- * Backs up a region of real processes, writes more data, and restores it. The restored region must
- * hold exactly the data from the time of the backup.
+ * Backs up a region on disk, writes more data, and restores it. The restored region must
+ * hold exactly the data from the time of the backup. subcommands.test.ts backs up real processes.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,16 +10,15 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { backUp } from '../../../src/services/backup/backup.ts';
 import { listFilesRecursively } from '../../../src/services/backup/parts.ts';
 import { restore } from '../../../src/services/backup/restore.ts';
-import { startDevRegion } from '../../../src/services/local/devRegion.ts';
-import type { DevRegion } from '../../../src/services/local/devRegion.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
+import { startInProcessRegion } from '../../../src/services/local/inProcessRegion.ts';
 import { connect } from '../../../src/services/requests/client.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
+import { isLong } from '../../tier.ts';
 
-const main = join(import.meta.dirname, '../../../dist/src/main.js');
 const limitMs = 240_000;
 const groups = 2;
-const keys = Array.from({ length: 200 }, (_, i) => `key ${i}`);
+const keys = Array.from({ length: isLong ? 200 : 20 }, (_, i) => `key ${i}`);
 
 let root: string;
 let data: string;
@@ -33,16 +32,14 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(root, { recursive: true }));
 
-async function withRegion(folder: string, work: (client: Client, dev: DevRegion) => Promise<void>) {
-  const dev = await startDevRegion({
+async function withRegion(folder: string, work: (client: Client) => Promise<void>) {
+  const dev = await startInProcessRegion({
     ...{ folder, groups, controlPort, inMemory: false, leaseMs: 1_000 },
     logger: pino({ level: 'silent' }),
-    program: [process.execPath, main],
-    environment: { TRIAD_LOG: 'silent' },
   });
   const client = connect(dev.region.nodes, groups, { timeoutMs: 30_000 });
   try {
-    await work(client, dev);
+    await work(client);
   } finally {
     client.close();
     await dev.close();

@@ -45,7 +45,12 @@ describe('a member that is far behind', () => {
     'catches up after being partitioned while it %s',
     { timeout: limitMs },
     async (role) => {
-      const workload = startWorkload({ client: region.client, name: role, clients: 2, restMs: 0 });
+      const workload = startWorkload({
+        client: region.client,
+        name: role,
+        clients: 2,
+        restMs: isLong ? 0 : 50,
+      });
       const bulkWriter = new BulkWriter(region.client);
       const leader = await region.leaderOf(1);
       const isolated = role === 'leads' ? leader : nodes.find((node) => node !== leader)!;

@@ -75,7 +75,7 @@ export interface ProcessRegionOptions {
 
 const leaderTimeoutMs = 30_000;
 /** Polling without a pause takes the CPU from the processes that the test waits for. */
-export const pollMs = 50;
+export const pollMs = 100;
 
 /**
  * Waits until every node knows the region's identity. A node cannot vote before that, so

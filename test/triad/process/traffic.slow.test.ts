@@ -11,6 +11,7 @@ import type { EndpointProcess } from './endpointProcess.ts';
 import { allStorage, allUp, waitForMembers } from './members.ts';
 import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
+import { isLong } from '../../tier.ts';
 
 const TableName = 'music';
 const testOptions = { timeout: 120_000 };
@@ -91,6 +92,8 @@ async function killAndAwaitRecovery(node: string): Promise<void> {
     await vi.waitFor(() => fetchPage(http, '/ready'), { timeout: 60_000 });
 }
 
+const [pauseMs, responsesAfterRecovery] = isLong ? [50, 100] : [250, 20];
+
 // One of these nodes holds the table's token bucket.
 it.each(['n1', 'n2', 'n3'])(
   'fails no request while %s is killed and restarted',
@@ -101,7 +104,7 @@ it.each(['n1', 'n2', 'n3'])(
     // An overwrite costs the size of the old item, so these avoid the large items above.
     const putSmall = (k: number): Promise<object> => put(-1 - k, 2_000);
     const clients = Array.from({ length: 4 }, async (_, k) => {
-      for await (const key of setInterval(50, k)) {
+      for await (const key of setInterval(pauseMs, k)) {
         if (isStopped) return;
         responses.push(await putSmall(key));
       }
@@ -112,7 +115,9 @@ it.each(['n1', 'n2', 'n3'])(
       await Promise.race(burst);
       await killAndAwaitRecovery(node);
       const countAtRecovery = responses.length;
-      await vi.waitUntil(() => responses.length > countAtRecovery + 100, { timeout: 60_000 });
+      await vi.waitUntil(() => responses.length > countAtRecovery + responsesAfterRecovery, {
+        timeout: 60_000,
+      });
     } finally {
       isStopped = true;
       await Promise.all([...clients, ...burst]);

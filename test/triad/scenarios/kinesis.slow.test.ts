@@ -130,13 +130,19 @@ it('reports why Kinesis accepts no records, and can still be disabled', () =>
     expect(delivered).toEqual([]);
   }));
 
+/** Unlike a booking, this does not make the item grow. */
+const versionOf = (k: string, version: number): object => ({
+  TableName,
+  Item: { k: { S: k }, version: { N: `${version}` } },
+});
+
 it('does not give up on undelivered records after a single failure that occurs long after the destination was disabled', () =>
   withRegionFixture(async (fixture) => {
     const { ask, delivered, service, waitForText } = await setUpDestination(fixture);
     // Kinesis accepts so few records per request that delivery takes over a minute.
     service.mode = 'busy';
     const writeCount = 400;
-    for (let k = 1; k <= writeCount; k += 1) await ask('UpdateItem', booking('a', k, 0));
+    for (let k = 1; k <= writeCount; k += 1) await ask('PutItem', versionOf('a', k));
     await ask('DisableKinesisStreamingDestination', destination);
     await fixture.seconds(61);
     expect(delivered.length).toBeLessThan(writeCount);
@@ -159,8 +165,7 @@ it('still delivers the records of other groups when Kinesis keeps rejecting one 
     Object.assign(service, { mode: 'unavailable', rejectedText: 'refused' });
     await ask('UpdateItem', booking('refused', 0, 0));
     const writeCount = 300;
-    for (let k = 1; k <= writeCount; k += 1)
-      await ask('UpdateItem', booking(keyInOtherGroup, k, 0));
+    for (let k = 1; k <= writeCount; k += 1) await ask('PutItem', versionOf(keyInOtherGroup, k));
     await ask('DisableKinesisStreamingDestination', destination);
     service.mode = 'busy';
     await waitForText('"DISABLED"');

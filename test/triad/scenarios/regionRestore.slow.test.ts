@@ -65,12 +65,14 @@ async function openBank({ region, endpoints }: RegionFixture) {
 async function runTransfers(
   { endpoints, seconds }: RegionFixture,
   forSeconds: number,
+  heavySeconds = forSeconds,
 ): Promise<void> {
   let isOver = false;
+  let pauseSeconds = 0.03;
   const clients = [0, 1, 2].map(async (client) => {
     const random = new SeededRandom(client);
     const ownAccounts = accounts.filter((_, i) => i % 3 === client);
-    for (let n = 0; !isOver; n += 1, await seconds(0.03)) {
+    for (let n = 0; !isOver; n += 1, await seconds(pauseSeconds)) {
       const [from, amount] = [random.between(0, 3), random.between(1, 50)];
       const pairAction = n % 2 === 0 ? claim : releaseClaim;
       const TransactItems = [
@@ -82,7 +84,9 @@ async function runTransfers(
       await endpoints.askUntilDone('TransactWriteItems', { TransactItems });
     }
   });
-  await seconds(forSeconds);
+  await seconds(heavySeconds);
+  pauseSeconds = 0.5;
+  await seconds(forSeconds - heavySeconds);
   isOver = true;
   await Promise.all(clients);
 }
@@ -178,7 +182,8 @@ describe('a region that is lost during transfers, with clock skew', () => {
       const { nowMs, archive } = await openBank(fixture);
       await fixture.seconds(12);
       transfersStartMs = nowMs();
-      await runTransfers(fixture, 14);
+      // The load is heavy at the offsets below, so that transactions are in progress.
+      await runTransfers(fixture, 14, isLong ? 14 : 2);
       [objects, lostMs] = [archive(), nowMs()];
     }),
   );

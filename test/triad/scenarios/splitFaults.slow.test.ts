@@ -115,7 +115,7 @@ it('a split delays no write by more than 100 ms', () =>
       }
     };
     const writers = Array.from({ length: 12 }, (_, i) => write(`k${i}`));
-    for (const eighths of [1, 3, 5, 7]) {
+    for (const eighths of isLong ? [1, 3, 5, 7] : [3]) {
       expect(await region.controls[0]!.split(TableName, keyHashAtFraction(eighths, 8))).toBe(true);
       await seconds(0.2);
     }

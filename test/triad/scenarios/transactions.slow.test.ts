@@ -41,6 +41,7 @@ import {
   withBankTableNoSpecCheck,
   transfer,
 } from '../../simulation/pausedTransactions.ts';
+import { isLong } from '../../tier.ts';
 
 const hourMs = 3_600_000;
 const conflict = { Code: 'TransactionConflict', Message: 'Transaction is ongoing for the item' };
@@ -302,8 +303,10 @@ it.each([hourMs, 100])('commits on the first attempt with a clock skew of ± %i 
     // This is the worst case for timestamps. The items are repeatedly created and deleted, and all
     // absent items of a group share one minimum timestamp (the floor) that a transaction must
     // exceed.
+    const [clients, rounds] = [[...'abcdefgh'], isLong ? 50 : 20];
+    const total = clients.length * rounds;
     const runClient = async (name: string): Promise<void> => {
-      for (let i = 0; i < 50; i += 1) {
+      for (let i = 0; i < rounds; i += 1) {
         const action = i % 2 === 0 ? claim : releaseClaim;
         const TransactItems = [action(name, `${name}'`), action(`${name}'`, name)];
         expect(await endpoints.ask('TransactWriteItems', { TransactItems })).toEqual({
@@ -311,14 +314,14 @@ it.each([hourMs, 100])('commits on the first attempt with a clock skew of ± %i 
         });
       }
     };
-    await Promise.all([...'abcdefgh'].map(runClient));
+    await Promise.all(clients.map(runClient));
     // `late` counts the attempts that were retried because their timestamp was too old.
     const retries = endpoints.all.reduce(
       (sum, { context }) => sum + context.transactions.coordinator.counts.late,
       0,
     );
-    console.log(`± ${skewMs} ms: ${retries} extra attempts for 400 transactions`);
-    expect(retries).toBeLessThanOrEqual(40);
+    console.log(`± ${skewMs} ms: ${retries} extra attempts for ${total} transactions`);
+    expect(retries).toBeLessThanOrEqual(total / 10);
   })(),
 );
 

@@ -5,6 +5,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import fc from 'fast-check';
 import pino from 'pino';
 import { expect, it } from 'vitest';
@@ -67,7 +68,7 @@ async function regionConfigIn(folder: string): Promise<RegionConfig> {
  */
 async function waitUntilReady({ node }: NodeProcess): Promise<void> {
   const { host, port } = node.entry.http;
-  while ((await fetch(`http://${host}:${port}/ready`)).status !== 200);
+  while ((await fetch(`http://${host}:${port}/ready`)).status !== 200) await setTimeout(50);
 }
 
 /**
@@ -108,7 +109,7 @@ it(
       await Promise.all([...items].map(([key, value]) => client.put(key, value)));
       expect(await findMismatches(region, items, 'get')).toEqual([]);
       // Any replica may answer, and followers learn of chosen slots slightly later.
-      const pollOptions = { timeout: testTimeoutMs, interval: 10 };
+      const pollOptions = { timeout: testTimeoutMs, interval: 100 };
       await expect
         .poll(() => findMismatches(region, items, 'eventualGet'), pollOptions)
         .toEqual([]);

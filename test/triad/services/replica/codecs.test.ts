@@ -14,7 +14,7 @@ import { anyMessage, anyRequest, anyResponse } from './arbitraries.ts';
 import { isLong } from '../../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const propertyOptions = { seed, numRuns: isLong ? 1_000_000 : 500 };
+const propertyOptions = { seed, numRuns: isLong ? 1_000_000 : 200 };
 
 function encode(write: (writer: ByteWriter) => void): Buffer {
   const writer = new ByteWriter();

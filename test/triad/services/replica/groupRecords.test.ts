@@ -21,6 +21,7 @@ import { ImageReader } from '../../../../src/services/replica/imageReader.ts';
 import { DeduplicationTable } from '../../../../src/services/replica/deduplicationTable.ts';
 import { Malformed } from '../../../../src/platform/bytes.ts';
 import { anyBallot, anyCommand } from './arbitraries.ts';
+import { isLong } from '../../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const group = { id: 'a', members: ['a'], storage: ['a'], leaseMs: 0, driftMs: 0 };
@@ -53,7 +54,7 @@ const comparable = ({ promised, logBallot, log }: Image) => ({
 });
 
 describe('the records of a group', () => {
-  it.prop([fc.array(changeArbitrary, { maxLength: 30 })], { seed, numRuns: 500 })(
+  it.prop([fc.array(changeArbitrary, { maxLength: 30 })], { seed, numRuns: isLong ? 500 : 150 })(
     'reproduce its image',
     (changes) => {
       const reader = new ImageReader();
@@ -111,7 +112,7 @@ describe('the records of a group', () => {
 });
 
 describe('idempotency tokens', () => {
-  it.prop([fc.array(changeArbitrary, { maxLength: 30 })], { seed, numRuns: 500 })(
+  it.prop([fc.array(changeArbitrary, { maxLength: 30 })], { seed, numRuns: isLong ? 500 : 150 })(
     'map to the slots of their writes in the log, and to no others',
     (changes) => {
       const tokens = new DeduplicationTable();

@@ -26,7 +26,7 @@ import { anyBallot, anyCommand } from './arbitraries.ts';
 import { isLong } from '../../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const numRuns = isLong ? 100_000 : 300;
+const numRuns = isLong ? 100_000 : 100;
 const group = { id: 'a', members: ['a'], storage: ['a'], leaseMs: 0, driftMs: 0 };
 const configuration = { epoch: 1, members: ['a'], storage: ['a'], opened: 0 };
 

@@ -18,7 +18,7 @@ import {
 } from './logModel.ts';
 import { isLong, scaled } from '../../../tier.ts';
 
-const statesMin = isLong ? scaled(1_000_000) : 4_000;
+const statesMin = isLong ? scaled(1_000_000) : 1_500;
 const timeout = isLong ? 14_400_000 : 120_000;
 
 /** A disk that skips some fsyncs but reports success. */

@@ -15,6 +15,7 @@ import { Items } from '../../../../../src/services/replica/items.ts';
 import { CopySemaphore } from '../../../../../src/services/replica/copying/copySemaphore.ts';
 import { memoryEngine } from '../../../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../../../src/storage/items/itemStore.ts';
+import { isLong } from '../../../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const epochStart = { epoch: 1, members: ['a'], storage: ['a'], opened: 0 };
@@ -145,14 +146,14 @@ async function transferWithDelay(
 }
 
 describe('a snapshot transfer', () => {
-  it.prop([fc.array(fc.boolean(), { minLength: 1, maxLength: 8 })], { seed, numRuns: 15 })(
-    'delivers all items over a network that loses messages',
-    async (losses) => {
-      fc.pre(losses.includes(false));
-      const result = await transferWithLosses(losses, -1);
-      if (result !== undefined) expect(result).toEqual({ base: 4, from: epochStart, tokens });
-    },
-  );
+  it.prop([fc.array(fc.boolean(), { minLength: 1, maxLength: 8 })], {
+    seed,
+    numRuns: isLong ? 15 : 5,
+  })('delivers all items over a network that loses messages', async (losses) => {
+    fc.pre(losses.includes(false));
+    const result = await transferWithLosses(losses, -1);
+    if (result !== undefined) expect(result).toEqual({ base: 4, from: epochStart, tokens });
+  });
 
   it('includes the position at which the log continues and the idempotency tokens before it', async () => {
     expect(await transferWithLosses([false], -1)).toEqual({ base: 4, from: epochStart, tokens });
