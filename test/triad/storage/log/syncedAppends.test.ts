@@ -2,7 +2,7 @@
  * Simulated disks cannot show that `realDisk` syncs. This test traces the system calls of a process
  * that appends to a real log, and checks what the kernel had made durable at each acknowledgement.
  */
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -77,7 +77,8 @@ describe.skipIf(!canTrace)('an append on a real disk (skipped without strace)', 
     ['with the default flags of this platform', 'default'],
     ['without O_DSYNC, as on other systems', 'plain'],
   ])('is synced before it is acknowledged, %s', async (_, mode) => {
-    const root = await mkdtemp(join(tmpdir(), 'triad-synced-'));
+    // strace prints paths with their links resolved.
+    const root = await realpath(await mkdtemp(join(tmpdir(), 'triad-synced-')));
     onTestFinished(() => rm(root, { recursive: true }));
     const [folder, trace] = [join(root, 'log'), join(root, 'trace')];
     const traceFilter = 'trace=openat,/^rename,write,pwrite64,fsync,fdatasync';
