@@ -1,5 +1,5 @@
 /**
- * Checks the lemmas on one group. Whoever runs the group reports each sync and each new state, and
+ * Checks the lemmas on one group. The caller reports each sync and each new state, and
  * then calls `check`. The simulator, the fuzzed cluster and replay all use this class.
  */
 import type { State } from '../../../src/protocol/membership/state.ts';

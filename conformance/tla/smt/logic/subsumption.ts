@@ -4,7 +4,7 @@
 //   specific:  q \in Node,  Inv,  up[q],   ~Inv'(q)
 //
 // If the general query is unsatisfiable, so is the specific one. The search only selects conjuncts
-// of the specific query. Soundness rests on the last step alone, which prints the selection and
+// of the specific query. Soundness depends only on the last step, which prints the selection and
 // compares it with the general script.
 
 import { TRUE, type Expr, type SmtSymbol } from './expr.ts';

@@ -1,6 +1,6 @@
 /**
  * `Work` of specs/detection/Failover.tla. The protocol code decides whether a step is possible and
- * what it does. This file stands in for the services that decide when to try it.
+ * what it does. This file simulates the services that decide when to try it.
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as detector from '../../../../src/protocol/failureDetector.ts';
