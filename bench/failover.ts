@@ -19,7 +19,7 @@ import type { Client } from '../src/services/requests/client.ts';
 import { fetchPage } from '../src/services/region/fetchPage.ts';
 import { startDevRegion } from '../src/services/local/devRegion.ts';
 import type { DevRegion } from '../src/services/local/devRegion.ts';
-import type { RegionStatus } from '../src/services/control/regionStatus.ts';
+import type { RegionStatus } from '../src/services/control/status/regionStatus.ts';
 
 const { values } = parseArgs({
   options: {

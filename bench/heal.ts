@@ -14,10 +14,10 @@ import pino from 'pino';
 import { connect } from '../src/services/requests/client.ts';
 import type { Client } from '../src/services/requests/client.ts';
 import { fetchPage } from '../src/services/region/fetchPage.ts';
-import { failedAfterMs } from '../src/services/control/healer.ts';
+import { failedAfterMs } from '../src/services/control/healing/healer.ts';
 import { startDevRegion } from '../src/services/local/devRegion.ts';
 import type { DevRegion } from '../src/services/local/devRegion.ts';
-import type { RegionStatus } from '../src/services/control/regionStatus.ts';
+import type { RegionStatus } from '../src/services/control/status/regionStatus.ts';
 
 const { values } = parseArgs({
   options: {

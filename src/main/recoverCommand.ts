@@ -8,14 +8,21 @@
  */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
-import { findLostGroups, incompleteListWarning } from '../services/control/lostGroups.ts';
-import type { LostMembers } from '../services/control/lostMembers.ts';
-import { proceedWithout, realRecoveryPlatform, recover } from '../services/control/recover.ts';
-import type { RecoveryResult } from '../services/control/recover.ts';
-import { noReplicaReason } from '../services/control/recovery.ts';
-import type { RecoveryPlan, UnrecoverableGroup } from '../services/control/recovery.ts';
-import { findGroupsToRecover } from '../services/control/toRecover.ts';
-import type { GroupsToRecover } from '../services/control/toRecover.ts';
+import { findLostGroups, incompleteListWarning } from '../services/control/recovery/lostGroups.ts';
+import type { LostMembers } from '../services/control/recovery/lostMembers.ts';
+import {
+  proceedWithout,
+  realRecoveryPlatform,
+  recover,
+} from '../services/control/recovery/recoverGroups.ts';
+import type { RecoveryResult } from '../services/control/recovery/recoverGroups.ts';
+import { noReplicaReason } from '../services/control/recovery/forcedRecoveryPlan.ts';
+import type {
+  RecoveryPlan,
+  UnrecoverableGroup,
+} from '../services/control/recovery/forcedRecoveryPlan.ts';
+import { findGroupsToRecover } from '../services/control/recovery/pendingRecoveries.ts';
+import type { GroupsToRecover } from '../services/control/recovery/pendingRecoveries.ts';
 import { fetchNodeStatuses, withRuntimeGroups } from '../services/node/status/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';

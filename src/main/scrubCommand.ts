@@ -4,7 +4,7 @@
  */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
-import { findLostGroups, incompleteListWarning } from '../services/control/lostGroups.ts';
+import { findLostGroups, incompleteListWarning } from '../services/control/recovery/lostGroups.ts';
 import { fetchNodeStatuses, withRuntimeGroups } from '../services/node/status/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';

@@ -1,8 +1,8 @@
 /** `triad split` hands part of a partition's key range over to a new replication group. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
-import { splitTable } from '../services/control/splitTable.ts';
-import type { SplitResult } from '../services/control/splitter.ts';
+import { splitTable } from '../services/control/splits/splitTable.ts';
+import type { SplitResult } from '../services/control/splits/splitter.ts';
 import { regionSchema } from '../services/region/regionConfig.ts';
 import { isSplitPoint } from '../services/requests/keyLayout.ts';
 import { parseText, runReportingErrors } from './command.ts';

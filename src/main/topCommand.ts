@@ -2,8 +2,8 @@
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { consumptionPage } from '../services/admission/consumption.ts';
-import type { ConsumptionReport } from '../services/control/consumers.ts';
-import { topText } from '../services/control/topText.ts';
+import type { ConsumptionReport } from '../services/control/status/consumers.ts';
+import { topText } from '../services/control/status/topText.ts';
 import { waitForShutdown, runReportingErrors } from './command.ts';
 import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
 import type { RegionFlags } from './locateRegion.ts';

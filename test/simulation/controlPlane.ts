@@ -3,17 +3,17 @@
  * creates ("places") and splits the groups that are dedicated to one table.
  */
 import type { Logger } from 'pino';
-import { ArchiveMarker } from '../../src/services/control/archiveMarker.ts';
-import { Healer } from '../../src/services/control/healer.ts';
+import { ArchiveMarker } from '../../src/services/control/archive/archiveMarker.ts';
+import { Healer } from '../../src/services/control/healing/healer.ts';
 import { NodeControlClient } from '../../src/services/control/nodeControlClient.ts';
-import { GroupPlacer } from '../../src/services/control/groupPlacer.ts';
+import { GroupPlacer } from '../../src/services/control/placement/groupPlacer.ts';
 import { Metadata } from '../../src/services/metadata/metadata.ts';
 import { TableRecords } from '../../src/services/metadata/tableRecords.ts';
 import { fetchNodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
 import { jsonPage } from '../../src/services/region/httpServer.ts';
 import type { GroupConfig, RegionConfig } from '../../src/services/region/regionConfig.ts';
-import { Splitter, SplitRefused } from '../../src/services/control/splitter.ts';
-import { AutoSplitter } from '../../src/services/control/autoSplitter.ts';
+import { Splitter, SplitRefused } from '../../src/services/control/splits/splitter.ts';
+import { AutoSplitter } from '../../src/services/control/splits/autoSplitter.ts';
 import { Client, OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import { ItemClient } from '../../src/services/requests/itemClient.ts';
 import type { ObjectStore } from '../../src/storage/archive/objectStore.ts';

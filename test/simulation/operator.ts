@@ -1,8 +1,11 @@
 /** The operator's command `triad recover`, for simulated regions. */
-import { proceedWithoutRequests, findLostMembers } from '../../src/services/control/lostMembers.ts';
+import {
+  proceedWithoutRequests,
+  findLostMembers,
+} from '../../src/services/control/recovery/lostMembers.ts';
 import { NodeControlClient } from '../../src/services/control/nodeControlClient.ts';
-import * as recovery from '../../src/services/control/recover.ts';
-import { findGroupsToRecover } from '../../src/services/control/toRecover.ts';
+import * as recovery from '../../src/services/control/recovery/recoverGroups.ts';
+import { findGroupsToRecover } from '../../src/services/control/recovery/pendingRecoveries.ts';
 import {
   nodeStatus,
   fetchNodeStatuses,

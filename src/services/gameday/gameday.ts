@@ -8,7 +8,7 @@
  */
 import { join } from 'node:path';
 import { realClock, wallMs } from '../../platform/clock.ts';
-import { splitTable } from '../control/splitTable.ts';
+import { splitTable } from '../control/splits/splitTable.ts';
 import { ForeignFolder, regionFile } from '../local/devLayout.ts';
 import { PortInUse } from '../region/portCheck.ts';
 import { BadConfig } from '../region/regionConfig.ts';

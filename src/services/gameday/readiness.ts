@@ -3,8 +3,8 @@
  * of what the region still lacks, or undefined if the check passes.
  */
 import type { KeyRing } from '../../platform/keys.ts';
-import { regionStatus } from '../control/regionStatus.ts';
-import type { RegionStatus } from '../control/regionStatus.ts';
+import { regionStatus } from '../control/status/regionStatus.ts';
+import type { RegionStatus } from '../control/status/regionStatus.ts';
 import { fetchNodeStatuses, withRuntimeGroups } from '../node/status/nodeStatus.ts';
 import { fetchPage } from '../region/fetchPage.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';

@@ -6,7 +6,7 @@
  * Invariant: the checks examine what the disks hold, not what a process reports about them.
  */
 import { securedWire } from '../../platform/wire.ts';
-import type { RegionStatus } from '../control/regionStatus.ts';
+import type { RegionStatus } from '../control/status/regionStatus.ts';
 import { fetchNodeStatuses, withRuntimeGroups } from '../node/status/nodeStatus.ts';
 import { connect } from '../requests/client.ts';
 import { ItemClient } from '../requests/itemClient.ts';

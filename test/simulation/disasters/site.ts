@@ -1,5 +1,5 @@
 /** A simulated region with its endpoints. A restore replaces the whole site. */
-import type { ArchiveMarker } from '../../../src/services/control/archiveMarker.ts';
+import type { ArchiveMarker } from '../../../src/services/control/archive/archiveMarker.ts';
 import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
 import { Endpoints } from '../endpoints.ts';
 import type { EventQueue } from '../events.ts';

@@ -3,7 +3,7 @@
  * the bounds of specs/detection/Failover.tla, and first establishes that model's assumptions.
  */
 import type { StateWithoutLeases } from '../../../src/services/replica/deferredLeases.ts';
-import { failedAfterMs } from '../../../src/services/control/healer.ts';
+import { failedAfterMs } from '../../../src/services/control/healing/healer.ts';
 import { electionTimes } from '../../../src/services/node/hosting/electionTimes.ts';
 import { retentionFactor } from '../../../src/services/replica/copying/logRetention.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';

@@ -29,7 +29,7 @@ import { reportsPage, reportTarget, rowsMax } from '../../../src/services/availa
 import type { SentReport } from '../../../src/services/availability/report.ts';
 import { reportAvailability } from '../../../src/services/availability/reportAvailability.ts';
 import { signedHttp } from '../../../src/services/availability/signedHttp.ts';
-import type { RegionStatus } from '../../../src/services/control/regionStatus.ts';
+import type { RegionStatus } from '../../../src/services/control/status/regionStatus.ts';
 import { createKeyLookup } from '../../../src/services/region/clientKeys.ts';
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';
 import { realClock } from '../../../src/platform/clock.ts';

@@ -1,6 +1,6 @@
 /** Helpers that inspect a group's members as the control plane reports them. */
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';
-import type { RegionStatus } from '../../../src/services/control/regionStatus.ts';
+import type { RegionStatus } from '../../../src/services/control/status/regionStatus.ts';
 import { pollMs, type ProcessRegion } from './processRegion.ts';
 
 export type Members = RegionStatus['groups'][number]['members'];

@@ -6,7 +6,7 @@
 import { encodeMultiWrite } from '../../../src/item/change.ts';
 import { Tables } from '../../../src/api/table/tables.ts';
 import { NodeControlClient } from '../../../src/services/control/nodeControlClient.ts';
-import { Splitter } from '../../../src/services/control/splitter.ts';
+import { Splitter } from '../../../src/services/control/splits/splitter.ts';
 import { TableGroups } from '../../../src/services/metadata/tableGroups.ts';
 import { fetchNodeStatuses } from '../../../src/services/node/status/nodeStatus.ts';
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';

@@ -4,7 +4,7 @@
  * splits, in 2 minutes.
  */
 import { expect, it, onTestFinished } from 'vitest';
-import type { RegionStatus } from '../../../src/services/control/regionStatus.ts';
+import type { RegionStatus } from '../../../src/services/control/status/regionStatus.ts';
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';
 import { evenBoundaries } from '../../../src/storage/placement.ts';
 import { allStorage, allUp, memberOn } from './members.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { setInterval } from 'node:timers/promises';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import type { RegionStatus } from '../../../src/services/control/regionStatus.ts';
+import type { RegionStatus } from '../../../src/services/control/status/regionStatus.ts';
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';
 import { sendRequest } from '../api/startedEndpoint.ts';
 import { startEndpointProcess, main } from './endpointProcess.ts';

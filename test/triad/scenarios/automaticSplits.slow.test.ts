@@ -6,7 +6,7 @@
  * its current ones.
  */
 import { expect, it, vi } from 'vitest';
-import { SplitRefused } from '../../../src/services/control/splitter.ts';
+import { SplitRefused } from '../../../src/services/control/splits/splitter.ts';
 import type { TableRoutingRecord } from '../../../src/services/metadata/tableRecords.ts';
 import { middleKeyHash } from '../../../src/storage/placement.ts';
 import { booking, createBank } from '../../simulation/bankRequests.ts';

@@ -1,7 +1,7 @@
 /** The logs of all three nodes are corrupted on disk, in records of the same group. */
 import { expect, it } from 'vitest';
-import { noReplicaReason } from '../../../src/services/control/recovery.ts';
-import { findGroupsToRecover } from '../../../src/services/control/toRecover.ts';
+import { noReplicaReason } from '../../../src/services/control/recovery/forcedRecoveryPlan.ts';
+import { findGroupsToRecover } from '../../../src/services/control/recovery/pendingRecoveries.ts';
 import { noopAgeMs } from '../../../src/services/node/archiving/archiver.ts';
 import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
 import { nodeStatus } from '../../../src/services/node/status/nodeStatus.ts';

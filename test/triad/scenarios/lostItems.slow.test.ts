@@ -1,8 +1,8 @@
 /** Replicas whose item stores have lost data vote with their logs, and rebuild their items. */
 import { describe, expect, it } from 'vitest';
-import { regionStatus, statusText } from '../../../src/services/control/regionStatus.ts';
-import type { RegionStatus } from '../../../src/services/control/regionStatus.ts';
-import { findGroupsToRecover } from '../../../src/services/control/toRecover.ts';
+import { regionStatus, statusText } from '../../../src/services/control/status/regionStatus.ts';
+import type { RegionStatus } from '../../../src/services/control/status/regionStatus.ts';
+import { findGroupsToRecover } from '../../../src/services/control/recovery/pendingRecoveries.ts';
 import { nodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import { defaultLimits } from '../../../src/services/replica/limits.ts';

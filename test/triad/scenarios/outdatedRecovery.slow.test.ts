@@ -3,8 +3,8 @@
  * and the commit index that this replica had reported.
  */
 import { expect, it } from 'vitest';
-import { recover } from '../../../src/services/control/recover.ts';
-import { findGroupsToRecover } from '../../../src/services/control/toRecover.ts';
+import { recover } from '../../../src/services/control/recovery/recoverGroups.ts';
+import { findGroupsToRecover } from '../../../src/services/control/recovery/pendingRecoveries.ts';
 import { fetchNodeStatuses } from '../../../src/services/node/status/nodeStatus.ts';
 import { withRegionFixture } from '../../simulation/calmRegion.ts';
 

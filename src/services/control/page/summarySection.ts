@@ -7,8 +7,14 @@ import { formatDuration } from '../../availability/availabilityText.ts';
 import { formatPercent } from '../../availability/counts.ts';
 import type { Kind } from '../../availability/counts.ts';
 import { certificateExpiryWarning } from '../../region/certificateHealth.ts';
-import { sumUsage } from '../consumers.ts';
-import { archiveText, isArchiveLate, lagText, sizeText, usedPercent } from '../storageStatus.ts';
+import { sumUsage } from '../status/consumers.ts';
+import {
+  archiveText,
+  isArchiveLate,
+  lagText,
+  sizeText,
+  usedPercent,
+} from '../status/storageStatus.ts';
 import { formatNumber, formatCount, availabilityLabel, formatTime } from './figures.ts';
 import type { Tone } from './figures.ts';
 import { markup } from './markup.ts';

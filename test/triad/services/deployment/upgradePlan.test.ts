@@ -5,7 +5,7 @@
  * `silent` means that nothing listens at a process's address.
  */
 import { expect, it } from 'vitest';
-import type { RegionStatus } from '../../../../src/services/control/regionStatus.ts';
+import type { RegionStatus } from '../../../../src/services/control/status/regionStatus.ts';
 import type { Survey, SurveyedProcess } from '../../../../src/services/deployment/survey.ts';
 import { upgradePlan } from '../../../../src/services/deployment/upgradePlan.ts';
 import { persistedFormats } from '../../../../src/services/region/formats.ts';

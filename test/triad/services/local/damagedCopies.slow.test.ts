@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import pino from 'pino';
 import { expect, it, vi } from 'vitest';
 import { fetchPage } from '../../../../src/services/region/fetchPage.ts';
-import type { RegionStatus } from '../../../../src/services/control/regionStatus.ts';
+import type { RegionStatus } from '../../../../src/services/control/status/regionStatus.ts';
 import { freePorts } from '../../../../src/services/local/freePorts.ts';
 import { startInProcessRegion } from '../../../../src/services/local/inProcessRegion.ts';
 import type { RegionConfig } from '../../../../src/services/region/regionConfig.ts';

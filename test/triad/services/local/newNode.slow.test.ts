@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import pino from 'pino';
 import { expect, it, vi } from 'vitest';
 import { startControl } from '../../../../src/services/control/control.ts';
-import type { RegionStatus } from '../../../../src/services/control/regionStatus.ts';
+import type { RegionStatus } from '../../../../src/services/control/status/regionStatus.ts';
 import { freePorts } from '../../../../src/services/local/freePorts.ts';
 import { startNode } from '../../../../src/services/node/nodeProcess.ts';
 import type { NodeProcess } from '../../../../src/services/node/nodeProcess.ts';

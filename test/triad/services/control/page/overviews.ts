@@ -8,11 +8,11 @@ import {
 } from '../../../../../src/services/availability/counts.ts';
 import type { Row } from '../../../../../src/services/availability/report.ts';
 import { windowMs } from '../../../../../src/services/availability/series.ts';
-import { sumUsage } from '../../../../../src/services/control/consumers.ts';
-import type { TableUsage } from '../../../../../src/services/control/consumers.ts';
+import { sumUsage } from '../../../../../src/services/control/status/consumers.ts';
+import type { TableUsage } from '../../../../../src/services/control/status/consumers.ts';
 import type { Overview } from '../../../../../src/services/control/page/overview.ts';
-import { archiveStatus } from '../../../../../src/services/control/storageStatus.ts';
-import type { TableStatus } from '../../../../../src/services/control/tableStatus.ts';
+import { archiveStatus } from '../../../../../src/services/control/status/storageStatus.ts';
+import type { TableStatus } from '../../../../../src/services/control/status/tableStatus.ts';
 import { keyHashAlphabet } from '../../../../../src/storage/placement.ts';
 import type { Clock } from '../../../../../src/platform/clock.ts';
 import { SeededRandom } from '../../../../simulation/seededRandom.ts';
