@@ -2,7 +2,7 @@
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { consumptionPage } from '../services/admission/consumption.ts';
-import type { ConsumptionReport } from '../services/control/status/consumers.ts';
+import type { ConsumptionReport } from '../services/control/consumers.ts';
 import { statusText } from '../services/control/status/regionStatus.ts';
 import type { RegionStatus } from '../services/control/status/regionStatus.ts';
 import { busiestText } from '../services/control/status/topText.ts';

@@ -2,7 +2,7 @@
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { consumptionPage } from '../services/admission/consumption.ts';
-import type { ConsumptionReport } from '../services/control/status/consumers.ts';
+import type { ConsumptionReport } from '../services/control/consumers.ts';
 import { topText } from '../services/control/status/topText.ts';
 import { waitForShutdown, runReportingErrors } from './command.ts';
 import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';

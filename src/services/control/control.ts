@@ -15,7 +15,7 @@ import { Availability } from '../availability/availability.ts';
 import { reportsPage } from '../availability/report.ts';
 import { ArchiveMarker } from './archive/archiveMarker.ts';
 import { GroupWriteRates } from './healing/groupWrites.ts';
-import { ConsumptionMonitor } from './status/consumers.ts';
+import { ConsumptionMonitor } from './consumers.ts';
 import { controlMetrics } from './status/controlMetrics.ts';
 import { certificateLeftMs, keysHealth } from '../region/certificateHealth.ts';
 import { fetchServerTime, fetchPage, createKeepAliveAgents } from '../region/fetchPage.ts';

@@ -55,6 +55,12 @@ const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> =
     ['local', 'deployment'],
     ['gameday'],
   ],
+  'src/services/control/': [
+    ['archive', 'healing', 'placement'],
+    ['recovery', 'splits'],
+    ['status'],
+    ['page'],
+  ],
 };
 
 /**

@@ -13,7 +13,7 @@ import { encodeMultiWrite } from '../../../src/item/change.ts';
 import { init, reserve } from '../../../src/protocol/placement.ts';
 import { consumptionPage } from '../../../src/services/admission/consumption.ts';
 import { restoreTo } from '../../../src/services/backup/restoreTo.ts';
-import type { NodeUsage } from '../../../src/services/control/status/consumers.ts';
+import type { NodeUsage } from '../../../src/services/control/consumers.ts';
 import { withFreePorts } from '../../../src/services/local/withFreePorts.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { startInProcessRegion } from '../../../src/services/local/inProcessRegion.ts';

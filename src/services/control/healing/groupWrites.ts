@@ -5,7 +5,7 @@
  * healer's next pass.
  */
 import type { Clock, Timer } from '../../../platform/clock.ts';
-import type { ConsumptionMonitor } from '../status/consumers.ts';
+import type { ConsumptionMonitor } from '../consumers.ts';
 
 const sampleIntervalMs = 60_000;
 

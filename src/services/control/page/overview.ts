@@ -6,7 +6,7 @@
  */
 import type { Clock } from '../../../platform/clock.ts';
 import type { AvailabilityStatus } from '../../availability/availability.ts';
-import type { ConsumptionReport, TableUsage } from '../status/consumers.ts';
+import type { ConsumptionReport, TableUsage } from '../consumers.ts';
 import type { RegionStatus } from '../status/regionStatus.ts';
 
 /** The path at which the control plane serves the overview as JSON. */

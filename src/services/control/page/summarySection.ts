@@ -7,7 +7,7 @@ import { formatDuration } from '../../availability/availabilityText.ts';
 import { formatPercent } from '../../availability/counts.ts';
 import type { Kind } from '../../availability/counts.ts';
 import { certificateExpiryWarning } from '../../region/certificateHealth.ts';
-import { sumUsage } from '../status/consumers.ts';
+import { sumUsage } from '../consumers.ts';
 import {
   archiveText,
   isArchiveLate,

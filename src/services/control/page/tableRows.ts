@@ -5,8 +5,8 @@
 import { keyHashAlphabet } from '../../../storage/placement.ts';
 import type { AvailabilityViews } from '../../availability/availability.ts';
 import { sumKinds } from '../../availability/counts.ts';
-import { sumUsage } from '../status/consumers.ts';
-import type { TableUsage, Usage } from '../status/consumers.ts';
+import { sumUsage } from '../consumers.ts';
+import type { TableUsage, Usage } from '../consumers.ts';
 import type { TableStatus } from '../status/tableStatus.ts';
 import type { Overview } from './overview.ts';
 

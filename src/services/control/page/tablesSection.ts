@@ -7,7 +7,7 @@ import { partitionMax } from '../../admission/limits.ts';
 import { tableWindows } from '../../availability/availability.ts';
 import type { AvailabilityStats } from '../../availability/availability.ts';
 import { sumKinds } from '../../availability/counts.ts';
-import type { Usage } from '../status/consumers.ts';
+import type { Usage } from '../consumers.ts';
 import { sizeText } from '../status/storageStatus.ts';
 import { formatNumber, badge, barChart, formatCount, availabilityLabel } from './figures.ts';
 import { markup } from './markup.ts';

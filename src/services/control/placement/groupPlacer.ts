@@ -40,7 +40,7 @@ import { emptyNodes } from './emptyNodes.ts';
 import { InitialRangeWriter } from './initialRanges.ts';
 import { chooseNewMembers } from './members.ts';
 import { NodeControlClient } from '../nodeControlClient.ts';
-import { leaderOf } from '../splits/splitter.ts';
+import { leaderOf } from '../polledStatuses.ts';
 import { StrayGroups } from './strayGroups.ts';
 
 export interface GroupPlacerOptions {

@@ -26,8 +26,7 @@ import type { GroupStatus, NodeStatus } from '../../node/status/nodeStatus.ts';
 import { nodeOf, replicaNameOn } from '../../region/replicaNames.ts';
 import { membersPerGroup } from './members.ts';
 import type { NodeControlClient } from '../nodeControlClient.ts';
-
-type PolledStatuses = readonly (NodeStatus | undefined)[];
+import type { PolledStatuses } from '../polledStatuses.ts';
 
 export interface StrayGroupsOptions {
   readonly nodes: Pick<NodeControlClient, 'ask' | 'rangeText'>;

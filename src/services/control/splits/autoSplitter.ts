@@ -13,7 +13,8 @@ import type { TableRoutingRecord } from '../../metadata/tableRecords.ts';
 import type { ItemClient } from '../../requests/itemClient.ts';
 import { DueSplits } from './dueSplits.ts';
 import { SplitRefused } from './splitter.ts';
-import type { PolledStatuses, Splitter } from './splitter.ts';
+import type { PolledStatuses } from '../polledStatuses.ts';
+import type { Splitter } from './splitter.ts';
 
 export interface AutoSplitterOptions {
   readonly items: ItemClient;

@@ -32,7 +32,7 @@ import { TableRecords } from '../../metadata/tableRecords.ts';
 import type { TableRoutingRecord } from '../../metadata/tableRecords.ts';
 import type { GroupLoad } from '../../node/serving/groupLoad.ts';
 import { groupNumbersOn } from '../../node/status/nodeStatus.ts';
-import type { GroupStatus, NodeStatus } from '../../node/status/nodeStatus.ts';
+import type { NodeStatus } from '../../node/status/nodeStatus.ts';
 import { replicaMissingMessage } from '../../node/serving/splitting.ts';
 import { formatOf, advertisedFormats } from '../../region/formats.ts';
 import { outcomeOf } from '../../requests/attempts.ts';
@@ -41,9 +41,8 @@ import type { Answer } from '../../requests/nodeLink.ts';
 import { ownersOf } from '../../requests/routeCache.ts';
 import { writeInitialRange } from '../placement/initialRanges.ts';
 import type { NodeControlClient } from '../nodeControlClient.ts';
-
-/** The status of every node, with undefined for a node that does not respond. */
-export type PolledStatuses = readonly (NodeStatus | undefined)[];
+import { leaderOf } from '../polledStatuses.ts';
+import type { PolledStatuses } from '../polledStatuses.ts';
 
 export interface SplitterOptions {
   readonly items: ItemClient;
@@ -73,11 +72,6 @@ export interface MeasuredGroup extends GroupLoad {
 
 function ignoreRefusal(error: unknown): void {
   if (!(error instanceof SplitRefused)) throw error;
-}
-
-export function leaderOf(polled: PolledStatuses, group: number): string | undefined {
-  const leads = (each: GroupStatus): boolean => each.group === group && each.serving;
-  return polled.find((status) => status?.groups.some(leads))?.node;
 }
 
 /** Returns the reason for a refusal, or '' if the group has split or may do so on a retry. */

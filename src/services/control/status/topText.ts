@@ -1,5 +1,5 @@
 /** Formats the consumption of tables as text, for `triad top` and `triad status`. */
-import type { ConsumptionReport, Usage } from './consumers.ts';
+import type { ConsumptionReport, Usage } from '../consumers.ts';
 
 const nameLength = 32;
 const columnLength = 12;

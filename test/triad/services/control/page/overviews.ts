@@ -8,8 +8,8 @@ import {
 } from '../../../../../src/services/availability/counts.ts';
 import type { Row } from '../../../../../src/services/availability/report.ts';
 import { windowMs } from '../../../../../src/services/availability/series.ts';
-import { sumUsage } from '../../../../../src/services/control/status/consumers.ts';
-import type { TableUsage } from '../../../../../src/services/control/status/consumers.ts';
+import { sumUsage } from '../../../../../src/services/control/consumers.ts';
+import type { TableUsage } from '../../../../../src/services/control/consumers.ts';
 import type { Overview } from '../../../../../src/services/control/page/overview.ts';
 import { archiveStatus } from '../../../../../src/services/control/status/storageStatus.ts';
 import type { TableStatus } from '../../../../../src/services/control/status/tableStatus.ts';

@@ -4,14 +4,14 @@
  * Invariant: an unresponsive node, or a table whose name is no longer known, does not prevent the
  * rest from being reported.
  */
-import type { Clock } from '../../../platform/clock.ts';
-import type { Address } from '../../../platform/wire.ts';
-import { consumptionPage, wholeTable } from '../../admission/consumption.ts';
-import type { PartitionUse } from '../../admission/consumption.ts';
-import { Metadata } from '../../metadata/metadata.ts';
-import { TableRecords } from '../../metadata/tableRecords.ts';
-import type { RegionConfig } from '../../region/regionConfig.ts';
-import type { ItemClient } from '../../requests/itemClient.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { Address } from '../../platform/wire.ts';
+import { consumptionPage, wholeTable } from '../admission/consumption.ts';
+import type { PartitionUse } from '../admission/consumption.ts';
+import { Metadata } from '../metadata/metadata.ts';
+import { TableRecords } from '../metadata/tableRecords.ts';
+import type { RegionConfig } from '../region/regionConfig.ts';
+import type { ItemClient } from '../requests/itemClient.ts';
 
 /** The consumption of a table, a global index or a partition. */
 export interface Usage {

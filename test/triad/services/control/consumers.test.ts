@@ -3,10 +3,10 @@
  * thousandths of a capacity unit.
  */
 import { expect, it } from 'vitest';
-import { Consumption } from '../../../../../src/services/admission/consumption.ts';
-import { usageByTable } from '../../../../../src/services/control/status/consumers.ts';
-import { topText } from '../../../../../src/services/control/status/topText.ts';
-import { partitionPrefix } from '../../../../../src/storage/placement.ts';
+import { Consumption } from '../../../../src/services/admission/consumption.ts';
+import { usageByTable } from '../../../../src/services/control/consumers.ts';
+import { topText } from '../../../../src/services/control/status/topText.ts';
+import { partitionPrefix } from '../../../../src/storage/placement.ts';
 
 const [musicTableId, gamesTableId] = ['a'.repeat(16), 'b'.repeat(16)];
 const tableNamesById = new Map([
