@@ -7,6 +7,7 @@
 import { access, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { realDisk } from '../../platform/disk.ts';
+import { directoryQueue } from './directoryQueue.ts';
 import { diskStore } from './objectStore.ts';
 import type { ObjectStore } from './objectStore.ts';
 
@@ -84,15 +85,25 @@ export function directoryStore(directory: string, openDisk = realDisk): ObjectSt
     }
     return names;
   };
+  const queue = directoryQueue(directory);
   return {
-    put: async (name, bytes) =>
-      withReopen(folderOf(name), async () => (await getOrCreate(folderOf(name))).put(name, bytes)),
-    get: async (name) => (await getIfExists(folderOf(name)))?.get(name),
-    list: async (prefix, namesMax = Infinity, after = '') =>
-      prefix.length < folderNameLength
-        ? listAll(prefix, namesMax, after)
-        : listIn(folderOf(prefix), prefix, namesMax, after),
-    delete: async (name) =>
-      withReopen(folderOf(name), async () => (await getIfExists(folderOf(name)))?.delete(name)),
+    put: (name, bytes) =>
+      queue.run(`putting ${name}`, () =>
+        withReopen(folderOf(name), async () =>
+          (await getOrCreate(folderOf(name))).put(name, bytes),
+        ),
+      ),
+    get: (name) =>
+      queue.run(`getting ${name}`, async () => (await getIfExists(folderOf(name)))?.get(name)),
+    list: (prefix, namesMax = Infinity, after = '') =>
+      queue.run(`listing ${prefix}`, () =>
+        prefix.length < folderNameLength
+          ? listAll(prefix, namesMax, after)
+          : listIn(folderOf(prefix), prefix, namesMax, after),
+      ),
+    delete: (name) =>
+      queue.run(`deleting ${name}`, () =>
+        withReopen(folderOf(name), async () => (await getIfExists(folderOf(name)))?.delete(name)),
+      ),
   };
 }

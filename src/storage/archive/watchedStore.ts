@@ -2,8 +2,8 @@
  * Wraps an object store to detect requests that neither complete nor fail, as happens on a network
  * folder whose server is unavailable.
  *
- * Invariant: A stalled request is reported but never abandoned, because an abandoned write could
- * complete later and overwrite a newer one.
+ * Invariant: A stalled request is only reported. Ending it is left to the store, because an
+ * abandoned write could complete later and overwrite a newer one.
  */
 import type { Clock } from '../../platform/clock.ts';
 import type { ObjectStore } from './objectStore.ts';

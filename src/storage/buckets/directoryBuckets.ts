@@ -8,6 +8,7 @@
 import { lstat, open, opendir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { realDisk } from '../../platform/disk.ts';
+import { directoryQueue } from '../archive/directoryQueue.ts';
 import { diskStore } from '../archive/objectStore.ts';
 import { PermanentBucketError, bucketsFolder } from './buckets.ts';
 import type { BucketFile, BucketFiles } from './buckets.ts';
@@ -81,24 +82,35 @@ async function readChunk(path: string, from: number, length: number): Promise<Ui
 /** `directory` is the archive's directory. */
 export function directoryBuckets(directory: string): BucketFiles {
   const root = join(directory, bucketsFolder);
+  const queue = directoryQueue(directory);
   return {
     async put(path, bytes) {
       try {
-        await rejectSymlinks(root, path);
-        await diskStore(await realDisk(join(root, dirname(path)))).put(basename(path), bytes);
+        await queue.run(`putting ${path}`, async () => {
+          await rejectSymlinks(root, path);
+          await diskStore(await realDisk(join(root, dirname(path)))).put(basename(path), bytes);
+        });
       } catch (error) {
         throw toBucketError(error, path);
       }
     },
     read: (path, from, length) =>
-      readChunk(join(root, path), from, length).catch((error: unknown) => {
-        throw toBucketError(error, path);
-      }),
+      queue
+        .run(`getting ${path}`, () => readChunk(join(root, path), from, length))
+        .catch((error: unknown) => {
+          throw toBucketError(error, path);
+        }),
     async *list(bucket, prefix) {
+      const files = listFiles(join(root, bucket), { folder: '', prefix });
+      const next = (): Promise<IteratorResult<BucketFile>> =>
+        queue.run(`listing ${bucket}/${prefix}`, () => files.next());
       try {
-        yield* listFiles(join(root, bucket), { folder: '', prefix });
+        for (let file = await next(); file.done !== true; file = await next()) yield file.value;
       } catch (error) {
         throw toBucketError(error, `${bucket}/${prefix}`);
+      } finally {
+        // Closing the folders may hang too, so it is not awaited.
+        files.return(undefined).catch(() => undefined);
       }
     },
   };

@@ -1,8 +1,11 @@
 /** Object stores that hang. A request must either time out or be reported as stalled. */
+import { setImmediate } from 'node:timers/promises';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
+import { DirectoryQueue } from '../../../../src/storage/archive/directoryQueue.ts';
+import { directoryStore } from '../../../../src/storage/archive/directoryStore.ts';
 import { diskStore } from '../../../../src/storage/archive/objectStore.ts';
 import type { ObjectStore } from '../../../../src/storage/archive/objectStore.ts';
 import { createRequestRunner, s3Store } from '../../../../src/storage/archive/s3Store.ts';
@@ -83,4 +86,55 @@ it('a store that hangs counts as failing after a while, and as working once it r
     'putting a has had no answer for 61 s',
     undefined,
   ]);
+});
+
+it('a directory that hangs blocks at most two threads, however many stores and groups use it', async () => {
+  let blocked = 0;
+  let respond = (): void => undefined;
+  const responded = new Promise<void>((resolve) => (respond = resolve));
+  const openDisk = () => {
+    blocked++;
+    return responded.then(() => memoryDisk());
+  };
+  const puts = [1, 2, 3, 4, 5].map((group) =>
+    directoryStore('hanging', openDisk).put(`group-000000000${group}-a`, Buffer.of(1)),
+  );
+  await setImmediate();
+  expect(blocked).toBe(2);
+  respond();
+  await Promise.all(puts);
+});
+
+it('a request to a directory times out, and no other starts until it has ended', async () => {
+  const timeouts: (() => void)[] = [];
+  const queue = new DirectoryQueue({
+    after: (_, run) => {
+      timeouts.push(run);
+      return { cancel: () => undefined };
+    },
+  });
+  const started: (() => void)[] = [];
+  const put = (name: string) =>
+    queue
+      .run(`putting ${name}`, () => new Promise<void>((resolve) => started.push(resolve)))
+      .then(
+        () => 'done',
+        (error: Error) => error.message,
+      );
+  const [a, b, waiting] = [put('a'), put('b'), put('c')];
+  timeouts[0]!();
+  started[1]!();
+  const timedOut = "putting a in the archive's directory has had no answer for 180 s";
+  expect(await Promise.all([a, b, waiting, put('a')])).toEqual([
+    timedOut,
+    'done',
+    timedOut,
+    timedOut,
+  ]);
+  expect(started).toHaveLength(2);
+  started[0]!();
+  await setImmediate();
+  const retry = put('a');
+  started[2]!();
+  expect(await retry).toBe('done');
 });
