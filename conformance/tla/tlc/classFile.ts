@@ -18,6 +18,7 @@ export const opcodes = {
   iconst0: 0x03,
   iconst1: 0x04,
   bipush: 0x10,
+  sipush: 0x11,
   ldcW: 0x13,
   iload: 0x15,
   aload: 0x19,
@@ -28,6 +29,8 @@ export const opcodes = {
   aastore: 0x53,
   pop: 0x57,
   dup: 0x59,
+  i2l: 0x85,
+  ifeq: 0x99,
   goto: 0xa7,
   areturn: 0xb0,
   return: 0xb1,
@@ -40,6 +43,8 @@ export const opcodes = {
   anewarray: 0xbd,
   athrow: 0xbf,
   checkcast: 0xc0,
+  monitorenter: 0xc2,
+  monitorexit: 0xc3,
 };
 
 const constantTags = { utf8: 1, class: 7, string: 8, field: 9, method: 10, nameAndType: 12 };
@@ -63,6 +68,7 @@ export class ClassFile {
   constructor(
     readonly name: string,
     readonly superclass: string,
+    readonly interfaces: readonly string[] = [],
   ) {}
 
   /** `push` returns the new length, and the pool is numbered from 1. */
@@ -136,8 +142,15 @@ export class ClassFile {
   /** No stack maps are written, so a class with branches or handlers needs a version below 50. */
   toBuffer(version: number): Buffer {
     const flags = accessFlags.public | accessFlags.super;
-    // The zeros count interfaces and, at the end, attributes.
-    const header = u2(flags, this.#class(this.name), this.#class(this.superclass), 0);
+    const interfaces = this.interfaces.map((name) => this.#class(name));
+    const header = u2(
+      flags,
+      this.#class(this.name),
+      this.#class(this.superclass),
+      interfaces.length,
+      ...interfaces,
+    );
+    // The last zero counts attributes.
     return Buffer.from([
       ...u4(0xcafebabe),
       ...u2(0, version, this.#constants.length + 1),

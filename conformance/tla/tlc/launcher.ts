@@ -1,11 +1,25 @@
 /**
  * The class that starts TLC without a listening socket. TLC's fingerprint set is an RMI object, so
  * even a local run listens on all interfaces, and neither TLC nor Java has a flag against that.
+ * It also wakes the thread that reports a simulation's progress, which waits a fixed minute.
  *
- *     public class TLC extends RMISocketFactory {
+ *     public class TLC extends RMISocketFactory implements Runnable {
  *       public static void main(String[] args) {
  *         RMISocketFactory.setSocketFactory(new TLC());
+ *         if (Arrays.toString(args).contains(", -simulate,")) startDaemon(new TLC());
  *         tlc2.TLC.main(args);
+ *       }
+ *       public void run() {
+ *         for (;;) {
+ *           Thread.sleep(2000);
+ *           Stack threads = new Stack();
+ *           threads.addAll(new HashMap(Thread.getAllStackTraces()).keySet());
+ *           while (threads.size() > 0) {
+ *             Object thread = threads.pop();
+ *             if (thread.getClass().getName().equals("tlc2.tool.Simulator$ProgressReport"))
+ *               synchronized (thread) { thread.notifyAll(); }
+ *           }
+ *         }
  *       }
  *       public ServerSocket createServerSocket(int port) {
  *         ServerSocket socket = new ServerSocket(); // never bound
@@ -23,11 +37,84 @@ export const launcherClass = 'bisim.tlc2.TLC';
 const internalClassName = launcherClass.replaceAll('.', '/');
 const factoryClass = 'java/rmi/server/RMISocketFactory';
 const serverSocketClass = 'java/net/ServerSocket';
-/** Java 8. */
-const classVersion = 52;
+const threadClass = 'java/lang/Thread';
+/** Java 5, the last version whose branches need no stack maps. */
+const classVersion = 49;
+const progressIntervalMs = 2_000;
+
+/** Runs `body` if the top of the stack is not zero. */
+const ifTrue = (body: Bytes): Bytes => [opcodes.ifeq, ...u2(body.length + 3), ...body];
+const jumpBack = (bytes: number): Bytes => [opcodes.goto, ...u2(-bytes)];
+
+function startReporterIfSimulating(file: ClassFile): Bytes {
+  const { aload0, dup, iconst1, invokestatic, invokevirtual } = opcodes;
+  return [
+    aload0,
+    ...file.withMember(
+      invokestatic,
+      'java/util/Arrays',
+      'toString',
+      '([Ljava/lang/Object;)Ljava/lang/String;',
+    ),
+    ...file.string(', -simulate,'),
+    ...file.withMember(
+      invokevirtual,
+      'java/lang/String',
+      'contains',
+      '(Ljava/lang/CharSequence;)Z',
+    ),
+    ...ifTrue([
+      ...file.newInstance(threadClass, '(Ljava/lang/Runnable;)V', file.newInstance(file.name)),
+      ...[dup, iconst1, ...file.withMember(invokevirtual, threadClass, 'setDaemon', '(Z)V')],
+      ...file.withMember(invokevirtual, threadClass, 'start'),
+    ]),
+  ];
+}
+
+function reporterLoop(file: ClassFile): Bytes {
+  const { aload, astore, dup, invokestatic, monitorenter, monitorexit } = opcodes;
+  const call = (owner: string, name: string, type?: string): Bytes =>
+    file.withMember(opcodes.invokevirtual, `java/${owner}`, name, type);
+  const [threads, thread] = [1, 2];
+  const hasMore = [aload, threads, ...call('util/Stack', 'size', '()I')];
+  const wakeOne = [
+    ...[aload, threads, ...call('util/Stack', 'pop', '()Ljava/lang/Object;'), dup, astore, thread],
+    ...call('lang/Object', 'getClass', '()Ljava/lang/Class;'),
+    ...call('lang/Class', 'getName', '()Ljava/lang/String;'),
+    ...file.string('tlc2.tool.Simulator$ProgressReport'),
+    ...call('lang/Object', 'equals', '(Ljava/lang/Object;)Z'),
+    ...ifTrue([
+      aload,
+      thread,
+      dup,
+      dup,
+      monitorenter,
+      ...call('lang/Object', 'notifyAll'),
+      monitorexit,
+    ]),
+  ];
+  const traces = file.withMember(
+    invokestatic,
+    threadClass,
+    'getAllStackTraces',
+    '()Ljava/util/Map;',
+  );
+  const round = [
+    ...[opcodes.sipush, ...u2(progressIntervalMs), opcodes.i2l],
+    ...file.withMember(invokestatic, threadClass, 'sleep', '(J)V'),
+    ...[...file.newInstance('java/util/Stack'), dup, astore, threads],
+    ...file.newInstance('java/util/HashMap', '(Ljava/util/Map;)V', traces),
+    ...call('util/HashMap', 'keySet', '()Ljava/util/Set;'),
+    ...[...call('util/Stack', 'addAll', '(Ljava/util/Collection;)Z'), opcodes.pop],
+    ...hasMore,
+    ...ifTrue([...wakeOne, ...jumpBack(hasMore.length + ifTrue(wakeOne).length)]),
+  ];
+  return [...round, ...jumpBack(round.length)];
+}
 
 function classFile(): Buffer {
-  const file = new ClassFile(internalClassName, factoryClass);
+  const file = new ClassFile(internalClassName, factoryClass, ['java/lang/Runnable']);
+  file.addMethod(accessFlags.public, 'run', '()V', reporterLoop(file));
   file.addMethod(accessFlags.public, '<init>', '()V', [
     opcodes.aload0,
     ...file.withMember(opcodes.invokespecial, factoryClass, '<init>'),
@@ -41,6 +128,7 @@ function classFile(): Buffer {
       'setSocketFactory',
       `(L${factoryClass};)V`,
     ),
+    ...startReporterIfSimulating(file),
     opcodes.aload0,
     ...file.withMember(opcodes.invokestatic, 'tlc2/TLC', 'main', mainType),
     opcodes.return,

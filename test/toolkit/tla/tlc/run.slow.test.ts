@@ -209,6 +209,20 @@ describe.skipIf(!hasJava)('runTlc', () => {
     }
   });
 
+  it('has the count of a simulation that is interrupted in its first minute', async () => {
+    const interrupt = new AbortController();
+    const result = await runKinds('SPECIFICATION Spec', {
+      mode: { simulate: { num: 2_000_000_000, depth: 4, seed: 1 } },
+      timeoutMs: 59_000,
+      signal: interrupt.signal,
+      onProgress: ({ generated }) => {
+        if (generated > 100) interrupt.abort();
+      },
+    });
+    expect(result.verdict).toBe('unknown');
+    expect(result.generated).toBeGreaterThan(100);
+  });
+
   it('returns each behaviour of a simulation', async () => {
     const mode = { simulate: { num: 3, depth: 4, seed: 1, traces: true } };
     const result = await runKinds('SPECIFICATION Spec', { mode });
