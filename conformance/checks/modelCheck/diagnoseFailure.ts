@@ -38,6 +38,7 @@ import type { TlcResult } from '../../tla/tlc/result.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import type { CheckContext } from './checkTypes.ts';
+import { explainChangeOfKind } from './changeOfKind.ts';
 import { explainBlockedProcesses } from './pluscal/deadlock.ts';
 
 /** The number of states that are expanded if TLC gives no trace. */
@@ -110,6 +111,8 @@ export async function diagnoseModel(
     const program = await load();
     const found = kind === 'unsupported' ? undefined : repeatEvaluation(tlc, program, model);
     if (found !== undefined) return found;
+    const change = kind === 'evaluation' && findChangeOfKind(tlc, program, model);
+    if (change) return change;
   } catch (error) {
     if (!(error instanceof UnsupportedError)) throw error;
     const { what, span } = error;
@@ -196,8 +199,26 @@ function repeatEvaluation(
   };
 }
 
-/** Expands the first states of a breadth-first search, up to `depthMax` steps from an initial one. */
-function expandFirstStates(program: Program, depthMax: number): void {
+/** TLC gives neither a location nor a trace if it fails to evaluate the subscript of a WF or SF. */
+function findChangeOfKind(
+  { trace = [], message = '' }: Pick<TlcResult, 'message' | 'trace'>,
+  program: Program,
+  model: Model,
+): Diagnostic | undefined {
+  if (model.cfg.properties.length === 0) return undefined;
+  const last = trace.at(-1);
+  const states = last
+    ? [parseState(program.variables, last.unaliased ?? last.state)]
+    : expandFirstStates(program, Infinity);
+  for (const state of states) {
+    const found = explainChangeOfKind(program, state, message, model.texts);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+/** Expands and returns the first states of a breadth-first search, up to `depthMax` steps deep. */
+function expandFirstStates(program: Program, depthMax: number): Program['next'][] {
   const found = new Map<string, { state: Program['next']; depth: number }>();
   const add = (depth: number): void => {
     const key = found.size < expandedStatesMax && program.next.map((value) => textOf(value)).join();
@@ -208,6 +229,7 @@ function expandFirstStates(program: Program, depthMax: number): void {
     expansionEvaluation(state)(program);
     if (depth < depthMax) program.step(state, () => add(depth + 1));
   }
+  return [...found.values()].map(({ state }) => state);
 }
 
 function explainDeadlock(model: Model): Diagnostic {
