@@ -2,6 +2,7 @@
 import { excerptAt } from '../../base/errors/diagnostic.ts';
 import { diagnosedError, type UsageError } from '../../base/errors/usageError.ts';
 import { closestName } from '../../base/text/closestName.ts';
+import { findDeclaration } from '../modules/algorithmVariables.ts';
 import { explainStatement } from './statementMistakes.ts';
 
 const placePattern = /,?\s*(?:\b(?:found )?(?:at|in|on) )?\bline (\d+)(?:, column (\d+))?/g;
@@ -37,6 +38,16 @@ export function translationError(file: string, text: string, output: string): Us
       misspelling(message, text) ??
       adviceByPattern.find(([each]) => each.test(message))?.[1] ??
       generalAdvice,
+  });
+}
+
+export function reservedNameError(file: string, text: string, name: string): UsageError {
+  const place = findDeclaration(text, name);
+  return diagnosedError('pluscal', {
+    severity: 'error',
+    message: `PlusCal reserves the name ${name}, so the translation does not do what the algorithm says`,
+    ...(place ? excerptAt(file, text, place) : { file }),
+    fix: `Rename the variable ${name}.`,
   });
 }
 
@@ -90,6 +101,7 @@ const adviceByPattern: readonly (readonly [RegExp, string])[] = [
     /Expected "(then|do)"/,
     'Write if condition then …, while condition do …, or with x \\in S do ….',
   ],
+  [/variable (pc|stack) redefined/, 'PlusCal reserves that name. Rename the variable.'],
   [/Label \w+ redefined/, 'Give each label of a process its own name.'],
   [/undeclared variable/i, 'Declare it after `variables`, or correct its name.'],
   [/non-existent label/, 'Name a label of this process or procedure, or Done.'],

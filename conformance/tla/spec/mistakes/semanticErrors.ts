@@ -1,5 +1,7 @@
 /** Explains SANY's errors about names, numbers of arguments and levels (primes and time). */
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
+import { findDeclaration } from '../../modules/algorithmVariables.ts';
+import { isInAlgorithm } from '../../modules/origin.ts';
 import { isUntranslated } from '../../modules/pluscal.ts';
 import { missingModuleHint } from '../../tlc/missingModule.ts';
 import { closestName } from '../../../base/text/closestName.ts';
@@ -156,6 +158,20 @@ function explainMisplacedDefinition(
     return module.error(token, `${name} is local to the LET in line ${place.line}`, fix);
   }
   if (place.index < token.index) return undefined;
+  if (isInAlgorithm(module.originOf(token)) && isInAlgorithm(module.originOf(place))) {
+    // The translation has the define block before the local variables and its own definitions.
+    const line = declaration && findDeclaration(module.text, name)?.line;
+    const isGenerated = declaration !== undefined || module.originOf(place)?.kind !== 'expression';
+    const what = line
+      ? `is a local variable, declared in line ${line}`
+      : 'is part of the translation';
+    if (isGenerated && module.originOf(user)?.kind === 'expression')
+      return module.error(
+        token,
+        `${name} ${what}, so the define block cannot use it`,
+        `Move ${user.text} out of the define block, to below the algorithm and its translation.${line ? ` There, a variable of several processes is a function: ${name}[id].` : ''}`,
+      );
+  }
   const kind = declaration ? 'declaration' : 'definition';
   const message = `${name} is used before its ${kind} in line ${place.line}`;
   return module.error(token, message, `Move that ${kind} above line ${user.line}.`);

@@ -139,6 +139,51 @@ it.skipIf(!hasJava)(
   timeoutMs,
 );
 
+describe.skipIf(!hasJava)(
+  'a variable with a reserved name',
+  () => {
+    const translate = (body: string) =>
+      translated(`---- MODULE Queue ----\n(* --algorithm q {\n${body}\n} *)\n====\n`);
+
+    it.each([
+      ['stack', 'variables n, stack = <<>>; process (w \\in 1..2) { A: stack := <<1>> }'],
+      ['stack', 'process (w = 1) variables stack = <<>>; { A: stack := <<1>> }'],
+      ['stack', 'variables stack = 0; procedure f() { F: return } { A: call f() }'],
+      ['self', 'variables self = 0, n = 0; process (w = 1) { A: n := self }'],
+    ])('is rejected at the declaration of %s: %s', async (name, body) => {
+      await expect(translate(body)).rejects.toMatchObject({
+        diagnostic: {
+          line: 3,
+          column: body.indexOf(name) + 1,
+          fix: expect.stringContaining('Rename'),
+        },
+      });
+    });
+
+    it.each([
+      'variables stack = <<0>>; { A: stack[1] := 1 }',
+      'process (w \\in 1..2) variables stack = <<>>; { A: stack := <<1>> }',
+    ])('is accepted where the translation is right: %s', async (body) => {
+      expect(await translate(body)).toContain("stack' = [stack EXCEPT");
+    });
+  },
+  timeoutMs,
+);
+
+it.skipIf(!hasJava).each(['tlc', 'engine'])(
+  'names the step whose values fairness cannot compare, with the checker %s',
+  async (checker) => {
+    const text = lock
+      .replace('variables held', 'variables result = 0, held')
+      .replace('owner := self', 'result := self');
+    const { diagnostics } = await run(text, 'check', '--translate', '--checker', checker);
+    expect(diagnostics).toMatchObject([
+      { line: 8, message: expect.stringMatching(/^Use changes result from 0 to "[ab]"/) },
+    ]);
+  },
+  timeoutMs,
+);
+
 interface Mistake {
   readonly name: string;
   readonly text: string;
@@ -161,6 +206,20 @@ const edited = (
   fix,
 });
 const mistakes: readonly Mistake[] = [
+  edited(
+    'a local variable in define',
+    'Len(jobs)',
+    'Len(mine)',
+    [6, 'mine'],
+    /^Move Pending out of the define block.*mine\[id\]/,
+  ),
+  edited(
+    'a generated name in define',
+    'Len(jobs)',
+    'ProcSet',
+    [6, 'ProcSet'],
+    /^Move Pending out of the define block/,
+  ),
   edited('a shared identifier', 'producer = 0', 'producer = 3 - 1', [19, '1..2'], /of its own/),
   edited('identifiers of two kinds', 'producer = 0', 'producer = "p"', [19, '1..2'], /one kind/),
   edited(
