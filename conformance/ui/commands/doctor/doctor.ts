@@ -14,10 +14,14 @@ import type { DoctorReport } from '../../../report/schemas/doctorReport.ts';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import { makeFolder } from '../../../base/io/makeFolder.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
+import { Cache, cacheKey } from '../../../base/cache/cache.ts';
+import { contentKey, isContentUnchanged } from '../../../tla/spec/contentKey.ts';
+import type { SpecSource } from '../../../tla/spec/loadSpec.ts';
 import { readSpec } from '../../../tla/spec/declarations.ts';
 import { getJar } from '../../../tla/tlc/jar.ts';
 import { queryJarVersion } from '../../../tla/tlc/jarVersion.ts';
 import { findJava, javaMajorMin } from '../../../tla/tlc/java.ts';
+import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
 import { staleTypes } from '../../../checks/types/staleTypes.ts';
 
 type Finding = Readonly<DoctorReport['findings'][number]>;
@@ -56,7 +60,8 @@ export interface DoctorOptions {
 export async function doctor(options: DoctorOptions): Promise<Outcome> {
   const machine = await machineFindings(options);
   const canRunTlc = machine.some(({ name, state }) => name === 'TLC' && state === 'ok');
-  const project = await projectFindings({ ...options, canRunTlc });
+  const releaseParser = keepParser();
+  const project = await projectFindings({ ...options, canRunTlc }).finally(releaseParser);
   return buildOutcome([...machine, ...project]);
 }
 
@@ -187,7 +192,8 @@ async function projectFindings(options: ProjectOptions): Promise<Finding[]> {
   if (typeof path !== 'string') return [path];
   let project: Project | undefined;
   const config = await runProbe('config', 'wrong', async () => {
-    project = await loadProject(await loadConfig(path));
+    const transpiled = cacheFolder('transpiled', options.environment);
+    project = await loadProject(await loadConfig(path, transpiled), transpiled);
     const { models, mutants } = project;
     return `${relative(options.cwd, path)}: ${models.length} models, ${mutants.length} mutants`;
   });
@@ -239,13 +245,23 @@ async function specFindings(project: Project, options: ProjectOptions): Promise<
     if (options.signal.aborted) break;
     const name = relative(root, module);
     findings.push(
-      await runProbe(name, 'wrong', async () => {
-        const { variables, operators } = await readSpec({ module, libraryPaths, ...jar });
-        return `parses: ${variables.length} variables, ${operators.length} operators`;
-      }),
+      await runProbe(name, 'wrong', () => describeSpec({ module, libraryPaths, ...jar })),
     );
   }
   return findings;
+}
+
+/** The description is cached, because even a cached syntax tree takes long to read. */
+async function describeSpec(source: SpecSource): Promise<string> {
+  const cache = new Cache({ warn: () => undefined });
+  const content = await contentKey(source);
+  const key = cacheKey([content, 'description']);
+  const cached = await cache.getJson(key);
+  if (typeof cached === 'string') return cached;
+  const { variables, operators } = await readSpec(source);
+  const description = `parses: ${variables.length} variables, ${operators.length} operators`;
+  if (await isContentUnchanged(source, content)) await cache.putJson(key, description);
+  return description;
 }
 
 async function typesFindings(root: string): Promise<Finding[]> {
