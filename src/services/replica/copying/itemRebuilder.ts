@@ -119,6 +119,7 @@ export class ItemRebuilder {
       permit: semaphore.createPermit(),
       nowMs,
       sendTo,
+      slotMin: this.#options.truncatableThrough,
       install: (slot, snapshotItems) => items.install(slot, snapshotItems),
       onDone: (received) => {
         this.#hasLeaderFailed = received === undefined || !this.#install();

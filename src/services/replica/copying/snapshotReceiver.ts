@@ -30,6 +30,8 @@ const attemptsMax = 6;
 const attemptsWithAlternativeMax = 3;
 /** The maximum number of chunks that have been received but not yet written. */
 const bufferedChunksMax = 2;
+/** No snapshot has this ID, so a source that is asked for it takes a new snapshot. */
+const unknownCopyId = 2 ** 40;
 
 interface SnapshotReceiverOptions {
   /** The node from which the snapshot is copied. */
@@ -41,6 +43,8 @@ interface SnapshotReceiverOptions {
   readonly permit: Permit;
   readonly nowMs: () => number;
   readonly sendTo: (node: string, message: ItemsRequest) => void;
+  /** The oldest slot from which the local log continues. An older snapshot is refused. */
+  readonly slotMin?: () => number;
   /** Replaces the local items with a snapshot taken at `slot`. */
   readonly install: (slot: number, items: AsyncIterable<Item>) => Promise<void>;
   /** Called once, with the snapshot's metadata, or with undefined if the copy failed. */
@@ -69,6 +73,8 @@ export class SnapshotReceiver {
   #isRequestPending = false;
   #requestedMs = 0;
   #attempts = 0;
+  /** The last attempt that was answered with an outdated snapshot, or 0. */
+  #refusedAttempt = 0;
   #timeoutMs = initialTimeoutMs;
   readonly #buffer: ItemsMessage[] = [];
   #chunkCount = 0;
@@ -118,7 +124,19 @@ export class SnapshotReceiver {
     if (!isOtherCopy && (!this.#isRequestPending || afterKey !== this.#lastKey)) return;
     if (chunkChecksum(message.items) !== message.sum) return;
     if (isOtherCopy) this.#abortInBackground();
+    else if (this.#copyId === 0 && message.slot < (this.#options.slotMin?.() ?? 0))
+      this.#requestNewSnapshot();
     else this.#acceptChunk(message);
+  }
+
+  /**
+   * A source cannot tell a new receiver from one that repeats its first request, so it may answer
+   * with the snapshot of an earlier copy.
+   */
+  #requestNewSnapshot(): void {
+    if (this.#refusedAttempt === this.#attempts) return;
+    this.#refusedAttempt = this.#attempts;
+    this.#options.sendTo(this.node, { type: 'itemsRequest', copy: unknownCopyId, after: null });
   }
 
   #acceptChunk(chunk: ItemsMessage): void {
