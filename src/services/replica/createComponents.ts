@@ -65,6 +65,7 @@ export const createCatchUp = (
     state: context.state,
     nowMs: options.nowMs,
     sendTo: options.sendTo,
+    nodeOf: options.nodeOf,
     copiedEntries: context.copied,
     persistEntries: (startSlot, entries) => context.persist([copyRecord(startSlot, entries)]),
     restartLogAfter: (slot, from, tokens) => {

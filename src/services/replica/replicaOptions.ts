@@ -25,7 +25,7 @@ import type { Limits } from './limits.ts';
 import type { GroupMessage } from './messageCodec.ts';
 import type { Replica } from './replica.ts';
 import type { FailureDetectorTimes } from './leaderFailureDetector.ts';
-import type { ArchiveRequest } from './copying/itemRebuilder.ts';
+import type { ArchiveRequest } from './copying/archiveReceiver.ts';
 import type { CopySemaphore } from './copying/copySemaphore.ts';
 
 export interface ReplicaOptions {

@@ -61,6 +61,8 @@ export interface RegionStatus {
       readonly replica: string;
       /** The number of slots copied so far. */
       readonly copied: number;
+      /** Why the last attempt to copy the items failed, if it did. */
+      readonly failure?: string;
     }[];
   }[];
   /** The groups that need an operator; absent if there are none. */
@@ -140,7 +142,8 @@ export function regionStatus(
     const copying = statuses.flatMap((each) => {
       const pending = each?.groups.find(({ group, epoch }) => group === number && epoch === 0);
       if (each === undefined || pending === undefined) return [];
-      return [{ node: each.node, replica: pending.replica, copied: pending.copied }];
+      const { replica, copied, copyFailure: failure } = pending;
+      return [{ node: each.node, replica, copied, ...(failure !== undefined && { failure }) }];
     });
     const zone = majorityZone(
       members.map(({ node }) => node),
@@ -252,7 +255,10 @@ export function statusText(status: RegionStatus): string {
       const full = readOnly ? ' read-only' : '';
       return `${node} ${role === 'log' ? 'log ' : ''}${phase}${full}${behind}`;
     });
-    const copies = copying.map(({ node, copied }) => `${node} copying, ${copied} so far`);
+    const copies = copying.map(
+      ({ node, copied, failure }) =>
+        `${node} copying, ${copied} so far${failure === undefined ? '' : ` (${failure})`}`,
+    );
     const memberList = [...memberTexts, ...copies].join(', ');
     lines.push(formatRow([String(group), leader || 'none', String(commit), memberList]));
   }

@@ -6,7 +6,7 @@ import type { ArchiveOwner } from '../../../storage/archive/archiveOwner.ts';
 import type { Item } from '../../../storage/items/itemSnapshot.ts';
 import type { ItemWrite } from '../../../storage/items/itemStore.ts';
 import { configuredGroupsMax } from '../../../storage/placement.ts';
-import type { ArchiveRequest } from '../../replica/copying/itemRebuilder.ts';
+import type { ArchiveRequest } from '../../replica/copying/archiveReceiver.ts';
 import { childCreatedBy, type Items } from '../../replica/items.ts';
 import { archivedItemWrites, decodeArchivedCommand } from './archivedCommand.ts';
 import { inheritedItems } from './inheritedItems.ts';
@@ -39,37 +39,48 @@ export async function copyItemsFromArchive(
   items: Items,
   request: ArchiveRequest,
 ): Promise<void> {
-  const { slotMin, signal } = request;
-  const archive = source && (await ownArchive(source));
+  const { slotMin, wait, beginInstall } = request;
+  const archive = source && (await wait(ownArchive(source)));
   if (archive === undefined) throw new Error('the region has archived nothing');
   const { group } = items;
   const slot = await findSnapshot(archive, group, request);
   if (slot !== undefined) {
-    signal.throwIfAborted();
-    await items.install(slot, untilAborted(snapshotItems(archive, group, slot), signal));
+    beginInstall();
+    await items.install(slot, waitForEach(snapshotItems(archive, group, slot), wait));
     return items.replayHistory(commandsAfter(archive, group, slot, request));
   }
   const inherited = await findInheritedItems(archive, group, request);
   if (inherited === undefined)
     throw new ArchiveDamaged(`the archive lacks some of the slots up to ${slotMin}`);
-  signal.throwIfAborted();
-  await items.install(slotMin, untilAborted(inherited, signal));
+  beginInstall();
+  await items.install(slotMin, inherited);
 }
 
 /** The slot of the newest intact snapshot from which the archive reaches a slot of the request. */
 async function findSnapshot(
   archive: Archive,
   group: number,
-  { slotMin, slotMax }: Pick<ArchiveRequest, 'slotMin' | 'slotMax'>,
+  { slotMin, slotMax, wait }: Omit<ArchiveRequest, 'beginInstall'>,
 ): Promise<number | undefined> {
   const snapshots = archive.snapshots(group);
-  const firstSlot = await archive.firstListedSlot(group);
-  const lastSlot = await archive.lastSegmentSlot(group);
+  const firstSlot = await wait(archive.firstListedSlot(group));
+  const lastSlot = await wait(archive.lastSegmentSlot(group));
   const isUsable = (slot: number): boolean =>
     slot <= slotMax && (slot >= slotMin || (firstSlot <= slot + 1 && lastSlot >= slotMin));
-  for (const slot of [0, ...(await snapshots.slots())].filter(isUsable).reverse())
-    if (slot === 0 || (await snapshots.isIntact(slot))) return slot;
+  for (const slot of [0, ...(await wait(snapshots.slots()))].filter(isUsable).reverse())
+    if (slot === 0 || (await isIntact(waitForEach(snapshots.items(slot), wait)))) return slot;
   return undefined;
+}
+
+/** Reads a snapshot to its end. A single wait for all of a large one would exceed the limit. */
+async function isIntact(items: AsyncIterator<Item>): Promise<boolean> {
+  try {
+    while ((await items.next()).done !== true);
+    return true;
+  } catch (error) {
+    if (error instanceof ArchiveDamaged) return false;
+    throw error;
+  }
 }
 
 /** Slot 0 stands for the empty group, which needs no snapshot. */
@@ -84,20 +95,22 @@ async function* snapshotItems(archive: Archive, group: number, slot: number): As
 async function findInheritedItems(
   archive: Archive,
   child: number,
-  { slotMin: splitSlot, signal }: ArchiveRequest,
+  { slotMin: splitSlot, wait }: ArchiveRequest,
 ): Promise<AsyncIterable<ItemWrite> | undefined> {
-  if ((await archive.lastArchivedSlot(child)) > 0) return undefined;
+  if ((await wait(archive.lastArchivedSlot(child))) > 0) return undefined;
   for (let group = child - 1; group > configuredGroupsMax; group -= 1) {
-    signal.throwIfAborted();
-    if ((await archive.firstListedSlot(group)) > splitSlot) continue;
-    if ((await archive.lastSegmentSlot(group)) < splitSlot) continue;
-    for await (const entry of archive.entries(group, splitSlot, splitSlot)) {
+    if ((await wait(archive.firstListedSlot(group))) > splitSlot) continue;
+    if ((await wait(archive.lastSegmentSlot(group))) < splitSlot) continue;
+    for await (const entry of waitForEach(archive.entries(group, splitSlot, splitSlot), wait)) {
       const command = decodeArchivedCommand(entry);
       if (command === undefined || childCreatedBy(command) !== child) continue;
       const last = splitSlot - 1;
-      const slot = await findSnapshot(archive, group, { slotMin: last, slotMax: last });
+      const slot = await findSnapshot(archive, group, { slotMin: last, slotMax: last, wait });
       if (slot === undefined) return undefined;
-      return inheritedItems(archivedWrites(archive, group, { slot, last }), entry);
+      return inheritedItems(
+        waitForEach(archivedWrites(archive, group, { slot, last }), wait),
+        entry,
+      );
     }
   }
   return undefined;
@@ -114,10 +127,15 @@ async function* archivedWrites(
     yield* archivedItemWrites(entry);
 }
 
-async function* untilAborted<T>(items: AsyncIterable<T>, signal: AbortSignal): AsyncGenerator<T> {
-  for await (const item of items) {
-    signal.throwIfAborted();
-    yield item;
+/** Never closes `reads`, because that would wait for a read that hangs. */
+async function* waitForEach<T>(
+  reads: AsyncIterator<T>,
+  wait: ArchiveRequest['wait'],
+): AsyncGenerator<T> {
+  for (;;) {
+    const next = await wait(reads.next());
+    if (next.done === true) return;
+    yield next.value;
   }
 }
 
@@ -125,11 +143,10 @@ async function* commandsAfter(
   archive: Archive,
   group: number,
   slot: number,
-  { slotMin, signal }: ArchiveRequest,
+  { slotMin, wait }: ArchiveRequest,
 ): AsyncGenerator<readonly Command[]> {
   if (slot >= slotMin) return;
-  for await (const { entries } of archive.batches(group, slot + 1, slotMin)) {
-    signal.throwIfAborted();
+  for await (const { entries } of waitForEach(archive.batches(group, slot + 1, slotMin), wait)) {
     yield entries.map((entry) => {
       const command = decodeArchivedCommand(entry);
       if (command !== undefined) return command;

@@ -113,8 +113,12 @@ function describeRebuilds(replicas: readonly RebuildingReplica[]): string[] {
   const groups = formatGroups(replicas.map(({ group }) => group));
   const [failure] = replicas.flatMap(({ itemRebuild }) => itemRebuild?.archiveFailure ?? []);
   const failureNote = failure === undefined ? '' : `. The archive cannot supply them: ${failure}`;
+  const memberFailures = replicas.flatMap(({ itemRebuild }) => itemRebuild?.memberFailures ?? []);
+  const memberNotes = new Set(
+    memberFailures.map(({ node, cause }) => `. Node ${node} cannot supply them: ${cause}`),
+  );
   return [
-    `its items for ${groups} were lost or damaged; it still votes, and is rebuilding them${failureNote}`,
+    `its items for ${groups} were lost or damaged; it still votes, and is rebuilding them${failureNote}${[...memberNotes].join('')}`,
   ];
 }
 

@@ -46,6 +46,8 @@ export interface GroupStatus {
    * versions omit this.
    */
   readonly pieces?: number;
+  /** Why the last snapshot failed to arrive, while the replica waits to become a member. */
+  readonly copyFailure?: string;
   /** The round number of the Paxos ballot that the replica has promised. */
   readonly round: number;
   /** The length of the log, including truncated slots. */
@@ -122,9 +124,9 @@ const statusCache = new WeakMap<
  */
 function groupStatus(replica: Replica): GroupStatus {
   const { group, leader, serving, stateWithoutLeases: state } = replica;
-  const { copied, snapshotChunkCount: chunkCount } = replica.progress;
+  const { copied, snapshotChunkCount: chunkCount, failure } = replica.progress;
   const cached = statusCache.get(replica);
-  if (cached?.state === state) {
+  if (cached?.state === state && cached.status.copyFailure === failure) {
     const { status } = cached;
     const hasSameLeadership = status.leader === leader && status.serving === serving;
     if (hasSameLeadership && status.copied === copied && (status.pieces ?? 0) === chunkCount)
@@ -143,6 +145,7 @@ function groupStatus(replica: Replica): GroupStatus {
     storage,
     copied,
     ...(chunkCount > 0 && { pieces: chunkCount }),
+    ...(failure !== undefined && { copyFailure: failure }),
     round: state.promised.round,
     log: state.log.length,
     logBallot: state.logBallot,
@@ -275,6 +278,7 @@ const comparedFields: Readonly<Record<keyof GroupStatus, true>> = {
   base: true,
   commit: true,
   pieces: true,
+  copyFailure: true,
   logBallot: true,
 };
 const comparedFieldNames = Object.keys(comparedFields) as readonly (keyof GroupStatus)[];

@@ -3,9 +3,10 @@
  * keeps its name and its vote meanwhile, so neither the control plane nor a membership change is
  * needed. Spec: specs/repair/ItemRebuild.tla.
  *
- * The items are copied from the leader, which always has them. If there is no leader or the copy
- * fails, they are derived from the archive, because every member may have lost them.
+ * The sources are tried in turn until one succeeds: the leader, the archive, and the other members.
+ * Every wait for a source has a limit, so one healthy source is enough (specs/repair/ChildStart.tla).
  */
+import { giveUp, nextSource } from '../../../protocol/childStart.ts';
 import { install } from '../../../protocol/itemRebuild.ts';
 import type { State } from '../../../protocol/membership/state.ts';
 import { sameCommand } from '../../../protocol/replication/commandLog.ts';
@@ -14,22 +15,30 @@ import type { Message } from '../../../protocol/replication/state.ts';
 import { childCreatedBy } from '../items.ts';
 import type { Items } from '../items.ts';
 import type { ItemsMessage, ItemsRequest } from '../messageCodec.ts';
-import type { CopySemaphore, Permit } from './copySemaphore.ts';
+import { ArchiveReceiver } from './archiveReceiver.ts';
+import type { ArchiveRequest } from './archiveReceiver.ts';
+import type { CopySemaphore } from './copySemaphore.ts';
 import { SnapshotReceiver } from './snapshotReceiver.ts';
 
-/**
- * The wait for a leader before the archive is tried, and the pause after the archive has failed. It
- * is long enough for an election after a restart.
- */
-const archiveDelayMs = ({ group }: State): number => 1_000 + 2 * group.leaseMs;
+/** The wait for a leader before other sources are tried. It allows for an election after a restart. */
+const electionWaitMs = ({ group }: State): number => 1_000 + 2 * group.leaseMs;
+/** The shortest pause before a source that has failed is tried again. */
+const retryPauseMs = 1_000;
+/** The limit on one read of the archive. It rises towards the maximum if answers arrive late. */
+const archiveReadMsMin = 5_000;
+const archiveReadMsMax = 120_000;
+
+const archive = Symbol('archive');
+/** A member's node, or the archive. */
+type Source = string | typeof archive;
+
+/** Why the last attempt to copy items from a node failed. */
+export interface MemberFailure {
+  readonly node: string;
+  readonly cause: string;
+}
 
 const isSplit = (command: Command): boolean => childCreatedBy(command) !== undefined;
-
-function firstSplitSlot({ log }: State): number {
-  for (let slot = log.base + 1; slot <= log.length; slot += 1)
-    if (isSplit(log.at(slot))) return slot;
-  return Infinity;
-}
 
 /**
  * Whether a message would add a split to the log. A replica without items must ignore it, because
@@ -45,19 +54,14 @@ export function mayAddSplit({ log }: State, message: Message): boolean {
   );
 }
 
-export interface ArchiveRequest {
-  /** The items must reflect a slot from `slotMin` to `slotMax`. */
-  readonly slotMin: number;
-  readonly slotMax: number;
-  readonly signal: AbortSignal;
-}
-
 export interface ItemRebuilderOptions {
   readonly state: () => State;
   readonly nowMs: () => number;
   readonly items: Items;
   /** The node of the leader, or undefined if none has been heard recently. */
   readonly leaderNode: () => string | undefined;
+  /** The nodes of the other storage replicas. */
+  readonly memberNodes: () => readonly string[];
   /** The slots up to this one may already have left the log. */
   readonly truncatableThrough: () => number;
   readonly sendTo: (node: string, message: ItemsRequest) => void;
@@ -69,86 +73,129 @@ export interface ItemRebuilderOptions {
 }
 
 export class ItemRebuilder {
-  /** Why the last attempt to use the archive failed, if it did. */
-  archiveFailure: string | undefined;
   readonly #options: ItemRebuilderOptions;
-  readonly #closing = new AbortController();
-  #receiver: SnapshotReceiver | undefined;
-  #archiveCopy: { readonly permit: Permit; done?: Promise<void> } | undefined;
-  #archiveDueMs: number;
-  #hasLeaderFailed = false;
+  readonly #electionDueMs: number;
+  #copy:
+    | { readonly source: Source; readonly receiver: SnapshotReceiver | ArchiveReceiver }
+    | undefined;
+  #failedSources: readonly Source[] = [];
+  readonly #failures = new Map<Source, { readonly cause: string; readonly atMs: number }>();
+  #archiveReadMs = archiveReadMsMin;
+  #patience = 1;
+  #isClosed = false;
 
   constructor(options: ItemRebuilderOptions) {
     this.#options = options;
-    this.#archiveDueMs = options.nowMs() + archiveDelayMs(options.state());
+    this.#electionDueMs = options.nowMs() + electionWaitMs(options.state());
+  }
+
+  /** Why the last attempt to use the archive failed, if it did. */
+  get archiveFailure(): string | undefined {
+    return this.#failures.get(archive)?.cause;
+  }
+
+  get memberFailures(): readonly MemberFailure[] {
+    return [...this.#failures].flatMap(([node, { cause }]) =>
+      node === archive ? [] : { node, cause },
+    );
   }
 
   /**
    * The slots after this one must be retained, to be applied to the copy. A copy that waits for its
-   * permit retains only splits, since a node may have thousands of groups to rebuild.
+   * permit retains nothing, since a node may have thousands of groups to rebuild.
    */
   get retainAfter(): number {
-    const isCopying = this.#receiver?.hasStarted === true || this.#archiveCopy?.done !== undefined;
-    if (isCopying) return this.#options.state().log.base;
-    return this.#archiveCopy === undefined ? Infinity : firstSplitSlot(this.#options.state()) - 1;
+    return this.#copy?.receiver.hasStarted === true ? this.#options.state().log.base : Infinity;
   }
 
   tick(): void {
-    this.#receiver?.tick();
-    if (this.#archiveCopy !== undefined) return;
-    const node = this.#options.leaderNode();
-    if (this.#receiver !== undefined)
-      return this.#receiver.onAlternativeSource(node ?? 'the archive');
-    // The leader's items may be from after a split. This replica would then never start the child,
-    // which may need it for a majority. The archive can supply items from before the split.
-    if (this.archiveFailure === undefined && firstSplitSlot(this.#options.state()) < Infinity)
-      return this.#copyFromArchive();
-    const needsArchive = node === undefined || this.#hasLeaderFailed;
-    if (needsArchive && this.#options.nowMs() >= this.#archiveDueMs) this.#copyFromArchive();
-    else if (node !== undefined) this.#copyFromMember(node);
+    const leader = this.#options.leaderNode();
+    const receiver = this.#copy?.receiver;
+    if (receiver?.hasStarted === true) {
+      receiver.tick();
+      // Only the leader is known to have items, so other members get less time.
+      if (receiver instanceof SnapshotReceiver)
+        receiver.onAlternativeSource(leader ?? 'the archive');
+      return;
+    }
+    // The best source may change while a copy waits for its permit.
+    const source = this.#dueSource(leader);
+    if (source === undefined || source === this.#copy?.source) return;
+    this.#cancelCopy();
+    this.#copy = {
+      source,
+      receiver: source === archive ? this.#copyFromArchive() : this.#copyFromMember(source),
+    };
+  }
+
+  #dueSource(leader: string | undefined): Source | undefined {
+    const nowMs = this.#options.nowMs();
+    if (nowMs < this.#electionDueMs && leader === undefined) return undefined;
+    const others: readonly Source[] = [archive, ...this.#options.memberNodes()];
+    const source = nextSource(
+      leader === undefined ? others : [leader, ...others],
+      this.#failedSources,
+    )!;
+    const failedMs = this.#failures.get(source)?.atMs ?? -Infinity;
+    return nowMs - failedMs < retryPauseMs ? undefined : source;
+  }
+
+  /** Ends a copy that has written nothing, without counting it as a failure. */
+  #cancelCopy(): void {
+    const receiver = this.#copy?.receiver;
+    this.#copy = undefined;
+    receiver?.abort().catch(() => undefined);
   }
 
   receive(message: ItemsMessage, node: string): void {
-    this.#receiver?.receive(message, node);
+    const receiver = this.#copy?.receiver;
+    if (receiver instanceof SnapshotReceiver) receiver.receive(message, node);
   }
 
-  #copyFromMember(node: string): void {
+  #copyFromMember(node: string): SnapshotReceiver {
     const { nowMs, sendTo, semaphore, items } = this.#options;
-    this.#receiver = new SnapshotReceiver({
+    const receiver: SnapshotReceiver = new SnapshotReceiver({
       node,
       permit: semaphore.createPermit(),
       nowMs,
       sendTo,
+      patience: this.#patience,
       slotMin: this.#options.truncatableThrough,
       install: (slot, snapshotItems) => items.install(slot, snapshotItems),
       onDone: (received) => {
-        this.#hasLeaderFailed = received === undefined || !this.#install();
-        this.#receiver = undefined;
+        this.#patience = receiver.nextPatience;
+        this.#endCopy(node, received === undefined ? receiver.failure : undefined);
       },
+    });
+    return receiver;
+  }
+
+  #copyFromArchive(): ArchiveReceiver {
+    const { semaphore, copyFromArchive, truncatableThrough, state, nowMs } = this.#options;
+    return new ArchiveReceiver({
+      permit: semaphore.createPermit(),
+      nowMs,
+      readLimitMs: () => this.#archiveReadMs,
+      onLateAnswer: (elapsedMs) => {
+        this.#archiveReadMs = Math.min(
+          archiveReadMsMax,
+          Math.max(this.#archiveReadMs, 2 * elapsedMs),
+        );
+      },
+      copy: (request) =>
+        copyFromArchive({ ...request, slotMin: truncatableThrough(), slotMax: state().log.length }),
+      onDone: (error) => this.#endCopy(archive, error?.message),
     });
   }
 
-  #copyFromArchive(): void {
-    const { semaphore, copyFromArchive, truncatableThrough, state, nowMs } = this.#options;
-    const permit = semaphore.createPermit();
-    this.#archiveCopy = { permit };
-    const onDone = (error?: Error): void => {
-      if (error === undefined) this.#install();
-      this.#archiveCopy = undefined;
-      this.#archiveDueMs = nowMs() + archiveDelayMs(state());
-      this.#hasLeaderFailed = false;
-      this.archiveFailure = error?.message;
-      permit.release();
-    };
-    permit.acquire(() => {
-      const { signal } = this.#closing;
-      const slotMin = truncatableThrough();
-      const beforeSplit =
-        this.archiveFailure === undefined ? firstSplitSlot(state()) - 1 : Infinity;
-      const slotMax = Math.max(slotMin, Math.min(state().log.length, beforeSplit));
-      const request = { slotMin, slotMax, signal };
-      this.#archiveCopy = { permit, done: copyFromArchive(request).then(() => onDone(), onDone) };
-    });
+  #endCopy(source: Source, failure: string | undefined): void {
+    if (this.#copy?.source !== source) return;
+    if (failure !== undefined || !this.#install()) {
+      const cause = failure ?? 'the log does not continue from its items';
+      this.#failures.set(source, { cause, atMs: this.#options.nowMs() });
+      this.#failedSources = giveUp(this.#failedSources, source);
+    }
+    this.#copy = undefined;
   }
 
   /**
@@ -157,7 +204,7 @@ export class ItemRebuilder {
    */
   #install(): boolean {
     const { state, items, truncatableThrough, onRebuilt } = this.#options;
-    if (this.#closing.signal.aborted) return false;
+    if (this.#isClosed) return false;
     const { log, commit } = state();
     const before = { first: truncatableThrough(), commit, applied: 0, isRebuilding: true };
     const step = install(before, { slot: items.applied });
@@ -169,8 +216,7 @@ export class ItemRebuilder {
 
   /** Resolves once no more items are being written. */
   async close(): Promise<void> {
-    this.#closing.abort();
-    if (this.#archiveCopy?.done === undefined) this.#archiveCopy?.permit.release();
-    await Promise.all([this.#receiver?.abort(), this.#archiveCopy?.done]);
+    this.#isClosed = true;
+    await this.#copy?.receiver.abort();
   }
 }

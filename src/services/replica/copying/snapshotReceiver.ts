@@ -28,6 +28,8 @@ const timeoutMsMax = 4_000;
 const attemptsMax = 6;
 /** The attempt limit if another node that has the items is known to be reachable. */
 const attemptsWithAlternativeMax = 3;
+/** The attempt limits grow by at most this factor for a slow source. */
+const patienceMax = 8;
 /** The maximum number of chunks that have been received but not yet written. */
 const bufferedChunksMax = 2;
 /** No snapshot has this ID, so a source that is asked for it takes a new snapshot. */
@@ -45,6 +47,8 @@ interface SnapshotReceiverOptions {
   readonly sendTo: (node: string, message: ItemsRequest) => void;
   /** The oldest slot from which the local log continues. An older snapshot is refused. */
   readonly slotMin?: () => number;
+  /** Multiplies the attempt limits once the source has sent a chunk: see `nextPatience`. */
+  readonly patience?: number;
   /** Replaces the local items with a snapshot taken at `slot`. */
   readonly install: (slot: number, items: AsyncIterable<Item>) => Promise<void>;
   /** Called once, with the snapshot's metadata, or with undefined if the copy failed. */
@@ -103,6 +107,28 @@ export class SnapshotReceiver {
   /** Whether the copy has acquired its permit, and so has asked the source for a snapshot. */
   get hasStarted(): boolean {
     return this.#attempts > 0 || this.#chunkCount > 0;
+  }
+
+  /** Whether the copy has begun to replace the items. */
+  get isInstalling(): boolean {
+    return this.#chunkCount > 0;
+  }
+
+  /** Why the copy has failed, if it has. */
+  get failure(): string {
+    if (this.#chunkCount > 0) return 'its snapshot was interrupted';
+    return this.#refusedAttempt > 0 ? 'its snapshot is too old' : 'it sent no snapshot';
+  }
+
+  /** The patience for the copy after this failed one. A source that stalled midway may be slow. */
+  get nextPatience(): number {
+    const { patience = 1 } = this.#options;
+    const hasStalled = this.#chunkCount > 0 && this.#attempts > attemptsWithAlternativeMax;
+    return hasStalled ? Math.min(patienceMax, 2 * patience) : patience;
+  }
+
+  get #patience(): number {
+    return this.#chunkCount > 0 ? (this.#options.patience ?? 1) : 1;
   }
 
   #requestChunk(): void {
@@ -207,7 +233,7 @@ export class SnapshotReceiver {
   tick(): void {
     if (this.#isAborted || !this.#isRequestPending) return;
     if (this.#options.nowMs() - this.#requestedMs <= this.#timeoutMs) return;
-    if (this.#attempts >= attemptsMax) {
+    if (this.#attempts >= attemptsMax * this.#patience) {
       this.#abortInBackground();
       return;
     }
@@ -219,7 +245,7 @@ export class SnapshotReceiver {
    * Reports that `node` is reachable and also has the items. A stalled copy is then aborted early.
    */
   onAlternativeSource(node: string): void {
-    if (node !== this.#options.node && this.#attempts > attemptsWithAlternativeMax)
+    if (node !== this.#options.node && this.#attempts > attemptsWithAlternativeMax * this.#patience)
       this.#abortInBackground();
   }
 
