@@ -5,6 +5,22 @@
  */
 
 /**
+ * The child's replica on one node. It is `absent` if the node's log has no trace of it, and
+ * `installing` once a source has begun to replace the items that it lacks.
+ */
+export type Phase = 'absent' | 'rebuilding' | 'installing' | 'ready' | 'ended';
+
+/** The parent's items pass through the split. Undefined means that the child's share is discarded. */
+export function handOver(child: Phase): Phase | undefined {
+  return child === 'absent' || child === 'rebuilding' ? 'ready' : undefined;
+}
+
+/** The committed entry creates the replica, even if the parent has no items to hand over. */
+export function startFromLog(child: Phase): Phase | undefined {
+  return child === 'absent' ? 'rebuilding' : undefined;
+}
+
+/**
  * The first of `sources` that has not failed, or else the one that failed longest ago. Every source
  * therefore gets its turn, however often the others fail.
  */

@@ -14,7 +14,7 @@ import type { GroupSize } from '../../storage/items/groupSize.ts';
 import type { ItemSnapshot } from '../../storage/items/itemSnapshot.ts';
 import type { ItemStore, ItemWrite } from '../../storage/items/itemStore.ts';
 import { childRange } from '../../protocol/split.ts';
-import type { Range } from '../../protocol/split.ts';
+import type { Child, Range } from '../../protocol/split.ts';
 import { rangeKey } from '../../storage/placement.ts';
 import { rangeText, readRange } from '../../storage/rangeText.ts';
 import { ChecksumMarker } from './checksumMarker.ts';
@@ -40,11 +40,26 @@ function toItemWrites(commands: readonly Command[]): readonly ItemWrite<string>[
  * child the same generation. Other writes of the range, such as a child's first entry, keep a link
  * to an older one.
  */
-export function childCreatedBy(command: Command): number | undefined {
+export function childCreatedBy(command: Command): Child | undefined {
   if (command.kind !== 'write' || command.key !== rangeKey || command.value === null)
     return undefined;
   const { generation, child } = readRange(command.value);
-  return child?.generation === generation ? child.group : undefined;
+  return child?.generation === generation ? child : undefined;
+}
+
+/** A split as its log entry describes it. */
+export interface LoggedSplit extends Pick<Child, 'group' | 'members'> {
+  readonly slot: number;
+}
+
+/** The splits that a log still holds in the slots after `start`, up to `last`. */
+export function splitsIn(log: State['log'], start: number, last: number): readonly LoggedSplit[] {
+  const splits: LoggedSplit[] = [];
+  for (let slot = Math.max(start, log.base) + 1; slot <= last; slot += 1) {
+    const child = childCreatedBy(log.at(slot));
+    if (child !== undefined) splits.push({ group: child.group, members: child.members, slot });
+  }
+  return splits;
 }
 
 /** A split that has just been applied. The child's items must be handed over synchronously. */
@@ -61,7 +76,7 @@ export interface AppliedSplit {
 }
 
 /** Whether this is a storage replica, which applies the log. A log replica only stores it. */
-export function isStorageReplica({ group }: State): boolean {
+export function isStorageReplica({ group }: Pick<State, 'group'>): boolean {
   return group.storage.includes(group.id);
 }
 
@@ -263,9 +278,17 @@ export class Items {
     this.#checksumMarker?.checksumIfReached(() => this.#store.snapshot(this.#group));
   }
 
+  /** Takes this group's share of its parent's items. The group must have none. */
+  inherit({ transferItemsTo }: AppliedSplit): void {
+    transferItemsTo(this.#group);
+    this.#range = undefined;
+    this.#checksumMarker?.jumpTo(this.applied);
+    this.#checksumMarker?.checksumIfReached(() => this.#store.snapshot(this.#group));
+  }
+
   /**
    * Durably applies the commands that follow the items, from a history that the log has truncated.
-   * The children of its splits have their own items by now, so their share is discarded.
+   * The children of its splits can get their items from the archive too, so their share is discarded.
    */
   async replayHistory(batches: AsyncIterable<readonly Command[]>): Promise<void> {
     const { onSplit } = this;

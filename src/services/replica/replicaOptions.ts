@@ -19,7 +19,7 @@ import { normalizeFieldOrder } from './normalizeFieldOrder.ts';
 import { upgradeToFirstEpoch } from './groupRecords.ts';
 import type { GroupImage } from './imageReader.ts';
 import { isStorageReplica } from './items.ts';
-import type { Items } from './items.ts';
+import type { Items, LoggedSplit } from './items.ts';
 import type { LeaseRounds } from './deferredLeases.ts';
 import type { Limits } from './limits.ts';
 import type { GroupMessage } from './messageCodec.ts';
@@ -59,6 +59,10 @@ export interface ReplicaOptions {
    * replica until it has rebuilt them.
    */
   readonly mayRebuildItems?: boolean;
+  /** Whether the parent of a split is likely to hand over the missing items soon. */
+  readonly expectsHandOver?: boolean;
+  /** Called for each split that a step commits, after the items have applied it if they can. */
+  readonly onSplitCommitted?: (split: LoggedSplit) => void;
   /** Durably replaces the items with those that the archive yields. */
   readonly copyFromArchive: (request: ArchiveRequest) => Promise<void>;
   /** Whether a future member will become a storage replica, as opposed to a log replica. */

@@ -87,10 +87,14 @@ function refusalReason(answer: Answer, polled: PolledStatuses): string {
 /**
  * Returns the reason that no group can split now, if there is one. Earlier versions would mistake a
  * child's items for its parent's. A node with a damaged log does not know which group numbers it
- * has used, so it would refuse to create a child. A replica without its items cannot create one.
+ * has used, so it would refuse to create a child. In earlier versions, so would a replica without
+ * its items.
  */
 export function splitBlocker(
-  polled: readonly (Pick<NodeStatus, 'node' | 'mode' | 'terms' | 'rebuilding'> | undefined)[],
+  polled: readonly (
+    | Pick<NodeStatus, 'node' | 'mode' | 'terms' | 'rebuilding' | 'splitsFromLog'>
+    | undefined
+  )[],
 ): string | undefined {
   const responding = polled.filter((status) => status !== undefined);
   const formatNodes = (nodes: typeof responding): string =>
@@ -100,7 +104,9 @@ export function splitBlocker(
   );
   if (outdatedNodes.length > 0)
     return `${formatNodes(outdatedNodes)} cannot split groups: upgrade to this version`;
-  const rebuilding = responding.filter((status) => status.rebuilding !== undefined);
+  const rebuilding = responding.filter(
+    (status) => status.rebuilding !== undefined && status.splitsFromLog !== true,
+  );
   if (rebuilding.length > 0)
     return `items are being rebuilt on ${formatNodes(rebuilding)}: try again once triad status shows no damage`;
   const damaged = responding.filter(({ mode }) => mode === 'quarantined');

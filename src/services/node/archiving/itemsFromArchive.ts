@@ -103,7 +103,7 @@ async function findInheritedItems(
     if ((await wait(archive.lastSegmentSlot(group))) < splitSlot) continue;
     for await (const entry of waitForEach(archive.entries(group, splitSlot, splitSlot), wait)) {
       const command = decodeArchivedCommand(entry);
-      if (command === undefined || childCreatedBy(command) !== child) continue;
+      if (command === undefined || childCreatedBy(command)?.group !== child) continue;
       const last = splitSlot - 1;
       const slot = await findSnapshot(archive, group, { slotMin: last, slotMax: last, wait });
       if (slot === undefined) return undefined;

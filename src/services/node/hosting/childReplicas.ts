@@ -1,27 +1,26 @@
 /**
  * Creates the child replicas of splits. A split hands part of a parent group's key range to a new
- * child group. When a parent replica applies a split, it hands over the items in the same event
- * loop turn, and the child's replica starts on the same disk.
+ * child group. Spec: specs/repair/ChildStart.tla.
  *
  * Invariants:
- * - A disk creates each group at most once, even if the split is applied again.
- * - If a crash rolled back the items of both child and parent, the child waits until the parent has
- *   applied the split again. It waits only for as long as the parent will do so: see
- *   specs/repair/ChildRestart.tla.
+ * - A member that commits a split creates its replica of the child in the same event loop turn. If
+ *   the parent has no items to hand over, the child votes and rebuilds them like any replica.
+ * - A disk creates each group at most once, even if the split is committed again.
  *
  * The child has a designated first leader, because an election would take 130 ms or more. That
  * leader starts once its initial state is durable. After a crash, either both groups exist on disk
  * or the parent repeats the split.
  */
 import * as birth from '../../../protocol/birth.ts';
-import type { State } from '../../../protocol/membership/state.ts';
+import { handOver, startFromLog } from '../../../protocol/childStart.ts';
+import type { Phase } from '../../../protocol/childStart.ts';
 import { CommandLog } from '../../../protocol/replication/commandLog.ts';
 import { rangeKey } from '../../../storage/placement.ts';
 import type { DeduplicationState } from '../../replica/calls.ts';
 import { toLogEntry, checkpointRecord } from '../../replica/groupRecords.ts';
 import type { GroupImage } from '../../replica/imageReader.ts';
-import { childCreatedBy } from '../../replica/items.ts';
-import type { AppliedSplit, Items } from '../../replica/items.ts';
+import { isStorageReplica, splitsIn } from '../../replica/items.ts';
+import type { AppliedSplit, Items, LoggedSplit } from '../../replica/items.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { NodeStorage } from '../disk/nodeStorage.ts';
 
@@ -44,30 +43,21 @@ export interface ChildState {
 
 export interface ChildReplicasOptions {
   readonly storage: NodeStorage;
-  readonly replicas: ReadonlyMap<number, Replica>;
-  readonly replicasInDoubt: () => readonly Replica[];
+  /** The group's running replica, which may be in doubt. */
+  readonly replicaOf: (group: number) => Replica | undefined;
+  /** Whether this disk has ever hosted the group, or was told to drop it. */
+  readonly isKnown: (group: number) => boolean;
   /**
    * Whether a member with this ID may be created here. Returning true also records the creation, so
    * ask only once.
    */
   readonly tryCreate: (group: number, id: string, members: readonly string[]) => boolean;
   readonly hostReplica: (group: number, childState: ChildState) => Replica;
-  /** Called for a child that must start without items, because its parent cannot supply them. */
-  readonly onItemsLost: (group: number, childState: ChildState) => void;
-}
-
-/** The child groups that the unapplied part of a log will create. */
-function pendingChildrenIn({ log }: Pick<State, 'log'>, appliedSlot: number): readonly number[] {
-  const unapplied = log.slice(Math.max(appliedSlot, log.base) + 1);
-  return unapplied.flatMap((command) => childCreatedBy(command) ?? []);
 }
 
 export class ChildReplicas {
   readonly #options: ChildReplicasOptions;
-  /**
-   * Children that wait for their parent to apply the split again, or for their first record to be
-   * durable.
-   */
+  /** The designated leaders that wait for their first record to be durable. */
   readonly #pendingChildren = new Map<number, ChildState>();
 
   constructor(options: ChildReplicasOptions) {
@@ -79,65 +69,26 @@ export class ChildReplicas {
     return this.#pendingChildren.has(group);
   }
 
-  /**
-   * Defers a child whose items are missing until its parent applies the split again. Returns false
-   * if no replica on this node will do so.
-   */
-  awaitParent(group: number, childState: Pick<ChildState, 'id' | 'isInDoubt'>): boolean {
-    const image = this.#options.storage.imageOf(group);
-    if (image === undefined || !this.#expectedHere().has(group)) return false;
-    this.#pendingChildren.set(group, { ...childState, image });
-    return true;
-  }
-
-  /**
-   * Starts the children whose parent will no longer apply the split, because it has left its group,
-   * ended, or copied later items. Their groups may need their votes. Call it regularly.
-   */
-  startWithoutItems(): void {
-    const waiting = [...this.#pendingChildren].filter(([, { isNew }]) => isNew !== true);
-    if (waiting.length === 0) return;
-    const expected = this.#expectedHere();
-    for (const [group, childState] of waiting) {
-      if (expected.has(group)) continue;
-      this.#pendingChildren.delete(group);
-      this.#options.onItemsLost(group, childState);
-    }
-  }
-
-  #expectedHere(): ReadonlySet<number> {
-    const { replicas, replicasInDoubt } = this.#options;
-    return this.expectedChildren([...replicas.values(), ...replicasInDoubt()]);
-  }
-
-  /**
-   * The child groups that these replicas have yet to create. Only a parent that applies its log
-   * counts. One that was removed from its group never will, and one that is rebuilding its items may
-   * copy them from after the split.
-   */
+  /** The children of the splits that these replicas have logged, and their items have not applied. */
   expectedChildren(parents: readonly Replica[]): ReadonlySet<number> {
     const { storage } = this.#options;
-    return new Set([
-      ...parents.flatMap(({ stateWithoutLeases: state, group, hasItems }) =>
-        hasItems ? pendingChildrenIn(state, storage.itemsOf(group).applied) : [],
-      ),
-      // A waiting child may itself be a parent.
-      ...[...this.#pendingChildren.values()].flatMap(({ image }) =>
-        pendingChildrenIn(image, image.log.base),
-      ),
-    ]);
+    const splits = parents.flatMap(({ stateWithoutLeases: state, group }) =>
+      isStorageReplica(state)
+        ? splitsIn(state.log, storage.itemsOf(group).applied, state.log.length)
+        : [],
+    );
+    return new Set(splits.map(({ group }) => group));
   }
 
-  /**
-   * Recovers the child's state from the records that an earlier process left in the log. If those
-   * are quarantined because of damage, the child can resume only in doubt.
-   */
-  #recoverFromLog(group: number): ChildState | undefined {
-    const { storage } = this.#options;
-    const isInDoubt = storage.modeOf(group) === 'quarantined';
-    const id = isInDoubt ? storage.resumeInDoubt(group) : (storage.replicaIdOf(group) ?? '');
-    const image = id === '' ? undefined : storage.imageOf(group);
-    return image && { id, image, isInDoubt };
+  #phaseOf(group: number): Phase {
+    const { storage, replicaOf, isKnown } = this.#options;
+    if (storage.itemsOf(group).applied > 0) return 'ready';
+    const replica = replicaOf(group);
+    if (replica?.itemRebuild !== undefined)
+      return replica.itemRebuild.isInstalling ? 'installing' : 'rebuilding';
+    // While the node starts, a parent applies its log before its children run.
+    if (replica === undefined && (storage.replicaIdOf(group) ?? '') !== '') return 'rebuilding';
+    return isKnown(group) ? 'ended' : 'absent';
   }
 
   /**
@@ -163,7 +114,29 @@ export class ChildReplicas {
     return (parent) => {
       parentReplica = parent;
       for (const startChild of deferredStarts) startChild(parent);
+      const { log, commit } = parent.stateWithoutLeases;
+      for (const split of splitsIn(log, 0, commit)) this.onSplitCommitted(split, parent);
     };
+  }
+
+  /** Creates the child without items, unless the parent's items have created it already. */
+  onSplitCommitted({ group, members, slot }: LoggedSplit, parent: Replica): void {
+    const { storage, tryCreate, hostReplica } = this.#options;
+    const { id } = parent.stateWithoutLeases.group;
+    if (startFromLog(this.#phaseOf(group)) === undefined || !tryCreate(group, id, members)) return;
+    // The tokens are copied, because the parent may already share later ones with another child.
+    const state = {
+      ...birth.begin(id, members, slot),
+      tokens: parent.calls.tokens.tokensThrough(slot),
+    };
+    // If the log has stopped, this node sends no messages either.
+    storage.log.append(toLogEntry(group, checkpointRecord(state))).catch(() => undefined);
+    // The replica is not marked as new, because even the designated leader needs items to lead.
+    hostReplica(group, {
+      id,
+      image: { ...state, log: CommandLog.of([], slot) },
+      isInDoubt: storage.modeOf(group) === 'quarantined',
+    });
   }
 
   /**
@@ -171,24 +144,17 @@ export class ChildReplicas {
    * function that then starts the child.
    */
   #prepareChild(split: AppliedSplit, id: string): (parent: Replica) => void {
-    const { storage, replicas, tryCreate, onItemsLost, hostReplica } = this.#options;
+    const { storage, replicaOf, tryCreate } = this.#options;
     const { group } = split.child;
-    const childExists = replicas.has(group) || storage.itemsOf(group).applied > 0;
-    const childState = childExists
-      ? undefined
-      : (this.#pendingChildren.get(group) ?? this.#recoverFromLog(group));
-    // A waiting child that has kept some outdated items is left to `startWithoutItems`.
-    if (!childExists) this.#pendingChildren.delete(group);
-    if (childState?.image.log.base === split.slot) {
-      split.transferItemsTo(group);
-      return () => hostReplica(group, childState);
+    const phase = this.#phaseOf(group);
+    const isNew = phase === 'absent';
+    if (handOver(phase) === undefined || (isNew && !tryCreate(group, id, split.members))) {
+      split.transferItemsTo(undefined);
+      return () => undefined;
     }
-    if (childState === undefined && !childExists && tryCreate(group, id, split.members)) {
-      split.transferItemsTo(group);
-      return (parent) => this.#createChild(split, parent);
-    }
-    split.transferItemsTo(undefined);
-    return () => childState && onItemsLost(group, childState);
+    storage.itemsOf(group).inherit(split);
+    if (isNew) return (parent) => this.#createChild(split, parent);
+    return () => replicaOf(group)?.itemRebuild?.onHandOver();
   }
 
   #createChild({ child: { group }, slot, members }: AppliedSplit, parent: Replica): void {

@@ -42,9 +42,8 @@ export class DamagedGroups {
   }
 
   /** Reports a replica that has started without its items, until it has rebuilt them or ends. */
-  addRebuilding(group: number, error: Error): void {
+  addRebuilding(group: number): void {
     this.#startedWithoutItems.add(group);
-    this.#options.onDamaged?.(group, error);
   }
 
   /** Excludes a replica that has stopped, since it rebuilds nothing and must be replaced. */

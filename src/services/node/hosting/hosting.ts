@@ -106,6 +106,7 @@ export interface ReplicaHostOptions {
 interface StartOptions {
   readonly isInDoubt?: boolean;
   readonly mayRebuildItems?: boolean;
+  readonly expectsHandOver?: boolean;
   readonly childState?: ChildState;
 }
 
@@ -160,9 +161,9 @@ export class ReplicaHost {
       },
     });
     this.childReplicas = new ChildReplicas({
-      replicas,
       storage: options.storage,
-      replicasInDoubt: () => this.doubts.waitingReplicas,
+      replicaOf: (group) => replicas.get(group) ?? this.doubts.replicaOf(group),
+      isKnown: (group) => this.#groups.isKnown(group),
       tryCreate: (groupNumber, id, members) =>
         this.#groups.registerInitialMember({
           number: groupNumber,
@@ -174,19 +175,8 @@ export class ReplicaHost {
         this.#hostReplica(this.#groups.all.get(groupNumber)!, childState.id, {
           ...childState,
           childState,
+          mayRebuildItems: true,
         }),
-      onItemsLost: (groupNumber, childState) => {
-        const { id, isInDoubt = false, image } = childState;
-        const error = new ItemsLost(
-          id,
-          { applied: options.storage.itemsOf(groupNumber).applied, base: image.log.base },
-          image.promised.epoch > 0,
-        );
-        this.#continueWithoutItems(this.#groups.all.get(groupNumber)!, id, error, {
-          isInDoubt,
-          childState,
-        });
-      },
     });
     const { doubts, childReplicas } = this;
     const { storage, onDamaged } = options;
@@ -208,6 +198,7 @@ export class ReplicaHost {
     await storage.rewriteEndRecords();
     this.#groups.loadRuntimeGroups();
     const pendingAppends: Promise<unknown>[] = [];
+    const expectedChildren = new Set<number>();
     for (const group of this.#groups.all.values()) {
       if (this.replicas.has(group.number) || this.doubts.replicaOf(group.number)) continue;
       // A quarantined group gets either no replica or one in doubt, so it neither serves clients
@@ -226,10 +217,13 @@ export class ReplicaHost {
         this.#hostReplica(group, replicaId, { isInDoubt });
       } catch (error) {
         if (!(error instanceof ItemsLost)) throw error;
-        if (this.childReplicas.awaitParent(group.number, { id: replicaId, isInDoubt }))
-          this.#groupsMissingItems.add(group.number);
-        else this.#continueWithoutItems(group, replicaId, error, { isInDoubt });
+        const expectsHandOver = expectedChildren.has(group.number);
+        this.#continueWithoutItems(group, replicaId, error, { isInDoubt, expectsHandOver });
       }
+      const replica = this.replicas.get(group.number) ?? this.doubts.replicaOf(group.number);
+      if (replica?.hasItems === true || (replica && expectedChildren.has(group.number)))
+        for (const child of this.childReplicas.expectedChildren([replica]))
+          expectedChildren.add(child);
     }
     this.#deleteOrphanedItems();
     storage.releaseImages();
@@ -248,7 +242,8 @@ export class ReplicaHost {
   ): void {
     if (error.isMember) {
       this.#hostReplica(group, id, { ...start, mayRebuildItems: true });
-      this.#damagedGroups.addRebuilding(group.number, error);
+      // Any crash just after a split may undo its effect on the items, which is not damage.
+      if (start.expectsHandOver !== true) this.#options.onDamaged?.(group.number, error);
     } else {
       this.#groupsMissingItems.add(group.number);
       this.#damagedGroups.add(group.number, error);
@@ -280,7 +275,12 @@ export class ReplicaHost {
   #hostReplica(
     group: GroupConfig,
     id: string,
-    { isInDoubt = false, mayRebuildItems = false, childState }: StartOptions = {},
+    {
+      isInDoubt = false,
+      mayRebuildItems = false,
+      expectsHandOver = false,
+      childState,
+    }: StartOptions = {},
   ): Replica {
     const { region, clock, storage, markDirty, trace, holdBackMs, archivedOf, limits } =
       this.#options;
@@ -305,6 +305,8 @@ export class ReplicaHost {
       inherited: childState?.inherited,
       items,
       mayRebuildItems,
+      expectsHandOver,
+      onSplitCommitted: (split) => this.childReplicas.onSplitCommitted(split, replica),
       copyFromArchive: (request) => copyItemsFromArchive(this.#options.archive?.(), items, request),
       willStoreItems:
         region.nodes.find((node) => node.id === this.#options.node)?.role === 'storage',
@@ -340,7 +342,7 @@ export class ReplicaHost {
     });
     if (isInDoubt) doubts.add(groupNumber, replica);
     else this.replicas.set(groupNumber, replica);
-    if (childState !== undefined) this.#groupsMissingItems.delete(groupNumber);
+    if (replica.itemRebuild !== undefined) this.#damagedGroups.addRebuilding(groupNumber);
     this.#ticks.wake(groupNumber);
     startChildren(replica);
     return replica;
@@ -348,7 +350,6 @@ export class ReplicaHost {
 
   /** Call this every `tickMs`. */
   tick(nowMs: number): void {
-    this.childReplicas.startWithoutItems();
     this.#ticks.run(nowMs, (group) => {
       return this.replicas.get(group)?.tick(nowMs) ?? this.doubts.tick(group, nowMs);
     });

@@ -129,6 +129,10 @@ export class KnownGroups {
     this.#droppedGroups.add(groupNumber);
   }
 
+  isKnown(groupNumber: number): boolean {
+    return this.#everHostedOrDropped.has(groupNumber);
+  }
+
   hasDropped(groupNumber: number): boolean {
     return this.#droppedGroups.has(groupNumber);
   }

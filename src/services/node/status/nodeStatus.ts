@@ -110,6 +110,8 @@ export interface NodeStatus {
   readonly resumes?: boolean;
   /** Whether the node supports the `handOver` operation. Earlier versions do not. */
   readonly handsOver?: boolean;
+  /** Whether a replica without items creates the child of a split. In earlier versions it does not. */
+  readonly splitsFromLog?: boolean;
 }
 
 /** Each replica's last status, and the state that it was computed from. */
@@ -157,7 +159,7 @@ function groupStatus(replica: Replica): GroupStatus {
 }
 
 /** The optional operations that this version supports: see the same fields of `NodeStatus`. */
-const capabilities = { resumes: true, handsOver: true };
+const capabilities = { resumes: true, handsOver: true, splitsFromLog: true };
 
 function rebuildFields(
   replicas: readonly Replica[],

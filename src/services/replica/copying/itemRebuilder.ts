@@ -9,10 +9,6 @@
 import { giveUp, nextSource } from '../../../protocol/childStart.ts';
 import { install } from '../../../protocol/itemRebuild.ts';
 import type { State } from '../../../protocol/membership/state.ts';
-import { sameCommand } from '../../../protocol/replication/commandLog.ts';
-import type { Command } from '../../../protocol/replication/commandLog.ts';
-import type { Message } from '../../../protocol/replication/state.ts';
-import { childCreatedBy } from '../items.ts';
 import type { Items } from '../items.ts';
 import type { ItemsMessage, ItemsRequest } from '../messageCodec.ts';
 import { ArchiveReceiver } from './archiveReceiver.ts';
@@ -38,22 +34,6 @@ export interface MemberFailure {
   readonly cause: string;
 }
 
-const isSplit = (command: Command): boolean => childCreatedBy(command) !== undefined;
-
-/**
- * Whether a message would add a split to the log. A replica without items must ignore it, because
- * it might never start the child, which would then lack the majority that chose the split.
- */
-export function mayAddSplit({ log }: State, message: Message): boolean {
-  if (message.type === 'accept') return isSplit(message.command);
-  if (message.type !== 'join') return false;
-  const isHeld = (slot: number, command: Command): boolean =>
-    slot <= log.base || (slot <= log.length && sameCommand(log.at(slot), command));
-  return message.entries.some(
-    (command, i) => isSplit(command) && !isHeld(message.start + 1 + i, command),
-  );
-}
-
 export interface ItemRebuilderOptions {
   readonly state: () => State;
   readonly nowMs: () => number;
@@ -62,6 +42,8 @@ export interface ItemRebuilderOptions {
   readonly leaderNode: () => string | undefined;
   /** The nodes of the other storage replicas. */
   readonly memberNodes: () => readonly string[];
+  /** Whether the parent of a split is likely to hand over the items, which saves a copy. */
+  readonly expectsHandOver: boolean;
   /** The slots up to this one may already have left the log. */
   readonly truncatableThrough: () => number;
   readonly sendTo: (node: string, message: ItemsRequest) => void;
@@ -130,7 +112,8 @@ export class ItemRebuilder {
 
   #dueSource(leader: string | undefined): Source | undefined {
     const nowMs = this.#options.nowMs();
-    if (nowMs < this.#electionDueMs && leader === undefined) return undefined;
+    const isWorthWaiting = leader === undefined || this.#options.expectsHandOver;
+    if (nowMs < this.#electionDueMs && isWorthWaiting) return undefined;
     const others: readonly Source[] = [archive, ...this.#options.memberNodes()];
     const source = nextSource(
       leader === undefined ? others : [leader, ...others],
@@ -138,6 +121,17 @@ export class ItemRebuilder {
     )!;
     const failedMs = this.#failures.get(source)?.atMs ?? -Infinity;
     return nowMs - failedMs < retryPauseMs ? undefined : source;
+  }
+
+  /** Whether a source has begun to replace the items. */
+  get isInstalling(): boolean {
+    return this.#copy?.receiver.isInstalling === true;
+  }
+
+  /** Ends the rebuild with the items that a split has just handed over, if the log continues from them. */
+  onHandOver(): void {
+    if (this.isInstalling) throw new Error('items were handed over during a copy');
+    if (this.#install()) this.#cancelCopy();
   }
 
   /** Ends a copy that has written nothing, without counting it as a failure. */
