@@ -21,6 +21,17 @@ export function startFromLog(child: Phase): Phase | undefined {
 }
 
 /**
+ * Creates a replica whose entry may be truncated. So may any damage that destroyed the replica's
+ * records, so `absent` proves that it never voted only if the log has never lost unknown records.
+ */
+export function startFromPeer(
+  child: Phase,
+  { hasForgotten }: { readonly hasForgotten: boolean },
+): Phase | undefined {
+  return hasForgotten ? undefined : startFromLog(child);
+}
+
+/**
  * The first of `sources` that has not failed, or else the one that failed longest ago. Every source
  * therefore gets its turn, however often the others fail.
  */

@@ -19,6 +19,7 @@ import { canElect, whyNoGrowth, whyNoWrites } from './disk/fullDisks.ts';
 import type { GroupDiskState } from './disk/fullDisks.ts';
 import { electionTimes } from './hosting/electionTimes.ts';
 import { Heartbeats } from './hosting/heartbeats.ts';
+import { startSkippedChild } from './hosting/skippedSplits.ts';
 import { ResponseBatcher } from './links/responseBatcher.ts';
 import type { DeliverMessage } from './links/inbox.ts';
 import type { Handshakes } from './links/handshakes.ts';
@@ -33,6 +34,7 @@ import { NodeIdentity } from './disk/nodeIdentity.ts';
 import { SpaceWatch } from './disk/spaceWatch.ts';
 import { LeaseRounds } from '../replica/deferredLeases.ts';
 import { defaultLimits } from '../replica/limits.ts';
+import type { GroupMessage } from '../replica/messageCodec.ts';
 import type { Replica } from '../replica/replica.ts';
 import { formatNodeList } from '../requests/knownNodes.ts';
 import { admissionGroup, NodeAdmission } from './serving/nodeAdmission.ts';
@@ -346,12 +348,21 @@ export class StorageNode {
       if (this.#logRepairs?.topic.tryHandle(group, message, node) === true) return;
       if (this.#hosting?.doubts.intercept(group, message, node, nowMs) === true) return;
       const replica = this.#replicas.get(group);
-      if (replica === undefined) return;
+      if (replica === undefined) return this.#receiveWithoutReplica(group, message, node);
       const shouldDeliver = this.#spaceWatch.isFull
         ? isHandledOnFullDisk(message, replica)
         : !(appendsToLog(message) && isDiskBehind());
       if (shouldDeliver) replica.receive(message, node, nowMs, round);
     };
+  }
+
+  #receiveWithoutReplica(group: number, message: GroupMessage, node: string): void {
+    if (this.#hosting === undefined || this.#spaceWatch.isFull) return;
+    startSkippedChild(group, message, {
+      hosting: this.#hosting,
+      hasForgotten: this.#identity.hasForgotten,
+      reply: (answer) => this.#links.peers.send(node, group, answer),
+    });
   }
 
   get replicas(): ReadonlyMap<number, Replica> & Pick<Replicas, 'changes'> {

@@ -80,7 +80,7 @@ export class ChildReplicas {
     return new Set(splits.map(({ group }) => group));
   }
 
-  #phaseOf(group: number): Phase {
+  phaseOf(group: number): Phase {
     const { storage, replicaOf, isKnown } = this.#options;
     if (storage.itemsOf(group).applied > 0) return 'ready';
     const replica = replicaOf(group);
@@ -123,7 +123,7 @@ export class ChildReplicas {
   onSplitCommitted({ group, members, slot }: LoggedSplit, parent: Replica): void {
     const { storage, tryCreate, hostReplica } = this.#options;
     const { id } = parent.stateWithoutLeases.group;
-    if (startFromLog(this.#phaseOf(group)) === undefined || !tryCreate(group, id, members)) return;
+    if (startFromLog(this.phaseOf(group)) === undefined || !tryCreate(group, id, members)) return;
     // The tokens are copied, because the parent may already share later ones with another child.
     const state = {
       ...birth.begin(id, members, slot),
@@ -146,7 +146,7 @@ export class ChildReplicas {
   #prepareChild(split: AppliedSplit, id: string): (parent: Replica) => void {
     const { storage, replicaOf, tryCreate } = this.#options;
     const { group } = split.child;
-    const phase = this.#phaseOf(group);
+    const phase = this.phaseOf(group);
     const isNew = phase === 'absent';
     if (handOver(phase) === undefined || (isNew && !tryCreate(group, id, split.members))) {
       split.transferItemsTo(undefined);
