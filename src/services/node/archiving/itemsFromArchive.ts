@@ -1,4 +1,5 @@
 /** Derives a group's items from the archive, for a replica that can get them from no other member. */
+import { needsParentArchive } from '../../../protocol/childStart.ts';
 import type { Command } from '../../../protocol/replication/commandLog.ts';
 import { ArchiveDamaged } from '../../../storage/archive/archive.ts';
 import type { Archive } from '../../../storage/archive/archive.ts';
@@ -31,8 +32,8 @@ export async function ownArchive({ archive, owner }: OwnedArchive): Promise<Arch
  * Starts from the newest intact snapshot, and applies the archived log. The replica's outdated items
  * are deleted only once the archive is known to list everything that replaces them.
  *
- * A child whose archive has not begun takes its share of its parent's history instead. Spec:
- * specs/repair/ChildRebuild.tla.
+ * A child whose archive has not begun, or begins after the end of this replica's log, takes its share
+ * of its parent's history instead. Spec: specs/repair/ChildRebuild.tla.
  */
 export async function copyItemsFromArchive(
   source: OwnedArchive | undefined,
@@ -97,7 +98,9 @@ async function findInheritedItems(
   child: number,
   { slotMin: splitSlot, wait }: ArchiveRequest,
 ): Promise<AsyncIterable<ItemWrite> | undefined> {
-  if ((await wait(archive.lastArchivedSlot(child))) > 0) return undefined;
+  const hasBegun = (await wait(archive.lastArchivedSlot(child))) > 0;
+  const [birth] = await wait(archive.snapshots(child).birthRecords());
+  if (!needsParentArchive(splitSlot, hasBegun ? (birth?.slot ?? 0) : undefined)) return undefined;
   for (let group = child - 1; group > configuredGroupsMax; group -= 1) {
     if ((await wait(archive.firstListedSlot(group))) > splitSlot) continue;
     if ((await wait(archive.lastSegmentSlot(group))) < splitSlot) continue;

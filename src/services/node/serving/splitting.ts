@@ -9,6 +9,7 @@
  *   for which a group accepts writes.
  * - A group splits only after its archive has begun: see specs/repair/ChildRebuild.tla.
  */
+import { hasArchiveBegun } from '../../../protocol/childStart.ts';
 import { hasForked, split } from '../../../protocol/split.ts';
 import { fencesRange, isFence, rangeKey } from '../../../storage/placement.ts';
 import { rangeText, readRange } from '../../../storage/rangeText.ts';
@@ -82,14 +83,15 @@ function latestFences(storedFences: Fences, { log }: State, lookUp: Lookup): rea
  * Whether the archive holds the group's items as of some slot. Only a child's archive begins with a
  * snapshot, and this waits for it. The floor is known even while the archive cannot be read.
  */
-async function hasArchiveBegun(
+async function awaitArchiveStart(
   { group, floor }: Replica,
   { range }: Items,
   archiver: SplitArchiver,
 ): Promise<boolean> {
   const splitSlot = range?.base ?? 0;
-  if (Math.max(floor.floor, archiver.lastArchivedSlotOf(group)) >= splitSlot) return true;
-  return (await archiver.archiveNow(group)) >= splitSlot;
+  if (hasArchiveBegun(splitSlot, Math.max(floor.floor, archiver.lastArchivedSlotOf(group))))
+    return true;
+  return hasArchiveBegun(splitSlot, await archiver.archiveNow(group));
 }
 
 type SplitArchiver = Pick<Archiver, 'lastArchivedSlotOf' | 'archiveNow'>;
@@ -105,7 +107,7 @@ export async function splitGroup(
   archiver?: SplitArchiver,
 ): Promise<CallResult> {
   if (items.range?.child?.group === child) return { status: 'ok', value: null };
-  if (archiver !== undefined && !(await hasArchiveBegun(replica, items, archiver)))
+  if (archiver !== undefined && !(await awaitArchiveStart(replica, items, archiver)))
     return failure('its first snapshot is not archived yet; triad status shows if archiving fails');
   const { group, epoch } = replica.state;
   if (group.storage.length < group.members.length) return failure(replicaMissingMessage);

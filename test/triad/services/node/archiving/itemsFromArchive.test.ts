@@ -51,7 +51,7 @@ async function contents(items: Items) {
 }
 
 /** The parent's archive holds a snapshot of slot `start`, and the log from there through `last`. */
-async function rebuildChild(start: number, last: number) {
+async function rebuildChild(start: number, last: number, birthSlot?: number) {
   const archive = new Archive(diskStore(memoryDisk()));
   await archive.setOwner(owner);
   if (start > 0) {
@@ -65,11 +65,13 @@ async function rebuildChild(start: number, last: number) {
   const entries = log.map((command, i) => encodeArchivedCommand(i + 1, command));
   await archive.add(parent, entries.slice(start, last));
   const items = new Items(await newStore(), child, () => 0);
-  const { signal } = new AbortController();
+  if (birthSlot !== undefined)
+    await archive.snapshots(child).addBirthRecord({ slot: birthSlot, atMs: 2 });
   await copyItemsFromArchive({ archive, owner }, items, {
     slotMin: log.length,
     slotMax: log.length + 2,
-    signal,
+    wait: (read) => read,
+    beginInstall: () => undefined,
   });
   return items;
 }
@@ -88,4 +90,9 @@ it.each([0, 6, log.length - 1])(
 
 it('fails until the parent has archived the split', async () => {
   await expect(rebuildChild(0, log.length - 1)).rejects.toThrow(ArchiveDamaged);
+});
+
+it('uses the parent’s archive if the child’s begins after the end of the replica’s log', async () => {
+  const expected = await contents(await rebuildChild(0, log.length));
+  expect(await contents(await rebuildChild(0, log.length, log.length + 3))).toEqual(expected);
 });
