@@ -1,5 +1,8 @@
 ----------------------------- MODULE ChildRestart -----------------------------
 (***************************************************************************)
+(* This is the design of version 0.3, kept for the modules that extend it. *)
+(* The code now follows ChildStart.tla, in which a child never waits.      *)
+(*                                                                         *)
 (* The restart of a node whose item store has lost a split. The replica of *)
 (* the child has its log but no items. If the replica of the parent will   *)
 (* apply the split again, the child waits for its share of the items.      *)
