@@ -17,6 +17,7 @@ import type { Phase } from '../../../protocol/childStart.ts';
 import { CommandLog } from '../../../protocol/replication/commandLog.ts';
 import { rangeKey } from '../../../storage/placement.ts';
 import type { DeduplicationState } from '../../replica/calls.ts';
+import type { TokenSlot } from '../../replica/deduplicationTable.ts';
 import { toLogEntry, checkpointRecord } from '../../replica/groupRecords.ts';
 import type { GroupImage } from '../../replica/imageReader.ts';
 import { isStorageReplica, splitsIn } from '../../replica/items.ts';
@@ -53,6 +54,18 @@ export interface ChildReplicasOptions {
    */
   readonly tryCreate: (group: number, id: string, members: readonly string[]) => boolean;
   readonly hostReplica: (group: number, childState: ChildState) => Replica;
+}
+
+/**
+ * The idempotency tokens, up to `lastSlot`, of the entries that a new member has copied. It applies
+ * them before it learns of its membership, but they enter its log and deduplication table only then.
+ */
+function copiedTokens({ stateWithoutLeases, progress }: Replica, lastSlot: number): TokenSlot[] {
+  const { epoch, commit } = stateWithoutLeases;
+  const entries = epoch === 0 ? progress.entries.slice(0, lastSlot - commit) : [];
+  return entries.flatMap((command, i) =>
+    command.kind === 'write' ? { token: command.call, slot: commit + 1 + i } : [],
+  );
 }
 
 export class ChildReplicas {
@@ -161,6 +174,7 @@ export class ChildReplicas {
     const { storage, hostReplica } = this.#options;
     const { id } = parent.stateWithoutLeases.group;
     const inheritedDeduplication = parent.calls.fork(slot);
+    inheritedDeduplication.tokens.restore(copiedTokens(parent, slot));
     const initialState = birth.begin(id, members, slot);
     const record = checkpointRecord({
       ...initialState,
