@@ -1,14 +1,17 @@
 /** Replicas whose item stores have lost data vote with their logs, and rebuild their items. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { regionStatus, statusText } from '../../../src/services/control/status/regionStatus.ts';
 import type { RegionStatus } from '../../../src/services/control/status/regionStatus.ts';
 import { findGroupsToRecover } from '../../../src/services/control/recovery/pendingRecoveries.ts';
+import { NodeIdentity } from '../../../src/services/node/disk/nodeIdentity.ts';
+import { ChildReplicas } from '../../../src/services/node/hosting/childReplicas.ts';
+import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
 import { nodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
-import { keyHashAtFraction, rangeKey } from '../../../src/storage/placement.ts';
+import { keyHashAtFraction } from '../../../src/storage/placement.ts';
 import { bankTable, booking, createBank } from '../../simulation/bankRequests.ts';
 import { faultFreeTimes, withRegionFixture } from '../../simulation/calmRegion.ts';
 import type { RegionFixture } from '../../simulation/calmRegion.ts';
@@ -36,7 +39,7 @@ function withTruncatedLogs(
       expect(replicaOn(fixture.region, id).state.log.base).toBeGreaterThan(0);
     await work(fixture, client);
   };
-  return withRegionFixture(run, 120_000_000, 1, { ...faultFreeTimes, leaseMs: 500, limits });
+  return withRegionFixture(run, 600_000_000, 1, { ...faultFreeTimes, leaseMs: 500, limits });
 }
 
 const replicaOn = (region: SimulatedRegion, id: string) => region.machine(id).replica(1)!;
@@ -61,9 +64,9 @@ function withholdSnapshots(region: SimulatedRegion, id: string): () => void {
 }
 
 function statusesOf(region: SimulatedRegion): (NodeStatus | undefined)[] {
-  const health = { ready: true, reasons: [], notes: [] };
+  const context = { peerCount: 0, lacking: new Map() };
   return [...region.machines.values()].map(({ isRunning, node }) =>
-    isRunning && node !== undefined ? nodeStatus(node, health) : undefined,
+    isRunning && node !== undefined ? nodeStatus(node, nodeHealth(node, context)) : undefined,
   );
 }
 
@@ -102,42 +105,6 @@ describe('a group whose members have lost their items', () => {
       expect(followers.map((id) => replicaOn(region, id).hasItems)).toEqual([true, true]);
     }));
 
-  it('chooses a split, even in a new ballot, only with members that start the child', () =>
-    withTruncatedLogs(async ({ region, endpoints, seconds }) => {
-      await endpoints.askUntilDone('CreateTable', createBank);
-      for (const key of keys) await endpoints.askUntilDone('UpdateItem', booking(key, 1, 0));
-      const { splitter } = region.controls[0]!;
-      const { child: group } = await splitter.split(bankTable, keyHashAtFraction(1, 4));
-      for (const key of [...keys, ...keys.map((key) => key + key)])
-        await endpoints.askUntilDone('UpdateItem', booking(key, 2, 0));
-      await seconds(3);
-      const leaderNode = storageNodes.find((id) => region.machine(id).replica(group)!.serving)!;
-      const machine = region.machine(leaderNode);
-      const leader = machine.replica(group)!;
-      const followers = storageNodes.filter((id) => id !== leaderNode);
-      // The splitter has not yet heard that the followers are rebuilding.
-      const statuses = await splitter.statuses();
-      const sendSnapshots = withholdSnapshots(region, leaderNode);
-      restartWithoutItems(region, followers);
-      const splitting = splitter.split(bankTable, keyHashAtFraction(3, 8), statuses);
-      const isProposed = (): boolean =>
-        leader.state.log
-          .slice(leader.state.commit + 1)
-          .some((command) => command.kind === 'write' && command.key === rangeKey);
-      expect(await Promise.race([splitting, seconds(2)])).toBeUndefined();
-      expect(isProposed()).toBe(true);
-      const { round } = leader.state.ballot;
-      machine.proc!.runNow(() => leader.campaign());
-      await seconds(2);
-      expect(leader.state.ballot.round).toBeGreaterThan(round);
-      expect(followers.filter((id) => region.machine(id).replica(group)!.hasItems)).toEqual([]);
-      expect(isProposed()).toBe(true);
-      sendSnapshots();
-      const { child } = await splitting;
-      await seconds(5);
-      expect(storageNodes.some((id) => region.machine(id).replica(child)?.serving)).toBe(true);
-    }));
-
   it('is reported as stuck while the archive cannot be read, and heals afterwards', () =>
     withTruncatedLogs(async ({ region, seconds }, client) => {
       const { objects } = region;
@@ -150,6 +117,168 @@ describe('a group whose members have lost their items', () => {
       objects.times = objects.baseTimes;
       expect(await readAll(client)).toEqual(keys);
       expect(statusOf(region).stuck).toBeUndefined();
+    }));
+});
+
+const followerOf = (region: SimulatedRegion): string =>
+  storageNodes.find((id) => id !== region.leader)!;
+
+/** Waits for a condition, and returns whether it held within the limit. */
+async function holdsWithin(
+  { seconds }: RegionFixture,
+  limitSeconds: number,
+  isTrue: () => boolean | undefined,
+): Promise<boolean> {
+  for (let waited = 0; waited < limitSeconds && isTrue() !== true; waited += 0.25)
+    await seconds(0.25);
+  return isTrue() === true;
+}
+
+describe('a rebuild', () => {
+  it('ends with a follower’s items if the leader and the archive are silent, and names both', () =>
+    withTruncatedLogs(async (fixture) => {
+      const { region } = fixture;
+      const { leader } = region;
+      const [id, other] = storageNodes.filter((each) => each !== leader) as [string, string];
+      withholdSnapshots(region, leader);
+      const sendSnapshots = withholdSnapshots(region, other);
+      region.objects.isSilent = true;
+      restartWithoutItems(region, [id]);
+      await fixture.seconds(23);
+      const text = statusText(statusOf(region));
+      expect(text).toContain('The archive cannot supply them: a read had no answer for 5 s');
+      expect(text).toContain(`Node ${leader} cannot supply them: it sent no snapshot`);
+      sendSnapshots();
+      expect(await holdsWithin(fixture, 3, () => replicaOn(region, id).hasItems)).toBe(true);
+    }));
+
+  it('ends although the archive is slower than the initial limit', () =>
+    withTruncatedLogs(async (fixture) => {
+      const { region } = fixture;
+      region.objects.times = { responseDelayUs: 2_000_000, failureRate: 0 };
+      restartWithoutItems(region, storageNodes);
+      await fixture.seconds(1);
+      const hasItems = () => storageNodes.some((id) => replicaOn(region, id).hasItems);
+      expect(await holdsWithin(fixture, 240, hasItems)).toBe(true);
+    }));
+
+  it('does not get the snapshot of the previous one', () =>
+    withTruncatedLogs(async ({ region, seconds }, client) => {
+      const id = followerOf(region);
+      for (let round = 0; round < 2; round += 1) {
+        for (const key of keys) await client.put(key, key);
+        await seconds(3);
+        region.objects.times = { ...region.objects.baseTimes, failureRate: 1 };
+        restartWithoutItems(region, [id]);
+        await seconds(1);
+        expect(replicaOn(region, id).hasItems).toBe(true);
+        region.objects.times = region.objects.baseTimes;
+      }
+    }));
+});
+
+/**
+ * Splits a table twice while the followers of its partition have no items, and then lets them copy
+ * the parent's. Returns the children, of which the first no longer adjoins the parent.
+ */
+async function splitDuringRebuild(fixture: RegionFixture) {
+  const { region, endpoints, first, seconds } = fixture;
+  await endpoints.askUntilDone('CreateTable', createBank);
+  const table = await first.context.tables.findWhenCreated(bankTable);
+  const parent = first.context.items.groupsOf(table!.id)[0]!;
+  const leader = storageNodes.find((id) => region.machine(id).replica(parent)!.serving)!;
+  const followers = storageNodes.filter((id) => id !== leader);
+  const truncateParent = async (): Promise<void> => {
+    const { proc } = region.machine(leader);
+    const { calls, state } = region.machine(leader).replica(parent)!;
+    for (const key of keys)
+      proc!.runNow(() =>
+        calls.put({ token: `${key} ${state.commit}`, key, value: null }, () => undefined),
+      );
+    await seconds(3);
+    for (const id of followers)
+      expect(region.machine(id).replica(parent)!.state.log.base).toBeGreaterThan(state.commit);
+  };
+  for (const key of keys) await endpoints.askUntilDone('UpdateItem', booking(key, 1, 0));
+  await truncateParent();
+  const sendSnapshots = withholdSnapshots(region, leader);
+  region.objects.times = { ...region.objects.baseTimes, failureRate: 1 };
+  restartWithoutItems(region, followers);
+  await seconds(2);
+  const children: number[] = [];
+  for (const share of [4, 8])
+    children.push(
+      (await region.controls[0]!.splitter.split(bankTable, keyHashAtFraction(1, share))).child,
+    );
+  expect(followers.filter((id) => region.machine(id).replica(parent)!.hasItems)).toEqual([]);
+  sendSnapshots();
+  await seconds(4);
+  const areServed = (): boolean =>
+    children.every((child) =>
+      storageNodes.some(
+        (id) => region.machine(id).isRunning && region.machine(id).replica(child)?.serving,
+      ),
+    );
+  return { leader, followers, children, truncateParent, areServed };
+}
+
+describe('the child of a split during a rebuild', () => {
+  it('starts on every member, with the idempotency tokens of its parent', () =>
+    withTruncatedLogs(async (fixture) => {
+      const { region } = fixture;
+      const { leader, followers, children, areServed } = await splitDuringRebuild(fixture);
+      const tokensOn = (id: string) =>
+        children.map((child) =>
+          region.machine(id).replica(child)!.calls.tokens.tokensThrough(Infinity),
+        );
+      for (const id of followers) expect(tokensOn(id)).toEqual(tokensOn(leader));
+      region.powerOff(leader);
+      expect(await holdsWithin(fixture, 10, areServed)).toBe(true);
+    }));
+
+  it.each([
+    { entry: 'logged', hasForgotten: true, starts: true },
+    { entry: 'truncated', hasForgotten: false, starts: true },
+    { entry: 'truncated', hasForgotten: true, starts: false },
+  ])(
+    'that version 0.3 skipped starts only if it cannot have voted: %o',
+    ({ entry, hasForgotten, starts }) =>
+      withTruncatedLogs(async (fixture) => {
+        const { region } = fixture;
+        onTestFinished(() => void vi.restoreAllMocks());
+        const oldVersion = vi.spyOn(ChildReplicas.prototype, 'onSplitCommitted').mockReturnValue();
+        const { followers, truncateParent, areServed } = await splitDuringRebuild(fixture);
+        if (entry === 'truncated') {
+          region.objects.times = region.objects.baseTimes;
+          await fixture.seconds(8);
+          await truncateParent();
+        }
+        expect(areServed()).toBe(false);
+        for (const id of followers) region.kill(id);
+        oldVersion.mockRestore();
+        vi.spyOn(NodeIdentity.prototype, 'hasForgotten', 'get').mockReturnValue(hasForgotten);
+        region.start(followers[0]!);
+        expect(await holdsWithin(fixture, 10, areServed)).toBe(starts);
+      }),
+  );
+});
+
+describe('a future member', () => {
+  it('copies a follower’s items if the leader sends none, and reports why', () =>
+    withTruncatedLogs(async (fixture) => {
+      const { region } = fixture;
+      const id = followerOf(region);
+      const { leader } = region;
+      const other = storageNodes.find((each) => each !== id && each !== leader)!;
+      withholdSnapshots(region, leader);
+      const sendSnapshots = withholdSnapshots(region, other);
+      const { proc, node } = region.machine(id);
+      proc!.runNow(() => void node!.hosting!.retire(1, replicaOn(region, id).state.group.id, 1));
+      const failure = () => statusOf(region).groups[0]!.copying[0]?.failure;
+      await holdsWithin(fixture, 30, () => failure() !== undefined);
+      expect(failure()).toBe(`${leader} cannot supply the items: it sent no snapshot`);
+      sendSnapshots();
+      expect(await holdsWithin(fixture, 10, () => replicaOn(region, id).hasItems)).toBe(true);
     }));
 });
 

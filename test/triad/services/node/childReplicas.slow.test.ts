@@ -5,7 +5,10 @@
  * may have lost the tail of its log, which `tear` simulates.
  */
 import { describe, expect, it, vi } from 'vitest';
-import { ReplicaHost } from '../../../../src/services/node/hosting/hosting.ts';
+import {
+  ReplicaHost,
+  snapshotTransfersMax,
+} from '../../../../src/services/node/hosting/hosting.ts';
 import { NodeStorage } from '../../../../src/services/node/disk/nodeStorage.ts';
 import {
   mayReconfigureParent,
@@ -260,6 +263,31 @@ describe('a group that splits', () => {
     });
   });
 
+  it('gives its child all idempotency tokens at a new member that is still copying the log', async () => {
+    await withCluster(await newDurableStates(), async (cluster) => {
+      await cluster.createParent();
+      const leader = await cluster.leaderOf(parent);
+      const { id, hosting } = cluster.nodes.find((node) => node.id !== leader.id)!;
+      cluster.unreachableNode = id;
+      await hosting.retire(parent, `${id}-a`, 1);
+      const storage = members.with(
+        members.indexOf(`${id}-a`),
+        (await hosting.build(parent, leader.id))!,
+      );
+      const next = { epoch: 1, members: storage, storage };
+      await expect.poll(() => leader.replica.reconfigure(next), { timeout: 20_000 }).toBe(true);
+      await expect.poll(() => leader.replica.state.epoch, { timeout: 20_000 }).toBe(2);
+      await cluster.put(parent, keyOf('q'), 'q');
+      await cluster.splitParent();
+      cluster.unreachableNode = undefined;
+      await expect.poll(() => hosting.replicas.has(child), { timeout: 20_000 }).toBe(true);
+      const { calls, state } = hosting.replicas.get(child)!;
+      expect(calls.tokens.tokensThrough(state.opened)).toEqual(
+        leader.replica.calls.tokens.tokensThrough(state.opened),
+      );
+    });
+  });
+
   it('has a child that accepts a request from before the split, although older tokens were evicted', async () => {
     await withCluster(await newDurableStates(), async (cluster) => {
       await cluster.createParent();
@@ -457,10 +485,9 @@ describe('a child whose node has lost its items', () => {
       const node = cluster.nodes[2]!;
       cluster.unreachableNode = node.id;
       node.hosting.tick(realClock.nowMs());
-      const { childReplicas } = node.hosting;
-      expect([child, grandchild].map((group) => childReplicas.isPending(group))).toEqual([
-        true,
-        true,
+      expect(node.hosting.rebuildingReplicas.map(({ group }) => group)).toEqual([
+        child,
+        grandchild,
       ]);
       await work(cluster, node);
     });
@@ -489,7 +516,19 @@ describe('a child whose node has lost its items', () => {
     });
   });
 
-  it('stops waiting when its parent is retired, and so does its own child', async () => {
+  it('gets them from its parent without a copy, and so does its own child', async () => {
+    await withWaitingChildren(async (cluster, node) => {
+      for (let i = 0; i < snapshotTransfersMax; i += 1)
+        node.hosting.copies.incoming.createPermit().acquire(() => undefined);
+      expect(node.storage.itemsOf(child).range).toBeUndefined();
+      cluster.unreachableNode = undefined;
+      await expectRebuilt(node, child, 'm');
+      await expectRebuilt(node, grandchild, 't');
+      expect(node.storage.itemsOf(child).range).toMatchObject({ from: 'm', until: 't' });
+    });
+  });
+
+  it('copies them if its parent is retired, and so does its own child', async () => {
     await withWaitingChildren(async (cluster, node) => {
       expect(await node.hosting.retire(parent, 'n3-a', 1)).toBe(true);
       cluster.unreachableNode = undefined;
@@ -498,7 +537,7 @@ describe('a child whose node has lost its items', () => {
     });
   });
 
-  it('stops waiting if it still has outdated items when its parent applies the split', async () => {
+  it('copies them if it still has outdated items when its parent applies the split', async () => {
     await withWaitingChildren(async (cluster, node) => {
       node.storage.itemsOf(child).copy(1, [{ kind: 'noop' }]);
       cluster.unreachableNode = undefined;

@@ -13,3 +13,9 @@ it('splits no group while a node does not support splits or has a damaged log', 
   const damaged = { ...upNode, node: 'n3', mode: 'quarantined' } as const;
   expect(splitBlocker([upNode, damaged])).toContain('the log of n3 is damaged');
 });
+
+it('splits during a rebuild, unless that node runs a version that would skip the split', () => {
+  const rebuilding = { ...upNode, rebuilding: [1] };
+  expect(splitBlocker([{ ...rebuilding, splitsFromLog: true }])).toBeUndefined();
+  expect(splitBlocker([rebuilding])).toContain('items are being rebuilt on n1');
+});

@@ -36,6 +36,7 @@ async function createNewReplica(isTruncated = true) {
   const resumedSlots: number[] = [];
   let nowMs = 0;
   const catchUp = new CatchUp({
+    nodeOf: (replica) => replica,
     state: () => init({ id: 'c-1', leaseMs: 0, driftMs: 0 }),
     nowMs: () => nowMs,
     sendTo: (node, { type }) => requests.push([node, type]),

@@ -6,7 +6,7 @@ import { init as initialRange, split, type Range } from '../../../../../src/prot
 import { CopySemaphore } from '../../../../../src/services/replica/copying/copySemaphore.ts';
 import { ItemRebuilder } from '../../../../../src/services/replica/copying/itemRebuilder.ts';
 import { chunkChecksum } from '../../../../../src/services/replica/copying/snapshotSender.ts';
-import { Items } from '../../../../../src/services/replica/items.ts';
+import { Items, splitsIn } from '../../../../../src/services/replica/items.ts';
 import { ItemStore } from '../../../../../src/storage/items/itemStore.ts';
 import { memoryEngine } from '../../../../../src/storage/items/memoryEngine.ts';
 import { rangeKey } from '../../../../../src/storage/placement.ts';
@@ -22,7 +22,11 @@ const whole = initialRange({ table: 't', group: 1, from: '', until: null });
 const halves = split(whole, { generation: 1, at: 'm', group: 2, members })!;
 
 /** The log holds committed writes of keys or of the group's range, after the slot `base`. */
-async function startRebuild(writes: readonly (string | Range)[], leaderNode: string | undefined) {
+async function startRebuild(
+  writes: readonly (string | Range)[],
+  leaderNode: string | undefined,
+  readArchive = (): Promise<void> => Promise.resolve(),
+) {
   const store = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
   onTestFinished(() => store.close());
   const items = new Items(store, 1, () => 0);
@@ -46,11 +50,14 @@ async function startRebuild(writes: readonly (string | Range)[], leaderNode: str
     // As in TruncationFloor, a slot that was once truncatable stays so.
     truncatableThrough: () =>
       (world.truncated = Math.max(world.truncated, Math.min(world.floor, rebuilder.retainAfter))),
+    memberNodes: () => [],
+    expectsHandOver: false,
     sendTo: () => undefined,
-    copyFromArchive: ({ slotMin }) => items.install(slotMin, noItems()),
+    copyFromArchive: ({ slotMin, wait }) =>
+      wait(readArchive()).then(() => items.install(slotMin, noItems())),
     onRebuilt: () => (world.isRebuilt = true),
   });
-  return { rebuilder, items, world, semaphore };
+  return { rebuilder, items, world, semaphore, log };
 }
 
 it.each([
@@ -71,19 +78,43 @@ it.each([
   },
 );
 
-it('retains a split in its log while it waits for its turn to copy', async () => {
-  const { rebuilder, semaphore } = await startRebuild(['x', halves.parent], 'n2');
-  semaphore.createPermit().acquire(() => undefined);
+it('waits longer for a leader whose snapshot has stalled midway', async () => {
+  const { rebuilder, world } = await startRebuild([], 'n2', () =>
+    Promise.reject(new Error('down')),
+  );
+  const items = [{ key: 'k', value: 'v' }];
+  const from = { ...configuration, opened: 0 };
+  const header = { type: 'items', copy: 1, slot: base, base, from, tokens: [] } as const;
+  const chunk = { ...header, items, sum: chunkChecksum(items) };
+  const secondChunkDelayMs = 30_000;
+  for (let firstChunkMs = 0; !world.isRebuilt && world.nowMs < 120_000; world.nowMs += 100) {
+    rebuilder.tick();
+    if (!rebuilder.isInstalling) {
+      firstChunkMs = world.nowMs;
+      rebuilder.receive({ ...chunk, after: null, last: false }, 'n2');
+    } else if (world.nowMs - firstChunkMs >= secondChunkDelayMs)
+      rebuilder.receive({ ...chunk, after: 'k', last: true }, 'n2');
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  expect(rebuilder.memberFailures).toMatchObject([{ node: 'n2' }]);
+  expect(world.isRebuilt).toBe(true);
+});
+
+it('closes while a read of the archive hangs, and releases its permit', async () => {
+  const { rebuilder, world, semaphore } = await startRebuild(
+    [],
+    undefined,
+    () => new Promise(() => undefined),
+  );
+  world.nowMs = 60_000;
   rebuilder.tick();
-  expect(rebuilder.retainAfter).toBe(base + 1);
+  expect(semaphore.running).toBe(1);
   await rebuilder.close();
+  expect(semaphore.running).toBe(0);
 });
 
 it('does not take other writes of the range for a split', async () => {
   const fenced = { ...halves.parent, generation: halves.parent.generation + 1 };
-  const { rebuilder, semaphore } = await startRebuild([halves.child, fenced, halves.parent], 'n2');
-  semaphore.createPermit().acquire(() => undefined);
-  rebuilder.tick();
-  expect(rebuilder.retainAfter).toBe(base + 2);
-  await rebuilder.close();
+  const { log } = await startRebuild([halves.child, fenced, halves.parent], 'n2');
+  expect(splitsIn(log, 0, log.length)).toEqual([{ group: 2, members, slot: base + 3 }]);
 });
