@@ -1,7 +1,7 @@
 /**
  * Decides when a member creates its replica of a split's child, and where a replica without items
- * gets them. Specs: ChildStart.tla and ChildRebuild.tla in specs/repair, after whose definitions the
- * functions are named.
+ * gets them. Specs: specs/repair/ChildStart.tla and specs/repair/ChildRebuild.tla, after whose
+ * definitions the functions are named.
  */
 
 /**
