@@ -165,15 +165,17 @@ describe('a rebuild', () => {
   it('does not get the snapshot of the previous one', () =>
     withTruncatedLogs(async ({ region, seconds }, client) => {
       const id = followerOf(region);
-      for (let round = 0; round < 2; round += 1) {
-        for (const key of keys) await client.put(key, key);
-        await seconds(3);
-        region.objects.times = { ...region.objects.baseTimes, failureRate: 1 };
-        restartWithoutItems(region, [id]);
-        await seconds(1);
-        expect(replicaOn(region, id).hasItems).toBe(true);
-        region.objects.times = region.objects.baseTimes;
-      }
+      restartWithoutItems(region, [id]);
+      await seconds(1);
+      const { hasItems, state } = replicaOn(region, id);
+      expect(hasItems).toBe(true);
+      for (const key of keys) await client.put(key, key);
+      await seconds(3);
+      expect(replicaOn(region, id).state.log.base).toBeGreaterThan(state.commit);
+      region.objects.isSilent = true;
+      restartWithoutItems(region, [id]);
+      await seconds(1);
+      expect(replicaOn(region, id).hasItems).toBe(true);
     }));
 });
 
