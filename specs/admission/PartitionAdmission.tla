@@ -32,6 +32,13 @@
 (*   own pace, outside the quorum. Here Advance waits for all charges.     *)
 (* - Eventually consistent reads at a follower. That replica admits them   *)
 (*   from its own buckets, like a partition without followers.             *)
+(* - Leaders that move. A node keeps and refills its buckets while another *)
+(*   node leads, so each pair of a partition and a node that ever leads it *)
+(*   is an element of Partitions. The bounds hold for each such pair: if k *)
+(*   nodes take turns, they admit at most k times as much, however often   *)
+(*   the leader changes.                                                   *)
+(* - Restarts, and replicas that leave a node. Both discard the buckets,   *)
+(*   so the bounds begin again from Init.                                  *)
 (***************************************************************************)
 EXTENDS Integers, FiniteSets
 
@@ -106,8 +113,8 @@ TypeOK ==
   /\ \A p \in Partitions, k \in Kinds : cappedLoad[p][k] \in Nat
 
 (***************************************************************************)
-(* A leader starts with full buckets, so a failover admits at most one     *)
-(* extra burst. It assumes that its followers have no tokens until they    *)
+(* A node that leads a partition for the first time starts with full       *)
+(* buckets. It assumes that its followers have no tokens until they        *)
 (* report.                                                                 *)
 (***************************************************************************)
 Init ==
@@ -266,7 +273,25 @@ Next ==
   \/ \E n \in Nodes : Refill(n)
   \/ Advance
 
+\* The behaviours within one term of each partition.
 Spec == Init /\ [][Next]_vars
+
+(***************************************************************************)
+(* The node stays or again becomes the leader of p, after an election or a *)
+(* change of members. It keeps the buckets, or each term would admit       *)
+(* another burst. It discards the reports, which refer to the old term's   *)
+(* total of writes. A term takes a round trip to begin, so the earlier     *)
+(* writes have arrived.                                                    *)
+(***************************************************************************)
+NewTerm(p) ==
+  /\ \A m \in Nodes : owed[p][m] = 0
+  /\ reported' = [reported EXCEPT ![p] = [m \in Nodes |-> 0]]
+  /\ UNCHANGED <<allocated, burst, ceiling>>
+  /\ UNCHANGED <<node, unrefilled, owed, sharedLoad, cappedLoad>>
+
+NextWithTerms == Next \/ \E p \in Partitions : NewTerm(p)
+
+SpecWithTerms == Init /\ [][NextWithTerms]_vars
 
 \* Time passes, nodes refill, and writes and reports arrive.
 Fairness ==

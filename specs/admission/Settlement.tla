@@ -13,7 +13,7 @@
 (* logged or a transaction is committed. Without the condition on Settle,  *)
 (* the debt would grow with the number of requests in flight.              *)
 (*                                                                         *)
-(* Repay(n) is the only step that takes tokens. It stands for Spend of     *)
+(* Only Repay(n) and Prepay(n) take tokens. They stand for Spend of        *)
 (* GlobalAdmission, or AdmitAllocated or AdmitBurst of PartitionAdmission, *)
 (* which bound the tokens taken in any time window. OverdraftInv bounds    *)
 (* the charges of any window by those tokens plus Overdraft. So, in any    *)
@@ -37,7 +37,7 @@ CONSTANTS
   Requests,   \* the requests that can be in flight at once; names are reused
   CostMax,    \* the greatest cost of one request, in tokens
   CreditMax,  \* the most credit that all requests together may reserve
-  RefundMax   \* the most refunded tokens that the account keeps for reuse
+  RefundMax   \* the most refunded or prepaid tokens that the account keeps
 
 ASSUME LimitsAssumption ==
   /\ CostMax \in Nat \ {0}
@@ -46,7 +46,7 @@ ASSUME LimitsAssumption ==
 
 VARIABLES
   debt,       \* the charges that no tokens have paid for yet; if negative, the
-              \* tokens left over from refunds
+              \* tokens left over from refunds and prepayments
   reserved,   \* 0..CreditMax: the credit of all requests in flight
   paid,       \* [Requests -> 0..CostMax]: the request's charges so far, or 0
               \* if it is not in flight
@@ -131,7 +131,7 @@ Repay(n) ==
   /\ uncovered' = Max(0, uncovered - n)
   /\ UNCHANGED <<reserved, paid, credit>>
 
-\* Refunded tokens expire.
+\* The account gives up the tokens that it has kept.
 Forfeit ==
   /\ debt < 0
   /\ debt' = 0
@@ -145,14 +145,31 @@ Next ==
   \/ \E n \in 1..(CostMax + CreditMax) : Repay(n)
   \/ Forfeit
 
+\* An account that takes tokens only for its debt, as a partition's does.
 Spec == Init /\ [][Next]_vars
+
+(***************************************************************************)
+(* A router's account also takes n tokens for later requests. A request    *)
+(* may cost less than one grant, whose remainder would otherwise expire or *)
+(* be replaced by the next grant: see RouterAccount.                       *)
+(***************************************************************************)
+Prepay(n) ==
+  /\ debt <= 0
+  /\ n <= debt + RefundMax
+  /\ debt' = debt - n
+  /\ uncovered' = Max(0, uncovered - n)
+  /\ UNCHANGED <<reserved, paid, credit>>
+
+NextWithPrepay == Next \/ \E n \in 1..RefundMax : Prepay(n)
+
+SpecWithPrepay == Init /\ [][NextWithPrepay]_vars
 
 -----------------------------------------------------------------------------
 \* The account owes at most one request and its credit, however many requests
 \* are in flight. That would hold even if all of them used their credit now.
 DebtInv == debt + reserved <= CostMax + CreditMax
 
-\* A window can also use tokens that were taken before it and then refunded.
+\* A window can also use tokens that were taken before it and then kept.
 Overdraft == CostMax + CreditMax + RefundMax
 
 OverdraftInv == uncovered <= Overdraft

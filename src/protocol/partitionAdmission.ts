@@ -32,7 +32,7 @@ export interface PartitionLimits {
 export interface LedPartition {
   readonly limits: PartitionLimits;
   readonly followers: readonly string[];
-  /** Increases with each change of leader. A new leader counts its writes from 0. */
+  /** Increases with each election and change of members. A term counts its writes from 0. */
   readonly term: number;
 }
 /** A node's configuration from the control plane: its limits, and the partitions that it leads. */
@@ -143,24 +143,20 @@ function assertLimits({ led, lagMax }: Setup): void {
 
 /**
  * Creates the state of a node that starts or, with `previous`, of one whose partitions have
- * changed. A partition that the node still leads in the same term keeps its buckets. The others
- * start full.
+ * changed. A partition that the node has led before keeps its state, and the others start full.
  */
 export function init(setup: Setup, previous?: State): State {
   assertLimits(setup);
   const names = Object.keys(setup.led).sort();
-  const isSameTerm = (name: string) => previous?.written[name]?.term === setup.led[name]?.term;
   const bucket = (old: ByName<Tokens> | undefined, cap: (limits: PartitionLimits) => Tokens) =>
     mapOf(names, (name) => {
       const capacity = cap(lookUp(setup.led, name).limits);
-      const retained = isSameTerm(name) ? old?.[name] : undefined;
+      const retained = old?.[name];
       return retained ? perKind((kind) => Math.min(retained[kind], capacity[kind])) : capacity;
     });
   const perFollower = (old: ByName<ByName<number>> | undefined) =>
     mapOf(names, (name) =>
-      mapOf(lookUp(setup.led, name).followers, (follower) =>
-        isSameTerm(name) ? (old?.[name]?.[follower] ?? 0) : 0,
-      ),
+      mapOf(lookUp(setup.led, name).followers, (follower) => old?.[name]?.[follower] ?? 0),
     );
   return {
     allocated: bucket(previous?.allocated, (limits) => limits.allocatedCap),
@@ -171,11 +167,32 @@ export function init(setup: Setup, previous?: State): State {
     reported: perFollower(previous?.reported),
     written: mapOf(names, (name) => {
       const zeroTotal = { term: lookUp(setup.led, name).term, total: 0 };
-      return isSameTerm(name) ? (previous?.written[name] ?? zeroTotal) : zeroTotal;
+      return previous?.written[name] ?? zeroTotal;
     }),
     charged: previous?.charged ?? {},
     reports: previous?.reports ?? setup.firstReport,
     heard: perFollower(previous?.heard),
+  };
+}
+
+/**
+ * The node stays or again becomes a partition's leader. It keeps the buckets, counts its writes
+ * from 0, and discards the followers' reports.
+ */
+export function newTerm(
+  state: State,
+  { partition, term }: { readonly partition: string; readonly term: number },
+): Step | undefined {
+  if (term === lookUp(state.written, partition).term) return undefined;
+  const zeros = mapOf(Object.keys(lookUp(state.reported, partition)), () => 0);
+  return {
+    state: {
+      ...state,
+      reported: { ...state.reported, [partition]: zeros },
+      heard: { ...state.heard, [partition]: zeros },
+      written: { ...state.written, [partition]: { term, total: 0 } },
+    },
+    outputs: [],
   };
 }
 

@@ -13,11 +13,11 @@
 export interface Setup {
   /** The most credit that all requests together may reserve. */
   readonly creditMax: number;
-  /** The most refunded tokens that the account keeps for reuse. */
+  /** The most refunded or prepaid tokens that the account keeps. */
   readonly refundMax: number;
 }
 export interface Account {
-  /** The charges that no tokens have paid for yet. If negative, the tokens left from refunds. */
+  /** The charges that no tokens have paid for yet. If negative, the tokens that it has kept. */
   readonly debt: number;
   /** The credit of all requests in flight. */
   readonly reserved: number;
@@ -91,7 +91,18 @@ export function repay({ debt, reserved }: Account, tokens: number): Account | un
   return tokens > debt ? undefined : { debt: debt - tokens, reserved };
 }
 
-/** Refunded tokens expire. */
+/** Keeps tokens that the caller has taken from a bucket, for later requests. */
+export function prepay(
+  { debt, reserved }: Account,
+  tokens: number,
+  { refundMax }: Setup,
+): Account | undefined {
+  assertTokens(tokens, 1);
+  if (debt > 0 || tokens > debt + refundMax) return undefined;
+  return { debt: debt - tokens, reserved };
+}
+
+/** Gives up the tokens that the account has kept. */
 export const forfeit = ({ debt, reserved }: Account): Account | undefined =>
   debt < 0 ? { debt: 0, reserved } : undefined;
 

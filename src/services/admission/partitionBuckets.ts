@@ -16,6 +16,7 @@ import {
   charge,
   collect,
   init,
+  newTerm,
   refill,
   report,
   throttle,
@@ -182,14 +183,15 @@ export class PartitionBuckets {
   ): Partition {
     const before = existing && this.#currentState(existing);
     const setup = this.#setupOf({ [name]: { limits: partitionLimits(share), followers, term } });
-    const state = init(setup, before);
+    const resized = init(setup, before);
+    const state = newTerm(resized, { partition: name, term })?.state ?? resized;
     const tick = this.#tick;
     const partition = existing ?? {
       setup,
       state,
       tick,
       share,
-      shareSeenTick: { read: 0, write: 0 },
+      shareSeenTick: { read: tick, write: tick },
       accounts: { read: settlement.init(), write: settlement.init() },
     };
     // A bucket that gets its first share starts full, like that of a new partition.
@@ -198,8 +200,8 @@ export class PartitionBuckets {
       isFirstShare && existing !== undefined
         ? withFullBuckets(state, init(setup), name, kind)
         : state;
+    if (share[kind] !== partition.share[kind]) partition.shareSeenTick[kind] = tick;
     Object.assign(partition, { setup, share });
-    partition.shareSeenTick[kind] = tick;
     this.#partitions.set(name, partition);
     this.#nodeSetup = this.#setupOf({});
     return partition;
@@ -219,6 +221,7 @@ export class PartitionBuckets {
     const outcome = this.#charge(partition, { partition: name, kind, cost }, tick);
     if (outcome !== 'throttled')
       partition.accounts[kind] = settlement.repay(admitted.account, cost)!;
+    this.#repayDebt(partition, name, kind, tick);
     return outcome;
   }
 
@@ -235,6 +238,8 @@ export class PartitionBuckets {
     const before = { account: partition.accounts[kind], payment: { paid, credit: 0 } };
     const step = settlement.settle(before, cost);
     if (step !== undefined) partition.accounts[kind] = step.account;
+    // A full bucket earns nothing, so a debt that waited for the next request would cost its refill.
+    this.#repayDebt(partition, name, kind, this.#tick);
     return step !== undefined;
   }
 
@@ -264,8 +269,9 @@ export class PartitionBuckets {
    */
   #repayOverElapsedTime(partition: Partition): void {
     const { accounts, setup } = partition;
-    while (totalDebt(accounts) > 0 && partition.tick + ticksPerSecond < this.#tick) {
-      const [debtBefore, tick] = [totalDebt(accounts), partition.tick + ticksPerSecond];
+    while (totalDebt(accounts) > 0 && partition.tick < this.#tick) {
+      const debtBefore = totalDebt(accounts);
+      const tick = Math.min(this.#tick, partition.tick + ticksPerSecond);
       for (const name of Object.keys(setup.led))
         for (const kind of ['read', 'write'] as const) this.#repayDebt(partition, name, kind, tick);
       if (totalDebt(accounts) === debtBefore) return;

@@ -19,6 +19,7 @@ import {
   charge,
   collect,
   init,
+  newTerm,
   refill,
   report,
   throttle,
@@ -134,6 +135,8 @@ function configOf(constants: Constants): Config {
 }
 
 const leaderOf = ({ config }: System, p: string): string => get(config.leader, p);
+const termOf = (system: System, p: string): number =>
+  get(get(system.nodes, leaderOf(system, p)).written, p).term;
 const setupOf = ({ config }: System, n: string): Setup => get(config.setups, n);
 
 /**
@@ -186,11 +189,22 @@ function chargeFollower(system: System, p: string, m: string): System | undefine
 
 /** Runs both halves of Collect: the follower sends its report, and the leader receives it. */
 function collectReport(system: System, p: string, m: string): System | undefined {
-  const reportStep = report(get(system.nodes, m), { partition: p, term }, setupOf(system, m));
+  const subject = { partition: p, term: termOf(system, p) };
+  const reportStep = report(get(system.nodes, m), subject, setupOf(system, m));
   if (!reportStep) return undefined;
   const afterReport = { ...system, nodes: { ...system.nodes, [m]: reportStep.state } };
   const n = leaderOf(system, p);
   return applyStep(afterReport, n, collect(get(afterReport.nodes, n), reportStep.message));
+}
+
+/** As on a node, the state is first fitted to the setup of the new term. */
+function beginTerm(system: System, p: string): System | undefined {
+  if (Object.keys(get(system.charges, p)).length > 0) return undefined;
+  const [n, next] = [leaderOf(system, p), termOf(system, p) + 1];
+  const setup = setupOf(system, n);
+  const led = { ...setup.led, [p]: { ...get(setup.led, p), term: next } };
+  const state = init({ ...setup, led }, get(system.nodes, n));
+  return applyStep(system, n, newTerm(state, { partition: p, term: next }));
 }
 
 function passTime(system: System): System | undefined {
@@ -276,8 +290,8 @@ function view(system: System): Record<string, TlaValue> {
   const atLeader = (f: (state: State, p: string) => TlaValue) =>
     mapOf(partitions, (p) => f(get(nodes, leaderOf(system, p)), p));
   const owed = (p: string, m: string): number => {
-    const total = get(charges, p)[m]?.total;
-    return total === undefined ? 0 : total - (get(nodes, m).charged[p]?.total ?? 0);
+    const [sent, charged] = [get(charges, p)[m], get(nodes, m).charged[p]];
+    return sent === undefined ? 0 : sent.total - (charged?.term === sent.term ? charged.total : 0);
   };
   return {
     allocated: atLeader((state, p) => perKind(get(state.allocated, p))),
@@ -319,5 +333,6 @@ export const partitionAdmission = defineBinding<System>({
       return applyStep(system, name, refill(get(system.nodes, name), setupOf(system, name)));
     },
     Advance: passTime,
+    NewTerm: (system, { p }) => beginTerm(system, p as string),
   },
 });

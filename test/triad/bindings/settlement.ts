@@ -12,6 +12,7 @@ import {
   complete,
   forfeit,
   init,
+  prepay,
   repay,
   reserve,
   settle,
@@ -102,6 +103,10 @@ export const settlement = defineBinding<System>({
     },
     Repay: (system, { n }) =>
       withStep(system, undefined, { account: repay(system.account, n as number) }, -(n as number)),
+    Prepay: (system, { n }) => {
+      const account = prepay(system.account, n as number, system.setup);
+      return withStep(system, undefined, { account }, -(n as number));
+    },
     Forfeit: (system) => withStep(system, undefined, { account: forfeit(system.account) }, 0),
   },
 });

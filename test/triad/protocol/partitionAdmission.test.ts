@@ -15,6 +15,7 @@ import {
   charge,
   collect,
   init,
+  newTerm,
   invariants,
   refill,
   report,
@@ -74,7 +75,7 @@ describe('Init', () => {
     expectInvariants(state);
   });
 
-  it('keeps the buckets of a partition that it still leads, and refills them in a new term', () => {
+  it('keeps the buckets of a partition that it still leads, and fills those of a new one', () => {
     const led = {
       p: { limits, followers: ['n2'], term: 1 },
       q: { limits, followers: [], term: 1 },
@@ -84,15 +85,27 @@ describe('Init', () => {
       p: { read: 10, write: 0 },
       q: limits.allocatedCap,
     });
-    const newTerm = { ...setup, led: { p: { limits, followers: ['n2'], term: 2 } } };
-    expect(init(newTerm, exhaustedState).allocated.p).toEqual(limits.allocatedCap);
-    expect(init(newTerm, exhaustedState).node).toEqual(exhaustedState.node);
   });
 
   it('rejects a ceiling below the allocated capacity', () => {
     const lowCeilingLimits = { ...limits, ceilingCap: readAndWrite(9) };
     const led = { p: { limits: lowCeilingLimits, followers: [], term: 1 } };
     expect(() => init({ ...setup, led })).toThrow('ceiling');
+  });
+});
+
+describe('NewTerm', () => {
+  it('keeps every bucket, and discards the reports and the total of writes', () => {
+    const state = { ...exhausted(3), written: { p: { term: 1, total: 9 } } };
+    expect(newTerm(state, { partition: 'p', term: 2 })?.state).toEqual({
+      ...state,
+      reported: { p: { n2: 0, n3: 0 } },
+      written: { p: { term: 2, total: 0 } },
+    });
+  });
+
+  it('is disabled in the same term', () => {
+    expect(newTerm(init(setup), { partition: 'p', term: 1 })).toBeUndefined();
   });
 });
 

@@ -5,6 +5,7 @@ import {
   forfeit,
   init,
   invariants,
+  prepay,
   repay,
   reserve,
   settle,
@@ -22,6 +23,14 @@ describe('Admit', () => {
 
   it.each([0, 0.5, NaN])('rejects the cost %d', (cost) => {
     expect(() => admit(init(), cost)).toThrow('must be an integer');
+  });
+});
+
+describe('Prepay', () => {
+  it('keeps tokens up to the limit, once the debt is repaid', () => {
+    expect(prepay(owing(-2).account, 3, setup)).toEqual(owing(-5).account);
+    expect(prepay(owing(-2).account, 4, setup)).toBeUndefined();
+    expect(prepay(owing(1).account, 1, setup)).toBeUndefined();
   });
 });
 

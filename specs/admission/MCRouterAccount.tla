@@ -1,0 +1,10 @@
+-------------------------- MODULE MCRouterAccount --------------------------
+(***************************************************************************)
+(* A model of RouterAccount, in which routers pay for operations with      *)
+(* expiring tokens from a table's bucket, and must lose none. One cost is  *)
+(* half a grant, and the other exceeds a grant.                            *)
+(*                                                                         *)
+(* The cfgs set the constants.                                             *)
+(***************************************************************************)
+EXTENDS RouterAccount
+=============================================================================
