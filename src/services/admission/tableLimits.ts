@@ -24,7 +24,7 @@ export const peakMultiplier = 2;
 const tokenLifetimeMs = 4_000;
 /** The minimum interval between a router's requests for tokens. */
 export const requestIntervalMs = 5;
-/** A grant should last about this long. Tokens that expire unspent are lost to the table. */
+/** A grant should last about this long. */
 export const grantDurationMs = 250;
 /** A router asks for more tokens when those that it has would last less than this long. */
 const lowWaterMs = 2;
@@ -50,7 +50,7 @@ export function setupOf({ units, isOnDemand }: TableRate): Setup {
   };
 }
 
-/** A router's credit, and the refunds that it keeps, are each one second of the table's rate. */
+/** A router's credit, and the unspent tokens that it keeps, are each one second of the table's rate. */
 export function accountSetupOf({ rate }: Setup): AccountSetup {
   return { creditMax: rate * 1_000, refundMax: rate * 1_000 };
 }

@@ -2,7 +2,7 @@
  * Tests the routers of one table and the token servers that hold its token bucket, in simulated
  * time. Routers request tokens from the server, and spend them on client requests.
  */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { SimulatedClock } from '../../../../bench/lessons/simulatedClock.ts';
 import { TableBuckets } from '../../../../src/services/admission/tableBuckets.ts';
 import type {
@@ -178,6 +178,17 @@ it('charges a request’s extra cost before admitting the next request', async (
   expect(await take()).toBe('admitted');
 });
 
+it('serves a request after a pause, although its last request for tokens was refused until it expired', async () => {
+  const cluster = new Cluster({ units: 1, isOnDemand: false }, 1);
+  const [{ clock }, router] = [cluster, cluster.routers[0]!];
+  const refusal = { run: 'first', tokens: 0, laterMs: 1_000, units: 1, left: 0 };
+  const refusing = vi.spyOn(cluster.server!, 'handleRequest').mockReturnValue(refusal);
+  expect(await router.take(tokensPerUnit)).toBe('throttled');
+  await clock.advance(60_000);
+  refusing.mockRestore();
+  expect(await router.take(tokensPerUnit)).toBe('admitted');
+});
+
 /** Admits 100 reads at once, which each turn out to cost 100 units. Returns the units served. */
 async function readConcurrently({ clock, routers }: Cluster): Promise<number> {
   const router = routers[0]!;
@@ -237,8 +248,8 @@ it('throttles at once when a large table has no tokens, and never delays a reque
   }
   await clock.advance(200);
   expect(counts.admitted + counts.throttled).toBe(1_500);
-  // The rate allows 500, but the remainder of a grant is lost when the next grant arrives.
-  expect(counts.admitted).toBeGreaterThan(440);
+  // The rate allows 500.
+  expect(counts.admitted).toBeGreaterThan(495);
   expect(longestMs).toBeLessThanOrEqual(110);
 });
 
