@@ -10,6 +10,8 @@
  *   PartitionAdmission its partitions, each plus Settlement's `Overdraft`.
  * - The nodes have charged their partitions at least the cost of what was served, and exactly that
  *   for a request that runs alone.
+ * - While requests run alone, none is throttled, and the endpoint draws the tokens that they cost.
+ * - Leaders get reports from their followers, without which no write could burst.
  * - A table's bucket pays for each grant and refills at the provisioned rate, also when its token
  *   server restarts or another one takes over, and after UpdateTable has changed that rate.
  */
@@ -22,6 +24,14 @@ import {
   decodeTokenResponse,
 } from '../../src/services/admission/tokenCodec.ts';
 import { faultFreeTimes } from './calmRegion.ts';
+import {
+  burstSeconds,
+  creditSeconds,
+  partitionUnits,
+  refundSeconds,
+  tickSeconds,
+  tokenLifetimeSeconds,
+} from './capacityLimits.ts';
 import { accounts, CapacityClient, TableName, tableOf } from './capacityRequests.ts';
 import type { Account, Cost, Request } from './capacityRequests.ts';
 import { Endpoints } from './endpoints.ts';
@@ -31,20 +41,8 @@ import type { EndpointResponse } from './simulatedEndpoint.ts';
 import { SimulatedRegion } from './simulatedRegion.ts';
 import { WrongResponse } from './tables/plan.ts';
 
-/** DynamoDB's documented limits. They are repeated here so that a change in `src` is noticed. */
-const burstSeconds = 300;
-const partitionUnits = { read: 3_000, write: 1_000 };
-const tokenLifetimeSeconds = 4;
 /** The spec's `RestartBudget`: the number of restarts that may begin with a full bucket. */
 const restartBudget = 1;
-/** Settlement's `CreditMax` and `RefundMax`, in seconds of the table's rate. */
-const creditSeconds = 1;
-const refundSeconds = 1;
-/**
- * The unit of time of PartitionAdmission. A partition gets the tokens of a whole tick at once, so a
- * window that begins just before a tick has that many more than its length.
- */
-const tickSeconds = 0.1;
 /** Clocks are read in whole milliseconds. */
 const roundingUs = 3_000;
 /** An endpoint's cached definition of a table is at most this old. */
@@ -279,6 +277,7 @@ function violatedBound(
     const ceiling = partitions * partitionUnits[account.endsWith('read') ? 'read' : 'write'];
     const bursts = 1 + Math.min(load.restarts, restartBudget);
     const seconds = bursts * burstSeconds + tokenLifetimeSeconds;
+    // A window that begins just before a tick gets the tokens of that whole tick.
     const partitionExcess = ceiling * (1 + tickSeconds) + partitions * costMax;
     const bounds = [
       { name: 'WindowInv', rate: units, allowed: units * seconds + endpointCount * overdraft },
@@ -315,6 +314,7 @@ class Overload {
   readonly #lostConsumptions: Consumption[] = [];
   #partitions = 0;
   #lastKillUs = -1;
+  #hasSeenReport = false;
 
   constructor(seed: number, isEnforced: boolean) {
     const load = (this.#load = loads[(seed + loads.length - 1) % loads.length]!);
@@ -348,7 +348,8 @@ class Overload {
         grants.failure ??
         (endpoints.running > 0 ? 'a request is not answered' : undefined) ??
         violatedBound(this.#served, this.#load, this.#partitions) ??
-        this.#undercharged();
+        this.#undercharged() ??
+        (this.#isEnforced && !this.#hasSeenReport ? 'no follower reports its tokens' : undefined);
       const sumOf = (count: 'blindWritesOverLargerItems' | 'fullBatchesServedInPart'): number =>
         this.#clients.reduce((sum, client) => sum + client[count], 0);
       return {
@@ -380,12 +381,23 @@ class Overload {
       this.#grants.rates.set(bucket, rateOf(load, account));
     }
     for (const { context } of endpoints.all) watchPayments(context.admission!, this.#payments);
+    for (const { node } of this.#region.machines.values()) {
+      if (node === undefined) continue;
+      const receive = node.admission.receive.bind(node.admission);
+      node.admission.receive = (message, from) => {
+        this.#hasSeenReport ||= message.type === 'question' && message.from.includes('"Report"');
+        receive(message, from);
+      };
+    }
   }
 
   async #sendLoad(): Promise<void> {
     const [clients, endpoints, { events }] = [this.#clients, this.#endpoints, this.#region];
-    if (this.#load.beginsAlone === true)
+    if (this.#load.beginsAlone === true) {
       for (const request of clients[0]!.everyKind()) await this.#sendAlone(request);
+      await endpoints.wait(deliveryUs);
+      if (this.#isEnforced) this.#checkDrawn();
+    }
     for (const volley of clients[0]!.volleys.keys())
       await Promise.all(
         clients.flatMap((client, i) =>
@@ -410,7 +422,9 @@ class Overload {
   async #sendAlone(request: Request): Promise<void> {
     const chargedBefore = accounts.map((account) => this.#chargedUnits(account));
     const cost = await this.#send(0, request);
-    if (cost === undefined || !this.#isEnforced) return;
+    if (!this.#isEnforced) return;
+    if (cost === undefined || this.#counts.throttled > 0)
+      return this.#endpoints.fail(`${request.operation} fails alone, within the burst capacity`);
     // Each partition rounds up its own part of a page.
     const excessMax = carriedUnitsMax + (request.operation === 'Scan' ? this.#partitions : 0);
     for (const [i, account] of accounts.entries()) {
@@ -421,6 +435,18 @@ class Overload {
       if (charged < units - carriedUnitsMax || charged > units + excessMax)
         this.#endpoints.fail(
           `${request.operation} costs ${units} ${account} units, but its partitions were charged ${charged}`,
+        );
+    }
+  }
+
+  /** Call while only the first endpoint has served requests, and none was refunded. */
+  #checkDrawn(): void {
+    for (const account of accounts) {
+      const cost = totalUnits(this.#served.filter((each) => each.account === account));
+      const drawn = this.#grants.units.get(`${clientHosts[0]} ${this.#buckets.get(account)}`) ?? 0;
+      if (drawn < cost || drawn > cost + refundSeconds * rateOf(this.#load, account))
+        this.#endpoints.fail(
+          `NoLossInv does not hold: ${drawn} ${account} units were drawn for requests that cost ${cost}`,
         );
     }
   }
@@ -488,7 +514,8 @@ class Overload {
     const wrong = accounts.find((account) => paidOf(account) !== (cost[account] ?? 0));
     // A new leader recognizes a retried write, but no longer has the item that it replaced.
     const mayHaveLostReply = isServed && fromUs <= this.#lastKillUs && wrong?.endsWith('write');
-    if (mayHaveLostReply === true) {
+    const isOvercharged = accounts.some((account) => paidOf(account) > (cost[account] ?? 0));
+    if (mayHaveLostReply === true && !isOvercharged) {
       this.#counts.unjudged += 1;
       return undefined;
     }
@@ -538,6 +565,7 @@ class Overload {
   }
 
   #undercharged(): string | undefined {
+    // A global index is written in the background, by requests that carry no charge.
     for (const account of ['table read', 'table write', 'index read'] as const) {
       const charged = this.#chargedUnits(account);
       const served = totalUnits(this.#served.filter((each) => each.account === account));

@@ -1,9 +1,15 @@
 /**
- * A harness that overloads a table on simulated endpoints and nodes, and checks the admitted
- * traffic against the bounds of the admission specs.
+ * A harness that checks admitted and throttled traffic against the bounds of the admission specs.
+ * Each seed overloads a table on whole endpoints and nodes for seconds, and runs their admission
+ * code alone under longer, generated traffic.
  */
 import { defineHarness, type HarnessRun } from 'bisim';
 import { overloadTable } from '../capacity.ts';
+import { changeTerms, nodeLoads } from '../capacityTerms.ts';
+import { generateTraffic, sendTraffic } from '../capacityTraffic.ts';
+import { SeededRandom } from '../seededRandom.ts';
+
+const trafficRunsPerSeed = 48;
 
 async function runOverload(seed: number, isEnforced = true): Promise<HarnessRun> {
   const result = await overloadTable(seed, isEnforced);
@@ -22,7 +28,32 @@ async function runOverload(seed: number, isEnforced = true): Promise<HarnessRun>
   };
 }
 
+export async function runSeed(seed: number): Promise<HarnessRun> {
+  const overload = await runOverload(seed);
+  const random = new SeededRandom(seed);
+  const nodes = nodeLoads.map((load) => changeTerms(load, random));
+  const tables = [];
+  for (let i = 0; i < trafficRunsPerSeed; i += 1)
+    tables.push(await sendTraffic(generateTraffic(random, i), random));
+  const failure = [overload, ...nodes, ...tables].find((run) => run.failure !== undefined)?.failure;
+  return {
+    failure: failure && `${failure}\nagain: node dist/test/simulation/capacityMain.js ${seed}`,
+    counts: {
+      ...overload.counts,
+      'new terms': nodes.reduce((sum, run) => sum + run.terms, 0),
+      'refusals by partitions': nodes.reduce((sum, run) => sum + run.throttled, 0),
+      'generated loads served in full': tables.filter((run) => run.throttled === 0).length,
+      'generated loads throttled': tables.filter((run) => run.throttled > 0).length,
+    },
+    skipped: overload.skipped,
+  };
+}
+
 const goals = [
+  'new terms',
+  'refusals by partitions',
+  'generated loads served in full',
+  'generated loads throttled',
   'requests served',
   'requests throttled',
   'token server changes',
@@ -32,7 +63,7 @@ const goals = [
 ];
 
 export const harness = defineHarness({
-  run: runOverload,
+  run: runSeed,
   // Known-bad cases: with throttling switched off, the run must fail.
   controls: {
     'a table that is not throttled': () => runOverload(5, false),
