@@ -75,6 +75,7 @@ const delayUsMax = 1_000;
 const burstLengthMax = 20;
 /** A server grants at least one unit, and at least the tokens of this time. */
 const grantSecondsMin = 0.002;
+const retryMsMin = 5;
 /** The time limit counts pauses between attempts, but not the round trips that follow them. */
 const waitUsMax = 1.5 * limits.waitSeconds * 1e6;
 
@@ -253,11 +254,14 @@ class TrafficRun {
     return hasFault ? codec.decodeTokenResponse(JSON.stringify(response)) : response;
   }
 
-  #checkGrant({ wanted }: TokenRequest, { tokens, left = NaN }: TokenResponse): void {
+  #checkGrant({ wanted }: TokenRequest, { tokens, left = NaN, laterMs = 0 }: TokenResponse): void {
     const { level } = this.#ideal.granted;
     const units = Math.max(1, this.#traffic.units * grantSecondsMin, Math.ceil(wanted / 1_000));
     const due = Math.min(units, Math.floor(level + epsilonUnits));
     this.#ideal.granted.take(due);
+    const dueMs = due > 0 ? 0 : (1_000 * (1 - level)) / this.#traffic.units;
+    if (Math.abs(laterMs - dueMs) > retryMsMin)
+      this.#fail(`a server has a unit in ${dueMs} ms, but asks for a retry in ${laterMs} ms`);
     if (tokens !== due * 1_000 || left !== Math.round((level - due) * 1_000))
       this.#fail(
         `a server should grant ${due} of ${level} units, but granted ${tokens / 1_000} and kept ${left / 1_000}`,
