@@ -152,7 +152,9 @@ async function namesOf(spec: string): Promise<SpecNames> {
   const { constants } = await readSpec({ module: path, libraryPaths });
   // Any value will do, because nothing is evaluated.
   const values = constants.map((name) => `CONSTANT ${name} = 0\n`).join('');
-  const cfg = parseCfg(`SPECIFICATION Spec\n${values}`);
+  // A released `Spec` keeps its actions for users' bindings, and `SpecWith…` adds the later ones.
+  const formula = /^SpecWith\w+(?= ==)/m.exec(readFileSync(path, 'utf8'))?.[0] ?? 'Spec';
+  const cfg = parseCfg(`SPECIFICATION ${formula}\n${values}`);
   const { actions, declarations } = await readSpecBehaviour({ module: path, libraryPaths, cfg });
   return {
     module: spec,
