@@ -93,10 +93,8 @@ export class Healer {
   /** The nodes' statuses in the last pass, if it found nothing to heal. */
   #healthyStatuses: readonly (NodeStatus | undefined)[] = [];
   #tableGroups: readonly GroupConfig[] = [];
-  /**
-   * When each pending replica (a copy that is not a member yet) was first planned for retirement.
-   */
-  #unwantedSinceMs = new Map<string, number>();
+  /** When each delayed request was first planned. */
+  #plannedSinceMs = new Map<string, number>();
   #nextPassMs = 0;
   #lastTickMs: number;
   /** The config mismatch that was last logged as the reason for suspending healing. */
@@ -273,13 +271,15 @@ export class Healer {
    */
   #dueRequests(requests: ReadonlyMap<string, ChangeRequest>): readonly ChangeRequest[] {
     const nowMs = this.#options.clock.nowMs();
-    const previousSinceMs = this.#unwantedSinceMs;
-    this.#unwantedSinceMs = new Map();
+    const previousSinceMs = this.#plannedSinceMs;
+    this.#plannedSinceMs = new Map();
     return [...requests].flatMap(([text, request]) => {
-      if (request.op.kind !== 'retire' || request.op.epoch > 0) return request;
+      const retiresPendingReplica = request.op.kind === 'retire' && request.op.epoch === 0;
+      const delayMs = retiresPendingReplica ? retireDelayMs : request.delayMs;
+      if (delayMs === undefined) return request;
       const sinceMs = previousSinceMs.get(text) ?? nowMs;
-      this.#unwantedSinceMs.set(text, sinceMs);
-      return nowMs - sinceMs < retireDelayMs ? [] : request;
+      this.#plannedSinceMs.set(text, sinceMs);
+      return nowMs - sinceMs < delayMs ? [] : request;
     });
   }
 
