@@ -8,7 +8,7 @@ import { findGroupsToRecover } from '../../../src/services/control/recovery/pend
 import { fetchNodeStatuses } from '../../../src/services/node/status/nodeStatus.ts';
 import { withRegionFixture } from '../../simulation/calmRegion.ts';
 
-it('refuses a recovery whose source is behind the planned commit index, and accepts an up-to-date plan', () =>
+it('refuses a recovery whose source is behind the planned commit index or cannot read the archive, and accepts a later attempt', () =>
   withRegionFixture(async ({ region, seconds }) => {
     await seconds(3);
     for (const id of ['n1', 'n2']) {
@@ -25,5 +25,10 @@ it('refuses a recovery whose source is behind the planned commit index, and acce
     expect(await recover(region.config, [{ ...plan, commit: commit + 1 }], platform)).toEqual([
       { group, why: 'n3 restarted after this recovery was planned: run it again' },
     ]);
+    region.objects.isSilent = true;
+    expect(await recover(region.config, [plan], platform)).toEqual([
+      { group, why: 'n3 refused: the archive had no answer for 8 s: repair it and try again' },
+    ]);
+    region.objects.isSilent = false;
     expect(await recover(region.config, [plan], platform)).toEqual([{ group }]);
   }));

@@ -131,7 +131,7 @@ async function* archivedWrites(
 }
 
 /** Never closes `reads`, because that would wait for a read that hangs. */
-async function* waitForEach<T>(
+export async function* waitForEach<T>(
   reads: AsyncIterator<T>,
   wait: ArchiveRequest['wait'],
 ): AsyncGenerator<T> {

@@ -16,7 +16,7 @@ import type { CallResult } from '../../replica/calls.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Force, AbandonMembers } from '../../requests/requestCodec.ts';
 import { decodeArchivedCommand } from '../archiving/archivedCommand.ts';
-import { ownArchive } from '../archiving/itemsFromArchive.ts';
+import { ownArchive, waitForEach } from '../archiving/itemsFromArchive.ts';
 import type { OwnedArchive } from '../archiving/itemsFromArchive.ts';
 import type { DoubtTracker } from './doubtTracker.ts';
 import type { PeerLogTracker } from '../disk/peerLogTracker.ts';
@@ -26,6 +26,20 @@ export interface ForcedRecoveryContext extends OwnedArchive {
   readonly doubts: Pick<DoubtTracker, 'proceedWithout'> | undefined;
   readonly clock: Clock;
   readonly peerLogs: Pick<PeerLogTracker, 'markLost'> | undefined;
+}
+
+/**
+ * The limit on one read of the archive. It is below the timeout of `triad recover`, so that the
+ * operator learns the cause, and a hung request cannot take effect long after it seemed to fail.
+ */
+const archiveReadMsMax = 8_000;
+
+function limitArchiveRead<T>(read: Promise<T>, clock: Clock): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const why = `the archive had no answer for ${archiveReadMsMax / 1_000} s: repair it and try again`;
+    const timer = clock.after(archiveReadMsMax, () => reject(new Error(why)));
+    read.finally(() => timer.cancel()).then(resolve, reject);
+  });
 }
 
 const failure = (value: string): CallResult => ({ status: 'failed', value });
@@ -98,20 +112,22 @@ function commandsBeforeArchive(
 async function readCommandsAfterCommit(
   group: number,
   state: State,
-  context: OwnedArchive,
+  context: ForcedRecoveryContext,
 ): Promise<readonly Command[]> {
-  const archive = await ownArchive(context);
+  const wait = <T>(read: Promise<T>): Promise<T> => limitArchiveRead(read, context.clock);
+  const archive = await wait(ownArchive(context));
   if (archive === undefined) return [];
-  const lastArchivedSlot = await archive.lastSegmentSlot(group);
+  const lastArchivedSlot = await wait(archive.lastSegmentSlot(group));
   // Without any entries, the archive starts at its initial snapshot (its "birth"), if it has one.
   const archiveBase =
     lastArchivedSlot > 0
-      ? (await archive.firstListedSlot(group)) - 1
-      : ((await archive.snapshots(group).birthRecords()).at(-1)?.slot ?? 0);
+      ? (await wait(archive.firstListedSlot(group))) - 1
+      : ((await wait(archive.snapshots(group).birthRecords())).at(-1)?.slot ?? 0);
   const commands = commandsBeforeArchive(group, state, archiveBase);
   const lastKnownSlot = state.commit + commands.length;
   if (lastArchivedSlot <= lastKnownSlot) return commands;
-  for await (const entry of archive.entries(group, lastKnownSlot + 1, lastArchivedSlot)) {
+  const entries = archive.entries(group, lastKnownSlot + 1, lastArchivedSlot);
+  for await (const entry of waitForEach(entries, wait)) {
     const command = decodeArchivedCommand(entry);
     if (command === undefined) throw new Error(`slot ${entry.slot} was written by a newer version`);
     commands.push(command);
