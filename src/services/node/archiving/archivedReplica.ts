@@ -44,6 +44,8 @@ export interface ArchiveProgress {
   /** The error of the last attempt, if it failed. */
   lastError: Error | undefined;
   waiters: ((archivedThrough: number) => void)[];
+  /** When the first of `waiters` began to wait. */
+  awaitedSinceMs?: number;
 }
 
 /**

@@ -169,6 +169,7 @@ export class Archiver {
     return new Promise((resolve) => {
       this.#activeGroups.add(group);
       const progress = this.#progressOf(group);
+      if (progress.waiters.length === 0) progress.awaitedSinceMs = this.#options.clock.nowMs();
       progress.waiters.push(resolve);
       this.#waiterCount += 1;
       progress.notBeforeMs = 0;
@@ -176,6 +177,12 @@ export class Archiver {
       this.#enqueue(group, progress);
       this.#startJobs();
     });
+  }
+
+  /** How long the group's oldest pending call of `archiveNow` has waited, or 0. */
+  awaitedMsOf(group: number): number {
+    const { waiters = [], awaitedSinceMs = 0 } = this.#groups.get(group) ?? {};
+    return waiters.length === 0 ? 0 : this.#options.clock.nowMs() - awaitedSinceMs;
   }
 
   #progressOf(group: number): ArchiveProgress {

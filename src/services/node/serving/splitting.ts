@@ -80,6 +80,12 @@ function latestFences(storedFences: Fences, { log }: State, lookUp: Lookup): rea
 }
 
 /**
+ * After waiting this long for the archive, a split is refused. This is below the control plane's limit
+ * on retries, because a split without an answer stays pending and blocks the table's other splits.
+ */
+const archiveWaitMsMax = 10_000;
+
+/**
  * Whether the archive holds the group's items as of some slot. Only a child's archive begins with a
  * snapshot, and this waits for it. The floor is known even while the archive cannot be read.
  */
@@ -91,10 +97,11 @@ async function awaitArchiveStart(
   const splitSlot = range?.base ?? 0;
   if (hasArchiveBegun(splitSlot, Math.max(floor.floor, archiver.lastArchivedSlotOf(group))))
     return true;
+  if (archiver.awaitedMsOf(group) > archiveWaitMsMax) return false;
   return hasArchiveBegun(splitSlot, await archiver.archiveNow(group));
 }
 
-type SplitArchiver = Pick<Archiver, 'lastArchivedSlotOf' | 'archiveNow'>;
+type SplitArchiver = Pick<Archiver, 'lastArchivedSlotOf' | 'archiveNow' | 'awaitedMsOf'>;
 
 /**
  * Splits a group at the key hash `at`, if its range is still at version `generation`. Idempotent: a

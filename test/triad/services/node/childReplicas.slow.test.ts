@@ -193,6 +193,7 @@ describe('a group that splits', () => {
       await cluster.createAndSplitParent();
       const archiverThatReaches = (slot: number) => ({
         lastArchivedSlotOf: () => 0,
+        awaitedMsOf: () => 0,
         archiveNow: () => Promise.resolve(slot),
       });
       const { replica } = await cluster.leaderOf(child);
