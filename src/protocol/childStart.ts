@@ -21,8 +21,9 @@ export function startFromLog(child: Phase): Phase | undefined {
 }
 
 /**
- * Creates a replica whose entry may be truncated. So may any damage that destroyed the replica's
- * records, so `absent` proves that it never voted only if the log has never lost unknown records.
+ * Creates a replica after the split may have left the log. Truncation also removes the evidence of
+ * damage, so `absent` proves that the replica never voted only if the log has never lost records of an
+ * unknown group.
  */
 export function startFromPeer(
   child: Phase,

@@ -93,6 +93,7 @@ export class ChildReplicas {
     return new Set(splits.map(({ group }) => group));
   }
 
+  /** A child with outdated items counts as `ready`, because its share of the split is no newer. */
   phaseOf(group: number): Phase {
     const { storage, replicaOf, isKnown } = this.#options;
     if (storage.itemsOf(group).applied > 0) return 'ready';
