@@ -84,7 +84,7 @@ const proofsIntroduction = `## Proved
 The [proofs of replication](../docs/internals/proofs.md) omit log transfer, clients and disk loss. Those of
 leases assume that clock drift is bounded, and that a suspended leader resigns. PaxosProof and LeaseProof
 assume fixed members. The admission proofs assume no drift,
-and that of PartitionAdmission also fixed leaders.`;
+and that of PartitionAdmission bounds each leading node separately.`;
 
 const modelsIntroduction = `## Model-checked and replayed
 
