@@ -63,12 +63,15 @@ export function parsePrintedRecords(
   prints: readonly string[],
 ): { heading: string; values: string[] }[] {
   const records: { heading: string; values: string[] }[] = [];
+  let isInValue = false;
   for (const line of prints) {
     const record = records.at(-1);
+    // TLC indents the further lines of a value. Any other line was printed by the spec itself.
+    isInValue = record?.values.at(-1) === '' || (isInValue && line.startsWith(' '));
     if (line === `${printPrefix}value"`) record?.values.push('');
     else if (line.startsWith(printPrefix))
       records.push({ heading: line.slice(printPrefix.length, -1), values: [] });
-    else if (record && record.values.length > 0) {
+    else if (record && isInValue) {
       const last = record.values.length - 1;
       record.values[last] = `${record.values[last]} ${line}`.trim();
     }
