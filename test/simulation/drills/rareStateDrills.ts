@@ -146,9 +146,12 @@ async function replaceInPlace(context: DrillContext, interruption: Trigger): Pro
   await context.runUntil(20 * usPerSecond, () => source !== undefined);
   if (source === undefined) throw new DrillFailure(`${node} does not copy the items`);
   endFaults.push(context.partition(node, [source]));
+  const successor = region.memberNodes.find((each) => each !== node && each !== source)!;
   const hasJoined = (): boolean => {
     // The healer names only the leader as a source.
-    runOnReplica(region, source!, (replica) => replica.relinquish());
+    // It could win again after stepping down, so another member campaigns.
+    if (region.leader === source && isServing(region, source))
+      runOnReplica(region, successor, (replica) => replica.campaign());
     return (region.machine(node).replica(targetGroup)?.stateWithoutLeases.epoch ?? 0) > 0;
   };
   await context.waitFor(hasJoined, `the lost member is not replaced on ${node}`, 30 * usPerSecond);
