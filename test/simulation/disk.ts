@@ -162,6 +162,11 @@ export class SimulatedDisk implements Disk {
     };
   }
 
+  /** What the file would hold if a crash undid every pending change. */
+  durableContentOf(name: string): Buffer | undefined {
+    return this.#durableNames.get(name)?.durable;
+  }
+
   /** Returns a new disk on which the currently visible content is durable. */
   copy(): SimulatedDisk {
     const copy = new SimulatedDisk();

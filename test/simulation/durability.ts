@@ -1,6 +1,7 @@
 /**
- * Checks the durability of one group of a simulated region by observing all of its disks. It covers
- * `DurableInv` and `AcknowledgedInv` of specs/replication, `NeededInv` and `TwoZonesInv` of
+ * Checks the durability of one group of a simulated region from what its replicas consider durable,
+ * which lemmas/ and duties/claims.ts compare with the disks. It covers `DurableInv`
+ * and `AcknowledgedInv` of specs/replication, `NeededInv` and `TwoZonesInv` of
  * specs/membership, and the specs' `Restart` action.
  *
  * Invariants:
@@ -10,12 +11,11 @@
  *   index covers every slot that it reported as durable or that the other members have truncated.
  */
 import type { State } from '../../src/protocol/membership/state.ts';
-import { spread } from '../../src/protocol/membership/zones.ts';
 import type { ZoneOf } from '../../src/protocol/membership/zones.ts';
 import { sameBallot } from '../../src/protocol/replication/ballot.ts';
 import { sameCommand } from '../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../src/protocol/replication/commandLog.ts';
-import { durable, image, isQuorum } from '../../src/protocol/replication/operators.ts';
+import { durable, image } from '../../src/protocol/replication/operators.ts';
 import type { Image } from '../../src/protocol/replication/state.ts';
 
 function isSameImage(a: Image, b: Image): boolean {
@@ -40,10 +40,10 @@ function survivingImage(before: State, after: State): Image | undefined {
 }
 
 /**
- * Receives a replica's state after the spec's `Crash` and its state after the restart. Returns a
- * failure if the spec does not allow that restart.
+ * Receives a replica's state after the spec's `Crash` and its state after the restart at `nowMs`.
+ * Returns a failure if the spec does not allow that restart.
  */
-export type RestartCheck = (crashedState: State, after: State) => string | undefined;
+export type RestartCheck = (crashedState: State, after: State, nowMs: number) => string | undefined;
 
 /**
  * Reconstructs the state after the spec's `Crash`. The spec's variable `kept`, the durable commit
@@ -97,7 +97,12 @@ export class DurabilityChecker {
   /**
    * Checks a replica that has just started. `isDamaged` means that its log may have lost any data.
    */
-  checkStart(state: State, isDamaged: boolean, checkStep: RestartCheck): string | undefined {
+  checkStart(
+    state: State,
+    isDamaged: boolean,
+    startedMs: number,
+    checkStep: RestartCheck,
+  ): string | undefined {
     const { id } = state.group;
     const before = this.#replicas.get(id);
     this.#replicas.set(id, state);
@@ -113,7 +118,7 @@ export class DurabilityChecker {
     const minCommit = this.#truncatedByPeersOf(id);
     const isCheckable = !isJoining && isUntouched(state);
     const violation = isCheckable
-      ? checkStep(stateAfterCrash(before, state, minCommit), state)
+      ? checkStep(stateAfterCrash(before, state, minCommit), state, startedMs)
       : undefined;
     if (violation !== undefined) return violation;
     // A restarted replica has forgotten its grants, so it must assume that it has just granted a
@@ -154,9 +159,11 @@ export class DurabilityChecker {
       if (holdsEntry && members.includes(state.group.id)) holders.add(state.group.id);
     }
     // The two-zone rule applies from the first time that no zone holds a quorum of the members.
-    this.#hasSpannedZones ||= spread(members, this.#zoneOf);
+    this.#hasSpannedZones ||= members
+      .map(this.#zoneOf)
+      .every((zone, _, zones) => 2 * zones.filter((each) => each === zone).length <= zones.length);
     const isInOneZone = this.#hasSpannedZones && new Set([...holders].map(this.#zoneOf)).size < 2;
-    if (isQuorum(holders.size, members.length) && !isInOneZone) return undefined;
+    if (2 * holders.size > members.length && !isInOneZone) return undefined;
     return `slot ${slot} is chosen, but is durable only on ${[...holders].join(', ') || 'no replica'}`;
   }
 }

@@ -20,6 +20,8 @@ import { recentWritesMax, checkDeduplication } from './deduplication.ts';
 import { DurabilityChecker } from './durability.ts';
 import type { RestartCheck } from './durability.ts';
 import { LemmaWatch } from './lemmas/lemmaWatch.ts';
+import { onReplicaStarted } from './replicaStarts.ts';
+import type { Host } from './replicaStarts.ts';
 import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
@@ -132,6 +134,10 @@ export class InvariantWatch {
   readonly #progress: readonly MachineProgress[];
   /** For each child of a split, the log of its ancestors up to that split. */
   readonly #inherited = new Map<number, readonly Command[]>();
+  /** The time on its machine's clock from which each replica must assume a forgotten grant. */
+  readonly #startTimesMs = new WeakMap<Replica, number>();
+  /** The longest grant, with the drift, that each machine was ever configured with. */
+  readonly #longestGrantsMs = new Map<Machine, number>();
   #nextFullCheckUs = 0;
   /** The first durability violation found. */
   #durabilityFailure: string | undefined;
@@ -143,6 +149,7 @@ export class InvariantWatch {
     this.#region = region;
     this.#callbacks = callbacks;
     this.lemmas = new LemmaWatch(region);
+    onReplicaStarted(region, (replica, host) => this.#recordStart(replica, host));
     const zoneOf = zoneOfNode(region.config.nodes);
     this.#zoneOf = (member) => zoneOf(nodeOf(undefined, member));
     this.#progress = [...region.machines.values()].map((machine): MachineProgress => {
@@ -155,6 +162,22 @@ export class InvariantWatch {
         this.#zoneOf,
       ),
     );
+  }
+
+  /**
+   * The specs have one lease duration. After an operator has shortened it, a node may wait longer by
+   * up to the difference, as if it had started that much later.
+   */
+  #recordStart(replica: Replica, { machine, proc, leaseMs, driftMs }: Host): void {
+    const { config } = this.#region;
+    const [nowMs, grantMs] = [proc.clock.nowMs(), leaseMs + driftMs];
+    const longestMs = Math.max(
+      grantMs,
+      this.#longestGrantsMs.get(machine) ?? config.leaseMs + config.driftMs,
+    );
+    this.#longestGrantsMs.set(machine, longestMs);
+    const assumedMs = (replica.state.grants[0]?.untilMs ?? 0) - nowMs;
+    this.#startTimesMs.set(replica, nowMs + Math.max(0, Math.min(assumedMs, longestMs) - grantMs));
   }
 
   /**
@@ -267,6 +290,7 @@ export class InvariantWatch {
         this.#durabilityFailure ??= durability.checkStart(
           state,
           machine.isLogDamaged,
+          this.#startTimesMs.get(replica)!,
           this.#callbacks.restarted,
         );
       } else durability.recordState(state);

@@ -145,11 +145,7 @@ export async function checkReplicaSteps(): Promise<StepChecker> {
     get failure() {
       return status.failure;
     },
-    restarted: (before, after) => {
-      // The start time was not observed, so it is derived from the grant. The invariants check the
-      // grant's duration.
-      const { leaseMs, driftMs } = after.group;
-      const nowMs = (after.grants[0]?.untilMs ?? 0) - leaseMs - driftMs;
+    restarted: (before, after, nowMs) => {
       check({ action: 'Restart', args: { nowMs }, before, after, outputs: [] });
       return status.failure;
     },

@@ -10,14 +10,11 @@ import { compareBallots, sameBallot } from '../../../src/protocol/replication/ba
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
-import { hasOwner, realTimeMs } from './proofState.ts';
+import { ballotName, hasOwner, realTimeMs } from './proofState.ts';
 import type { BallotRecord, Change, DiskImage, ProofState, ReplicaRecord } from './proofState.ts';
 
 type Violation = string | undefined;
 export type Lemmas = Readonly<Record<string, (proof: ProofState, change: Change) => Violation>>;
-
-const nameOf = ({ epoch, round, replica }: Ballot): string =>
-  `ballot ${epoch}.${round}${replica && ` of ${replica}`}`;
 
 const hasPassed = ({ disk }: ReplicaRecord, ballot: Ballot): boolean =>
   compareBallots(disk.promised, ballot) > 0;
@@ -50,7 +47,7 @@ export function PromiseAcksInv(
 ): Violation {
   if (replica.isDamaged || !hasOwner(logBallot) || !hasPassed(replica, logBallot)) return undefined;
   if (length <= (proof.ballot(logBallot).accepted.get(replica.id) ?? 0)) return undefined;
-  return `syncs slot ${length} of ${nameOf(logBallot)}, after promising ${nameOf(replica.disk.promised)}`;
+  return `syncs slot ${length} of ${ballotName(logBallot)}, after promising ${ballotName(replica.disk.promised)}`;
 }
 
 /** For a replica that has started, or whose ballots or role have changed. */
@@ -69,24 +66,24 @@ export const ballotLemmas: Lemmas = {
 
   ReplicaAcksInv(_, { replica: { disk, isDamaged }, state: { promised, logBallot, log } }) {
     if (compareBallots(logBallot, promised) > 0)
-      return `has joined ${nameOf(logBallot)} without promising it`;
+      return `has joined ${ballotName(logBallot)} without promising it`;
     if (isDamaged || !hasOwner(disk.logBallot)) return undefined;
     if ((compareBallots(logBallot, disk.logBallot) || log.length - disk.length) >= 0)
       return undefined;
-    return `no longer has the ${disk.length} slots of ${nameOf(disk.logBallot)} that it synced`;
+    return `no longer has the ${disk.length} slots of ${ballotName(disk.logBallot)} that it synced`;
   },
 
   PromiseAcksInv(_, { replica, state }) {
     if (replica.isDamaged || !hasPassed(replica, state.promised)) return undefined;
-    return `has forgotten its promise of ${nameOf(replica.disk.promised)}`;
+    return `has forgotten its promise of ${ballotName(replica.disk.promised)}`;
   },
 
   WonOnceInv: (_, { won }) =>
-    won !== undefined && won.wins > 1 ? `wins ${nameOf(won.ballot)} again` : undefined,
+    won !== undefined && won.wins > 1 ? `wins ${ballotName(won.ballot)} again` : undefined,
 
   OwnPromiseInv(_, { won, replica: { disk } }) {
     if (won === undefined || compareBallots(disk.promised, won.ballot) >= 0) return undefined;
-    return `leads ${nameOf(won.ballot)} before its own promise is synced`;
+    return `leads ${ballotName(won.ballot)} before its own promise is synced`;
   },
 
   InheritanceInv(proof, { won, state: { log } }) {
@@ -102,7 +99,7 @@ export const ballotLemmas: Lemmas = {
           ? won.inherited + 1
           : proposed && firstDifference(log, proposed, committed, choosable);
       if (lost !== undefined)
-        return `wins ${nameOf(won.ballot)} without slot ${lost} of ${nameOf(ballot)}, which a quorum has accepted or still may`;
+        return `wins ${ballotName(won.ballot)} without slot ${lost} of ${ballotName(ballot)}, which a quorum has accepted or still may`;
     }
     return undefined;
   },
@@ -116,7 +113,7 @@ export const logLemmas: Lemmas = {
     // A follower in the child of a split may start before its leader.
     const last = proposed?.length ?? opened;
     if (inherited <= log.length && log.length <= last) return undefined;
-    return `has ${log.length} slots of ${nameOf(logBallot)}, which inherited ${inherited} and has proposed ${last}`;
+    return `has ${log.length} slots of ${ballotName(logBallot)}, which inherited ${inherited} and has proposed ${last}`;
   },
 
   LogMatchingInv(proof, { before, state: { logBallot, log } }) {
@@ -124,7 +121,7 @@ export const logLemmas: Lemmas = {
     if (proposed === undefined || proposed === log) return undefined;
     const isAppend = before?.logBallot === logBallot && log.extends(before.log);
     const slot = firstDifference(log, proposed, isAppend ? before.log.length : 0, log.length);
-    return slot === undefined ? slot : `differs in slot ${slot} from ${nameOf(logBallot)}`;
+    return slot === undefined ? slot : `differs in slot ${slot} from ${ballotName(logBallot)}`;
   },
 };
 
@@ -135,14 +132,14 @@ export const commitLemmas: Lemmas = {
     const { ballot, accepted, committed } = decided;
     const synced = quorumValue(proof, ballot, ({ id }) => accepted.get(id) ?? 0);
     if (committed <= synced) return undefined;
-    return `commits ${committed} slots of ${nameOf(ballot)}, but a quorum has synced only ${synced}`;
+    return `commits ${committed} slots of ${ballotName(ballot)}, but a quorum has synced only ${synced}`;
   },
 
   CommitIndexInv(proof, { state: { epoch, opened, commit, logBallot } }) {
     if (epoch === 0 || commit <= opened) return undefined;
     for (const { ballot, committed } of proof.ballotsOf(epoch))
       if (commit <= committed && compareBallots(ballot, logBallot) <= 0) return undefined;
-    return `has committed ${commit} slots, which no leader up to ${nameOf(logBallot)} has`;
+    return `has committed ${commit} slots, which no leader up to ${ballotName(logBallot)} has`;
   },
 
   KeptRangeInv(proof, { replica, state: { commit } }) {
@@ -163,7 +160,7 @@ function possibleLease(proof: ProofState, record: BallotRecord): Violation {
   if (leftMs <= proof.roundingMs) return undefined;
   const lease =
     leftMs === Infinity ? 'can renew its lease' : `has ${Math.ceil(leftMs)} ms of lease`;
-  return `${nameOf(ballot)} ${lease}`;
+  return `${ballotName(ballot)} ${lease}`;
 }
 
 /** For a replica whose leases have changed, or that has stopped waiting for older ones. */
@@ -172,7 +169,7 @@ export const leaseLemmas: Lemmas = {
     if (disk.promised.epoch < epoch) {
       const early = grants.find(({ ballot }) => ballot.epoch === epoch);
       if (early !== undefined)
-        return `grants a lease to ${nameOf(early.ballot)}, while its disk is in epoch ${disk.promised.epoch}`;
+        return `grants a lease to ${ballotName(early.ballot)}, while its disk is in epoch ${disk.promised.epoch}`;
     }
     if (isDamaged || !proof.isDriftBounded) return undefined;
     for (const { ballot, relied } of proof.ballotsOf(epoch)) {
@@ -185,7 +182,7 @@ export const leaseLemmas: Lemmas = {
           honouredMs = Math.max(honouredMs, realTimeMs(grant.untilMs, clock));
       const excessMs = reliedMs - honouredMs;
       if (excessMs > proof.roundingMs)
-        return `honours its grant for ${Math.ceil(excessMs)} ms less than ${nameOf(ballot)} may rely on it`;
+        return `honours its grant for ${Math.ceil(excessMs)} ms less than ${ballotName(ballot)} may rely on it`;
     }
     return undefined;
   },
@@ -193,7 +190,7 @@ export const leaseLemmas: Lemmas = {
   WaitedInv(proof, { waited }) {
     if (waited === undefined) return undefined;
     const [lease] = earlierBallots(proof, waited).flatMap((a) => possibleLease(proof, a) ?? []);
-    return lease && `has stopped waiting in ${nameOf(waited.ballot)}, while ${lease}`;
+    return lease && `has stopped waiting in ${ballotName(waited.ballot)}, while ${lease}`;
   },
 
   FencedInv(proof, { state: { phase, ballot, epoch } }) {

@@ -77,6 +77,9 @@ export interface Change {
 /** The lowest ballot of an epoch has no owner. The proof writes it as 0. */
 export const hasOwner = ({ replica }: Ballot): boolean => replica !== '';
 
+export const ballotName = ({ epoch, round, replica }: Ballot): string =>
+  `ballot ${epoch}.${round}${replica && ` of ${replica}`}`;
+
 export class ProofState {
   /** The epochs of the chosen log, by number. */
   readonly epochs = new Map<number, EpochStart>();

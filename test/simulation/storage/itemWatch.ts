@@ -39,6 +39,7 @@ export class ItemWatch {
   readonly #random: SeededRandom;
   readonly #storesByEngine = new WeakMap<Engine, WatchedStore>();
   readonly #storedItemsByHost = new Map<string, StoredItems>();
+  readonly #storesByHost = new Map<string, ItemStore>();
   /** Scans are deferred to the end of the event, because a split is applied before its fork. */
   readonly #pendingScans: PendingScan[] = [];
 
@@ -66,6 +67,10 @@ export class ItemWatch {
    */
   storedSlot(host: string, group: number): number | undefined {
     return unlessDamaged(() => this.#storedItemsByHost.get(host)?.slotOf(group));
+  }
+
+  appliedSlot(host: string, group: number): number {
+    return this.#storesByHost.get(host)?.applied(group) ?? 0;
   }
 
   /** Runs the deferred scans. Call this after each event. */
@@ -113,6 +118,7 @@ export class ItemWatch {
   }
 
   #watchStore(store: ItemStore, watchedStore: WatchedStore): void {
+    this.#storesByHost.set(watchedStore.host, store);
     const scan = (group: number | undefined, isFullScan = true): void => {
       if (group !== undefined && group <= groupNumberMax)
         this.#pendingScans.push({ store, watchedStore, group, isFullScan });
@@ -123,7 +129,8 @@ export class ItemWatch {
       const [text, slot] = [latin1Of(key), store.applied(group)];
       const expected = this.#chosenLogs.logOf(group).valueAt(text, slot);
       const isCorrect = found === undefined ? !expected : expected?.equals(bytesOf(found));
-      // At slot 0 the store guarantees nothing, because a copy may be half installed.
+      // At slot 0 the store guarantees nothing, because a copy may be half installed. No client
+      // may be served then, which traffic/responses.ts and duties/readProbes.ts check.
       if (isCorrect !== true && slot > 0)
         this.#spies.failure ??= `the item store of ${watchedStore.host}: group ${group} reads ${JSON.stringify(text)} at slot ${slot} as ${excerpt(found?.toString())}, but ${excerpt(expected?.toString())} is chosen\ncalled from: ${callers()}`;
       return found;

@@ -224,7 +224,10 @@ export class RecoveryWatch {
         const replica = node.replicas.get(group);
         if (replica === undefined || log!.modeOf(group) !== 'up') continue;
         const records = mirror.groups.get(group)!;
-        if (records.unreadBytes > unreadBytesMax) continue;
+        if (records.unreadBytes > unreadBytesMax) {
+          this.#spies.report('log recoveries too large to check', undefined);
+          continue;
+        }
         const mismatch = this.#compare(machine, replica, records);
         const violation = mismatch && `${id} would restart group ${group} with ${mismatch}`;
         this.#spies.report('log recoveries checked', violation);

@@ -10,6 +10,7 @@ import { Archive } from '../../../src/storage/archive/archive.ts';
 import { SeededRandom } from '../seededRandom.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
 import { ChosenLogs } from './chosenLogs.ts';
+import { watchFiles } from './fileWatch.ts';
 import { ItemWatch } from './itemWatch.ts';
 import { watchPendingWrites } from './pendingWatch.ts';
 import { RecoveryWatch } from './recoveryWatch.ts';
@@ -64,6 +65,12 @@ export class StorageWatch {
     watchChosen(spies, chosenLogs);
     watchArchived(spies, chosenLogs);
     watchPendingWrites(spies);
+    watchFiles(spies, [...region.machines.values()]);
+  }
+
+  /** The slot at which a host's items of a group are checked against the chosen log. */
+  appliedSlot(host: string, group: number): number {
+    return this.#itemWatch.appliedSlot(host, group);
   }
 
   /** How often each check was made. */

@@ -9,7 +9,8 @@
  */
 import { OutcomeUnknown } from '../../../src/services/requests/client.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
-import { excerpt, isRejection } from './responses.ts';
+import { excerpt } from '../failureContext.ts';
+import { isRejection } from './responses.ts';
 
 /** The attempts of one call that share an idempotency token. */
 interface TokenAttempts {

@@ -8,18 +8,18 @@
  *   rejected.
  * - The response to transaction steps equals their result on the chosen log.
  * - A strong read returns what was chosen when it arrived, and comes from the owner of its keys.
+ * - An eventual read does the same for one slot, which is at least its replica's commit index.
  * - No entry writes outside the range of key hashes that its group owns at that slot.
  */
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command, CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import type { AppliedStep } from '../../../src/services/node/serving/stepsPlan.ts';
-import { readPage } from '../../../src/services/requests/itemRequests.ts';
-import type { RangeOp } from '../../../src/services/requests/itemRequests.ts';
 import { timeGroup } from '../../../src/services/requests/requestCodec.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
 import { encodeAnswer, isStepBatch } from '../../../src/services/transactions/stepCodec.ts';
-import { hasKeyHash, itemKeyPrefix, tablePrefixOf } from '../../../src/storage/placement.ts';
+import { excerpt } from '../failureContext.ts';
 import { ChosenItems } from '../transactionStep/chosenItems.ts';
+import { checkItem, checkPage } from './reads.ts';
 
 /** Checks the response to one request, and returns the violation, if any. */
 export type ResponseCheck = (response: Response) => string | undefined;
@@ -38,8 +38,6 @@ interface Evaluation {
 /** Whether the response guarantees that the attempt had no effect, and never will. */
 export const isRejection = ({ status }: Response): boolean =>
   status !== 'ok' && status !== 'unknown';
-
-export const excerpt = (text: string | null): string => JSON.stringify(text?.slice(0, 200) ?? null);
 
 export class ResponseChecker {
   readonly #items = new ChosenItems();
@@ -82,7 +80,7 @@ export class ResponseChecker {
     if (slot > log.length + 1) return `group ${group} applies slot ${slot} after ${log.length}`;
     if (slot <= log.length) {
       if (sameCommand(command, log[slot - 1])) return undefined;
-      const commands = [log[slot - 1], command].map((each) => excerpt(JSON.stringify(each)));
+      const commands = [log[slot - 1], command].map((each) => excerpt(each));
       return `replicas of group ${group} apply different commands in slot ${slot}: ${commands.join(' and ')}`;
     }
     log.push(command);
@@ -104,16 +102,31 @@ export class ResponseChecker {
     evaluations.at(-1)!.answers.push(encodeAnswer(answer));
   }
 
-  /** Call this just before a node reads the request. Returns the check for its response. */
-  onRequestArrived({ group, key, op }: Request): ResponseCheck | undefined {
+  /**
+   * Call this just before a node reads the request, with the commit index of its replica. Returns
+   * the check for the response.
+   */
+  onRequestArrived({ group, key, op }: Request, commit = 0): ResponseCheck | undefined {
     // A request to this group only queries the node's clock.
     if (group === timeGroup) return undefined;
     if ('token' in op) return this.#createWriteCheck(group, op);
-    if (op.kind === 'get' || (op.kind === 'item' && !op.isEventual))
-      return this.#createReadCheck(group, key);
-    return op.kind === 'range' && !op.isEventual
-      ? this.#createRangeCheck(group, key, op)
-      : undefined;
+    if (op.kind !== 'get' && op.kind !== 'eventualGet' && !('isEventual' in op)) return undefined;
+    const isEventual = 'isEventual' in op ? op.isEventual : op.kind === 'eventualGet';
+    const last = this.#logs.get(group)?.length ?? this.#items.baseOf(group);
+    const first = isEventual ? commit : last;
+    return ({ status, value }) => {
+      if (status !== 'ok') return undefined;
+      const checkAt = (slot: number): string | undefined => {
+        const read = { items: this.#items.asOf(group, slot), group, key, value };
+        return op.kind === 'range' ? checkPage(read, op) : checkItem(read);
+      };
+      const mismatch = checkAt(first);
+      if (mismatch === undefined) return undefined;
+      // After a copy or a restart, a replica's items may be ahead of its commit index.
+      for (let slot = first + 1; slot <= last; slot += 1)
+        if (checkAt(slot) === undefined) return undefined;
+      return `${isEventual ? 'an eventual' : 'a strong'} read of group ${group} at slot ${first} ${mismatch}`;
+    };
   }
 
   #checkNotRejected(token: string): string | undefined {
@@ -153,43 +166,5 @@ export class ResponseChecker {
       draft.writes.length === 0 || (nextCommand?.kind === 'write' && nextCommand.call === token);
     // A duplicate request is acknowledged without the results of its steps.
     return isOnChosenLog && isWritten && (value === null || value === `[${answers.join()}]`);
-  }
-
-  #createReadCheck(group: number, key: string): ResponseCheck {
-    const [isOwner, chosen] = [this.#items.owns(group, key), this.#items.lookup(group)(key)];
-    return ({ status, value }) => {
-      if (status !== 'ok' || (isOwner && value === chosen)) return undefined;
-      const explanation = isOwner ? `${excerpt(chosen)} is chosen` : 'the key is outside its range';
-      return `group ${group} returns ${excerpt(value)} for ${excerpt(key)}, but ${explanation}`;
-    };
-  }
-
-  #ownsAll(group: number, from: string, until: string): boolean {
-    const end = hasKeyHash(from) ? (this.#items.rangeOf(group)?.until ?? null) : null;
-    return this.#items.owns(group, from) && (end === null || until <= tablePrefixOf(from) + end);
-  }
-
-  #createRangeCheck(group: number, from: string, op: RangeOp): ResponseCheck {
-    const isOwner = this.#ownsAll(group, from, op.until);
-    const lookup = this.#items.lookup(group);
-    // An entry of a local index holds the key of its item, and a range read returns that item.
-    const chosen = this.#items
-      .valuesIn(group, from, op.until)
-      .flatMap((value) => (value.startsWith(itemKeyPrefix) ? lookup(value) : value) ?? []);
-    if (op.isReverse) chosen.reverse();
-    return ({ status, value }) => {
-      if (status !== 'ok') return undefined;
-      const readDescription = `a range read of group ${group} from ${excerpt(from)}`;
-      if (!isOwner) return `${readDescription} is answered, although it exceeds the group's range`;
-      const { items, isCut: isPartialPage } = readPage(value ?? '');
-      const mismatchIndex = (
-        isPartialPage || items.length > chosen.length ? items : chosen
-      ).findIndex((_, i) => items[i] !== chosen[i]);
-      if (mismatchIndex < 0) return undefined;
-      const [returned, expected] = [items, chosen].map((all) =>
-        excerpt(all[mismatchIndex] ?? null),
-      );
-      return `${readDescription} returns ${returned} as item ${mismatchIndex}, but ${expected} is chosen`;
-    };
   }
 }

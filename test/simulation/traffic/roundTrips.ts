@@ -15,11 +15,13 @@ import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts
 import { ByteReader, ByteWriter } from '../../../src/platform/bytes.ts';
 
 type Report = (violation: string) => void;
+/** `toNode` is undefined for the messages of a repeated lease round. */
+export type MessageListener = (group: number, message: GroupMessage, toNode?: string) => void;
 
 /** Frequent messages are much alike, so only this many of each type are decoded. */
 const roundTripsMax = 40;
 
-function watchMessages(report: Report): () => void {
+function watchMessages(report: Report, onSent: MessageListener): () => void {
   const counts = new Map<GroupMessage['type'], number>();
   const { send } = Peers.prototype;
   Peers.prototype.send = function (this: Peers, node, group, message) {
@@ -31,6 +33,7 @@ function watchMessages(report: Report): () => void {
       if (!isDeepStrictEqual(readMessage(new ByteReader(writer.take())), { group, message }))
         report(`a '${message.type}' message of group ${group} is not read as it was written`);
     }
+    onSent(group, message, node);
     send.call(this, node, group, message);
   };
   return () => void (Peers.prototype.send = send);
@@ -59,7 +62,7 @@ const textOf = (leases: readonly Lease[]): string =>
     )
     .join(', ');
 
-function watchLeaseRounds(report: Report): () => void {
+function watchLeaseRounds(report: Report, onSent: MessageListener): () => void {
   const statesByWriter = new WeakMap<LeaseWriter, WriterState>();
   const stateOf = (writer: LeaseWriter): WriterState => {
     if (!statesByWriter.has(writer))
@@ -82,6 +85,7 @@ function watchLeaseRounds(report: Report): () => void {
       group,
       message: { ...message, sentAtMs },
     }));
+    for (const { group, message } of writerState.pendingLeases) onSent(group, message);
     repeat.call(this, sentAtMs);
   };
   LeaseWriter.prototype.take = function (this: LeaseWriter) {
@@ -100,8 +104,8 @@ function watchLeaseRounds(report: Report): () => void {
   return () => void Object.assign(LeaseWriter.prototype, { add, repeat, take });
 }
 
-/** Returns a function that removes the hooks. */
-export function watchRoundTrips(report: Report): () => void {
-  const removers = [watchMessages(report), watchLeaseRounds(report)];
+/** Also passes on every message that a node sends. Returns a function that removes the hooks. */
+export function watchRoundTrips(report: Report, onSent: MessageListener): () => void {
+  const removers = [watchMessages(report, onSent), watchLeaseRounds(report, onSent)];
   return () => removers.forEach((remove) => remove());
 }

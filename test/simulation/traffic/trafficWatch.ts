@@ -16,16 +16,18 @@ import { readRequest, readResponse } from '../../../src/services/requests/reques
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
 import { encodeValue } from '../../../src/services/requests/values.ts';
 import { ByteReader } from '../../../src/platform/bytes.ts';
+import type { Machine } from '../machine.ts';
 import type { Tap } from '../network.ts';
 import { isSecondRegionRunning } from '../secondRegion.ts';
 import type { SimulatedProcess } from '../simulatedProcess.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
 import { LeaseFrameChecker } from './leaseFrames.ts';
-import { checkReadIsLeased, watchUnloggedReplies } from './leasedResponses.ts';
 import { OutcomeChecker } from './outcomes.ts';
 import type { Outcome } from './outcomes.ts';
 import { ResponseChecker } from './responses.ts';
+import type { ResponseCheck } from './responses.ts';
 import { watchRoundTrips } from './roundTrips.ts';
+import type { MessageListener } from './roundTrips.ts';
 
 const leasesPrefix = startSpecialFrame('leases').take();
 
@@ -91,6 +93,11 @@ export class TrafficWatch {
   failure: string | undefined;
   /** Called with each request that a client or an endpoint sends to a node. */
   readonly requestListeners: ((request: Request) => void)[] = [];
+  /** Called just before a node reads a client's request. Each may return a check of the response. */
+  readonly arrivalListeners: ((machine: Machine, request: Request) => ResponseCheck | undefined)[] =
+    [];
+  /** Called with each message that a node sends to a peer. */
+  readonly messageListeners: MessageListener[] = [];
   /** Removes the hooks on class prototypes, which would outlive the region. */
   readonly stop: () => void;
   readonly #region: SimulatedRegion;
@@ -145,12 +152,16 @@ export class TrafficWatch {
   #nodeTap(host: string): Tap {
     const machine = this.#region.machine(host);
     const matcher = new RequestMatcher((request) => {
-      const check = this.#responseChecker.onRequestArrived(request);
+      const commit = machine.replica(request.group)?.stateWithoutLeases.commit;
+      const check = this.#responseChecker.onRequestArrived(request, commit);
       if (check === undefined) return undefined;
-      const checkLease = checkReadIsLeased(machine, request);
+      const checks = [
+        check,
+        ...this.arrivalListeners.map((listener) => listener(machine, request)),
+      ];
       return (response) => {
         this.counts['responses checked'] += 1;
-        this.#report(check(response) ?? checkLease?.(response));
+        for (const each of checks) this.#report(each?.(response));
       };
     });
     return { sent: matcher.onResponseFrame, read: matcher.onRequestFrame };
@@ -212,8 +223,11 @@ export class TrafficWatch {
     const { copy } = Items.prototype;
     const onApplied = (group: number, slot: number, command: Command): void =>
       this.#report(this.#responseChecker.onApplied(group, slot, command));
-    const stopRoundTripChecks = watchRoundTrips((failure) => this.#report(failure));
-    const stopReplyChecks = watchUnloggedReplies((failure) => this.#report(failure));
+    const onSent: MessageListener = (group, message, toNode) => {
+      if (isSecondRegionRunning()) return;
+      for (const listener of this.messageListeners) listener(group, message, toNode);
+    };
+    const stopRoundTripChecks = watchRoundTrips((failure) => this.#report(failure), onSent);
     const onStepTaken = (step: unknown): void => {
       if (!isSecondRegionRunning()) this.#responseChecker.onStepTaken(step as AppliedStep);
     };
@@ -235,7 +249,6 @@ export class TrafficWatch {
       Replica.prototype.wake = wake;
       Items.prototype.copy = copy;
       stopRoundTripChecks();
-      stopReplyChecks();
       appliedStepsChannel.unsubscribe(onStepTaken);
     };
   }

@@ -23,6 +23,8 @@ import type { EffectiveStep } from './chosenSteps.ts';
 
 interface GroupState {
   readonly values: Map<string, string | null>;
+  /** The value that each write replaced, in slot order. */
+  readonly replaced: (KeyValue & { readonly slot: number })[];
   /** The parent's slot after which this group's log starts. */
   readonly base: number;
   /** Whether a split has created the group and it has not chosen an entry of its own yet. */
@@ -38,9 +40,27 @@ export class ChosenItems {
   readonly #changedAt = new Map<string, number>();
 
   #group(number: number): GroupState {
-    const group = this.#groups.get(number) ?? { values: new Map(), base: 0, isNewChild: false };
+    const group = this.#groups.get(number) ?? {
+      values: new Map(),
+      replaced: [],
+      base: 0,
+      isNewChild: false,
+    };
     this.#groups.set(number, group);
     return group;
+  }
+
+  /** One group's items as they were after an earlier slot. Valid until the next write. */
+  asOf(group: number, slot: number): Pick<ChosenItems, 'rangeOf' | 'lookup' | 'valuesIn' | 'owns'> {
+    const state = this.#group(group);
+    const later = state.replaced.slice(
+      state.replaced.findLastIndex((each) => each.slot <= slot) + 1,
+    );
+    if (later.length === 0) return this;
+    const [past, values] = [new ChosenItems(), new Map(state.values)];
+    for (const { key, value } of later.reverse()) values.set(key, value);
+    past.#groups.set(group, { ...state, values });
+    return past;
   }
 
   rangeOf(group: number): Range | undefined {
@@ -107,6 +127,7 @@ export class ChosenItems {
       : undefined;
     for (const { key, value } of writes) {
       if (value !== (values.get(key) ?? null)) this.#changedAt.set(key, slot);
+      state.replaced.push({ slot, key, value: values.get(key) ?? null });
       values.set(key, value);
     }
     const child = rangeBefore && this.rangeOf(group)?.child;
@@ -116,6 +137,11 @@ export class ChosenItems {
     // Other keys, such as those of pending index updates, stay with the parent.
     const inherited = new Map([...values].filter(([key]) => hasKeyHash(key) || isFence(key)));
     inherited.set(rangeKey, range);
-    this.#groups.set(child.group, { values: inherited, base: slot, isNewChild: true });
+    this.#groups.set(child.group, {
+      values: inherited,
+      replaced: [],
+      base: slot,
+      isNewChild: true,
+    });
   }
 }
