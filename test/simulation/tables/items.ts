@@ -142,11 +142,16 @@ const indexDefinition = (name: IndexName): Json => ({
     : { ProjectionType: 'ALL' },
 });
 
-export const createTable: Json = {
+export const createPlainTable: Json = {
   TableName,
   BillingMode: 'PAY_PER_REQUEST',
-  AttributeDefinitions: definitionsOf({ k: 'S', s: 'N', n: 'N', g: 'S' }),
+  AttributeDefinitions: definitionsOf({ k: 'S', s: 'N' }),
   KeySchema: keySchemaOf(['k', 's']),
+};
+
+export const createTable: Json = {
+  ...createPlainTable,
+  AttributeDefinitions: definitionsOf({ k: 'S', s: 'N', n: 'N', g: 'S' }),
   LocalSecondaryIndexes: [indexDefinition('local')],
   GlobalSecondaryIndexes: [indexDefinition('global')],
   VectorIndexes: [

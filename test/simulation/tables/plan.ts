@@ -7,7 +7,7 @@ import type { Flags, Generator } from './generator.ts';
 import { jsonItemText, sum } from './items.ts';
 import type { Item, Json } from './items.ts';
 import { conditionFailedText } from './tableModel.ts';
-import type { Call, Consistency, Cost, Result } from './tableModel.ts';
+import type { Call, Consistency, Cost, Query, Result } from './tableModel.ts';
 
 /** What became of a call: its result, no effect, or an effect that the client cannot know. */
 export type Outcome = Result | 'rejected' | 'unknown';
@@ -18,6 +18,8 @@ export const isApplied = (outcome: Outcome): boolean =>
 export interface Plan {
   readonly request: Json;
   readonly calls: readonly Call[];
+  /** A Scan costs as much as this query would if all items had its partition key. */
+  readonly scan?: Query;
   /**
    * Returns the outcome of each call, given a success or an error that is about the items. Throws
    * `WrongResponse` if the response is wrong in every state of the table.

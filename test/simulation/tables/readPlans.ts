@@ -104,7 +104,12 @@ const indexRead = (request: Json, entriesOf: NonNullable<Plan['entriesOf']>): Pl
 function queryGlobalIndex(generator: Generator): Plan {
   const g = generator.random.pick(globalKeys);
   const keyCondition = { comparisons: [equals('g', g)] };
-  const request = { TableName, IndexName: 'global', ...expressionFields({ keyCondition }) };
+  const request = {
+    TableName,
+    IndexName: 'global',
+    ReturnConsumedCapacity: 'INDEXES',
+    ...expressionFields({ keyCondition }),
+  };
   return indexRead(request, (json) => {
     const entries = itemsOf(json);
     ensure(!entries.some((entry) => entry['g'] !== g), 'an entry has another index key');
@@ -183,7 +188,8 @@ function scanItems(generator: Generator): Plan {
   };
   const index = usesLocalIndex && { IndexName: 'local' };
   const request = { TableName, ...index, ...fieldsIn(syntax, selection), ...flags };
-  return { request, calls, outcomesOf: unlessError(calls, onSuccess) };
+  const scan: Query = { kind: 'query', k, usesLocalIndex, select, ...selection };
+  return { request, calls, scan, outcomesOf: unlessError(calls, onSuccess) };
 }
 
 export const searchRequest = (point: readonly number[], TopK: number): Json => ({

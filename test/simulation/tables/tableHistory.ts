@@ -81,7 +81,8 @@ export class TableHistory {
   /** Stored keys contain only the hash of their partition key. */
   readonly #partitionsByHash = new Map<string, string>();
   readonly #sentTokens = new Set<string>();
-  #lastResendUs = -1;
+  /** When a write to each partition key was last sent again. */
+  readonly #lastResendUs = new Map<string | undefined, number>();
 
   constructor(options: TableHistoryOptions) {
     this.#options = options;
@@ -111,12 +112,14 @@ export class TableHistory {
   }
 
   #onNodeRequest({ key, op }: Request): void {
+    const keyHash = keyHashOfKey(key);
+    const partition = this.#partitionsByHash.get(keyHash);
     if ('token' in op) {
-      if (this.#sentTokens.has(op.token)) this.#lastResendUs = this.#options.events.nowUs;
+      if (this.#sentTokens.has(op.token))
+        this.#lastResendUs.set(partition, this.#options.events.nowUs);
       this.#sentTokens.add(op.token);
     }
-    const keyHash = keyHashOfKey(key);
-    const k = 'isEventual' in op && op.isEventual ? this.#partitionsByHash.get(keyHash) : undefined;
+    const k = 'isEventual' in op && op.isEventual ? partition : undefined;
     // Background workers scan across partition keys.
     if (k === undefined || ('until' in op && !op.until.includes(keyHash.slice(0, -1)))) return;
     this.#count('eventual reads traced to their request');
@@ -179,8 +182,14 @@ export class TableHistory {
       if (outcome === 'unknown' && !isRead(call)) return;
       this.operations[index] = { ...operation, status: 'fail', return: events.nowUs };
     } else {
-      const mayBeResent = traffic === undefined || this.#lastResendUs >= operation.invoke;
+      // The steps of transactions travel in batches, under the key of any one of them.
+      const resendUs =
+        'isTransactional' in call
+          ? Math.max(...this.#lastResendUs.values())
+          : (this.#lastResendUs.get(call.k) ?? -1);
+      const mayBeResent = traffic === undefined || resendUs >= operation.invoke;
       const cost = outcome.cost && { ...outcome.cost, isLowerBound: mayBeResent && !isRead(call) };
+      if (cost?.isLowerBound === true) this.#count('costs of resent writes only bounded');
       const result: Result = { text: outcome.text, cost };
       this.operations[index] = { ...operation, status: 'ok', result, return: events.nowUs };
     }

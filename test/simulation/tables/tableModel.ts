@@ -198,7 +198,9 @@ function applyWrite(items: Items, write: Write): Effect {
   if (!isAllowed(before, write)) {
     const isDuplicate = write.isStatement === true && write.kind === 'put';
     const returned = write.returnsOldOnFailure === true && !isDuplicate ? before : undefined;
-    return { items, text: conditionFailedText(itemText(returned)), units: () => ({}) };
+    // It pays the table for the larger of the existing item and the one that it carried.
+    const units = (): Units => ({ table: unitsOfWrite(write, before, write.item).table! });
+    return { items, text: conditionFailedText(itemText(returned)), units };
   }
   const after = itemAfter(before, write);
   const others = items.filter((item) => item !== before);
