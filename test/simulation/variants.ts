@@ -152,6 +152,7 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
   },
   'returning-leader': laggingLogReplica(3, 4),
   'lagging-log-replica': laggingLogReplica(3, 1),
+  costs: { costs: true },
 };
 
 const laterVariants: Readonly<Record<string, Variant>> = {
