@@ -83,6 +83,8 @@ const root = join(import.meta.dirname, '../../..');
 const mutantLists = {
   past: 'test/simulation/pastBugs.json',
   node: 'test/simulation/nodeBugs.json',
+  duty: 'test/simulation/dutyBugs.json',
+  cost: 'test/simulation/costBugs.json',
   failover: 'test/simulation/failoverBugs.json',
   tables: 'test/simulation/tableBugs.json',
   bank: 'test/simulation/bankBugs.json',

@@ -19,12 +19,16 @@ const workloads: Readonly<Record<string, Partial<SimulationOptions>>> = {
   never: { aimed: true },
   tables: { clients: 2, tables: true, aimed: true },
   bank: { clients: 1, transactions: true, splits: true },
+  cost: { costs: true },
   disasters: { disasters: true },
 };
+const dutyVariants = ['lost-items', 'log-replicas', 'log-damage', 'partitions', 'pauses'];
 const workload = process.argv[4] ?? '';
 /** Some mutants of replication need an unsynced entry into an epoch, which a failover drill builds. */
 const optionsOf = (seed: number) =>
-  workloads[workload === 'replication' && seed % 4 === 0 ? 'failover' : workload];
+  workload === 'duty'
+    ? variantNamed(dutyVariants[seed % dutyVariants.length]!)
+    : workloads[workload === 'replication' && seed % 4 === 0 ? 'failover' : workload];
 const cpuSeconds = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;

@@ -109,6 +109,8 @@ describe('a bank in a simulated region', () => {
 describe('the seeded bugs that the simulator must find', () => {
   const bugs = [
     'nodeBugs.json',
+    'dutyBugs.json',
+    'costBugs.json',
     'failoverBugs.json',
     'tableBugs.json',
     'bankBugs.json',
