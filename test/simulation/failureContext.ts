@@ -39,7 +39,7 @@ export function failureContext(
     lines.length === 0 ? [] : [title, ...lines];
   return [
     ...(pendingCalls ? [`at ${atUs / 1e6} s, when ${events.lastHost} had just run`] : []),
-    ...section('calls without a response:', pendingCalls?.slice(-callsMax) ?? []),
+    ...section('unanswered calls on the same keys:', pendingCalls?.slice(-callsMax) ?? []),
     ...section(
       'earlier events:',
       earlierLines.map((line) => `  ${line.atUs / 1e6} s, ${line.message}`),

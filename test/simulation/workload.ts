@@ -8,7 +8,7 @@ import type { Operation } from 'bisim/history';
 import { OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import type { Client } from '../../src/services/requests/client.ts';
 import type { EventQueue } from './events.ts';
-import { callText } from './failureContext.ts';
+import { callText, excerpt } from './failureContext.ts';
 import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SeededRandom } from './seededRandom.ts';
 
@@ -101,9 +101,11 @@ export class Workload {
     this.#isStopped = true;
   }
 
-  /** Describes the calls that have not returned, or whose outcome is unknown. */
-  get pendingCalls(): readonly string[] {
-    return this.history.filter(({ status }) => status === 'info').map(callText);
+  /** Describes the calls without a known outcome whose key the failure quotes. */
+  pendingCallsIn(failure: string): readonly string[] {
+    return this.history
+      .filter(({ status, key }) => status === 'info' && failure.includes(excerpt(key)))
+      .map(callText);
   }
 
   /** The number of clients that have not finished. */

@@ -89,9 +89,12 @@ export class TableHistory {
     options.traffic?.requestListeners.push((request) => this.#onNodeRequest(request));
   }
 
-  /** Describes the requests that have no response yet. */
-  get pendingTexts(): readonly string[] {
-    return [...this.#pending].map(exchangeText);
+  /** Describes the unanswered requests for the partition keys that the failure names, or their hashes. */
+  pendingCallsIn(failure: string): readonly string[] {
+    const words = new Set(failure.split(/[^\w-]/));
+    const isNamed = ({ k }: Call): boolean =>
+      words.has(k) || failure.includes(JSON.stringify(hashOf(k)).slice(1, -1));
+    return [...this.#pending].filter(({ plan }) => plan.calls.some(isNamed)).map(exchangeText);
   }
 
   /** Whether a request has named the partition key of a stored key. */

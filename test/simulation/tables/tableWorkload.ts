@@ -118,8 +118,8 @@ export class TableWorkload {
     return { ...this.#history.counts, 'replies to table writes lost': this.#lostReplyCount };
   }
 
-  get pendingCalls(): readonly string[] {
-    return this.#history.pendingTexts;
+  pendingCallsIn(failure: string): readonly string[] {
+    return this.#history.pendingCallsIn(failure);
   }
 
   /** Runs before the faults, so that they hit requests instead of the creation of groups. */
