@@ -12,12 +12,14 @@ export const recentWritesMax = 300;
 
 /**
  * Returns the first error in the replica's table. `chosenAt` reads the group's whole log, and
- * `proposedTokens` lists the idempotency tokens that its leaders accepted recently.
+ * `proposedTokens` lists the idempotency tokens that its leaders accepted recently. The limit on
+ * tokens allows those of the slots up to `evictableThrough` to be missing.
  */
 export function checkDeduplication(
   { stateWithoutLeases: state, calls: { tokens } }: Replica,
   chosenAt: (slot: number) => Command | undefined,
   proposedTokens: readonly string[],
+  evictableThrough: number,
 ): string | undefined {
   const { log, group, epoch } = state;
   if (epoch === 0 || !group.storage.includes(group.id)) return undefined;
@@ -25,8 +27,9 @@ export function checkDeduplication(
     if (slot > log.length) return { kind: 'noop' };
     return slot > log.base ? log.at(slot) : chosenAt(slot);
   };
-  // `forgotten` is the last slot whose token may have been evicted.
-  const first = Math.max(tokens.forgotten, log.length - recentWritesMax) + 1;
+  // A replica must also know of an eviction, which `forgotten` states.
+  const first =
+    Math.max(Math.min(tokens.forgotten, evictableThrough), log.length - recentWritesMax) + 1;
   for (let slot = first; slot <= log.length; slot += 1) {
     const command = commandAt(slot);
     if (command?.kind === 'write' && tokens.slotOf(command.call) !== slot)

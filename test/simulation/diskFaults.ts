@@ -101,6 +101,7 @@ function damageSilently(
   const machine = region.machine(node);
   region.log(`${node}: its disk ignores syncs`);
   machine.isSilentlyLosingWrites = true;
+  machine.mayHaveRolledBack = true;
   damageDisk(machine);
   return () => {
     machine.isSilentlyLosingWrites = false;

@@ -56,6 +56,8 @@ interface Group {
   readonly durability: DurabilityChecker;
   /** The state of each machine's replica at the last check. */
   readonly lastObserved: Map<Machine, Observation>;
+  /** The length of the longest log that any replica has had. */
+  longestLog: number;
   /** The ballot of the newest leader. */
   ballot: Ballot;
 }
@@ -83,6 +85,7 @@ function createGroup(number: number, first: readonly string[], zoneOf: ZoneOf, b
     proposedTokens: [],
     durability,
     lastObserved: new Map(),
+    longestLog: 0,
     ballot: noBallot,
   };
 }
@@ -106,14 +109,17 @@ function checkNeededSlots({ lastObserved }: Group, observed: ObservedGroup): str
 }
 
 function checkGroupTokens(
-  { number, lastObserved, lin, proposedTokens }: Group,
+  { number, lastObserved, lin, proposedTokens, longestLog }: Group,
+  tokensMax: number,
   inherited: readonly Command[] = [],
 ): string | undefined {
   const chosenAt = (slot: number): Command | undefined => inherited[slot - 1] ?? lin[slot - 1];
+  // The parent's writes after a split may have evicted any of the tokens that its child inherits.
+  const evictableThrough = Math.max(longestLog - tokensMax, inherited.length);
   proposedTokens.splice(0, proposedTokens.length - recentWritesMax);
   const replicas = [...lastObserved.keys()].flatMap(({ node }) => node?.replicas.get(number) ?? []);
   return replicas.flatMap(
-    (replica) => checkDeduplication(replica, chosenAt, proposedTokens) ?? [],
+    (replica) => checkDeduplication(replica, chosenAt, proposedTokens, evictableThrough) ?? [],
   )[0];
 }
 
@@ -220,7 +226,11 @@ export class InvariantWatch {
         this.lemmas.monitorOf(group.number).check(nowUs / 1_000) ??
         checkNeededSlots(group, observedGroup) ??
         (shouldCheckTokens
-          ? checkGroupTokens(group, this.#inherited.get(group.number))
+          ? checkGroupTokens(
+              group,
+              this.#region.times.limits.tokens,
+              this.#inherited.get(group.number),
+            )
           : undefined);
       if (latentViolation !== undefined) return `group ${group.number}: ${latentViolation}`;
       const violated =
@@ -297,6 +307,7 @@ export class InvariantWatch {
       if (changed === noObservations) changed = [];
       changed.push(observation);
       this.#countLeader(group, state);
+      group.longestLog = Math.max(group.longestLog, state.log.length);
     }
     if (isFullCheck)
       for (const [machine, { state }] of lastObserved) this.lemmas.observe(number, machine, state);

@@ -73,6 +73,8 @@ export class Machine {
   isTrusted = true;
   /** The disk is silently losing writes, which will show only at the next start. */
   isSilentlyLosingWrites = false;
+  /** The disk may once have gone back to an earlier, valid state, which no checksum reveals. */
+  mayHaveRolledBack = false;
 
   constructor(id: string, rate: number, state: DiskState) {
     this.id = id;
@@ -116,6 +118,7 @@ export class Machine {
     this.disk = disk;
     this.itemEngine = itemEngine;
     this.hasStarted = true;
+    this.mayHaveRolledBack = true;
   }
 
   /** Replaces the item store with an empty one, as a node does that finds it damaged at startup. */

@@ -3,12 +3,11 @@
  * the bounds of specs/detection/Failover.tla, and first establishes that model's assumptions.
  */
 import type { StateWithoutLeases } from '../../../src/services/replica/deferredLeases.ts';
-import { failedAfterMs } from '../../../src/services/control/healing/healer.ts';
-import { electionTimes } from '../../../src/services/node/hosting/electionTimes.ts';
 import { retentionFactor } from '../../../src/services/replica/copying/logRetention.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
 import { OutcomeUnknown } from '../../../src/services/requests/requestErrors.ts';
+import { suspicionMs } from '../duties/detection.ts';
 import { hasOnlyMembers } from '../quiescence.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
 import { DrillFailure, usPerSecond } from './drillContext.ts';
@@ -38,13 +37,16 @@ const delayMs = {
   clientAttempt: 1_050,
 };
 
+/** The default of the model's `ReplaceAfter`, which is stated here for the same reason. */
+const failedAfterMs = (leaseMs: number): number => Math.max(2_000, Math.ceil(1.2 * leaseMs));
+
 /** The time after the failure by which each stage must be complete. */
 function boundsMs({ config: { leaseMs, driftMs }, times }: SimulatedRegion, kind: LeaderFailure) {
   const { latency, nodeTick, stagger, healerPass, clientPause, clientAttempt } = delayMs;
   const replaceAfterMs = Math.min(
     ...times.healers.map(({ failedMs }) => failedMs ?? failedAfterMs(leaseMs)),
   );
-  const elected = electionTimes(leaseMs).suspectMs + driftMs + nodeTick + stagger + latency;
+  const elected = suspicionMs(leaseMs) + driftMs + nodeTick + stagger + latency;
   const serving = Math.max(elected, leaseMs + 3 * driftMs) + nodeTick + latency;
   // The client may turn to the failed node during the election, and again during that of the new epoch.
   const answered = serving + clientPause + latency + (kind === 'powerOff' ? 2 * clientAttempt : 0);

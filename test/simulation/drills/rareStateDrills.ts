@@ -17,6 +17,7 @@ import { DrillFailure, usPerSecond } from './drillContext.ts';
 import type { Drill, DrillContext } from './drillContext.ts';
 import { failoverDrills } from './failoverDrills.ts';
 import { targetGroup } from './openLoopClients.ts';
+import { operatorDrills } from './operatorDrills.ts';
 
 const logHost = 'l1';
 const probeTimeoutMs = 100;
@@ -239,6 +240,7 @@ export const rareStateDrills = {
   copyAbortedMidway,
   doubtWithShorterLog,
   doubtWithOlderLog,
+  leaseDurationChange: operatorDrills.leaseDurationChange,
   ...failoverDrills,
 };
 

@@ -14,7 +14,9 @@ import type { Host } from '../replicaStarts.ts';
 import { isMajority } from './duty.ts';
 import type { Duty, TakenStep, Violation } from './duty.ts';
 
-const timeoutLeaseShare = 0.6;
+/** The detector's timeout. It is not imported, because a wrong one would then pass its own check. */
+export const suspicionMs = (leaseMs: number): number => Math.ceil(0.6 * leaseMs);
+
 const heartbeatTypes: readonly GroupMessage['type'][] = ['renew', 'accept', 'commit', 'join'];
 
 export class DetectionDuty implements Duty {
@@ -91,7 +93,7 @@ export class DetectionDuty implements Duty {
   }
 
   get #hearsLeader(): boolean {
-    return this.#silenceMs < Math.ceil(timeoutLeaseShare * this.#host.leaseMs);
+    return this.#silenceMs < suspicionMs(this.#host.leaseMs);
   }
 
   get #silence(): string {

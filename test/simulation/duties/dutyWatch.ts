@@ -110,7 +110,7 @@ export class DutyWatch {
       this.#groups.set(number, {
         proof: this.#sources.lemmas.monitorOf(number).proof,
         leases: new LeaseLedger(),
-        votes: { promises: new Map(), abandoned: new Set() },
+        votes: { promises: new Map(), doubted: new Set(), abandoned: new Set() },
         replicas: new Map(),
         chosen: 0,
       });
@@ -132,7 +132,9 @@ export class DutyWatch {
     group.chosen = Math.max(group.chosen, state.opened);
     this.#watched.set(replica, watched).set(state, watched);
     this.#running.add(watched);
-    this.#report('replica starts checked', replica, duties.leases.onStart(state));
+    const violation =
+      duties.leases.onStart(state) ?? duties.votes.onStart(state, host.machine.mayHaveRolledBack);
+    this.#report('replica starts checked', replica, violation);
   }
 
   #watchSteps(): void {

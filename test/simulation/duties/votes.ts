@@ -4,6 +4,7 @@
  *
  * Invariants:
  * - A candidate counts a promise only as its sender's step produced it.
+ * - A replica that has lost synced records to visible damage starts only on a quarantined log.
  * - A replica that starts on a quarantined log is in doubt: it accepts, grants and serves nothing.
  * - Its vote elects a leader, and its doubt ends, only in a ballot that all members have promised.
  */
@@ -19,6 +20,8 @@ import type { Duty, TakenStep, Violation } from './duty.ts';
 export interface VoteLedger {
   /** By the text of each promise: whether it was only ever made in doubt. */
   readonly promises: Map<string, boolean>;
+  /** The replicas that have been in doubt. What they lost then may never return. */
+  readonly doubted: Set<string>;
   /** The members that an operator has declared lost. */
   readonly abandoned: Set<string>;
 }
@@ -41,6 +44,20 @@ export class VoteDuty implements Duty {
     this.#ledger = ledger;
     this.#proof = proof;
     this.#isInDoubt = isInDoubt;
+  }
+
+  onStart(
+    { group: { id }, promised, logBallot, log }: State,
+    mayHaveRolledBack: boolean,
+  ): Violation {
+    if (this.#isInDoubt) this.#ledger.doubted.add(id);
+    const { disk } = this.#proof.replica(id);
+    if (mayHaveRolledBack || this.#ledger.doubted.has(id) || !hasOwner(disk.promised))
+      return undefined;
+    const hasLog = (compareBallots(logBallot, disk.logBallot) || log.length - disk.length) >= 0;
+    if (compareBallots(promised, disk.promised) >= 0 && (hasLog || !hasOwner(disk.logBallot)))
+      return undefined;
+    return `trusts a log without all that it synced: ${ballotName(disk.promised)}, and ${disk.length} slots of ${ballotName(disk.logBallot)}`;
   }
 
   onStep({ action, args: { message }, before, after, outputs }: TakenStep): Violation {

@@ -5,7 +5,8 @@
  */
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command, KeyValue } from '../../../src/protocol/replication/commandLog.ts';
-import { childRange, owns } from '../../../src/protocol/split.ts';
+import { childRange } from '../../../src/protocol/split.ts';
+import type { Range } from '../../../src/protocol/split.ts';
 import { hasKeyHash, keyHashOfKey, rangeKey } from '../../../src/storage/placement.ts';
 import { rangeText, readRange } from '../../../src/storage/rangeText.ts';
 import { callers, excerpt } from '../failureContext.ts';
@@ -18,6 +19,10 @@ interface Version {
 
 /** Converts a key to its bytes as latin1 text, which sorts in the same order as the item store. */
 const keyText = (key: string): string => Buffer.from(key).toString('latin1');
+
+/** Not imported, because the nodes' own test of ownership is among what the references check. */
+export const owns = ({ from, until }: Pick<Range, 'from' | 'until'>, keyHash: string): boolean =>
+  from <= keyHash && (until === null || keyHash < until);
 
 export class ChosenLog {
   /** The parent's slot after which this log starts, or 0 if the group has no parent. */

@@ -7,7 +7,7 @@
  * specs/transaction/Transaction.tla specifies.
  */
 import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
-import { childRange, owns } from '../../../src/protocol/split.ts';
+import { childRange } from '../../../src/protocol/split.ts';
 import type { Range } from '../../../src/protocol/split.ts';
 import type { Lookup } from '../../../src/services/transactions/draft.ts';
 import { latin1Of } from '../../../src/storage/items/itemCodec.ts';
@@ -19,6 +19,7 @@ import {
   tableOfKey,
 } from '../../../src/storage/placement.ts';
 import { rangeText, readRange } from '../../../src/storage/rangeText.ts';
+import { owns } from '../storage/chosenLogs.ts';
 import type { EffectiveStep } from './chosenSteps.ts';
 
 interface GroupState {
