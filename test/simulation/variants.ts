@@ -112,7 +112,7 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
   },
   pauses: {
     ...hasty('suspend', 'stop', 'setClock', 'relinquish', 'startTwice'),
-    drills: ['lapsedLease'],
+    drills: ['lapsedLease', 'leaseDurationChange'],
   },
   'bad-disks': hasty('fullDisk', 'slowDisk', 'failingDisk', 'oldDisk', 'rotItems', 'noArchive'),
   // A few such values exceed every size limit of a message, a batch or a snapshot chunk.
