@@ -80,6 +80,25 @@ describe('the response checker', () => {
     expect(checkResponse(response('ok', 'v'))).toMatch(/outside its range/);
   });
 
+  it('accepts an eventual read of any slot from the commit index of its replica on', () => {
+    const responseChecker = checkerWithRange();
+    responseChecker.onApplied(1, 2, write('a', key, 'a'));
+    responseChecker.onApplied(1, 3, write('b', key, 'b'));
+    const range = { kind: 'range', until: keyAt('M'), isReverse: false, itemsMax: 9 } as const;
+    const checkItem = responseChecker.onRequestArrived(request({ kind: 'eventualGet' }), 2)!;
+    const checkPage = responseChecker.onRequestArrived(request({ ...range, isEventual: true }), 2)!;
+    responseChecker.onApplied(1, 4, write('c', key, 'c'));
+
+    expect([null, 'a', 'b', 'c'].filter((value) => !checkItem(response('ok', value)))).toEqual([
+      'a',
+      'b',
+    ]);
+    const pages = [[], ['a'], ['b'], ['a', 'b']];
+    expect(
+      pages.filter((items) => !checkPage(response('ok', encodePage({ items, isCut: false })))),
+    ).toEqual([['a'], ['b']]);
+  });
+
   it('compares strong reads and pages with the chosen items', () => {
     const responseChecker = checkerWithRange();
     responseChecker.onApplied(1, 2, write('a', keyAt('A'), 'a'));
