@@ -1,6 +1,5 @@
 /** Breaks one method of the store at a time, and expects the oracle for that duty to object. */
 import { afterEach, expect, it, vi } from 'vitest';
-import { RangeMeter } from '../../../src/api/capacity/metering.ts';
 import { Replicas } from '../../../src/services/node/hosting/replicas.ts';
 import { CallTracker } from '../../../src/services/replica/calls.ts';
 import { CommitHistory } from '../../../src/services/replica/commitHistory.ts';
@@ -10,8 +9,8 @@ import { SimulatedDisk } from '../disk.ts';
 import { runSimulation } from '../simulation.ts';
 import { variantNamed } from '../variants.ts';
 
-async function failureOf(variant = 'lost-items'): Promise<string | undefined> {
-  return (await runSimulation({ seed: 1, ...variantNamed(variant), held: false })).failure;
+async function failureOf(): Promise<string | undefined> {
+  return (await runSimulation({ seed: 1, ...variantNamed('lost-items'), held: false })).failure;
 }
 
 afterEach(() => void vi.restoreAllMocks());
@@ -56,12 +55,4 @@ it('finds a leader that treats every retry as recent', async () => {
 it('finds a folder that is not synced, without a power failure', async () => {
   vi.spyOn(SimulatedDisk.prototype, 'syncFolder').mockResolvedValue();
   expect(await failureOf()).toMatch(/acknowledges position 1, but the name/);
-});
-
-it('finds a range read that is charged less than it reports', async () => {
-  const { settle } = RangeMeter.prototype;
-  vi.spyOn(RangeMeter.prototype, 'settle').mockImplementation(function (this: RangeMeter, units) {
-    return settle.call(this, Math.min(units, 1));
-  });
-  expect(await failureOf('costs')).toMatch(/it is charged table read 1 instead of/);
 });

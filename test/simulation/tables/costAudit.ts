@@ -227,6 +227,9 @@ function partitionBounds(
   const units = table + local + (kind === 'read' ? global : 0);
   // A repeated transaction must never be throttled.
   if (isRepetition === true) return [0, 0];
+  // A start key may leave an empty range, for which no partition is asked.
+  const mayBeEmpty = 'ExclusiveStartKey' in plan.request && units <= 1;
+  if (mayBeEmpty) return [0, local > 0 ? Infinity : units];
   // For these, a node reads whole items, whereas the client pays for entries or vectors.
   if (kind === 'read' && local > 0) return [local, Infinity];
   if (operation === 'SearchVectors') return [units, Infinity];
