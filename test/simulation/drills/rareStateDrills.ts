@@ -27,6 +27,9 @@ const attemptIntervalUs = 100_000;
 const isServing = (region: SimulatedRegion, node: string): boolean =>
   region.machine(node).replica(targetGroup)?.serving === true;
 
+const hasTruncated = (region: SimulatedRegion, node: string): boolean =>
+  (region.machine(node).replica(targetGroup)?.stateWithoutLeases.log.base ?? 0) > 0;
+
 function runOnReplica(
   region: SimulatedRegion,
   node: string,
@@ -111,9 +114,7 @@ const lapsedLease: Drill = (context) =>
 function electTruncatedLeader(region: SimulatedRegion): boolean {
   const { leader, memberNodes } = region;
   if (!isServing(region, leader)) return false;
-  const truncatedNodes = memberNodes.filter(
-    (node) => (region.machine(node).replica(targetGroup)?.stateWithoutLeases.log.base ?? 0) > 0,
-  );
+  const truncatedNodes = memberNodes.filter((node) => hasTruncated(region, node));
   if (truncatedNodes.includes(leader)) return true;
   const [successor] = truncatedNodes;
   if (successor !== undefined) runOnReplica(region, successor, (replica) => replica.campaign());
@@ -234,7 +235,29 @@ const doubtWithShorterLog: Drill = (context) => {
 
 const doubtWithOlderLog: Drill = (context) => campaignInDoubt(context, context.region.leader);
 
+/**
+ * A member loses its items after truncating its log, so it must rebuild them. A random loss often
+ * comes earlier, when the log still restores them.
+ */
+const itemsLost: Drill = async (context) => {
+  const { region } = context;
+  const findTruncated = (): string | undefined =>
+    region.memberNodes.find((node) => hasTruncated(region, node));
+  await context.waitFor(() => findTruncated() !== undefined, 'no member truncates its log');
+  const node = findTruncated()!;
+  // The syncs of these writes also make the truncation durable.
+  const values = await context.writeKeys();
+  await context.waitUntilQuiescent();
+  region.log(`${node} loses its items`);
+  region.kill(node);
+  region.machine(node).setItemsAside();
+  region.start(node);
+  await context.waitUntilReady();
+  await context.expectValues(values);
+};
+
 export const rareStateDrills = {
+  itemsLost,
   lapsedLease,
   copyAbortedAtStart,
   copyAbortedMidway,
