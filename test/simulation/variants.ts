@@ -100,7 +100,7 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
   },
   failovers: {
     ...hasty('isolate', 'mute', 'kill', 'close', 'powerOff', 'powerOffAtIo', 'blackout'),
-    drills: ['copyAbortedAtStart', 'leaderLost'],
+    drills: ['copyAbortedAtStart', 'leaderLost', 'itemsLost'],
   },
   'log-damage': {
     ...hasty(...logDamageFaults, 'garbleTail', 'wipe'),
