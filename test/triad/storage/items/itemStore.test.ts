@@ -355,7 +355,7 @@ describe('the item store on a disk', () => {
     expect(() => store.apply(1, { first: 3, last: 3, writes: [] })).toThrow(/failed permanently/);
   });
 
-  it('reports a full disk, and stays readable', async () => {
+  it('reports a full disk, and stays readable, including the slots that were in flight', async () => {
     const engine = await memoryEngine();
     const store = await ItemStore.open(engine, options);
     const full = new Error('IO error: 000003.log: No space left on device');
@@ -364,7 +364,10 @@ describe('the item store on a disk', () => {
     store.apply(1, { first: 1, last: 1, writes: [write('a', '1')] });
     await expect(store.commit()).rejects.toBeInstanceOf(StoreFull);
     expect(textOf(store.get(1, Buffer.from('a')))).toBe('1');
-    expect(() => store.apply(1, { first: 2, last: 2, writes: [] })).toThrow(StoreFull);
+    store.apply(1, { first: 2, last: 2, writes: [write('a', '2')] });
+    expect(textOf(store.get(1, Buffer.from('a')))).toBe('2');
+    await expect(store.commit()).rejects.toBeInstanceOf(StoreFull);
+    expect(store.durable(1)).toBe(0);
   });
 
   it('releases its directory if it fails to open', async () => {
