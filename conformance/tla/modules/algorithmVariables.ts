@@ -36,9 +36,9 @@ export function misreadVariable(text: string): string | undefined {
   const repeated = declared.find((name, i) => declared.indexOf(name) < i);
   if (repeated !== undefined || !/^ProcSet ==/m.test(translation)) return repeated;
   if (declared.includes('self')) return 'self';
-  const isPerProcess = /\(\* Proce(?:ss|dure) \w+ \*\)[^]*\/\\ stack = \[ ?self \\in /.test(
-    translation,
-  );
+  const [initBeforeStack = ''] = /^Init ==[^]*?\/\\ stack (?:=|\\in)/m.exec(translation) ?? [];
+  const isLocal = /\(\* Proce(?:ss|dure) \w+ \*\)/.test(initBeforeStack);
+  const isPerProcess = isLocal && translation.includes("stack' = [stack EXCEPT ![self]");
   const isCallStack = translation.includes('/\\ stack = [self \\in ProcSet |-> << >>]');
   const isAssigned = translation.includes("stack' = [stack EXCEPT ![");
   return isAssigned && !isPerProcess && !isCallStack ? 'stack' : undefined;

@@ -163,6 +163,7 @@ describe.skipIf(!hasJava)(
     it.each([
       'variables stack = <<0>>; { A: stack[1] := 1 }',
       'process (w \\in 1..2) variables stack = <<>>; { A: stack := <<1>> }',
+      'process (w \\in 1..2) variables stack \\in {<<>>, <<0>>}; { A: stack := <<1>> }',
     ])('is accepted where the translation is right: %s', async (body) => {
       expect(await translate(body)).toContain("stack' = [stack EXCEPT");
     });
