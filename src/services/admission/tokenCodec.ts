@@ -25,6 +25,7 @@ const requestSchema = z.object({
   seen: z.object({ run: z.string(), left: count, agoMs: count }).optional(),
   units: z.number().positive(),
   isOnDemand: z.boolean(),
+  isIdle: z.boolean().optional(),
 });
 
 const responseSchema = z.object({

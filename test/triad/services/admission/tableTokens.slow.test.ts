@@ -13,6 +13,10 @@ import { setupOf } from '../../../../src/services/admission/tableLimits.ts';
 import type { TableRate } from '../../../../src/services/admission/tableLimits.ts';
 import { TableTokens } from '../../../../src/services/admission/tableTokens.ts';
 import type { AdmissionResult } from '../../../../src/services/admission/tableTokens.ts';
+import {
+  decodeTokenRequest,
+  encodeTokenRequest,
+} from '../../../../src/services/admission/tokenCodec.ts';
 import { SeededRandom } from '../../../simulation/seededRandom.ts';
 import { isLong } from '../../../tier.ts';
 
@@ -187,6 +191,40 @@ it('serves a request after a pause, although its last request for tokens was ref
   await clock.advance(60_000);
   refusing.mockRestore();
   expect(await router.take(tokensPerUnit)).toBe('admitted');
+});
+
+it.each([
+  { before: 1, after: 100 },
+  { before: 100, after: 1 },
+])(
+  'keeps a new rate of $after units while an idle router that knows only $before repays its debt',
+  async ({ before, after }) => {
+    const { clock, routers, server } = new Cluster({ units: before, isOnDemand: false }, 2);
+    const [idle, busy] = [routers[0]!, routers[1]!];
+    await idle.take(700 * before * tokensPerUnit);
+    await clock.advance(2_000);
+    const requests = vi.spyOn(server!, 'handleRequest');
+    busy.rate = { units: after, isOnDemand: false };
+    void busy.take(tokensPerUnit);
+    await clock.advance(10_000);
+    expect(requests).toHaveBeenCalledWith(expect.objectContaining({ units: before }));
+    expect(requests).not.toHaveReturnedWith(expect.objectContaining({ units: before }));
+    const [request] = requests.mock.lastCall!;
+    expect(decodeTokenRequest(encodeTokenRequest(request))).toEqual(request);
+  },
+);
+
+it('reports its estimate of the bucket only until a server has responded', async () => {
+  const cluster = new Cluster(provisioned, 1);
+  const [{ clock, server }, router] = [cluster, cluster.routers[0]!];
+  const requests = vi.spyOn(server!, 'handleRequest');
+  cluster.server = undefined;
+  expect(await router.take(tokensPerUnit)).toBe('serverUnreachable');
+  cluster.server = server;
+  await clock.advance(2_000);
+  router.addDebt(500 * tokensPerUnit);
+  await clock.advance(100);
+  expect(requests.mock.calls.map(([{ seen }]) => seen?.run)).toEqual(['estimated', 'first']);
 });
 
 /** Admits 100 reads at once, which each turn out to cost 100 units. Returns the units served. */
