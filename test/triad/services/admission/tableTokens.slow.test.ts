@@ -335,3 +335,34 @@ describe('an on-demand table whose server restarts', () => {
     expect(await countThrottled(cluster, routers, { units: 6_900, seconds: 50 })).toBe(0);
   });
 });
+
+it('keeps no more than one second of a lowered rate', async () => {
+  const { clock, routers } = new Cluster(provisioned, 1);
+  const router = routers[0]!;
+  const payment = { paid: 100 * tokensPerUnit, credit: 0 };
+  await router.take(payment.paid);
+  router.complete(payment, 0);
+  await clock.advance(10_000);
+  // This moves the refunded tokens to the account.
+  await router.take(tokensPerUnit);
+  router.rate = { units: 1, isOnDemand: false };
+  const results = Array.from({ length: 500 }, async () => router.take(tokensPerUnit));
+  await clock.advance(200);
+  const admitted = (await Promise.all(results)).filter((result) => result === 'admitted');
+  expect([300, 301]).toContain(admitted.length);
+});
+
+it('draws the tokens that it spent while its first answered request was in flight', async () => {
+  const cluster = new Cluster({ units: 1, isOnDemand: false }, 1);
+  const [{ clock }, router] = [cluster, cluster.routers[0]!];
+  cluster.server = undefined;
+  await router.take(tokensPerUnit);
+  await clock.advance(10_000);
+  cluster.server = cluster.newServer('second');
+  const requests = vi.spyOn(cluster.server, 'handleRequest');
+  // The first of these sends the request, which reports that one alone.
+  for (let i = 0; i < 100; i += 1) expect(router.take(tokensPerUnit)).toBe('serverUnreachable');
+  await clock.advance(100);
+  const { left } = requests.mock.results.at(-1)!.value as TokenResponse;
+  expect(left).toBeLessThan(201 * tokensPerUnit);
+});
