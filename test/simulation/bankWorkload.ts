@@ -21,6 +21,7 @@ import type { TableWorkloadOptions } from './tables/tableWorkload.ts';
 import { StreamReader } from './streamReader.ts';
 
 const clientCount = 4;
+const lightLoad = { clients: 2, thinkTimeUs: 100_000 };
 /**
  * The fraction of transaction steps that are delayed, and their mean delay. Delays let other
  * transactions and splits interleave with a transaction's steps.
@@ -54,6 +55,11 @@ const hourMs = 3_600_000;
 const recoveryLimitUs = 15_000_000;
 const pollUs = 500_000;
 
+interface BankWorkloadOptions extends TableWorkloadOptions {
+  /** The table is in the groups of the config, the load is light, and no endpoint fails. */
+  readonly isShort?: boolean;
+}
+
 type Problem = string | undefined;
 
 const formatAccounts = (items: readonly BankItem[]): string =>
@@ -64,17 +70,17 @@ const formatAccounts = (items: readonly BankItem[]): string =>
 
 export class BankWorkload {
   readonly endpoints: Endpoints;
-  readonly #options: TableWorkloadOptions;
+  readonly #options: BankWorkloadOptions;
   readonly #random: SeededRandom;
   readonly #bank: Bank;
   #streamReader: StreamReader<BankItem> | undefined;
 
-  constructor(options: TableWorkloadOptions) {
+  constructor(options: BankWorkloadOptions) {
     const random = new SeededRandom(options.seed, 7);
     const endpoints = new Endpoints({
       ...options,
       random,
-      hasDedicatedGroups: options.splits || random.chance(0.5),
+      hasDedicatedGroups: options.splits || (options.isShort !== true && random.chance(0.5)),
     });
     for (const endpoint of endpoints.all) {
       endpoint.aheadMs = random.pick([0, 100, -100, hourMs]);
@@ -96,6 +102,13 @@ export class BankWorkload {
 
   get history(): readonly Operation[] {
     return this.#bank.history;
+  }
+
+  /** The number of transactions that are known to have written several items. */
+  get commitCount(): number {
+    const writesSeveral = ({ value }: Operation): boolean =>
+      (value as readonly (readonly string[])[]).filter(([kind]) => kind !== 'r').length > 1;
+    return this.history.filter((each) => each.status === 'ok' && writesSeveral(each)).length;
   }
 
   /** Returns the delay of a step, in microseconds. */
@@ -143,6 +156,7 @@ export class BankWorkload {
       { TransactItems: [{ Delete }] },
       { alreadyDoneError: 'TransactionCanceled' },
     );
+    if (this.#options.isShort === true) return;
     if (this.#options.splits || this.#options.isBrief === true) await this.#runBurst();
   }
 
@@ -166,10 +180,15 @@ export class BankWorkload {
 
   start(): void {
     const { endpoints } = this;
+    const isOver = (): boolean => endpoints.areClientsStopped;
+    if (this.#options.isShort === true) {
+      for (let i = 0; i < lightLoad.clients; i += 1)
+        endpoints.run(() => this.#runClient(lightLoad.thinkTimeUs, isOver));
+      return;
+    }
     endpoints.killRepeatedly(this.#random.pick([1_000_000, 5_000_000]));
     if (this.#random.chance(0.5)) endpoints.run(() => this.#pauseEndpointsRepeatedly());
     const thinkTimeUs = this.#random.pick([20_000, 100_000]);
-    const isOver = (): boolean => endpoints.areClientsStopped;
     for (let i = 0; i < clientCount; i += 1)
       endpoints.run(() => this.#runClient(thinkTimeUs, isOver));
     endpoints.run(() => this.#followStream());

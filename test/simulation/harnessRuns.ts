@@ -56,7 +56,10 @@ async function run(options: SimulationOptions): Promise<HarnessRun> {
   const lines = failure && [failure, result.context, `again: ${reproductionCommand(options)}`];
   return {
     failure: lines && lines.filter(Boolean).join('\n'),
-    skipped: { 'steps beyond the constants of the specs': counts['steps not judged'] },
+    skipped: {
+      'steps beyond the constants of the specs': counts['steps not judged'],
+      ...result.excused,
+    },
     deviation,
     counts,
     history: isKeyValue ? clientHistory : undefined,

@@ -203,6 +203,11 @@ export class InvariantWatch {
     }
   }
 
+  /** The initial members and the chosen commands of each group. */
+  get histories(): readonly Pick<Group, 'number' | 'first' | 'lin'>[] {
+    return this.#groups;
+  }
+
   /** Call after each event. Returns the first violated invariant. */
   check(): string | undefined {
     const { nowUs } = this.#region.events;

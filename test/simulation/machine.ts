@@ -42,6 +42,12 @@ export class Machine {
   isDiskDamaged = false;
   /** The damage may include the log. Damage to the items alone excuses no invariant of a replica. */
   isLogDamaged = false;
+  /** The names of the replicas that were on the disk when it was last damaged. */
+  replicasAtDamage: ReadonlySet<string> = new Set();
+  /** A process has ended during a write to the log, at some time in the run. */
+  mayHaveTornLog = false;
+  /** A fault has removed synced items, at some time in the run. */
+  hasLostItems = false;
   /**
    * The log positions of injected damage. It stays in the log long after the replicas have been
    * rebuilt.
@@ -101,6 +107,13 @@ export class Machine {
     return ready && notes.length === 0;
   }
 
+  /** Call when the process ends abruptly. */
+  noteUnsyncedWrites(): void {
+    this.mayHaveTornLog ||=
+      this.state.failsSync === 'failed' ||
+      [...this.disk.files.values()].some(({ pending }) => pending.length > 0);
+  }
+
   /** Changes the rates of both clocks without making them jump. */
   setClockRates(nowUs: number, rates: { readonly rate: number; readonly wallRate: number }): void {
     const { clocks } = this;
@@ -123,6 +136,7 @@ export class Machine {
 
   /** Replaces the item store with an empty one, as a node does that finds it damaged at startup. */
   setItemsAside(): void {
+    this.hasLostItems = true;
     this.itemEngine = new SimulatedItemEngine();
   }
 

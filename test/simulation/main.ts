@@ -6,26 +6,32 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { deserialize } from 'node:v8';
 import type { ModelBehaviour } from 'bisim';
+import { delayOptimization } from '../../conformance/ui/commands/v8Tuning.ts';
+import { cellsMatching } from './cells.ts';
 import { diagramHtml } from './diagram.ts';
 import type { FrameTransit, LogLine } from './diagram.ts';
 import { reportDirectory, reproductionCommand, shrink } from './shrink.ts';
 import { runSimulation } from './simulation.ts';
-import type { SimulationOptions, SimulationResult } from './simulationOptions.ts';
-import { afterBehaviour, variantNamed, variantNames } from './variants.ts';
+import type { SimulationOptions, SimulationResult, Variant } from './simulationOptions.ts';
+import { afterBehaviour, firstRuns, seedsPerSet, variantNamed, variantNames } from './variants.ts';
 
 const usage = `npm run storm -- [--seeds N] [--first SEED] [--minutes M] [--twice] [--json]
 
   --seeds N, --first SEED  the number of seeds and the first one (default: 100, from 1)
   --minutes M              stop after this many minutes, even if seeds remain
   --operations N           stop after this many client operations
-  --failures N             stop after this many failing seeds (default: 5)
+  --failures N             stop after this many failing runs (default: 5; with --cells, none)
   --twice                  run each seed twice, and require the same digest
   --json                   print all counts as one line of JSON; failures go to standard error
   --verbose                print the event log
-  --shrink-seconds S       the time limit for shrinking a failing seed (default: 60)
+  --shrink-seconds S       the time limit for shrinking a failing seed (default: 60;
+                           with --cells or --first-tier, 0, which also omits the diagram)
   --only 1,2,3 | none      inject only these of the seed's faults
   --clients N              the number of clients (default: 10)
   --variant NAME           one of the kinds of run that npm run verify:all makes: see variants.ts
+  --cells all | WORD,…     run each seed in every cell whose name has all these words, such as
+                           split,hung: see cells.ts. --variant also accepts the name of a cell
+  --first-tier             make the seeded runs of npm run verify, once for each seed of the project
   --behaviour FILE         follow the behaviour of a spec that a failed run of verify has saved
   --held                   check each replica step against specs/membership and specs/replication
   --aimed                  begin with faults and calls that race with elections and reconfigurations
@@ -44,14 +50,16 @@ function readArguments() {
         first: { type: 'string', default: '1' },
         minutes: { type: 'string', default: 'Infinity' },
         operations: { type: 'string', default: String(Number.MAX_SAFE_INTEGER) },
-        failures: { type: 'string', default: '5' },
+        failures: { type: 'string' },
         twice: { type: 'boolean', default: false },
         json: { type: 'boolean', default: false },
         verbose: { type: 'boolean', default: false },
-        'shrink-seconds': { type: 'string', default: '60' },
+        'shrink-seconds': { type: 'string' },
         only: { type: 'string' },
         clients: { type: 'string' },
         variant: { type: 'string' },
+        cells: { type: 'string' },
+        'first-tier': { type: 'boolean', default: false },
         behaviour: { type: 'string' },
         tables: { type: 'boolean', default: false },
         transactions: { type: 'boolean', default: false },
@@ -80,7 +88,9 @@ if (flags.help) {
 
 function numericFlag(
   name: 'seeds' | 'first' | 'minutes' | 'operations' | 'clients' | 'failures' | 'shrink-seconds',
+  fallback?: number,
 ): number {
+  if (flags[name] === undefined && fallback !== undefined) return fallback;
   const value = Number(flags[name]);
   if (value >= 0 && (Number.isInteger(value) || name === 'minutes')) return value;
   return exitWithUsage(`--${name} ${flags[name]}: expected a non-negative integer`);
@@ -96,8 +106,20 @@ const only = flags.only
   .filter((each) => each !== 'none')
   .map(Number);
 
-function presetOptions(): Omit<SimulationOptions, 'seed'> {
-  const { variant, behaviour: path } = flags;
+const selectors = (['variant', 'behaviour', 'cells', 'first-tier'] as const).filter(
+  (name) => flags[name],
+);
+if (selectors.length > 1) exitWithUsage(`choose only one of --${selectors.join(' and --')}`);
+const cellNames = flags.cells === undefined ? undefined : cellsMatching(flags.cells);
+if (cellNames?.length === 0)
+  exitWithUsage(
+    `--cells ${flags.cells}: expected all, or words of a name such as split-items-hung-3`,
+  );
+const isSweep = cellNames !== undefined || flags['first-tier'];
+const shrinkMs = numericFlag('shrink-seconds', isSweep ? 0 : 60) * 1_000;
+
+function presetOptions(variant: string | undefined): Variant {
+  const { behaviour: path } = flags;
   if (variant !== undefined)
     return (
       variantNamed(variant) ??
@@ -108,17 +130,28 @@ function presetOptions(): Omit<SimulationOptions, 'seed'> {
   return { behaviour: deserialize(readFileSync(path)) as ModelBehaviour, ...afterBehaviour };
 }
 
-const runOptions = {
+const optionsOf = (seed: number, variant: string | undefined): SimulationOptions => ({
+  seed,
   tables: flags.tables,
   transactions: flags.transactions,
   splits: flags.splits,
   disasters: flags.disasters,
   held: flags.held,
   aimed: flags.aimed,
-  ...presetOptions(),
+  ...presetOptions(variant),
   ...(flags.clients !== undefined && { clients: numericFlag('clients') }),
   ...(only !== undefined && { only }),
-};
+});
+
+function* plannedRuns(): Generator<SimulationOptions> {
+  for (let seed = first; seed < first + seeds; seed += 1) {
+    if (flags['first-tier'])
+      yield* firstRuns.map((name, i) => optionsOf(seed * seedsPerSet + i + 1, name));
+    else yield* (cellNames ?? [flags.variant]).map((name) => optionsOf(seed, name));
+  }
+}
+const runCount = seeds * (flags['first-tier'] ? firstRuns.length : (cellNames?.length ?? 1));
+const unit = isSweep ? 'runs' : 'seeds';
 
 const endMs = performance.now() + minutes * 60_000;
 /** `judged` and `skipped` count the steps that were and were not checked against a spec. */
@@ -134,6 +167,9 @@ const total = {
 /** The totals of new leaders, replaced members (`changes`) and splits. */
 const regionCounts = { leaders: 0, changes: 0, splits: 0 };
 const faultCounts: Record<string, number> = {};
+const excused: Record<string, number> = {};
+/** For each cell, its runs that passed, and those of them in which its activity and loss happened. */
+const cellCounts: Record<string, { passed: number; crossed: number }> = {};
 /**
  * For each seed, the time from the end of the faults until all keys were served, and until all
  * nodes were ready.
@@ -155,7 +191,7 @@ function printProgress(): void {
   lastProgressMs = performance.now();
   const { seeds: seedsDone, failed, faults } = total;
   process.stderr.write(
-    `${seedsDone} of ${seeds} seeds, ${faults} faults, ${failed.length} failed\n`,
+    `${seedsDone} of ${runCount} ${unit}, ${faults} faults, ${failed.length} failed\n`,
   );
 }
 
@@ -173,7 +209,14 @@ function quantiles(samples: number[]): {
   return { p50: quantile(0.5), p99: quantile(0.99), max: quantile(1) };
 }
 
-function addToTotals(result: SimulationResult): void {
+function addToTotals(result: SimulationResult, { variant = '' }: SimulationOptions): void {
+  for (const [reason, count] of Object.entries(result.excused ?? {}))
+    excused[reason] = (excused[reason] ?? 0) + count;
+  if (result.crossed !== undefined && result.failure === undefined) {
+    const counts = (cellCounts[variant] ??= { passed: 0, crossed: 0 });
+    counts.passed += 1;
+    if (result.crossed) counts.crossed += 1;
+  }
   const { injectedKinds, history, simulatedMs, logLines } = result;
   regionCounts.leaders += result.leaders;
   regionCounts.changes += result.changes;
@@ -193,16 +236,16 @@ function addToTotals(result: SimulationResult): void {
 }
 
 /** Shrinks a failing seed, reports it, and writes its diagram. */
-async function reportFailure(failed: SimulationResult): Promise<void> {
+async function reportFailure(failed: SimulationResult, original: SimulationOptions): Promise<void> {
   const { seed } = failed;
   total.failed.push(seed);
   printFailure(`seed ${seed}: ${failed.failure}\n${failed.context ?? ''}`.trimEnd());
+  if (isSweep && shrinkMs === 0) return printFailure(`  again: ${reproductionCommand(original)}`);
   // A disaster seed has at most two disasters and no other faults, so there is nothing to shrink.
   const skipsShrinking = only !== undefined || flags.disasters;
-  const limitMs = skipsShrinking ? 0 : numericFlag('shrink-seconds') * 1_000;
   const { options } = skipsShrinking
-    ? { options: { seed, ...runOptions } }
-    : await shrink(failed, { seed, ...runOptions }, limitMs);
+    ? { options: original }
+    : await shrink(failed, original, shrinkMs);
   const transits: FrameTransit[] = [];
   const {
     failure = '',
@@ -220,11 +263,13 @@ async function reportFailure(failed: SimulationResult): Promise<void> {
   printFailure(`  again: ${command}\n  diagram: ${path}`);
 }
 
+delayOptimization();
 const startMs = performance.now();
-const [failuresMax, operationsMax] = [numericFlag('failures'), numericFlag('operations')];
+const failuresMax = numericFlag('failures', cellNames === undefined ? 5 : Infinity);
+const operationsMax = numericFlag('operations');
 let isStopped = false;
-// The first SIGINT stops after the current seed and prints the summary. A second one exits at once.
-process.once('SIGINT', () => (isStopped = true));
+// The first signal stops after the current seed and prints the summary. A second one exits at once.
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => (isStopped = true));
 // A reader such as `head` may stop before the end.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
@@ -235,17 +280,19 @@ const shouldStop = (): boolean =>
   performance.now() >= endMs ||
   total.operations >= operationsMax ||
   total.failed.length >= failuresMax;
-for (let seed = first; seed < first + seeds && !shouldStop(); seed += 1) {
-  const result = await runSimulation({ seed, ...runOptions });
+for (const options of plannedRuns()) {
+  if (shouldStop()) break;
+  const { seed } = options;
+  const result = await runSimulation(options);
   if (flags.twice) {
-    const { digest } = await runSimulation({ seed, ...runOptions });
+    const { digest } = await runSimulation(options);
     if (digest !== result.digest) {
       total.failed.push(seed);
       printFailure(`seed ${seed}: two runs differ: ${result.digest} and ${digest}`);
     }
   }
-  addToTotals(result);
-  if (result.failure !== undefined) await reportFailure(result);
+  addToTotals(result, options);
+  if (result.failure !== undefined) await reportFailure(result, options);
   printProgress();
 }
 const seconds = (performance.now() - startMs) / 1_000;
@@ -253,12 +300,24 @@ const speed = Math.round(total.simulatedSeconds / seconds);
 const summary = {
   ...{ ...total, simulatedSeconds: Math.round(total.simulatedSeconds), counts: faultCounts, speed },
   ...{ ...regionCounts, servedMs: quantiles(servedMs), readyMs: quantiles(readyMs) },
+  ...{ excused, cells: cellCounts },
 };
+const notes = [
+  ...Object.entries(excused).map(([reason, count]) => `excused: ${count} ${reason}`),
+  ...Object.entries(cellCounts)
+    .filter(([, { passed, crossed }]) => crossed < passed)
+    .map(
+      ([cell, { passed, crossed }]) =>
+        `${cell}: its activity and loss happened in only ${crossed} of ${passed} runs`,
+    ),
+];
+const untested = (cellNames ?? []).filter((cell) => cellCounts[cell]?.crossed === 0);
+if (untested.length > 0) printFailure(`untested, so run more seeds: ${untested.join(', ')}`);
 const text =
-  `${total.seeds} seeds, ${total.failed.length} failed; ${total.faults} faults, ${total.operations} operations; ` +
+  `${total.seeds} ${unit}, ${total.failed.length} failed; ${total.faults} faults, ${total.operations} operations; ` +
   (flags.splits
     ? `${regionCounts.splits} splits, ${regionCounts.changes} replaced members; `
     : '') +
   `${summary.simulatedSeconds} simulated seconds, ${speed} a second`;
-print(flags.json ? JSON.stringify(summary) : text);
-process.exitCode = total.failed.length > 0 ? 1 : 0;
+print(flags.json ? JSON.stringify(summary) : [...notes, text].join('\n'));
+process.exitCode = total.failed.length + untested.length > 0 ? 1 : 0;

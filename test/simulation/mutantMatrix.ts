@@ -3,7 +3,7 @@
  * variants by detections per CPU second. mutants.ts starts it with a `MatrixRequest` as JSON.
  */
 import { runSimulation } from './simulation.ts';
-import { variantNamed, variantNames } from './variants.ts';
+import { allRuns, variantNamed } from './variants.ts';
 
 export interface MatrixRequest {
   readonly mutants: readonly string[];
@@ -24,11 +24,11 @@ interface Column {
 const request = JSON.parse(process.argv[2]!) as MatrixRequest;
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
-/** Uses the seed that `bisim verify` gives the variant. */
+/** Uses the first seed that `bisim verify` gives the variant. */
 async function run(variant: string, isMutant: (name: string) => boolean) {
   Object.assign(globalThis, { isMutant });
   const before = process.cpuUsage();
-  const seed = 1_000_001 + variantNames.indexOf(variant);
+  const seed = 1_000_001 + allRuns.indexOf(variant);
   const failure = await runSimulation({ seed, ...variantNamed(variant) }).then(
     (result) => result.failure,
     (error: unknown) => String(error),

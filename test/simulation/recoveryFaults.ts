@@ -11,8 +11,24 @@ const logHost = 'l1';
 const pollUs = 100_000;
 
 function loseItems(machine: Machine, random: SeededRandom): void {
+  machine.hasLostItems = true;
   if (random.chance(0.5)) machine.setItemsAside();
   else machine.itemEngine.loseLastBatches(random);
+}
+
+/**
+ * A log host has no items. While the archive is unavailable, the loss of a group's last items would
+ * stop the group for the rest of the run, and excuse all of its progress.
+ */
+function mayLoseItems(
+  { config, objects, groups, machines }: SimulatedRegion,
+  node: string,
+): boolean {
+  if (config.nodes.some(({ id, role }) => id === node && role === 'log')) return false;
+  const others = [...machines.values()].filter(({ id, isRunning }) => id !== node && isRunning);
+  const hasOtherCopy = (group: number): boolean =>
+    others.some((other) => other.replica(group)?.hasItems === true);
+  return !objects.isUnavailable || groups.every(hasOtherCopy);
 }
 
 /** Cuts `node` off from these hosts in both directions. Returns a function that heals the cuts. */
@@ -44,6 +60,7 @@ export function powerOffMinority(region: SimulatedRegion, random: SeededRandom):
 export const recoveryFaults = {
   /** The item store loses its last synced batches, or is found damaged and set aside. */
   loseItems: (region, random, node) => {
+    if (!mayLoseItems(region, node)) return undefined;
     region.kill(node);
     loseItems(region.machine(node), random);
     return () => region.start(node);

@@ -2,9 +2,7 @@
 import { randomFastRegionTimes, randomSmallLimits } from './randomTimes.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { RegionTimes } from './simulatedRegion.ts';
-import type { SimulationOptions } from './simulationOptions.ts';
-
-type Variant = Omit<SimulationOptions, 'seed'>;
+import type { Variant } from './simulationOptions.ts';
 
 /**
  * A region that truncates its logs and replaces a member within a second. A join of several entries

@@ -42,6 +42,8 @@ export interface RegionTimes {
   readonly groups: number;
   /** The size of each group. Default: three. */
   readonly members?: number;
+  /** The number of log hosts. Default: one. */
+  readonly logHosts?: number;
   readonly leaseMs: number;
   /** The maximum drift between two clocks, as a fraction of a lease. */
   readonly driftShare: number;
@@ -89,7 +91,7 @@ export function configOf(
       id,
       ...(left.includes(id) && { leaving: true }),
       zone: zones[id] ?? `z${(i % storageNodes.length) + 1}`,
-      role: id === 'l1' ? 'log' : 'storage',
+      role: /^l\d+$/.test(id) ? 'log' : 'storage',
       address: { host: id, port: 7 },
       http: { host: id, port: 80 },
     })),
@@ -131,6 +133,8 @@ export class SimulatedRegion {
   readonly logLines: LogLine[] = [];
   /** The first failure found, such as a node that crashed although its disk was intact. */
   failure: string | undefined;
+  /** Allows the next damage to a disk although a membership change keeps some node from being ready. */
+  isRepaired = false;
   readonly pages: SimulatedHttp;
   readonly #random: SeededRandom;
   readonly #processes: SimulatedProcess[] = [];
@@ -148,7 +152,8 @@ export class SimulatedRegion {
     this.#random = new SeededRandom(seed, 2);
     const extraNodes = extraNodesOf(times.members);
     this.memberNodes = [...storageNodes, ...extraNodes];
-    this.faultHosts = [...hosts, ...extraNodes];
+    const extraLogHosts = Array.from({ length: (times.logHosts ?? 1) - 1 }, (_, i) => `l${i + 2}`);
+    this.faultHosts = [...hosts, ...extraNodes, ...extraLogHosts];
     this.hosts = hasSpareNode ? [...this.faultHosts, spareNode] : this.faultHosts;
     this.config = configOf(times, this.hosts);
     this.times = times;
@@ -363,6 +368,12 @@ export class SimulatedRegion {
     this.start(id);
   }
 
+  get areAllReady(): boolean {
+    return [...this.machines.values()].every(
+      ({ ready, isSilentlyLosingWrites }) => ready && !isSilentlyLosingWrites,
+    );
+  }
+
   /**
    * Returns whether this machine's disk may lose synced data now, and if so marks it as the damaged
    * one. As when an operator wipes a disk, all nodes must be ready, so no other disk can be damaged
@@ -370,12 +381,16 @@ export class SimulatedRegion {
    */
   tryAllowDiskDamage(id: string, part: 'anything' | 'items' = 'anything'): boolean {
     const all = [...this.machines.values()];
-    if (!all.every(({ ready, isSilentlyLosingWrites }) => ready && !isSilentlyLosingWrites))
-      return false;
+    if (!this.isRepaired && !this.areAllReady) return false;
+    this.isRepaired = false;
     for (const machine of all) {
       machine.isDiskDamaged = machine.id === id;
       machine.isLogDamaged = machine.isDiskDamaged && part !== 'items';
     }
+    const replicas = [...(this.machine(id).node?.replicas.values() ?? [])];
+    this.machine(id).replicasAtDamage = new Set(
+      replicas.map((each) => each.stateWithoutLeases.group.id),
+    );
     return true;
   }
 
@@ -412,6 +427,7 @@ export class SimulatedRegion {
   kill(id: string): void {
     const machine = this.machine(id);
     machine.proc?.exit(true);
+    machine.noteUnsyncedWrites();
   }
 
   /** Cuts the machine's power. Unsynced data may or may not survive. */
@@ -420,6 +436,7 @@ export class SimulatedRegion {
     for (const proc of [machine.proc, ...machine.duplicateProcesses]) proc?.exit(false);
     this.network.poweredOffHosts.add(id);
     this.failure ??= checkDurabilityClaims(machine);
+    machine.noteUnsyncedWrites();
     machine.disk = machine.disk.afterCrash(survives);
     machine.itemEngine.losePower(this.#random);
   }

@@ -6,6 +6,7 @@ import { SeededRandom } from './seededRandom.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 const splitsMax = 8;
+const pollUs = 100_000;
 const pausesUs = [200_000, 1_000_000, 5_000_000] as const;
 /** Split points are chosen from this many equal parts of the key hash space. */
 const splitPointCount = 1_000;
@@ -17,6 +18,10 @@ export interface SplitsOptions {
   readonly isOver: () => boolean;
   /** A run of a few seconds needs the shortest pauses to see several splits. */
   readonly isRapid?: boolean;
+  /** Overrides the mean pause between two attempts. */
+  readonly pauseUs?: number | undefined;
+  /** Each split waits until all nodes are ready, so that a disk may be damaged during it. */
+  readonly awaitsRepairs?: boolean | undefined;
 }
 
 /** Attempts a split at a random key hash, and returns whether it succeeded. */
@@ -24,8 +29,9 @@ export function splitAtRandom(
   region: SimulatedRegion,
   random: SeededRandom,
   table: string,
+  point = random.between(1, splitPointCount - 1),
 ): Promise<boolean> {
-  const at = keyHashAtFraction(random.between(1, splitPointCount - 1), splitPointCount);
+  const at = keyHashAtFraction(point, splitPointCount);
   return random.pick(region.controls).split(table, at);
 }
 
@@ -35,15 +41,24 @@ export async function splitRepeatedly({
   table,
   isOver,
   isRapid = false,
+  pauseUs,
+  awaitsRepairs = false,
 }: SplitsOptions): Promise<void> {
   const random = new SeededRandom(seed, 9);
-  const meanUs = isRapid ? pausesUs[0] : random.pick(pausesUs);
-  const wait = (): Promise<void> =>
-    new Promise((resolve) => region.events.schedule(random.exponential(meanUs), resolve));
+  const meanUs = pauseUs ?? (isRapid ? pausesUs[0] : random.pick(pausesUs));
+  const wait = (us = random.exponential(meanUs)): Promise<void> =>
+    new Promise((resolve) => region.events.schedule(us, resolve));
+  let lowestPoint = splitPointCount;
   for (let splits = 0; splits < splitsMax;) {
     await wait();
+    if (awaitsRepairs) while (!region.areAllReady && !isOver()) await wait(pollUs);
     if (isOver()) break;
-    if (await splitAtRandom(region, random, table)) splits += 1;
+    // A child cannot split before it is archived, and the lowest keys never belong to a child.
+    const point = region.objects.isUnavailable
+      ? Math.ceil(0.7 * lowestPoint)
+      : random.between(1, splitPointCount - 1);
+    lowestPoint = Math.min(lowestPoint, point);
+    if (await splitAtRandom(region, random, table, point)) splits += 1;
   }
   while (!(await region.controls[0]!.finishSplits(table))) await wait();
 }

@@ -3,15 +3,16 @@
  * repeats. A few kinds of fault at a high rate find deeper bugs than all kinds at once.
  * simulationOptions.ts describes the options, and faults.ts the kinds of fault.
  */
+import { busyVariants } from './busyRuns.ts';
+import { cells } from './cells.ts';
 import { faultInjectors } from './faults.ts';
 import type { FaultKind } from './faults.ts';
+import { lastingKinds } from './lastingFaults.ts';
 import { randomFastRegionTimes, randomSmallLimits } from './randomTimes.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { RegionTimes, SimulatedRegion } from './simulatedRegion.ts';
 import { laggingLogReplica, recoveryVariants } from './recoveryVariants.ts';
-import type { SimulationOptions } from './simulationOptions.ts';
-
-type Variant = Omit<SimulationOptions, 'seed'>;
+import type { Variant } from './simulationOptions.ts';
 
 /**
  * Faults that make clients retry writes that were applied. `silence` cuts off a node's responses,
@@ -39,6 +40,9 @@ const interruptingFaults = [
   'suspect',
   'reset',
 ] as const;
+
+/** These replace no members, which is costly to simulate in a region with many groups. */
+const cheapOutages = ['controlCutOff', 'archiveFailing', 'archiveHung'] as const;
 
 const splitMessages = ['split', 'split', 'split', 'accept', 'prepare'] as const;
 
@@ -130,6 +134,7 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
     tables: true,
     restores: true,
     losesReplies: true,
+    lasting: cheapOutages,
     faultKinds: ['kill'],
     triggeredFaults: { forUs: 1_500_000, types: ['steps', 'accept'], kinds: interruptingFaults },
   },
@@ -139,6 +144,7 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
     clients: 1,
     transactions: true,
     splits: true,
+    lasting: cheapOutages,
     faultKinds: ['kill'],
     triggeredFaults: { forUs: 1_500_000, types: ['steps'], kinds: interruptingFaults },
   },
@@ -153,6 +159,7 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
   'returning-leader': laggingLogReplica(3, 4),
   'lagging-log-replica': laggingLogReplica(3, 1),
   costs: { costs: true },
+  ...busyVariants,
 };
 
 const laterVariants: Readonly<Record<string, Variant>> = {
@@ -191,15 +198,32 @@ const laterVariants: Readonly<Record<string, Variant>> = {
 
 export const variantNames = [...Object.keys(firstVariants), ...Object.keys(laterVariants)];
 
-/** Returns undefined for an unknown name. By default, a later variant checks all its steps. */
+/** How many seeds the first tier gives each busy variant. */
+const busyRounds = 2;
+
+/** The variant of each seeded run of the first tier, in order. */
+export const firstRuns: readonly string[] = [
+  ...Object.keys(firstVariants),
+  ...Array.from({ length: busyRounds - 1 }, () => Object.keys(busyVariants)).flat(),
+];
+/** The same for `npm run verify:all`. */
+export const allRuns: readonly string[] = [...firstRuns, ...Object.keys(laterVariants)];
+
+/**
+ * Returns a variant or a cell, or undefined for an unknown name. By default, any fault may outlast
+ * the others, and a later variant checks all its steps.
+ */
 export function variantNamed(variant: string): Variant | undefined {
+  if (Object.hasOwn(cells, variant)) return { variant, ...cells[variant] };
   if (!variantNames.includes(variant)) return undefined;
-  return { variant, ...(firstVariants[variant] ?? { held: true, ...laterVariants[variant] }) };
+  const options = firstVariants[variant] ?? { held: true, ...laterVariants[variant] };
+  return { variant, lasting: lastingKinds, ...options };
 }
 
-/** Bisim numbers the seeds of a harness from 1 in each million. They cycle through the variants. */
+/** Bisim numbers the seeds of a harness from 1 in each million. They cycle through the runs. */
+export const seedsPerSet = 1_000_000;
 export const variantOfSeed = (seed: number): Variant =>
-  variantNamed(variantNames.at(((seed % 1_000_000) - 1) % variantNames.length)!)!;
+  variantNamed(allRuns.at(((seed % seedsPerSet) - 1) % allRuns.length)!)!;
 
 /** The options of a run that follows a behaviour of a spec, and continues with faults. */
 export const afterBehaviour = { held: true, briefUs: 1_500_000, clients: 3 } as const;

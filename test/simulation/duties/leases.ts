@@ -93,7 +93,20 @@ export class LeaseDuty implements Duty {
     const nowMs = proc.clock.nowMs();
     if (mayHaveGranted && untilMs < nowMs + leaseMs + driftMs)
       return `restarts and honours its forgotten grants for ${Math.max(0, untilMs - nowMs)} ms, instead of ${leaseMs + driftMs}`;
+    if (this.#host.machine.isLogDamaged) this.#excuseLostEpochs(state);
     return this.#checkHonoured(state);
+  }
+
+  /**
+   * A damaged log may have lost the entry into an epoch, and entering it again clears all grants.
+   * That is safe, because such a replica votes only together with all members, including the holder
+   * of the lease. The lemmas count these replicas.
+   */
+  #excuseLostEpochs({ epoch, group: { id } }: State): void {
+    for (const { ballot, grants } of this.#ledger.ballots) {
+      const grant = grants.get(id);
+      if (grant !== undefined && ballot.epoch > epoch) grants.set(id, { ...grant, untilMs: 0 });
+    }
   }
 
   onStep({ action, args, before, after, outputs }: TakenStep): Violation {
