@@ -20,7 +20,8 @@
 (* - Lost or late messages and restarts, which do lose tokens. Every       *)
 (*   message arrives within its time unit.                                 *)
 (* - Operations that wait, settle or are refunded: see Settlement. The     *)
-(*   code also counts the cost of waiting operations as room.              *)
+(*   code also counts the cost of waiting operations as room, and returns  *)
+(*   the refunds that it has no room for: see TokenReturn.                 *)
 (***************************************************************************)
 EXTENDS GlobalAdmission
 
