@@ -174,7 +174,7 @@ function watchPayments(admission: AdmissionClient, context: AsyncLocalStorage<Pa
 
 /** Records and checks the grants that the endpoints receive from the token servers. */
 class GrantWatch {
-  /** The units granted so far, by endpoint host and bucket. */
+  /** The units granted so far, net of returns, by endpoint host and bucket. */
   readonly units = new Map<string, number>();
   /** The provisioned units per second, by bucket. */
   readonly rates = new Map<string, number>();
@@ -188,6 +188,8 @@ class GrantWatch {
   failure: string | undefined;
   /** The last response for each host and bucket, and the time of its request. */
   readonly #lastResponses = new Map<string, { answer: TokenResponse; requestedUs: number }>();
+  /** A return that is not answered may still arrive at any time. */
+  readonly #returns: { bucket: string; units: number; answeredUs: number }[] = [];
   readonly #region: SimulatedRegion;
 
   constructor(region: SimulatedRegion) {
@@ -198,13 +200,22 @@ class GrantWatch {
       const askNode = simulatedClient.client.askNode.bind(simulatedClient.client);
       simulatedClient.client.askNode = async (node, key, timeoutMs) => {
         const requestedUs = region.events.nowUs;
+        const request = decodeTokenRequest(key);
+        const units = (request?.returned?.tokens ?? 0) / 1_000;
+        const returned = request?.returned && {
+          bucket: request.bucket,
+          units,
+          answeredUs: Infinity,
+        };
+        if (returned !== undefined) this.#returns.push(returned);
         const text = await askNode(node, key, timeoutMs);
-        const [request, answer] = [decodeTokenRequest(key), decodeTokenResponse(text ?? null)];
+        const answer = decodeTokenResponse(text ?? null);
         if (request === undefined || answer === undefined) return text;
         this.server = node;
         const name = `${host} ${request.bucket}`;
-        this.units.set(name, (this.units.get(name) ?? 0) + answer.tokens / 1_000);
-        if (!this.isRateChanging) this.#check(request.bucket, host, answer, requestedUs);
+        this.units.set(name, (this.units.get(name) ?? 0) + answer.tokens / 1_000 - units);
+        if (returned !== undefined) returned.answeredUs = region.events.nowUs;
+        else if (!this.isRateChanging) this.#check(request.bucket, host, answer, requestedUs);
         return text;
       };
       return simulatedClient;
@@ -230,7 +241,10 @@ class GrantWatch {
       // `run` identifies a server process, and `left` is the tokens remaining in its bucket.
       if (previous.answer.run !== answer.run) this.serverChanges += 1;
       const seconds = (this.#region.events.nowUs - previous.requestedUs + roundingUs) / 1e6;
-      allowed = Math.min(allowed, previous.answer.left! / 1_000 + rate * seconds);
+      const returned = this.#returns
+        .filter((each) => each.bucket === name && each.answeredUs >= previous.requestedUs)
+        .reduce((sum, each) => sum + each.units, 0);
+      allowed = Math.min(allowed, previous.answer.left! / 1_000 + rate * seconds + returned);
     }
     const balance = (answer.left! + answer.tokens) / 1_000;
     if (!(balance <= allowed))

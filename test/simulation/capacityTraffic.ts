@@ -58,11 +58,9 @@ export interface TrafficResult {
 
 interface Endpoint {
   readonly client: AdmissionClient;
-  /** In units. */
+  /** In units, and net of returns. */
   drawn: number;
   charged: number;
-  /** To requests that were admitted, and throttled once their cost was known. */
-  refunded: number;
   throttled: number;
   /** Whether its last request for tokens found every server down. */
   isCutOff: boolean;
@@ -72,6 +70,7 @@ interface Endpoint {
 const servers = ['n1', 'n2', 'n3'];
 const partitions = 4;
 const delayUsMax = 1_000;
+const refusalUsMax = 15_000;
 const burstLengthMax = 20;
 /** A server grants at least one unit, and at least the tokens of this time. */
 const grantSecondsMin = 0.002;
@@ -95,6 +94,7 @@ export function generateTraffic(random: SeededRandom, index: number): Traffic {
     startsEmpty: random.chance(0.6),
   };
   const steady = { ...traffic, arrivals: 'even', costs: [1, 2] } as const;
+  const refunded = { ...traffic, operation: 'put', startsEmpty: false, requests: 40 } as const;
   const kinds: readonly Traffic[] = [
     { ...steady, units: 40, load: 0.75, startsEmpty: false, refused: 0.5 },
     { ...traffic, units: 4_000, isOnDemand: true, costs: [40, 256], requests: 200 },
@@ -104,6 +104,9 @@ export function generateTraffic(random: SeededRandom, index: number): Traffic {
       ...{ ...steady, units: 2, endpoints: 1, startsEmpty: true, fault },
       ...{ load: index % 32 < 16 ? 3 : 0.75, requests: 180, pauseSeconds: 10 },
     })),
+    // Each refund is worth many seconds of the rate. In bursts, other requests repay its debt first.
+    { ...refunded, units: 1, costs: [40], load: 8, arrivals: 'even', refused: 0.9 },
+    { ...refunded, units: 5, costs: [1, 40], load: 1, arrivals: 'bursty', refused: 0.7 },
   ];
   return kinds[index % 16] ?? traffic;
 }
@@ -142,7 +145,7 @@ class TrafficRun {
       after: (delayMs, run) => this.#events.schedule(delayMs * 1_000, run),
     };
     this.#endpoints = Array.from({ length: traffic.endpoints }, (_, i) => ({
-      ...{ drawn: 0, charged: 0, refunded: 0, throttled: 0, isCutOff: false },
+      ...{ drawn: 0, charged: 0, throttled: 0, isCutOff: false },
       client: new AdmissionClient({
         ...{ clock: clock as Clock, router: `r${i}`, isEnforced: true, servers },
         requestFromServer: (server, request) => this.#ask(this.#endpoints[i]!, server, request),
@@ -238,13 +241,17 @@ class TrafficRun {
     this.#lastServer = name;
     if (endpoint.lastRequest?.number !== request.number)
       endpoint.lastRequest = { number: request.number, firstSentUs: this.#events.nowUs };
+    endpoint.drawn -= (request.returned?.tokens ?? 0) / 1_000;
     await this.#wait();
     // The codec is slow, and only a change of servers needs all fields of a request.
     const hasFault = this.#traffic.fault !== undefined;
     const response = server.handleRequest(
       hasFault ? codec.decodeTokenRequest(codec.encodeTokenRequest(request))! : request,
     );
-    if (!hasFault) this.#checkGrant(request, response);
+    if (!hasFault && request.returned === undefined) this.#checkGrant(request, response);
+    // A return is delivered twice, and must count once.
+    else if (!hasFault)
+      this.#checkReturn(request.returned!.tokens / 1_000, server.handleRequest(request));
     await this.#wait();
     endpoint.isCutOff = false;
     // GlobalAdmission discards a grant that arrives after its request has expired.
@@ -252,6 +259,16 @@ class TrafficRun {
     if (ageMs < limits.tokenLifetimeSeconds * 1_000) endpoint.drawn += response.tokens / 1_000;
     else this.#ideal.served.take(response.tokens / 1_000);
     return hasFault ? codec.decodeTokenResponse(JSON.stringify(response)) : response;
+  }
+
+  #checkReturn(units: number, { left = NaN }: TokenResponse): void {
+    const { granted } = this.#ideal;
+    const credited = left / 1_000 - granted.level;
+    // Refills may have replaced some of the tokens while their request was in flight.
+    const replacedMax = (this.#traffic.units * waitUsMax) / 1e6;
+    if (!(credited >= units - replacedMax && credited <= units + epsilonUnits))
+      this.#fail(`a server credits ${credited} units for a return of ${units}`);
+    granted.take(-credited);
   }
 
   #checkGrant({ wanted }: TokenRequest, { tokens, left = NaN, laterMs = 0 }: TokenResponse): void {
@@ -286,7 +303,11 @@ class TrafficRun {
       if (operation === 'update' && this.#isAlone && payment.credit === 0)
         this.#fail('an update that runs alone gets no credit');
       await this.#wait();
-      if (this.#random.chance(refused)) return client.complete(payer, payment, 0);
+      if (this.#random.chance(refused)) {
+        // The refund may come before, while or after the endpoint draws the tokens.
+        await this.#wait(this.#random.below(refusalUsMax));
+        return client.complete(payer, payment, 0);
+      }
       if (cost * 1_000 > payment.paid + payment.credit)
         payment = await this.#inTime(client.settle(payer, payment, cost));
       client.complete(payer, payment, cost);
@@ -294,7 +315,6 @@ class TrafficRun {
     } catch (error) {
       if (!(error instanceof Throttled)) throw error;
       if (payment !== undefined) client.complete(payer, payment, 0);
-      endpoint.refunded += (payment?.paid ?? 0) / 1_000;
       this.#checkThrottled(endpoint, cost);
     } finally {
       this.#unitsInFlight -= cost;
@@ -350,11 +370,10 @@ class TrafficRun {
 
 /**
  * The stated loss. A unit that was requested for a throttled request may expire, but those must not
- * exceed 2 % of the charges. Refunds to throttled requests may exceed `RefundMax`. An endpoint that
- * throttles nothing may lose nothing.
+ * exceed 2 % of the charges. An endpoint that throttles nothing may lose nothing.
  */
-const lossMax = ({ throttled, charged, refunded }: Endpoint): number =>
-  Math.min(throttled, 1 + 0.02 * charged) + refunded;
+const lossMax = ({ throttled, charged }: Endpoint): number =>
+  Math.min(throttled, 1 + 0.02 * charged);
 
 export const sendTraffic = (traffic: Traffic, random: SeededRandom): Promise<TrafficResult> =>
   new TrafficRun(traffic, random).run();

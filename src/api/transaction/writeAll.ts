@@ -204,9 +204,9 @@ async function chargeForRetry(
     meter.charge(units[i]!);
     meters.set(table.id, meter);
   }
-  // Take the capacity tokens now. If no later read did so, the unpaid charge would grow while the
-  // table's capacity goes unused. Taking tokens may have to wait, so it is done once per table, for
-  // all tables concurrently.
+  // After an outage of the token servers, only an admission makes the endpoint repay its debt again.
+  // If no read followed, the debt would grow while the table's capacity goes unused. An admission
+  // may have to wait, so it is done once per table, for all tables concurrently.
   await Promise.all(
     [...meters.values()].map((each) =>
       each.admit(minimumUnits).then(() => each.refund(), rethrowUnlessThrottled),

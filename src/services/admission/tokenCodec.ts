@@ -26,6 +26,7 @@ const requestSchema = z.object({
   units: z.number().positive(),
   isOnDemand: z.boolean(),
   isIdle: z.boolean().optional(),
+  returned: z.object({ run: z.string(), grant: count, number: count, tokens: count }).optional(),
 });
 
 const responseSchema = z.object({
@@ -34,6 +35,7 @@ const responseSchema = z.object({
   laterMs: z.number().optional(),
   units: z.number(),
   left: count.optional(),
+  grant: count.optional(),
 });
 
 /** Parses and validates JSON from another node. Returns undefined if it is invalid. */

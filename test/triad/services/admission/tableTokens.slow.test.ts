@@ -366,3 +366,52 @@ it('draws the tokens that it spent while its first answered request was in fligh
   const { left } = requests.mock.results.at(-1)!.value as TokenResponse;
   expect(left).toBeLessThan(201 * tokensPerUnit);
 });
+
+describe('a refund beyond one second of the rate', () => {
+  const rate = { units: 1, isOnDemand: false };
+  const payment = { paid: 40 * tokensPerUnit, credit: 0 };
+
+  it('stays in the bucket, even if the server then changes', async () => {
+    const cluster = new Cluster(rate, 1);
+    const [{ clock }, router] = [cluster, cluster.routers[0]!];
+    for (let i = 0; i < 7; i += 1) {
+      await router.take(payment.paid);
+      await clock.advance(20);
+      router.complete(payment, i === 0 ? payment.paid : 0);
+      await clock.advance(5_000);
+    }
+    cluster.server = cluster.newServer('second');
+    const results = Array.from({ length: 400 }, async () => router.take(tokensPerUnit));
+    await clock.advance(200);
+    const admitted = (await Promise.all(results)).filter((result) => result === 'admitted');
+    expect(admitted).toHaveLength(300 - 40 + 7 * 5);
+  });
+
+  it('is not sent to a server of an earlier version, which would grant more', async () => {
+    const { routers, server } = new Cluster(rate, 1);
+    const response = { run: 'first', tokens: payment.paid, units: 1 };
+    const requests = vi.spyOn(server!, 'handleRequest').mockReturnValue(response);
+    await routers[0]!.take(payment.paid);
+    routers[0]!.complete(payment, 0);
+    expect(requests).toHaveBeenCalledOnce();
+  });
+
+  it.each([
+    { run: 'first', seconds: 0, left: 40 },
+    { run: 'first', seconds: 30, left: 10 },
+    { run: 'first', seconds: 50, left: 0 },
+    { run: 'another', seconds: 0, left: 0 },
+  ])(
+    'adds $left units to a bucket drained $seconds s after a grant of run $run',
+    async ({ run, seconds, left }) => {
+      const { clock, server } = new Cluster(rate, 0);
+      const request = { ...rate, bucket: 't', router: 'r', number: 1, refused: 0, restarts: 0 };
+      const { grant, tokens } = server!.handleRequest({ ...request, wanted: payment.paid });
+      await clock.advance(seconds * 1_000);
+      server!.handleRequest({ ...request, number: 2, wanted: 300 * tokensPerUnit });
+      const returned = { run, grant: grant!, number: 1, tokens };
+      const message = decodeTokenRequest(encodeTokenRequest({ ...request, wanted: 0, returned }))!;
+      expect(server!.handleRequest(message).left).toBe(left * tokensPerUnit);
+    },
+  );
+});
