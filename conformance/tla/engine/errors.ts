@@ -41,6 +41,12 @@ export class AssertFailed extends EvaluationError {}
 /** The expression may be defined, but the engine cannot compute it. */
 export class NotComputable extends EvaluationError {}
 
+/** The engine would have to list a value that is too large, which TLC may never list. */
+export class TooLarge extends NotComputable {}
+
+/** A primed variable is read before a conjunct has given it a value. */
+export class Unassigned extends NotComputable {}
+
 /** A search exceeded its time or memory limit. */
 export class LimitReached extends Error {
   override readonly name = 'LimitReached';

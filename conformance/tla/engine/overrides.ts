@@ -31,14 +31,29 @@ export function overriddenDefinitions(
 ): readonly Definition[] {
   // TLC ignores a name that the spec does not declare.
   if (module === undefined) return [syntax.named(name) ?? []].flat();
-  const home = syntax.definingModule(module, name);
-  const found = [...syntax.definitions].filter(
+  const own = syntax.operatorIn(module, name);
+  if (own === undefined)
+    throw new UnsupportedError(`the cfg's override of ${name} in module ${module}`);
+  // TLC replaces the definition's body, which its copies share. An INSTANCE of a module without
+  // parameters adds no layer, so an override of its copy replaces the original too.
+  const [replaced] = layersOf(own);
+  return [...syntax.definitions].filter(
     (each) =>
-      each.kind === 'operator' && each.name.split('!').at(-1) === name && moduleOf(each) === home,
+      each.kind === 'operator' &&
+      each.name.split('!').at(-1) === name &&
+      layersOf(each).includes(replaced!),
   );
-  // The name is ambiguous if a LET in that module uses it too.
-  if (found.filter(({ span }) => span.module === home).length === 1) return found;
-  throw new UnsupportedError(`the cfg's override of ${name} in module ${module}`);
+}
+
+/** Returns the positions of the INSTANCEs around a definition's body, and finally that of the body. */
+function layersOf({ instance, body }: Definition): string[] {
+  const layers: string[] = [];
+  for (let layer = instance ?? body; layer !== undefined;) {
+    const { module, line, column } = spanOf(layer);
+    layers.push(`${module} ${line} ${column}`);
+    layer = layer.name === 'SubstInNode' ? child(layer, 'body')?.children[0] : undefined;
+  }
+  return layers;
 }
 
 /**

@@ -286,9 +286,13 @@ export class TermReader {
     const operator = substitute && this.operator(substitute);
     if (kind === 'constant') return { kind, id, name, args, span, ...(operator && { operator }) };
     // The name of an assumption or theorem stands for its formula.
-    const isNamedFormula = kind === 'other' && definition.body !== undefined && args.length === 0;
+    const isNamedFormula = kind === 'other' && definition.body !== undefined;
     if (kind === 'operator' || isNamedFormula) {
-      const written = this.operator(definition);
+      const written = this.operator(
+        isNamedFormula && args.length > 0
+          ? this.#withInstanceParameters(definition, args.length)
+          : definition,
+      );
       if (operator) return { kind: 'call', operator, args, span, overridden: written };
       if (this.values.has(id))
         return { kind: 'constant', id, name, args, span, overridden: written };
@@ -301,6 +305,18 @@ export class TermReader {
     }
     if (kind === 'other') throw new UnsupportedError(name, span);
     return { kind, id, name, args, span };
+  }
+
+  /** SANY exports `P(a)!Theorem` without parameters, but each operator of P begins with the same. */
+  #withInstanceParameters(theorem: Definition, count: number): Definition {
+    const prefix = theorem.name.slice(0, theorem.name.lastIndexOf('!') + 1);
+    const { module } = spanOf(theorem.body!);
+    const sibling = [...this.syntax.definitions].find(
+      ({ kind, name, span }) =>
+        kind === 'operator' && name.startsWith(prefix) && span.module === module,
+    );
+    if (sibling === undefined) throw new UnsupportedError(theorem.name, theorem.span);
+    return { ...theorem, params: sibling.params.slice(0, count) };
   }
 
   /**

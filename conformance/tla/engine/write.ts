@@ -163,6 +163,8 @@ export class ProgramWriter {
     const variableList = (letter: string): string =>
       indexes.map((i) => `${letter}${i}`).join(', ') || letter;
     const forEachVariable = (line: (i: number) => string): string => indexes.map(line).join(' ');
+    // An error in the filter of a lazy set occurs only when a state that holds the set is stored.
+    const listValues = c.trackedSpans === undefined ? '' : 'next.forEach(hashOf); ';
     const text = [
       '"use strict";',
       `const { ${Object.keys(runtime).join(', ')} } = runtime;`,
@@ -171,7 +173,7 @@ export class ProgramWriter {
       // s0, s1, … hold the current state, and n0, n1, … the next. They use `var`, because every use
       // of a `let` would check that it is initialized.
       `var ${variableList('s')}, ${variableList('n')}, onFound, currentAction = 0;`,
-      `function found() { ${forEachVariable((i) => `if (n${i} === undefined) throwUnassigned(${i}); next[${i}] = n${i};`)} onFound(currentAction); }`,
+      `function found() { ${forEachVariable((i) => `if (n${i} === undefined) throwUnassigned(${i}); next[${i}] = n${i};`)} ${listValues}onFound(currentAction); }`,
       `function set(now) { maybeChanged = -1; ${forEachVariable((i) => `s${i} = now[${i}]; n${i} = undefined;`)} }`,
       `function saveState(isNext) { maybeChanged = -1; const all = [${variableList('s')}, ${variableList('n')}]; if (isNext) { ${forEachVariable((i) => `s${i} = n${i};`)} } ${forEachVariable((i) => `n${i} = undefined;`)} return all; }`,
       `function restoreState(all) { [${variableList('s')}, ${variableList('n')}] = all; }`,

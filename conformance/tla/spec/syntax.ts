@@ -219,10 +219,13 @@ export class SpecSyntax {
 
   /** The module from which `module` has this operator through EXTENDS, or else `module` itself. */
   definingModule(module: string, name: string): string {
-    const operators = this.#listDefinitions(this.#moduleNodes.get(module), [
-      'UserDefinedOpKindRef',
-    ]);
-    return operators.find((each) => each.name === name)?.span.module ?? module;
+    return this.operatorIn(module, name)?.span.module ?? module;
+  }
+
+  /** The operator that has this name at the top level of a module. */
+  operatorIn(module: string, name: string): Definition | undefined {
+    const listed = this.#listDefinitions(this.#moduleNodes.get(module), ['UserDefinedOpKindRef']);
+    return listed.find((each) => each.name === name);
   }
 
   /** The operator that an application applies. Undefined for numbers, strings, LET and labels. */

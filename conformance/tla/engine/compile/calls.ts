@@ -12,7 +12,8 @@ import type { Operator, Term } from '../term.ts';
 import { levelOf, dependsOnNext, type Analysis } from './analysis.ts';
 import type { Code } from './code.ts';
 import type { Compiler } from './compiler.ts';
-import { withoutLocals, withNames, type ScopeEntry, type Scope } from './scope.ts';
+import { needsLazyCode } from './lazySets.ts';
+import { byName, withoutLocals, withNames, type ScopeEntry, type Scope } from './scope.ts';
 import { isJavaOnly, isStandard, compileStandardOperator } from './standard.ts';
 
 /** Sets of variables are bit masks, in which all variables from this index on share one bit. */
@@ -95,7 +96,7 @@ const cachingThunk = ({ js, lines, result }: LazyValue): string =>
   `(() => {\nif (${js} !== undefined) return ${js};\n${lines}\nreturn (${js} = ${result});\n})`;
 
 /** Returns the id of `Op` if the operator is `LAMBDA a, b : Op(a, b)`. */
-function forwardedParameter({ params, body }: Operator): string | undefined {
+export function forwardedParameter({ params, body }: Operator): string | undefined {
   if (body.kind !== 'parameter' || body.args.length !== params.length) return undefined;
   const isSame = body.args.every((arg, i) => arg.kind === 'parameter' && arg.id === params[i]!.id);
   return isSame ? body.id : undefined;
@@ -126,7 +127,9 @@ export class Calls {
     // A recursive operator cannot be inlined. It captures names under a parameterized INSTANCE.
     if ((!capturesNoNames || takesOperator || primesArgument) && analysis.isRecursive(operator))
       return this.#compileReference(this.#localFunction(operator, scope), args, scope);
-    if (!capturesNoNames || primesArgument || takesOperator)
+    const takesLazySet =
+      args.some((each) => needsLazyCode(this.#c, each, scope)) && !analysis.isRecursive(operator);
+    if (!capturesNoNames || primesArgument || takesOperator || takesLazySet)
       return this.inline(operator, args, scope, withoutLocals(scope));
     const compiledArgs = operator.params.map((_, i) =>
       this.#compileArgument(operator, i, args[i]!, scope),
@@ -237,15 +240,24 @@ export class Calls {
 
   /** Binds each parameter to its argument, and returns the scope of the operator's body. */
   bindParameters(operator: Operator, args: readonly Term[], scope: Scope, bodyScope: Scope): Scope {
-    const { code } = this.#c;
+    const { code, analysis } = this.#c;
     const names = operator.params.map((param, i): [string, ScopeEntry] => {
       const arg = args[i];
       if (arg === undefined) throw new UnsupportedError(`${operator.name} without its arguments`);
       if (param.arity > 0) return [param.id, this.#operatorArgument(arg, scope)];
+      const level = this.#c.level(arg, scope);
+      // An invariant is compiled as if it were primed, so an action has a meaning only within its ENABLED.
+      if (
+        scope.isNext &&
+        level.mayPrime &&
+        (analysis.primesArguments(operator) || analysis.dependencies(arg).primes)
+      )
+        return [param.id, byName(arg, scope)];
       // An argument that refers to the next state may itself assign that state, so it is not
       // evaluated in advance.
-      const mayChange = bodyScope.isSearching && dependsOnNext(this.#c.level(arg, scope), scope);
-      const { js, scopeEntry } = this.#compileArgument(operator, i, arg, scope, mayChange);
+      const mayChange = bodyScope.isSearching && dependsOnNext(level, scope);
+      const isDeferred = mayChange || needsLazyCode(this.#c, arg, scope);
+      const { js, scopeEntry } = this.#compileArgument(operator, i, arg, scope, isDeferred);
       return [param.id, { ...scopeEntry, js: code.toVariable(js) }];
     });
     return withNames(bodyScope, names);
@@ -260,12 +272,12 @@ export class Calls {
     return { kind: 'operator', operator: arg.operator, scope };
   }
 
-  #compileArgument(operator: Operator, index: number, arg: Term, scope: Scope, mayChange = false) {
+  #compileArgument(operator: Operator, index: number, arg: Term, scope: Scope, isDeferred = false) {
     const { analysis } = this.#c;
     const { readsState, mayPrime } = this.#c.level(arg, scope);
     const info = { isNext: scope.isNext, isRigid: !readsState, mayPrime };
     const source = { term: arg, scope };
-    if (!mayChange && (analysis.isStrict(operator, index) || this.#isTrivial(arg, scope))) {
+    if (!isDeferred && (analysis.isStrict(operator, index) || this.#isTrivial(arg, scope))) {
       const js = this.#c.value(arg, scope);
       return { js, scopeEntry: { kind: 'value', js, ...info, source } as const };
     }
@@ -386,14 +398,14 @@ export class Calls {
     };
     // A definition that refers to the next state is evaluated again, because that state may have changed.
     if (mayPrime) return { kind: 'operator', operator, scope };
-    if (analysis.alwaysEvaluates(body, id))
-      return { kind: 'value', js: code.toVariable(this.#c.value(operator.body, scope)), ...info };
     if (this.#mayChange(operator.body, scope))
       return {
         kind: 'lazy',
         js: code.toVariable(this.#compileThunk(operator.body, scope)),
         ...info,
       };
+    if (analysis.alwaysEvaluates(body, id) && !needsLazyCode(this.#c, operator.body, scope))
+      return { kind: 'value', js: code.toVariable(this.#c.value(operator.body, scope)), ...info };
     const lazy = this.#lazyValue(operator.body, scope);
     const isShort = lazy.lines.length + lazy.result.length <= inlineLengthMax;
     if (isShort && this.#c.trackedSpans === undefined)

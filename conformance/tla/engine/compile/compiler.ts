@@ -17,6 +17,7 @@ import { bindings } from './bindings.ts';
 import { builtins } from './builtins.ts';
 import { Calls } from './calls.ts';
 import { Code } from './code.ts';
+import { hasLazyFilter, markedLazy } from './lazySets.ts';
 import type { MemoSites } from './memoSites.ts';
 import type { Branches } from './probes.ts';
 import { rootScope, type Substitution, type Scope } from './scope.ts';
@@ -164,7 +165,10 @@ export class Compiler {
       // A constant is evaluated once, so its branches belong to no particular step.
       const { branches } = this;
       this.branches = undefined;
-      this.code.add(`return (${name}v = ${this.compileUncached(term, inside)});`);
+      if (hasLazyFilter(this, term, inside)) {
+        const set = this.compileUncached(markedLazy(term), inside);
+        this.code.add(`${name}v = listIfSmall(${set}); failedPosition = -1; return ${name}v;`);
+      } else this.code.add(`return (${name}v = ${this.compileUncached(term, inside)});`);
       this.branches = branches;
     });
     return `(${name}v ?? ${name}())`;
@@ -199,7 +203,7 @@ export class Compiler {
    * Wraps the expression for the array of values that `x' \in S` or a probed `\E` tries, so that a caller can
    * reorder them.
    */
-  reorderChoices: (items: string) => string = (items) => items;
+  reorderChoices: ((items: string) => string) | undefined;
 
   /**
    * Set if the program has a host: an object that provides the operators that need files,

@@ -275,7 +275,7 @@ export class Probes {
       quantifier: { span: { ...term.span, endLine, endColumn }, variable },
       write: (next) =>
         forEachNarrowed(c, [binder], scope, {
-          narrowItems: (_, items) => c.reorderChoices(items),
+          narrowItems: (_, items) => c.reorderChoices?.(items) ?? items,
           write: (bound) => {
             inner = bound;
             const entryOf = (param: Parameter): string =>

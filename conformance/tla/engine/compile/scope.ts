@@ -95,6 +95,17 @@ export const withNames = (
   names: new Map([...scope.names, ...addedNames]),
 });
 
+/** The entry of an action that is not evaluated in advance, but compiled wherever it is used. */
+export const byName = (term: Term, scope: Scope): ScopeEntry => ({
+  kind: 'lazy',
+  js: 'undefined',
+  isNext: scope.isNext,
+  isRigid: false,
+  mayPrime: true,
+  isStale: true,
+  source: { term, scope },
+});
+
 /** Returns the scope of a top-level operator's body, in which no local name is visible. */
 export const withoutLocals = ({ substitution, isNext }: Scope): Scope => ({
   ...rootScope,

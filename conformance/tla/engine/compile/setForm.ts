@@ -13,7 +13,7 @@ import { isStandard } from './standard.ts';
  */
 export type SetForm = 'listed' | 'interval' | 'lazy' | 'unsorted';
 
-const lazySetOperators: ReadonlySet<string> = new Set([
+export const lazySetOperators: ReadonlySet<string> = new Set([
   'SUBSET',
   '$SetOfFcns',
   '$SetOfRcds',

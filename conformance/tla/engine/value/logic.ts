@@ -1,16 +1,19 @@
 // The logic of compiled specs at run time: truth values, CHOOSE, tuple patterns, and the errors of
 // expressions that have no value.
 
-import {
-  isEvaluationFailure,
-  NotComputable,
-  EvaluationError,
-  UnsupportedError,
-} from '../errors.ts';
+import { isEvaluationFailure, Unassigned, EvaluationError, UnsupportedError } from '../errors.ts';
 import { spend } from './budget.ts';
 import { asFunction } from './functions.ts';
-import { asSet, elements } from './sets.ts';
-import { hashOf, describeValue, show, type Atom, type TlcOrder, type Value } from './value.ts';
+import { asSet, elements, sortedEnumeration } from './sets.ts';
+import {
+  hashOf,
+  describeValue,
+  show,
+  type Atom,
+  type SetValue,
+  type TlcOrder,
+  type Value,
+} from './value.ts';
 
 export function truth(value: Value): boolean {
   return value === true || (value !== false && throwNotBoolean(value));
@@ -42,7 +45,17 @@ export function throwNoCaseArm(): never {
 }
 
 export function throwUnassigned(variable: number): never {
-  throw new NotComputable(`the next value of variable ${variable + 1} is not assigned yet`);
+  throw new Unassigned(`the next value of variable ${variable + 1} is not assigned yet`);
+}
+
+/** Evaluates an action that the engine cannot search. That is enough unless it must assign a variable. */
+export function testAction(evaluate: () => boolean, description: Atom): boolean {
+  try {
+    return evaluate();
+  } catch (error) {
+    if (error instanceof Unassigned) throwUnsupported(description);
+    throw error;
+  }
 }
 
 /** Returns the elements of a tuple that is destructured into `count` names. */
@@ -57,17 +70,19 @@ export function tupleElements(value: Value, count: number): readonly Value[] {
  * guessed and several elements match.
  */
 export function choose(from: Value, holds: (each: Value) => boolean, order: TlcOrder): Value {
-  const set = asSet(from).materialize();
   const { guesses: guessesBefore } = order;
-  const items = set.items.length < 2 ? set.items : set.ordered(order);
+  const enumeration = sortedEnumeration(from, order);
+  const set = enumeration ? from : asSet(from).materialize();
+  const items =
+    enumeration ?? (elements(set).length < 2 ? elements(set) : (set as SetValue).ordered(order));
   const isOrderUncertain = order.guesses > guessesBefore;
-  for (let i = 0; i < items.length; i++) {
-    if (!holds(items[i]!)) continue;
-    if (isOrderUncertain && items.slice(i + 1).some((each) => holds(each)))
+  for (let i = 0, item; (item = items.at(i)) !== undefined; i++) {
+    if (!holds(item)) continue;
+    if (isOrderUncertain && elements(set).filter(holds).length > 1)
       throw new UnsupportedError(
         'the order in which CHOOSE tries strings that appear in no module',
       );
-    return items[i]!;
+    return item;
   }
   throw new EvaluationError(`CHOOSE finds no matching element in ${show(set)}`);
 }

@@ -159,6 +159,60 @@ CONSTANTS None, Max
     );
   });
 
+  it('lists no large set that TLC does not list', async () => {
+    const expressions = String.raw`
+<<{1} \in (SUBSET Big) \ {{}}, {} \in (SUBSET Big) \ {{}}, {25} \notin (SUBSET Big) \ {{}}>>
+<<{1} \in (SUBSET Big) \cap SUBSET (2..40), {2} \in (SUBSET Big) \cap SUBSET (2..40)>>
+(SUBSET Big) \cap {{1}, {25}}
+<<{1, 2} \in Pairs, {1} \in Pairs, {1} \in Sized(one), {1} \in Sized(1 + 1)>>
+<<{{1}, {2}} \subseteq Sized(one), {{1}, {}} \in SUBSET Sized(one)>>
+<<<<{1}>> \in Seq(Sized(one)), <<{1}, {}>> \in [1..2 -> Sized(one)], <<1, {1}>> \in Big \X Sized(one)>>
+[a |-> {1}, b |-> {1, 2}] \in [a : Sized(one), b : Sized(one) \cup Pairs]
+{1} \in (IF one = 1 THEN Sized(one) ELSE {}) \ (CASE one = 2 -> {} [] OTHER -> Pairs)
+<<{1} \in {q \in Sized(one) : 2 \in q}, {1} \in Where(SUBSET Big, LAMBDA q : one \in q)>>
+<<Has(Sized(one), {1}), Has(Pairs, {1}), LET S == Sized(one) IN {2} \in S>>
+<<{1} \in UNION {Sized(one)}, <<1, 2>> \in UNION {[1..n -> 1..7] : n \in 0..3}>>
+<<1 \in UNION {Nat}, 3 \in {n \in Nat \ {0} : n > one}>>
+{2} \in {q \in SUBSET (1..3) : (CHOOSE e \in q : TRUE) > 1} \ {{3}}
+[n \in Big |-> 0] \in {f \in [Big -> 0..1] : f[one] = 0} \ {[n \in Big |-> 1]}
+<<Cardinality(SUBSET Big), Cardinality([Big -> BOOLEAN]), Cardinality([a : 1..2000, b : 1..2000])>>
+<<Cardinality((SUBSET (1..9)) \ {{}}), IsFiniteSet(SUBSET Big), Cardinality({} \X Big)>>
+<<SUBSET Big \subseteq SUBSET (0..24), 1..2000000 \subseteq 2..3000000, Pairs \subseteq {{1}}>>
+<<SUBSET Big = SUBSET (1..24), SUBSET Big = SUBSET (2..25), 1..2000000 = 1..2000001, [Big -> 0..1] = [Big -> {0, 1}]>>
+<<\E q \in SUBSET Big : Cardinality(q) = 2, \A q \in SUBSET Big : 3 \notin q, \E n \in 1..2000000000 : n = 7>>
+<<\E f \in [Big -> 0..1] : f[24] = 1, \A <<a, b>> \in (1..2000) \X (1..2000) : a >= b>>
+<<\E p, q \in Pairs : p # q, \E q \in Sized(one) : 9 \in q, \E q \in (SUBSET Big) \cup {{0}} : 1 \in q>>
+<<\A p, q \in SUBSET (1..9) : p # {1, 9} \/ q # {3}, \A q \in SUBSET (1..9) : 0 \notin q>>
+CHOOSE q \in SUBSET Big : Cardinality(q) = 3 /\ \E a, b \in q : a + b = 31
+CHOOSE q \in {q \in SUBSET (1..9) : one \notin q} : \E a, b \in q : a + b = 11
+CHOOSE r \in [zz : 1..20, b : 1..20, a : {"y", "x"}] : r.zz + r.b = 25
+CHOOSE f \in [{5, 3, 9} -> 1..7] : f[3] + f[5] + f[9] = 12
+CHOOSE q \in (SUBSET (5..13)) \cup SUBSET (1..9) : q # {}
+<<[q \in SUBSET Big |-> Cardinality(q)][{1}], [n \in 0..1 |-> 1 \div n][one], double[4]>>
+<<Plain, Above(1)!Holds, Above(0)!Holds, Above(one)!Assumed>>`;
+    await expectAgreement(
+      'Lazy',
+      expressions.trim().split('\n'),
+      String.raw`
+Big == 1..24
+one == at - at + 1
+Sized(n) == {q \in SUBSET Big : Cardinality(q) = n}
+Pairs == {q \in SUBSET (1..10) : Cardinality(q) = 2}
+Where(S, P(_)) == {e \in S : P(e)}
+Has(S, e) == e \in S
+double == [n \in Nat \ {0} |-> 2 * n]
+THEOREM Plain == 1 \in Big
+---- MODULE Claims ----
+CONSTANT K
+Least == 0
+ASSUME Assumed == K > 1
+THEOREM Holds == K > Least
+====
+Above(k) == INSTANCE Claims WITH K <- k
+`,
+    );
+  });
+
   it('on recursive operators that take operators', { timeout: 120_000 }, async () => {
     await expectAgreement(
       'HigherOrder',
