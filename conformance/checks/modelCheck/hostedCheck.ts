@@ -98,7 +98,11 @@ async function search(
       : hostedSearch.run(checkDeadlock, onProgress);
     await runYielding(steps, { timeoutMs, memoryMb, signal });
     if (!simulation)
-      onVisited?.({ states: hostedSearch.reachedStates, isComplete: stats.queue === 0 });
+      onVisited?.({
+        states: hostedSearch.reachedStates,
+        isComplete: stats.queue === 0,
+        exceptUpdates: program.exceptUpdates(),
+      });
   } catch (error) {
     if (!simulation && (error instanceof LimitReached || signal.aborted)) {
       const profile = profileStates(program.variables, hostedSearch.foundStates());

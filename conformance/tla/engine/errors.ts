@@ -70,3 +70,10 @@ export const isEvaluationFailure = (error: unknown): error is Error =>
 
 export const evaluationErrorMessage = (error: Error): string =>
   isStackOverflow(error) ? 'the recursion is too deep' : error.message;
+
+/** Throws `UnsupportedError` for a failure that TLC may not have: it is lazier, and has a larger stack. */
+export function rejectIfBeyondEngine(error: Error, span: Span | undefined): void {
+  if (error instanceof TooLarge) throw new UnsupportedError(`listing ${error.message}`, span);
+  if (isStackOverflow(error))
+    throw new UnsupportedError('a recursion of this depth, which may have no end', span);
+}

@@ -117,6 +117,7 @@ export interface CompiledSpec extends CompiledCode {
   readonly stepCheckLeaves: readonly Leaf[];
   /** The source positions that the position-tracking variant reports, by number. */
   readonly trackedSpans: readonly Span[];
+  readonly exceptSpans: readonly Span[];
   /** The guards that the program reports, by number. */
   readonly guards: readonly Span[];
   readonly branches: readonly Branch[];
@@ -160,6 +161,14 @@ interface AllowedStep {
 export interface TrackedValue {
   readonly span: Span;
   readonly value: Value;
+}
+
+/** One `![key] = value` of an EXCEPT. It is listed once for each time that it was compiled. */
+export interface ExceptUpdate {
+  readonly span: Span;
+  /** Whether the program has evaluated it, and whether the key was then ever in the domain. */
+  readonly isTried: boolean;
+  readonly isApplied: boolean;
 }
 
 export interface Program {
@@ -256,6 +265,8 @@ export interface Program {
   failurePosition(): Span | undefined;
   /** The values that the position-tracking variant has computed, the most relevant last. */
   trackedValues(): readonly TrackedValue[];
+  /** Does not cover the evaluations of the memo, or those of other threads. */
+  exceptUpdates(): readonly ExceptUpdate[];
   /** V8's code cache for the program so far. */
   compiled(): Buffer;
 }
@@ -409,6 +420,11 @@ export function startProgram(compiledSpec: CompiledSpec, options: StartOptions):
       (functions['trackedValues']!() as [number, Value][]).map(([position, value]) => ({
         span: compiledSpec.trackedSpans[position]!,
         value,
+      })),
+    exceptUpdates: () =>
+      compiledSpec.exceptSpans.map((span, i) => ({
+        ...(functions['exceptUpdate']!(i) as ExceptUpdate),
+        span,
       })),
     compiled: () => script.createCachedData(),
     startMemoized() {

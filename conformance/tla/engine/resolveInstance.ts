@@ -128,6 +128,7 @@ class Substituter {
       name,
       module,
       params,
+      isLocal: operator.isLocal,
       span,
       get body() {
         return (body ??= readBody());

@@ -28,6 +28,8 @@ export interface Operator {
   readonly name: string;
   readonly module: string;
   readonly params: readonly Parameter[];
+  /** Whether a LET defines it. */
+  readonly isLocal?: boolean | undefined;
   readonly span: Span;
   readonly body: Term;
 }
@@ -199,6 +201,7 @@ export class TermReader {
       module: moduleOf(effective),
       span,
       params,
+      isLocal: this.#letOperatorIds.has(id),
       get body() {
         return (body ??= readBody());
       },
@@ -333,13 +336,13 @@ export class TermReader {
 
   #readLet(element: XmlElement, span: Span): Term {
     const references = child(element, 'opDefs')?.children ?? [];
-    const operators = references
+    const definitions = references
       .filter(({ name }) => name === 'UserDefinedOpKindRef')
-      .map((each) => this.operator(this.#resolve(each, span)));
-    for (const { id } of operators) this.#letOperatorIds.add(id);
+      .map((each) => this.#resolve(each, span));
+    for (const { id } of definitions) this.#letOperatorIds.add(id);
     return {
       kind: 'let',
-      operators,
+      operators: definitions.map((each) => this.operator(each)),
       body: this.term(this.#requireChild(element, 'body', span)),
       span,
     };

@@ -5,6 +5,7 @@
 import { type Requirement, findExtraSafetyConjunct } from '../spec/requirements.ts';
 import { actionSteps, builtin, type Action, type ActionSteps } from './actionSteps.ts';
 import { readBehaviour, type Behaviour, type Property, type Subformula } from './behaviour.ts';
+import { randomDraw } from './compile/analysis.ts';
 import { Compiler, type Declared } from './compile/compiler.ts';
 import { NextActions } from './compile/nextActions.ts';
 import { UnchangedAnalysis } from './compile/unchanged.ts';
@@ -95,6 +96,11 @@ export class ProgramWriter {
 
   defineTemporal({ fairness, temporal: properties }: Behaviour): string {
     const { c } = this;
+    // Such a formula would draw other values than the step on which it is evaluated.
+    const random = [...fairness, ...properties].find(({ term }) =>
+      c.analysis.dependencies(term).free.has(randomDraw),
+    );
+    if (random) throw new UnsupportedError('RandomElement in a temporal formula', random.term.span);
     const formulas = (parts: readonly Subformula[]): string =>
       parts
         .map((part) => temporalFormula(c, part.term, this.enterInstances(part, rootScope)))
@@ -188,6 +194,7 @@ export class ProgramWriter {
       'var listener; function setListener(to) { listener = to; }',
       'var onGuard = (number, holds) => holds; function watch(to) { onGuard = to; }',
       'var branchTrail = [], branchCount = 0; function takenBranches() { return branchTrail.slice(0, branchCount); }',
+      'var seed = 0; function withSeed(own, draw) { const outer = seed; seed = own; try { return draw(); } finally { seed = outer; } }',
       'let lastPosition = -1; let failedPosition = -1;',
       // `lastValues` has the latest value at each position. Recursion overwrites those, so the
       // values of the operands are also retained until their expression is complete.
@@ -195,8 +202,10 @@ export class ProgramWriter {
       'function trackPosition(position, evaluate) { const outer = operandValues; operandValues = new Map(); try { const value = evaluate(); outer.set(position, value); lastValues.delete(position); lastValues.set(position, value); return value; } catch (error) { if (failedPosition < 0) { failedPosition = position; failedOperands = operandValues; } throw error; } finally { operandValues = outer; } }',
       'function trackedValues() { return [...lastValues, ...failedOperands]; }',
       'function place() { return failedPosition < 0 ? lastPosition : failedPosition; }',
+      `const exceptTried = new Uint8Array(${c.exceptSpans.length}), exceptApplied = exceptTried.slice();`,
+      'function exceptUpdate(i) { return { isTried: exceptTried[i] > 0, isApplied: exceptApplied[i] > 0 }; }',
       c.code.text,
-      `return { set, setStep, assign, listen, setListener, watch, takenBranches, place, trackedValues, lastTried, ${exported.join(', ')} };`,
+      `return { set, setStep, assign, listen, setListener, watch, takenBranches, place, trackedValues, lastTried, exceptUpdate, ${exported.join(', ')} };`,
     ].join('\n');
     return { text, literals: c.literals, objects: c.objects };
   }
@@ -474,6 +483,7 @@ export function writeProgram(
       next: next?.term.span,
       ...features,
     },
+    exceptSpans: c.exceptSpans,
     trackedSpans: c.trackedSpans ?? [],
     guards: guards?.spans ?? [],
     branches: branches?.all ?? [],

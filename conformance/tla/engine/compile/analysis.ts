@@ -8,7 +8,7 @@
 import type { Operator, Term } from '../term.ts';
 import { volatileBit } from '../variableBit.ts';
 import type { ScopeEntry, Scope } from './scope.ts';
-import { isComparison, isJavaOnly, isStandard, isVolatile } from './standard.ts';
+import { isComparison, isJavaOnly, isRandomElement, isStandard, isVolatile } from './standard.ts';
 
 export interface Dependencies {
   /** The ids of the free parameters, which are bound outside the term. */
@@ -23,6 +23,12 @@ export interface Dependencies {
   /** A bit mask of the variables that the term may read. */
   readonly variables: number;
 }
+
+/**
+ * RandomElement counts as a use of this free name, so that no cache repeats a draw. A constant
+ * definition binds the name, because TLC evaluates that only once.
+ */
+export const randomDraw = 'random draw';
 
 const noIds: ReadonlySet<string> = new Set();
 const noDependencies: Dependencies = {
@@ -121,6 +127,7 @@ export class Analysis {
   operatorDependencies(operator: Operator): Dependencies {
     if (isVolatile(operator))
       return { ...noDependencies, readsState: true, variables: volatileBit };
+    if (isRandomElement(operator)) return { ...noDependencies, free: new Set([randomDraw]) };
     const { id } = operator;
     const cached = this.#operatorCache.get(id);
     if (cached !== undefined) {
@@ -132,12 +139,19 @@ export class Analysis {
     const params = operator.params.map((each) => each.id);
     const body = this.dependencies(operator.body);
     if (params.some((each) => body.primed.has(each))) this.#operatorsThatPrimeArguments.add(id);
-    const dependencies = withoutBoundNames(body, params);
+    const isConstant = params.length === 0 && !body.readsState && !operator.isLocal;
+    const dependencies = withoutBoundNames(body, isConstant ? [randomDraw] : params);
     this.#inProgress.delete(id);
     this.#assumedEmpty.delete(id);
     if (this.#assumedEmpty.size === 0) this.#operatorCache.set(id, dependencies);
     else this.#operatorCache.delete(id);
     return dependencies;
+  }
+
+  /** Whether the definition draws its value once, so that its body must not be inlined. */
+  isRandomConstant(operator: Operator): boolean {
+    const draws = ({ free }: Dependencies): boolean => free.has(randomDraw);
+    return !draws(this.operatorDependencies(operator)) && draws(this.dependencies(operator.body));
   }
 
   /** Whether the operator may prime one of its arguments, as `Bump(v) == v' = v + 1` does. */

@@ -9,6 +9,7 @@
 
 import { UnsupportedError } from '../errors.ts';
 import type { Operator, Term } from '../term.ts';
+import { hashText } from '../value/hash.ts';
 import { levelOf, dependsOnNext, type Analysis } from './analysis.ts';
 import type { Code } from './code.ts';
 import type { Compiler } from './compiler.ts';
@@ -135,6 +136,9 @@ export class Calls {
       this.#compileArgument(operator, i, args[i]!, scope),
     );
     const name = this.#sharedFunctionFor(operator, compiledArgs, scope);
+    // All programs of a model must agree on the constant, whatever each has drawn before.
+    if (analysis.isRandomConstant(operator))
+      return `withSeed(${hashText(operator.name.split('!').at(-1)!)}, ${name})`;
     const list = compiledArgs.map(({ js }) => js);
     const isEager = compiledArgs.every(({ scopeEntry }) => scopeEntry.kind === 'value');
     const derived = isEager ? this.#c.memo?.derive(operator, name, list, scope) : undefined;

@@ -43,6 +43,8 @@ export class Compiler {
   readonly literals: Value[] = [];
   /** The record domains that the generated code refers to as d0, d1 and so on. */
   readonly objects: Domain[] = [];
+  /** The updates of EXCEPT that have been compiled, by number. */
+  readonly exceptSpans: Span[] = [];
   readonly declared: Declared;
   readonly calls: Calls;
   readonly hasTypedModelValues: boolean;

@@ -28,6 +28,7 @@ export function bodyOf(c: Compiler, term: Term, scope: Scope): ScopedTerm | unde
   const operator = 'operator' in term ? term.operator : undefined;
   if (!operator || !isCompiledFromDefinition(operator) || c.analysis.isRecursive(operator))
     return undefined;
+  if (c.analysis.isRandomConstant(operator)) return undefined;
   const capturesNames = c.analysis.operatorDependencies(operator).free.size > 0;
   return within(operator.body, capturesNames ? scope : withoutLocals(scope));
 }

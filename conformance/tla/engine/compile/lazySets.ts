@@ -16,7 +16,7 @@ const [listed, lazy, filtered] = [0, 1, 2];
 
 /** Operators that do not list their operands, although they are not lazy themselves. */
 const combiningOperators: ReadonlySet<string> = new Set(
-  String.raw`\cup \union \cap \intersect \ UNION $IfThenElse $Case $Pair`.split(' '),
+  String.raw`\cup \union \cap \intersect \ UNION ' $IfThenElse $Case $Pair`.split(' '),
 );
 
 /** The operand of a UNION that names its sets, as in `{A, B}` or `{A(x) : x \in S}`. */

@@ -143,6 +143,9 @@ export const isJavaOnly = (operator: Operator): boolean =>
 export const isVolatile = (operator: Operator): boolean =>
   isJavaOnly(operator) && isVolatileName(`${operator.module}.${unqualifiedName(operator.name)}`);
 
+export const isRandomElement = ({ name, module }: Operator): boolean =>
+  module === 'TLC' && unqualifiedName(name) === 'RandomElement';
+
 export function rejectPlaceholder(operator: Operator, at: Span): void {
   if (isJavaOnly(operator))
     throw new UnsupportedError(
@@ -160,6 +163,8 @@ function compileHostCall(
   const { name, module } = operator;
   if (!placeholderModules.has(module) && !isPlaceholder(operator)) return undefined;
   const qualified = `${module}.${unqualifiedName(name)}`;
+  if (qualified in hostOperators && isRandomElement(operator))
+    return `host.call('${qualified}', ${c.value(args[0]!, scope)}, seed++)`;
   if (qualified in hostOperators)
     return `host.call('${qualified}', ${[...args.map((each) => c.value(each, scope)), scope.isNext].join(', ')})`;
   if (qualified === 'VectorClocks.CausalOrder')

@@ -19,6 +19,7 @@ export {
   withErrorPosition,
   type Evaluation,
   type PartialState,
+  type ExceptUpdate,
   type Program,
   type State,
 } from '../program.ts';

@@ -30,6 +30,7 @@ export {
   asFunction,
   concat,
   fromPairs,
+  ignoredUpdates,
   mergeFunctions,
   subSequence,
   withValueAt,

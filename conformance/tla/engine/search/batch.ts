@@ -47,5 +47,6 @@ export interface BatchResult {
   /** The records that the snapshots lack, in the order found, each preceded by its length. */
   readonly states: Int32Array;
   readonly classes: Int32Array;
+  readonly hasIgnoredUpdate: boolean;
   readonly heapBytes: number;
 }

@@ -12,6 +12,7 @@ import { LimitReached } from '../errors.ts';
 import { Layout } from '../flat/layout.ts';
 import { createMemoStatistics } from '../memo/searchMemo.ts';
 import { budgetOf, withinBudget } from '../value/budget.ts';
+import { ignoredUpdates } from '../value/functions.ts';
 import { signal, skipped, type Batch, type BatchResult, type WorkerSetup } from './batch.ts';
 import { Expander } from './expander.ts';
 import { startPortable } from './portableProgram.ts';
@@ -87,6 +88,7 @@ function runBatch({ start, end, snapshots }: Batch): BatchResult {
     steps: steps.toArray(),
     states: states.log.toArray(),
     classes: classes.log.toArray(),
+    hasIgnoredUpdate: ignoredUpdates.count > 0,
     heapBytes: getHeapStatistics().total_physical_size,
   };
 }

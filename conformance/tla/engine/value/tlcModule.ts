@@ -1,9 +1,10 @@
 // The operators of the standard module TLC that have no side effects, and `atoi` of IOUtils.
 
+import { Random } from '../../../base/runtime/random.ts';
 import { AssertFailed, EvaluationError, UnsupportedError } from '../errors.ts';
 import { spend } from './budget.ts';
 import { fromPairs } from './functions.ts';
-import { asSet, elements } from './sets.ts';
+import { asSet, elements, partSetsOf } from './sets.ts';
 import { Atom, Composite, Fcn, setOf, show, string, type SetLike, type Value } from './value.ts';
 
 export function checkAssert(holds: boolean, message: () => Value): true {
@@ -33,6 +34,20 @@ export function permutations(value: Value): SetLike {
   };
   extend([]);
   return setOf(results);
+}
+
+/** RandomElement. The same seed gives the same element. */
+export function randomElement(set: Value, seed: number): Value {
+  const random = new Random(seed);
+  const draw = (from: SetLike): Value => {
+    const parts = partSetsOf(from);
+    if (parts?.domain) return new Fcn(parts.domain, parts.ranges.map(draw));
+    if (parts) return setOf(elements(parts.ranges[0]!).filter(() => random.below(2) === 1));
+    const items = elements(from);
+    if (items.length === 0) throw new EvaluationError('RandomElement of the empty set');
+    return items[random.below(items.length)]!;
+  };
+  return draw(asSet(set));
 }
 
 export function atoi(digits: Value): number {

@@ -3,7 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { CheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import type {
+  CheckOptions,
+  ModelResult,
+} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { loadExplorerModel } from '../../../../conformance/ui/explore/model/loadModel.ts';
 import { stateText } from '../../../../conformance/tla/graph/graph.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
@@ -33,9 +36,20 @@ Below == \A n \in Nodes : count[n] < 4
 Unmoved == last = 0
 Simulating == TLCGet("config").mode = "simulate"
 Done == <>(last = 1)
-RECURSIVE Each(_, _)
-Each(A(_), k) == k = 0 \/ (A(k) /\ Each(A, k - 1))
-Stepwise == Each(LAMBDA k : IF k = 1 THEN last' = 1 ELSE count' = count, 2)
+RECURSIVE Sum(_)
+Sum(k) == IF k = 0 THEN 0 ELSE 1 + Sum(k - 1)
+Deep == Sum(20000) > last
+Wide == {SUBSET (1..30), {}} # {{{last}}}
+Patched == [[k \in Nat |-> k] EXCEPT ![last] = 1][9] = 9
+Roll(S) == RandomElement(S)
+Drawn == Roll(1..1000)
+Reroll == LET r == Roll(1..9) IN last' = r /\ count' = [n \in Nodes |-> r]
+Dice == \E k \in 1..200 : Reroll
+Consistent == (\A n \in Nodes : count[n] = last) /\ Drawn + last = last + Drawn
+Put(k) == [<<0>> EXCEPT ![k] = 1][1] < 2
+Climb == last < 1500 /\ last' = last + 1 /\ UNCHANGED count
+NeverPut == Climb /\ (last > 1400 => Put(last))
+LatePut == Climb /\ Put(last - 1400)
 True == TRUE`;
 
 function check(cfg: string, options: Partial<CheckOptions> = {}) {
@@ -59,10 +73,38 @@ describe.skipIf(!hasStableTlc)('the engine', { timeout: 120_000 }, () => {
     expect([result.verdict, result.distinct]).toEqual(['ok', distinct]);
   });
 
-  it('does not blame the spec for a recursion that assigns variables', async () => {
-    const { verdict, kind } = await check('NEXT Stepwise', { checker: 'engine' });
-    expect([verdict, kind]).toEqual(['unknown', 'unsupported']);
+  it.each(['Deep', 'Wide', 'Patched'])(
+    'does not blame the spec for its own limit in %s',
+    async (name) => {
+      const result = await check(`NEXT Single INVARIANT ${name}`, { checker: 'engine' });
+      expect([result.verdict, result.kind]).toEqual(['unknown', 'unsupported']);
+      expect(result.tlc.message).toMatch(/Counters\.tla:\d+/);
+    },
+  );
+
+  const gapsOf = ({ findings }: ModelResult): string[] => findings.gaps.map(({ id }) => id);
+
+  it('draws a RandomElement at each use, but once for a definition, and reports a gap', async () => {
+    const result = await check('NEXT Dice INVARIANT Consistent', { checker: 'engine' });
+    expect([result.verdict, result.distinct]).toEqual(['ok', 10]);
+    expect(gapsOf(result)).toContain('random-choice');
   });
+
+  it.each([
+    ['NeverPut', 'engine', true],
+    ['NeverPut POSTCONDITION True', 'engine', true],
+    ['NeverPut', 'tlc', true],
+    ['LatePut', 'engine', false],
+  ] as const)(
+    'tells whether the EXCEPT of %s ever takes effect, after a pass of %s',
+    async (next, checker, isGap) => {
+      const result = await check(`CHECK_DEADLOCK FALSE NEXT ${next}`, { checker });
+      expect([result.verdict, gapsOf(result).includes('ineffective-except')]).toEqual([
+        'ok',
+        isGap,
+      ]);
+    },
+  );
 
   const mode = { simulate: { num: 3, depth: 9, seed: 1 } };
   const simulate = (cfg: string) => check(cfg, { mode, output: 'traces' });

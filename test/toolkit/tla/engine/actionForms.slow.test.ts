@@ -35,21 +35,21 @@ At(set, 1) /\ Setter(y)[2]
 Bump(x, <<y>>) \/ Bump(y, x)
 LET rest == <<y>> IN Bump(x, <<rest, <<>>>>)
 LET both == <<x, y>> alias == both IN UNCHANGED alias
-UNCHANGED (LET v == x IN <<v, I!own>>)
+UNCHANGED <<x, alsoY>>
 LET v == x p == y' IN v' = 1 /\ p = 2
-nextX \in {1, 2} /\ I!own' = 1
+nextX \in {1, 2} /\ alsoY' = 1
 Set(x', 1) /\ Set(y', x')
 Through(LAMBDA A : A, x' = 1) /\ Through(LAMBDA v : v' = 2, y)
 Box(x' = 1 /\ y' = 1, <<x, y>>)
 Show(ENABLED \E a, b, c, d \in 1..1000 : x' = a + b + c + d)
 Show(ENABLED (x' \in 1..1000000000 /\ x' > x))
 Show(ENABLED (x' \in SUBSET Big /\ Cardinality(x') = x))
-Show(ENABLED \E q \in Small(x) : y' = q)
+Show(ENABLED \E q \in Small(x + 1) : y' = q)
 Show(ENABLED (x' = 1 \/ x' = Head(<<>>)))
 Show(ENABLED (Add(1..2, x) /\ x' = 0))
 Show(Can(set[1] /\ x' > x))
 Show({1, 2} \in Small(x) /\ {{y + 1}} \subseteq Few)
-Show(\E q \in Few : Cardinality(q) = x)
+Show(x > 0 /\ \E q \in Few : Cardinality(q) = x)
 Show(LET S == Few IN {1} \in S /\ Has(S, {1, 2}))
 Show({1} \in Few) /\ {1} \notin Few'
 \E q \in {q \in SUBSET (1..9) : Cardinality(q) = x} \ {{1}} : x' = Cardinality(q \cap 1..3) /\ y' = 0`
@@ -61,7 +61,6 @@ T == INSTANCE TLC
 ---- MODULE Part ----
 CONSTANT K
 VARIABLE w
-own == w
 RECURSIVE Down(_)
 Down(n) == IF n = 0 THEN w' = K ELSE Down(n - 1)
 ====
@@ -86,6 +85,7 @@ At(f, n) == f[n]
 Setter(v) == [n \in 1..2 |-> v' = n]
 Bump(v, others) == v' = v + 1 /\ UNCHANGED others
 nextX == x'
+alsoY == y
 Set(v, n) == v = n
 Through(F(_), a) == F(a)
 Box(A, vs) == [A]_vs

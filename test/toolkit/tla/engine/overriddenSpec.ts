@@ -1,6 +1,8 @@
 /** A spec whose `Result` shows how the overrides of a cfg were read. */
 export const innerSpec = String.raw`EXTENDS Integers
 CONSTANT K
+LOCAL INSTANCE FiniteSets
+Size == Cardinality({K})
 Tens == 10 * K
 Unit(n) == n
 Units == Unit(1)
@@ -14,6 +16,7 @@ Two == 2
 Three == 3
 Double(n) == 2 * n
 Triple(n) == 3 * n
+Five(S) == 5
 Always == TRUE
 Bits == {0, 1}
 IsNat == IF 5 \in Nat THEN 1 ELSE 0
@@ -54,6 +57,7 @@ const results: [title: string, constants: string, result: number][] = [
   ['within a module reaches a module that it extends', 'Unit <- [Overridden] Triple', 3],
   ['within a module reaches the instances of one that it extends', 'Tens = [Overridden] 30', 11],
   ['within a module reaches a standard module', 'Offset <- IsNat Nat <- [Inner] Bits', 1],
+  ['within a module reaches its LOCAL INSTANCE', 'Offset <- Size Cardinality <- [Inner] Five', 6],
 ];
 
 /** Each cfg has an invariant that holds only for the expected result. */

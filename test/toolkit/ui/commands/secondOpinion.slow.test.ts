@@ -105,9 +105,10 @@ describe.skipIf(!hasJava)('check', () => {
   });
 
   it('names the unsupported operator that prevents a second opinion', async () => {
-    const { secondOpinion: opinion } = await checkBoth(
+    const { secondOpinion: opinion, findings } = await checkBoth(
       await modelOptions('INIT Init NEXT Count INVARIANT Random'),
     );
+    expect(findings.gaps.find(({ id }) => id === 'tlc-only')?.next).toMatch(/^Rewrite/);
     expect(opinion).toMatchObject({
       status: 'unavailable',
       reason: expect.stringContaining('RandomElement of module TLC (Model.tla:10)'),
