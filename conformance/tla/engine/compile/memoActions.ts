@@ -1,6 +1,27 @@
-// Compiles the next-state relation of a memoized program. It is split at its disjunctions, IFs and
-// quantifiers into nested sites, up to the first conjunct that may assign a variable. Each of them, such
-// as one label of a PlusCal process or the handling of one message, then has a small tree of its own.
+// Compiles the next-state relation for the memo (conformance/tla/engine/memo/memo.ts). For
+//
+//   Ask(p) == /\ pc[p] = "idle"
+//             /\ pc' = [pc EXCEPT ![p] = "waiting"]
+//             /\ msgs' = msgs \cup {p}
+//   Next == \E p \in Procs : Ask(p)
+//
+// it generates this code, shown with comments and without its blocks and backtracking:
+//
+//   function M2(x1) {                                             // Ask(p)
+//     currentAction = 0;
+//     if (equalsAtom(memo.read(memo.select(s0, 0, x1)), k0)) {    // pc[p] = "idle"
+//       const t3 = memo.update(s0, [x1], 18, k1);                 // 18 is `replace`
+//       n0 = t3;
+//       const t5 = memo.update(s1, [], 21, new SetValue([x1]));   // 21 is `union`
+//       n1 = t5;
+//       addSuccessor();
+//     }
+//   }
+//
+// The loop over Procs then calls `memo.search(0, M2, [x1])`. A function such as M2, whose results
+// the memo remembers for each list of arguments, is a "site". Next is split into nested sites at its
+// disjunctions, IFs and quantifiers, up to the first conjunct that may assign a variable. A site such
+// as one label of a PlusCal process, or the handling of one message, then reads little of the state.
 //
 // Invariants:
 // - The successors are found in the same order as by steps.ts alone.
@@ -15,7 +36,10 @@ import type { NextActions } from './nextActions.ts';
 import { withNames, withoutLocals, type Scope } from './scope.ts';
 import { SearchCompiler } from './steps.ts';
 
-/** A recipe for a scope, which each generated function follows for itself. */
+/**
+ * The LETs, calls and INSTANCEs around a term, innermost first. A site is a top-level function and
+ * cannot see its caller's variables, so it calls each `enter` to emit those bindings again.
+ */
 interface Context {
   readonly outer: Context | undefined;
   readonly enter: (outerScope: Scope) => Scope;
@@ -156,7 +180,8 @@ export class MemoActions {
       const left = this.#sites.searchEach(c.value(binder.domain, scope), site, frame.params);
       const set = this.#sites.relevant(left, frame.params, () => {
         const probe = code.fresh('P');
-        // A probe that finds a successor is abandoned, possibly with some variables assigned.
+        // A probe runs the site without a state, to skip elements for which it never has a step.
+        // One that finds a successor is abandoned, possibly with some variables assigned.
         code.defineFunction(probe, params, () =>
           code.add(
             `try { ${site.name}(${params.join(', ')}); return true; } finally { unassign(); }`,

@@ -1,6 +1,8 @@
-// Tests whether a place is in a constant set, as a type invariant does. A set of functions, records
-// or subsets gives each slot a set of its own, so each cell is tested once, and a state that has no
-// doubtful cell passes at no cost.
+// Checks a type invariant such as `pc \in [Procs -> {"idle", "waiting"}]` without building pc. The
+// state stores pc[a] and pc[b] in separate slots, each of which must be in {"idle", "waiting"}. Each
+// pair of a slot and a value (a "cell") is tested once, when the search first meets it. While all
+// cells pass, so does every state. Otherwise the whole formula is evaluated in the states that have
+// a failed cell. A state holds a value as its number within the slot (its "code").
 
 import { EvaluationError, UnsupportedError } from '../errors.ts';
 import type { Location } from '../flat/layout.ts';
@@ -8,14 +10,19 @@ import { partSetsOf } from '../value/sets.ts';
 import type { SetLike, Value } from '../value/value.ts';
 import type { Place, Projections } from './projections.ts';
 
-/** Adds the set of each leaf's values and each set's keys. Returns false if there are no such sets. */
+/** Finds the set to which each stored part of a variable must belong. False if `set` has another shape. */
 function addRanges(place: Place, set: SetLike, ranges: Map<Location, SetLike>): boolean {
   const { location, isDomain } = place;
-  if (location.kind === 'leaf') return Boolean(ranges.set(location, set));
+  if (location.kind === 'leaf') {
+    ranges.set(location, set);
+    return true;
+  }
   const parts = partSetsOf(set);
   if (parts === undefined) return false;
-  if (parts.domain === undefined)
-    return (location.kind === 'set' || isDomain) && Boolean(ranges.set(location, parts.ranges[0]!));
+  if (parts.domain === undefined) {
+    ranges.set(location, parts.ranges[0]!);
+    return location.kind === 'set' || isDomain;
+  }
   return (
     location.domain?.same(parts.domain) === true &&
     place.parts.every((part, i) => addRanges(part, parts.ranges[i]!, ranges))
@@ -31,7 +38,7 @@ function isSurelyIn(value: Value, set: SetLike): boolean {
   }
 }
 
-/** Returns the function of a root without a tree, or undefined if the set cannot be divided. */
+/** Returns a test of `place \in set` that gives 1 or 0, or undefined if slots cannot be tested alone. */
 export function createTypeCheck(
   { step, layout }: Projections,
   place: Place,
@@ -40,8 +47,8 @@ export function createTypeCheck(
   const ranges = new Map<Location, SetLike>();
   if (!addRanges(place, set, ranges)) return undefined;
   const { location, time, isDomain } = place;
-  /** By slot. Such a cell may belong only to states beyond the constraints. */
-  const doubtfulCodes = new Map<number, Set<number>>();
+  /** By slot. A failed cell is no violation yet: the state under test may not have it. */
+  const failedCodes = new Map<number, Set<number>>();
   let testedCells = 0;
   const testCell = (cell: number): void => {
     const slot = layout.slotOfCell(cell);
@@ -49,12 +56,12 @@ export function createTypeCheck(
     if (range === undefined) return;
     const value = slot < layout.leafCount ? layout.valueOfCell(cell) : layout.slotKeys[slot]!;
     if (isSurelyIn(value, range)) return;
-    doubtfulCodes.set(slot, (doubtfulCodes.get(slot) ?? new Set()).add(layout.codeOfCell(cell)));
+    failedCodes.set(slot, (failedCodes.get(slot) ?? new Set()).add(layout.codeOfCell(cell)));
   };
   return () => {
     for (; testedCells < layout.cellCount; testedCells++) testCell(testedCells);
-    if (doubtfulCodes.size === 0) return 1;
-    for (const [slot, codes] of doubtfulCodes)
+    if (failedCodes.size === 0) return 1;
+    for (const [slot, codes] of failedCodes)
       if (codes.has(step.codes[2 * slot + time]!))
         return Number(
           set.has(isDomain ? step.keysOf(location, time) : step.valueOf(location, time)),
