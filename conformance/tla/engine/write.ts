@@ -462,11 +462,6 @@ export function writeProgram(
     postconditions: compileProperties('postconditions', behaviour.postconditions),
   };
   const { unsupportedFeatures, temporal, next, view, symmetry } = behaviour;
-  const features = {
-    hasView: view !== undefined,
-    viewVariables: view && listedVariables(c, view.term),
-    symmetryOperands: symmetry && operandCount(symmetry.term),
-  };
   return {
     ...writer.finish(exported),
     variables,
@@ -481,7 +476,9 @@ export function writeProgram(
       hasTemporalCode,
       restriction: withStepCheck ? findExtraSafetyConjunct(syntax, cfg) : undefined,
       next: next?.term.span,
-      ...features,
+      hasView: view !== undefined,
+      viewVariables: view && listedVariables(c, view.term),
+      symmetryOperands: symmetry && operandCount(symmetry.term),
     },
     exceptSpans: c.exceptSpans,
     trackedSpans: c.trackedSpans ?? [],

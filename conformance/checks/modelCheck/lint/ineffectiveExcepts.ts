@@ -60,7 +60,10 @@ async function searchUntil(
 ): Promise<readonly ExceptUpdate[]> {
   try {
     const { verdict } = await exploreYielding(program, {
-      ...{ timeoutMs, memoryMb, signal, checkDeadlock: false },
+      timeoutMs,
+      memoryMb,
+      signal,
+      checkDeadlock: false,
       // A search with `onStep` uses neither the memo nor workers.
       onStep: () => undefined,
       onProgress: () => {
