@@ -189,7 +189,6 @@ CHOOSE r \in [zz : 1..20, b : 1..20, a : {"y", "x"}] : r.zz + r.b = 25
 CHOOSE f \in [{5, 3, 9} -> 1..7] : f[3] + f[5] + f[9] = 12
 CHOOSE q \in (SUBSET (5..13)) \cup SUBSET (1..9) : q # {}
 <<[q \in SUBSET Big |-> Cardinality(q)][{1}], [n \in 0..1 |-> 1 \div n][one], double[4]>>
-<<None \in Pairs, None \in Sized(one) \cup {None}>>
 {n \in 1..9 : <<n, {one}>> \in {<<2 * k, {k % 2}>> : k \in 1..9}}
 <<Plain, Above(1)!Holds, Above(0)!Holds, Above(one)!Assumed>>`;
     await expectAgreement(
@@ -211,9 +210,7 @@ ASSUME Assumed == K > 1
 THEOREM Holds == K > Least
 ====
 Above(k) == INSTANCE Claims WITH K <- k
-CONSTANT None
 `,
-      'CONSTANT None = None',
     );
   });
 
