@@ -81,6 +81,8 @@ export class Host {
   hasExited = false;
   /** Set while expressions are evaluated again to explain a result: nothing is printed or written. */
   isMuted = false;
+  /** Set if the engine finds the states. Those of TLC come from other random values than its own. */
+  mayDraw = false;
   readonly #config: Fcn;
   readonly #cache = new Map<string, Value>();
   readonly #startedAtMs = performance.now();

@@ -13,6 +13,7 @@ import { locateError, type Program, type State, type PropertyKind } from '../pro
 import {
   AssertFailed,
   isEvaluationFailure,
+  rejectIfBeyondEngine,
   evaluationErrorMessage,
   UnsupportedError,
 } from '../errors.ts';
@@ -129,6 +130,7 @@ export class HostedSearch {
   constructor(program: Program, host: Host, memoryMb: number) {
     this.#program = program;
     this.#host = host;
+    host.mayDraw = true;
     this.#states = new StateTable(program.variables.length);
     this.#hasTemporal = program.behaviour.temporal.length > 0;
     this.#memory = new TableMemory(memoryMb);
@@ -341,6 +343,7 @@ export class HostedSearch {
           );
         evaluate(trackingProgram);
       });
+      rejectIfBeyondEngine(error, span);
       const kind = error instanceof AssertFailed ? 'assert' : 'evaluation';
       throw new SearchFailure(kind, evaluationErrorMessage(error), {
         span,

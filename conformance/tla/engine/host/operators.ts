@@ -3,12 +3,13 @@
 // the CommunityModules.
 
 import { replaceNumbers } from '../../../base/text/exactJson.ts';
+import { gap } from '../../../base/verdict/findings.ts';
 import { EvaluationError, UnsupportedError } from '../errors.ts';
 import { spend } from '../value/budget.ts';
 import { apply, asFunction, asSequence, fromPairs } from '../value/functions.ts';
 import { truth } from '../value/logic.ts';
 import { sortedElements } from '../value/sets.ts';
-import { atoi } from '../value/tlcModule.ts';
+import { atoi, randomElement } from '../value/tlcModule.ts';
 import {
   Atom,
   Fcn,
@@ -190,6 +191,12 @@ const constantOperators: Readonly<Record<string, HostOperator>> = {
   'TLC.Print': (host, out, value) => host.print(out, value) && value,
   'TLC.PrintT': (host, out) => host.print(out),
   'TLC.ToString': (host, value) => string(tlcText(value, host.order)),
+  'TLC.RandomElement': ({ gaps, mayDraw }, set, seed) => {
+    if (!mayDraw) throw new UnsupportedError('RandomElement of module TLC');
+    if (!gaps.some(({ id }) => id === 'random-choice'))
+      gaps.push(gap('random-choice', 'only the values that RandomElement drew were checked'));
+    return randomElement(set, seed as number);
+  },
   'TLCExt.TLCModelValue': (_, name) => model(text(name)),
   'IOUtils.IOEnv': (host) => host.environment,
   'IOUtils.atoi': (_, digits) => atoi(digits),
