@@ -8,7 +8,7 @@
 // not as a value. It is "inlined": the closure is compiled for that particular argument.
 
 import type { Operator, Term } from '../term.ts';
-import { dependsOnNext } from './analysis.ts';
+import { dependsOnNext, type Dependencies } from './analysis.ts';
 import { bindArgument, domainOf } from './bindings.ts';
 import { forwardedParameter } from './calls.ts';
 import type { Compiler } from './compiler.ts';
@@ -27,16 +27,20 @@ interface Search {
 interface Closure {
   readonly js: string;
   readonly operator: Operator;
-  /** Describes the scope, and how each value is passed. */
-  readonly signature: string;
-  /** For each inlined argument: its entry in the scope, and what identifies it in the first call. */
-  readonly inlined: readonly (readonly unknown[])[];
+  /** Everything for which the closure was compiled. Only a call with the same key may use it. */
+  readonly key: readonly unknown[];
 }
 
 /** A recursion that builds a new action at each level would need a closure for each. */
 const closuresPerOperatorMax = 4;
 
 const functionForms = new Set(['$FcnConstructor', '$RecursiveFcnSpec', '$NonRecursiveFcnSpec']);
+
+/** A LET or an INSTANCE may be entered again within itself, and then binds the same names anew. */
+const meaningsOf = ({ free }: Dependencies, { names, substitution }: Scope): unknown[] => [
+  substitution?.isLocal ? substitution : substitution?.key,
+  ...[...free].map((id) => names.get(id)),
+];
 
 export class RecursiveActions {
   /** The closures around the code that is being written. */
@@ -50,32 +54,33 @@ export class RecursiveActions {
   ) {}
 
   searchCall(call: Extract<Term, { kind: 'call' }>, scope: Scope, then: Continuation): void {
-    const { code, calls } = this.c;
+    const { code, calls, analysis } = this.c;
     const { operator, args } = call;
     const enclosing = this.#enclosing.filter((each) => each.operator === operator);
-    const identities = args.map((arg) => this.#identityIfInlined(operator, arg, scope));
+    const identities = args.map(
+      (arg) => this.#isInlined(operator, arg, scope) && this.#identityOf(arg, scope),
+    );
     const bound = calls.bindParameters(operator, args, scope, scope);
     const entries = operator.params.map(({ id }) => bound.names.get(id)!);
     const passed = entries.flatMap((entry, i) =>
       identities[i] || entry.kind === 'operator' ? [] : { ...entry, id: operator.params[i]!.id },
     );
-    const kinds = passed.map(({ id, kind, isRigid, mayPrime }) => [id, kind, isRigid, mayPrime]);
-    const signature = [scope.isNext, scope.substitution?.key, ...kinds].join();
-    let js = enclosing.find(
-      (each) =>
-        each.signature === signature &&
-        identities.every((identity, i) => !identity || each.inlined[i]!.includes(identity)),
-    )?.js;
+    const key = [
+      scope.isNext,
+      ...meaningsOf(analysis.operatorDependencies(operator), scope),
+      ...passed.map((each) => [each.id, each.kind, each.isRigid, each.mayPrime].join()),
+      ...identities.flat(),
+    ];
+    let js = enclosing.find((each) => each.key.every((part, i) => part === key[i]))?.js;
     if (js === undefined) {
       if (enclosing.length === closuresPerOperatorMax) return this.steps.test(call, scope, then);
       js = code.fresh('R');
       const params = passed.map(({ source: _, ...entry }) => ({ ...entry, js: code.fresh('a') }));
-      const inlined = entries.map((entry, i) => [entry, identities[i]]);
       const inside = withNames(
         bound,
         params.map((each) => [each.id, each]),
       );
-      this.#enclosing.push({ js, operator, signature, inlined });
+      this.#enclosing.push({ js, operator, key });
       this.#define(
         js,
         params.map((each) => each.js),
@@ -90,19 +95,28 @@ export class RecursiveActions {
     );
   }
 
-  /** Two arguments with the same identity are the same expression, with the same names in it. */
-  #identityIfInlined(operator: Operator, arg: Term, scope: Scope): object | undefined {
+  #isInlined(operator: Operator, arg: Term, scope: Scope): boolean {
     const { analysis } = this.c;
-    const isClosed = analysis.dependencies(arg).free.size === 0;
-    if (arg.kind === 'operator')
-      return scope.names.get(forwardedParameter(arg.operator) ?? '') ?? (isClosed ? arg : {});
+    if (arg.kind === 'operator') return true;
     const level = this.c.level(arg, scope);
     const mayBePrimed = level.readsState && analysis.primesArguments(operator);
-    if (!mayBePrimed && !dependsOnNext(level, scope)) return undefined;
+    if (!mayBePrimed && !dependsOnNext(level, scope)) return false;
     if (arg.kind === 'parameter' && arg.args.length === 0)
-      return bodyOf(this.c, arg, scope) && scope.names.get(arg.id);
-    if (isClosed) return arg;
-    return this.#enclosing.some((each) => each.operator === operator) ? undefined : {};
+      return bodyOf(this.c, arg, scope) !== undefined;
+    const isFirstCall = this.#enclosing.every((each) => each.operator !== operator);
+    return isFirstCall || analysis.dependencies(arg).free.size === 0;
+  }
+
+  /** The expression that was first passed as this argument, and the meanings of its names. */
+  #identityOf(arg: Term, scope: Scope): unknown[] {
+    const source = arg.kind === 'parameter' && arg.args.length === 0 && bodyOf(this.c, arg, scope);
+    if (source) return this.#identityOf(...source);
+    const meanings = meaningsOf(this.c.analysis.dependencies(arg), scope);
+    if (arg.kind !== 'operator') return [arg, ...meanings];
+    const forwarded = scope.names.get(forwardedParameter(arg.operator) ?? '');
+    return forwarded?.kind === 'operator'
+      ? this.#identityOf({ ...arg, operator: forwarded.operator }, forwarded.scope)
+      : [arg.operator, ...meanings];
   }
 
   /** Searches `f[a]` as the body of the function's definition. */

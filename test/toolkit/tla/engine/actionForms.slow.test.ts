@@ -24,6 +24,10 @@ Each(LAMBDA n : IF n = 1 THEN x' \in {1, 2} ELSE y' = x, 2)
 \E k \in 1..2 : Each(LAMBDA n : x' = k /\ y' \in 0..n, 2)
 x' = 1 /\ y' \in 0..3 /\ All(9, TRUE)
 \E k \in 1..2 : LET RECURSIVE L(_) L(n) == IF n = 0 THEN x' = k ELSE y' = k /\ L(n - 1) IN L(2)
+Wrap(1, Wrap(2, x' = 1))
+Outer(2, 0)
+Swap(9, x', y')
+Show(<<1, 1>> \in ((1..x) \X Nat) \ {<<2, 1>>} /\ <<1, 1>> \in UNION {(1..y) \X Nat})
 ViaLet(2) /\ y' = x
 I!Down(2) /\ \E k \in {x} : J(k)!Down(1)
 \E n \in 1..2 : set[n] /\ y' = n
@@ -68,7 +72,10 @@ VARIABLES form, from, x, y
 I == INSTANCE Part WITH K <- 2, w <- y
 J(k) == INSTANCE Part WITH K <- k, w <- x
 RECURSIVE Add(_, _), Any(_), Even(_), Odd(_), After(_, _)
-RECURSIVE Each(_, _), All(_, _), ViaLet(_), Start(_, _)
+RECURSIVE Each(_, _), All(_, _), ViaLet(_), Start(_, _), Outer(_, _), Swap(_, _, _)
+Wrap(k, A) == LET RECURSIVE L(_) L(n) == IF n = 0 THEN A /\ y' \in k..3 ELSE L(n - 1) IN L(1)
+Outer(n, v) == LET RECURSIVE L(_) L(k) == IF k = 0 THEN x' = v /\ y' = n ELSE Outer(0, x + 1) IN L(n)
+Swap(n, a, b) == IF n = 0 THEN a = 3 /\ b = 0 ELSE Swap(n - 1, b, a)
 Add(S, sum) == IF S = {} THEN x' = sum % 4 ELSE \E e \in S : Add(S \ {e}, sum + e)
 Any(n) == x' = n \/ (n > 0 /\ Any(n - 1))
 Even(n) == IF n = 0 THEN x' = 0 ELSE Odd(n - 1)
