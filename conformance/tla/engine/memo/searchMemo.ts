@@ -48,7 +48,7 @@ export const defaultMemoPolicy: MemoPolicy = {
   trees: {
     missesPerReview: 1_000,
     visitsToKeepWhole: 20,
-    visitsToKeepTree: 1.5,
+    visitsToKeepTree: 2,
     firstPause: 20_000,
   },
 };
