@@ -10,7 +10,7 @@
 import { UnsupportedError } from '../errors.ts';
 import type { Operator, Term } from '../term.ts';
 import { hashText } from '../value/hash.ts';
-import { levelOf, dependsOnNext, type Analysis } from './analysis.ts';
+import { levelOf, dependsOnNext, randomDraw, type Analysis } from './analysis.ts';
 import type { Code } from './code.ts';
 import type { Compiler } from './compiler.ts';
 import { needsLazyCode } from './lazySets.ts';
@@ -294,8 +294,19 @@ export class Calls {
    * uses.
    */
   #compileThunk(term: Term, scope: Scope): string {
-    if (this.#mayChange(term, scope)) return `(${this.#c.thunk(() => this.#c.value(term, scope))})`;
-    return cachingThunk(this.#lazyValue(term, scope));
+    if (!this.#mayChange(term, scope)) return cachingThunk(this.#lazyValue(term, scope));
+    this.#rejectRepeatedDraw(term);
+    return `(${this.#c.thunk(() => this.#c.value(term, scope))})`;
+  }
+
+  /** A name that is evaluated at each use would have a different random value each time. */
+  #rejectRepeatedDraw(term: Term): void {
+    const { analysis } = this.#c;
+    if (analysis.dependencies(term).free.has(randomDraw) && !analysis.isBoolean(term))
+      throw new UnsupportedError(
+        'a name for a RandomElement that depends on the new state',
+        term.span,
+      );
   }
 
   #mayChange(term: Term, scope: Scope): boolean {
@@ -401,7 +412,10 @@ export class Calls {
       source: { term: operator.body, scope },
     };
     // A definition that refers to the next state is evaluated again, because that state may have changed.
-    if (mayPrime) return { kind: 'operator', operator, scope };
+    if (mayPrime) {
+      this.#rejectRepeatedDraw(operator.body);
+      return { kind: 'operator', operator, scope };
+    }
     if (this.#mayChange(operator.body, scope))
       return {
         kind: 'lazy',

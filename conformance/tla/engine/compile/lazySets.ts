@@ -5,6 +5,7 @@
 // test of membership, a quantifier or CHOOSE.
 
 import { operandsOf, type Term } from '../term.ts';
+import { randomDraw } from './analysis.ts';
 import type { Compiler } from './compiler.ts';
 import { bodyOf, operatorOf } from './definitions.ts';
 import type { Scope } from './scope.ts';
@@ -32,6 +33,8 @@ function lazinessOf(
   scope: Scope,
   params = new Map<string, number>(),
 ): number {
+  // Each use of a filtered set evaluates its definition again, which must not repeat a draw.
+  if (c.analysis.dependencies(term).free.has(randomDraw)) return lazy;
   const of = (each: Term): number => lazinessOf(c, each, scope, params);
   const ofOperands = (least: number): number =>
     Math.max(least, ...operandsOf(membersOf(term) ?? term).map(of));

@@ -45,6 +45,8 @@ Roll(S) == RandomElement(S)
 Drawn == Roll(1..1000)
 Reroll == LET r == Roll(1..9) IN last' = r /\ count' = [n \in Nodes |-> r]
 Dice == \E k \in 1..200 : Reroll
+Filtered == LET S == {q \in SUBSET {Roll(last..99)} : q # {}} IN \A q \in S : q \in S
+Redrawn == ENABLED (last' = 9 /\ LET r == Roll(1..last') IN r = r)
 Consistent == (\A n \in Nodes : count[n] = last) /\ Drawn + last = last + Drawn
 Put(k) == [<<0>> EXCEPT ![k] = 1][1] < 2
 Climb == last < 1500 /\ last' = last + 1 /\ UNCHANGED count
@@ -73,7 +75,7 @@ describe.skipIf(!hasStableTlc)('the engine', { timeout: 120_000 }, () => {
     expect([result.verdict, result.distinct]).toEqual(['ok', distinct]);
   });
 
-  it.each(['Deep', 'Wide', 'Patched'])(
+  it.each(['Deep', 'Wide', 'Patched', 'Redrawn'])(
     'does not blame the spec for its own limit in %s',
     async (name) => {
       const result = await check(`NEXT Single INVARIANT ${name}`, { checker: 'engine' });
@@ -85,7 +87,7 @@ describe.skipIf(!hasStableTlc)('the engine', { timeout: 120_000 }, () => {
   const gapsOf = ({ findings }: ModelResult): string[] => findings.gaps.map(({ id }) => id);
 
   it('draws a RandomElement at each use, but once for a definition, and reports a gap', async () => {
-    const result = await check('NEXT Dice INVARIANT Consistent', { checker: 'engine' });
+    const result = await check('NEXT Dice INVARIANT Consistent Filtered', { checker: 'engine' });
     expect([result.verdict, result.distinct]).toEqual(['ok', 10]);
     expect(gapsOf(result)).toContain('random-choice');
   });
