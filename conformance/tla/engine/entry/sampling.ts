@@ -1,0 +1,10 @@
+/** The search of models that are too large to enumerate. */
+export { compileSamplingModel } from '../sampling/compileModel.ts';
+export { SamplingSearch } from '../sampling/samplingSearch.ts';
+export type {
+  SampledStep,
+  SampledViolation,
+  SamplingModel,
+  SamplingOptions,
+  SamplingStatistics,
+} from '../sampling/types.ts';

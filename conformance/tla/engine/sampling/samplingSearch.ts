@@ -1,0 +1,91 @@
+// Searches a model that is too large to enumerate.
+//
+//   const model = await compileSamplingModel(source, await loadSyntax(source));
+//   const search = new SamplingSearch(model, { seed: 1, checkDeadlock: true });
+//   while (!search.isFinished && hasTimeLeft()) search.advance(1000);
+//   report(search.violation, search.statistics(), search.rarePaths(100));
+//
+// Invariant: the results depend only on the model, the options and the total number of steps.
+
+import { Random } from '../../../base/runtime/random.ts';
+import { shrink } from './shrink.ts';
+import { Counterexample, Stepper } from './stepper.ts';
+import type {
+  SampledStep,
+  SampledViolation,
+  SamplingModel,
+  SamplingOptions,
+  SamplingStatistics,
+  Step,
+} from './types.ts';
+import { Walker } from './walker.ts';
+
+export class SamplingSearch {
+  violation: SampledViolation | undefined;
+  /** Set after a violation, after `advance` has thrown, and if the model has no initial state. */
+  isFinished = false;
+  readonly #stepper: Stepper;
+  readonly #walker: Walker;
+  readonly #steps: Iterator<Step | undefined, void>;
+  readonly #stepsByMove: number[];
+  #stepCount = 0;
+  #depth = 0;
+
+  constructor(model: SamplingModel, { seed, stream, checkDeadlock }: SamplingOptions) {
+    const random = new Random(seed, stream);
+    this.#stepper = new Stepper(model, random);
+    this.#walker = new Walker(this.#stepper, random, checkDeadlock);
+    this.#steps = this.#walker.run();
+    this.#stepsByMove = this.#stepper.compiled.moves.map(() => 0);
+  }
+
+  /**
+   * Takes exactly this many steps, unless the search finishes. Throws `UnsupportedError` or
+   * `NotComputable` at a limit of the engine, and `LimitReached` if an enclosing `withinBudget` ends.
+   * The results can still be read then, and may include a violation that is not shrunk.
+   */
+  advance(steps: number): void {
+    try {
+      for (let left = steps; left > 0 && !this.isFinished; left--) {
+        this.#stepCount++;
+        const next = this.#steps.next();
+        if (next.done) this.isFinished = true;
+        else this.#count(next.value);
+      }
+    } catch (thrown) {
+      this.isFinished = true;
+      if (!(thrown instanceof Counterexample)) throw thrown;
+      if (thrown.failure.property !== undefined) this.#count(thrown.last);
+      const originalLength = thrown.last?.depth ?? 0;
+      const report = ({ failure, last }: Counterexample): void => {
+        this.violation = { ...failure, trace: this.#stepper.labelled(last), originalLength };
+      };
+      report(thrown);
+      report(shrink(this.#stepper, thrown));
+    }
+  }
+
+  statistics(): SamplingStatistics {
+    const { compiled, checker } = this.#stepper;
+    const byName = new Map<string, number>();
+    for (const [move, { name }] of compiled.moves.entries())
+      byName.set(name, (byName.get(name) ?? 0) + this.#stepsByMove[move]!);
+    return {
+      steps: this.#stepCount,
+      depth: this.#depth,
+      cells: this.#walker.archive.size,
+      actions: Array.from(byName, ([name, steps]) => ({ name, steps })),
+      properties: Array.from(checker.evaluations, ([name, evaluations]) => ({ name, evaluations })),
+    };
+  }
+
+  /** Returns up to `count` stored paths, the rarest first. All are within the constraints. */
+  rarePaths(count: number): SampledStep[][] {
+    return this.#walker.archive.rarest(count).map((last) => this.#stepper.labelled(last));
+  }
+
+  #count(step: Step | undefined): void {
+    this.#depth = Math.max(this.#depth, step?.depth ?? 0);
+    if (step?.parent) this.#stepsByMove[step.move]!++;
+  }
+}
