@@ -3,14 +3,17 @@
 // Invariant: a hash decides only that an evaluation is skipped, and a skipped one is not counted. A
 // failure is always the result of an evaluation.
 
+import { Int32List } from '../../../base/collections/int32List.ts';
 import { isEvaluationFailure, NotComputable } from '../errors.ts';
+import { ifEvaluable } from '../filters.ts';
 import type { CompiledFunctions } from '../program.ts';
 import { mix } from '../value/hash.ts';
 import { hashOf } from '../value/value.ts';
 import { variableBit } from '../variableBit.ts';
 import type { Conjunct, Failure, Step } from './types.ts';
 
-const cacheBits = 20;
+const cacheBits = 18;
+const reasonsMax = 1_000;
 const failureKinds = {
   invariants: 'invariant',
   initialProperties: 'initialProperty',
@@ -25,6 +28,9 @@ export function errorFailure(error: unknown): Failure & { kind: 'error' } {
 
 interface Check extends Conjunct {
   readonly holds: () => unknown;
+  readonly core: (report: (reason: number) => void) => unknown;
+  /** For each reason, how often it was reported. */
+  readonly counts: Map<number, number>;
   readonly variables: readonly number[];
 }
 
@@ -33,18 +39,51 @@ function applies({ kind, reads }: Check, { parent, changed }: Step): boolean {
   return kind === 'stepConstraints' || (kind !== 'initialProperties' && (reads & changed) !== 0);
 }
 
+function hashInputs(seed: number, { variables }: Check, { state }: Step): number {
+  let hash = seed;
+  for (const variable of variables) hash = mix(hash, hashOf(state[variable]!));
+  return hash;
+}
+
+function evaluate({ holds, kind, name: property }: Check): Failure | undefined {
+  try {
+    return holds()
+      ? undefined
+      : { kind: failureKinds[kind as keyof typeof failureKinds], property };
+  } catch (error) {
+    return { ...errorFailure(error), property };
+  }
+}
+
 export class Checker {
   readonly evaluations = new Map<string, number>();
   readonly properties: readonly Check[];
   readonly #constraints: readonly Check[];
-  /** Direct-mapped. Has hashes of the values on which a conjunct has held. */
-  readonly #held = new Int32Array(1 << cacheBits);
+  /** For each conjunct whose inputs the last step changed: its index, and its rarest reason. */
+  readonly reasons = new Int32List();
+  /** Direct-mapped. Like `reasons`, but with a hash of the variables' values in place of the index. */
+  readonly #cache = new Int32Array(2 << cacheBits);
+  #reported: number[] = [];
+  readonly #report = (reason: number): void => {
+    if (this.#reported.length < reasonsMax && this.#reported.at(-1) !== reason)
+      this.#reported.push(reason);
+  };
 
   constructor(conjuncts: readonly Conjunct[], functions: CompiledFunctions, variableCount: number) {
     const indexes = [...Array(variableCount).keys()];
-    const checks = conjuncts.map(({ id, kind, name, reads }): Check => {
-      const variables = indexes.filter((i) => (reads & variableBit(i)) !== 0);
-      return { id, kind, name, reads, variables, holds: functions[id]! };
+    const checks = conjuncts.map(({ id, kind, name, reads, inputs }): Check => {
+      const variables = indexes.filter((i) => (inputs & variableBit(i)) !== 0);
+      return {
+        id,
+        kind,
+        name,
+        reads,
+        inputs,
+        variables,
+        holds: functions[id]!,
+        core: functions[`${id}Core`]!,
+        counts: new Map(),
+      };
     });
     this.properties = checks.filter(({ kind }) => kind in failureKinds);
     this.#constraints = checks.filter(({ kind }) => !(kind in failureKinds));
@@ -57,27 +96,45 @@ export class Checker {
 
   /** Returns the first property that fails, in TLC's order. */
   check(step: Step): Failure | undefined {
+    const cache = this.#cache;
     let counted: string | undefined;
+    this.reasons.length = 0;
     for (let i = 0; i < this.properties.length; i++) {
       const check = this.properties[i]!;
       if (!applies(check, step)) continue;
-      const { name: property, kind, variables } = check;
-      let key = i + 1;
-      for (const v of variables) key = mix(key, hashOf(step.state[v]!));
-      if (kind === 'steps')
-        for (const v of variables) key = mix(key, hashOf(step.parent!.state[v]!));
-      const slot = key >>> (32 - cacheBits);
-      if (this.#held[slot] === key && key !== 0) continue;
-      if (counted !== property) this.evaluations.set(property, this.evaluations.get(property)! + 1);
-      counted = property;
-      try {
-        if (!check.holds())
-          return { kind: failureKinds[kind as keyof typeof failureKinds], property };
-      } catch (error) {
-        return { ...errorFailure(error), property };
+      let key = hashInputs(i + 1, check, step);
+      if (check.kind === 'steps') key = hashInputs(key, check, step.parent!);
+      const slot = 2 * (key >>> (32 - cacheBits));
+      if (cache[slot] !== key || key === 0) {
+        if (counted !== check.name)
+          this.evaluations.set(check.name, this.evaluations.get(check.name)! + 1);
+        counted = check.name;
+        if (!this.#evaluateCore(check, slot, key)) {
+          const failure = evaluate(check);
+          if (failure !== undefined) return failure;
+          continue;
+        }
       }
-      this.#held[slot] = key;
+      if ((check.inputs & step.changed) === 0) continue;
+      this.reasons.push(i);
+      this.reasons.push(cache[slot + 1]!);
     }
     return undefined;
+  }
+
+  /** Fills the slot of the cache if the core holds. */
+  #evaluateCore({ core, counts }: Check, slot: number, key: number): boolean {
+    this.#reported = [];
+    if (ifEvaluable(() => core(this.#report)) !== true) return false;
+    const cache = this.#cache;
+    cache[slot] = key;
+    let least = Infinity;
+    for (const reason of this.#reported) {
+      const count = counts.get(reason) ?? 0;
+      if (count > 0 || counts.size < reasonsMax) counts.set(reason, count + 1);
+      if (count < least) cache[slot + 1] = reason;
+      least = Math.min(least, count);
+    }
+    return true;
   }
 }

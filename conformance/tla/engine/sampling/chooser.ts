@@ -52,14 +52,21 @@ export class Chooser {
   start = 0;
   stride = 1;
   /** The choices to repeat, if any. */
-  wanted: readonly Value[] | undefined;
+  wanted: readonly (Value | undefined)[] | undefined;
+  /** The numbers and names to skip: each hashes to one bit of this mask. */
+  paused = 0;
   isInitial = false;
   /** Whether only some elements of a set were ever offered to the initial predicate. */
   hasDrawn = false;
-  /** The number of loops so far: a measure of time that is the same on every machine. */
+  /** Grows with the loops and their lengths: a measure of time that is the same on every machine. */
   work = 0;
 
   constructor(private readonly random: Random) {}
+
+  skips(value: Value): boolean {
+    if (this.paused === 0 || (typeof value === 'object' && value.form !== 0)) return false;
+    return ((this.paused >> (Math.imul(hashOf(value), this.paused | 1) >>> 27)) & 1) === 1;
+  }
 
   open(set: Value): readonly Value[] {
     const isDrawn = this.isInitial && sizeOf(asSet(set)) > enumeratedMax;
@@ -67,7 +74,7 @@ export class Chooser {
     const items = isDrawn ? [draw(asSet(set), this.random)] : elements(set);
     const { length } = items;
     spend(length);
-    this.work++;
+    this.work += 1 + (length >> 3);
     this.start = 0;
     this.stride = 1;
     const wanted = this.wanted?.[this.depth];

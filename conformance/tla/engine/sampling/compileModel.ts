@@ -14,7 +14,6 @@ import type { SpecSyntax } from '../../spec/syntax.ts';
 import { readBehaviour, type Property } from '../behaviour.ts';
 import { bindArgument } from '../compile/bindings.ts';
 import type { Compiler } from '../compile/compiler.ts';
-import { Branches } from '../compile/probes.ts';
 import { rootScope, type Scope } from '../compile/scope.ts';
 import { SearchCompiler, type ChoiceWriter } from '../compile/steps.ts';
 import { UnsupportedError } from '../errors.ts';
@@ -23,6 +22,7 @@ import { toBytes } from '../program.ts';
 import { orderRules } from '../readProgram.ts';
 import { writtenOperator, type DefinitionReplacements, type Term } from '../term.ts';
 import { searchWriterFor, statePredicateKinds, type ProgramWriter } from '../write.ts';
+import { defineWithReasons } from './compileReasons.ts';
 import type { CompiledModel, Conjunct, SamplingModel } from './types.ts';
 
 interface Part {
@@ -75,7 +75,7 @@ function choiceWriter(c: Compiler): ChoiceWriter {
     code.block(`for (${start}; ${left} > 0 && !listener.isDone; ${left}--)`, () => {
       code.add(`const ${x} = listener.trail[${depth}] = ${items}[${i}];`);
       code.add(`if ((${i} += ${stride}) >= ${items}.length) ${i} -= ${items}.length;`);
-      write(x!);
+      code.block(`if (!listener.skips(${x}))`, () => write(x!));
     });
     code.add('listener.depth--;');
   };
@@ -101,11 +101,17 @@ function choiceWriter(c: Compiler): ChoiceWriter {
 function writeConjuncts(writer: ProgramWriter, kind: Conjunct['kind'], of: Property): Conjunct[] {
   const { c } = writer;
   const substituted = of.instances.flatMap((each) => [...each.substitutions.values()]);
+  const readsOf = (term: Term): number =>
+    [term, ...substituted].reduce((all, each) => all | c.analysis.dependencies(each).variables, 0);
+  const isNext = statePredicateKinds.has(kind);
   return split(c, of.term, '\\land').map(({ term }) => {
     const id = c.code.fresh('holds');
-    writer.definePredicate(id, { ...of, term }, statePredicateKinds.has(kind));
-    const masks = [term, ...substituted].map((each) => c.analysis.dependencies(each).variables);
-    return { id, kind, name: of.name, reads: masks.reduce((a, b) => a | b) };
+    writer.definePredicate(id, { ...of, term }, isNext);
+    // A implies [A]_vars, and is cached better if it reads fewer variables.
+    const action = term.kind === 'builtin' && term.name === '$SquareAct' ? term.args[0]! : term;
+    const core = readsOf(action) === readsOf(term) ? term : action;
+    defineWithReasons(c, `${id}Core`, core, writer.enterInstances(of, { ...rootScope, isNext }));
+    return { id, kind, name: of.name, reads: readsOf(term), inputs: readsOf(core) };
   });
 }
 
@@ -128,17 +134,13 @@ export async function compileSamplingModel(
   const search = new SearchCompiler(c);
   search.choices = choiceWriter(c);
   const scope = { ...rootScope, isSearching: true };
-  c.branches = new Branches();
   const moves = split(c, next.term, '\\lor').map(({ term, name = cfg.next ?? 'Next' }, i) => {
     c.code.defineFunction(`move${i}`, [], () => {
-      c.code.add('branchCount = 0;');
       search.writeSolutions(term, writer.enterInstances(next, scope));
     });
     return { id: `move${i}`, name };
   });
-  c.branches = undefined;
   c.code.defineFunction('init', [], () => {
-    c.code.add('branchCount = 0;');
     search.writeConjunction(
       initial.map((part) => [part.term, writer.enterInstances(part, { ...scope, isNext: true })]),
     );
@@ -147,7 +149,7 @@ export async function compileSamplingModel(
     ['constraints', 'stepConstraints', 'invariants', 'initialProperties', 'steps'] as const
   ).flatMap((kind) => behaviour[kind].flatMap((each) => writeConjuncts(writer, kind, each)));
   const labels = writer.defineStepCheck('allowing', next).map(({ action }) => action);
-  const ids = [...moves, ...conjuncts].map(({ id }) => id);
+  const ids = [...moves.map(({ id }) => id), ...conjuncts.flatMap(({ id }) => [id, `${id}Core`])];
   const code = writer.finish(['init', 'allowing', ...ids]);
   const rules = await orderRules(source);
   const compiled: CompiledModel = { ...code, moves, conjuncts, labels, rules };

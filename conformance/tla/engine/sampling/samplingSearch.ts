@@ -5,9 +5,12 @@
 //   while (!search.isFinished && hasTimeLeft()) search.advance(1000);
 //   report(search.violation, search.statistics(), search.rarePaths(100));
 //
+// walker.ts has the algorithm, and docs/internals/sampling.md explains it.
+//
 // Invariant: the results depend only on the model, the options and the total number of steps.
 
 import { Random } from '../../../base/runtime/random.ts';
+import { Archive } from './archive.ts';
 import { shrink } from './shrink.ts';
 import { Counterexample, Stepper } from './stepper.ts';
 import type {
@@ -18,24 +21,30 @@ import type {
   SamplingStatistics,
   Step,
 } from './types.ts';
-import { Walker } from './walker.ts';
+import { Walker, type Steps } from './walker.ts';
+
+const firstAttemptSteps = 120_000;
+const attemptGrowth = 1.3;
 
 export class SamplingSearch {
   violation: SampledViolation | undefined;
   /** Set after a violation, after `advance` has thrown, and if the model has no initial state. */
   isFinished = false;
   readonly #stepper: Stepper;
-  readonly #walker: Walker;
-  readonly #steps: Iterator<Step | undefined, void>;
+  /** Those of the present attempt and of the one before, which may have more to report. */
+  #archives: Archive[] = [];
+  readonly #steps: Steps;
   readonly #stepsByMove: number[];
   #stepCount = 0;
   #depth = 0;
 
-  constructor(model: SamplingModel, { seed, stream, checkDeadlock }: SamplingOptions) {
+  constructor(
+    model: SamplingModel,
+    { seed, stream, checkDeadlock, archiveMb = 64 }: SamplingOptions,
+  ) {
     const random = new Random(seed, stream);
-    this.#stepper = new Stepper(model, random);
-    this.#walker = new Walker(this.#stepper, random, checkDeadlock);
-    this.#steps = this.#walker.run();
+    this.#stepper = new Stepper(model, random, checkDeadlock);
+    this.#steps = this.#run(random, archiveMb * 2 ** 20);
     this.#stepsByMove = this.#stepper.compiled.moves.map(() => 0);
   }
 
@@ -73,7 +82,7 @@ export class SamplingSearch {
     return {
       steps: this.#stepCount,
       depth: this.#depth,
-      cells: this.#walker.archive.size,
+      cells: this.#largestArchive()?.size ?? 0,
       actions: Array.from(byName, ([name, steps]) => ({ name, steps })),
       properties: Array.from(checker.evaluations, ([name, evaluations]) => ({ name, evaluations })),
     };
@@ -81,7 +90,32 @@ export class SamplingSearch {
 
   /** Returns up to `count` stored paths, the rarest first. All are within the constraints. */
   rarePaths(count: number): SampledStep[][] {
-    return this.#walker.archive.rarest(count).map((last) => this.#stepper.labelled(last));
+    return (this.#largestArchive()?.rarest(count) ?? []).map((last) =>
+      this.#stepper.labelled(last),
+    );
+  }
+
+  #largestArchive(): Archive | undefined {
+    return this.#archives.toSorted((a, b) => b.size - a.size)[0];
+  }
+
+  /** Early luck shapes an archive for good, so the search makes ever longer attempts from scratch. */
+  *#run(random: Random, bytesMax: number): Steps {
+    let initial: Step | undefined;
+    while ((initial = this.#stepper.take()) === undefined) {
+      if (!this.#stepper.chooser.hasDrawn) return;
+      yield undefined;
+    }
+    yield initial;
+    for (let length = firstAttemptSteps; ; length *= attemptGrowth) {
+      const archive = new Archive(random, bytesMax);
+      this.#archives = [...this.#archives.slice(-1), archive];
+      const end = this.#stepCount + length;
+      for (const step of new Walker(this.#stepper, archive, random, initial).run()) {
+        yield step;
+        if (this.#stepCount >= end) break;
+      }
+    }
   }
 
   #count(step: Step | undefined): void {

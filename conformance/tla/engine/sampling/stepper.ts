@@ -4,13 +4,12 @@
 import type { Random } from '../../../base/runtime/random.ts';
 import { ifEvaluable, isSame } from '../filters.ts';
 import { fromBytes, instantiateCode, type CompiledFunctions, type State } from '../program.ts';
-import { mix } from '../value/hash.ts';
 import { FirstSeenOrder } from '../value/tlcOrder.ts';
 import { Composite, Fcn, hashOf, type SetLike, type Value } from '../value/value.ts';
 import { variableBit } from '../variableBit.ts';
 import { Checker, errorFailure } from './checker.ts';
 import { Chooser } from './chooser.ts';
-import type { CompiledModel, Failure, SampledStep, SamplingModel, Step } from './types.ts';
+import type { CompiledModel, Failure, Label, SampledStep, SamplingModel, Step } from './types.ts';
 
 /** Thrown to end the search, or an attempt to shrink a trace. */
 export class Counterexample extends Error {
@@ -32,8 +31,12 @@ export function pathTo(last: Step | undefined): Step[] {
 export const explicit = (value: Value): Value =>
   value instanceof Composite ? (value as SetLike | Fcn).materialize() : value;
 
-type Filter = (step: Step) => boolean;
-const anyStep: Filter = () => true;
+/** Limits the steps of a move. `Chooser` explains `wanted` and `paused`. */
+export interface Restriction {
+  readonly accepts?: (step: Step) => boolean;
+  readonly wanted?: Chooser['wanted'];
+  readonly paused?: number;
+}
 
 export class Stepper {
   readonly compiled: CompiledModel;
@@ -41,18 +44,21 @@ export class Stepper {
   readonly chooser: Chooser;
   readonly functions: CompiledFunctions;
   /** Tells which process took a step. The processes are known only after the first state. */
-  actorOf: (before: State, after: State, choices: readonly Value[]) => Value | undefined = () =>
-    undefined;
+  actorOf: (before: State, after: State) => Value | undefined = () => undefined;
   readonly #moves: readonly (() => unknown)[];
   readonly #next: Value[] = [];
   #from: Step | undefined;
   #move = -1;
-  #accepts = anyStep;
+  #accepts: Restriction['accepts'];
   #accepted: Step | undefined;
   /** Counts all solutions of the moves, including those that stutter or are not accepted. */
   #solutionCount = 0;
 
-  constructor({ code, variables }: SamplingModel, random: Random) {
+  constructor(
+    { code, variables }: SamplingModel,
+    random: Random,
+    readonly checkDeadlock: boolean,
+  ) {
     this.compiled = fromBytes<CompiledModel>(code);
     const order = new FirstSeenOrder(this.compiled.rules);
     this.functions = instantiateCode(this.compiled, { order, next: this.#next }).functions;
@@ -64,12 +70,17 @@ export class Stepper {
   }
 
   /** Returns a random step of the move that changes the state, or an initial state without `from`. */
-  take(from?: Step, move = -1, accepts = anyStep, wanted?: readonly Value[]): Step | undefined {
+  take(
+    from?: Step,
+    move = -1,
+    { accepts, wanted, paused = 0 }: Restriction = {},
+  ): Step | undefined {
     const { chooser } = this;
     chooser.depth = 0;
     chooser.isDone = false;
     chooser.isInitial = from === undefined;
     chooser.wanted = wanted;
+    chooser.paused = paused;
     this.#from = from;
     this.#move = move;
     this.#accepts = accepts;
@@ -84,15 +95,18 @@ export class Stepper {
   }
 
   /** Takes the step that is most like `old`, from another state. */
-  repeat(from: Step, old: Step): Step | undefined {
-    return this.take(from, old.move, ({ actor }) => actor === old.actor, old.choices);
+  repeat(from: Step, old: Label): Step | undefined {
+    return this.take(from, old.move, {
+      accepts: ({ actor }) => actor === old.actor,
+      wanted: old.choices,
+    });
   }
 
   /** Evaluates all of Next, and throws if that fails or if the state is a deadlock. */
-  expand(from: Step, checkDeadlock: boolean): void {
+  expand(from: Step): void {
     const before = this.#solutionCount;
-    this.#moves.forEach((_, move) => this.take(from, move, () => false));
-    if (checkDeadlock && this.#solutionCount === before)
+    this.#moves.forEach((_, move) => this.take(from, move, { accepts: () => false }));
+    if (this.checkDeadlock && this.#solutionCount === before)
       throw new Counterexample({ kind: 'deadlock' }, from);
   }
 
@@ -111,7 +125,7 @@ export class Stepper {
   #onSolution(): void {
     this.#solutionCount++;
     const step = this.chooser.isDone ? undefined : this.#readStep();
-    if (step === undefined || !this.#accepts(step)) return;
+    if (step === undefined || this.#accepts?.(step) === false) return;
     const isWithinConstraints = this.checker.isWithinConstraints(step);
     const failure = this.checker.check(step);
     if (failure !== undefined) throw new Counterexample(failure, step);
@@ -138,12 +152,10 @@ export class Stepper {
     const state = next.slice();
     const move = this.#move;
     const choices = this.chooser.trail.slice(0, this.chooser.depth);
-    const taken = this.functions['takenBranches']!() as number[];
-    let branches = mix(1, move);
-    for (let i = 0; i < taken.length; i++)
-      if (taken.indexOf(taken[i]!) === i) branches ^= mix(2, taken[i]!);
-    const actor = parent && this.actorOf(parent.state, state, choices);
+    let cost = (parent?.cost ?? 0) + 1024;
+    for (const each of choices) if (typeof each === 'number') cost += Math.min(Math.abs(each), 100);
+    const actor = parent && this.actorOf(parent.state, state);
     const depth = (parent?.depth ?? 0) + 1;
-    return { state, parent, depth, move, choices, branches, changed, actor };
+    return { state, parent, depth, move, choices, cost, changed, actor };
   }
 }

@@ -18,6 +18,8 @@ export interface SamplingOptions {
   /** Searches with one seed and different streams are independent. The default is 0. */
   readonly stream?: number;
   readonly checkDeadlock: boolean;
+  /** The limit on the estimated size of the paths that one attempt stores. The default is 64. */
+  readonly archiveMb?: number;
 }
 
 export interface SampledStep {
@@ -57,6 +59,8 @@ export interface Conjunct {
   readonly kind: Exclude<PropertyKind, 'assumptions' | 'postconditions'>;
   readonly name: string;
   readonly reads: number;
+  /** The variables of its core: a formula that implies it, and is compiled to report reasons. */
+  readonly inputs: number;
 }
 
 /** Each `id` is the name of a generated function. */
@@ -78,10 +82,13 @@ export interface Step {
   readonly move: number;
   /** The value that each `\E`, `x' \in S` and disjunction of the move chose, outermost first. */
   readonly choices: readonly Value[];
-  /** A hash of the move and the arms of IF, CASE and disjunctions that it took. */
-  readonly branches: number;
+  /** 1,024 for each step, plus a little for each large number chosen: a low ballot leaves more for later. */
+  readonly cost: number;
   /** A bit for each variable that changed. */
   readonly changed: number;
   /** The process that took the step, if one did. */
   readonly actor: Value | undefined;
 }
+
+/** What is needed to repeat a step from another state. */
+export type Label = Pick<Step, 'move' | 'choices' | 'actor'>;
