@@ -88,7 +88,8 @@ export class Scheduler {
     const weights = phase.weights.slice();
     for (let total = weights.reduce((a, b) => a + b); total > 0;) {
       let move = 0;
-      for (let left = this.random.below(total); (left -= weights[move]!) >= 0;) move++;
+      let left = this.random.below(total);
+      while (left >= weights[move]!) left -= weights[move++]!;
       total -= weights[move]!;
       weights[move] = 0;
       const profile = this.#moves[move]!;

@@ -5,7 +5,7 @@ import type { Random } from '../../../base/runtime/random.ts';
 import { ifEvaluable, isSame } from '../filters.ts';
 import { fromBytes, instantiateCode, type CompiledFunctions, type State } from '../program.ts';
 import { FirstSeenOrder } from '../value/tlcOrder.ts';
-import { Composite, Fcn, hashOf, type SetLike, type Value } from '../value/value.ts';
+import { Composite, hashOf, type Fcn, type SetLike, type Value } from '../value/value.ts';
 import { variableBit } from '../variableBit.ts';
 import { Checker, errorFailure } from './checker.ts';
 import { Chooser } from './chooser.ts';
@@ -38,6 +38,9 @@ export interface Restriction {
   readonly paused?: number;
 }
 
+/** A move may have thousands of steps, none of which a restriction accepts. */
+const rejectionsMax = 100;
+
 export class Stepper {
   readonly compiled: CompiledModel;
   readonly checker: Checker;
@@ -49,6 +52,7 @@ export class Stepper {
   readonly #next: Value[] = [];
   #from: Step | undefined;
   #move = -1;
+  #rejections = 0;
   #accepts: Restriction['accepts'];
   #accepted: Step | undefined;
   /** Counts all solutions of the moves, including those that stutter or are not accepted. */
@@ -81,6 +85,7 @@ export class Stepper {
     chooser.isInitial = from === undefined;
     chooser.wanted = wanted;
     chooser.paused = paused;
+    this.#rejections = 0;
     this.#from = from;
     this.#move = move;
     this.#accepts = accepts;
@@ -102,7 +107,7 @@ export class Stepper {
     });
   }
 
-  /** Evaluates all of Next, and throws if that fails or if the state is a deadlock. */
+  /** Evaluates every move, and throws if that fails or if the state is a deadlock. */
   expand(from: Step): void {
     const before = this.#solutionCount;
     this.#moves.forEach((_, move) => this.take(from, move, { accepts: () => false }));
@@ -125,7 +130,11 @@ export class Stepper {
   #onSolution(): void {
     this.#solutionCount++;
     const step = this.chooser.isDone ? undefined : this.#readStep();
-    if (step === undefined || this.#accepts?.(step) === false) return;
+    if (step === undefined) return;
+    if (this.#accepts?.(step) === false) {
+      this.chooser.isDone = ++this.#rejections >= rejectionsMax;
+      return;
+    }
     const isWithinConstraints = this.checker.isWithinConstraints(step);
     const failure = this.checker.check(step);
     if (failure !== undefined) throw new Counterexample(failure, step);
