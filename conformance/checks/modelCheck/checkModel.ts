@@ -58,17 +58,39 @@ const noGraph = (): undefined => undefined;
 
 export async function checkModel(files: ModelFiles, options: CheckOptions): Promise<ModelResult> {
   const context = await createContext(files, options);
-  const { original, jar } = context;
   const goalSpec = await prepareModelGoals(context);
   const resultCache = new ResultCache(context);
   const cached = await resultCache.getSearch();
-  const searchOutcome =
-    cached?.outcome ?? (await (await import('./lint/decideAndLint.ts')).decideAndLint(context));
+  const searchOutcome = cached?.outcome ?? (await search(context));
   const graph = cached?.graph ?? ((): StateGraph | undefined => searchOutcome.graph);
   if (cached === undefined) await resultCache.putSearch(searchOutcome);
+  const hasGoals = goalSpec !== undefined && searchOutcome.tlc.verdict === 'ok';
+  const goals = hasGoals ? await checkGoals(goalSpec, options, resultCache) : {};
+  const result = await toResult(searchOutcome, goals, context);
+  return {
+    ...result,
+    ...(result.verdict === 'ok' && { graph }),
+    cached: cached !== undefined,
+    ...(resultCache.isReusable(searchOutcome) && { key: resultCache.key }),
+  };
+}
+
+async function search(context: CheckContext): Promise<SearchOutcome> {
+  const { onProvisional, reach: _, ...options } = context.options;
+  const { decideAndLint } = await import('./lint/decideAndLint.ts');
+  if (onProvisional === undefined) return decideAndLint(context);
+  return decideAndLint(context, async (outcome) =>
+    onProvisional(await toResult(outcome, {}, { ...context, options })),
+  );
+}
+
+async function toResult(
+  searchOutcome: SearchOutcome,
+  { goals, shortfall }: GoalOutcome,
+  context: CheckContext,
+): Promise<ModelResult> {
+  const { options, original, jar } = context;
   const { tlc, decidedBy = 'tlc', unchecked } = searchOutcome;
-  const { goals, shortfall }: GoalOutcome =
-    goalSpec && tlc.verdict === 'ok' ? await checkGoals(goalSpec, options, resultCache) : {};
   const merged = { ...tlc, ...shortfall };
   const finalResult = withWrittenLocations(
     options.explain === false
@@ -106,16 +128,16 @@ export async function checkModel(files: ModelFiles, options: CheckOptions): Prom
     tlc: { ...finalResult, warnings: tlcWarnings },
     trace: counterexampleSteps(finalResult),
     parameterNames: searchOutcome.parameterNames ?? {},
-    graph: verdict === 'ok' ? graph : noGraph,
+    graph: noGraph,
     traces: verdict === 'ok' ? (searchOutcome.traces ?? []) : [],
     ...(goals && { goals }),
     ...(next !== undefined && { next }),
     model: original,
     jar,
-    cached: cached !== undefined,
-    // An unrepeatable search gets a unique key, because another run may produce a different graph
+    cached: false,
+    // An unrepeatable search keeps this unique key, because another run may produce a different graph
     // and different derived results.
-    key: resultCache.isReusable(searchOutcome) ? resultCache.key : randomUUID(),
+    key: randomUUID(),
   };
 }
 

@@ -31,7 +31,7 @@ const simulationFallbackTimeoutMs = 10_000;
 const reasonCharsMax = 200;
 
 export async function decideModel(context: CheckContext): Promise<SearchOutcome> {
-  const { options, model, original, jar, checker } = context;
+  const { options, model, jar, checker } = context;
   if (model.cfgError !== undefined) {
     if (options.output !== undefined) throw model.cfgError;
     const { summary: message, next } = model.cfgError;
@@ -46,13 +46,20 @@ export async function decideModel(context: CheckContext): Promise<SearchOutcome>
   }
   if (options.statesMax !== undefined)
     return (await import('./limitedSearch.ts')).limitedSearch(context, decideModel);
-  const searched = await addFalseConjuncts(
+  const searched =
     checker === 'engine'
       ? await (await import('./engineCheck.ts')).checkWithEngineAlone(context)
-      : await searchWithFallback(context),
-    context,
-  );
-  const outcome = withMemoryAdvice(searched, context);
+      : await searchWithFallback(context);
+  return explainOutcome(searched, context);
+}
+
+/** Adds the false conjuncts and the ALIAS to a counterexample, and advice to an unfinished search. */
+export async function explainOutcome(
+  searched: SearchOutcome,
+  context: CheckContext,
+): Promise<SearchOutcome> {
+  const { options, model, original } = context;
+  const outcome = withMemoryAdvice(await addFalseConjuncts(searched, context), context);
   const { profile, message } = outcome.tlc;
   if (profile !== undefined) {
     const sentence = `${message?.replace(/\.?$/, '.') ?? ''} ${profileSentence(profile)}`;

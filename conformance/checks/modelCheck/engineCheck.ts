@@ -118,7 +118,7 @@ function requireGraph(
 }
 
 /** Drops the arguments that depend on the state, which the labels of TLC and of graphs lack too. */
-async function withConstantArguments(
+export async function withConstantArguments(
   outcome: SearchOutcome,
   context: CheckContext,
 ): Promise<SearchOutcome> {

@@ -1,4 +1,5 @@
 /** Defines the flags and help of `bisim check`. */
+import { fstatSync } from 'node:fs';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { defaultLimits } from '../../base/limits/limits.ts';
 import { defineCommand } from './command.ts';
@@ -113,6 +114,13 @@ const flags = {
 
 export type CheckFlags = Omit<FlagsOf<typeof flags>, 'watch'>;
 
+/** Whether both are one terminal, pipe or file. */
+function isStderrStdout(): boolean {
+  if (process.stdout.isTTY && process.stderr.isTTY) return true;
+  const [stdout, stderr] = [fstatSync(1), fstatSync(2)];
+  return stdout.ino !== 0 && stdout.ino === stderr.ino && stdout.dev === stderr.dev;
+}
+
 export const checkCommand = defineCommand({
   name: 'check',
   brief: 'Model-check a spec, and explain its counterexamples',
@@ -127,7 +135,11 @@ export const checkCommand = defineCommand({
     const { runCheck } = await import('./check/runCheck.ts');
     tuneForSearch();
     return async (flagValues, context, spec) => {
-      if (!flagValues.watch) return runCheck(spec, flagValues, context);
+      // Nobody waits in front of a CI job, or of a program that reads the report.
+      const isWhole =
+        !flagValues.json && !flagValues.reporter?.length && !context.environment['CI'];
+      if (!flagValues.watch)
+        return runCheck(spec, flagValues, context, { isWhole, isShared: isStderrStdout() });
       const { runWatch } = await import('./check/runWatch.ts');
       if (flagValues.json || (flagValues.reporter ?? []).some(({ kind }) => kind !== 'text'))
         throw new UsageError('flags', '--watch prints text only', 'Remove --json and --reporter.');

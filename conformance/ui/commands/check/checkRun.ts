@@ -13,6 +13,7 @@ import type { CheckRun } from '../../../report/schemas/checkReport.ts';
 import { failedInputGap, type Gap } from '../../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../../base/verdict/gapPolicy.ts';
 import type { ChecksProgress } from './checkProgress.ts';
+import { provisionalSections } from './checkText.ts';
 import { concludeModel } from './oneModel.ts';
 
 export interface RunSettings {
@@ -127,6 +128,18 @@ function announcement({ tlc, notes = [] }: SearchOutcome): string {
 export interface CompletedCheck {
   readonly run: CheckRun;
   readonly result: ModelResult;
+  /** The sections of the provisional report that precede this one in the same output. */
+  readonly shown?: readonly string[];
+}
+
+/** How the engine's result is shown while TLC confirms it. */
+export interface ProvisionalOutput {
+  /** Whether its one line is followed by the whole report. */
+  readonly isWhole: boolean;
+  /** Whether the final report goes to the same place, and so need not repeat it. */
+  readonly isShared: boolean;
+  /** Default: among the progress. */
+  readonly print?: (text: string) => void;
 }
 
 /**
@@ -139,8 +152,7 @@ export async function runChecks(
   scheduling: {
     concurrency: number;
     progress: ChecksProgress;
-    /** Replaces the line of progress that announces the engine's verdict. */
-    onEngineResult?: ((files: SpecFiles, outcome: SearchOutcome) => void) | undefined;
+    provisional: ProvisionalOutput;
   },
 ): Promise<{ completed: readonly CompletedCheck[]; unchecked: readonly Gap[] }> {
   const completed: CompletedCheck[] = [];
@@ -151,6 +163,14 @@ export async function runChecks(
     for (let index = nextIndex++; index < checks.length; index = nextIndex++) {
       const options = checks[index]!;
       const progress = scheduling.progress.start(options.files.name);
+      const { isWhole, isShared, print } = scheduling.provisional;
+      const show = (text: string): void =>
+        print ? print(`${options.files.name}: ${text}\n`) : progress.note(text);
+      let shown: string[] = [];
+      const onProvisional = (result: ModelResult): void => {
+        shown = provisionalSections(toCheckRun(result, options, settings), result);
+        if (shown.length > 0) show(['provisional report of the engine', ...shown, ''].join('\n'));
+      };
       let status = 'error';
       try {
         const result = await checkModel(options.files, {
@@ -158,11 +178,15 @@ export async function runChecks(
           onProgress: (p) => progress.report(p),
           onEngineResult: (outcome) => {
             progress.handOver(outcome.tlc.verdict === 'ok' ? outcome.tlc.distinct : undefined);
-            if (scheduling.onEngineResult) scheduling.onEngineResult(options.files, outcome);
-            else progress.note(announcement(outcome));
+            show(announcement(outcome));
           },
+          ...(isWhole && { onProvisional }),
         });
-        completed[index] = { result, run: toCheckRun(result, options, settings) };
+        completed[index] = {
+          result,
+          run: toCheckRun(result, options, settings),
+          ...(isShared && { shown }),
+        };
         status = result.verdict;
       } catch (error) {
         errors.push(error);

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { behaviourText } from '../../../report/text/behaviourText.ts';
-import { conclusionText } from '../../../report/text/conclusionText.ts';
+import { conclusionText, gapsText } from '../../../report/text/conclusionText.ts';
 import { reachedGoalsLines } from '../../../report/text/goalText.ts';
 import { nextStep } from '../../../report/text/nextStep.ts';
 import { otherThanGaps, printedText } from '../../../report/text/tlcOutputText.ts';
@@ -17,6 +17,7 @@ import { escapeControlCharacters } from '../../../base/errors/diagnostic.ts';
 import { readModule } from '../../../tla/modules/readModule.ts';
 import { missingModuleHint } from '../../../tla/tlc/missingModule.ts';
 import { isUntranslated } from '../../../tla/modules/pluscal.ts';
+import type { Gap } from '../../../base/verdict/findings.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
 import type { ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { shownText } from '../../../tla/modules/algorithmMap.ts';
@@ -32,13 +33,37 @@ const sourceLengthMax = 60;
 const isUnconfirmed = ({ secondOpinion }: CheckRun): boolean =>
   secondOpinion?.status === 'unconfirmed';
 
-export function checkText(run: CheckRun, result: ModelResult): string {
-  const { tlc, parameterNames } = result;
-  const lines = [headline(run), `  ${formatCounts(run)}`];
-  lines.push(...countsOriginLines(run));
-  // A search that did not pass says why, and what to do next, instead of listing gaps.
-  const listedGaps = tlc.verdict === 'ok' ? (run.gaps ?? []) : [];
-  const isTlcOnly = listedGaps.some(({ id }) => id === 'tlc-only');
+/** A search that did not pass says why, and what to do next, instead of listing gaps. */
+const listedGapsOf = ({ gaps = [] }: CheckRun, { tlc }: ModelResult): Gap[] =>
+  tlc.verdict === 'ok' ? gaps : [];
+
+/** The sections of the engine's report, which establishes nothing until TLC has confirmed it. */
+export function provisionalSections(run: CheckRun, result: ModelResult): string[] {
+  const gaps = gapsText({ ...run, gaps: listedGapsOf(run, result) }).trimEnd();
+  return [...detailSections(run, result), ...(gaps ? [`\n${gaps}`] : [])];
+}
+
+/** `shown` has the sections of a provisional report that the reader has just seen. */
+export function checkText(
+  run: CheckRun,
+  result: ModelResult,
+  shown: readonly string[] = [],
+): string {
+  const details = detailSections(run, result);
+  const unseen = details.filter((section) => !shown.includes(section));
+  const reference =
+    unseen.length < details.length
+      ? ['  unchanged details are in the provisional report above']
+      : [];
+  const lines = [...summaryLines(run, result), ...reference, ...unseen];
+  // The gaps are repeated, because they qualify what is established.
+  const conclusion = result.tlc.verdict === 'ok' ? conclusionText(run) : '';
+  return `${lines.join('\n')}\n${conclusion && `\n${conclusion}`}`;
+}
+
+function summaryLines(run: CheckRun, result: ModelResult): string[] {
+  const lines = [headline(run), `  ${formatCounts(run)}`, ...countsOriginLines(run)];
+  const isTlcOnly = listedGapsOf(run, result).some(({ id }) => id === 'tlc-only');
   // Among the gaps or in the message, the second opinion has already been given.
   if (run.secondOpinion && !isTlcOnly && !isUnconfirmed(run))
     lines.push(`  ${secondOpinionText(run.secondOpinion)}`);
@@ -46,32 +71,39 @@ export function checkText(run: CheckRun, result: ModelResult): string {
   // Any other result of the test is among the notes.
   if (run.symmetry?.status === 'holds') lines.push(`  ${symmetryText(run.symmetry).join()}`);
   lines.push(...reachedGoalsLines(run.goals).map((line) => `  ${line}`));
-  if (run.kind === 'goal') lines.push('', run.message ?? '');
-  else if (tlc.verdict !== 'ok')
-    lines.push('', behaviourText(toBehaviourView(tlc, { parameterNames })));
+  return lines;
+}
+
+function detailSections(run: CheckRun, result: ModelResult): string[] {
+  const { tlc, parameterNames } = result;
+  const listedGaps = listedGapsOf(run, result);
+  const sections: string[] = [];
+  const add = (...lines: string[]): void => {
+    if (lines.length > 0) sections.push(lines.join('\n'));
+  };
+  if (run.kind === 'goal') add('', run.message ?? '');
+  else if (tlc.verdict !== 'ok') add('', behaviourText(toBehaviourView(tlc, { parameterNames })));
   for (const [index, each] of tlc.further.entries()) {
     const { property, message, trace } = each;
     const violation = { verdict: 'violation', ...each } as const;
     const fullText = behaviourText(toBehaviourView(violation, { parameterNames }));
     const summary = `also: ${property ?? message}, after ${trace.length} states (--json has them)`;
-    lines.push('', index < furtherCounterexamplesMax ? fullText : summary);
+    add('', index < furtherCounterexamplesMax ? fullText : summary);
   }
-  if (run.prints?.length) lines.push('', printedText(run.prints).trimEnd());
-  lines.push(...coverageLines(run), ...expressionLines(run, result.model));
-  if (run.profile) lines.push(...profileLines(run.profile, run.distinct));
+  if (run.prints?.length) add('', printedText(run.prints).trimEnd());
+  add(...coverageLines(run), ...expressionLines(run, result.model));
+  if (run.profile) add(...profileLines(run.profile, run.distinct));
   const [firstSavedPath] = run.saved ?? [];
+  if (firstSavedPath !== undefined) add('', ...(run.saved ?? []).map((path) => `saved: ${path}`));
   if (firstSavedPath !== undefined)
-    lines.push('', ...(run.saved ?? []).map((path) => `saved: ${path}`));
-  if (firstSavedPath !== undefined)
-    lines.push(
+    add(
       `  on your code: bisim replay BINDING --config ${shellWord(run.cfg)} --trace ${shellWord(firstSavedPath)}`,
     );
   if (tlc.verdict === 'error' || tlc.verdict === 'unknown' || tlc.diagnostic?.fix)
-    lines.push('', `next: ${escapeControlCharacters(formatAdvice(run, result))}`);
-  for (const warning of otherThanGaps(run.warnings, listedGaps)) lines.push(`warning: ${warning}`);
-  for (const note of otherThanGaps(run.notes, listedGaps)) lines.push(`note: ${note}`);
-  const conclusion = tlc.verdict === 'ok' ? conclusionText(run) : '';
-  return `${lines.join('\n')}\n${conclusion && `\n${conclusion}`}`;
+    add('', `next: ${escapeControlCharacters(formatAdvice(run, result))}`);
+  for (const warning of otherThanGaps(run.warnings, listedGaps)) add(`warning: ${warning}`);
+  for (const note of otherThanGaps(run.notes, listedGaps)) add(`note: ${note}`);
+  return sections;
 }
 
 /**

@@ -3,11 +3,7 @@
  */
 import { availableParallelism } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import type {
-  CheckOptions,
-  ModelResult,
-  SearchOutcome,
-} from '../../../checks/modelCheck/checkTypes.ts';
+import type { CheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { distributedSearch } from '../../../checks/modelCheck/distributedSearch.ts';
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
 import { writeItf } from '../../../tla/graph/traces/itf.ts';
@@ -40,7 +36,12 @@ import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
 import { rejectContradictedChecker } from '../options.ts';
 import { createChecksProgress } from './checkProgress.ts';
-import { runChecks, mostSevereCheck, type CompletedCheck } from './checkRun.ts';
+import {
+  runChecks,
+  mostSevereCheck,
+  type CompletedCheck,
+  type ProvisionalOutput,
+} from './checkRun.ts';
 import { checkText } from './checkText.ts';
 import {
   counterexampleOf,
@@ -59,7 +60,7 @@ export async function runCheck(
   spec: string,
   flags: CheckFlags,
   context: CommandEnvironment,
-  onEngineResult?: (files: SpecFiles, outcome: SearchOutcome) => void,
+  provisional: ProvisionalOutput = { isWhole: false, isShared: false },
 ): Promise<Outcome> {
   rejectConflictingFlags(flags);
   const cfgPaths = flags.config ?? [undefined];
@@ -91,7 +92,7 @@ export async function runCheck(
     const { completed: checks, unchecked } = await runChecks(options, settings, {
       concurrency,
       progress,
-      onEngineResult,
+      provisional,
     });
     const isCopy = flags.translate === true && !flags.writeTranslation;
     const { save } = flags;
@@ -257,7 +258,7 @@ export function buildCheckOutcome(
     exitCode,
     report,
     text:
-      checks.map((each) => checkText(each.run, each.result)).join('\n') +
+      checks.map((each) => checkText(each.run, each.result, each.shown)).join('\n') +
       unchecked.gaps.map((each) => `\n${gapText(each)}\n`).join(''),
     cases: checks.map((each) => toReportCase(spec, each)),
     page: buildPage(checks, run.verdict, files),
@@ -357,7 +358,7 @@ async function saveCounterexamples(
     const unsavedNote =
       'no counterexample was saved: it is incomplete, or has a value that a trace file cannot represent';
     const notes = files?.length === 0 ? [...run.notes, unsavedNote] : run.notes;
-    updated.push({ result, run: { ...run, notes, saved } });
+    updated.push({ ...each, run: { ...run, notes, saved } });
   }
   return updated;
 }

@@ -4,16 +4,13 @@
  * is never printed.
  */
 import { readFileSync, watch, type FSWatcher } from 'node:fs';
-import { basename, dirname } from 'node:path';
-import type { SearchOutcome } from '../../../checks/modelCheck/checkTypes.ts';
+import { dirname } from 'node:path';
 import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { taskError } from '../../../project/tasks/taskError.ts';
-import { behaviourText } from '../../../report/text/behaviourText.ts';
-import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { formatError } from '../../../report/text/formatError.ts';
-import { toBehaviourView } from '../../../report/views/behaviourView.ts';
+import { terminalText } from '../../../report/text/terminalText.ts';
 import { hashParts } from '../../../base/cache/contentHash.ts';
 import { specClosure } from '../../../tla/modules/specClosure.ts';
 import { exportXml } from '../../../tla/spec/loadSpec.ts';
@@ -103,24 +100,16 @@ const resolveAllFiles = (
 
 async function checkOnce(spec: string, flags: CheckFlags, context: WatchContext): Promise<void> {
   const { signal, print } = context;
-  const outcome = await runCheck(spec, flags, context, ({ cfg }, engineOutcome) => {
-    if (!signal.aborted) print(formatEngineResult(basename(cfg), engineOutcome));
+  const outcome = await runCheck(spec, flags, context, {
+    isWhole: true,
+    isShared: true,
+    print: (text) => {
+      if (!signal.aborted) print(terminalText(text));
+    },
   });
   const { text } = withExploreCommands(outcome, context);
   signal.throwIfAborted();
   print(`\nResult:\n${text}`);
-}
-
-function formatEngineResult(cfg: string, { tlc, notes = [] }: SearchOutcome): string {
-  const { verdict, distinct, generated, depth, seconds } = tlc;
-  const status = verdict === 'ok' ? 'safe' : 'violation';
-  const counts = `${formatInteger(distinct)} distinct states, ${formatInteger(generated)} generated, depth ${formatInteger(depth)}`;
-  const lines = [
-    `${cfg}: ${status}, according to the engine (${counts}, ${formatSeconds(seconds)} s); TLC follows`,
-    ...notes.map((note) => `  ${note}`),
-  ];
-  if (verdict !== 'ok') lines.push('', behaviourText(toBehaviourView(tlc)));
-  return `${lines.join('\n')}\n`;
 }
 
 /**

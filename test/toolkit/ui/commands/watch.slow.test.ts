@@ -63,13 +63,17 @@ describe.skipIf(!hasJava)('check --watch', () => {
     const watching = runWatch('Counter.tla', flags, context);
     const first = await output.waitFor(/watching for changes/);
     expect(first).toMatch(
-      /Counter.cfg: safe, according to the engine \(6 distinct.*\n\nResult:\nCounter.cfg: ok/,
+      /no violation in 6 distinct[^]*new states[^]*\nResult:\nCounter.cfg: ok[^]*Established/,
     );
     await writeFile(module, (await readFile(module, 'utf8')).replace('n < 7', 'n < 5'));
     const second = await output.waitFor(/watching for changes/);
     expect(second).toMatch(
-      /violation, according to the engine[^]*Step\(2\)[^]*Result:\n.*violation \(invariant SmallInv\)/,
+      /the engine finds SmallInv violated[^]*Step\(\w+ = 2\)[^]*Result:\n.*violation \(invariant SmallInv\)/,
     );
+    expect([first.match(/new states|Established/g), second.match(/initial state/g)]).toEqual([
+      ['new states', 'Established'],
+      ['initial state'],
+    ]);
     expect(first + second).not.toContain('disagree');
     controller.abort();
     await expect(watching).rejects.toThrow(/abort/i);
@@ -86,9 +90,7 @@ describe.skipIf(!hasJava)('check --watch', () => {
     const context = { signal, cwd: folder, environment: {}, progress, print: output.print };
     const watching = runWatch('Twice.tla', { ...flags, liveness: 'off' }, context);
     const text = await output.waitFor(/watching for changes/);
-    expect(text).toMatch(
-      /safe, according to the engine \(2 distinct states, 9 generated[^]*Twice.cfg: ok/,
-    );
+    expect(text).toMatch(/no violation in 2 distinct[^]*Twice +8 [^]*Twice.cfg: ok\n.*9 generated/);
     expect(text).not.toContain('disagree');
     controller.abort();
     await expect(watching).rejects.toThrow(/abort/i);
