@@ -4,8 +4,8 @@
  *
  * 1. Read the cfg (modelInput.ts), and return a cached result if there is one.
  * 2. Run the selected checkers (decide.ts). By default the engine searches first (engineSearch.ts),
- *    and TLC confirms its result (secondOpinion.ts). With a limit on states, TLC confirms only a
- *    failure (limitedSearch.ts).
+ *    and TLC confirms its result (secondOpinion.ts). With a limit on states (limitedSearch.ts) or a
+ *    budget (sampling/), TLC confirms only a failure.
  * 3. Explain a violation (counterexample.ts, explain.ts) or an error (diagnoseFailure.ts).
  * 4. Test the SYMMETRY, and look for mistakes that weaken the verdict (lint/).
  * 5. After a pass, search for the user's goals (goalSearch.ts).
@@ -61,11 +61,11 @@ export async function checkModel(files: ModelFiles, options: CheckOptions): Prom
   const goalSpec = await prepareModelGoals(context);
   const resultCache = new ResultCache(context);
   const cached = await resultCache.getSearch();
-  const searchOutcome = cached?.outcome ?? (await search(context));
+  const searchOutcome = cached?.outcome ?? (await search({ ...context, goals: goalSpec }));
   const graph = cached?.graph ?? ((): StateGraph | undefined => searchOutcome.graph);
   if (cached === undefined) await resultCache.putSearch(searchOutcome);
   const hasGoals = goalSpec !== undefined && searchOutcome.tlc.verdict === 'ok';
-  const goals = hasGoals ? await checkGoals(goalSpec, options, resultCache) : {};
+  const goals = hasGoals ? await checkGoals(goalSpec, searchOutcome, options, resultCache) : {};
   const result = await toResult(searchOutcome, goals, context);
   return {
     ...result,
@@ -90,7 +90,7 @@ async function toResult(
   context: CheckContext,
 ): Promise<ModelResult> {
   const { options, original, jar } = context;
-  const { tlc, decidedBy = 'tlc', unchecked } = searchOutcome;
+  const { tlc, decidedBy = 'tlc', unchecked, sample } = searchOutcome;
   const merged = { ...tlc, ...shortfall };
   const finalResult = withWrittenLocations(
     options.explain === false
@@ -124,7 +124,7 @@ async function toResult(
     seconds,
     decidedBy,
     ...caveats,
-    findings: modelFindings({ tlc: finalResult, goals, gaps, next, unchecked }, context),
+    findings: modelFindings({ tlc: finalResult, goals, gaps, next, unchecked, sample }, context),
     tlc: { ...finalResult, warnings: tlcWarnings },
     trace: counterexampleSteps(finalResult),
     parameterNames: searchOutcome.parameterNames ?? {},
@@ -286,6 +286,7 @@ function applyOptions(model: ModelInput, options: CheckOptions, jar: Jar): Model
     ...rest,
     ...(alias !== undefined && jar.rolling && options.alias !== false && { alias }),
     ...(postcondition !== undefined &&
+      !options.budget &&
       (jar.rolling || options.output !== 'traces') && { postcondition }),
     ...(options.deadlock !== undefined && { checkDeadlock: options.deadlock }),
     ...(options.liveness === 'off' && { properties: [] }),
@@ -312,6 +313,7 @@ interface GoalOutcome {
 
 async function checkGoals(
   spec: GoalSpec,
+  { goals: sampled }: SearchOutcome,
   options: CheckOptions,
   resultCache: ResultCache,
 ): Promise<GoalOutcome> {
@@ -319,10 +321,12 @@ async function checkGoals(
     shortfall: { verdict: 'unknown', kind, message },
   });
   try {
-    const goals = await resultCache.memoize(`goals ${spec.names.join()}`, async () =>
-      (await import('./goalSearch.ts')).searchGoals(spec, options),
-    );
-    const problem = unreachedGoalsText('The model', goals);
+    const goals =
+      sampled ??
+      (await resultCache.memoize(`goals ${spec.names.join()}`, async () =>
+        (await import('./goalSearch.ts')).searchGoals(spec, options),
+      ));
+    const problem = unreachedGoalsText(sampled ? 'The search' : 'The model', goals);
     return { goals, ...(problem !== undefined && inconclusive('goal', `${problem}.`)) };
   } catch (error) {
     const problem = `The search for ${spec.names.join(', ')} did not finish`;
@@ -369,12 +373,15 @@ class ResultCache {
     this.#context = context;
     this.key = this.#computeKey(model);
     const isRepeatable =
-      !options.allowOverrides && !options.checkpoints && model.unrepeatableOperator === undefined;
+      !options.allowOverrides &&
+      !options.checkpoints &&
+      !options.budget &&
+      model.unrepeatableOperator === undefined;
     this.#cache = isRepeatable && options.output !== 'traces' ? options.cache : undefined;
   }
 
-  isReusable({ mayReadFiles }: SearchOutcome): boolean {
-    return this.#context.model.unrepeatableOperator === undefined && !mayReadFiles;
+  isReusable({ mayReadFiles, sample }: SearchOutcome): boolean {
+    return this.#context.model.unrepeatableOperator === undefined && !mayReadFiles && !sample;
   }
 
   async getSearch(): Promise<{ outcome: SearchOutcome; graph: ModelResult['graph'] } | undefined> {

@@ -25,7 +25,12 @@ import { loadSyntax, type SpecSource } from '../../tla/spec/loadSpec.ts';
 import { readSources } from '../../tla/spec/sourceText.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { stateFormula, formatTraceStates, stepIndexVariable } from '../../tla/spec/stepNames.ts';
-import { queryTlc, type TlcQueryOptions, type Query } from '../../tla/spec/tlcQuery.ts';
+import {
+  queryInitAndNext,
+  queryTlc,
+  type TlcQueryOptions,
+  type Query,
+} from '../../tla/spec/tlcQuery.ts';
 import type { TlcResult, TlcTraceStep } from '../../tla/tlc/result.ts';
 import type { TlcOptions } from '../../tla/tlc/run.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
@@ -91,31 +96,70 @@ export async function confirmCounterexample(
  * cannot compare the values of two states.
  */
 export async function confirmWithTlc(
-  { property = '', kind, trace = [] }: Pick<TlcResult, 'kind' | 'property' | 'trace'>,
-  options: TlcQueryOptions & Pick<TlcOptions, 'timeoutMs' | 'memoryMb'>,
+  found: FoundTrace,
+  options: FollowOptions,
+): Promise<TlcResult | undefined> {
+  const tlc =
+    (found.trace?.length ?? 0) <= stepsMax ? await followTrace(found, options) : undefined;
+  const isConclusive =
+    tlc?.verdict === 'violation' ? tlc.kind !== 'liveness' : tlc?.verdict === 'ok';
+  return isConclusive ? tlc : undefined;
+}
+
+type FoundTrace = Pick<TlcResult, 'kind' | 'property' | 'trace'>;
+type FollowOptions = TlcQueryOptions & Pick<TlcOptions, 'timeoutMs' | 'memoryMb'>;
+
+/**
+ * Like `confirmWithTlc`, for a model that TLC cannot search instead, so any result is returned. Init
+ * only tests the first state, because there may be too many initial states to enumerate. If TLC fails
+ * to compare two values, such as "none" and 1, it tries again with their texts.
+ */
+export async function followSampledTrace(
+  found: FoundTrace,
+  options: FollowOptions,
+): Promise<TlcResult | undefined> {
+  const spec = found.trace?.length ? await loadBehaviourSpec(options) : undefined;
+  const tlc = await followTrace(found, options, { spec });
+  if (tlc?.kind !== 'evaluation') return tlc;
+  const byText = await followTrace(found, options, { spec, comparesTexts: true });
+  return byText?.verdict === 'violation' ? byText : tlc;
+}
+
+async function followTrace(
+  { property = '', kind, trace = [] }: FoundTrace,
+  options: FollowOptions,
+  { spec, comparesTexts }: { spec?: BehaviourSpec | undefined; comparesTexts?: boolean } = {},
 ): Promise<TlcResult | undefined> {
   const variables = Object.keys(trace[0]?.state ?? {});
-  const formatted = trace.length <= stepsMax ? formatTraceStates(trace, variables) : undefined;
+  const formatted = formatTraceStates(trace, variables);
   if (formatted === undefined) return undefined;
   const states = formatted.states.map((values) => `<<${values.join(', ')}>>`);
   const values = variables.map((_, i) => `BisimStates[BisimIndex][${i + 1}]`);
-  const isOnTrace = `\\E BisimIndex \\in DOMAIN BisimStates : ${stateFormula(variables, values)}`;
+  // Removing a duplicate from a set makes TLC normalize the value.
+  const compared = (value: string): string =>
+    comparesTexts ? `ToString({${value}, ${value}})` : value;
+  const isOnTrace = `\\E BisimIndex \\in DOMAIN BisimStates : ${stateFormula(variables.map(compared), values.map(compared))}`;
   const definitions = [
     `BisimStates == <<${states.join(',\n  ')}>>`,
     `BisimOnTrace == ${trace.length === 0 ? 'FALSE' : isOnTrace}`,
+    ...(spec
+      ? [
+          `BisimInit == ${stateFormula(variables, formatted.states[0]!)} /\\ ${spec.init}`,
+          `BisimNext == ${spec.next.name}`,
+        ]
+      : []),
   ];
   const { cfg, timeoutMs, memoryMb } = options;
+  const { specification: _, ...withoutSpecification } = cfg;
   const sections = {
-    ...withoutSearchSections(cfg),
+    ...withoutSearchSections(spec ? { ...withoutSpecification, ...queryInitAndNext } : cfg),
     invariants: cfg.invariants.filter((name) => name === property),
     properties: cfg.properties.filter((name) => name === property),
     constraints: [...cfg.constraints, 'BisimOnTrace'],
     checkDeadlock: kind === 'deadlock',
   };
   const query = { definitions, models: formatted.modelValues };
-  const tlc = await queryTlc(query, sections, options, { timeoutMs, memoryMb, deadlock: true });
-  const isConclusive = tlc.verdict === 'violation' ? tlc.kind !== 'liveness' : tlc.verdict === 'ok';
-  return isConclusive ? tlc : undefined;
+  return queryTlc(query, sections, options, { timeoutMs, memoryMb, deadlock: true });
 }
 
 /**

@@ -44,6 +44,10 @@ export async function decideModel(context: CheckContext): Promise<SearchOutcome>
     const failure = { verdict: 'error', kind: 'evaluation', message, diagnostic } as const;
     return { tlc: resultWithoutTlc(jar, { ...failure, ...(location && { location }) }), next };
   }
+  if (options.budget) {
+    const { sampledCheck } = await import('./sampling/sampledCheck.ts');
+    return explainOutcome(await sampledCheck(context, options.budget), context);
+  }
   if (options.statesMax !== undefined)
     return (await import('./limitedSearch.ts')).limitedSearch(context, decideModel);
   const searched =
@@ -90,7 +94,7 @@ function withMemoryAdvice(
   outcome: SearchOutcome,
   { checker, options }: CheckContext,
 ): SearchOutcome {
-  const isSearch = typeof options.mode !== 'object';
+  const isSearch = typeof options.mode !== 'object' && !options.budget;
   if (checker !== 'engine' || !isSearch || outcome.tlc.kind !== 'memory') return outcome;
   const next =
     'Raise the limit (--memory MB, or memoryMb in bisim.config.ts), or use --checker tlc, which keeps its states on disk. With TLC, bisim check can also save checkpoints (--recover FOLDER --checkpoint MINUTES), or use several machines (--distributed).';

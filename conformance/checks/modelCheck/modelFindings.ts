@@ -3,6 +3,7 @@
  * one that the options or the checker drop has no evidence.
  */
 import { basename } from 'node:path';
+import type { Sample } from '../../report/schemas/sample.ts';
 import { nextStep } from '../../report/text/nextStep.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import {
@@ -126,7 +127,7 @@ export function failureFindings(
 /** The scope and the bounds of a search that the options or the spec have narrowed. */
 function reachOf(
   { queue }: TlcResult,
-  { options: { mode }, original }: CheckContext,
+  { options: { mode, budget }, original }: CheckContext,
 ): Pick<Claim, 'scope' | 'bounds'> {
   const within = (scope: Scope, limit?: string): Pick<Claim, 'scope' | 'bounds'> => ({
     scope,
@@ -134,7 +135,7 @@ function reachOf(
   });
   if (typeof mode === 'object' && 'dfid' in mode) return within('bounded', `depth ${mode.dfid}`);
   if (typeof mode === 'object') return within('sampled', 'random behaviours');
-  return within(queue > 0 || isRandom(original) ? 'sampled' : scopeOf(original.cfg));
+  return within(budget || queue > 0 || isRandom(original) ? 'sampled' : scopeOf(original.cfg));
 }
 
 export interface CheckEvidence {
@@ -144,12 +145,13 @@ export interface CheckEvidence {
   /** They qualify a pass, and are dropped if there is none. */
   readonly gaps: readonly Gap[];
   readonly next: string | undefined;
+  readonly sample?: Sample | undefined;
   /** The properties that the search ignored. */
   readonly unchecked?: readonly string[] | undefined;
 }
 
 export function modelFindings(
-  { tlc, goals = [], gaps, next, unchecked = [] }: CheckEvidence,
+  { tlc, goals = [], gaps, next, sample, unchecked = [] }: CheckEvidence,
   context: CheckContext,
 ): Findings {
   const { options, original, model } = context;
@@ -165,7 +167,8 @@ export function modelFindings(
     const isChecked = hasNoBehaviour(model.cfg)
       ? name === assumptionsClaim
       : checked.includes(name);
-    return { kind: 'property', name, ...common, evidence: isChecked ? evidence : 0 };
+    const { evaluations = evidence } = sample?.properties.find((each) => each.name === name) ?? {};
+    return { kind: 'property', name, ...common, evidence: isChecked ? evaluations : 0 };
   });
   for (const name of options.reach ?? []) {
     const isReached = goals.some((goal) => goal.name === name && goal.reached);

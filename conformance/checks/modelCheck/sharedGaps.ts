@@ -120,6 +120,9 @@ export function neverTakenActions(
         gap('action-never-taken', `the action ${name} was never taken`, {
           name,
           ...(group && { group }),
+          ...(context.options.budget && {
+            next: 'Raise the budget, or check its guard and the constants.',
+          }),
         }),
         `${module}!${name}`,
         context,

@@ -17,7 +17,7 @@ import {
 } from '../../base/errors/diagnostic.ts';
 import { newTranslationOf, readModule } from '../../tla/modules/readModule.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
-import { namesIn, type Cfg } from '../../tla/spec/cfg.ts';
+import { namesIn, withoutSearchSections, type Cfg } from '../../tla/spec/cfg.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { sectionList } from '../../tla/tlc/cfgSections.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
@@ -51,7 +51,8 @@ export function modelNotes(
   if (tlc.verdict === 'error') return [];
   const isTlc = decidedBy === 'tlc';
   const checker = isTlc ? 'TLC' : 'the engine';
-  const notes = cfgWarnings(original, checker);
+  const searched = options.budget ? withoutSearchSections(original.cfg) : original.cfg;
+  const notes = cfgWarnings({ ...original, cfg: searched }, checker);
   const addNoteIf = (applies: boolean | undefined, caveat: Caveat): void =>
     void (applies && notes.push(caveat));
   for (const path of options.allowOverrides ? [] : original.closure) {
@@ -102,7 +103,7 @@ export function modelNotes(
     notes.push(gap('no-property', `the cfg names no property: ${checker} looked for ${checked}`));
   }
   addNoteIf(
-    isTlc && tlc.workers === 1 && (options.workers ?? 1) !== 1,
+    isTlc && !options.budget && tlc.workers === 1 && (options.workers ?? 1) !== 1,
     'one worker searched: with several, TLC misses violated temporal properties',
   );
   addNoteIf(

@@ -10,6 +10,7 @@ import { conclusionFields } from './conclusion.ts';
 import { logRejectionSchema, quotedConjunctSchema } from './conjunct.ts';
 import { diagnosticSchema } from './diagnostic.ts';
 import { goalSchema } from '../../tla/transitions/goalSchema.ts';
+import { sampleSchema } from './sample.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
 import { symmetrySchema } from './symmetry.ts';
 import { exploreField } from './scenario.ts';
@@ -121,7 +122,9 @@ const checkRun = z.object({
   spec: z.string(),
   cfg: z.string(),
   workers: z.union([count, z.literal('auto')]),
-  mode: z.enum(['check', 'simulate', 'dfid', 'distributed']),
+  mode: z.enum(['check', 'simulate', 'dfid', 'distributed', 'search']),
+  /** With --budget or --steps. `distinct` is then a lower bound, and `generated` counts the steps. */
+  search: sampleSchema.optional(),
   /** Whether every reachable state of the model was searched. */
   exhaustive: z.boolean(),
   /**

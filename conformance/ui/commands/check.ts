@@ -6,13 +6,17 @@ import { defineCommand } from './command.ts';
 import {
   choice,
   integer,
+  memoryFlag,
   optionalToggle,
   parseSimulate,
+  parseSteps,
   parseWorkers,
   parsed,
   reachFlag,
   repeatable,
   secondOpinionFlags,
+  seconds,
+  seed,
   specArgument,
   text,
   timeoutFlag,
@@ -30,8 +34,19 @@ const flags = {
     'N',
     parseWorkers,
     'Number of threads, or auto for one per CPU core (default: 1, which gives the ' +
-      'shortest counterexamples)',
+      'shortest counterexamples; with --budget or --steps, every core that --memory allows)',
   ),
+  budget: parsed(
+    'SECONDS',
+    seconds,
+    'Search a model of any size for deep bugs for this long, instead of enumerating it. A pass is a sample, and omits liveness',
+  ),
+  steps: parsed(
+    'N',
+    parseSteps,
+    'Like --budget, but repeatable: the number of steps in all, or of each worker, as in 5000,4800',
+  ),
+  seed: seed('With --budget or --steps: the random seed (default: 1)'),
   simulate: parsed(
     'SETTINGS',
     parseSimulate,
@@ -98,6 +113,9 @@ const flags = {
   writeTranslation: optionalToggle('Like --translate, but also write the translation into SPEC'),
   ...tlcFlags,
   timeout: timeoutFlag(defaultLimits.searchTimeoutMs),
+  memory: memoryFlag(
+    'a quarter of system memory; with --budget or --steps, 1000 for all workers together',
+  ),
   ...secondOpinionFlags,
   allowOverrides: toggle(
     'Allow TLC to run Java operator overrides (classes and jars next to the spec), which ' +
@@ -128,7 +146,7 @@ export const checkCommand = defineCommand({
     'Checks a spec against one or more model configurations and reports state counts, ' +
     'action coverage and counterexamples. Bisim’s own engine searches first, and TLC confirms ' +
     'its result. TLC is downloaded on first use. Results are ' +
-    'cached until an input changes.',
+    'cached until an input changes. Use --budget for a model that is too large to enumerate.',
   positional: specArgument,
   flags,
   load: async () => {

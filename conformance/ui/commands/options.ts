@@ -95,6 +95,15 @@ export function parseWorkers(input: string): number | 'auto' {
   return input === 'auto' ? 'auto' : wholeNumber(1, 1024)(input);
 }
 
+/** Parses a total, or one number for each worker, as in `5000,4800`. */
+export function parseSteps(input: string): number | readonly number[] {
+  const stepsMax = 1e14;
+  if (!input.includes(',')) return wholeNumber(1, stepsMax)(input);
+  const shares = input.split(',').map(wholeNumber(0, stepsMax));
+  if (shares.some((share) => share > 0)) return shares;
+  throw new UsageError('number', 'no worker would take a step', 'Use a positive number.');
+}
+
 function parseSha256(input: string): string {
   if (/^[\da-f]{64}$/i.test(input)) return input.toLowerCase();
   const advice = 'Pass the 64 hexadecimal digits that sha256sum FILE prints.';

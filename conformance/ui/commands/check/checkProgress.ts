@@ -64,6 +64,8 @@ export function progressText(samples: readonly Sample[], elapsed: number, total?
   const last = samples.at(-1);
   const elapsedText = formatElapsed(elapsed);
   if (last === undefined) return total === undefined ? elapsedText : `TLC, ${elapsedText}`;
+  if (last.phase === 'sampling')
+    return `${formatInteger(last.generated)} steps, at least ${formatInteger(last.distinct)} distinct states, depth ${formatInteger(last.depth)}, ${elapsedText}`;
   // Under a VIEW or a SYMMETRY, TLC may find more states than the engine.
   const share = total !== undefined && last.distinct <= total ? ` of ${formatInteger(total)}` : '';
   const parts =

@@ -8,6 +8,7 @@ import type {
 } from '../../../checks/modelCheck/checkTypes.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
+import { withRepeat } from '../../../report/text/sampleText.ts';
 import type { TlcTraceStep } from '../../../tla/tlc/result.ts';
 import type { CheckRun } from '../../../report/schemas/checkReport.ts';
 import { failedInputGap, type Gap } from '../../../base/verdict/findings.ts';
@@ -22,6 +23,8 @@ export interface RunSettings {
   /** Whether the report includes per-expression coverage, which is large. */
   readonly expressions: boolean;
   readonly policy?: GapPolicy;
+  /** The flags of the command that repeats a search within a budget. */
+  readonly keptFlags?: readonly string[];
 }
 
 export function toCheckRun(
@@ -31,6 +34,8 @@ export function toCheckRun(
 ): CheckRun {
   const { tlc, jar, verdict } = result;
   const { originalFiles = result.model.files } = options;
+  const spec = relative(settings.cwd, originalFiles.module);
+  const cfg = relative(settings.cwd, originalFiles.cfg);
   // Omit the entry for the initial predicate, which is not an action.
   const actionCoverage = tlc.coverage.filter(({ initial }) => initial === undefined);
   return {
@@ -74,10 +79,13 @@ export function toCheckRun(
     ...(result.symmetry && { symmetry: result.symmetry }),
     jar: jar.path,
     tlc: { version: tlc.version, sha256: jar.sha256, source: jar.source },
-    spec: relative(settings.cwd, originalFiles.module),
-    cfg: relative(settings.cwd, originalFiles.cfg),
+    spec,
+    cfg,
     workers: tlc.workers ?? options.workers ?? 1,
     mode: settings.mode,
+    ...(result.sample && {
+      search: withRepeat(result.sample, spec, cfg, settings.keptFlags ?? []),
+    }),
     exhaustive: verdict === 'ok' && tlc.queue <= 0 && isExhaustiveSearch(result, settings),
     ...(result.secondOpinion && { secondOpinion: result.secondOpinion }),
     ...(result.goals && { goals: [...result.goals] }),
@@ -90,7 +98,7 @@ export function toCheckRun(
 
 function isExhaustiveSearch({ model: { cfg } }: ModelResult, { mode }: RunSettings): boolean {
   const constraints = [...cfg.constraints, ...cfg.actionConstraints];
-  return mode !== 'simulate' && mode !== 'dfid' && constraints.length === 0;
+  return (mode === 'check' || mode === 'distributed') && constraints.length === 0;
 }
 
 function toReportCall(step: Omit<TlcTraceStep, 'state'>): NonNullable<CheckRun['back']> {
@@ -115,12 +123,15 @@ function lassoBackStep({ tlc: { back } }: ModelResult): CheckRun['back'] {
 const atLeastZero = (count: number): number => Math.max(0, count);
 
 function announcement({ tlc, notes = [] }: SearchOutcome): string {
-  const { verdict, distinct, seconds, property, trace = [] } = tlc;
+  const { verdict, kind, distinct, seconds, property, trace = [] } = tlc;
   if (verdict === 'ok') {
     const pass = `the engine finds no violation in ${formatInteger(distinct)} distinct states (${formatSeconds(seconds)} s)`;
     return [pass, ...notes, 'TLC follows'].join('; ');
   }
-  const finding = property === undefined ? 'a deadlock' : `${property} violated`;
+  const finding =
+    kind === 'deadlock'
+      ? 'a deadlock'
+      : `${property || (kind === 'assume' ? 'an ASSUME' : 'an assertion')} violated`;
   const states = trace.length === 1 ? '1 state' : `${trace.length} states`;
   return `the engine finds ${finding} after ${states}; TLC follows`;
 }

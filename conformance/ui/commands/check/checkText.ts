@@ -8,6 +8,8 @@ import { nextStep } from '../../../report/text/nextStep.ts';
 import { otherThanGaps, printedText } from '../../../report/text/tlcOutputText.ts';
 import { formatColumns, formatInteger, formatSeconds } from '../../../report/text/columns.ts';
 import type { CheckRun } from '../../../report/schemas/checkReport.ts';
+import { sampleSummary } from '../../../report/text/sampleText.ts';
+import { isStopped } from '../../../tla/tlc/result.ts';
 import { secondOpinionText } from '../../../report/text/secondOpinionText.ts';
 import { profileLines } from '../../../report/text/unfinishedText.ts';
 import { isSearchedWithout, symmetryText } from '../../../report/text/symmetryText.ts';
@@ -68,6 +70,12 @@ function summaryLines(run: CheckRun, result: ModelResult): string[] {
   if (run.secondOpinion && !isTlcOnly && !isUnconfirmed(run))
     lines.push(`  ${secondOpinionText(run.secondOpinion)}`);
   else if (run.foundBy) lines.push('  found by the engine; TLC confirms its trace');
+  const { shrunkFrom = 0, repeat } = run.search ?? {};
+  if (shrunkFrom > run.trace.length)
+    lines.push(
+      `  shrunk from ${shrunkFrom} states to ${run.trace.length}; a shorter trace may exist`,
+    );
+  if (repeat) lines.push(`  repeat: ${repeat}`);
   // Any other result of the test is among the notes.
   if (run.symmetry?.status === 'holds') lines.push(`  ${symmetryText(run.symmetry).join()}`);
   lines.push(...reachedGoalsLines(run.goals).map((line) => `  ${line}`));
@@ -92,6 +100,12 @@ function detailSections(run: CheckRun, result: ModelResult): string[] {
   }
   if (run.prints?.length) add('', printedText(run.prints).trimEnd());
   add(...coverageLines(run), ...expressionLines(run, result.model));
+  const evaluated = (run.search?.properties ?? []).map(({ name, evaluations }) => [
+    name,
+    formatInteger(evaluations),
+  ]);
+  if (evaluated.length > 0 && run.trace.length === 0)
+    add('', ...formatColumns([['property', 'evaluations'], ...evaluated], { rightAligned: [1] }));
   if (run.profile) add(...profileLines(run.profile, run.distinct));
   const [firstSavedPath] = run.saved ?? [];
   if (firstSavedPath !== undefined) add('', ...(run.saved ?? []).map((path) => `saved: ${path}`));
@@ -101,6 +115,8 @@ function detailSections(run: CheckRun, result: ModelResult): string[] {
     );
   if (tlc.verdict === 'error' || tlc.verdict === 'unknown' || tlc.diagnostic?.fix)
     add('', `next: ${escapeControlCharacters(formatAdvice(run, result))}`);
+  if (run.mode === 'check' && isStopped(tlc) && !isUnconfirmed(run))
+    add('      To search a model of any size for deep bugs instead, use --budget SECONDS.');
   for (const warning of otherThanGaps(run.warnings, listedGaps)) add(`warning: ${warning}`);
   for (const note of otherThanGaps(run.notes, listedGaps)) add(`note: ${note}`);
   return sections;
@@ -130,16 +146,20 @@ function formatAdvice(
     return `If nothing bounds a growing variable, the model is infinite: add a guard, or a CONSTRAINT to the cfg. Otherwise ${otherwise}`;
   }
   if (knownAdvice !== undefined) return knownAdvice;
+  if (kind === 'goal' && run.search)
+    return 'Raise the budget, or check that the model can reach the goal.';
   if (isUnconfirmed(run)) return `${retry}, or rely on the engine alone with --checker engine.`;
   return flag === undefined
     ? nextStep(kind ?? '', message ?? '')
     : `${retry}, or make the model smaller.`;
 }
 
-function headline({ cfg, verdict, kind, property, symmetry }: CheckRun): string {
+function headline({ cfg, verdict, kind, property, symmetry, search }: CheckRun): string {
   const reduction =
     symmetry && `${isSearchedWithout(symmetry) ? 'without' : 'under'} SYMMETRY ${symmetry.name}`;
-  const detail = [kind, property, reduction].filter(Boolean).join(' ');
+  const detail = [kind, property, reduction, search && verdict === 'ok' && 'sampled']
+    .filter(Boolean)
+    .join(' ');
   return `${cfg}: ${verdict}${detail === '' ? '' : ` (${detail})`}`;
 }
 
@@ -154,7 +174,11 @@ function formatCounts(run: CheckRun): string {
     ...(mode === 'simulate' ? [] : [`depth ${formatInteger(depth)}`]),
   ];
   const parts = [
-    ...(hasNoCounts ? ['ended before TLC reported any progress'] : states),
+    ...(hasNoCounts
+      ? ['ended before TLC reported any progress']
+      : run.search
+        ? [sampleSummary(run.search)]
+        : states),
     ...(queue > 0 ? [`${formatInteger(queue)} left on the queue`] : []),
     `${formatSeconds(run.seconds)} s${run.cached ? ' when it ran (cached; --no-cache repeats it)' : ''}`,
     run.decidedBy === 'engine'
@@ -188,7 +212,11 @@ function coverageLines(run: CheckRun): string[] {
   ]);
   // These counts differ from the graph's edges: a step that two disjuncts generate counts twice, as
   // in TLC's total.
-  const header = ['action', 'generated', ...(countsNewStates ? ['new states'] : [])];
+  const header = [
+    'action',
+    mode === 'search' ? 'steps' : 'generated',
+    ...(countsNewStates ? ['new states'] : []),
+  ];
   const table = formatColumns([header, ...rows], { rightAligned: [1, 2] });
   const heading = kind === 'goal' ? 'never taken' : 'not taken before that';
   // After a pass, these actions are among the gaps.

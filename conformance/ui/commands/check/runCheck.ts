@@ -20,6 +20,7 @@ import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import type { ProgressSink } from '../../../report/text/progress.ts';
 import type { ReportPage, BehaviourView } from '../../../report/views/reportPage.ts';
 import type { CheckReport, CheckRun } from '../../../report/schemas/checkReport.ts';
+import { sampleSummary } from '../../../report/text/sampleText.ts';
 import { secondOpinionText } from '../../../report/text/secondOpinionText.ts';
 import { symmetryText } from '../../../report/text/symmetryText.ts';
 import { toBehaviourView } from '../../../report/views/behaviourView.ts';
@@ -35,6 +36,7 @@ import { mergeFindings, type Findings } from '../../../base/verdict/findings.ts'
 import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
 import { rejectContradictedChecker } from '../options.ts';
+import { budgetMemoryMb, budgetOfFlags, keptFlags } from './budgetFlags.ts';
 import { createChecksProgress } from './checkProgress.ts';
 import {
   runChecks,
@@ -62,6 +64,7 @@ export async function runCheck(
   context: CommandEnvironment,
   provisional: ProvisionalOutput = { isWhole: false, isShared: false },
 ): Promise<Outcome> {
+  const budget = budgetOfFlags(flags);
   rejectConflictingFlags(flags);
   const cfgPaths = flags.config ?? [undefined];
   const files = await Promise.all(
@@ -72,15 +75,19 @@ export async function runCheck(
     ...files.map(({ cfg }) => dirname(cfg)),
   );
   const workers = workerCount(flags.workers);
-  const concurrency = Math.max(1, Math.min(files.length, Math.floor(cores() / workers)));
-  const memoryMb = flags.memory ?? Math.max(memoryMbMin, defaultMemoryMb(concurrency));
+  const concurrency = budget
+    ? 1
+    : Math.max(1, Math.min(files.length, Math.floor(cores() / workers)));
+  const memoryMb =
+    flags.memory ?? (budget ? budgetMemoryMb : Math.max(memoryMbMin, defaultMemoryMb(concurrency)));
   const translated = await translateAlgorithms(files, flags, context.signal);
   const options = translated.files.map((each, index) => ({
     ...toCheckOptions(flags, context, memoryMb),
+    budget,
     files: each,
     originalFiles: files[index]!,
   }));
-  const mode = modeName(flags);
+  const mode = budget ? 'search' : modeName(flags);
   const expressions = flags.coverage === true;
   const progress = createChecksProgress({
     sink: context.progress,
@@ -88,7 +95,7 @@ export async function runCheck(
     total: options.length,
   });
   try {
-    const settings = { cwd: context.cwd, mode, expressions, policy };
+    const settings = { cwd: context.cwd, mode, expressions, policy, keptFlags: keptFlags(flags) };
     const { completed: checks, unchecked } = await runChecks(options, settings, {
       concurrency,
       progress,
@@ -298,6 +305,7 @@ function buildPage(
     return [counterexampleOf(result), ...furtherCounterexamples(result)].map((each) => ({
       ...each,
       origin,
+      ...(run.search?.repeat && { repeat: run.search.repeat }),
     }));
   });
   return {
@@ -331,9 +339,26 @@ function pageFacts(checks: readonly CompletedCheck[]): ReportPage['facts'] {
     ...checks.flatMap(({ run }) =>
       symmetryText(run.symmetry).map((text): [string, string] => [`Symmetry of ${run.cfg}`, text]),
     ),
+    ...checks.flatMap(({ run: { cfg, search } }): [string, string][] =>
+      search
+        ? [
+            [`Sample of ${cfg}`, sampleSummary(search)],
+            [
+              'Evaluations',
+              search.properties
+                .map(({ name, evaluations }) => `${name}: ${formatInteger(evaluations)}`)
+                .join('; '),
+            ],
+            ['Repeat', search.repeat ?? ''],
+          ]
+        : [],
+    ),
     ['Mode', mode],
     ['Workers', String(workers)],
-    ['Distinct states', formatInteger(sum((run) => run.distinct))],
+    [
+      mode === 'search' ? 'Distinct states, at least' : 'Distinct states',
+      formatInteger(sum((run) => run.distinct)),
+    ],
     ['Generated', formatInteger(sum((run) => run.generated))],
     ['Seconds', formatSeconds(sum((run) => run.seconds))],
   ];

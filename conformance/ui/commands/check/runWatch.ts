@@ -18,6 +18,7 @@ import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
+import { budgetOfFlags } from './budgetFlags.ts';
 import { runCheck } from './runCheck.ts';
 import { resolveModelFiles } from './oneModel.ts';
 
@@ -31,6 +32,7 @@ export async function runWatch(
   flags: CheckFlags,
   context: WatchContext,
 ): Promise<Outcome> {
+  budgetOfFlags(flags);
   rejectConflictingFlags(flags);
   const releaseParser = keepParser();
   try {
@@ -86,7 +88,7 @@ function rejectConflictingFlags({
   if ((simulate ?? dfid ?? distributed ?? recover ?? translate) === undefined) return;
   throw new UsageError(
     'flags',
-    '--watch supports only a plain local breadth-first search',
+    '--watch supports only a plain local breadth-first search, or one within a budget',
     'Leave out --simulate, --dfid, --distributed, --recover and --translate.',
   );
 }

@@ -1,0 +1,246 @@
+/**
+ * Searches a model of any size within a budget. The engine samples its behaviours, and TLC follows
+ * the trace of a failure. A SYMMETRY or a VIEW is not needed, because no states are merged.
+ *
+ * Invariants:
+ * - Unless the engine is the only checker, a failure that TLC does not confirm is inconclusive.
+ * - A pass covers only the properties that were evaluated, and none with a temporal part.
+ */
+import { gap } from '../../../base/verdict/findings.ts';
+import type { Sample } from '../../../report/schemas/sample.ts';
+import { checkCfg } from '../../../tla/engine/entry/hosted.ts';
+import { loadProgram, type ModelSource } from '../../../tla/engine/entry/programs.ts';
+import { compileSamplingModel, type SamplingModel } from '../../../tla/engine/entry/sampling.ts';
+import {
+  budgetOf,
+  evaluationErrorMessage,
+  isEvaluationFailure,
+  NotComputable,
+  withinBudget,
+} from '../../../tla/engine/entry/values.ts';
+import { formatCfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
+import { loadSyntax } from '../../../tla/spec/loadSpec.ts';
+import { SpecError } from '../../../tla/spec/specError.ts';
+import type { SpecSyntax } from '../../../tla/spec/syntax.ts';
+import { isStopped, resultWithoutTlc, type TlcCoverage } from '../../../tla/tlc/result.ts';
+import type { CheckContext, SampleBudget, SearchOutcome } from '../checkTypes.ts';
+import { followSampledTrace } from '../counterexample.ts';
+import { withConstantArguments } from '../engineCheck.ts';
+import { isModelProblem, modelSource, toCoverage, type Finding } from '../engineSearch.ts';
+import { outcomeFromError } from '../hostedCheck.ts';
+import { explainFailure, tlcOptions } from '../tlcSearch.ts';
+import { emptyInitMessage, engineAloneNote } from '../warnings.ts';
+import { sampleInThreads, totalsOf, type ThreadsResult } from './threads.ts';
+
+const confirmationTimeoutMs = 600_000;
+const adviceByKind: Readonly<Record<string, string>> = {
+  unsupported:
+    'Rewrite that part of the spec, or let TLC sample it: use --simulate num=1000 instead of --budget and --steps.',
+  memory: 'Raise the limit (--memory MB, or memoryMb in bisim.config.ts), or use fewer workers.',
+  timeout: 'Allow more time, or shrink the sets that the spec enumerates in one step.',
+  empty: 'Check Init, the guards of Next and the constraints, or raise the budget.',
+};
+
+export async function sampledCheck(
+  context: CheckContext,
+  budget: SampleBudget,
+): Promise<SearchOutcome> {
+  const found = await search(context, budget);
+  const { verdict, kind = '', trace } = found.tlc;
+  const next = adviceByKind[kind];
+  const outcome = { decidedBy: 'engine', ...(next && { next }), ...found } as const;
+  if (trace === undefined) return outcome;
+  if (context.checker === 'engine')
+    return withConstantArguments(
+      { ...outcome, notes: [engineAloneNote('TLC did not run (--checker engine)')] },
+      context,
+    );
+  if (verdict === 'violation') context.options.onEngineResult?.(outcome);
+  return confirm(outcome, context);
+}
+
+async function search(context: CheckContext, budget: SampleBudget): Promise<SearchOutcome> {
+  const {
+    options,
+    jar,
+    model: { cfg },
+  } = context;
+  const source = { ...modelSource(context), cfgText: formatCfg(withoutSearchSections(cfg)) };
+  try {
+    const syntax = await loadSyntax(source);
+    checkCfg(cfg, syntax);
+    const model = await compileSamplingModel(source, syntax);
+    const falseAssumption = await checkAssumptions(source, context);
+    if (falseAssumption) return { tlc: resultWithoutTlc(jar, falseAssumption) };
+    return await sample(model, syntax, context, budget);
+  } catch (error) {
+    if (!options.signal?.aborted && !isModelProblem(error)) throw error;
+    const failure = isEvaluationFailure(error)
+      ? evaluationFinding(error)
+      : outcomeFromError(error, options, 'Only the engine searches within a budget');
+    return {
+      tlc: resultWithoutTlc(jar, failure),
+      ...(error instanceof SpecError && { next: error.next }),
+    };
+  }
+}
+
+function evaluationFinding(error: Error): Finding {
+  const message = evaluationErrorMessage(error);
+  return error instanceof NotComputable
+    ? { verdict: 'unknown', kind: 'unsupported', message }
+    : { verdict: 'error', kind: 'evaluation', message, trace: [] };
+}
+
+async function checkAssumptions(
+  source: ModelSource,
+  { options }: CheckContext,
+): Promise<Finding | undefined> {
+  const { assumptions } = await loadProgram(source);
+  const violated = withinBudget(budgetOf(options), () => assumptions.find(({ holds }) => !holds()));
+  const message = `${`Assumption ${violated?.name}`.trim()} is violated.`;
+  return violated && { verdict: 'violation', kind: 'assume', message, trace: [] };
+}
+
+async function sample(
+  model: SamplingModel,
+  syntax: SpecSyntax,
+  context: CheckContext,
+  budget: SampleBudget,
+): Promise<SearchOutcome> {
+  const startedAt = performance.now();
+  const result = await sampleInThreads(model, budget, context);
+  const seconds = (performance.now() - startedAt) / 1_000;
+  const { reports, workers } = result;
+  const failed = reports.filter(({ finding }) => finding).sort((a, b) => a.steps - b.steps);
+  const finder = failed.find(({ finding }) => finding?.trace) ?? failed[0];
+  const totals = totalsOf(reports);
+  const reached: Sample = {
+    seed: budget.seed,
+    steps: totals.generated,
+    states: totals.distinct,
+    depth: totals.depth,
+    actions: sumByName(
+      reports.flatMap(({ actions }) => actions),
+      'steps',
+    ),
+    properties: sumByName(
+      reports.flatMap(({ properties }) => properties),
+      'evaluations',
+    ),
+    repeatSteps: reports.map((each) =>
+      finder?.finding?.trace && each !== finder ? 0 : each.steps,
+    ),
+    ...(finder?.shrunkFrom !== undefined && { shrunkFrom: finder.shrunkFrom }),
+  };
+  const actionCounts = coverageOf(reached, syntax);
+  const coverage = context.options.coverage === false ? [] : actionCounts;
+  const finding = finder?.finding ?? verdictWithoutFailure(result, budget, context);
+  const next = 'Check it on a model that is small enough for an exhaustive search.';
+  const goals = context.goals?.names.map((name, i) => ({
+    name,
+    reached: reports.some((each) => each.goals[i]?.reached),
+  }));
+  return {
+    tlc: resultWithoutTlc(context.jar, { ...finding, ...totals, coverage, workers, seconds }),
+    sample: reached,
+    actionCounts,
+    rarePaths: reports.flatMap(({ paths = [] }) => paths),
+    ...(goals && finding.verdict === 'ok' && { goals }),
+    unchecked: model.temporal,
+    gaps: model.temporal.map((name) =>
+      gap('unchecked-property', `a search within a budget does not check the liveness of ${name}`, {
+        name,
+        next,
+      }),
+    ),
+    notes: reports.some(({ stalledMs }) => stalledMs)
+      ? ['a slow step was abandoned when the search stopped']
+      : [],
+  };
+}
+
+function sumByName<Key extends string, Row extends Record<Key, number> & { name: string }>(
+  rows: readonly Row[],
+  key: Key,
+): Row[] {
+  const sums = new Map<string, Row>();
+  for (const row of rows)
+    sums.set(row.name, { ...row, [key]: row[key] + (sums.get(row.name)?.[key] ?? 0) });
+  return [...sums.values()];
+}
+
+function coverageOf({ actions }: Sample, syntax: SpecSyntax): TlcCoverage[] {
+  const start = { module: syntax.root, line: 1, column: 1, endLine: 1, endColumn: 1 };
+  return toCoverage(
+    actions.map(({ name, steps }) => {
+      const definition =
+        syntax.named(name) ?? [...syntax.definitions].find((each) => each.name === name);
+      return { name, span: definition?.span ?? start, generated: steps, distinct: 0 };
+    }),
+  );
+}
+
+function verdictWithoutFailure(
+  { reports, isOutOfTime }: ThreadsResult,
+  { budgetMs }: SampleBudget,
+  { options }: CheckContext,
+): Finding {
+  const unknown = (kind: NonNullable<Finding['kind']>, message: string): Finding => ({
+    verdict: 'unknown',
+    kind,
+    message,
+  });
+  if (options.signal?.aborted) return unknown('interrupted', 'The search was interrupted.');
+  if (reports.some((each) => each.hasNoInitialState))
+    return { verdict: 'violation', kind: 'empty', message: emptyInitMessage };
+  if (isOutOfTime && budgetMs === undefined)
+    return unknown('timeout', 'The search reached its time limit before it had taken all steps.');
+  if (reports.some(({ stalledMs = 0 }) => stalledMs > (budgetMs ?? Infinity) / 2))
+    return unknown('timeout', 'The search was stuck in one step when its budget ended.');
+  return totalsOf(reports).depth > 1
+    ? { verdict: 'ok' }
+    : unknown('empty', 'No behaviour took a single step.');
+}
+
+async function confirm(outcome: SearchOutcome, context: CheckContext): Promise<SearchOutcome> {
+  const {
+    options,
+    model: { cfg },
+  } = context;
+  const found = outcome.tlc;
+  const { distinct, generated, depth, coverage, seconds, workers = 1 } = found;
+  const timeoutMs = Math.min(options.timeoutMs, confirmationTimeoutMs);
+  const tlc = options.signal?.aborted
+    ? undefined
+    : await followSampledTrace(found, { ...tlcOptions(context), cfg, timeoutMs });
+  if (
+    tlc?.verdict === found.verdict &&
+    tlc.kind !== 'liveness' &&
+    (tlc.verdict === 'violation' || tlc.kind === found.kind)
+  ) {
+    const explained =
+      tlc.verdict === 'violation' ? await explainFailure({ tlc }, context) : { tlc: found };
+    const counts = { distinct, generated, depth, coverage, seconds, workers, queue: 0 };
+    return {
+      ...outcome,
+      ...explained,
+      tlc: { ...explained.tlc, ...counts },
+      decidedBy: 'tlc',
+      foundBy: 'engine',
+    };
+  }
+  const limit = tlc && isStopped(tlc) ? tlc.kind : undefined;
+  const kind = options.signal?.aborted ? 'interrupted' : (limit ?? 'disagreement');
+  const reason = `TLC has not confirmed what the engine reports: ${found.message}`;
+  const message = tlc?.message ? `${reason}\nTLC: ${tlc.message}` : reason;
+  return {
+    ...outcome,
+    tlc: { ...found, verdict: 'unknown', kind, message },
+    ...(kind === 'disagreement'
+      ? { secondOpinion: { status: 'disagreed', distinct, reason } }
+      : {
+          next: 'Repeat the run with higher limits, or rely on the engine alone with --checker engine.',
+        }),
+  };
+}

@@ -1,0 +1,37 @@
+/** Words what a search within a budget reached. */
+import { shellWord } from '../../base/text/shellWord.ts';
+import type { Sample, VerifiedSample } from '../schemas/sample.ts';
+import { counted, formatInteger } from './columns.ts';
+
+export function sampleSummary(sample: Sample & Partial<VerifiedSample>): string {
+  const { steps, states, depth, actions, repeatSteps, paths = 0, mutants = [] } = sample;
+  const killedBy = (seeds: number): number => mutants.filter(({ kills }) => kills >= seeds).length;
+  const seeds = repeatSteps.length;
+  const always = seeds > 1 ? ` (${killedBy(seeds)} with all ${seeds} seeds)` : '';
+  return [
+    counted(steps, 'step'),
+    `at least ${counted(states, 'distinct state')}`,
+    `depth ${formatInteger(depth)}`,
+    `${actions.filter((action) => action.steps > 0).length} of ${counted(actions.length, 'action')}`,
+    ...(paths > 0 ? [`${counted(paths, 'path')} replayed`] : []),
+    ...(mutants.length > 0
+      ? [`${killedBy(1)} of ${counted(mutants.length, 'mutant')} killed${always}`]
+      : []),
+  ].join(', ');
+}
+
+/** Adds the command that repeats the search, if it took a step. */
+export function withRepeat(
+  sample: Sample,
+  spec: string,
+  cfg: string,
+  flags: readonly string[],
+): Sample {
+  const model = `bisim check ${shellWord(spec)} --config ${shellWord(cfg)}`;
+  const repeat = [
+    model,
+    ...flags,
+    `--seed ${sample.seed} --steps ${sample.repeatSteps.join()}`,
+  ].join(' ');
+  return sample.steps > 0 ? { ...sample, repeat } : sample;
+}
