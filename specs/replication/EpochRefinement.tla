@@ -1,7 +1,7 @@
 ---------------------------- MODULE EpochRefinement ----------------------------
 (***************************************************************************)
 (* PaxosGroup refines EpochCore. This is checked on finite models and by   *)
-(* guided walks; it is not proved.                                         *)
+(* sampling; it is not proved.                                             *)
 (*                                                                         *)
 (* The core sees a replica as what its disk holds. A write is a step of    *)
 (* the core only once it is synced, so a crash that undoes a write, even   *)

@@ -1,7 +1,7 @@
 ---------------------------- MODULE GroupRefinement ----------------------------
 (***************************************************************************)
 (* PaxosGroup refines EpochStorage, and so EpochLease and EpochCore. This  *)
-(* is checked on finite models and by guided walks; it is not proved.      *)
+(* is checked on finite models and by sampling; it is not proved.          *)
 (*                                                                         *)
 (* EpochRefinement maps the variables of EpochCore. This module adds those *)
 (* of the two later layers in the same way: after each step, PaxosGroup    *)

@@ -5,11 +5,11 @@
 (* The cfgs set Rounds to 10, so ballot 21 is round 1 of epoch 2.          *)
 (*                                                                         *)
 (* A swap and the election after it take some 20 steps, so a model that    *)
-(* adds another feature is too large to replay whole. Each listed model    *)
+(* adds another feature is too large to replay whole. Each replayed graph  *)
 (* therefore follows a schedule: a state constraint that orders some       *)
 (* milestones, and lets the other steps interleave. Its goals show that    *)
 (* the schedule gets to its end. Replay also compares every step that      *)
-(* leaves the schedule. The generated models and the guided walks have no  *)
+(* leaves the schedule. The generated and the sampled models have no       *)
 (* schedule.                                                               *)
 (***************************************************************************)
 EXTENDS PaxosGroup

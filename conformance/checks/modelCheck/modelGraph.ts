@@ -336,7 +336,7 @@ export async function modelBehaviours(
  * Builds the error for a model that did not pass. Code cannot be checked against a spec that
  * violates its own properties.
  */
-function modelFailureError(
+export function modelFailureError(
   { name, module, cfg }: SpecFiles,
   { verdict, kind, message, diagnostic }: ModelCheckResult,
   [activity, adviceIfUnfinished]: readonly [string, string],
@@ -407,7 +407,7 @@ function toExploration({ name }: SpecFiles, result: ModelResult): Exploration {
   };
 }
 
-function summarizeResult(result: ModelResult): ModelCheckResult {
+export function summarizeResult(result: ModelResult): ModelCheckResult {
   const { verdict, kind, property, distinct, generated, depth, seconds, warnings } = result;
   const { constants = {}, parameterNames, boundedLeaves = false } = result;
   const failureView =

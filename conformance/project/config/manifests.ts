@@ -26,7 +26,7 @@ const modelRowFields = z.strictObject({
   cfg: z.string().endsWith('.cfg'),
   mode: z.preprocess(
     (mode) => (mode === 'simulation' ? 'simulate' : mode),
-    z.enum(['check', 'simulate', 'liveness', 'guided']),
+    z.enum(['check', 'simulate', 'liveness', 'guided', 'search']),
   ),
   replay: z.boolean().default(false),
   /**
@@ -62,13 +62,39 @@ const modelRowFields = z.strictObject({
       steps: z.number().int().positive().optional(),
       seconds: z.number().positive().optional(),
       depth: z.number().int().positive().optional(),
-      /** Checks the cfg's properties along the walks, without running any code. */
+      /** The earlier way to ask for the mode `search`. */
       specOnly: z.boolean().optional(),
     })
+    .optional(),
+  /** The budget of the mode `search`. In the other sampled modes, it adds a search to the long tier. */
+  search: z
+    .strictObject({
+      /** The steps with each seed. */
+      steps: z.int().positive(),
+      seeds: z.int().min(1).max(1_000).default(1),
+      /** The number of rare paths to replay on the code. */
+      paths: z.int().nonnegative().default(0),
+      /** Whether to check the client histories of those paths for linearizability. */
+      histories: z.boolean().default(false),
+      /** The steps for each listed mutant and seed in the long tier. With 0, the model is not scored. */
+      mutantSteps: z.int().nonnegative().default(0),
+    })
+    .refine(({ paths, histories }) => paths > 0 || !histories, '`histories` needs `paths`')
     .optional(),
 });
 
 export const modelRow = modelRowFields
+  .refine(({ mode, search, replay }) => mode !== 'search' || (search !== undefined && !replay), {
+    error: 'the mode search needs "search": { "steps": N }, in which `paths` replaces `replay`',
+  })
+  .refine(
+    ({ mode, search, guided }) =>
+      !search || !(mode === 'check' || mode === 'liveness' || guided?.specOnly),
+    {
+      path: ['search'],
+      error: 'this budget requires the mode search, simulate or guided, without `specOnly`',
+    },
+  )
   .refine(({ reach, expect }) => reach === undefined || expect.verdict === 'ok', {
     path: ['reach'],
     error: 'goals require a model that is expected to pass',
@@ -83,9 +109,11 @@ export const modelRow = modelRowFields
   })
   .refine(
     ({ mode, tours, expect: { verdict, ...counts } }) =>
-      mode !== 'guided' || (!tours && verdict === 'ok' && Object.keys(counts).length === 0),
+      (mode !== 'guided' && mode !== 'search') ||
+      (!tours && verdict === 'ok' && Object.keys(counts).length === 0),
     {
-      error: '`tours` and `expect` need a whole state graph, which is not available in guided mode',
+      error:
+        '`tours` and `expect` need a whole state graph, which is not available in guided mode or a search',
     },
   );
 

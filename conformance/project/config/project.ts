@@ -274,8 +274,12 @@ interface SpecDirectoryContext {
   readonly exec: string | undefined;
 }
 
-const isReplayed = ({ replay, tours, mode, guided }: ModelRow): boolean =>
-  replay || tours || mode === 'simulate' || (mode === 'guided' && guided?.specOnly !== true);
+const isReplayed = ({ replay, tours, mode, guided, search }: ModelRow): boolean =>
+  replay ||
+  tours ||
+  Boolean(search?.paths) ||
+  mode === 'simulate' ||
+  (mode === 'guided' && guided?.specOnly !== true);
 
 /**
  * If no configured binding fits a replayed model, looks for one in the folders of the configured
@@ -349,12 +353,12 @@ function readModel(context: SpecDirectoryContext, row: ModelRow): Model {
 }
 
 function withExec(model: Model, exec: string): Model {
-  const { tours, mode } = model.row;
-  if (!tours && mode !== 'simulate') return { ...model, exec };
+  const { tours, mode, search } = model.row;
+  if (!tours && !search?.paths && mode !== 'simulate') return { ...model, exec };
   throw new UsageError(
     'exec-mode',
-    `${model.name} asks for ${tours ? 'tours' : `the mode ${mode}`}, which needs a TypeScript binding`,
-    'With exec, leave out tours in models.json. Set mode to check and replay to true or, for a large model, set mode to guided.',
+    `${model.name} asks for ${tours ? 'tours' : search?.paths ? 'paths' : `the mode ${mode}`}, which needs a TypeScript binding`,
+    'With exec, leave out tours and paths in models.json. Set mode to check and replay to true or, for a large model, set mode to guided.',
   );
 }
 
@@ -432,7 +436,7 @@ function resolveMutant(
     const message = `${relative(root, manifestPath)}: ${row.id} runs in the tier of its model ${model.name}`;
     throw new UsageError('bad-table', message, 'Remove tier, which is for the mutants of proofs.');
   }
-  if (model.row.mode === 'guided') {
+  if (model.row.mode === 'guided' || model.row.mode === 'search') {
     const message = `${relative(root, manifestPath)}: ${row.id} cannot be killed by ${model.name}, which is only sampled`;
     throw new UsageError('guided-mutant', message, 'Set killedBy to a model that TLC can finish.');
   }

@@ -105,7 +105,7 @@ function listOf({
 }
 
 export const isSampled = ({ mode }: ModelReport): boolean =>
-  mode === 'guided' || mode === 'simulate';
+  mode === 'guided' || mode === 'simulate' || mode === 'search';
 
 /** A changed count fails the run as a violation does, but is no fault of the spec or the code. */
 export function verdictWord(check: { verdict: string; changedCounts?: unknown }): string {

@@ -14,6 +14,7 @@ import { fuzzReportSchema } from './fuzzReport.ts';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { harnessReportSchema } from './harnessReport.ts';
 import { proofSchema } from './proveReport.ts';
+import { verifiedSampleSchema } from './sample.ts';
 import { scheduleCoverageSchema } from './schedule.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
 import { exploreField } from './scenario.ts';
@@ -25,7 +26,7 @@ const modelReport = z.object({
   name: z.string(),
   /** The spec directory. */
   room: z.string(),
-  mode: z.enum(['check', 'simulate', 'liveness', 'guided']),
+  mode: z.enum(['check', 'simulate', 'liveness', 'guided', 'search']),
   /** The overall verdict of the model, which combines model checking and all of its replays. */
   verdict,
   /**
@@ -61,6 +62,8 @@ const modelReport = z.object({
   actions: z.array(z.object({ action: z.string(), edges: count, replayed: count })),
   /** In guided mode, the coverage of the walks and their number of steps. */
   guided: guidedCoverageSchema.extend({ steps: count }).optional(),
+  /** What the search within a budget reached, and its score. */
+  search: verifiedSampleSchema.optional(),
   /** What the search of schedules covered, if it ran and found no failure. */
   schedules: scheduleCoverageSchema.optional(),
   /** The goals of `reach`: whether the code reached each or, if no code ran, the model. */

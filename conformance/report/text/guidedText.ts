@@ -12,8 +12,10 @@ export function guidedSummary({ states, actions, guards, branches = [] }: Guided
   const takenCount = actions.filter((each) => each.taken > 0).length;
   const fullyCoveredCount = guards.filter(({ wasTrue, wasFalse }) => wasTrue && wasFalse).length;
   return (
-    `not exhaustive: ${formatInteger(states)} states, ${takenCount} of ${actions.length} actions, ` +
-    `${fullyCoveredCount} of ${guards.length} guards both true and false` +
+    `not exhaustive: ${formatInteger(states)} states, ${takenCount} of ${actions.length} actions` +
+    (guards.length === 0
+      ? ''
+      : `, ${fullyCoveredCount} of ${guards.length} guards both true and false`) +
     (branches.length === 0
       ? ''
       : `, ${branches.filter(({ taken }) => taken).length} of ${branches.length} branches`)

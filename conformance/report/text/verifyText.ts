@@ -19,6 +19,7 @@ import { clusterTable } from './fuzzText.ts';
 import { reachedGoalsText } from './goalText.ts';
 import { guidedSummary } from './guidedText.ts';
 import { harnessTable } from './harnessText.ts';
+import { sampleSummary } from './sampleText.ts';
 import { proofSummary } from './proofText.ts';
 import {
   cacheNoteOf,
@@ -116,7 +117,7 @@ function verdictText(model: VerifyReport['models'][number]): string {
   const isRecorded = model.source === 'recording';
   const word = isRecorded && model.verdict === 'ok' ? 'replayed, not checked' : verdictWord(model);
   const notes = [
-    isRecorded ? 'recorded graph' : model.mode === 'guided' ? 'sampled' : '',
+    isRecorded ? 'recorded graph' : model.mode === 'guided' || model.search ? 'sampled' : '',
     model.cached ? 'cached' : '',
   ];
   const suffix = notes.filter((note) => note !== '').join(', ');
@@ -171,6 +172,9 @@ function totals(report: VerifyReport, verbose: boolean): string[] {
             ],
           ]
         : [],
+    ),
+    ...models.flatMap(({ name, search }) =>
+      search ? [['Search', `${name}: ${sampleSummary(search)}`]] : [],
     ),
     // The goals of a model that passed are among what it established.
     ...models.flatMap(({ name, goals, verdict }) => {

@@ -11,6 +11,7 @@ import { eventsText, fuzzWork } from '../text/fuzzText.ts';
 import { reachedGoalsText } from '../text/goalText.ts';
 import { guidedSummary } from '../text/guidedText.ts';
 import { reusedStepsText } from '../text/memoText.ts';
+import { sampleSummary } from '../text/sampleText.ts';
 import { proofSummary, solverText } from '../text/proofText.ts';
 import {
   cacheNoteOf,
@@ -272,8 +273,9 @@ function protocolFacts({ models, proofs, clusters }: Checks): Fact[] {
   const memo: Fact = ['Memoized replay', reusedSteps === 0 ? '' : reusedStepsText(reusedSteps)];
   return [
     memo,
-    ...models.flatMap(({ name, guided, goals, schedules }): Fact[] => [
+    ...models.flatMap(({ name, guided, search, goals, schedules }): Fact[] => [
       [`Guided walks of ${name}`, guided ? guidedSummary(guided) : ''],
+      [`Search of ${name}`, search ? sampleSummary(search) : ''],
       [`Goals reached in ${name}`, reachedGoalsText(goals)],
       ...scheduleFacts(schedules, `Schedules of ${name}`),
     ]),
@@ -289,6 +291,7 @@ function searchText(model: ModelReport, attachments: ReportAttachments): string 
   const { mode, source, secondOpinion, name } = model;
   if (source === 'recording') return 'recorded graph';
   if (model.verdict === 'skipped') return '';
+  if (mode === 'search') return 'sampled by a search';
   if (isSampled(model)) return `sampled by ${mode === 'guided' ? 'guided' : 'random'} walks`;
   if (attachments.counterexamples.some(({ expectedBy }) => expectedBy === name))
     return 'stopped at the expected violation';

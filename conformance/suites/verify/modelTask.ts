@@ -38,6 +38,7 @@ import {
   type ReplayTaskContext,
 } from './replayTask.ts';
 import { guidedSummary } from '../../report/text/guidedText.ts';
+import { sampleSummary } from '../../report/text/sampleText.ts';
 import { hasLockfile } from '../../project/config/environmentHash.ts';
 import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
@@ -75,9 +76,9 @@ export async function runModel(
   const taskContext: ModelTaskContext = { model: task.model, context, cache, tools, memoizeSteps };
   const { mode } = task.model.row;
   const check = (each: ModelTaskContext): Promise<TaskResult> =>
-    mode === 'simulate' || mode === 'guided'
-      ? checkBySampling(each)
-      : checkExhaustively(task, each);
+    mode === 'check' || mode === 'liveness'
+      ? checkExhaustively(task, each)
+      : checkBySampling(task, each);
   return task.model.exec === undefined ? check(taskContext) : checkWithAdapter(taskContext, check);
 }
 
@@ -480,41 +481,55 @@ function progressLine(report: ModelReport, { row }: Model): string {
   return parts.filter((part) => part !== '').join(', ');
 }
 
-async function sample(taskContext: ModelTaskContext): Promise<ModelReplayResult> {
+async function sample(
+  { searchMutants }: ModelTask,
+  taskContext: ModelTaskContext,
+): Promise<ModelReplayResult> {
   const { mode, guided } = taskContext.model.row;
-  if (mode !== 'guided') return simulateModel(taskContext);
-  if (guided?.specOnly !== true) return walkModel(taskContext);
-  // Only these walks need the engine in the main thread.
-  return (await import('./specWalkTask.ts')).walkSpecOnly(taskContext);
+  if (guided?.specOnly) return (await import('./searchTask.ts')).searchSpecOnly(taskContext);
+  const walked =
+    mode === 'search'
+      ? undefined
+      : await (mode === 'guided' ? walkModel : simulateModel)(taskContext);
+  if (walked && (walked.verdict !== 'ok' || searchMutants === undefined)) return walked;
+  const { searchModel, followedBy } = await import('./searchTask.ts');
+  const searched = await searchModel(taskContext, searchMutants ?? []);
+  return walked ? followedBy(walked, searched) : searched;
 }
 
-/** Samples a model that is too large to explore, by guided walks or by TLC's simulation. */
-async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResult> {
+/** Samples a model that is too large to explore, by a search, guided walks or TLC's simulation. */
+async function checkBySampling(
+  task: ModelTask,
+  taskContext: ModelTaskContext,
+): Promise<TaskResult> {
   const { model, context } = taskContext;
   const { mode } = model.row;
-  const isGuided = mode === 'guided';
+  const isByEngine = mode !== 'simulate';
   if (context.tlc === undefined)
     return skippedModelResult(
       model,
-      `no Java: ${isGuided ? 'SANY parses its spec' : 'TLC generates its behaviours'}`,
+      `no Java: ${isByEngine ? 'SANY parses its spec' : 'TLC generates its behaviours'}`,
     );
-  if (!isGuided && context.checker === 'engine')
+  if (!isByEngine && context.checker === 'engine')
     return skippedModelResult(model, '--checker engine: TLC generates its behaviours');
-  const key = hashParts([mode, model.positionedHash, context.tlc.sha256]);
+  const mutants = JSON.stringify(task.searchMutants?.map(({ row }) => row) ?? null);
+  const key = hashParts([mode, model.positionedHash, context.tlc.sha256, mutants]);
   const { result, cached } = await withResultCache(taskContext, key, async () => ({
-    replayed: await sample(taskContext),
+    replayed: await sample(task, taskContext),
   }));
-  const { verdict, paths, seconds, histories, guided, knownBad, ...rest } = result.replayed!;
+  const { verdict, paths, seconds, histories, guided, search, knownBad, ...rest } =
+    result.replayed!;
   const report: ModelReport = {
     ...emptyReport(model),
     verdict,
     cached,
-    ...(!isGuided && (cached || rest.isSimulationCached) && { modelCheckCached: true }),
+    ...(!isByEngine && (cached || rest.isSimulationCached) && { modelCheckCached: true }),
     behaviours: paths,
     histories,
     ...(guided && { guided }),
+    ...(search && { search }),
     ...(rest.goals && { goals: rest.goals }),
-    ...(isGuided ? { replaySeconds: seconds } : { source: 'tlc', modelChecked: true, seconds }),
+    ...(isByEngine ? { replaySeconds: seconds } : { source: 'tlc', modelChecked: true, seconds }),
     problems: [...rest.problems],
     warnings: [...rest.warnings],
   };
@@ -524,10 +539,12 @@ async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResul
     histories: rest.timelines,
     sample: rest.sample,
   };
-  const guidedParts = [verdict, guided && guidedSummary(guided), cached && 'cached'].filter(
-    Boolean,
-  );
-  const line = isGuided ? guidedParts.join(', ') : progressLine(report, model);
+  const parts = [
+    verdict,
+    search ? sampleSummary(search) : guided && guidedSummary(guided),
+    cached && 'cached',
+  ].filter(Boolean);
+  const line = isByEngine || search ? parts.join(', ') : progressLine(report, model);
   return {
     ...emptyResult,
     findings: withSubject(mergeFindings(codeFindings(result)), model.name),

@@ -97,6 +97,12 @@ export interface LoadedVariant {
   readonly syntax: SpecSyntax;
 }
 
+interface ParsedVariant {
+  readonly source: SpecSource;
+  readonly syntax: SpecSyntax;
+  readonly replacements: DefinitionReplacements | undefined;
+}
+
 const variantPrefix = 'BisimVariant';
 /**
  * SANY reports one error per run, so each rejected variant costs another run. After more rejections
@@ -198,17 +204,18 @@ class VariantBatch {
     return new VariantBatch(spec, variants, original);
   }
 
-  async read(index: number, cfgText: string): Promise<LoadedVariant> {
-    const replacements = this.#replacements.get(index);
-    const variant = this.#variants[index];
-    if (replacements === undefined || variant === undefined)
-      throw new UnsupportedError('a change of more than one definition');
+  /** A variant without replacements was rejected. */
+  variant(index: number): ParsedVariant {
+    const variant = this.#variants[index]!;
     const modules = [
       ...(this.#source.modules ?? []),
       { name: moduleName(variant), text: variant.after },
     ];
-    const source = { ...this.#source, modules, cfgText };
-    return { read: await readProgram(source, this.#syntax, replacements), syntax: this.#syntax };
+    return {
+      source: { ...this.#source, modules },
+      syntax: this.#syntax,
+      replacements: this.#replacements.get(index),
+    };
   }
 }
 
@@ -232,6 +239,19 @@ export class Variants {
 
   /** Like `program`, for callers that compile more of the variant. */
   async read(index: number, cfgText: string): Promise<LoadedVariant> {
+    const { source, syntax, replacements } = await this.#inBatch(index);
+    if (replacements === undefined)
+      throw new UnsupportedError('a change of more than one definition');
+    return { read: await readProgram({ ...source, cfgText }, syntax, replacements), syntax };
+  }
+
+  /** For another compiler. A variant that its batch rejects is parsed alone. */
+  async parse(index: number): Promise<ParsedVariant> {
+    const parsed = await this.#inBatch(index);
+    return parsed.replacements ? parsed : { ...parsed, syntax: await loadSyntax(parsed.source) };
+  }
+
+  async #inBatch(index: number): Promise<ParsedVariant> {
     const batchIndex = Math.floor(index / batchSize);
     const start = batchIndex * batchSize;
     const batchVariants = this.#variants.slice(start, start + batchSize);
@@ -239,7 +259,7 @@ export class Variants {
       this.#source,
       batchVariants,
     ));
-    return batch.read(index - start, cfgText);
+    return batch.variant(index - start);
   }
 }
 

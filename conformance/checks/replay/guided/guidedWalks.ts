@@ -74,14 +74,8 @@ function extendPath(model: SteppedModel, prefix: Path, steps: Path): Path {
   return path;
 }
 
-/** What it takes to shrink a path of the model. */
-interface ModelSetting {
-  readonly model: SteppedModel;
-  readonly options: Pick<WalkSetting['options'], 'signal' | 'parameterNames'>;
-}
-
 async function shrinkPath(
-  setting: ModelSetting,
+  setting: WalkSetting,
   failingPath: Path,
   reproduce: Reproducer,
 ): Promise<Path> {
@@ -245,8 +239,8 @@ export async function shrinkMismatch(setting: WalkSetting, found: Mismatch): Pro
 /**
  * Shrinks a violation of the model itself. No code is involved, so hidden variables are shown too.
  */
-export async function shrinkViolation(
-  setting: ModelSetting,
+async function shrinkViolation(
+  setting: WalkSetting,
   violation: ModelViolation,
 ): Promise<ShardFailure> {
   const { model } = setting;
@@ -294,7 +288,7 @@ export async function guidedWalks(context: ReplayContext): Promise<ShardResult> 
   }
 }
 
-export function toUsageError(error: unknown): unknown {
+function toUsageError(error: unknown): unknown {
   if (error instanceof UnsupportedError) {
     const next = 'Use --mode simulate, in which TLC generates the behaviours.';
     return new UsageError('engine', `guided walks are not possible: ${error.message}`, next, error);

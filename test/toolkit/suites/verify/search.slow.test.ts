@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { verifyReportSchema } from '../../../../../conformance/report/schemas/verifyReport.ts';
-import { runInProcess } from '../../../runInProcess.ts';
-import { hasJava, testJar } from '../../../tlcPresent.ts';
-import { ToyProject } from '../../../toyProject.ts';
+import { verifyReportSchema } from '../../../../conformance/report/schemas/verifyReport.ts';
+import { runInProcess, verifyInProcess } from '../../runInProcess.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { ToyProject } from '../../toyProject.ts';
 
-/** Has infinitely many states, so only walks can check it. */
+/** Has infinitely many states, so it can only be sampled. */
 const stairs = `---- MODULE Stairs ----
 EXTENDS Naturals
 VARIABLES up, down
@@ -17,7 +17,7 @@ AboveGround == down <= up
 NeverFalls == [][up' >= up]_up
 FewDescents == [][down' < 3]_down
 Returns == up > 2 /\\ up = down
-Underground == down > up
+Low == up < 2
 ====
 `;
 
@@ -35,8 +35,8 @@ afterAll(() => {
   project.remove();
 });
 
-async function verify(property: string, goal: string) {
-  const guided = { steps: 300, specOnly: true };
+async function verify(property: string, goal: string, depth?: number) {
+  const guided = { steps: 300, depth, specOnly: true };
   const row = { model: 'Stairs', cfg: 'Stairs.cfg', mode: 'guided', guided, reach: [goal] };
   project.write({
     'specs/Stairs.cfg': `SPECIFICATION Spec\nINVARIANT AboveGround\nPROPERTY ${property}\n`,
@@ -46,8 +46,45 @@ async function verify(property: string, goal: string) {
   return { ...verifyReportSchema.parse(JSON.parse(stdout)), exitCode };
 }
 
-describe.skipIf(!hasJava)('guided walks of a spec alone', () => {
-  it('check its properties without a binding, and claim nothing about code', async () => {
+it.skipIf(!hasJava)('scores a search by the listed mutants that it kills', async () => {
+  const search = { steps: 300, seeds: 2, mutantSteps: 1_000 };
+  const mutant = {
+    title: 'edited',
+    file: 'specs/Stairs.tla',
+    find: 'down < up',
+    property: 'AboveGround',
+    killedBy: 'Stairs-Low',
+    control: 'Stairs-Low',
+  };
+  const cfg = 'SPECIFICATION Spec\nINVARIANT AboveGround\n';
+  project.write({
+    'specs/Stairs-Low.cfg': `${cfg}CONSTRAINT Low\n`,
+    'specs/Stairs-High.cfg': cfg,
+    'specs/listed.json': [
+      { ...mutant, id: 'wrong', replace: 'down <= up' },
+      { ...mutant, id: 'harmless', replace: 'up > down' },
+    ],
+    'specs/models.json': {
+      mutants: 'listed.json',
+      models: [
+        { model: 'Stairs-Low', cfg: 'Stairs-Low.cfg', mode: 'check' },
+        { model: 'Stairs-High', cfg: 'Stairs-High.cfg', mode: 'search', tier: 'long', search },
+      ],
+    },
+  });
+  const { exitCode, report } = await verifyInProcess(project, ['--only', 'High']);
+  expect(exitCode).toBe(0);
+  expect(report.models[0]!.search).toMatchObject({
+    steps: 600,
+    mutants: [
+      { id: 'wrong', kills: 2 },
+      { id: 'harmless', kills: 0 },
+    ],
+  });
+});
+
+describe.skipIf(!hasJava)('models with specOnly', () => {
+  it('check their properties without a binding, and claim nothing about code', async () => {
     const { exitCode, models, behaviours } = await verify('NeverFalls', 'Returns');
     expect([exitCode, behaviours]).toEqual([0, 0]);
     expect(models).toMatchObject([
@@ -66,8 +103,8 @@ describe.skipIf(!hasJava)('guided walks of a spec alone', () => {
     expect(problems).toEqual([expect.stringContaining('FewDescents')]);
   });
 
-  it('are inconclusive if they miss a goal', async () => {
-    const { exitCode, models } = await verify('NeverFalls', 'Underground');
+  it('are inconclusive if a goal lies beyond their depth', async () => {
+    const { exitCode, models } = await verify('FewDescents', 'Returns', 5);
     expect(exitCode).toBe(4);
     expect(models).toMatchObject([{ verdict: 'unknown', goals: [{ reached: false }] }]);
   });

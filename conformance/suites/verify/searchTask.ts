@@ -1,0 +1,160 @@
+/**
+ * Searches a sampled model of `verify` as `bisim check --steps` does. After a pass, it replays the
+ * rarest paths on the code, and scores the search by the mutants that it kills.
+ */
+import { relative } from 'node:path';
+import { shellWord } from '../../base/text/shellWord.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
+import { gap, mergeFindings } from '../../base/verdict/findings.ts';
+import { checkModel } from '../../checks/modelCheck/checkModel.ts';
+import type { ModelResult, SampleBudget } from '../../checks/modelCheck/checkTypes.ts';
+import {
+  modelFailureError,
+  projectModelInputs,
+  summarizeResult,
+} from '../../checks/modelCheck/modelGraph.ts';
+import { loadGuidedModel } from '../../checks/replay/guided/guidedModel.ts';
+import { labelPaths } from '../../checks/replay/guided/labelPaths.ts';
+import { walkLimits } from '../../checks/replay/guided/walkLimits.ts';
+import { replayVerdict } from '../../checks/replay/replay.ts';
+import type { Mutant } from '../../project/config/project.ts';
+import { withRepeat } from '../../report/text/sampleText.ts';
+import { verifyOnlyCommand } from '../../report/text/verifyOnly.ts';
+import { scoreSearch } from '../mutate/searchScore.ts';
+import { replayModel, type ModelReplayResult, type ReplayTaskContext } from './replayTask.ts';
+
+/** The budget of `specOnly` counts steps that evaluate every action, and so cost about this much more. */
+const stepsPerGuidedStep = 50;
+const withoutCode = {
+  edges: 0,
+  replayed: 0,
+  paths: 0,
+  histories: 0,
+  actions: [],
+  knownBad: [],
+  timelines: [],
+};
+
+async function search(
+  taskContext: ReplayTaskContext,
+  budget: SampleBudget,
+): Promise<[ModelReplayResult, ModelResult]> {
+  const {
+    model: { name, row },
+    context: { root, libraries, checker, limits },
+    tools,
+  } = taskContext;
+  const [files, { jar, signal }] = projectModelInputs(taskContext);
+  const result = await checkModel(files, {
+    ...limits,
+    ...(jar && { jar: { jar } }),
+    budget,
+    checker,
+    signal,
+    cwd: root,
+    reach: row.reach,
+    workers: 1,
+    onProgress: ({ generated }) => tools.detail(`${generated} steps`),
+  });
+  const facts = summarizeResult(result);
+  if (result.verdict === 'error')
+    throw modelFailureError(files, facts, ['its search', ''], 'the engine');
+  const { findings, warnings, seconds, goals } = result;
+  const flags = libraries.map((path) => `--library ${shellWord(relative(root, path) || '.')}`);
+  const sample =
+    result.sample &&
+    withRepeat(result.sample, relative(root, files.module), relative(root, files.cfg), flags);
+  const { message, shown } = facts;
+  // `bisim check` has no limit on the depth.
+  const repeat = (budget.depth === undefined && sample?.repeat) || verifyOnlyCommand(name);
+  const searched: ModelReplayResult = {
+    ...withoutCode,
+    verdict: replayVerdict(conclude(findings)),
+    findings,
+    warnings,
+    seconds,
+    ...(sample && { search: { ...sample, repeat, paths: 0, mutants: [] } }),
+    ...(goals && { goals: [...goals] }),
+    // A problem also keeps the result out of the cache.
+    problems: message === undefined ? [] : [`${message}\nrepeat: ${repeat}`],
+    counterexamples: shown ? [{ ...shown, title: `${name}: ${shown.title}`, repeat }] : [],
+  };
+  return [searched, result];
+}
+
+export async function searchModel(
+  taskContext: ReplayTaskContext,
+  mutants: readonly Mutant[],
+): Promise<ModelReplayResult> {
+  const { model, context } = taskContext;
+  const { steps, seeds, paths, histories } = model.row.search!;
+  const budget = { seed: context.seed, steps: Array<number>(seeds).fill(steps), paths };
+  const [searched, { rarePaths = [] }] = await search(taskContext, budget);
+  if (searched.verdict !== 'ok') return searched;
+  const scored = { ...searched.search!, mutants: await scoreSearch(mutants, taskContext) };
+  if (paths === 0) return { ...searched, search: scored };
+  const guided = await loadGuidedModel(...projectModelInputs(taskContext));
+  const target = { facts: guided.facts, traces: { traces: await labelPaths(guided, rarePaths) } };
+  const settings = {
+    mode: 'trace',
+    goals: undefined,
+    ...(histories && { histories: model.name }),
+  } as const;
+  const replayed = await replayModel(taskContext, target, settings);
+  return followedBy({ ...searched, search: { ...scored, paths: replayed.paths } }, replayed);
+}
+
+/** Combines a pass with the result of a further check of the same model. */
+export function followedBy(passed: ModelReplayResult, next: ModelReplayResult): ModelReplayResult {
+  return {
+    ...passed,
+    ...next,
+    findings: mergeFindings([passed.findings, next.findings]),
+    warnings: [...new Set([...passed.warnings, ...next.warnings])],
+    knownBad: [...passed.knownBad, ...next.knownBad],
+    paths: passed.paths + next.paths,
+    histories: passed.histories + next.histories,
+    seconds: passed.seconds + next.seconds,
+  };
+}
+
+/** Searches a model with `guided.specOnly`, and reports the gaps and the fields that 0.3 had for it. */
+export async function searchSpecOnly(taskContext: ReplayTaskContext): Promise<ModelReplayResult> {
+  const { specGaps, facts } = await loadGuidedModel(...projectModelInputs(taskContext));
+  const limits = walkLimits(taskContext.model.row.guided!);
+  const [searched, { unchecked = [], sample }] = await search(taskContext, {
+    seed: taskContext.context.seed,
+    steps: limits.steps * stepsPerGuidedStep,
+    depth: limits.depth,
+    ...(Number.isFinite(limits.budgetMs) && { budgetMs: limits.budgetMs }),
+  });
+  if (sample === undefined) return searched;
+  const steps = Math.ceil(sample.steps / stepsPerGuidedStep);
+  const guided: ModelReplayResult['guided'] = {
+    exhaustive: false,
+    endedBy: searched.verdict === 'violation' ? 'failure' : steps < limits.steps ? 'time' : 'steps',
+    steps,
+    states: sample.states,
+    depth: Math.max(0, sample.depth - 1),
+    actions: sample.actions.map(({ name, steps: taken }) => ({
+      action: name,
+      taken,
+      ignored: false,
+    })),
+    guards: [],
+    checked: sample.properties.map(({ name }) => name).filter((name) => !unchecked.includes(name)),
+    unchecked: [...unchecked],
+  };
+  if (searched.verdict !== 'ok') return { ...searched, guided };
+  const untaken = searched.findings.gaps
+    .filter(
+      ({ id, name = '' }) =>
+        id === 'action-never-taken' && Object.hasOwn(facts.parameterNames, name),
+    )
+    .map(({ text, name, next }) => gap('untaken-action', text, { name, next }));
+  return {
+    ...searched,
+    guided,
+    findings: { ...searched.findings, gaps: [...untaken, ...specGaps] },
+  };
+}
