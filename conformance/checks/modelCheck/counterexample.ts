@@ -118,11 +118,13 @@ export async function followSampledTrace(
   found: FoundTrace,
   options: FollowOptions,
 ): Promise<TlcResult | undefined> {
-  const spec = found.trace?.length ? await loadBehaviourSpec(options) : undefined;
+  // A search meets a failure of an ASSUME or of Init before it takes a step.
+  if (!found.trace?.length) return queryTlc({ definitions: [] }, options.cfg, options);
+  const spec = await loadBehaviourSpec(options);
   const tlc = await followTrace(found, options, { spec });
   if (tlc?.kind !== 'evaluation') return tlc;
   const byText = await followTrace(found, options, { spec, comparesTexts: true });
-  return byText?.verdict === 'violation' ? byText : tlc;
+  return byText?.verdict === 'violation' || found.kind === 'evaluation' ? byText : tlc;
 }
 
 async function followTrace(

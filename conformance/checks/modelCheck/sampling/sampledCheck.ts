@@ -221,11 +221,14 @@ async function confirm(outcome: SearchOutcome, context: CheckContext): Promise<S
   ) {
     const explained =
       tlc.verdict === 'violation' ? await explainFailure({ tlc }, context) : { tlc: found };
+    // TLC names a conjunct of a property by its location, and warns of the query's own constraint.
+    const { property, message = '' } = found;
+    const wording = { ...(property && tlc.property && { property, message }), warnings: [] };
     const counts = { distinct, generated, depth, coverage, seconds, workers, queue: 0 };
     return {
       ...outcome,
       ...explained,
-      tlc: { ...explained.tlc, ...counts },
+      tlc: { ...explained.tlc, ...wording, ...counts },
       decidedBy: 'tlc',
       foundBy: 'engine',
     };

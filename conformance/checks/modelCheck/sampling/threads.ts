@@ -138,7 +138,7 @@ export async function sampleInThreads(
       }
       reports[stream] = report;
       if (report.finding) stepLimit[0] = Math.min(stepLimit[0]!, report.steps);
-      showProgress(() => ({ ...totalsOf(reports), queue: 0 }));
+      if (report.steps > 0) showProgress(() => ({ ...totalsOf(reports), queue: 0 }));
     };
     const search = { seed, stream, checkDeadlock: cfg.checkDeadlock ?? true, pathStepsMax: depth };
     const job = {

@@ -52,7 +52,9 @@ export const run = createJobHandler<SamplingJob, ThreadReport, ThreadReport>(
     try {
       withinBudget(budget, () => {
         for (; steps < Math.min(job.steps, stepLimit[0]!) && !search.isFinished; steps++) {
-          if (performance.now() - reportedAtMs >= reportIntervalMs) {
+          // If the thread is terminated, its last report has at least half of its steps.
+          const isPowerOfTwo = (steps & (steps - 1)) === 0;
+          if (isPowerOfTwo || performance.now() - reportedAtMs >= reportIntervalMs) {
             reportedAtMs = performance.now();
             report(reached());
           }

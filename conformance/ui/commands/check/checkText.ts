@@ -181,7 +181,7 @@ function formatCounts(run: CheckRun): string {
         : states),
     ...(queue > 0 ? [`${formatInteger(queue)} left on the queue`] : []),
     `${formatSeconds(run.seconds)} s${run.cached ? ' when it ran (cached; --no-cache repeats it)' : ''}`,
-    run.decidedBy === 'engine'
+    run.decidedBy === 'engine' || run.search
       ? `built-in engine${run.workers === 1 ? '' : `, ${workers}`}`
       : `TLC ${run.tlc.version}, ${workers}`,
   ];

@@ -50,7 +50,7 @@ async function run(command: string) {
   return checkReportSchema.parse(JSON.parse(stdout));
 }
 
-function check(sections: string, flags = '--steps 500 --workers 1', floors?: number) {
+function check(sections: string, flags: string, floors?: number) {
   writeCfg(sections, floors);
   return run(`bisim check Tower.tla ${flags}`);
 }
@@ -101,15 +101,21 @@ describe.skipIf(!hasJava)('check within a budget', { timeout: 120_000 }, () => {
     expect(report).toMatchObject({ verdict: 'unknown', kind: 'disagreement' });
   });
 
+  it('has TLC confirm a false ASSUME', async () => {
+    expect(await check('NEXT Next', '--budget 5', 0)).toMatchObject({
+      kind: 'assume',
+      foundBy: 'engine',
+    });
+  });
+
   it.each([
-    ['NEXT Climb', '', 8, 'deadlock', 1],
-    ['NEXT Next', '', 0, 'assume', 1],
-    ['NEXT Next INVARIANT Divides', '', 8, 'evaluation', 2],
-    ['NEXT Hosted', '', 8, 'unsupported', 4],
-    ['NEXT Rest', ' --no-deadlock', 8, 'empty', 4],
-    ['NEXT Next', ' --reach Above', 8, 'goal', 4],
-  ])('does not pass %s%s with %i floors: %s', async (cfg, flags, floors, kind, exitCode) => {
-    const report = await check(cfg, `--steps 500 --workers 1 --checker engine${flags}`, floors);
+    ['NEXT Climb', '', 'deadlock', 1],
+    ['NEXT Next INVARIANT Divides', '', 'evaluation', 2],
+    ['NEXT Hosted', '', 'unsupported', 4],
+    ['NEXT Rest', ' --no-deadlock', 'empty', 4],
+    ['NEXT Next', ' --reach Above', 'goal', 4],
+  ])('does not pass %s%s: %s', async (cfg, flags, kind, exitCode) => {
+    const report = await check(cfg, `--steps 500 --workers 1 --checker engine${flags}`);
     expect(report).toMatchObject({ kind, exitCode });
   });
 
