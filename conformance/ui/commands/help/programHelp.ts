@@ -9,11 +9,11 @@ export const programHelp: ProgramHelp = {
         examples: [
           ['Check the model that Lock.cfg describes', 'bisim check specs/Lock.tla'],
           [
-            'Check a larger model on all cores',
-            'bisim check specs/Lock.tla --config specs/Large.cfg --workers auto',
+            'Search a model that is too large to enumerate',
+            'bisim check specs/Lock.tla --config specs/Large.cfg --budget 60',
           ],
         ],
-        common: ['config', 'workers', 'watch', 'reach', 'save'],
+        common: ['config', 'workers', 'budget', 'watch', 'reach', 'save'],
         page: 'docs/bisim/design.md',
       },
       explore: {
