@@ -21,6 +21,7 @@ export const sampleSchema = z.object({
 });
 
 export const verifiedSampleSchema = sampleSchema.extend({
+  seeds: count,
   /** The number of rare paths that were replayed on the code. */
   paths: count,
   /** For each listed mutant of the model's modules and properties, how many seeds killed it. */

@@ -4,9 +4,8 @@ import type { Sample, VerifiedSample } from '../schemas/sample.ts';
 import { counted, formatInteger } from './columns.ts';
 
 export function sampleSummary(sample: Sample & Partial<VerifiedSample>): string {
-  const { steps, states, depth, actions, repeatSteps, paths = 0, mutants = [] } = sample;
-  const killedBy = (seeds: number): number => mutants.filter(({ kills }) => kills >= seeds).length;
-  const seeds = repeatSteps.length;
+  const { steps, states, depth, actions, seeds = 1, paths = 0, mutants = [] } = sample;
+  const killedBy = (least: number): number => mutants.filter(({ kills }) => kills >= least).length;
   const always = seeds > 1 ? ` (${killedBy(seeds)} with all ${seeds} seeds)` : '';
   return [
     counted(steps, 'step'),

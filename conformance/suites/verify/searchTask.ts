@@ -73,7 +73,9 @@ async function search(
     findings,
     warnings,
     seconds,
-    ...(sample && { search: { ...sample, repeat, paths: 0, mutants: [] } }),
+    ...(sample && {
+      search: { ...sample, repeat, seeds: row.search?.seeds ?? 1, paths: 0, mutants: [] },
+    }),
     ...(goals && { goals: [...goals] }),
     // A problem also keeps the result out of the cache.
     problems: message === undefined ? [] : [`${message}\nrepeat: ${repeat}`],

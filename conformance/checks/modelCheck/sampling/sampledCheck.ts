@@ -8,6 +8,7 @@
  */
 import { gap } from '../../../base/verdict/findings.ts';
 import type { Sample } from '../../../report/schemas/sample.ts';
+import { counted } from '../../../report/text/columns.ts';
 import { checkCfg } from '../../../tla/engine/entry/hosted.ts';
 import { loadProgram, type ModelSource } from '../../../tla/engine/entry/programs.ts';
 import { compileSamplingModel, type SamplingModel } from '../../../tla/engine/entry/sampling.ts';
@@ -111,7 +112,7 @@ async function sample(
   const startedAt = performance.now();
   const result = await sampleInThreads(model, budget, context);
   const seconds = (performance.now() - startedAt) / 1_000;
-  const { reports, workers } = result;
+  const { reports, workers, restarts } = result;
   const failed = reports.filter(({ finding }) => finding).sort((a, b) => a.steps - b.steps);
   const finder = failed.find(({ finding }) => finding?.trace) ?? failed[0];
   const totals = totalsOf(reports);
@@ -154,9 +155,16 @@ async function sample(
         next,
       }),
     ),
-    notes: reports.some(({ stalledMs }) => stalledMs)
-      ? ['a slow step was abandoned when the search stopped']
-      : [],
+    notes: [
+      ...(reports.some(({ stalledMs }) => stalledMs)
+        ? ['a slow step was abandoned when the search stopped']
+        : []),
+      ...(restarts > 0
+        ? [
+            `workers ran out of memory and started afresh ${counted(restarts, 'time')}: with more memory they search deeper`,
+          ]
+        : []),
+    ],
   };
 }
 

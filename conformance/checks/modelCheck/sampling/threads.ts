@@ -51,11 +51,14 @@ export interface ThreadReport extends Pick<
 export interface ThreadsResult {
   readonly reports: readonly ThreadReport[];
   readonly workers: number;
+  readonly restarts: number;
   readonly isOutOfTime: boolean;
 }
 
 const abandonAfterMs = 1_000;
 const terminateAfterMs = 5_000;
+/** A search that fills its heap later has stored too many paths, and a new one takes its place. */
+const restartStepsMin = 10_000;
 const visitedBytes = 2 ** 24;
 /** The memory of the main thread, that of a worker besides its heap, and a worker's smallest heap. */
 const mainThreadMb = 200;
@@ -128,7 +131,7 @@ export async function sampleInThreads(
   let deadline = setTimeout(onTimeUp, timeoutMs);
   const reports = shares.map(() => notStarted);
   const showProgress = progressReporter(options.onProgress, 'sampling');
-  const run = async (share: number, stream: number): Promise<void> => {
+  const run = async (share: number, stream: number, pathCount: number): Promise<void> => {
     if (share === 0) return;
     const onMessage = (report: ThreadReport): void => {
       // The budget starts with the first step, so that a slow start cannot use it up.
@@ -145,7 +148,7 @@ export async function sampleInThreads(
       model,
       options: search,
       steps: share,
-      paths: shareOf(paths, shares.length, stream),
+      paths: pathCount,
       goals,
       stepLimit,
       isAbandoned,
@@ -153,13 +156,15 @@ export async function sampleInThreads(
     };
     const onError = (error: unknown): ThreadReport =>
       afterEnd(reports[stream]!, error, termination.signal.aborted);
-    onMessage(await pool.run(job, { onMessage, stop: termination.signal }).catch(onError));
+    const last = await pool.run(job, { onMessage, stop: termination.signal }).catch(onError);
+    if (last.finding?.kind !== 'memory' || last.steps < restartStepsMin) return onMessage(last);
+    return run(share - last.steps, reports.push(notStarted) - 1, pathCount);
   };
   signal?.addEventListener('abort', stop);
   try {
     signal?.throwIfAborted();
-    await Promise.all(shares.map(run));
-    return { reports, workers, isOutOfTime };
+    await Promise.all(shares.map((share, i) => run(share, i, shareOf(paths, shares.length, i))));
+    return { reports, workers, restarts: reports.length - shares.length, isOutOfTime };
   } finally {
     signal?.removeEventListener('abort', stop);
     await pool.close();
