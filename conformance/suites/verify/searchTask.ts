@@ -91,10 +91,10 @@ export async function searchModel(
   const { model, context } = taskContext;
   const { steps, seeds, paths, histories } = model.row.search!;
   const budget = { seed: context.seed, steps: Array<number>(seeds).fill(steps), paths };
-  const [searched, { rarePaths = [] }] = await search(taskContext, budget);
-  if (searched.verdict !== 'ok') return searched;
+  const [searched, { kind, rarePaths = [] }] = await search(taskContext, budget);
+  if (searched.verdict !== 'ok' && kind !== 'goal') return searched;
   const scored = { ...searched.search!, mutants: await scoreSearch(mutants, taskContext) };
-  if (paths === 0) return { ...searched, search: scored };
+  if (paths === 0 || kind === 'goal') return { ...searched, search: scored };
   const guided = await loadGuidedModel(...projectModelInputs(taskContext));
   const target = { facts: guided.facts, traces: { traces: await labelPaths(guided, rarePaths) } };
   const settings = {
