@@ -63,7 +63,7 @@ const visitedBytes = 2 ** 24;
 /** The memory of the main thread, that of a worker besides its heap, and a worker's smallest heap. */
 const mainThreadMb = 200;
 const threadOverheadMb = 70;
-const heapMbMin = 130;
+const heapMbMin = 190;
 
 const notStarted: ThreadReport = {
   steps: 0,
@@ -143,7 +143,12 @@ export async function sampleInThreads(
       if (report.finding) stepLimit[0] = Math.min(stepLimit[0]!, report.steps);
       if (report.steps > 0) showProgress(() => ({ ...totalsOf(reports), queue: 0 }));
     };
-    const search = { seed, stream, checkDeadlock: cfg.checkDeadlock ?? true, pathStepsMax: depth };
+    const search: SamplingOptions = {
+      seed,
+      stream,
+      checkDeadlock: cfg.checkDeadlock ?? true,
+      pathStepsMax: depth,
+    };
     const job = {
       model,
       options: search,

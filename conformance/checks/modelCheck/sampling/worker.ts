@@ -35,8 +35,7 @@ export const run = createJobHandler<SamplingJob, ThreadReport, ThreadReport>(
       if (markVisited(visited, state)) states++;
       goals?.visit(previous, state);
     };
-    const options = { ...job.options, onStep };
-    const search = new SamplingSearch(model, options);
+    const search = new SamplingSearch(model, { ...job.options, onStep });
     const reached = (): ThreadReport => ({
       ...search.statistics(),
       states,
