@@ -35,15 +35,25 @@ export class SamplingSearch {
   #archives: Archive[] = [];
   readonly #steps: Steps;
   readonly #stepsByMove: number[];
+  readonly #onStep: SamplingOptions['onStep'];
   #stepCount = 0;
   #depth = 0;
 
   constructor(
     model: SamplingModel,
-    { seed, stream, checkDeadlock, archiveMb = 64 }: SamplingOptions,
+    {
+      seed,
+      stream,
+      onStep,
+      pathStepsMax = Infinity,
+      checkDeadlock,
+      archiveMb = 64,
+    }: SamplingOptions,
   ) {
     const random = new Random(seed, stream);
     this.#stepper = new Stepper(model, random, checkDeadlock);
+    this.#stepper.pathStepsMax = pathStepsMax;
+    this.#onStep = onStep;
     this.#steps = this.#run(random, archiveMb * 2 ** 20);
     this.#stepsByMove = this.#stepper.compiled.moves.map(() => 0);
   }
@@ -78,7 +88,11 @@ export class SamplingSearch {
     const { compiled, checker } = this.#stepper;
     const byName = new Map<string, number>();
     for (const [move, { name }] of compiled.moves.entries())
-      byName.set(name, (byName.get(name) ?? 0) + this.#stepsByMove[move]!);
+      byName.set(
+        name,
+        (byName.get(name) ?? 0) +
+          (this.#stepsByMove[move]! || (this.#stepper.idleSteps[move] ?? 0)),
+      );
     return {
       steps: this.#stepCount,
       depth: this.#depth,
@@ -120,6 +134,7 @@ export class SamplingSearch {
 
   #count(step: Step | undefined): void {
     this.#depth = Math.max(this.#depth, step?.depth ?? 0);
+    if (step && !this.isFinished) this.#onStep?.(step.parent?.state, step.state);
     if (step?.parent) this.#stepsByMove[step.move]!++;
   }
 }

@@ -48,6 +48,9 @@ export class Stepper {
   readonly functions: CompiledFunctions;
   /** Tells which process took a step. The processes are known only after the first state. */
   actorOf: (before: State, after: State) => Value | undefined = () => undefined;
+  pathStepsMax = Infinity;
+  /** By move, the solutions that stuttered or left the constraints. */
+  readonly idleSteps: (number | undefined)[] = [];
   readonly #moves: readonly (() => unknown)[];
   readonly #next: Value[] = [];
   #from: Step | undefined;
@@ -129,6 +132,7 @@ export class Stepper {
 
   #onSolution(): void {
     this.#solutionCount++;
+    if ((this.#from?.depth ?? 0) > this.pathStepsMax) return;
     const step = this.chooser.isDone ? undefined : this.#readStep();
     if (step === undefined) return;
     if (this.#accepts?.(step) === false) {
@@ -138,9 +142,13 @@ export class Stepper {
     const isWithinConstraints = this.checker.isWithinConstraints(step);
     const failure = this.checker.check(step);
     if (failure !== undefined) throw new Counterexample(failure, step);
-    if (!isWithinConstraints) return;
+    if (!isWithinConstraints) return this.#countIdleStep();
     this.#accepted = step;
     this.chooser.isDone = true;
+  }
+
+  #countIdleStep(): undefined {
+    if (this.#from) this.idleSteps[this.#move] = (this.idleSteps[this.#move] ?? 0) + 1;
   }
 
   /** Returns undefined if the step stutters. An unchanged variable keeps its object. */
@@ -157,7 +165,7 @@ export class Stepper {
       next[i] = isUnchanged ? old : value;
       if (!isUnchanged) changed |= variableBit(i);
     }
-    if (changed === 0 && parent !== undefined) return undefined;
+    if (changed === 0 && parent !== undefined) return this.#countIdleStep();
     const state = next.slice();
     const move = this.#move;
     const choices = this.chooser.trail.slice(0, this.chooser.depth);

@@ -18,6 +18,10 @@ export interface SamplingOptions {
   /** Searches with one seed and different streams are independent. The default is 0. */
   readonly stream?: number;
   readonly checkDeadlock: boolean;
+  /** No path has more steps than this. */
+  readonly pathStepsMax?: number | undefined;
+  /** Receives each step within the constraints. An initial state has no predecessor. */
+  readonly onStep?: (previous: State | undefined, state: State) => void;
   /** The limit on the estimated size of the paths that one attempt stores. The default is 64. */
   readonly archiveMb?: number;
 }
@@ -47,7 +51,7 @@ export interface SamplingStatistics {
   /** The number of states in the longest path. It is 0 if no initial state was found. */
   readonly depth: number;
   readonly cells: number;
-  /** Includes the actions that were never taken. Stuttering steps do not count. */
+  /** Includes the actions that were never taken. An action that only stutters counts as taken. */
   readonly actions: readonly { readonly name: string; readonly steps: number }[];
   /** The number of steps on which a property, or the conjuncts that they affect, was evaluated. */
   readonly properties: readonly { readonly name: string; readonly evaluations: number }[];
