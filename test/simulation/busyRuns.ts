@@ -137,7 +137,10 @@ export const busyVariants: Readonly<Record<string, Variant>> = {
     'stop',
     'deafen',
   ]),
-  'busy-rebuilds': busy(['loseItems', 'loseItems', 'powerOff'], ['items', 'floor', ...changes]),
+  'busy-rebuilds': {
+    ...busy(['loseItems', 'loseItems', 'powerOff'], ['items', 'floor', ...changes]),
+    soleSource: { loss: 'items', fraction: 1 },
+  },
   'busy-changes': { ...busy([...crashes, ...delays], changes), activity: 'change' },
   'busy-copies': {
     ...busy([...crashes, 'wipe', 'dropReplies', 'stalledSyncs'], ['items', ...changes]),

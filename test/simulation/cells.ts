@@ -8,6 +8,7 @@ import { busyRegion, repeatedFaults, shortRun } from './busyRuns.ts';
 import type { RepeatedFaults } from './busyRuns.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { Activity, Variant } from './simulationOptions.ts';
+import type { Loss } from './soleSource.ts';
 
 /** A run goes on for up to this long if its activity or its loss has yet to happen. */
 const overtimeUs = 4_000_000;
@@ -40,6 +41,12 @@ const archives = {
   hung: { lasting: ['archiveHung'], lastsFromMidway: true },
 } as const;
 
+/** Only half of the runs have this stage, because silent sources take many simulated seconds. */
+const withSoleSource = (cell: Variant, loss: Loss): Variant => ({
+  ...cell,
+  soleSource: { loss, fraction: 0.5 },
+});
+
 function* enumerateCells(): Generator<[string, Variant]> {
   for (const activity of Object.keys(activities) as Activity[])
     for (const [lossName, loss] of Object.entries(losses))
@@ -47,7 +54,11 @@ function* enumerateCells(): Generator<[string, Variant]> {
         for (const members of [3, 5]) {
           const name = `${activity}-${lossName}-${archiveName}-${members}`;
           const awaitsRepairs = lossName === 'log';
-          yield [name, { ...cellOf(name, activity, loss, members), ...archive, awaitsRepairs }];
+          const cell = { ...cellOf(name, activity, loss, members), ...archive, awaitsRepairs };
+          // A new member needs a free node and the control plane, so the outage must be the archive's.
+          const mayCopy = activity === 'copy' && archiveName !== 'healthy';
+          if (lossName === 'items') yield [name, withSoleSource(cell, 'items')];
+          else yield [name, mayCopy ? withSoleSource(cell, 'disk') : cell];
         }
 }
 

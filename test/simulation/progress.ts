@@ -23,6 +23,11 @@ import type { SimulatedClient } from './workload.ts';
 
 const pollUs = 100_000;
 const probeTimeoutMs = 5_000;
+/**
+ * The time that each member which withholds its items may cost. A copy gives up on a silent leader
+ * after 15.5 s and on a follower after 3.5 s, and a new member asks the leader again in between.
+ */
+const silentSourceUs = 20_000_000;
 
 /** The reasons for which progress is not required. */
 const excuses = {
@@ -46,12 +51,14 @@ interface Obligation {
 class GroupObligations {
   readonly #region: SimulatedRegion;
   readonly #unavailable: string;
+  readonly #withholding: readonly string[];
   readonly #group: ChosenGroup;
   readonly #current: Members;
 
-  constructor(region: SimulatedRegion, unavailable: string, group: ChosenGroup) {
+  constructor({ region, unavailable, withholding = [] }: ProgressOptions, group: ChosenGroup) {
     this.#region = region;
     this.#unavailable = unavailable;
+    this.#withholding = withholding;
     this.#group = group;
     this.#current = group.epochs.at(-1)!;
   }
@@ -77,7 +84,7 @@ class GroupObligations {
     const isMet = isNodeOut
       ? members.every(this.#isAvailable)
       : members.every((member) => storage.includes(member) && this.#replica(member) !== undefined);
-    let excuse = this.whyNotServing;
+    let excuse = this.#whyNoCopy;
     if (this.#unavailable === 'control') excuse ??= 'noControl';
     if (isNodeOut && !this.#hasFreeHost) excuse ??= 'noFreeHost';
     if (this.#group.number > configuredGroupsMax && !canAllServe) excuse ??= 'noRecords';
@@ -109,12 +116,29 @@ class GroupObligations {
 
   /** A rebuild needs no leader, but a member may need one to learn that it has joined or forked. */
   #whyNoItems(member: string): Obligation['excuse'] {
-    if (this.#replica(member)?.itemRebuild === undefined) return this.whyNotServing;
-    const isSource = (peer: string): boolean =>
-      this.#isIntact(peer) && this.#replica(peer)?.hasItems === true;
-    const hasSource = this.#unavailable !== 'archive' || this.#current.storage.some(isSource);
-    return hasSource ? undefined : this.whyNotServing;
+    if (this.#replica(member)?.itemRebuild === undefined) return this.#whyNoCopy;
+    return this.#unavailable !== 'archive' || this.#hasPeerSource ? undefined : this.#whyNoCopy;
   }
+
+  /** A group that serves has a leader with the items, which may however withhold them. */
+  get #whyNoCopy(): Obligation['excuse'] {
+    const isWithheld = this.withholdingCount > 0 && !this.#hasPeerSource;
+    return this.whyNotServing ?? (isWithheld ? 'noSource' : undefined);
+  }
+
+  get #hasPeerSource(): boolean {
+    return this.#current.storage.some(
+      (peer) =>
+        this.#isIntact(peer) && !this.#withholds(peer) && this.#replica(peer)?.hasItems === true,
+    );
+  }
+
+  get withholdingCount(): number {
+    return this.#current.storage.filter(this.#withholds).length;
+  }
+
+  readonly #withholds = (member: string): boolean =>
+    this.#withholding.includes(nodeOf(undefined, member));
 
   #canElect(epoch: Members): boolean {
     return 2 * epoch.members.filter(this.#mayVote(epoch)).length > epoch.members.length;
@@ -186,6 +210,8 @@ export interface ProgressOptions {
   readonly until: Until;
   /** The id of a node, `archive` or `control`. */
   readonly unavailable: string;
+  /** The nodes that send no items: see soleSource.ts. */
+  readonly withholding?: readonly string[];
   readonly groups: () => readonly ChosenGroup[];
 }
 
@@ -200,18 +226,20 @@ export interface Progress {
 
 /** Call when all other faults have ended. Waits until every obligation is met or excused. */
 export async function checkProgress(options: ProgressOptions): Promise<Progress> {
-  const { region, until, unavailable, groups } = options;
+  const { region, until, unavailable, withholding, groups } = options;
   const prober = region.clientOn('prober', probeTimeoutMs);
   const [probed, served] = [new Set<number>(), new Set<number>()];
   // A leader that is cut off answers reads until its lease ends, which is no sign of progress.
   if (region.machines.has(unavailable)) await until(region.config.leaseMs * 1_000);
-  for (let leftUs = readyLimitUs; ; leftUs -= pollUs) {
+  const silentCounts = groups().map((each) => new GroupObligations(options, each).withholdingCount);
+  const limitUs = readyLimitUs + silentSourceUs * Math.max(0, ...silentCounts);
+  for (let leftUs = limitUs; ; leftUs -= pollUs) {
     await until(pollUs);
     const all = groups().map((group) => {
       const { number } = group;
       if (!probed.has(number)) void probe(prober, number).then(() => served.add(number));
       probed.add(number);
-      return new GroupObligations(region, unavailable, group);
+      return new GroupObligations(options, group);
     });
     const canAllServe = all.every(({ whyNotServing }) => whyNotServing === undefined);
     const obligations = [
@@ -226,17 +254,22 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
     );
     if ((open !== undefined || isStarting) && leftUs > 0) continue;
     prober.proc.exit(true);
+    const suffix = withholding === undefined ? '' : ', with one source of items';
     const failure =
-      open && `${open.failure}, in ${readyLimitUs / 1e6} s with only '${unavailable}' unavailable`;
-    return { failure, canAllServe, ...tally(obligations) };
+      open &&
+      `${open.failure}, in ${limitUs / 1e6} s with only '${unavailable}' unavailable${suffix}`;
+    return { failure, canAllServe, ...tally(obligations, suffix) };
   }
 }
 
-function tally(obligations: readonly Obligation[]): Pick<Progress, 'met' | 'excused'> {
+function tally(
+  obligations: readonly Obligation[],
+  suffix: string,
+): Pick<Progress, 'met' | 'excused'> {
   const met: Record<string, number> = {};
   const excused: Record<string, number> = {};
   const add = (counts: Record<string, number>, name: string): void => {
-    counts[name] = (counts[name] ?? 0) + 1;
+    counts[name + suffix] = (counts[name + suffix] ?? 0) + 1;
   };
   for (const { kind, isMet, excuse } of obligations) {
     if (isMet) add(met, `checks of ${kind} during an outage`);

@@ -17,6 +17,7 @@ import { faultFreeTimes, withRegionFixture } from '../../simulation/calmRegion.t
 import type { RegionFixture } from '../../simulation/calmRegion.ts';
 import { storageNodes } from '../../simulation/simulatedRegion.ts';
 import type { SimulatedRegion } from '../../simulation/simulatedRegion.ts';
+import { withholdSnapshots } from '../../simulation/soleSource.ts';
 
 const limits = {
   ...defaultLimits,
@@ -51,16 +52,6 @@ function restartWithoutItems(region: SimulatedRegion, ids: readonly string[]): v
     region.machine(id).setItemsAside();
     region.start(id);
   }
-}
-
-/** Takes every permit of a node, which then sends no snapshot until the result is called. */
-function withholdSnapshots(region: SimulatedRegion, id: string): () => void {
-  const { outgoing } = region.machine(id).node!.hosting!.copies;
-  const permits = Array.from({ length: 99 }, () => outgoing.createPermit());
-  for (const permit of permits) permit.acquire(() => undefined);
-  return () => {
-    for (const permit of permits) permit.release();
-  };
 }
 
 function statusesOf(region: SimulatedRegion): (NodeStatus | undefined)[] {
