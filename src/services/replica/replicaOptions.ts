@@ -55,10 +55,11 @@ export interface ReplicaOptions {
   readonly inherited?: DeduplicationState | undefined;
   readonly items: Items;
   /**
-   * Lets a member start although its log does not continue from its items. It then acts as a log
+   * Lets a replica start although its log does not continue from its items. It then acts as a log
    * replica until it has rebuilt them.
    */
   readonly mayRebuildItems?: boolean;
+  readonly onRebuildStarted?: () => void;
   /** Whether the parent of a split is likely to hand over the missing items soon. */
   readonly expectsHandOver?: boolean;
   /** Called for each split that a step commits, after the items have applied it if they can. */
@@ -116,14 +117,11 @@ export interface CopySemaphores {
  */
 export class ItemsLost extends Error {
   override readonly name = 'ItemsLost';
-  /** Whether the replica is a member, which can start with `mayRebuildItems`. */
-  readonly isMember: boolean;
 
-  constructor(id: string, slots: { applied: number; base: number }, isMember: boolean) {
+  constructor(id: string, slots: { applied: number; base: number }) {
     super(
       `replica ${id}: its items end at slot ${slots.applied}, and its log begins after slot ${slots.base}`,
     );
-    this.isMember = isMember;
   }
 }
 
@@ -166,9 +164,10 @@ function recoverState(options: RecoveryOptions): InitialState {
   const { log } = image;
   if (options.willStoreItems) {
     const { applied } = options.items;
-    if (applied < log.base) throw new ItemsLost(identity.id, { applied, base: log.base }, false);
+    if (applied < log.base && options.mayRebuildItems !== true)
+      throw new ItemsLost(identity.id, { applied, base: log.base });
     // The most recently copied entries may be in the log but not yet in the items.
-    options.items.copy(log.base + 1, log.slice(log.base + 1));
+    if (applied >= log.base) options.items.copy(log.base + 1, log.slice(log.base + 1));
   }
   const imageWithoutEntries = { ...image, log: CommandLog.of([], log.base) };
   const { state } = restart({
@@ -200,7 +199,7 @@ function recoverMember(options: RecoveryOptions, image: GroupImage): State {
   const { applied } = items;
   const step = itemRebuild.restart({ first: log.base, kept: state.commit, applied });
   if (step.state.isRebuilding && options.mayRebuildItems !== true)
-    throw new ItemsLost(identity.id, { applied, base: log.base }, true);
+    throw new ItemsLost(identity.id, { applied, base: log.base });
   for (const { first, last } of step.outputs) items.apply(first, log.slice(first, last));
   return state;
 }

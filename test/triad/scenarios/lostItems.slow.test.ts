@@ -256,7 +256,54 @@ describe('the child of a split during a rebuild', () => {
   );
 });
 
+/** Replaces a follower in place, and kills its successor at the first event at which `isDue` holds. */
+async function killSuccessor(fixture: RegionFixture, id: string, isDue: () => boolean) {
+  const { region } = fixture;
+  const machine = region.machine(id);
+  region.kill('l1');
+  const { id: member } = replicaOn(region, id).state.group;
+  machine.proc!.runNow(() => void machine.node!.hosting!.retire(1, member, 1));
+  region.events.afterEach = () => {
+    if (machine.isRunning && machine.replica(1)?.state.epoch === 0 && isDue()) region.kill(id);
+  };
+  expect(await holdsWithin(fixture, 20, () => !machine.isRunning)).toBe(true);
+  region.events.afterEach = () => undefined;
+}
+
 describe('a future member', () => {
+  it.each(['a peer', 'the archive'])(
+    'votes if it loses its items once it is chosen, and gets them from %s',
+    (source) =>
+      withTruncatedLogs(async (fixture, client) => {
+        const { region } = fixture;
+        const { leader } = region;
+        const [id, other] = storageNodes.filter((each) => each !== leader) as [string, string];
+        await killSuccessor(fixture, id, () => replicaOn(region, leader).state.epoch === 2);
+        await fixture.seconds(0.5);
+        region.kill(leader);
+        region.objects.isFailing = source === 'a peer';
+        restartWithoutItems(region, source === 'a peer' ? [id] : [id, other]);
+        expect(await readAll(client)).toEqual(keys);
+        expect(await holdsWithin(fixture, 10, () => replicaOn(region, id).hasItems)).toBe(true);
+      }),
+  );
+
+  it('copies its items again if it loses them before it is chosen', () =>
+    withTruncatedLogs(async (fixture) => {
+      const { region } = fixture;
+      const id = followerOf(region);
+      let name = '';
+      await killSuccessor(fixture, id, () => {
+        const { group, log, unsynced } = replicaOn(region, id).state;
+        name = group.id;
+        return log.base > 0 && unsynced.length === 0;
+      });
+      restartWithoutItems(region, [id]);
+      await fixture.seconds(5);
+      const { hasItems, state } = replicaOn(region, id);
+      expect([hasItems, state.group.id]).toEqual([true, name]);
+    }));
+
   it('copies a follower’s items if the leader sends none, and reports why', () =>
     withTruncatedLogs(async (fixture) => {
       const { region } = fixture;

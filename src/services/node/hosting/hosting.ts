@@ -124,11 +124,6 @@ export class ReplicaHost {
     outgoing: new CopySemaphore(snapshotTransfersMax),
   };
   readonly #damagedGroups: DamagedGroups;
-  /**
-   * The groups whose items are missing. Their logs are retained, since they may be the last copy on
-   * any node.
-   */
-  readonly #groupsMissingItems = new Set<number>();
   readonly #nodeOf: ReturnType<typeof createNodeLookup>;
   readonly #zoneOf: (node: string) => string;
 
@@ -231,8 +226,8 @@ export class ReplicaHost {
   }
 
   /**
-   * A member that has lost its items starts anyway, because the group may need its vote. A replica
-   * that was still waiting to join has no vote, and is reported so that a new one is built here.
+   * A replica that has lost its items starts anyway, because the group may need its vote. That
+   * includes one that was waiting to join, whose membership may have been chosen.
    */
   #continueWithoutItems(
     group: GroupConfig,
@@ -240,14 +235,9 @@ export class ReplicaHost {
     error: ItemsLost,
     start: StartOptions,
   ): void {
-    if (error.isMember) {
-      this.#hostReplica(group, id, { ...start, mayRebuildItems: true });
-      // Any crash just after a split may undo its effect on the items, which is not damage.
-      if (start.expectsHandOver !== true) this.#options.onDamaged?.(group.number, error);
-    } else {
-      this.#groupsMissingItems.add(group.number);
-      this.#damagedGroups.add(group.number, error);
-    }
+    this.#hostReplica(group, id, { ...start, mayRebuildItems: true });
+    // Any crash just after a split may undo its effect on the items, which is not damage.
+    if (start.expectsHandOver !== true) this.#options.onDamaged?.(group.number, error);
   }
 
   /**
@@ -306,6 +296,7 @@ export class ReplicaHost {
       items,
       mayRebuildItems,
       expectsHandOver,
+      onRebuildStarted: () => this.#damagedGroups.addRebuilding(groupNumber),
       onSplitCommitted: (split) => this.childReplicas.onSplitCommitted(split, replica),
       copyFromArchive: (request) => copyItemsFromArchive(this.#options.archive?.(), items, request),
       willStoreItems:
@@ -342,7 +333,6 @@ export class ReplicaHost {
     });
     if (isInDoubt) doubts.add(groupNumber, replica);
     else this.replicas.set(groupNumber, replica);
-    if (replica.itemRebuild !== undefined) this.#damagedGroups.addRebuilding(groupNumber);
     this.#ticks.wake(groupNumber);
     startChildren(replica);
     return replica;
@@ -423,7 +413,6 @@ export class ReplicaHost {
     const { number: groupNumber } = group;
     this.#pendingStarts.set(groupNumber, record);
     await this.#options.storage.resetGroup(groupNumber, record);
-    this.#groupsMissingItems.delete(groupNumber);
     const replica = this.#hostReplica(group, id);
     this.#pendingStarts.delete(groupNumber);
     return replica;
@@ -467,7 +456,6 @@ export class ReplicaHost {
       await this.#options.storage.deleteItems(groupNumber);
       this.#groups.forget(groupNumber);
       this.#damagedGroups.delete(groupNumber);
-      this.#groupsMissingItems.delete(groupNumber);
       return true;
     });
   }
@@ -504,7 +492,6 @@ export class ReplicaHost {
       // Deleting damaged items may bring down the whole store, so those stay until the group is
       // rebuilt here or dropped.
       if (!this.#damagedGroups.has(groupNumber)) this.#deleteItemsInBackground(groupNumber);
-      this.#groupsMissingItems.delete(groupNumber);
       if (!isTarget) this.#damagedGroups.delete(groupNumber);
       return true;
     });
@@ -578,10 +565,7 @@ export class ReplicaHost {
   retentionOf(groupNumber: number): GroupRetention {
     const replica = this.replicas.get(groupNumber);
     if (replica !== undefined) return replica.records.retention(replica.state);
-    // As in quarantine, retain everything: only the control plane knows whether the other replicas
-    // are intact.
-    const isNeeded =
-      this.#groupsMissingItems.has(groupNumber) || this.childReplicas.isPending(groupNumber);
+    const isNeeded = this.childReplicas.isPending(groupNumber);
     const removableThrough = isNeeded ? 0 : Number.MAX_SAFE_INTEGER;
     // Truncation writes this record in place of the removed ones. It must not undo the first record
     // of a replica that is being created.

@@ -96,6 +96,22 @@ describe('a replica that copies a snapshot', () => {
     await store.close();
   });
 
+  it('keeps its log and tokens if the source of a second snapshot has truncated less', async () => {
+    const { store, items, resumedSlots, catchUp, chunk, waitUntil, advance } =
+      await createNewReplica();
+    catchUp.receive(chunk('k', null, { last: true }), 'a');
+    await waitUntil(() => catchUp.copied === 7);
+    catchUp.receive({ type: 'copy', start: 7, entries: [8, 9, 10].map(write) }, 'a');
+    advance(4_000);
+    await store.remove(1);
+    catchUp.suggestSource('b');
+    advance(100);
+    catchUp.receive(chunk('k', null, { base: 3, last: true }), 'b');
+    await waitUntil(() => catchUp.copied > 0);
+    expect([resumedSlots, catchUp.copied, items.get('k')]).toEqual([[7], 10, 'v10']);
+    await store.close();
+  });
+
   it('copies the snapshot from another node if the transfer is aborted', async () => {
     const { store, items, requests, catchUp, chunk, waitUntil, advance } = await createNewReplica();
     catchUp.receive(chunk('k', null, {}), 'a');
