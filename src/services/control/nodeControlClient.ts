@@ -54,6 +54,11 @@ export class NodeControlClient {
     return answer.status === 'ok' ? answer.value : null;
   }
 
+  /** Closes the connection to a node until the next request. */
+  disconnect(node: string): void {
+    this.#links.get(node)?.disconnect();
+  }
+
   close(): void {
     for (const link of this.#links.values()) link.close();
   }

@@ -3,6 +3,7 @@
  * and with drifting clocks. BISIM_LONG=1 repeats each point of the write 100 times.
  */
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { NodeControlClient } from '../../../src/services/control/nodeControlClient.ts';
 import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import { Replica } from '../../../src/services/replica/replica.ts';
 import { failOver, leaderFailures, writePoints } from '../../simulation/drills/failoverDrills.ts';
@@ -47,6 +48,22 @@ it('a failover that outlasts the token of its write still ends in time', { timeo
     { leaseMs: 500, limits: { ...defaultLimits, tokens: 5, commitSampleMs: 20 } },
   );
 });
+
+it('the healer loses no request to a spare node that has been without power', { timeout }, () =>
+  repeatFault(1, async ({ context, region }) => {
+    await failOver(context, 'proposed', 'kill');
+    await context.waitUntilReady();
+    await context.advance(2_000_000);
+    region.powerOff('l1');
+    region.start('l1');
+    await context.advance(2_000_000);
+    const ask = vi.spyOn(NodeControlClient.prototype, 'ask');
+    onTestFinished(() => ask.mockRestore());
+    await failOver(context, 'proposed', 'kill');
+    const build = ask.mock.calls.findIndex(([, , { kind }]) => kind === 'build');
+    expect(ask.mock.settledResults[build]?.value).toMatchObject({ status: 'ok' });
+  }),
+);
 
 it('a failover that is merely slow misses its bound', { timeout }, async () => {
   const slowFailover = repeatFault(

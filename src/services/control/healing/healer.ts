@@ -126,7 +126,7 @@ export class Healer {
   #tick(): void {
     this.#discountOwnStall();
     for (const { id, http } of this.#options.region.nodes) {
-      this.#probe(this.#nodes.get(id)!, http).catch((error: unknown) =>
+      this.#probe(id, http).catch((error: unknown) =>
         this.#options.logger.warn({ err: error, node: id }, 'node check failed'),
       );
     }
@@ -141,7 +141,8 @@ export class Healer {
     );
   }
 
-  async #probe(node: NodeMonitor, http: Address): Promise<void> {
+  async #probe(id: string, http: Address): Promise<void> {
+    const node = this.#nodes.get(id)!;
     const silenceMs = this.#options.clock.nowMs() - node.lastResponseMs;
     if (node.isProbing)
       return silenceMs < this.#failureTimeoutMs / 2 ? undefined : this.#handleSilence(node);
@@ -157,6 +158,8 @@ export class Healer {
     node.isFailureHandled = false;
     const { run } = page as { run?: unknown };
     if (run !== node.run) this.#nextPassMs = 0;
+    // A power failure leaves the old connection half open, and it would lose the next request.
+    if (run !== node.run && node.run !== undefined) this.#client.disconnect(id);
     node.run = run;
   }
 
