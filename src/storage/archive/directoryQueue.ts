@@ -8,11 +8,13 @@
  * - No request starts while one that timed out is running, so a late write never overwrites its retry.
  */
 import { realClock } from '../../platform/clock.ts';
-import type { Clock } from '../../platform/clock.ts';
+import type { Clock, Timer } from '../../platform/clock.ts';
 
 const runningMax = 2;
 /** The same as for an object in S3. */
 const timeoutMs = 180_000;
+/** How long a closed store waits for its requests, so that a healthy directory is left at rest. */
+const closeGraceMs = 5_000;
 
 interface Request {
   readonly operation: string;
@@ -61,6 +63,44 @@ export class DirectoryQueue {
     this.#timedOut.delete(request);
     this.#running--;
     this.#advance();
+  }
+}
+
+/** The requests of one store, which it can abandon without affecting the queue's other users. */
+export class StoreRequests {
+  readonly #queue: DirectoryQueue;
+  readonly #clock: Pick<Clock, 'after'>;
+  readonly #pending = new Set<(error: Error) => void>();
+  #graceTimer: Timer | undefined;
+  #abandoned: Error | undefined;
+
+  constructor(queue: DirectoryQueue, clock: Pick<Clock, 'after'> = realClock) {
+    this.#queue = queue;
+    this.#clock = clock;
+  }
+
+  run<T>(operation: string, work: () => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      if (this.#abandoned !== undefined) return reject(this.#abandoned);
+      this.#pending.add(reject);
+      this.#queue
+        .run(operation, () => (this.#abandoned ? Promise.reject(this.#abandoned) : work()))
+        .finally(() => {
+          this.#pending.delete(reject);
+          if (this.#pending.size === 0) this.#graceTimer?.cancel();
+        })
+        .then(resolve, reject);
+    });
+  }
+
+  /** Unless the pending requests end within `closeGraceMs`, they and all later ones fail. */
+  close(): void {
+    if (this.#pending.size === 0) return;
+    this.#graceTimer?.cancel();
+    this.#graceTimer = this.#clock.after(closeGraceMs, () => {
+      this.#abandoned = new Error("the archive's directory was closed without an answer");
+      for (const reject of this.#pending) reject(this.#abandoned);
+    });
   }
 }
 

@@ -7,7 +7,7 @@
 import { access, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { realDisk } from '../../platform/disk.ts';
-import { directoryQueue } from './directoryQueue.ts';
+import { directoryQueue, StoreRequests } from './directoryQueue.ts';
 import { diskStore } from './objectStore.ts';
 import type { ObjectStore } from './objectStore.ts';
 
@@ -85,7 +85,7 @@ export function directoryStore(directory: string, openDisk = realDisk): ObjectSt
     }
     return names;
   };
-  const queue = directoryQueue(directory);
+  const queue = new StoreRequests(directoryQueue(directory));
   return {
     put: (name, bytes) =>
       queue.run(`putting ${name}`, () =>
@@ -105,5 +105,6 @@ export function directoryStore(directory: string, openDisk = realDisk): ObjectSt
       queue.run(`deleting ${name}`, () =>
         withReopen(folderOf(name), async () => (await getIfExists(folderOf(name)))?.delete(name)),
       ),
+    close: () => queue.close(),
   };
 }

@@ -23,7 +23,7 @@ export interface ObjectStore {
    */
   list(prefix: string, max?: number, after?: string): Promise<string[]>;
   delete(name: string): Promise<void>;
-  /** Closes the store, which makes the requests in flight fail. */
+  /** Closes the store, after which the requests in flight soon end or fail. */
   close?(): void;
 }
 

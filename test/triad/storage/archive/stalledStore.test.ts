@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { DirectoryQueue } from '../../../../src/storage/archive/directoryQueue.ts';
 import { directoryStore } from '../../../../src/storage/archive/directoryStore.ts';
 import { diskStore } from '../../../../src/storage/archive/objectStore.ts';
@@ -103,6 +103,26 @@ it('a directory that hangs blocks at most two threads, however many stores and g
   expect(blocked).toBe(2);
   respond();
   await Promise.all(puts);
+});
+
+it('closing a store fails its requests to a hung directory, and starts none of them later', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  let respond = (): void => undefined;
+  const responded = new Promise<void>((resolve) => (respond = resolve));
+  const openDisk = vi.fn((_: string) => responded.then(() => memoryDisk()));
+  const [store, other] = [directoryStore('hung', openDisk), directoryStore('hung', openDisk)];
+  const put = (group: number) => store.put(`group-000000000${group}-a`, Buffer.of(1));
+  const puts = Promise.allSettled([1, 2, 3].map(put));
+  const otherPut = other.put('group-0000000004-a', Buffer.of(1));
+  store.close!();
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect((await puts).map(({ status }) => status)).toEqual(Array(3).fill('rejected'));
+  await expect(put(5)).rejects.toThrow('was closed');
+  vi.useRealTimers();
+  respond();
+  await otherPut;
+  expect(openDisk.mock.calls.join()).not.toContain('group-0000000003');
 });
 
 it('a request to a directory times out, and no other starts until it has ended', async () => {
