@@ -109,21 +109,24 @@ class GroupObligations {
     if (former && !this.#canElect(former) && !this.#current.members.some(hasEntered))
       return 'noFormerMajority';
     const candidates = this.#current.storage.filter(this.#mayVote(this.#current));
-    const hasSource = (member: string): boolean =>
-      this.#unavailable !== 'archive' || !this.#hasLostItems(member);
+    const hasSource = (member: string): boolean => this.#hasArchive || !this.#hasLostItems(member);
     return candidates.some(hasSource) ? undefined : 'noSource';
   }
 
   /** A rebuild needs no leader, but a member may need one to learn that it has joined or forked. */
   #whyNoItems(member: string): Obligation['excuse'] {
     if (this.#replica(member)?.itemRebuild === undefined) return this.#whyNoCopy;
-    return this.#unavailable !== 'archive' || this.#hasPeerSource ? undefined : this.#whyNoCopy;
+    return this.#hasArchive || this.#hasPeerSource ? undefined : this.#whyNoCopy;
   }
 
   /** A group that serves has a leader with the items, which may however withhold them. */
   get #whyNoCopy(): Obligation['excuse'] {
     const isWithheld = this.withholdingCount > 0 && !this.#hasPeerSource;
     return this.whyNotServing ?? (isWithheld ? 'noSource' : undefined);
+  }
+
+  get #hasArchive(): boolean {
+    return this.#unavailable !== 'archive' && !this.#withholding.includes('archive');
   }
 
   get #hasPeerSource(): boolean {
@@ -210,7 +213,7 @@ export interface ProgressOptions {
   readonly until: Until;
   /** The id of a node, `archive` or `control`. */
   readonly unavailable: string;
-  /** The nodes that send no items: see soleSource.ts. */
+  /** The nodes, and possibly `archive`, that supply no items: see soleSource.ts. */
   readonly withholding?: readonly string[];
   readonly groups: () => readonly ChosenGroup[];
 }

@@ -6,16 +6,22 @@
 import { snapshotTransfersMax } from '../../src/services/node/hosting/hosting.ts';
 import { nodeOf } from '../../src/services/region/replicaNames.ts';
 import type { ChosenGroup } from './chosenGroups.ts';
+import { lastingFaults } from './lastingFaults.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
+
+const archiveOutages = ['archiveFailing', 'archiveHung'] as const;
 
 /** A member rebuilds lost `items`. After a lost `disk`, a new member copies them from a peer. */
 export type Loss = 'items' | 'disk';
 
 export interface SoleSource {
-  /** The nodes that send no items, and otherwise work. */
+  /** The nodes, and possibly `archive`, that supply no items. The nodes otherwise work. */
   readonly withholding: readonly string[];
-  readonly end: () => void;
+  /** A peer remembers a copy, so the loss is repeated if the logs can be truncated in between. */
+  readonly rounds: number;
+  /** Causes the loss, and returns a function that restores the other sources. */
+  readonly strike: () => () => void;
 }
 
 /** Takes every permit of a node, which then sends no snapshot until the result is called. */
@@ -28,10 +34,10 @@ export function withholdSnapshots(region: SimulatedRegion, id: string): () => vo
 }
 
 /**
- * Strikes a storage member of `group`. The source is the archive, or a peer if `unavailable` is the
- * archive. Returns undefined if the region's state does not allow the loss.
+ * Chooses a storage member of `group` and its source. Returns undefined if the region's state does
+ * not allow the loss.
  */
-export function loseWithSoleSource(
+export function chooseSoleSource(
   region: SimulatedRegion,
   random: SeededRandom,
   { loss, group, unavailable }: { loss: Loss; group: ChosenGroup; unavailable: string },
@@ -44,23 +50,25 @@ export function loseWithSoleSource(
   const leader = holders.find((each) => each.replica(group.number)?.serving);
   const pickPeer = () => (leader && random.chance(0.5) ? leader : random.pick(holders));
   if (holders.length < 2) return undefined;
-  const peer = unavailable === 'archive' ? pickPeer() : undefined;
-  const others = holders.filter((each) => each !== peer);
-  // A repeated recovery meets whatever the sources remember of the last one.
-  const struckBefore = others.filter(({ hasLostItems }) => hasLostItems);
-  const victim = random.pick(struckBefore.length > 0 ? struckBefore : others);
+  const hasArchive = unavailable !== 'archive';
+  const peer = !hasArchive || random.chance(2 / 3) ? pickPeer() : undefined;
+  const victim = random.pick(holders.filter((each) => each !== peer));
   if (loss === 'disk' && (!peer || !region.tryAllowDiskDamage(victim.id))) return undefined;
 
-  region.log(`${victim.id} loses its ${loss}, and only ${peer?.id ?? 'the archive'} sends items`);
-  const withholding = running
-    .filter((each) => each !== peer && each !== victim)
-    .map(({ id }) => id);
-  const ends = withholding.map((id) => withholdSnapshots(region, id));
-  if (loss === 'disk') region.replaceDisk(victim.id);
-  else {
-    region.kill(victim.id);
-    victim.setItemsAside();
-    region.start(victim.id);
-  }
-  return { withholding, end: () => ends.forEach((end) => end()) };
+  const nodes = running.filter((each) => each !== peer && each !== victim).map(({ id }) => id);
+  const stopsArchive = hasArchive && peer !== undefined;
+  const strike = (): (() => void) => {
+    region.log(`${victim.id} loses its ${loss}, and only ${peer?.id ?? 'the archive'} sends items`);
+    const ends = nodes.map((id) => withholdSnapshots(region, id));
+    if (stopsArchive) ends.push(lastingFaults[random.pick(archiveOutages)](region).end);
+    if (loss === 'disk') region.replaceDisk(victim.id);
+    else {
+      region.kill(victim.id);
+      victim.setItemsAside();
+      region.start(victim.id);
+    }
+    return () => ends.forEach((end) => end());
+  };
+  const rounds = stopsArchive && loss === 'items' ? 2 : 1;
+  return { withholding: stopsArchive ? [...nodes, 'archive'] : nodes, rounds, strike };
 }
