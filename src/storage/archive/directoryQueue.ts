@@ -43,8 +43,10 @@ export class DirectoryQueue {
   #advance(): void {
     const [error] = this.#timedOut.values();
     if (error !== undefined) for (const { reject } of this.#waiting.splice(0)) reject(error);
-    while (this.#running < runningMax && this.#waiting.length > 0)
-      void this.#start(this.#waiting.shift()!);
+    while (this.#running < runningMax && this.#waiting.length > 0) {
+      const request = this.#waiting.shift()!;
+      this.#start(request).catch(request.reject);
+    }
   }
 
   async #start(request: Request): Promise<void> {
