@@ -1,0 +1,67 @@
+/** The checks that precede the end of a lasting fault: progress, and then progress with one source. */
+import { crc32 } from 'node:zlib';
+import { checkProgress } from './progress.ts';
+import type { ProgressOptions } from './progress.ts';
+import { SeededRandom } from './seededRandom.ts';
+import type { SimulationOptions } from './simulationOptions.ts';
+import { chooseSoleSource } from './soleSource.ts';
+
+const pollUs = 100_000;
+/** How long a run waits for all nodes to be ready, so that it may wipe a disk. */
+const settleUs = 5_000_000;
+/** Long enough for the logs of a short run to be archived and truncated. */
+export const leadInUs = 800_000;
+/** Like `leadInUs`, but allows for the pause after a failed upload. */
+const archiveResumeUs = 2_000_000;
+
+interface OutageOptions extends ProgressOptions {
+  /** Writes and reads every key, and returns a failure or undefined. */
+  readonly checkServed: (failurePrefix: string) => Promise<string | undefined>;
+}
+
+export class OutageChecks {
+  readonly met: Record<string, number> = {};
+  readonly excused: Record<string, number> = {};
+  failure: string | undefined;
+
+  async run(
+    { seed, variant = '', soleSource }: SimulationOptions,
+    options: OutageOptions,
+  ): Promise<void> {
+    const { region, until, groups, unavailable } = options;
+    region.log(`only '${unavailable}' is still unavailable`);
+    const canAllServe = await this.#requireProgress(options);
+    const random = new SeededRandom(seed, crc32(`${variant} source`));
+    if (soleSource === undefined || !random.chance(soleSource.fraction)) return;
+    // A disk may be lost only once the nodes report that they have repaired everything else.
+    if (soleSource.loss === 'disk' && canAllServe)
+      for (let leftUs = settleUs; leftUs > 0 && !region.areAllReady; leftUs -= pollUs)
+        await until(pollUs);
+    const target = { loss: soleSource.loss, group: random.pick(groups()), unavailable };
+    const fault = canAllServe ? chooseSoleSource(region, random, target) : undefined;
+    if (fault === undefined) {
+      this.excused['checks with one source of items where no further loss is safe'] = 1;
+      return;
+    }
+    for (let round = 0; round < fault.rounds; round += 1) {
+      // The latest writes must leave the log, or it would restore the items.
+      if (unavailable !== 'archive') await until(round === 0 ? leadInUs : archiveResumeUs);
+      const end = fault.strike();
+      const hasServed = await this.#requireProgress({ ...options, withholding: fault.withholding });
+      end();
+      if (!hasServed) return;
+    }
+  }
+
+  /** Returns whether every group has served. */
+  async #requireProgress(options: OutageOptions): Promise<boolean> {
+    const { failure, canAllServe, ...counts } = await checkProgress(options);
+    for (const kind of ['met', 'excused'] as const)
+      for (const [name, count] of Object.entries(counts[kind]))
+        this[kind][name] = (this[kind][name] ?? 0) + count;
+    this.failure = failure;
+    if (this.failure !== undefined || !canAllServe) return false;
+    this.failure = await options.checkServed(`not served without '${options.unavailable}'`);
+    return this.failure === undefined;
+  }
+}
