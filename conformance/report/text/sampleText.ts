@@ -19,6 +19,18 @@ export function sampleSummary(sample: Sample & Partial<VerifiedSample>): string 
   ].join(', ');
 }
 
+export const evaluationRows = ({ properties }: Sample): string[][] =>
+  properties.map(({ name, evaluations }) => [name, formatInteger(evaluations)]);
+
+export function sampleFacts(cfg: string, sample: Sample): [string, string][] {
+  const evaluations = evaluationRows(sample).map((row) => row.join(': '));
+  return [
+    [`Sample of ${cfg}`, sampleSummary(sample)],
+    ['Evaluations', evaluations.join('; ') || 'none'],
+    ['Repeat', sample.repeat ?? ''],
+  ];
+}
+
 /** Adds the command that repeats the search, if it took a step. */
 export function withRepeat(
   sample: Sample,
@@ -27,10 +39,6 @@ export function withRepeat(
   flags: readonly string[],
 ): Sample {
   const model = `bisim check ${shellWord(spec)} --config ${shellWord(cfg)}`;
-  const repeat = [
-    model,
-    ...flags,
-    `--seed ${sample.seed} --steps ${sample.repeatSteps.join()}`,
-  ].join(' ');
-  return sample.steps > 0 ? { ...sample, repeat } : sample;
+  const budget = `--seed ${sample.seed} --steps ${sample.repeatSteps.join()}`;
+  return sample.steps > 0 ? { ...sample, repeat: [model, ...flags, budget].join(' ') } : sample;
 }

@@ -39,11 +39,8 @@ async function search(
   taskContext: ReplayTaskContext,
   budget: SampleBudget,
 ): Promise<[ModelReplayResult, ModelResult]> {
-  const {
-    model: { name, row },
-    context: { root, libraries, checker, limits },
-    tools,
-  } = taskContext;
+  const { name, row } = taskContext.model;
+  const { root, libraries, checker, limits } = taskContext.context;
   const [files, { jar, signal }] = projectModelInputs(taskContext);
   const result = await checkModel(files, {
     ...limits,
@@ -54,7 +51,7 @@ async function search(
     cwd: root,
     reach: row.reach,
     workers: 1,
-    onProgress: ({ generated }) => tools.detail(`${generated} steps`),
+    onProgress: ({ generated }) => taskContext.tools.detail(`${generated} steps`),
   });
   const facts = summarizeResult(result);
   if (result.verdict === 'error')
@@ -154,9 +151,9 @@ export async function searchSpecOnly(taskContext: ReplayTaskContext): Promise<Mo
         id === 'action-never-taken' && Object.hasOwn(facts.parameterNames, name),
     )
     .map(({ text, name, next }) => gap('untaken-action', text, { name, next }));
-  return {
-    ...searched,
-    guided,
-    findings: { ...searched.findings, gaps: [...untaken, ...specGaps] },
-  };
+  // An action property whose variables never change holds without being evaluated.
+  const claims = searched.findings.claims.map((claim) =>
+    guided.checked.includes(claim.name) ? { ...claim, evidence: sample.states } : claim,
+  );
+  return { ...searched, guided, findings: { claims, gaps: [...untaken, ...specGaps] } };
 }

@@ -347,6 +347,12 @@ export function instantiateCode(
   return { functions: factory(runtime, literals, domains, next, order, host), script };
 }
 
+export const readExceptUpdates = (
+  spans: readonly Span[],
+  from: CompiledFunctions,
+): ExceptUpdate[] =>
+  spans.map((span, i) => ({ ...(from['exceptUpdate']!(i) as ExceptUpdate), span }));
+
 export function startProgram(compiledSpec: CompiledSpec, options: StartOptions): Program {
   const next: Value[] = [];
   const { functions, script } = instantiateCode(compiledSpec, { ...options, next });
@@ -421,11 +427,7 @@ export function startProgram(compiledSpec: CompiledSpec, options: StartOptions):
         span: compiledSpec.trackedSpans[position]!,
         value,
       })),
-    exceptUpdates: () =>
-      compiledSpec.exceptSpans.map((span, i) => ({
-        ...(functions['exceptUpdate']!(i) as ExceptUpdate),
-        span,
-      })),
+    exceptUpdates: () => readExceptUpdates(compiledSpec.exceptSpans, functions),
     compiled: () => script.createCachedData(),
     startMemoized() {
       // A copy of the program may have replaced functions, of which the memoized code knows nothing.

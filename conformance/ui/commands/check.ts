@@ -114,7 +114,7 @@ const flags = {
   ...tlcFlags,
   timeout: timeoutFlag(defaultLimits.searchTimeoutMs),
   memory: memoryFlag(
-    'a quarter of system memory; with --budget or --steps, 1000 for all workers together',
+    'a quarter of system memory; with --budget or --steps, at most 330 per worker or 1000 in all, whichever is more',
   ),
   ...secondOpinionFlags,
   allowOverrides: toggle(

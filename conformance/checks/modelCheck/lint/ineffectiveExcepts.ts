@@ -1,6 +1,6 @@
 /**
- * Finds the updates of EXCEPT whose key was outside the domain whenever a complete search evaluated
- * them. One that takes effect in some state may well be meant to do nothing in others.
+ * Finds the updates of EXCEPT whose key was outside the domain whenever a complete search, or one
+ * within a budget, evaluated them. One that sometimes takes effect may be meant to do nothing at times.
  *
  * Neither TLC nor the memo tells which updates took effect. If a search has ignored any update, the
  * plain program therefore repeats it until each has taken effect.
@@ -8,28 +8,23 @@
 import type { ExceptUpdate, Program } from '../../../tla/engine/entry/programs.ts';
 import { exploreYielding } from '../../../tla/engine/entry/searches.ts';
 import { operandsOf } from '../../../tla/engine/entry/terms.ts';
-import type { TlcResult } from '../../../tla/tlc/result.ts';
-import type { Lint, ModelCheck, VisitedStates } from '../checkTypes.ts';
+import type { Lint, ModelCheck, SearchOutcome, VisitedStates } from '../checkTypes.ts';
 import { descendants, isBuiltin, spanKey, type ModelTerms } from './modelTerms.ts';
 
-interface Pass {
-  readonly tlc: TlcResult;
-  readonly visited: VisitedStates | undefined;
-  readonly options: ModelCheck;
-}
+type Pass = Pick<SearchOutcome, 'tlc' | 'exceptUpdates'> & Pick<VisitedStates, 'hasIgnoredUpdate'>;
 
 const tlcWarning = 'The EXCEPT was applied to non-existing fields';
 const allApplied = new Error('every update has taken effect');
 
 export async function ineffectiveExcepts(
   model: ModelTerms,
-  { tlc, visited, options }: Pass,
+  { tlc, exceptUpdates, hasIgnoredUpdate }: Pass,
+  options: ModelCheck,
   loadProgram: () => Promise<Program>,
 ): Promise<Lint[]> {
   if (typeof options.mode === 'object' || tlc.queue > 0) return [];
-  const isSuspect =
-    visited?.hasIgnoredUpdate || tlc.warnings.some((each) => each.includes(tlcWarning));
-  if (!isSuspect && visited?.exceptUpdates === undefined) return [];
+  const isSuspect = hasIgnoredUpdate || tlc.warnings.some((each) => each.includes(tlcWarning));
+  if (!isSuspect && exceptUpdates === undefined) return [];
   const terms = model.bodiesFrom(model.systemRoots()).flatMap((body) => descendants(body));
   const pairs = terms.flatMap((term) =>
     isBuiltin(term, '$Except') ? operandsOf(term).slice(1) : [],
@@ -40,15 +35,14 @@ export async function ineffectiveExcepts(
     return updates.filter(({ span }) => pending.has(spanKey(span)));
   };
   const updates =
-    visited?.exceptUpdates ??
+    exceptUpdates ??
     (await searchUntil(await loadProgram(), options, (all) => neverApplied(all).length === 0));
   return neverApplied(updates)
     .filter(({ isTried }) => isTried)
     .map(({ span }) => ({
       span,
       gap: 'ineffective-except',
-      message:
-        'this update never takes effect: its key is always outside the domain, which EXCEPT does not extend',
+      message: `this update never takes effect${options.budget ? ' in this sample' : ''}: its key is always outside the domain, which EXCEPT does not extend`,
       fix: 'To add a key to f, write (key :> value) @@ f. Otherwise correct the key, or the domain in Init.',
     }));
 }

@@ -11,12 +11,14 @@ import type { Sample } from '../../../report/schemas/sample.ts';
 import { counted } from '../../../report/text/columns.ts';
 import { checkCfg } from '../../../tla/engine/entry/hosted.ts';
 import { loadProgram, type ModelSource } from '../../../tla/engine/entry/programs.ts';
-import { compileSamplingModel, type SamplingModel } from '../../../tla/engine/entry/sampling.ts';
+import {
+  compileSamplingModel,
+  errorFailure,
+  type SamplingModel,
+} from '../../../tla/engine/entry/sampling.ts';
 import {
   budgetOf,
   evaluationErrorMessage,
-  isEvaluationFailure,
-  NotComputable,
   withinBudget,
 } from '../../../tla/engine/entry/values.ts';
 import { formatCfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
@@ -31,9 +33,11 @@ import { isModelProblem, modelSource, toCoverage, type Finding } from '../engine
 import { outcomeFromError } from '../hostedCheck.ts';
 import { explainFailure, tlcOptions } from '../tlcSearch.ts';
 import { emptyInitMessage, engineAloneNote } from '../warnings.ts';
-import { sampleInThreads, totalsOf, type ThreadsResult } from './threads.ts';
+import { sampleInThreads, totalsOf, type ThreadReport, type ThreadsResult } from './threads.ts';
 
 const confirmationTimeoutMs = 600_000;
+const livenessText = 'a search within a budget does not check the liveness';
+const hashNote = 'a property is usually skipped if it has held for values of the same 32-bit hash';
 const adviceByKind: Readonly<Record<string, string>> = {
   unsupported:
     'Rewrite that part of the spec, or let TLC sample it: use --simulate num=1000 instead of --budget and --steps.',
@@ -51,21 +55,17 @@ export async function sampledCheck(
   const next = adviceByKind[kind];
   const outcome = { decidedBy: 'engine', ...(next && { next }), ...found } as const;
   if (trace === undefined) return outcome;
-  if (context.checker === 'engine')
-    return withConstantArguments(
-      { ...outcome, notes: [engineAloneNote('TLC did not run (--checker engine)')] },
-      context,
-    );
+  if (context.checker === 'engine') {
+    const notes = [...(found.notes ?? []), engineAloneNote('TLC did not run (--checker engine)')];
+    return withConstantArguments({ ...outcome, notes }, context);
+  }
   if (verdict === 'violation') context.options.onEngineResult?.(outcome);
   return confirm(outcome, context);
 }
 
 async function search(context: CheckContext, budget: SampleBudget): Promise<SearchOutcome> {
-  const {
-    options,
-    jar,
-    model: { cfg },
-  } = context;
+  const { options, jar } = context;
+  const { cfg } = context.model;
   const source = { ...modelSource(context), cfgText: formatCfg(withoutSearchSections(cfg)) };
   try {
     const syntax = await loadSyntax(source);
@@ -76,9 +76,7 @@ async function search(context: CheckContext, budget: SampleBudget): Promise<Sear
     return await sample(model, syntax, context, budget);
   } catch (error) {
     if (!options.signal?.aborted && !isModelProblem(error)) throw error;
-    const failure = isEvaluationFailure(error)
-      ? evaluationFinding(error)
-      : outcomeFromError(error, options, 'Only the engine searches within a budget');
+    const failure = outcomeFromError(error, options, 'Only the engine searches within a budget');
     return {
       tlc: resultWithoutTlc(jar, failure),
       ...(error instanceof SpecError && { next: error.next }),
@@ -86,21 +84,21 @@ async function search(context: CheckContext, budget: SampleBudget): Promise<Sear
   }
 }
 
-function evaluationFinding(error: Error): Finding {
-  const message = evaluationErrorMessage(error);
-  return error instanceof NotComputable
-    ? { verdict: 'unknown', kind: 'unsupported', message }
-    : { verdict: 'error', kind: 'evaluation', message, trace: [] };
-}
-
 async function checkAssumptions(
   source: ModelSource,
   { options }: CheckContext,
 ): Promise<Finding | undefined> {
   const { assumptions } = await loadProgram(source);
-  const violated = withinBudget(budgetOf(options), () => assumptions.find(({ holds }) => !holds()));
-  const message = `${`Assumption ${violated?.name}`.trim()} is violated.`;
-  return violated && { verdict: 'violation', kind: 'assume', message, trace: [] };
+  try {
+    const violated = withinBudget(budgetOf(options), () =>
+      assumptions.find(({ holds }) => !holds()),
+    );
+    const message = `${`Assumption ${violated?.name}`.trim()} is violated.`;
+    return violated && { verdict: 'violation', kind: 'assume', message, trace: [] };
+  } catch (error) {
+    const message = evaluationErrorMessage(errorFailure(error).error);
+    return { verdict: 'error', kind: 'evaluation', message, trace: [] };
+  }
 }
 
 async function sample(
@@ -121,14 +119,8 @@ async function sample(
     steps: totals.generated,
     states: totals.distinct,
     depth: totals.depth,
-    actions: sumByName(
-      reports.flatMap(({ actions }) => actions),
-      'steps',
-    ),
-    properties: sumByName(
-      reports.flatMap(({ properties }) => properties),
-      'evaluations',
-    ),
+    actions: sumByName(reports, (each) => each.actions, 'steps'),
+    properties: sumByName(reports, (each) => each.properties, 'evaluations'),
     repeatSteps: reports.map((each) =>
       finder?.finding?.trace && each !== finder ? 0 : each.steps,
     ),
@@ -149,31 +141,26 @@ async function sample(
     rarePaths: reports.flatMap(({ paths = [] }) => paths),
     ...(goals && finding.verdict === 'ok' && { goals }),
     unchecked: model.temporal,
+    exceptUpdates: reports.flatMap(({ exceptUpdates }) => exceptUpdates),
     gaps: model.temporal.map((name) =>
-      gap('unchecked-property', `a search within a budget does not check the liveness of ${name}`, {
-        name,
-        next,
-      }),
+      gap('unchecked-property', `${livenessText} of ${name}`, { name, next }),
     ),
     notes: [
-      ...(reports.some(({ stalledMs }) => stalledMs)
-        ? ['a slow step was abandoned when the search stopped']
-        : []),
-      ...(restarts > 0
-        ? [
-            `workers ran out of memory and started afresh ${counted(restarts, 'time')}: with more memory they search deeper`,
-          ]
-        : []),
-    ],
+      finding.verdict === 'ok' && reached.properties.length > 0 && hashNote,
+      reports.some((each) => each.stalledMs) && 'a slow step was abandoned when the search stopped',
+      restarts > 0 &&
+        `workers ran out of memory and started afresh ${counted(restarts, 'time')}: with more memory they search deeper`,
+    ].filter((note) => note !== false),
   };
 }
 
 function sumByName<Key extends string, Row extends Record<Key, number> & { name: string }>(
-  rows: readonly Row[],
+  reports: readonly ThreadReport[],
+  rowsOf: (report: ThreadReport) => readonly Row[],
   key: Key,
 ): Row[] {
   const sums = new Map<string, Row>();
-  for (const row of rows)
+  for (const row of reports.flatMap(rowsOf))
     sums.set(row.name, { ...row, [key]: row[key] + (sums.get(row.name)?.[key] ?? 0) });
   return [...sums.values()];
 }
@@ -194,11 +181,8 @@ function verdictWithoutFailure(
   { budgetMs }: SampleBudget,
   { options }: CheckContext,
 ): Finding {
-  const unknown = (kind: NonNullable<Finding['kind']>, message: string): Finding => ({
-    verdict: 'unknown',
-    kind,
-    message,
-  });
+  const unknown = (kind: NonNullable<Finding['kind']>, message: string) =>
+    ({ verdict: 'unknown', kind, message }) as const;
   if (options.signal?.aborted) return unknown('interrupted', 'The search was interrupted.');
   if (reports.some((each) => each.hasNoInitialState))
     return { verdict: 'violation', kind: 'empty', message: emptyInitMessage };
@@ -206,22 +190,19 @@ function verdictWithoutFailure(
     return unknown('timeout', 'The search reached its time limit before it had taken all steps.');
   if (reports.some(({ stalledMs = 0 }) => stalledMs > (budgetMs ?? Infinity) / 2))
     return unknown('timeout', 'The search was stuck in one step when its budget ended.');
-  return totalsOf(reports).depth > 1
-    ? { verdict: 'ok' }
-    : unknown('empty', 'No behaviour took a single step.');
+  const { depth } = totalsOf(reports);
+  if (depth === 0) return unknown('empty', 'No state that was drawn at random satisfied Init.');
+  return depth > 1 ? { verdict: 'ok' } : unknown('empty', 'No behaviour took a single step.');
 }
 
 async function confirm(outcome: SearchOutcome, context: CheckContext): Promise<SearchOutcome> {
-  const {
-    options,
-    model: { cfg },
-  } = context;
+  const { options, model } = context;
   const found = outcome.tlc;
   const { distinct, generated, depth, coverage, seconds, workers = 1 } = found;
   const timeoutMs = Math.min(options.timeoutMs, confirmationTimeoutMs);
   const tlc = options.signal?.aborted
     ? undefined
-    : await followSampledTrace(found, { ...tlcOptions(context), cfg, timeoutMs });
+    : await followSampledTrace(found, { ...tlcOptions(context), cfg: model.cfg, timeoutMs });
   if (
     tlc?.verdict === found.verdict &&
     tlc.kind !== 'liveness' &&

@@ -33,10 +33,7 @@ export interface SamplingJob {
   readonly visited: Int32Array;
 }
 
-export interface ThreadReport extends Pick<
-  SamplingStatistics,
-  'steps' | 'depth' | 'actions' | 'properties'
-> {
+export interface ThreadReport extends Omit<SamplingStatistics, 'cells'> {
   /** The number of bits that this thread set in `visited`. */
   readonly states: number;
   readonly goals: readonly GoalResult[];
@@ -71,14 +68,13 @@ const notStarted: ThreadReport = {
   states: 0,
   actions: [],
   properties: [],
+  exceptUpdates: [],
   goals: [],
 };
 
-export function totalsOf(reports: readonly ThreadReport[]): {
-  generated: number;
-  distinct: number;
-  depth: number;
-} {
+export function totalsOf(
+  reports: readonly ThreadReport[],
+): Record<'generated' | 'distinct' | 'depth', number> {
   return {
     generated: reports.reduce((sum, { steps }) => sum + steps, 0),
     distinct: reports.reduce((sum, { states }) => sum + states, 0),
@@ -92,14 +88,11 @@ export async function sampleInThreads(
   { options, model: { cfg }, goals }: CheckContext,
 ): Promise<ThreadsResult> {
   const { signal, timeoutMs, memoryMb } = options;
-  const fitting = Math.max(
-    1,
-    Math.floor((memoryMb - mainThreadMb) / (heapMbMin + threadOverheadMb)),
-  );
+  const fitting = Math.floor((memoryMb - mainThreadMb) / (heapMbMin + threadOverheadMb));
   const threads =
     typeof options.workers === 'number'
       ? options.workers
-      : Math.min(availableParallelism(), fitting);
+      : Math.max(1, Math.min(availableParallelism(), fitting));
   const shareOf = (total: number, parts: number, i: number): number =>
     Math.floor((total + parts - 1 - i) / parts);
   const shares =
@@ -115,6 +108,7 @@ export async function sampleInThreads(
   const stepLimit = new Float64Array(new SharedArrayBuffer(8)).fill(Infinity);
   const isAbandoned = new Int32Array(new SharedArrayBuffer(4));
   const visited = new Int32Array(new SharedArrayBuffer(visitedBytes));
+  const shared = { model, goals, stepLimit, isAbandoned, visited };
   const termination = new AbortController();
   setMaxListeners(0, termination.signal);
   const timers: NodeJS.Timeout[] = [];
@@ -143,22 +137,8 @@ export async function sampleInThreads(
       if (report.finding) stepLimit[0] = Math.min(stepLimit[0]!, report.steps);
       if (report.steps > 0) showProgress(() => ({ ...totalsOf(reports), queue: 0 }));
     };
-    const search: SamplingOptions = {
-      seed,
-      stream,
-      checkDeadlock: cfg.checkDeadlock ?? true,
-      pathStepsMax: depth,
-    };
-    const job = {
-      model,
-      options: search,
-      steps: share,
-      paths: pathCount,
-      goals,
-      stepLimit,
-      isAbandoned,
-      visited,
-    };
+    const search = { seed, stream, checkDeadlock: cfg.checkDeadlock ?? true, pathStepsMax: depth };
+    const job = { ...shared, options: search, steps: share, paths: pathCount };
     const onError = (error: unknown): ThreadReport =>
       afterEnd(reports[stream]!, error, termination.signal.aborted);
     const last = await pool.run(job, { onMessage, stop: termination.signal }).catch(onError);

@@ -62,17 +62,12 @@ export const run = createJobHandler<SamplingJob, ThreadReport, ThreadReport>(
       });
     } catch (error) {
       if (!shouldFallBackToTlc(error)) throw error;
-      if (search.violation === undefined)
-        return error instanceof LimitReached
-          ? { ...reached(), steps, stalledMs: steps > 0 ? performance.now() - reportedAtMs : 0 }
-          : {
-              ...reached(),
-              finding: {
-                verdict: 'unknown',
-                kind: 'unsupported',
-                message: (error as Error).message,
-              },
-            };
+      if (search.violation === undefined) {
+        if (error instanceof LimitReached)
+          return { ...reached(), steps, stalledMs: steps && performance.now() - reportedAtMs };
+        const { message } = error as Error;
+        return { ...reached(), finding: { verdict: 'unknown', kind: 'unsupported', message } };
+      }
     }
     const format = pathFormatter(model.variables);
     const { violation, isFinished } = search;

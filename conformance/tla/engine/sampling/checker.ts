@@ -1,10 +1,10 @@
 // Evaluates the constraints and the properties on the step that the generated code holds.
 //
-// Invariant: a hash decides only that an evaluation is skipped, and a skipped one is not counted. A
-// failure is always the result of an evaluation.
+// Invariant: a hash decides only that an evaluation is skipped, and never skips all evaluations of
+// one value. A failure is always the result of an evaluation.
 
 import { Int32List } from '../../../base/collections/int32List.ts';
-import { isEvaluationFailure, NotComputable } from '../errors.ts';
+import { isEvaluationFailure, rejectIfBeyondEngine } from '../errors.ts';
 import { ifEvaluable } from '../filters.ts';
 import type { CompiledFunctions } from '../program.ts';
 import { mix } from '../value/hash.ts';
@@ -13,6 +13,8 @@ import { variableBit } from '../variableBit.ts';
 import type { Conjunct, Failure, Step } from './types.ts';
 
 const cacheBits = 18;
+/** One hit in this many is evaluated anyway, but not counted, because two values may share a hash. */
+const hitsPerRecheck = 32;
 const reasonsMax = 1_000;
 const failureKinds = {
   invariants: 'invariant',
@@ -22,7 +24,8 @@ const failureKinds = {
 
 /** Rethrows an error that is a limit of the engine, and not a mistake in the spec. */
 export function errorFailure(error: unknown): Failure & { kind: 'error' } {
-  if (!isEvaluationFailure(error) || error instanceof NotComputable) throw error;
+  if (!isEvaluationFailure(error)) throw error;
+  rejectIfBeyondEngine(error, undefined);
   return { kind: 'error', error };
 }
 
@@ -63,6 +66,7 @@ export class Checker {
   readonly reasons = new Int32List();
   /** Direct-mapped. Like `reasons`, but with a hash of the variables' values in place of the index. */
   readonly #cache = new Int32Array(2 << cacheBits);
+  #hits = 0;
   #reported: number[] = [];
   readonly #report = (reason: number): void => {
     if (this.#reported.length < reasonsMax && this.#reported.at(-1) !== reason)
@@ -73,17 +77,8 @@ export class Checker {
     const indexes = [...Array(variableCount).keys()];
     const checks = conjuncts.map(({ id, kind, name, reads, inputs }): Check => {
       const variables = indexes.filter((i) => (inputs & variableBit(i)) !== 0);
-      return {
-        id,
-        kind,
-        name,
-        reads,
-        inputs,
-        variables,
-        holds: functions[id]!,
-        core: functions[`${id}Core`]!,
-        counts: new Map(),
-      };
+      const [holds, core] = [functions[id]!, functions[`${id}Core`]!];
+      return { id, kind, name, reads, inputs, variables, holds, core, counts: new Map() };
     });
     this.properties = checks.filter(({ kind }) => kind in failureKinds);
     this.#constraints = checks.filter(({ kind }) => !(kind in failureKinds));
@@ -114,6 +109,9 @@ export class Checker {
           if (failure !== undefined) return failure;
           continue;
         }
+      } else if (mix(0, ++this.#hits) % hitsPerRecheck === 0) {
+        const failure = evaluate(check);
+        if (failure !== undefined) return failure;
       }
       if ((check.inputs & step.changed) === 0) continue;
       this.reasons.push(i);

@@ -152,7 +152,8 @@ export async function compileSamplingModel(
   const ids = [...moves.map(({ id }) => id), ...conjuncts.flatMap(({ id }) => [id, `${id}Core`])];
   const code = writer.finish(['init', 'allowing', ...ids]);
   const rules = await orderRules(source);
-  const compiled: CompiledModel = { ...code, moves, conjuncts, labels, rules };
+  const { exceptSpans } = c;
+  const compiled: CompiledModel = { ...code, moves, conjuncts, labels, rules, exceptSpans };
   const temporal = [...new Set(behaviour.temporal.map(({ name }) => name))];
   return { variables, temporal, code: toBytes(compiled) };
 }

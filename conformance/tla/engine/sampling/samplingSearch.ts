@@ -10,6 +10,7 @@
 // Invariant: the results depend only on the model, the options and the total number of steps.
 
 import { Random } from '../../../base/runtime/random.ts';
+import { readExceptUpdates } from '../program.ts';
 import { Archive } from './archive.ts';
 import { shrink } from './shrink.ts';
 import { Counterexample, Stepper } from './stepper.ts';
@@ -39,28 +40,18 @@ export class SamplingSearch {
   #stepCount = 0;
   #depth = 0;
 
-  constructor(
-    model: SamplingModel,
-    {
-      seed,
-      stream,
-      onStep,
-      pathStepsMax = Infinity,
-      checkDeadlock,
-      archiveMb = 64,
-    }: SamplingOptions,
-  ) {
+  constructor(model: SamplingModel, options: SamplingOptions) {
+    const { seed, stream, onStep, pathStepsMax, checkDeadlock, archiveMb = 64 } = options;
     const random = new Random(seed, stream);
-    this.#stepper = new Stepper(model, random, checkDeadlock);
-    this.#stepper.pathStepsMax = pathStepsMax;
+    this.#stepper = new Stepper(model, random, checkDeadlock, pathStepsMax);
     this.#onStep = onStep;
     this.#steps = this.#run(random, archiveMb * 2 ** 20);
     this.#stepsByMove = this.#stepper.compiled.moves.map(() => 0);
   }
 
   /**
-   * Takes exactly this many steps, unless the search finishes. Throws `UnsupportedError` or
-   * `NotComputable` at a limit of the engine, and `LimitReached` if an enclosing `withinBudget` ends.
+   * Takes exactly this many steps, unless the search finishes. Throws `UnsupportedError`
+   * at a limit of the engine, and `LimitReached` if an enclosing `withinBudget` ends.
    * The results can still be read then, and may include a violation that is not shrunk.
    */
   advance(steps: number): void {
@@ -85,20 +76,17 @@ export class SamplingSearch {
   }
 
   statistics(): SamplingStatistics {
-    const { compiled, checker } = this.#stepper;
+    const { compiled, checker, functions, idleSteps } = this.#stepper;
     const byName = new Map<string, number>();
     for (const [move, { name }] of compiled.moves.entries())
-      byName.set(
-        name,
-        (byName.get(name) ?? 0) +
-          (this.#stepsByMove[move]! || (this.#stepper.idleSteps[move] ?? 0)),
-      );
+      byName.set(name, (byName.get(name) ?? 0) + (this.#stepsByMove[move] || idleSteps[move] || 0));
     return {
       steps: this.#stepCount,
       depth: this.#depth,
       cells: this.#largestArchive()?.size ?? 0,
       actions: Array.from(byName, ([name, steps]) => ({ name, steps })),
       properties: Array.from(checker.evaluations, ([name, evaluations]) => ({ name, evaluations })),
+      exceptUpdates: readExceptUpdates(compiled.exceptSpans, functions),
     };
   }
 

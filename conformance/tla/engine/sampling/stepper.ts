@@ -48,7 +48,6 @@ export class Stepper {
   readonly functions: CompiledFunctions;
   /** Tells which process took a step. The processes are known only after the first state. */
   actorOf: (before: State, after: State) => Value | undefined = () => undefined;
-  pathStepsMax = Infinity;
   /** By move, the solutions that stuttered or left the constraints. */
   readonly idleSteps: (number | undefined)[] = [];
   readonly #moves: readonly (() => unknown)[];
@@ -65,6 +64,7 @@ export class Stepper {
     { code, variables }: SamplingModel,
     random: Random,
     readonly checkDeadlock: boolean,
+    private readonly pathStepsMax = Infinity,
   ) {
     this.compiled = fromBytes<CompiledModel>(code);
     const order = new FirstSeenOrder(this.compiled.rules);

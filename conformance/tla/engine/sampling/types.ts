@@ -1,6 +1,6 @@
 // The inputs and results of the sampling search, and the data that its parts share.
 
-import type { CompiledCode, PropertyKind, State } from '../program.ts';
+import type { CompiledCode, CompiledSpec, ExceptUpdate, PropertyKind, State } from '../program.ts';
 import type { OrderRules } from '../value/tlcOrder.ts';
 import type { Value } from '../value/value.ts';
 
@@ -55,6 +55,7 @@ export interface SamplingStatistics {
   readonly actions: readonly { readonly name: string; readonly steps: number }[];
   /** The number of steps on which a property, or the conjuncts that they affect, was evaluated. */
   readonly properties: readonly { readonly name: string; readonly evaluations: number }[];
+  readonly exceptUpdates: readonly ExceptUpdate[];
 }
 
 /** A conjunct of a property or a constraint. `reads` has a bit for each variable that it may read. */
@@ -68,7 +69,7 @@ export interface Conjunct {
 }
 
 /** Each `id` is the name of a generated function. */
-export interface CompiledModel extends CompiledCode {
+export interface CompiledModel extends CompiledCode, Pick<CompiledSpec, 'exceptSpans'> {
   readonly moves: readonly { readonly id: string; readonly name: string }[];
   readonly conjuncts: readonly Conjunct[];
   /** The names of the actions that the step check reports, by number. */

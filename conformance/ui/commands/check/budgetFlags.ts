@@ -4,8 +4,6 @@ import { shellWord } from '../../../base/text/shellWord.ts';
 import type { SampleBudget } from '../../../checks/modelCheck/checkTypes.ts';
 import type { CheckFlags } from '../check.ts';
 
-export const budgetMemoryMb = 1_000;
-
 export function budgetOfFlags(flags: CheckFlags): SampleBudget | undefined {
   const { budget, steps, seed, timeout = Infinity } = flags;
   if ((budget ?? steps) === undefined) {
@@ -36,31 +34,9 @@ export function budgetOfFlags(flags: CheckFlags): SampleBudget | undefined {
 
 /** The other flags that a repetition needs. */
 export function keptFlags(flags: CheckFlags): string[] {
-  const {
-    library,
-    reach,
-    liveness,
-    checker,
-    memory,
-    jar,
-    jarSha256,
-    deadlock,
-    community,
-    translate,
-  } = flags;
-  const kept = {
-    library,
-    reach,
-    liveness,
-    checker,
-    memory,
-    jar,
-    'jar-sha256': jarSha256,
-    deadlock,
-    community,
-    translate,
-  };
-  return Object.entries(kept).flatMap(([name, value = []]) =>
+  const { library, reach, liveness, checker, memory, jar, deadlock, community, translate } = flags;
+  const kept = { library, reach, liveness, checker, memory, jar, deadlock, community, translate };
+  return Object.entries({ ...kept, 'jar-sha256': flags.jarSha256 }).flatMap(([name, value = []]) =>
     typeof value === 'boolean'
       ? `--${value ? '' : 'no-'}${name}`
       : [value].flat().map((each) => `--${name} ${shellWord(String(each))}`),

@@ -8,7 +8,7 @@ import { nextStep } from '../../../report/text/nextStep.ts';
 import { otherThanGaps, printedText } from '../../../report/text/tlcOutputText.ts';
 import { formatColumns, formatInteger, formatSeconds } from '../../../report/text/columns.ts';
 import type { CheckRun } from '../../../report/schemas/checkReport.ts';
-import { sampleSummary } from '../../../report/text/sampleText.ts';
+import { evaluationRows, sampleSummary } from '../../../report/text/sampleText.ts';
 import { isStopped } from '../../../tla/tlc/result.ts';
 import { secondOpinionText } from '../../../report/text/secondOpinionText.ts';
 import { profileLines } from '../../../report/text/unfinishedText.ts';
@@ -100,10 +100,7 @@ function detailSections(run: CheckRun, result: ModelResult): string[] {
   }
   if (run.prints?.length) add('', printedText(run.prints).trimEnd());
   add(...coverageLines(run), ...expressionLines(run, result.model));
-  const evaluated = (run.search?.properties ?? []).map(({ name, evaluations }) => [
-    name,
-    formatInteger(evaluations),
-  ]);
+  const evaluated = run.search ? evaluationRows(run.search) : [];
   if (evaluated.length > 0 && run.trace.length === 0)
     add('', ...formatColumns([['property', 'evaluations'], ...evaluated], { rightAligned: [1] }));
   if (run.profile) add(...profileLines(run.profile, run.distinct));

@@ -20,7 +20,7 @@ import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import type { ProgressSink } from '../../../report/text/progress.ts';
 import type { ReportPage, BehaviourView } from '../../../report/views/reportPage.ts';
 import type { CheckReport, CheckRun } from '../../../report/schemas/checkReport.ts';
-import { sampleSummary } from '../../../report/text/sampleText.ts';
+import { sampleFacts } from '../../../report/text/sampleText.ts';
 import { secondOpinionText } from '../../../report/text/secondOpinionText.ts';
 import { symmetryText } from '../../../report/text/symmetryText.ts';
 import { toBehaviourView } from '../../../report/views/behaviourView.ts';
@@ -36,7 +36,7 @@ import { mergeFindings, type Findings } from '../../../base/verdict/findings.ts'
 import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
 import { rejectContradictedChecker } from '../options.ts';
-import { budgetMemoryMb, budgetOfFlags, keptFlags } from './budgetFlags.ts';
+import { budgetOfFlags, keptFlags } from './budgetFlags.ts';
 import { createChecksProgress } from './checkProgress.ts';
 import {
   runChecks,
@@ -74,12 +74,14 @@ export async function runCheck(
     dirname(files[0]!.module),
     ...files.map(({ cfg }) => dirname(cfg)),
   );
-  const workers = workerCount(flags.workers);
+  const workers = workerCount(flags.workers ?? (budget && 'auto'));
   const concurrency = budget
     ? 1
     : Math.max(1, Math.min(files.length, Math.floor(cores() / workers)));
+  // A heap grows towards its limit, so a search within a budget gets no more than it needs.
+  const neededMb = budget ? Math.max(1_000, 330 * workers) : Infinity;
   const memoryMb =
-    flags.memory ?? (budget ? budgetMemoryMb : Math.max(memoryMbMin, defaultMemoryMb(concurrency)));
+    flags.memory ?? Math.min(neededMb, Math.max(memoryMbMin, defaultMemoryMb(concurrency)));
   const translated = await translateAlgorithms(files, flags, context.signal);
   const options = translated.files.map((each, index) => ({
     ...toCheckOptions(flags, context, memoryMb),
@@ -339,20 +341,7 @@ function pageFacts(checks: readonly CompletedCheck[]): ReportPage['facts'] {
     ...checks.flatMap(({ run }) =>
       symmetryText(run.symmetry).map((text): [string, string] => [`Symmetry of ${run.cfg}`, text]),
     ),
-    ...checks.flatMap(({ run: { cfg, search } }): [string, string][] =>
-      search
-        ? [
-            [`Sample of ${cfg}`, sampleSummary(search)],
-            [
-              'Evaluations',
-              search.properties
-                .map(({ name, evaluations }) => `${name}: ${formatInteger(evaluations)}`)
-                .join('; '),
-            ],
-            ['Repeat', search.repeat ?? ''],
-          ]
-        : [],
-    ),
+    ...checks.flatMap(({ run }) => (run.search ? sampleFacts(run.cfg, run.search) : [])),
     ['Mode', mode],
     ['Workers', String(workers)],
     [

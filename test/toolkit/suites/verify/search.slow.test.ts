@@ -7,15 +7,16 @@ import { ToyProject } from '../../toyProject.ts';
 /** Has infinitely many states, so it can only be sampled. */
 const stairs = `---- MODULE Stairs ----
 EXTENDS Naturals
-VARIABLES up, down
-Init == up = 0 /\\ down = 0
-Climb == up' = up + 1 /\\ UNCHANGED down
-Descend == down < up /\\ down' = down + 1 /\\ UNCHANGED up
+VARIABLES up, down, width
+Init == width = 1 /\\ up = 0 /\\ down = 0
+Climb == up' = up + 1 /\\ UNCHANGED <<down, width>>
+Descend == down < up /\\ down' = down + 1 /\\ UNCHANGED <<up, width>>
 Next == Climb \\/ Descend
-Spec == Init /\\ [][Next]_<<up, down>>
+Spec == Init /\\ [][Next]_<<up, down, width>>
 AboveGround == down <= up
 NeverFalls == [][up' >= up]_up
 FewDescents == [][down' < 3]_down
+NeverNarrows == [][width' > width]_width
 Returns == up > 2 /\\ up = down
 Low == up < 2
 ====
@@ -85,13 +86,17 @@ it.skipIf(!hasJava)('scores a search by the listed mutants that it kills', async
 
 describe.skipIf(!hasJava)('models with specOnly', () => {
   it('check their properties without a binding, and claim nothing about code', async () => {
-    const { exitCode, models, behaviours } = await verify('NeverFalls', 'Returns');
+    const { exitCode, models, behaviours, gaps } = await verify(
+      'NeverFalls NeverNarrows',
+      'Returns',
+    );
     expect([exitCode, behaviours]).toEqual([0, 0]);
+    expect(gaps!.map(({ id }) => id)).not.toContain('unchecked-property');
     expect(models).toMatchObject([
       {
         verdict: 'ok',
         modelChecked: false,
-        guided: { steps: 300, checked: ['AboveGround', 'NeverFalls'] },
+        guided: { steps: 300, checked: ['AboveGround', 'NeverFalls', 'NeverNarrows'] },
         goals: [{ name: 'Returns', reached: true }],
       },
     ]);

@@ -6,7 +6,7 @@ import {
   type SampledStep,
   type SamplingOptions,
 } from '../../../../conformance/tla/engine/entry/sampling.ts';
-import { NotComputable } from '../../../../conformance/tla/engine/errors.ts';
+import { UnsupportedError } from '../../../../conformance/tla/engine/errors.ts';
 import { loadProgram } from '../../../../conformance/tla/engine/loadProgram.ts';
 import { textOf } from '../../../../conformance/tla/engine/tlaValues.ts';
 import { hashOf, tuple } from '../../../../conformance/tla/engine/value/value.ts';
@@ -36,7 +36,11 @@ Count == Add(1) \/ Flip
 Stop == x < 3 /\ Count
 Idle == Stop \/ UNCHANGED <<x, y>>
 Divide == 6 \div (3 - x) > 0 /\ Count
-Unbounded == x' \in Nat /\ y' = y
+Wide == x' \in SUBSET (1..40) /\ y' = y
+RECURSIVE Sum(_)
+Sum(n) == IF n = 0 THEN 0 ELSE 1 + Sum(n - 1)
+Deep == x' = Sum(x + 1000000) /\ y' = y
+Forgetful == Stop \/ (x = 3 /\ x' = 0)
 Below3 == x < 3
 Below4 == x < 4
 Below500 == x < 500
@@ -53,6 +57,7 @@ Stay == UNCHANGED <<x, y>>
 Unlucky == ~(x[1] = 7 /\ x[40] = 7 /\ 3 \in y)
 Twin == x = ${one} /\ y = 0
 Swap == x' = ${other} /\ y' = IF x = x' THEN 1 ELSE 0
+IsFirstTwin == x = ${one}
 Unswapped == y = 0
 Nested == /\ \/ x' = 1 \/ \E <<a, b>> \in {<<1, 1>>, <<1, 2>>} : x' = a + b
           /\ LET Set(v) == y' = v \/ y' \in {v + 1, v + 2}
@@ -110,6 +115,8 @@ describe.skipIf(!hasJava)('the sampling search, with seed 1', () => {
     ['Zero Nested INVARIANT Not37', 'invariant', 3],
     ['Huge Stay INVARIANT Unlucky', 'invariant', 1],
     ['Twin Swap INVARIANT Unswapped', 'invariant', 3],
+    ['Twin Swap INVARIANT IsFirstTwin', 'invariant', 2],
+    ['Zero Forgetful', 'error', 4],
     ['Ring Pass INVARIANT Unreached', 'invariant', 41],
     ['Locked Dial INVARIANT Closed', 'invariant', 26],
   ])('shrinks the failure of %s (%s) to %i states', async (model, kind, length) => {
@@ -140,8 +147,8 @@ describe.skipIf(!hasJava)('the sampling search, with seed 1', () => {
     expect([result.isFinished, result.statistics().depth]).toEqual([true, 0]);
   });
 
-  it('does not blame the spec for a limit of the engine', async () => {
-    await expect(search('Zero Unbounded')).rejects.toThrow(NotComputable);
+  it.each(['Wide', 'Deep'])('does not blame %s for a limit of the engine', async (next) => {
+    await expect(search(`Zero ${next}`)).rejects.toThrow(UnsupportedError);
   });
 
   it('depends on the seed and the stream, but not on the slices', async () => {

@@ -20,6 +20,7 @@ Rest == floor = Floors /\ UNCHANGED vars
 Next == Climb \/ Rest
 Stuck == Climb \/ (floor = 3 /\ (\E a, b, c \in 1..99999 : a + b + c < floor) /\ UNCHANGED vars)
 Hosted == Climb /\ TLCSet(1, floor)
+Rekey == Next \/ (key' = [key EXCEPT ![1] = 1, ![13] = 1] /\ UNCHANGED <<floor, last>>)
 Inside == floor <= Floors
 Low == floor < 5
 Divides == 6 \div (3 - floor) > 0
@@ -99,6 +100,11 @@ describe.skipIf(!hasJava)('check within a budget', { timeout: 120_000 }, () => {
       onEngineResult: ({ tlc }) => Object.assign(tlc.trace![1]!.state, { floor: '7' }),
     });
     expect(report).toMatchObject({ verdict: 'unknown', kind: 'disagreement' });
+  });
+
+  it('reports an update that never took effect', async () => {
+    const { gaps } = await check('NEXT Rekey INVARIANT Inside', '--steps 200 --workers 1');
+    expect(gaps!.filter(({ id }) => id === 'ineffective-except')).toHaveLength(1);
   });
 
   it('has TLC confirm a false ASSUME', async () => {
