@@ -12,6 +12,8 @@ export const sampleSchema = z.object({
   actions: z.array(z.object({ name: z.string(), steps: count })),
   /** A property is evaluated only if a step gives its variables values that were not seen recently. */
   properties: z.array(z.object({ name: z.string(), evaluations: count })),
+  /** How often a conjunct was skipped because it had held for values with the same 32-bit hash. */
+  skipped: count,
   /** The value of --steps that repeats the run. After a failure, only the worker that found it runs. */
   repeatSteps: z.array(count),
   /** The command that repeats the run. */

@@ -12,6 +12,7 @@ export function sampleSummary(sample: Sample & Partial<VerifiedSample>): string 
     `at least ${counted(states, 'distinct state')}`,
     `depth ${formatInteger(depth)}`,
     `${actions.filter((action) => action.steps > 0).length} of ${counted(actions.length, 'action')}`,
+    ...(sample.skipped > 0 ? [`${counted(sample.skipped, 'evaluation')} skipped by hash`] : []),
     ...(paths > 0 ? [`${counted(paths, 'path')} replayed`] : []),
     ...(mutants.length > 0
       ? [`${killedBy(1)} of ${counted(mutants.length, 'mutant')} killed${always}`]

@@ -100,7 +100,12 @@ export async function searchModel(
     ...(histories && { histories: model.name }),
   } as const;
   const replayed = await replayModel(taskContext, target, settings);
-  return followedBy({ ...searched, search: { ...scored, paths: replayed.paths } }, replayed);
+  const accepted = 'requested with `paths`';
+  const gaps = replayed.findings.gaps.map((each) =>
+    each.id === 'property-unchecked-for-code' && each.accepted ? { ...each, accepted } : each,
+  );
+  const passed = { ...searched, search: { ...scored, paths: replayed.paths } };
+  return followedBy(passed, { ...replayed, findings: { ...replayed.findings, gaps } });
 }
 
 /** Combines a pass with the result of a further check of the same model. */

@@ -6,7 +6,7 @@
  * - Unless the engine is the only checker, a failure that TLC does not confirm is inconclusive.
  * - A pass covers only the properties that were evaluated, and none with a temporal part.
  */
-import { gap } from '../../../base/verdict/findings.ts';
+import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import type { Sample } from '../../../report/schemas/sample.ts';
 import { counted } from '../../../report/text/columns.ts';
 import { checkCfg } from '../../../tla/engine/entry/hosted.ts';
@@ -36,8 +36,6 @@ import { emptyInitMessage, engineAloneNote } from '../warnings.ts';
 import { sampleInThreads, totalsOf, type ThreadReport, type ThreadsResult } from './threads.ts';
 
 const confirmationTimeoutMs = 600_000;
-const livenessText = 'a search within a budget does not check the liveness';
-const hashNote = 'a property is usually skipped if it has held for values of the same 32-bit hash';
 const adviceByKind: Readonly<Record<string, string>> = {
   unsupported:
     'Rewrite that part of the spec, or let TLC sample it: use --simulate num=1000 instead of --budget and --steps.',
@@ -121,6 +119,7 @@ async function sample(
     depth: totals.depth,
     actions: sumByName(reports, (each) => each.actions, 'steps'),
     properties: sumByName(reports, (each) => each.properties, 'evaluations'),
+    skipped: reports.reduce((sum, { skipped }) => sum + skipped, 0),
     repeatSteps: reports.map((each) =>
       finder?.finding?.trace && each !== finder ? 0 : each.steps,
     ),
@@ -130,6 +129,9 @@ async function sample(
   const coverage = context.options.coverage === false ? [] : actionCounts;
   const finding = finder?.finding ?? verdictWithoutFailure(result, budget, context);
   const next = 'Check it on a model that is small enough for an exhaustive search.';
+  const unchecked = (name: string, reason: string): Gap =>
+    gap('unchecked-property', `the search within a budget ${reason} of ${name}`, { name, next });
+  const idle = reached.properties.filter((each) => finding.verdict === 'ok' && !each.evaluations);
   const goals = context.goals?.names.map((name, i) => ({
     name,
     reached: reports.some((each) => each.goals[i]?.reached),
@@ -142,11 +144,11 @@ async function sample(
     ...(goals && finding.verdict === 'ok' && { goals }),
     unchecked: model.temporal,
     exceptUpdates: reports.flatMap(({ exceptUpdates }) => exceptUpdates),
-    gaps: model.temporal.map((name) =>
-      gap('unchecked-property', `${livenessText} of ${name}`, { name, next }),
-    ),
+    gaps: [
+      ...model.temporal.map((name) => unchecked(name, 'does not check the temporal part')),
+      ...idle.map(({ name }) => unchecked(name, 'never changed the variables')),
+    ],
     notes: [
-      finding.verdict === 'ok' && reached.properties.length > 0 && hashNote,
       reports.some((each) => each.stalledMs) && 'a slow step was abandoned when the search stopped',
       restarts > 0 &&
         `workers ran out of memory and started afresh ${counted(restarts, 'time')}: with more memory they search deeper`,

@@ -66,6 +66,7 @@ const notStarted: ThreadReport = {
   steps: 0,
   depth: 0,
   states: 0,
+  skipped: 0,
   actions: [],
   properties: [],
   exceptUpdates: [],

@@ -14,7 +14,7 @@ import type { Conjunct, Failure, Step } from './types.ts';
 
 const cacheBits = 18;
 /** One hit in this many is evaluated anyway, but not counted, because two values may share a hash. */
-const hitsPerRecheck = 32;
+const hitsPerRecheck = 256;
 const reasonsMax = 1_000;
 const failureKinds = {
   invariants: 'invariant',
@@ -67,6 +67,7 @@ export class Checker {
   /** Direct-mapped. Like `reasons`, but with a hash of the variables' values in place of the index. */
   readonly #cache = new Int32Array(2 << cacheBits);
   #hits = 0;
+  skipped = 0;
   #reported: number[] = [];
   readonly #report = (reason: number): void => {
     if (this.#reported.length < reasonsMax && this.#reported.at(-1) !== reason)
@@ -112,7 +113,7 @@ export class Checker {
       } else if (mix(0, ++this.#hits) % hitsPerRecheck === 0) {
         const failure = evaluate(check);
         if (failure !== undefined) return failure;
-      }
+      } else this.skipped++;
       if ((check.inputs & step.changed) === 0) continue;
       this.reasons.push(i);
       this.reasons.push(cache[slot + 1]!);

@@ -86,6 +86,7 @@ export class SamplingSearch {
       cells: this.#largestArchive()?.size ?? 0,
       actions: Array.from(byName, ([name, steps]) => ({ name, steps })),
       properties: Array.from(checker.evaluations, ([name, evaluations]) => ({ name, evaluations })),
+      skipped: checker.skipped,
       exceptUpdates: readExceptUpdates(compiled.exceptSpans, functions),
     };
   }

@@ -55,6 +55,7 @@ export interface SamplingStatistics {
   readonly actions: readonly { readonly name: string; readonly steps: number }[];
   /** The number of steps on which a property, or the conjuncts that they affect, was evaluated. */
   readonly properties: readonly { readonly name: string; readonly evaluations: number }[];
+  readonly skipped: number;
   readonly exceptUpdates: readonly ExceptUpdate[];
 }
 

@@ -74,6 +74,7 @@ describe.skipIf(!hasJava)('check within a budget', { timeout: 120_000 }, () => {
       search: { steps: 501, depth: 9 },
     });
     expect(new Set(report.claims!.map(({ scope }) => scope))).toEqual(new Set(['sampled']));
+    expect(report.search!.skipped).toBeGreaterThan(0);
     const unchecked = report.gaps!.filter(({ id }) => id === 'unchecked-property');
     expect(unchecked.map(({ name }) => name)).toEqual(['Arrives', 'KeyIsKept']);
     expect(await run(report.search!.repeat!)).toMatchObject({
