@@ -29,7 +29,7 @@ const write = (slot: number) => {
  * truncated the rest of its log and directs the replica to copy a snapshot. The result records the
  * requests that the replica sends, and the slots at which it resumes its log after a snapshot.
  */
-async function createNewReplica(isTruncated = true) {
+async function createNewReplica(isTruncated = true, storesItems = true) {
   const store = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
   const items = new Items(store, 1, () => 0);
   const requests: [string, GroupMessage['type']][] = [];
@@ -44,7 +44,7 @@ async function createNewReplica(isTruncated = true) {
     restartLogAfter: (slot) => resumedSlots.push(slot),
     copiedEntries: [],
     onLeftBehind: () => undefined,
-    items,
+    items: storesItems ? items : undefined,
     semaphore: new CopySemaphore(1),
   });
   catchUp.suggestSource('a');
@@ -132,6 +132,16 @@ describe('a replica that copies a snapshot', () => {
     expect(items.get('k')).toBe('v9');
     await store.close();
   });
+});
+
+it('a log replica skips truncated slots only if a member tells it to', async () => {
+  const { store, catchUp } = await createNewReplica(false, false);
+  const noEpoch = { epoch: 0, members: [], storage: [], opened: 0 };
+  catchUp.receive({ type: 'logTruncated', slot: 7, from: noEpoch }, 'a');
+  expect(catchUp.chosenThrough).toBe(2);
+  catchUp.receive({ type: 'logTruncated', slot: 7, from: epochStart }, 'a');
+  expect(catchUp.chosenThrough).toBe(7);
+  await store.close();
 });
 
 describe('a replica whose source has stopped responding', () => {
