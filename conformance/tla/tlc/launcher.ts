@@ -65,7 +65,9 @@ function startReporterIfSimulating(file: ClassFile): Bytes {
     ),
     ...ifTrue([
       ...file.newInstance(threadClass, '(Ljava/lang/Runnable;)V', file.newInstance(file.name)),
-      ...[dup, iconst1, ...file.withMember(invokevirtual, threadClass, 'setDaemon', '(Z)V')],
+      dup,
+      iconst1,
+      ...file.withMember(invokevirtual, threadClass, 'setDaemon', '(Z)V'),
       ...file.withMember(invokevirtual, threadClass, 'start'),
     ]),
   ];
@@ -78,7 +80,12 @@ function reporterLoop(file: ClassFile): Bytes {
   const [threads, thread] = [1, 2];
   const hasMore = [aload, threads, ...call('util/Stack', 'size', '()I')];
   const wakeOne = [
-    ...[aload, threads, ...call('util/Stack', 'pop', '()Ljava/lang/Object;'), dup, astore, thread],
+    aload,
+    threads,
+    ...call('util/Stack', 'pop', '()Ljava/lang/Object;'),
+    dup,
+    astore,
+    thread,
     ...call('lang/Object', 'getClass', '()Ljava/lang/Class;'),
     ...call('lang/Class', 'getName', '()Ljava/lang/String;'),
     ...file.string('tlc2.tool.Simulator$ProgressReport'),
@@ -100,12 +107,18 @@ function reporterLoop(file: ClassFile): Bytes {
     '()Ljava/util/Map;',
   );
   const round = [
-    ...[opcodes.sipush, ...u2(progressIntervalMs), opcodes.i2l],
+    opcodes.sipush,
+    ...u2(progressIntervalMs),
+    opcodes.i2l,
     ...file.withMember(invokestatic, threadClass, 'sleep', '(J)V'),
-    ...[...file.newInstance('java/util/Stack'), dup, astore, threads],
+    ...file.newInstance('java/util/Stack'),
+    dup,
+    astore,
+    threads,
     ...file.newInstance('java/util/HashMap', '(Ljava/util/Map;)V', traces),
     ...call('util/HashMap', 'keySet', '()Ljava/util/Set;'),
-    ...[...call('util/Stack', 'addAll', '(Ljava/util/Collection;)Z'), opcodes.pop],
+    ...call('util/Stack', 'addAll', '(Ljava/util/Collection;)Z'),
+    opcodes.pop,
     ...hasMore,
     ...ifTrue([...wakeOne, ...jumpBack(hasMore.length + ifTrue(wakeOne).length)]),
   ];
