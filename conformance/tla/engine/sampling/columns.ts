@@ -100,7 +100,7 @@ export class Column {
 }
 
 function outline(value: Value, initial: Value): number {
-  if (typeof value === 'number') return value < 32 ? value : 32 + magnitude(value);
+  if (typeof value === 'number') return value < 256 ? value : 256 + magnitude(value);
   if (value instanceof SetValue) return magnitude(value.items.length);
   if (!(value instanceof Fcn)) return hashOf(value);
   if (!(initial instanceof Fcn) || initial.values.length !== value.values.length)

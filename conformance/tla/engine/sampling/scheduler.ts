@@ -16,9 +16,7 @@ interface Phase extends Restriction {
 class MoveProfile {
   tried = 2;
   taken = 1;
-  /** The number of its steps in trimmed paths. */
-  needed = 1;
-  /** Enabled in an initial state. If such a move is often disabled, a bound was probably used up. */
+  /** Enabled from the start. If such a move is often disabled, a bound was probably used up. */
   isSpontaneous = false;
   choosesActorFirst = true;
 
@@ -29,7 +27,6 @@ class MoveProfile {
 
 export class Scheduler {
   readonly #moves: readonly MoveProfile[];
-  #needed = 1;
 
   constructor(
     private readonly stepper: Stepper,
@@ -38,14 +35,8 @@ export class Scheduler {
     this.#moves = stepper.compiled.moves.map(() => new MoveProfile());
   }
 
-  learn(trimmedPath: readonly Label[]): void {
-    for (const { move } of trimmedPath) this.#moves[move]!.needed++;
-    this.#needed += trimmedPath.length;
-  }
-
-  /** Estimates how often a trimmed path takes the move when it is enabled. */
-  #urgencyOf({ needed, enabledShare }: MoveProfile): number {
-    return Math.min(1, (1.5 * needed) / this.#needed / enabledShare);
+  markSpontaneous(steps: readonly Label[]): void {
+    for (const { move } of steps) this.#moves[move]!.isSpontaneous = true;
   }
 
   /** Allows every step. */
@@ -53,23 +44,21 @@ export class Scheduler {
     return { weights: this.#moves.map(() => 1) };
   }
 
-  /** Lets the protocol finish what it has begun. */
+  /** Holds back the spontaneous moves, and a few others in case they are faults, until all else is done. */
   calmPhase(): Phase {
-    return { weights: this.#moves.map((move) => Math.floor(50 * this.#urgencyOf(move) ** 2)) };
+    const { random } = this;
+    const weightOf = ({ isSpontaneous }: MoveProfile): number =>
+      Math.ceil((isSpontaneous || random.below(10) === 0 ? 1 : 2_000) * 30 ** random.fraction());
+    return { weights: this.#moves.map(weightOf) };
   }
 
   swarmPhase(): Phase {
     const { random } = this;
-    const [isByUrgency, bias] = [random.below(2) === 0, random.fraction()];
+    const bias = random.fraction();
     const weights = this.#moves.map((move) => {
-      const [urgency, share] = [
-        Math.max(0.02, this.#urgencyOf(move)),
-        Math.max(0.1, move.enabledShare),
-      ];
-      if (random.fraction() < 0.04 + 0.75 * (isByUrgency ? 1 - urgency : share)) return 0;
-      return Math.ceil(
-        100 * (isByUrgency ? urgency : share ** -2) ** bias * 8 ** random.fraction(),
-      );
+      const share = Math.max(0.1, move.enabledShare);
+      if (random.fraction() < 0.04 + 0.75 * share) return 0;
+      return Math.ceil(100 * share ** (-2 * bias) * 8 ** random.fraction());
     });
     const pausedShare = random.fraction() / 2;
     let paused = 0;
@@ -97,7 +86,6 @@ export class Scheduler {
       profile.tried++;
       if (step === undefined) continue;
       profile.taken++;
-      profile.isSpontaneous ||= from.parent === undefined;
       profile.choosesActorFirst &&= step.actor === undefined || step.actor === step.choices[0];
       if (profile.isSpontaneous && this.random.below(2) === 0) phase.weights[move] = 0;
       return step;

@@ -13,8 +13,9 @@ import type { Label, Step } from './types.ts';
 export type Steps<Result = void> = Generator<Step | undefined, Result>;
 
 const storedDepthMax = 300;
-/** One round in this many is a walk of this length, for a bug such as an overflowing counter. */
-const longWalk = 2_000;
+/** The share of steps that calm walks take. */
+const calmShare = 0.12;
+const prologueMax = 100;
 const roundsPerRefinement = 200;
 const examplesMax = 200;
 /** The share of steps that count as surprising. */
@@ -30,6 +31,7 @@ export class Walker {
   #initialWork = 0;
   #recordedSteps = 0;
   #trimmingSteps = 0;
+  #calmSteps = 0;
   #surpriseThreshold = 0.01;
 
   constructor(
@@ -46,14 +48,42 @@ export class Walker {
 
   *run(): Steps {
     const { archive } = this;
+    this.#scheduler.markSpontaneous(yield* this.#openingSteps());
     for (let sizeBefore = 0; ;) {
-      archive.limitMemory(this.#recordedSteps + this.#trimmingSteps);
+      const stepCount = this.#recordedSteps + this.#trimmingSteps;
+      archive.limitMemory(stepCount);
       if (++archive.round % roundsPerRefinement === 0) {
         if (archive.size < 1.02 * sizeBefore) this.#coverage.refine();
         sizeBefore = archive.size;
       }
       yield undefined;
-      yield* archive.round % longWalk === 0 ? this.#walk(this.#initial, longWalk) : this.#round();
+      yield* this.#calmSteps < calmShare * stepCount ? this.#walkCalmly() : this.#round();
+    }
+  }
+
+  /** Returns a step of each move that is enabled at first, after any prologue such as a setup action. */
+  *#openingSteps(): Steps<Step[]> {
+    const { stepper } = this;
+    for (let at = this.#initial; ;) {
+      const steps = stepper.compiled.moves.flatMap((_, move) => stepper.take(at, move) ?? []);
+      yield* steps;
+      // A move that stays enabled beside the moves that it has enabled was no prologue.
+      if (steps.length !== 1 || at.depth > prologueMax)
+        return steps.some(({ move }) => move === at.move) ? [at] : steps;
+      at = steps[0]!;
+    }
+  }
+
+  /** Reaches what needs long undisturbed progress, such as a third epoch or an overflowing counter. */
+  *#walkCalmly(): Steps {
+    const { random } = this;
+    const { weights } = this.#scheduler.calmPhase();
+    let at = (random.below(2) === 0 ? this.archive.pick()?.step : undefined) ?? this.#drawInitial();
+    for (let left = random.below(20) === 0 ? 2_000 : 400; left > 0; left--) {
+      this.#calmSteps++;
+      const step = this.#scheduler.step(at, { weights: weights.slice() });
+      if (step === undefined) return this.stepper.expand(at);
+      yield* this.#visit((at = step), 0);
     }
   }
 
@@ -162,9 +192,9 @@ export class Walker {
       case 'rename':
         return yield* this.#imitate(from, rest);
       case 'insert':
-        return yield* this.#repeatWithRepairs(yield* this.#walk(from, 1 + random.below(8)), rest);
+        return yield* this.#repeatLoosely(yield* this.#walk(from, 1 + random.below(8)), rest);
       case 'splice':
-        return yield* this.#repeatWithRepairs(this.archive.pick()!.step, path);
+        return yield* this.#repeatLoosely(this.archive.pick()!.step, path);
     }
   }
 
@@ -178,24 +208,13 @@ export class Walker {
     return at;
   }
 
-  /** Tries to enable a step first. After an inserted write, a commit may need one more fsync. */
-  *#repeatWithRepairs(from: Step, labels: readonly Label[]): Steps<Step> {
-    const scheduler = this.#scheduler;
-    const again = (at: Step, label: Label): Step | undefined =>
-      this.stepper.repeat(at, label) ?? scheduler.stepOf(at, label.move, label.actor);
-    const phase = scheduler.calmPhase();
+  /** If a step is no longer enabled, its process may take another step of the same move. */
+  *#repeatLoosely(from: Step, labels: readonly Label[]): Steps<Step> {
     let at = from;
-    let failures = 0;
     for (const label of labels) {
-      let step = again(at, label);
-      for (let detour = at; !step && failures < 2 && detour.depth < at.depth + 5;) {
-        const next = scheduler.step(detour, phase);
-        if (next === undefined) break;
-        yield* this.#visit((detour = next));
-        step = again(detour, label);
-      }
+      const step =
+        this.stepper.repeat(at, label) ?? this.#scheduler.stepOf(at, label.move, label.actor);
       if (step) yield* this.#visit((at = step));
-      else failures++;
     }
     return at;
   }
@@ -230,7 +249,6 @@ export class Walker {
     const [initial, ...path] = pathTo(cell.step);
     if (cell.step !== before) yield* this.#repeat(initial!, path);
     cell.trimmedDepth = cell.step.depth;
-    this.#scheduler.learn(path);
     this.#examples.push(path.map(({ move, choices, actor }) => ({ move, choices, actor })));
     if (this.#examples.length > examplesMax) this.#examples.shift();
   }

@@ -71,7 +71,14 @@ Unreached == ~x[40]
 Locked == x = [right |-> 0, tries |-> 0] /\ y = 0
 Dial == \E d \in 0..3 : /\ x' = [x EXCEPT !.right = IF d = (@ * @ + @ \div 3) % 4 THEN @ + 1 ELSE 0]
                         /\ y' = d
-Closed == x.right < 25`;
+Closed == x.right < 25
+StillClosed == x.right < 70
+\* After a setup step, any of three faults ends all progress.
+Fail(n) == y = 1 /\ y' = n /\ x' = 0
+Fragile == \/ y = 0 /\ Flip
+           \/ y = 1 /\ x = 0 /\ Add(1)
+           \/ x > 0 /\ Add(1)
+           \/ Fail(2) \/ Fail(3) \/ Fail(4)`;
 
 let written: Promise<string> | undefined;
 const texts = (path: readonly SampledStep[]): string[] =>
@@ -119,6 +126,7 @@ describe.skipIf(!hasJava)('the sampling search, with seed 1', () => {
     ['Zero Forgetful', 'error', 4],
     ['Ring Pass INVARIANT Unreached', 'invariant', 41],
     ['Locked Dial INVARIANT Closed', 'invariant', 26],
+    ['Locked Dial INVARIANT StillClosed', 'invariant', 71],
   ])('shrinks the failure of %s (%s) to %i states', async (model, kind, length) => {
     const { violation } = await search(model, [200_000]);
     expect([violation?.kind, violation?.trace.length]).toEqual([kind, length]);
@@ -140,6 +148,11 @@ describe.skipIf(!hasJava)('the sampling search, with seed 1', () => {
     const result = await search('Zero Stop INVARIANT Below4', [2_000], { checkDeadlock: false });
     expect(result.violation).toBeUndefined();
     expect(result.statistics().properties).toEqual([{ name: 'Below4', evaluations: 4 }]);
+  });
+
+  it('makes long progress although faults are always enabled', async () => {
+    const result = await search('Zero Fragile', [5_000], { checkDeadlock: false });
+    expect(result.statistics().depth).toBeGreaterThan(400);
   });
 
   it('finishes if there is no initial state', async () => {
