@@ -17,6 +17,7 @@ const storedDepthMax = 300;
 const calmShare = 0.12;
 const prologueMax = 100;
 const roundsPerRefinement = 200;
+const lookaheadMax = 3;
 const examplesMax = 200;
 /** The share of steps that count as surprising. */
 const surprisingShare = 0.08;
@@ -120,7 +121,7 @@ export class Walker {
    * Records a step, and returns whether it is surprising. After such a step, its process tries each of
    * its moves, because a bug often needs a fault at exactly that moment.
    */
-  *#visit(step: Step, lookahead = 3): Steps<boolean> {
+  *#visit(step: Step, lookahead = lookaheadMax): Steps<boolean> {
     this.archive.surprise = 0;
     this.#recordedSteps++;
     if (step.depth <= storedDepthMax) this.#coverage.record(step);
@@ -192,29 +193,21 @@ export class Walker {
       case 'rename':
         return yield* this.#imitate(from, rest);
       case 'insert':
-        return yield* this.#repeatLoosely(yield* this.#walk(from, 1 + random.below(8)), rest);
+        return yield* this.#repeat(yield* this.#walk(from, 1 + random.below(8)), rest, {
+          isLoose: true,
+        });
       case 'splice':
-        return yield* this.#repeatLoosely(this.archive.pick()!.step, path);
+        return yield* this.#repeat(this.archive.pick()!.step, path, { isLoose: true });
     }
   }
 
-  /** Skips the steps that are no longer enabled. */
-  *#repeat(from: Step, labels: readonly Label[]): Steps<Step> {
+  /** Skips disabled steps. A loose repeat first tries the same move and process, and looks ahead. */
+  *#repeat(from: Step, labels: readonly Label[], { isLoose = false } = {}): Steps<Step> {
     let at = from;
     for (const label of labels) {
-      const step = this.stepper.repeat(at, label);
-      if (step) yield* this.#visit((at = step), 0);
-    }
-    return at;
-  }
-
-  /** If a step is no longer enabled, its process may take another step of the same move. */
-  *#repeatLoosely(from: Step, labels: readonly Label[]): Steps<Step> {
-    let at = from;
-    for (const label of labels) {
-      const step =
-        this.stepper.repeat(at, label) ?? this.#scheduler.stepOf(at, label.move, label.actor);
-      if (step) yield* this.#visit((at = step));
+      let step = this.stepper.repeat(at, label);
+      if (isLoose) step ??= this.#scheduler.stepOf(at, label.move, label.actor);
+      if (step) yield* this.#visit((at = step), isLoose ? lookaheadMax : 0);
     }
     return at;
   }
