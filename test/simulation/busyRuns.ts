@@ -95,6 +95,12 @@ export const shortRun = {
   faultKinds: [],
 } as const satisfies Variant;
 
+/** Elections omit even one or two entries that the receiver holds. */
+function sharingRegion(random: SeededRandom): RegionTimes {
+  const times = busyRegion(random);
+  return { ...times, limits: { ...times.limits, sharedPrefixBytes: times.limits.recordBytes! } };
+}
+
 const busyUs = 3_500_000;
 const crashes = ['kill', 'kill', 'powerOff', 'powerOff', 'powerOffAtIo', 'close'] as const;
 const delays = ['slowLinks', 'stalledSyncs', 'lateFrames', 'reset', 'mute', 'deafen'] as const;
@@ -109,6 +115,7 @@ function busy(
 ): Variant {
   return {
     ...shortRun,
+    regionTimes: sharingRegion,
     briefUs: busyUs,
     clients: 4,
     thinkTimeUs: 40_000,
@@ -148,7 +155,7 @@ export const busyVariants: Readonly<Record<string, Variant>> = {
   },
   'busy-five': {
     ...busy([...crashes, ...delays, 'suspect'], [...elections, 'change']),
-    regionTimes: (random) => ({ ...busyRegion(random), members: 5, logHosts: 2 }),
+    regionTimes: (random) => ({ ...sharingRegion(random), members: 5, logHosts: 2 }),
   },
   // Only keys in a table are read with Query and Scan.
   'busy-splits': { ...busy(['loseItems'], ['split'], ['reset']), splits: true, briefUs: 2_500_000 },

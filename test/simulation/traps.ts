@@ -50,7 +50,7 @@ const matchesType = (message: GroupMessage, type: Trigger['type']): boolean =>
   type in entryPredicates
     ? message.type === 'accept' &&
       entryPredicates[type as keyof typeof entryPredicates](message.command)
-    : message.type === type;
+    : message.type === type || (message.type === 'partial' && message.message.type === type);
 
 /** Whether a frame contains a message of this type. Handshakes and lease frames never do. */
 function frameContains(frame: Buffer, type: Trigger['type']): boolean {

@@ -54,14 +54,21 @@ function slowDisks({ machines, network }: SimulatedRegion): void {
 
 /**
  * A region that elects, truncates and replaces members within a second or two, so that a short run
- * sees all three. It logs each entry of a join in a record of its own.
+ * sees all three. It logs each entry of a join in a record of its own, and its elections omit every
+ * entry that the receiver holds.
  */
 function hastyTimes(random: SeededRandom): RegionTimes {
   return {
     ...randomFastRegionTimes(random),
     groups: 1,
     healers: [{ failedMs: 600 }],
-    limits: { ...randomSmallLimits(random), truncateAfterSlots: 8, floorMs: 100, recordBytes: 1 },
+    limits: {
+      ...randomSmallLimits(random),
+      truncateAfterSlots: 8,
+      floorMs: 100,
+      recordBytes: 1,
+      sharedPrefixBytes: 1,
+    },
   };
 }
 
@@ -112,7 +119,7 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
   },
   partitions: {
     ...hasty('unplug', 'deafen', 'part', 'fade', 'unseen', 'overtaken', 'stopControl'),
-    drills: ['unsyncedEntry'],
+    drills: ['unsyncedEntry', 'leaderCuts'],
   },
   pauses: {
     ...hasty('suspend', 'stop', 'setClock', 'relinquish', 'startTwice'),

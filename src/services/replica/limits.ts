@@ -26,6 +26,8 @@ export interface Limits {
   readonly recordBytes?: number;
   /** The log writes and syncs at most this many bytes at once, unless one record is larger. */
   readonly batchBytes?: number;
+  /** An election message omits the entries that its receiver holds, if they reach this size. */
+  readonly sharedPrefixBytes?: number;
   /** A group's log is archived without further delay once this many bytes are pending. */
   readonly archiveBytes: number;
   /**

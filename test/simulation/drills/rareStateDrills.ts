@@ -16,6 +16,7 @@ import type { Trigger } from '../traps.ts';
 import { DrillFailure, usPerSecond } from './drillContext.ts';
 import type { Drill, DrillContext } from './drillContext.ts';
 import { failoverDrills } from './failoverDrills.ts';
+import { leaderCuts } from './leaderCuts.ts';
 import { targetGroup } from './openLoopClients.ts';
 import { operatorDrills } from './operatorDrills.ts';
 
@@ -259,6 +260,7 @@ const itemsLost: Drill = async (context) => {
 export const rareStateDrills = {
   itemsLost,
   lapsedLease,
+  leaderCuts,
   copyAbortedAtStart,
   copyAbortedMidway,
   doubtWithShorterLog,

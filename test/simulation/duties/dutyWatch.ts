@@ -196,6 +196,7 @@ export class DutyWatch {
 
   #onSent(number: number, message: GroupMessage, toNode?: string): void {
     if (number >= groupNumberLimit) return;
+    if (message.type === 'partial') return this.#onSent(number, message.message, toNode);
     const [group, sender] = [this.#group(number), senderOf(message)];
     let violation =
       message.type === 'renew' || message.type === 'grant'
@@ -232,6 +233,8 @@ export class DutyWatch {
     // No request reaches any other replica.
     if (machine.node?.replicas.get(replica.group) !== replica || machine.isClosing) return;
     const state = replica.stateWithoutLeases;
+    if (!machine.isLogDamaged && !machine.mayHaveRolledBack)
+      this.#report('records of grants checked', replica, leases.checkGrantsRecorded(state));
     const reason = leases.whyNotServing(state);
     // A probe would apply the deferred lease steps of an idle follower, and hide their faults.
     if (reason !== undefined && state.phase !== 'follower')

@@ -6,6 +6,7 @@
  * Invariants:
  * - A leader relies on a grant for at most a lease from when it sent the renewal.
  * - A grantor honours a grant for a lease plus the drift, also after a restart.
+ * - A grantor's disk always tells a restart, with any config, to wait until its grants have ended.
  * - A leader reveals its state only under a lease, and never after its clocks have jumped.
  * - A leader that cannot get a lease steps down.
  */
@@ -17,6 +18,9 @@ import type {
   StateWithoutLeases,
 } from '../../../src/services/replica/deferredLeases.ts';
 import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
+import { identityKind, identityNames } from '../../../src/storage/identity.ts';
+import type { Identity } from '../../../src/storage/identity.ts';
+import { openJson } from '../../../src/storage/sealedJson.ts';
 import { ballotName, hasOwner } from '../lemmas/proofState.ts';
 import type { Host } from '../replicaStarts.ts';
 import { isMajority } from './duty.ts';
@@ -39,6 +43,8 @@ interface BallotLeases {
 /** The renewals and grants that the members of one group have sent. */
 export class LeaseLedger {
   readonly ballots: BallotLeases[] = [];
+  /** The grant of each member that ends last, on its own clock. */
+  readonly lastEnding = new Map<string, { untilMs: number; durationMs: number }>();
 
   of(ballot: Ballot): BallotLeases {
     const known = this.ballots.findLast((each) => sameBallot(each.ballot, ballot));
@@ -52,9 +58,12 @@ export class LeaseLedger {
     const { renewalTimesMs, grants } = this.of(ballot);
     const nowMs = proc.clock.nowMs();
     if (type === 'renew') renewalTimesMs.add(nowMs);
+    const untilMs = nowMs + leaseMs + driftMs;
+    if (untilMs > (this.lastEnding.get(sender)?.untilMs ?? 0))
+      this.lastEnding.set(sender, { untilMs, durationMs: leaseMs + driftMs });
     grants.set(sender, {
       sentAtMs: Math.max(sentAtMs, grants.get(sender)?.sentAtMs ?? 0),
-      untilMs: nowMs + leaseMs + driftMs,
+      untilMs,
     });
     if (renewalTimesMs.has(sentAtMs)) return undefined;
     return `${type}s a lease from ${sentAtMs} ms, when ${ballotName(ballot)} sent no renewal`;
@@ -68,7 +77,16 @@ const electionActions = new Set(['Promise', 'StartElection', 'ReceivePromise']);
 /** A node ignores a smaller difference between its clocks, however small the drift is. */
 const clockErrorMs = 4;
 /** A leader has half a second of grace. Each of its checks, and of ours, may be a tick late. */
-const stepDownMs = 1_000;
+export const stepDownMs = 1_000;
+
+const identities = new WeakMap<Buffer, Identity | undefined>();
+
+function durableIdentity({ machine }: Host, name: string): Identity | undefined {
+  const bytes = machine.disk.durableContentOf(name);
+  if (bytes !== undefined && !identities.has(bytes))
+    identities.set(bytes, openJson(identityKind, bytes, name) as Identity | undefined);
+  return bytes && identities.get(bytes);
+}
 
 export class LeaseDuty implements Duty {
   readonly #host: Host;
@@ -149,6 +167,19 @@ export class LeaseDuty implements Duty {
     return leaselessMs > leaseMs + stepDownMs
       ? `has led for ${leaselessMs} ms without a lease`
       : undefined;
+  }
+
+  /** Call this periodically. A restart may read either copy of the identity file. */
+  checkGrantsRecorded({ group: { id } }: StateWithoutLeases): Violation {
+    const { untilMs = 0, durationMs = 0 } = this.#ledger.lastEnding.get(id) ?? {};
+    // The simulator sets a clock back at the end of a suspension.
+    const leftMs = Math.min(durationMs, untilMs - this.#host.proc.clock.nowMs());
+    for (const name of identityNames) {
+      const grantMs = durableIdentity(this.#host, name)?.grantMs;
+      if (grantMs !== undefined && grantMs < leftMs)
+        return `has a grant that lasts another ${leftMs} ms, but ${name} records at most ${grantMs}`;
+    }
+    return undefined;
   }
 
   /** Undefined if the replica may answer a consistent read, as far as its monotonic clock tells. */
