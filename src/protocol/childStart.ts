@@ -1,7 +1,6 @@
 /**
  * Decides when a member creates its replica of a split's child, and where a replica without items
- * gets them. Specs: specs/repair/ChildStart.tla and specs/repair/ChildRebuild.tla, after whose
- * definitions the functions are named.
+ * gets them. Spec: specs/repair/ChildStart.tla, after whose definitions the functions are named.
  */
 
 /**
@@ -46,18 +45,7 @@ export function giveUp<S>(failed: readonly S[], source: S): readonly S[] {
   return [...failed.filter((each) => each !== source), source];
 }
 
-/**
- * Whether the archive holds a group's items as of some slot, which it must before the group splits.
- * `splitSlot` is the slot in which the group itself was split off, or 0.
- */
-export function hasArchiveBegun(splitSlot: number, archivedThrough: number): boolean {
-  return archivedThrough >= splitSlot;
-}
-
-/**
- * Whether a group's items at `slot` can come only from its parent's archive. Its own begins at
- * `archiveStart`, or has not begun.
- */
-export function needsParentArchive(slot: number, archiveStart: number | undefined): boolean {
-  return archiveStart === undefined || archiveStart > slot;
-}
+export const invariants = {
+  /** A replica that may have made promises is never created again. */
+  OnceInv: ({ starts }: { readonly starts: number }): boolean => starts <= 1,
+};

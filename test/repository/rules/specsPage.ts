@@ -196,6 +196,7 @@ function modelCells(
  */
 const codeElsewhere: Readonly<Record<string, readonly string[]>> = {
   ChildPlacement: ['src/services/metadata/childGroups.ts'],
+  ChildRebuild: ['src/storage/archive/splitArchives.ts'],
   IndexBackfill: ['src/api/indexes/'],
   IndexFeed: ['src/api/indexes/'],
   IndexSplit: ['src/api/indexes/'],

@@ -1,10 +1,10 @@
 /**
- * Checks the two rules of src/protocol/childStart.ts that concern the archive against
+ * Checks the two rules of src/storage/archive/splitArchives.ts against
  * specs/repair/ChildRebuild.tla: when a group may split, and whose archive supplies its items.
  */
 import { defineBinding } from '../../../conformance/project/binding/binding.ts';
 import type { TlaValue } from '../../../conformance/tla/value/value.ts';
-import { hasArchiveBegun, needsParentArchive } from '../../../src/protocol/childStart.ts';
+import { hasArchiveBegun, needsParentArchive } from '../../../src/storage/archive/splitArchives.ts';
 
 type Groups = ReadonlySet<number>;
 type GroupArgs = { readonly g: number };

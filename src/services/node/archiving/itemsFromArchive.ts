@@ -1,5 +1,5 @@
 /** Derives a group's items from the archive, for a replica that can get them from no other member. */
-import { needsParentArchive } from '../../../protocol/childStart.ts';
+import { needsParentArchive } from '../../../storage/archive/splitArchives.ts';
 import type { Command } from '../../../protocol/replication/commandLog.ts';
 import { ArchiveDamaged } from '../../../storage/archive/archive.ts';
 import type { Archive } from '../../../storage/archive/archive.ts';

@@ -9,7 +9,7 @@
  *   for which a group accepts writes.
  * - A group splits only after its archive has begun: see specs/repair/ChildRebuild.tla.
  */
-import { hasArchiveBegun } from '../../../protocol/childStart.ts';
+import { hasArchiveBegun } from '../../../storage/archive/splitArchives.ts';
 import { hasForked, split } from '../../../protocol/split.ts';
 import { fencesRange, isFence, rangeKey } from '../../../storage/placement.ts';
 import { rangeText, readRange } from '../../../storage/rangeText.ts';
