@@ -114,7 +114,9 @@ export class SamplingSearch {
       const archive = new Archive(random, bytesMax);
       this.#archives = [...this.#archives.slice(-1), archive];
       const end = this.#stepCount + length;
-      for (const step of new Walker(this.#stepper, archive, random, initial).run()) {
+      // Learning delays the easier bugs, so it starts only when a first attempt has found nothing.
+      const learns = length > firstAttemptSteps;
+      for (const step of new Walker(this.#stepper, archive, random, initial, learns).run()) {
         yield step;
         if (this.#stepCount >= end) break;
       }

@@ -16,6 +16,8 @@ interface Phase extends Restriction {
 class MoveProfile {
   tried = 2;
   taken = 1;
+  /** The number of its steps in trimmed paths. */
+  needed = 1;
   /** Enabled from the start. If such a move is often disabled, a bound was probably used up. */
   isSpontaneous = false;
   choosesActorFirst = true;
@@ -27,6 +29,7 @@ class MoveProfile {
 
 export class Scheduler {
   readonly #moves: readonly MoveProfile[];
+  #needed = 1;
 
   constructor(
     private readonly stepper: Stepper,
@@ -37,6 +40,21 @@ export class Scheduler {
 
   markSpontaneous(steps: readonly Label[]): void {
     for (const { move } of steps) this.#moves[move]!.isSpontaneous = true;
+  }
+
+  learn(trimmedPath: readonly Label[]): void {
+    for (const { move } of trimmedPath) this.#moves[move]!.needed++;
+    this.#needed += trimmedPath.length;
+  }
+
+  /** Estimates how often a trimmed path takes the move when it is enabled. */
+  #urgencyOf({ needed, enabledShare }: MoveProfile): number {
+    return Math.min(1, (1.5 * needed) / this.#needed / enabledShare);
+  }
+
+  /** Lets the protocol finish what it has begun. */
+  urgentPhase(): Phase {
+    return { weights: this.#moves.map((move) => Math.floor(50 * this.#urgencyOf(move) ** 2)) };
   }
 
   /** Allows every step. */
@@ -54,11 +72,15 @@ export class Scheduler {
 
   swarmPhase(): Phase {
     const { random } = this;
+    const hasLearnt = this.#needed > 1;
+    const isByUrgency = hasLearnt && random.below(2) === 0;
     const bias = random.fraction();
     const weights = this.#moves.map((move) => {
       const share = Math.max(0.1, move.enabledShare);
-      if (random.fraction() < 0.04 + 0.75 * share) return 0;
-      return Math.ceil(100 * share ** (-2 * bias) * 8 ** random.fraction());
+      const urgency = Math.max(0.02, this.#urgencyOf(move));
+      if (random.fraction() < 0.04 + 0.75 * (isByUrgency ? 1 - urgency : share)) return 0;
+      const weight = isByUrgency ? urgency ** bias : share ** (-2 * bias);
+      return Math.ceil(100 * weight * 8 ** random.fraction());
     });
     const pausedShare = random.fraction() / 2;
     let paused = 0;

@@ -40,6 +40,8 @@ export class Walker {
     private readonly archive: Archive,
     private readonly random: Random,
     initial: Step,
+    /** Whether trimmed paths teach the weights of moves, and edited paths take detours. */
+    private readonly learns: boolean,
   ) {
     this.#initial = initial;
     this.#scheduler = new Scheduler(stepper, random);
@@ -193,21 +195,43 @@ export class Walker {
       case 'rename':
         return yield* this.#imitate(from, rest);
       case 'insert':
-        return yield* this.#repeat(yield* this.#walk(from, 1 + random.below(8)), rest, {
-          isLoose: true,
-        });
+        return yield* this.#repeatLoosely(yield* this.#walk(from, 1 + random.below(8)), rest);
       case 'splice':
-        return yield* this.#repeat(this.archive.pick()!.step, path, { isLoose: true });
+        return yield* this.#repeatLoosely(this.archive.pick()!.step, path);
     }
   }
 
-  /** Skips disabled steps. A loose repeat first tries the same move and process, and looks ahead. */
-  *#repeat(from: Step, labels: readonly Label[], { isLoose = false } = {}): Steps<Step> {
+  /** Skips the steps that are no longer enabled. */
+  *#repeat(from: Step, labels: readonly Label[]): Steps<Step> {
     let at = from;
     for (const label of labels) {
-      let step = this.stepper.repeat(at, label);
-      if (isLoose) step ??= this.#scheduler.stepOf(at, label.move, label.actor);
-      if (step) yield* this.#visit((at = step), isLoose ? lookaheadMax : 0);
+      const step = this.stepper.repeat(at, label);
+      if (step) yield* this.#visit((at = step), 0);
+    }
+    return at;
+  }
+
+  /**
+   * Replaces a disabled step by another of the same move and process, or tries to enable it by a
+   * detour. After an inserted write, a commit may need one more fsync.
+   */
+  *#repeatLoosely(from: Step, labels: readonly Label[]): Steps<Step> {
+    const scheduler = this.#scheduler;
+    const again = (at: Step, label: Label): Step | undefined =>
+      this.stepper.repeat(at, label) ?? scheduler.stepOf(at, label.move, label.actor);
+    const phase = scheduler.urgentPhase();
+    let at = from;
+    let failuresLeft = this.learns ? 2 : 0;
+    for (const label of labels) {
+      let step = again(at, label);
+      for (let detour = at; !step && failuresLeft > 0 && detour.depth < at.depth + 5;) {
+        const next = scheduler.step(detour, phase);
+        if (next === undefined) break;
+        yield* this.#visit((detour = next));
+        step = again(detour, label);
+      }
+      if (step) yield* this.#visit((at = step));
+      else failuresLeft--;
     }
     return at;
   }
@@ -242,6 +266,7 @@ export class Walker {
     const [initial, ...path] = pathTo(cell.step);
     if (cell.step !== before) yield* this.#repeat(initial!, path);
     cell.trimmedDepth = cell.step.depth;
+    if (this.learns) this.#scheduler.learn(path);
     this.#examples.push(path.map(({ move, choices, actor }) => ({ move, choices, actor })));
     if (this.#examples.length > examplesMax) this.#examples.shift();
   }
