@@ -10,7 +10,7 @@ import { SeededRandom } from './seededRandom.ts';
 import type { Activity, Variant } from './simulationOptions.ts';
 import type { Loss } from './soleSource.ts';
 
-/** A run goes on for up to this long if its activity or its loss has yet to happen. */
+/** A run is extended by up to this long if its activity or its loss has not happened. */
 const overtimeUs = 4_000_000;
 
 const activities: Record<Activity, Variant & Pick<RepeatedFaults, 'triggers'>> = {

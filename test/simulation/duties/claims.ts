@@ -9,7 +9,7 @@ import { ballotName } from '../lemmas/proofState.ts';
 import type { ProofState } from '../lemmas/proofState.ts';
 import type { Violation } from './duty.ts';
 
-/** Reports and floors begin anew in each epoch, and claim nothing about the slots before it. */
+/** Reports and floors are reset in each epoch, and claim nothing about the slots before it. */
 function checkKept(
   proof: ProofState,
   epoch: number,

@@ -36,7 +36,7 @@ const closuresPerOperatorMax = 4;
 
 const functionForms = new Set(['$FcnConstructor', '$RecursiveFcnSpec', '$NonRecursiveFcnSpec']);
 
-/** A LET or an INSTANCE may be entered again within itself, and then binds the same names anew. */
+/** A LET or an INSTANCE may be entered again within itself, and then rebinds the same names. */
 const meaningsOf = ({ free }: Dependencies, { names, substitution }: Scope): unknown[] => [
   substitution?.isLocal ? substitution : substitution?.key,
   ...[...free].map((id) => names.get(id)),
