@@ -18,8 +18,8 @@ export type { Machine, Model, ResultUse } from './checks/linearize/model.ts';
 export { kv, kvModel, register, registerModel } from './checks/linearize/models/kv.ts';
 export { allOn } from './checks/linearize/search/switches.ts';
 export type { Switches } from './checks/linearize/search/switches.ts';
-export { operationText } from './checks/linearize/why/operationText.ts';
-export type { LongestPrefix, Refused } from './checks/linearize/why/explainViolation.ts';
+export { operationText } from './checks/linearize/explain/operationText.ts';
+export type { LongestPrefix, Refused } from './checks/linearize/explain/explainViolation.ts';
 export { toColumns, operationAt } from './checks/linearize/columns.ts';
 export type { Columns } from './checks/linearize/columns.ts';
 export { readHistory, readHistoryFile } from './checks/linearize/file/historyFile.ts';
@@ -35,7 +35,7 @@ export type {
   RecorderOptions,
 } from './checks/linearize/file/recorder.ts';
 export { exitCodeOf, linearizeFiles } from './checks/linearize/linearizeFiles.ts';
-export { linearizeText } from './checks/linearize/why/linearizeText.ts';
+export { linearizeText } from './checks/linearize/explain/linearizeText.ts';
 export type {
   FileResult,
   LinearizeOptions,
@@ -45,7 +45,7 @@ export { checkStaleness } from './checks/linearize/weaker/staleness.ts';
 export type { StalenessBounds, StalenessReport } from './checks/linearize/weaker/staleness.ts';
 export { timelineHtml } from './checks/linearize/timeline/timelineHtml.tsx';
 export type { TimelineOptions } from './checks/linearize/timeline/timelineHtml.tsx';
-export type { Band } from './checks/linearize/timeline/data.ts';
+export type { Band } from './report/timeline/data.ts';
 export { checkTransactions } from './checks/linearize/transactions/transactions.ts';
 export type {
   FoundAnomaly,

@@ -1,10 +1,10 @@
 /** Serves the fuzzer's requests from an adapter: a process, in any language, that hosts all nodes. */
 import { z } from 'zod';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
-import { AdapterError, noGreeting } from '../replay/exec/adapterError.ts';
-import { AdapterProcess } from '../replay/exec/adapterProcess.ts';
-import { commandWords } from '../replay/exec/commandWords.ts';
-import { invalidText, replyPrefix } from '../replay/exec/protocol.ts';
+import { AdapterError, noGreeting } from '../replay/adapter/adapterError.ts';
+import { AdapterProcess } from '../replay/adapter/adapterProcess.ts';
+import { commandWords } from '../replay/adapter/commandWords.ts';
+import { invalidText, replyPrefix } from '../replay/adapter/protocol.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { descriptionSchema, NodeError, protocolVersion } from './protocol.ts';
 import type { Description, NodeRequest, Nodes, Reply, ResetRequest } from './protocol.ts';

@@ -6,7 +6,7 @@ import { showValue } from './interner.ts';
 import { checkLinearizable, type CheckedHistory, type HistoryResult } from './linearizability.ts';
 import { kv } from './models/kv.ts';
 import type { Operation } from '../../project/binding/operation.ts';
-import { callText } from './why/operationText.ts';
+import { callText } from './explain/operationText.ts';
 import type { HistorySample, HistoryView } from '../../report/views/reportPage.ts';
 
 /** The checker's step limit per history. The histories are short, so it should never be reached. */

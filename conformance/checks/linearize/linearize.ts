@@ -173,7 +173,7 @@ async function parseLimit(text: string): Promise<number> {
  * faster.
  */
 async function loadFullFormatter(): Promise<(result: FileResult) => string> {
-  const { linearizeText } = await import('./why/linearizeText.ts');
+  const { linearizeText } = await import('./explain/linearizeText.ts');
   return linearizeText;
 }
 

@@ -12,7 +12,7 @@ import { declarationOf } from '../../project/binding/declaration.ts';
 import { isRunning } from '../../project/binding/loadBinding.ts';
 import { hasSpec } from '../../project/binding/specFreeBinding.ts';
 import { adviceFor } from './advice.ts';
-import { adapterOf } from './exec/adapterDriver.ts';
+import { adapterOf } from './adapter/adapterDriver.ts';
 import { createCaseRunner, probeOf } from './failingCase.ts';
 import type { Failure } from './failure.ts';
 import { thrownAt, withText } from './failureText.ts';

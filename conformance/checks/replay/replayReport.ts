@@ -24,7 +24,7 @@ import { shellWord } from '../../base/text/shellWord.ts';
 import type { Conclusion } from '../../base/verdict/conclude.ts';
 import { groupByCause, type Cause } from './causes.ts';
 import { unnamedAction } from './coverage.ts';
-import { adapterOf } from './exec/adapterDriver.ts';
+import { adapterOf } from './adapter/adapterDriver.ts';
 import { specFreeSubject, warningsOf } from './findings.ts';
 import { scheduleExtension } from './schedules/savedSchedule.ts';
 import { type ReplayRun, replayVerdict } from './replay.ts';

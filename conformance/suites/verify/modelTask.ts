@@ -92,7 +92,7 @@ async function checkWithAdapter(
 ): Promise<TaskResult> {
   const { model, context, tools } = taskContext;
   if (context.tlc === undefined) return skippedModelResult(model, 'no Java: SANY parses its spec');
-  const { withAdapter } = await import('../../checks/replay/exec/withAdapter.ts');
+  const { withAdapter } = await import('../../checks/replay/adapter/withAdapter.ts');
   const { root, libraries: libraryPaths } = context;
   const files = { module: model.module, cfg: model.cfg, name: model.name, libraryPaths, root };
   const { signal } = tools;

@@ -44,7 +44,7 @@ export async function runReplay(
       context,
     );
   }
-  const { withAdapter } = await import('../../checks/replay/exec/withAdapter.ts');
+  const { withAdapter } = await import('../../checks/replay/adapter/withAdapter.ts');
   const files = await specFiles({ ...fileOptions, spec: path });
   const onOutput = flags.debug
     ? (text: string) => void context.progress.write(terminalLines(text))

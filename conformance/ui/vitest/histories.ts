@@ -4,7 +4,7 @@
 import type { CheckedHistory } from '../../checks/linearize/linearizability.ts';
 import type { Model } from '../../checks/linearize/model.ts';
 import { modelNamed, modelNames } from '../../checks/linearize/models/models.ts';
-import { involvedLines, prefixLines } from '../../checks/linearize/why/prefixLines.ts';
+import { involvedLines, prefixLines } from '../../checks/linearize/explain/prefixLines.ts';
 import { gapsText } from '../../report/text/conclusionText.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 

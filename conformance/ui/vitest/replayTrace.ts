@@ -81,7 +81,7 @@ async function runTrace<S>(
       throw new ConformanceError('the trace was not run to its end: it has an ignored action');
   };
   if ('exec' in code) {
-    const { withAdapter } = await import('../../checks/replay/exec/withAdapter.ts');
+    const { withAdapter } = await import('../../checks/replay/adapter/withAdapter.ts');
     const files = await specFiles({ ...location, spec: code.spec, libraries });
     const cwd = resolve(from, code.cwd ?? '.');
     const { signal } = new AbortController();

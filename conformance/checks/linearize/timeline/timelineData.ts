@@ -10,16 +10,21 @@ import { HistoryError } from '../../../base/errors/historyError.ts';
 import { type Operation } from '../../../project/binding/operation.ts';
 import { printable } from '../../../base/text/printable.ts';
 import { monitorOf, type Monitor } from '../monitors/monitor.ts';
-import { prefixSearchRowsMax } from '../why/elementViolation.ts';
+import { prefixSearchRowsMax } from '../explain/elementViolation.ts';
 import { PartitionDecision } from '../search/decidePartition.ts';
 import { splitPartitions } from '../search/partition.ts';
 import { partitionIds } from '../search/partitionIds.ts';
 import { allOn } from '../search/switches.ts';
 import { nowMs, type Coroutine } from '../coroutine.ts';
-import { nextCandidates, findFrontier } from '../why/frontier.ts';
-import { callText, operationText } from '../why/operationText.ts';
-import type { Describe } from '../why/shortcutViolation.ts';
-import { outcomes, type Band, type KeyOrder, type TimelineData } from './data.ts';
+import { nextCandidates, findFrontier } from '../explain/frontier.ts';
+import { callText, operationText } from '../explain/operationText.ts';
+import type { Describe } from '../explain/shortcutViolation.ts';
+import {
+  outcomes,
+  type Band,
+  type KeyOrder,
+  type TimelineData,
+} from '../../../report/timeline/data.ts';
 import { compileModel } from '../models/compileModel.ts';
 
 interface TimelineDataOptions {

@@ -10,12 +10,12 @@ import type { HistoryResult } from '../linearizability.ts';
 import type { Model } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { runSync } from '../coroutine.ts';
-import { describerFor } from '../why/explainViolation.ts';
-import { prefixLines } from '../why/prefixLines.ts';
-import type { Describe } from '../why/shortcutViolation.ts';
-import type { Band, TimelineData } from './data.ts';
-import { standaloneStyle, timelineStyle } from './style.ts';
-import { Timeline } from './timeline.tsx';
+import { describerFor } from '../explain/explainViolation.ts';
+import { prefixLines } from '../explain/prefixLines.ts';
+import type { Describe } from '../explain/shortcutViolation.ts';
+import type { Band, TimelineData } from '../../../report/timeline/data.ts';
+import { standaloneStyle, timelineStyle } from '../../../report/timeline/style.ts';
+import { Timeline } from '../../../report/timeline/timeline.tsx';
 import { timelineData } from './timelineData.ts';
 
 /** Options for {@link timelineHtml}. */

@@ -22,9 +22,9 @@ import { withFindings, type GapOptions, type HistoryFindings } from '../evidence
 import { showValue } from '../interner.ts';
 import { transactionUse } from '../models/transactionModel.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
-import { operationText } from '../why/operationText.ts';
+import { operationText } from '../explain/operationText.ts';
 import { AtomicVisibility, isAtomicVisibility } from './atomicVisibility.ts';
-import { findAnyOrder, findOrderNearRealTime, type OrderSearchInput } from './findOrder.ts';
+import { findAnyOrder, findOrderNearRealTime, type OrderSearchInput } from './transactionOrder.ts';
 import { findForbiddenCycle, isSnapshot } from './isolation.ts';
 import type { KeyWriters } from './keyWriters.ts';
 import { respectsRealTimePerKey, timeEdges } from './realTime.ts';

@@ -20,12 +20,12 @@ import type { CompiledModel, Machine, Model } from '../model.ts';
 import { restartIfStale } from '../models/fieldTracking.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
-import { linearizedRows } from '../search/findOrder.ts';
+import { linearizedRows } from '../search/findLinearization.ts';
 import { splitPartitions } from '../search/partition.ts';
 import { partitionIds } from '../search/partitionIds.ts';
 import { runSync, runYielding, type Coroutine } from '../coroutine.ts';
-import { explanationFailureNote, type LongestPrefix } from '../why/explainViolation.ts';
-import { operationText } from '../why/operationText.ts';
+import { explanationFailureNote, type LongestPrefix } from '../explain/explainViolation.ts';
+import { operationText } from '../explain/operationText.ts';
 import { findInvalidEventualRead } from './eventualReads.ts';
 import {
   searchOperationsOf,

@@ -23,7 +23,7 @@ import type { CheckedHistory, HistoryResult } from '../linearizability.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
 import { pushTo } from '../transactions/keyWriters.ts';
 import { pathBetween } from '../transactions/transactionCycles.ts';
-import { operationText } from '../why/operationText.ts';
+import { operationText } from '../explain/operationText.ts';
 import { findViolatingPairs } from './violatingPairs.ts';
 import { SessionSearch, type KeyConstraints } from './sessionSearch.ts';
 import {

@@ -17,7 +17,7 @@ import { Random } from '../../../base/runtime/random.ts';
 import { exceptionMessage } from '../../../base/errors/diagnostic.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { edgesOf } from '../compare.ts';
-import { adapterOf } from '../exec/adapterDriver.ts';
+import { adapterOf } from '../adapter/adapterDriver.ts';
 import { createCaseRunner, newProcessHint, toSavedFailure } from '../failingCase.ts';
 import type { FailingCase, Failure } from '../failure.ts';
 import { FailureLocator } from '../failureLocator.ts';

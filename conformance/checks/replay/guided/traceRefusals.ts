@@ -11,7 +11,7 @@ import {
 import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import { Random } from '../../../base/runtime/random.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import { adapterOf } from '../exec/adapterDriver.ts';
+import { adapterOf } from '../adapter/adapterDriver.ts';
 import { runGuidedKnownBad } from '../knownBad.ts';
 import { emptyResult, type ShardResult } from '../shards/shard.ts';
 import type { ReplayContext } from '../strategies.ts';

@@ -32,7 +32,7 @@ import { type BindingPhase, namedArguments, BindingCallError } from '../actionIn
 import type { CodeBinding, DriverOptions } from '../driver.ts';
 import { errorOf } from '../failure.ts';
 import { CallTimeLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './callTimeLimit.ts';
-import type { Data } from '../sequential/snapshot.ts';
+import type { Data } from '../specFree/snapshot.ts';
 import { endings, noteEnding } from './conduct.ts';
 
 /** An action with its arguments. */

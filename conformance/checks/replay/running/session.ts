@@ -21,7 +21,7 @@ import {
 import type { Nodes, Rejection } from '../compare.ts';
 import { callText } from '../coverage.ts';
 import type { ChoiceOrder, Execution, Observation, PlannedStep, StepMatch } from '../driver.ts';
-import { AdapterError } from '../exec/adapterError.ts';
+import { AdapterError } from '../adapter/adapterError.ts';
 import { errorOf, extraInitialState, type Failure, missingInitialState } from '../failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
 import { withText } from '../failureText.ts';

@@ -9,7 +9,7 @@ import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
 import { RejectionError } from '../compare.ts';
 import { isPromise, NoAnswer, RunEnded } from '../running/callTimeLimit.ts';
 import type { Session } from '../running/session.ts';
-import { snapshot } from '../sequential/snapshot.ts';
+import { snapshot } from '../specFree/snapshot.ts';
 import { CallControl, ScheduledCall, type HeldPause } from './callControl.ts';
 import type { Episode } from './episode.ts';
 import type { SchedulePolicy } from './policy.ts';

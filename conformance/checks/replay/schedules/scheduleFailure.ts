@@ -5,7 +5,7 @@ import { edgesOf, forbiddenStep, missingEdge, reportOf, type Rejection } from '.
 import { callText } from '../coverage.ts';
 import type { Failure, FailureReport } from '../failure.ts';
 import { withHint, withText } from '../failureText.ts';
-import { replyText } from '../sequential/transcript.ts';
+import { replyText } from '../specFree/transcript.ts';
 import type { ScheduledCall } from './callControl.ts';
 import type { RunEvent } from './callRunner.ts';
 import type { Episode } from './episode.ts';

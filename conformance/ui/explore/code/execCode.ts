@@ -2,10 +2,10 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { driverFor } from '../../../checks/replay/driver.ts';
-import type { Adapter } from '../../../checks/replay/exec/adapter.ts';
-import { PickedLabels } from '../../../checks/replay/exec/pickedLabels.ts';
-import { ReplyDecoder } from '../../../checks/replay/exec/replyDecoder.ts';
-import { StateShape } from '../../../checks/replay/exec/stateShape.ts';
+import type { Adapter } from '../../../checks/replay/adapter/adapter.ts';
+import { PickedLabels } from '../../../checks/replay/adapter/pickedLabels.ts';
+import { ReplyDecoder } from '../../../checks/replay/adapter/replyDecoder.ts';
+import { StateShape } from '../../../checks/replay/adapter/stateShape.ts';
 import { modelValuesIn } from '../../../checks/replay/modelTraces.ts';
 import { runThenClose } from '../../../checks/replay/running/instance.ts';
 import { withPickedNames } from '../../../tla/spec/parameterNames.ts';

@@ -5,7 +5,7 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type SpecFiles, requireFile, specFiles } from '../../../project/config/specFiles.ts';
-import { commandWords } from '../../../checks/replay/exec/commandWords.ts';
+import { commandWords } from '../../../checks/replay/adapter/commandWords.ts';
 import { codeClosure } from '../../../base/userCode/codeClosure.ts';
 import { specClosure } from '../../../tla/modules/specClosure.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
@@ -102,7 +102,7 @@ async function openSpec(target: Target, options: ModelOptions): Promise<Sources>
       .map((word) => resolve(options.cwd, word))
       .filter(isFile),
   );
-  const { openAdapter } = await import('../../../checks/replay/exec/withAdapter.ts');
+  const { openAdapter } = await import('../../../checks/replay/adapter/withAdapter.ts');
   const { execCode } = await import('../code/execCode.ts');
   const { adapter, bound, close } = await openAdapter({ ...options, command, files });
   let code: ReturnType<typeof execCode> | undefined;

@@ -2,7 +2,7 @@
  * The style sheet of the HTML report. It uses one accent colour, grey for secondary text, and red
  * and green only for verdicts. It supports narrow and wide screens, and dark and light themes.
  */
-import { timelineStyle } from '../../../checks/linearize/timeline/style.ts';
+import { timelineStyle } from '../../../report/timeline/style.ts';
 import { scheduleStyle } from '../../../report/viewer/scheduleLanes.tsx';
 import { theme } from '../../../report/viewer/theme.ts';
 import { traceStyle } from '../../../report/viewer/traceStyle.ts';

@@ -10,7 +10,7 @@ import {
   linearizeFile,
   type LinearizeOptions,
 } from '../../../../conformance/checks/linearize/linearizeFiles.ts';
-import { linearizeText } from '../../../../conformance/checks/linearize/why/linearizeText.ts';
+import { linearizeText } from '../../../../conformance/checks/linearize/explain/linearizeText.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-odd-'));
 afterAll(() => rmSync(folder, { recursive: true }));

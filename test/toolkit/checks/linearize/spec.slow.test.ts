@@ -23,7 +23,7 @@ import {
 } from '../../../../conformance/history.ts';
 import { toColumnsYielding } from '../../../../conformance/checks/linearize/columns.ts';
 import { runSync } from '../../../../conformance/checks/linearize/coroutine.ts';
-import { linearizeText } from '../../../../conformance/checks/linearize/why/linearizeText.ts';
+import { linearizeText } from '../../../../conformance/checks/linearize/explain/linearizeText.ts';
 import { corrupt, generate, randomFrom } from './generator.ts';
 import { isLong } from '../../../tier.ts';
 

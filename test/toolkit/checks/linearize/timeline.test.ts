@@ -11,12 +11,9 @@ import type { Model, Operation } from '../../../../conformance/history.ts';
 import { toColumns } from '../../../../conformance/checks/linearize/columns.ts';
 import { showValue } from '../../../../conformance/checks/linearize/interner.ts';
 import { linearizeFile } from '../../../../conformance/checks/linearize/linearizeFiles.ts';
-import type { TimelineData } from '../../../../conformance/checks/linearize/timeline/data.ts';
-import { layOut } from '../../../../conformance/checks/linearize/timeline/layout.ts';
-import {
-  offendersOf,
-  pointsOf,
-} from '../../../../conformance/checks/linearize/timeline/selection.ts';
+import type { TimelineData } from '../../../../conformance/report/timeline/data.ts';
+import { layOut } from '../../../../conformance/report/timeline/layout.ts';
+import { offendersOf, pointsOf } from '../../../../conformance/report/timeline/selection.ts';
 import { timelineData } from '../../../../conformance/checks/linearize/timeline/timelineData.ts';
 import { runSync } from '../../../../conformance/checks/linearize/coroutine.ts';
 import { historySection } from '../../../../conformance/ui/reporters/html/articleSections.ts';

@@ -7,7 +7,7 @@ import { errorOf, type FailureReport } from '../failure.ts';
 import type { ScheduledCall } from '../schedules/callControl.ts';
 import { thrownBy } from '../schedules/expectedOutcomes.ts';
 import type { SearchContext } from '../schedules/scheduledRun.ts';
-import type { Attempt } from './findOrder.ts';
+import type { Attempt } from './matchingRun.ts';
 import type { SequenceNode } from './sequentialRuns.ts';
 import { toTlaValue, type Data } from './snapshot.ts';
 import { replyText, type Transcript } from './transcript.ts';

@@ -4,10 +4,10 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { commandWords } from '../../../../../conformance/checks/replay/exec/commandWords.ts';
-import { ReplyDecoder } from '../../../../../conformance/checks/replay/exec/replyDecoder.ts';
-import { StateShape } from '../../../../../conformance/checks/replay/exec/stateShape.ts';
-import { toJson } from '../../../../../conformance/checks/replay/exec/protocol.ts';
+import { commandWords } from '../../../../../conformance/checks/replay/adapter/commandWords.ts';
+import { ReplyDecoder } from '../../../../../conformance/checks/replay/adapter/replyDecoder.ts';
+import { StateShape } from '../../../../../conformance/checks/replay/adapter/stateShape.ts';
+import { toJson } from '../../../../../conformance/checks/replay/adapter/protocol.ts';
 import { shellWord } from '../../../../../conformance/base/text/shellWord.ts';
 import { UsageError } from '../../../../../conformance/base/errors/usageError.ts';
 import { ValueTable } from '../../../../../conformance/tla/value/table.ts';

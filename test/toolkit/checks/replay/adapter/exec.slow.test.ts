@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
-import { commandWords } from '../../../../../conformance/checks/replay/exec/commandWords.ts';
+import { commandWords } from '../../../../../conformance/checks/replay/adapter/commandWords.ts';
 import { shellWord } from '../../../../../conformance/base/text/shellWord.ts';
 import { hasJava } from '../../../tlcPresent.ts';
 import { adapter, MailProject } from './mailProject.ts';

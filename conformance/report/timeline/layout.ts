@@ -3,7 +3,7 @@
  * default the axis keeps only the order of events and is stretched until every label fits. Bars
  * then still overlap only if their operations were concurrent.
  */
-import { partitionPoint } from '../../../base/collections/partitionPoint.ts';
+import { partitionPoint } from '../../base/collections/partitionPoint.ts';
 import type { TimelineData } from './data.ts';
 import type { Offenders, LinearizationPoints } from './selection.ts';
 
