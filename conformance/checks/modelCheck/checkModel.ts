@@ -34,7 +34,7 @@ import type { TlcKind, TlcResult } from '../../tla/tlc/result.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import type {
   CheckContext,
-  CheckOptions,
+  ModelCheckOptions,
   CheckStep,
   ModelResult,
   SearchOutcome,
@@ -56,7 +56,10 @@ import { algorithmMapsOf, withWrittenLocations } from '../../tla/tlc/writtenLoca
 
 const noGraph = (): undefined => undefined;
 
-export async function checkModel(files: ModelFiles, options: CheckOptions): Promise<ModelResult> {
+export async function checkModel(
+  files: ModelFiles,
+  options: ModelCheckOptions,
+): Promise<ModelResult> {
   const context = await createContext(files, options);
   const goalSpec = await prepareModelGoals(context);
   const resultCache = new ResultCache(context);
@@ -213,7 +216,7 @@ async function withDiagnostic(tlc: TlcResult, context: CheckContext): Promise<Tl
 }
 
 /** Whether `checkModel` would return a cached result. */
-export async function isCached(files: ModelFiles, options: CheckOptions): Promise<boolean> {
+export async function isCached(files: ModelFiles, options: ModelCheckOptions): Promise<boolean> {
   return (await new ResultCache(await createContext(files, options)).getSearch()) !== undefined;
 }
 
@@ -225,7 +228,10 @@ export const counterexampleSteps = ({ trace = [] }: Pick<TlcResult, 'trace'>): C
     state,
   }));
 
-async function createContext(modelFiles: ModelFiles, options: CheckOptions): Promise<CheckContext> {
+async function createContext(
+  modelFiles: ModelFiles,
+  options: ModelCheckOptions,
+): Promise<CheckContext> {
   // Copy only these fields, because others in the caller's object, such as `root`, must not become
   // options of TLC. `bound` lists the action names of a binding.
   const { module, cfg, libraryPaths, modules, bound } = modelFiles;
@@ -255,7 +261,7 @@ async function createContext(modelFiles: ModelFiles, options: CheckOptions): Pro
   };
 }
 
-function rejectUnfitChecker(options: CheckOptions): void {
+function rejectUnfitChecker(options: ModelCheckOptions): void {
   const { checker = 'both', mode } = options;
   if (!['engine', 'tlc', 'both'].includes(checker))
     throw new UsageError('flags', `${checker} is not a checker`, 'Use engine, tlc or both.');
@@ -280,7 +286,7 @@ function rejectUnfitChecker(options: CheckOptions): void {
  * Applies the options to the cfg, and drops the sections that this TLC cannot handle (`jar.rolling`
  * means TLC 1.8). The cfg's original text is preserved unless something changes.
  */
-function applyOptions(model: ModelInput, options: CheckOptions, jar: Jar): ModelInput {
+function applyOptions(model: ModelInput, options: ModelCheckOptions, jar: Jar): ModelInput {
   const { alias, postcondition, ...rest } = model.cfg;
   const cfg = {
     ...rest,
@@ -314,7 +320,7 @@ interface GoalOutcome {
 async function checkGoals(
   spec: GoalSpec,
   { goals: sampled }: SearchOutcome,
-  options: CheckOptions,
+  options: ModelCheckOptions,
   resultCache: ResultCache,
 ): Promise<GoalOutcome> {
   const inconclusive = (kind: TlcKind, message: string): GoalOutcome => ({
@@ -360,7 +366,7 @@ function nameViolatedProperty(tlc: TlcResult, { cfg }: ModelInput): TlcResult {
 }
 
 /** A cached outcome, with the time limit that the engine was given, if any. */
-type CacheEntry = SearchOutcome & Pick<CheckOptions, 'engineTimeoutMs'>;
+type CacheEntry = SearchOutcome & Pick<ModelCheckOptions, 'engineTimeoutMs'>;
 
 /** Caches a search. Its result, its graph and its goals are separate entries. */
 class ResultCache {

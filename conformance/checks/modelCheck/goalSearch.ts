@@ -8,14 +8,14 @@ import { loadProgram } from '../../tla/engine/entry/programs.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import { formatCfg, parseCfg } from '../../tla/spec/cfg.ts';
 import { Goals, type GoalSpec, unsupportedGoalsError } from '../../tla/transitions/goals.ts';
-import type { CheckOptions } from './checkTypes.ts';
+import type { ModelCheckOptions } from './checkTypes.ts';
 
 const allReachedSignal = new Error('all goals were reached');
 
 /** Throws `LimitReached` if a limit ends the search. */
 export async function searchGoals(
   spec: GoalSpec,
-  { timeoutMs, memoryMb, signal = new AbortController().signal }: CheckOptions,
+  { timeoutMs, memoryMb, signal = new AbortController().signal }: ModelCheckOptions,
 ): Promise<GoalResult[]> {
   const goals = await Goals.load(spec);
   // The model has passed, so its properties need not be evaluated again.

@@ -37,7 +37,7 @@ import { findJava } from '../../tla/tlc/java.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { gap, withSubject, type Findings } from '../../base/verdict/findings.ts';
 import { checkModel, isCached } from './checkModel.ts';
-import type { CheckOptions, ModelResult, SharedGap } from './checkTypes.ts';
+import type { ModelCheckOptions, ModelResult, SharedGap } from './checkTypes.ts';
 import { endingOf, passedClaims } from './modelFindings.ts';
 import { readModelInput } from './modelInput.ts';
 import {
@@ -112,7 +112,7 @@ export interface ExplorationRequest {
   readonly tools: TaskTools;
 }
 
-export interface GraphSettings extends Pick<CheckOptions, 'checker' | 'engineTimeoutMs'> {
+export interface GraphSettings extends Pick<ModelCheckOptions, 'checker' | 'engineTimeoutMs'> {
   readonly jar?: string | undefined;
   /** Time limit for one TLC run. */
   readonly timeoutMs: number;
@@ -158,7 +158,7 @@ export async function findTlcIfAvailable(
   return { jar: path, sha256, version };
 }
 
-function toCheckOptions(options: Omit<GraphSettings, 'seed'>): CheckOptions {
+function toCheckOptions(options: Omit<GraphSettings, 'seed'>): ModelCheckOptions {
   const { timeoutMs, memoryMb, signal, jar, checker, engineTimeoutMs } = options;
   let lastReportAt = 0;
   return {
@@ -203,11 +203,11 @@ type SecondOpinionEffort = 'none' | 'brief' | 'complete';
 function projectCheckArguments(
   request: ExplorationRequest,
   effort: SecondOpinionEffort,
-): [SpecFiles, CheckOptions] {
+): [SpecFiles, ModelCheckOptions] {
   const [files, settings] = projectModelInputs(request);
   const { replay, tours, mode, expect, reach } = request.model.row;
   const { secondOpinion, engineTimeoutMs, comparesGraphs, limits, root } = request.context;
-  const options: CheckOptions = {
+  const options: ModelCheckOptions = {
     ...toCheckOptions(settings),
     ...((replay || tours) && mode !== 'simulate' && { output: 'graph', forReplay: true }),
     cwd: root,

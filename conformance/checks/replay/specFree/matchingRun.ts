@@ -43,7 +43,7 @@ export interface OrderContext {
 
 const attemptsMax = 300;
 
-export class OrderSearch {
+export class MatchingRunSearch {
   /** The orders that did not match. */
   readonly attempts: Attempt[] = [];
 

@@ -2,7 +2,7 @@
 import { relative } from 'node:path';
 import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
 import type {
-  CheckOptions,
+  ModelCheckOptions,
   ModelResult,
   SearchOutcome,
 } from '../../../checks/modelCheck/checkTypes.ts';
@@ -29,7 +29,7 @@ export interface RunSettings {
 
 export function toCheckRun(
   result: ModelResult,
-  options: CheckOptions,
+  options: ModelCheckOptions,
   settings: RunSettings,
 ): CheckRun {
   const { tlc, jar, verdict } = result;
@@ -158,7 +158,7 @@ export interface ProvisionalOutput {
  * finished, and becomes a gap (`unchecked`) if it would hide a violation.
  */
 export async function runChecks(
-  checks: readonly (CheckOptions & { readonly files: SpecFiles })[],
+  checks: readonly (ModelCheckOptions & { readonly files: SpecFiles })[],
   settings: RunSettings,
   scheduling: {
     concurrency: number;

@@ -4,7 +4,7 @@
  */
 import { totalmem } from 'node:os';
 import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
-import type { CheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
+import type { ModelCheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
 import { otherThanGaps } from '../../../report/text/tlcOutputText.ts';
 import { conclude, type Conclusion } from '../../../base/verdict/conclude.ts';
@@ -54,7 +54,7 @@ export function checkWithFlags(
   files: SpecFiles,
   { timeout, memory, jar }: Pick<GraphFlags, 'timeout' | 'memory' | 'jar'>,
   { signal, cwd, environment }: CommandEnvironment,
-  options: Partial<CheckOptions>,
+  options: Partial<ModelCheckOptions>,
 ): Promise<ModelResult> {
   return checkModel(files, {
     signal,

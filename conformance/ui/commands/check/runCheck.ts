@@ -3,7 +3,7 @@
  */
 import { availableParallelism } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import type { CheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
+import type { ModelCheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { distributedSearch } from '../../../checks/modelCheck/distributedSearch.ts';
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
 import { writeItf } from '../../../tla/graph/traces/itf.ts';
@@ -190,7 +190,7 @@ function toCheckOptions(
   flags: CheckFlags,
   { signal, cwd, environment, progress }: CommandEnvironment,
   memoryMb: number,
-): CheckOptions {
+): ModelCheckOptions {
   const { recover, checkpoint: minutes } = flags;
   const folder = recover === undefined ? undefined : resolve(cwd, recover);
   const mode: TlcOptions['mode'] = flags.simulate
@@ -232,7 +232,7 @@ function distributedRun(
   { host, port }: CheckFlags,
   workers: number,
   progress: ProgressSink,
-): NonNullable<CheckOptions['run']> {
+): NonNullable<ModelCheckOptions['run']> {
   return distributedSearch({
     workers,
     onStatus: (text) => progress.write(`${text}\n`),

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import type {
-  CheckOptions,
+  ModelCheckOptions,
   ModelResult,
 } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { exploreFiles } from '../../../../conformance/checks/modelCheck/modelGraph.ts';
@@ -38,7 +38,11 @@ Arrives == <>(at.west = N)
 Stays == <>(at.west = 0)
 Undefined == 1 \div (1 - at.east) > 0`;
 
-function check(cfg: string, options: Partial<CheckOptions> = {}, size = 3): Promise<ModelResult> {
+function check(
+  cfg: string,
+  options: Partial<ModelCheckOptions> = {},
+  size = 3,
+): Promise<ModelResult> {
   const deadlock = cfg.includes('CHECK_DEADLOCK') ? '' : 'CHECK_DEADLOCK FALSE';
   writeFileSync(files.cfg, `SPECIFICATION Spec CONSTANT N = ${size} ${deadlock}\n${cfg}\n`);
   const limits = { timeoutMs: 120_000, memoryMb: 256 };
@@ -157,7 +161,7 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
 
   it('announce the verdict on liveness, and no pass without states', async () => {
     const announced: unknown[] = [];
-    const options: Partial<CheckOptions> = {
+    const options: Partial<ModelCheckOptions> = {
       onEngineResult: ({ tlc, notes }) => announced.push([tlc.kind, tlc.property, notes]),
     };
     const result = await check('PROPERTIES Stays Arrives', options);

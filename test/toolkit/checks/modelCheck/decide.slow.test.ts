@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { CheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { inferTypes } from '../../../../conformance/checks/types/typesOf.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
@@ -41,7 +41,7 @@ NoCase == CASE n = 0 -> TRUE
 NoBoolean == n
 Unbounded == \E k \in Nat : k = n`;
 
-function check(cfg: string, options: Partial<CheckOptions> = {}) {
+function check(cfg: string, options: Partial<ModelCheckOptions> = {}) {
   writeFileSync(files.cfg, `INIT Init NEXT Next CONSTANT Values <- [Inner]Few\n${cfg}\n`);
   return checkModel(files, {
     timeoutMs: 60_000,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import type {
-  CheckOptions,
+  ModelCheckOptions,
   ModelResult,
 } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { loadExplorerModel } from '../../../../conformance/ui/explore/model/loadModel.ts';
@@ -54,7 +54,7 @@ NeverPut == Climb /\ (last > 1400 => Put(last))
 LatePut == Climb /\ Put(last - 1400)
 True == TRUE`;
 
-function check(cfg: string, options: Partial<CheckOptions> = {}) {
+function check(cfg: string, options: Partial<ModelCheckOptions> = {}) {
   const files = filesOf('Counters');
   writeFileSync(files.cfg, `INIT Init CONSTANT Nodes = {a, b}\n${cfg}\n`);
   const limits = { timeoutMs: 60_000, memoryMb: 256, tlcDefaults: { tiny: true } };

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import type {
-  CheckOptions,
+  ModelCheckOptions,
   ModelResult,
 } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { toBehaviourView } from '../../../../conformance/report/views/behaviourView.ts';
@@ -70,7 +70,10 @@ afterAll(async () => {
 
 const cfgOf = (next: string, rounds = 3): string =>
   `INIT Init\nNEXT ${next}\nCONSTANT Rounds = ${rounds}\n`;
-const check = (cfg: string, checker: CheckOptions['checker'] = 'engine'): Promise<ModelResult> =>
+const check = (
+  cfg: string,
+  checker: ModelCheckOptions['checker'] = 'engine',
+): Promise<ModelResult> =>
   checkModel({ module: module(), cfg, libraryPaths: [] }, { timeoutMs, memoryMb: 512, checker });
 const countsOf = ({ tlc }: ModelResult): [string, number][] =>
   tlc.coverage.flatMap(({ action, generated, initial }) => (initial ? [] : [[action, generated]]));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import type {
-  CheckOptions,
+  ModelCheckOptions,
   ModelResult,
 } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { githubAnnotations } from '../../../../conformance/ui/reporters/github.ts';
@@ -18,7 +18,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const options = { checker: 'engine', timeoutMs: 120_000, memoryMb: 512, cwd: folder } as const;
 
-type Check = (cfg: string, overrides?: Partial<CheckOptions>) => Promise<ModelResult>;
+type Check = (cfg: string, overrides?: Partial<ModelCheckOptions>) => Promise<ModelResult>;
 
 function spec(name: string, body: string): Check {
   const module = join(folder, `${name}.tla`);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import type {
-  CheckOptions,
+  ModelCheckOptions,
   ModelResult,
 } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
@@ -41,7 +41,11 @@ Undefined == []<>(1 \div clock > 0)
 Counters == pc
 True == TRUE`;
 
-function check(cfg: string, options: Partial<CheckOptions> = {}, ticks = 2): Promise<ModelResult> {
+function check(
+  cfg: string,
+  options: Partial<ModelCheckOptions> = {},
+  ticks = 2,
+): Promise<ModelResult> {
   writeFileSync(files.cfg, `CONSTANT Ticks = ${ticks} SPECIFICATION ${cfg}\n`);
   const limits = { timeoutMs: 120_000, memoryMb: 256, tlcDefaults: { tiny: true } };
   return checkModel(files, { ...limits, ...options });

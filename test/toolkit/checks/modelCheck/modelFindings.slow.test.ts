@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import type {
-  CheckOptions,
+  ModelCheckOptions,
   ModelResult,
 } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { boundsOf } from '../../../../conformance/checks/modelCheck/modelFindings.ts';
@@ -68,7 +68,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const check = (cfg: string, options: Partial<CheckOptions> = {}): Promise<ModelResult> =>
+const check = (cfg: string, options: Partial<ModelCheckOptions> = {}): Promise<ModelResult> =>
   checkModel(
     { module: join(folder, 'Tank.tla'), cfg, libraryPaths: [] },
     { checker: 'engine', timeoutMs: 120_000, memoryMb: 1_024, ...options },

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { CheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { profileLines } from '../../../../conformance/report/text/unfinishedText.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
@@ -26,7 +26,7 @@ Sends == <>(sent > 0)`,
   ),
 );
 
-function check(cfg: string, options: Partial<CheckOptions>) {
+function check(cfg: string, options: Partial<ModelCheckOptions>) {
   writeFileSync(files.cfg, `SPECIFICATION Spec ${cfg}\n`);
   return checkModel(files, { timeoutMs: 120_000, memoryMb: 2_048, ...options });
 }

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import type {
-  CheckOptions,
+  ModelCheckOptions,
   ModelResult,
 } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { toCheckRun } from '../../../../conformance/ui/commands/check/checkRun.ts';
@@ -59,7 +59,7 @@ function seed(specEdit: Edit, cfgEdit = noEdit): string {
 
 const options = { checker: 'engine', timeoutMs: 60_000, memoryMb: 256 } as const;
 
-function check(folder: string, overrides: Partial<CheckOptions> = {}): Promise<ModelResult> {
+function check(folder: string, overrides: Partial<ModelCheckOptions> = {}): Promise<ModelResult> {
   const files = {
     module: join(folder, 'Shop.tla'),
     cfg: join(folder, 'Shop.cfg'),

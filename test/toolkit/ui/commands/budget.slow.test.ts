@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { CheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { checkReportSchema } from '../../../../conformance/report/schemas/checkReport.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
@@ -56,7 +56,7 @@ function check(sections: string, flags: string, floors?: number) {
   return run(`bisim check Tower.tla ${flags}`);
 }
 
-function checkWith(sections: string, options: Partial<CheckOptions>) {
+function checkWith(sections: string, options: Partial<ModelCheckOptions>) {
   writeCfg(sections);
   const [module, cfg] = [join(project.root, 'Tower.tla'), join(project.root, 'Tower.cfg')];
   const limits = { timeoutMs: 100_000, memoryMb: 1_000, workers: 1, budget: { seed: 1 } };

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { CheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { simulate } from '../../../../conformance/checks/modelCheck/library.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
@@ -22,7 +22,7 @@ const limits = { timeoutMs: 120_000, memoryMb: 256 };
 function check(
   name: string,
   { text, cfg }: { text: string; cfg: string },
-  overrides: Partial<CheckOptions> = {},
+  overrides: Partial<ModelCheckOptions> = {},
 ): ReturnType<typeof checkModel> {
   const [module, cfgPath] = [join(folder, `${name}.tla`), join(folder, `${name}.cfg`)];
   writeFileSync(module, `---- MODULE ${name} ----\n${text}\n====\n`);
