@@ -1,5 +1,6 @@
 /** The judge of a cluster's states: a TLA+ spec of properties, and of goals that runs must reach. */
 import type { Gap } from '../../base/verdict/findings.ts';
+import type { Value } from '../../tla/engine/entry/values.ts';
 import type { QuotedConjunct } from '../../tla/value/conjunct.ts';
 
 /** What a node shows of its state, as JSON. A field may be null, for "none". */
@@ -32,7 +33,14 @@ export interface RuleViolation {
   /** What the rule demands, from its comment in the spec. */
   readonly description?: string;
   /** Finds the part of the rule that is false. This compiles code, so only a report should ask. */
-  readonly explain?: () => QuotedConjunct | undefined;
+  readonly explain?: () => RuleCause | undefined;
+}
+
+/** A rule's false conjunct, with those values of its operands and quantified variables that exist. */
+export interface RuleCause {
+  readonly conjunct: QuotedConjunct;
+  readonly operands: readonly (Value | undefined)[];
+  readonly witnesses: readonly { readonly name: string; readonly value: Value | undefined }[];
 }
 
 export interface Rules {

@@ -115,7 +115,7 @@ async function toResult(
     finalResult,
     context,
   );
-  const next = finalResult.diagnostic?.fix ?? searchOutcome.next;
+  const next = finalResult.diagnostic?.fix ?? finalResult.next ?? searchOutcome.next;
   return {
     ...searchOutcome,
     verdict,
@@ -338,8 +338,7 @@ async function checkGoals(
     const problem = `The search for ${spec.names.join(', ')} did not finish`;
     if (options.signal?.aborted) return inconclusive('interrupted', `${problem}.`);
     if (!(error instanceof LimitReached)) throw error;
-    const kind = error.message.includes('time') ? 'timeout' : 'memory';
-    return inconclusive(kind, `${problem}: ${error.message}.`);
+    return inconclusive(error.limit ?? 'memory', `${problem}: ${error.message}.`);
   }
 }
 

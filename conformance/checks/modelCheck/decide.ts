@@ -227,9 +227,11 @@ function findTlcLimitation({ options, model, jar }: CheckContext): string | unde
   return readOperator && `TLC evaluates ${readOperator} only with --allow-overrides`;
 }
 
-function describeTlcFailure({ kind, message = '' }: TlcResult, version: string): string {
-  const [, operator] = /^(.+) cannot be evaluated:/.exec(message) ?? [];
-  if (kind === 'unsupported' && operator) return `TLC ${version} lacks ${operator}`;
+function describeTlcFailure(
+  { kind, message = '', placeholder }: TlcResult,
+  version: string,
+): string {
+  if (placeholder !== undefined) return `TLC ${version} lacks ${placeholder}`;
   const text = message.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
   if (kind === 'unsupported') return text;
   const truncated = text.length > reasonCharsMax ? `${text.slice(0, reasonCharsMax)}…` : text;

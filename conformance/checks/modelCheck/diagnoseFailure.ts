@@ -141,7 +141,7 @@ function findCfgError({ cfg, syntax, module, texts }: Model): Diagnostic | undef
   } catch (error) {
     if (!(error instanceof SpecError)) throw error;
     const { diagnostic } = withTranslationHint(error, module) as SpecError;
-    const name = /names (\w+), which/.exec(diagnostic.message)?.[1];
+    const name = error.undefinedName;
     const lines = texts.module(texts.root)?.lines ?? [];
     const line =
       lines.findIndex((text) => /^\s*(?:\\\*|\(\*)?\s*(\w+)\s*==/.exec(text)?.[1] === name) + 1;
@@ -253,7 +253,7 @@ function explainAssumption(program: Program, model: Model): Diagnostic | undefin
 
 /** The checker's own message, with the source line. */
 function locate(
-  { verdict, kind, message, location }: TlcResult,
+  { verdict, kind, message, location, next }: TlcResult,
   texts: SpecTexts,
 ): Diagnostic | undefined {
   const module = location && texts.module(location.file);
@@ -261,6 +261,6 @@ function locate(
   return module.error(
     module.tokenAt(location!) ?? location!,
     message,
-    nextStep(kind ?? '', message),
+    next ?? nextStep(kind ?? '', message),
   );
 }

@@ -32,8 +32,9 @@ export function findFalseConjunct(
   functions: ReturnType<HostedModel['instantiate']>,
   text: TextAt,
   states: readonly (readonly unknown[])[],
+  onFalse?: ConstructorParameters<typeof DeepestFailure>[3],
 ): QuotedConjunct | undefined {
-  const listener = new DeepestFailure(probes, text, quotedConjunct);
+  const listener = new DeepestFailure(probes, text, quotedConjunct, onFalse);
   functions['setListener']!(listener);
   functions['setStep']!(states.at(-2) ?? states[0], states.at(-1));
   functions['findCause']!();

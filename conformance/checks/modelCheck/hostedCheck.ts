@@ -18,7 +18,7 @@ import {
   type SimulatedStep,
   type TruncatedNumber,
 } from '../../tla/engine/entry/hosted.ts';
-import { LimitReached, UnsupportedError } from '../../tla/engine/entry/values.ts';
+import { CfgMismatch, LimitReached, UnsupportedError } from '../../tla/engine/entry/values.ts';
 import { runYielding } from '../../tla/engine/entry/programs.ts';
 import { profileStates } from '../../tla/engine/entry/searches.ts';
 import { formatInteger } from '../../report/text/columns.ts';
@@ -110,7 +110,7 @@ async function search(
     }
     if (!(error instanceof SearchFailure)) throw error;
     const { kind, message, evidence } = error;
-    const { property, span, lasso } = evidence;
+    const { property, span, lasso, next } = evidence;
     // These are the ways in which a trace spec reports that it has not reached the end of its log.
     const mayBeStuck = kind === 'postcondition' || kind === 'liveness' || kind === 'deadlock';
     const rejected =
@@ -128,6 +128,7 @@ async function search(
       message: message + longestTraceNote,
       ...(lasso !== undefined && { lasso }),
       ...(property && { property }),
+      ...(next && { next }),
       ...(span && {
         location: { file: `${span.module}.tla`, line: span.line, column: span.column },
       }),
@@ -154,16 +155,16 @@ export function outcomeFromError(error: unknown, options: ModelCheck, reason: st
       diagnostic: error.diagnostic,
       ...(error.location && { location: error.location }),
     };
-  if (error instanceof WriteDenied) return { verdict: 'unknown', kind: 'unsupported', message };
-  if (
-    error instanceof UnsupportedError &&
-    /^\w+, which the cfg names|the cfg gives no value/.test(error.what)
-  )
-    return { verdict: 'error', kind: 'config', message };
+  if (error instanceof WriteDenied) {
+    const next = 'If you trust the spec, add --allow-writes.';
+    return { verdict: 'unknown', kind: 'unsupported', message, next };
+  }
+  if (error instanceof CfgMismatch) return { verdict: 'error', kind: 'config', message };
   if (error instanceof UnsupportedError || error instanceof ValueError)
     return { verdict: 'unknown', kind: 'unsupported', message: `${reason}, and ${message}.` };
-  if (!(error instanceof LimitReached || error instanceof RangeError)) throw error;
-  return { verdict: 'unknown', kind: message.includes('time') ? 'timeout' : 'memory', message };
+  if (error instanceof RangeError) return { verdict: 'unknown', kind: 'memory', message };
+  if (!(error instanceof LimitReached)) throw error;
+  return { verdict: 'unknown', kind: error.limit ?? 'memory', message };
 }
 
 const truncationText = ({ text, value, location }: TruncatedNumber): string =>

@@ -15,7 +15,7 @@ export async function limitedSearch(
   context: CheckContext,
   usualCheck: (context: CheckContext) => Promise<SearchOutcome>,
 ): Promise<SearchOutcome> {
-  const { statesMax: _, ...options } = context.options;
+  const options = { ...context.options, statesMax: undefined };
   const { timeoutMs, memoryMb, signal = new AbortController().signal } = options;
   const search = await loadEngineSearch(context, { inTlcOrder: false, withTemporal: false });
   const run = await search.run({ timeoutMs, memoryMb, signal });
@@ -40,6 +40,6 @@ export async function limitedSearch(
 /** Undefined for an error in the model. */
 function stopKind(error: Error): 'states' | 'timeout' | 'memory' | 'unsupported' | undefined {
   if (error instanceof StateLimitReached) return 'states';
-  if (error instanceof LimitReached) return error.message.includes('time') ? 'timeout' : 'memory';
+  if (error instanceof LimitReached) return error.limit ?? 'memory';
   return error instanceof UnsupportedError ? 'unsupported' : undefined;
 }

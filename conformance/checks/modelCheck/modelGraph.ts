@@ -37,7 +37,7 @@ import { findJava } from '../../tla/tlc/java.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { gap, withSubject, type Findings } from '../../base/verdict/findings.ts';
 import { checkModel, isCached } from './checkModel.ts';
-import type { ModelCheckOptions, ModelResult, SharedGap } from './checkTypes.ts';
+import type { FullCheckOptions, ModelResult, SharedGap } from './checkTypes.ts';
 import { endingOf, passedClaims } from './modelFindings.ts';
 import { readModelInput } from './modelInput.ts';
 import {
@@ -75,6 +75,7 @@ export interface ModelCheckResult
       | 'seconds'
       | 'diagnostic'
     > {
+  readonly next?: string;
   /** The failure and its counterexample, as text. */
   readonly message?: string;
   /** The same failure as structured data, for HTML reports. */
@@ -112,7 +113,7 @@ export interface ExplorationRequest {
   readonly tools: TaskTools;
 }
 
-export interface GraphSettings extends Pick<ModelCheckOptions, 'checker' | 'engineTimeoutMs'> {
+export interface GraphSettings extends Pick<FullCheckOptions, 'checker' | 'engineTimeoutMs'> {
   readonly jar?: string | undefined;
   /** Time limit for one TLC run. */
   readonly timeoutMs: number;
@@ -158,7 +159,7 @@ export async function findTlcIfAvailable(
   return { jar: path, sha256, version };
 }
 
-function toCheckOptions(options: Omit<GraphSettings, 'seed'>): ModelCheckOptions {
+function toCheckOptions(options: Omit<GraphSettings, 'seed'>): FullCheckOptions {
   const { timeoutMs, memoryMb, signal, jar, checker, engineTimeoutMs } = options;
   let lastReportAt = 0;
   return {
@@ -203,11 +204,11 @@ type SecondOpinionEffort = 'none' | 'brief' | 'complete';
 function projectCheckArguments(
   request: ExplorationRequest,
   effort: SecondOpinionEffort,
-): [SpecFiles, ModelCheckOptions] {
+): [SpecFiles, FullCheckOptions] {
   const [files, settings] = projectModelInputs(request);
   const { replay, tours, mode, expect, reach } = request.model.row;
   const { secondOpinion, engineTimeoutMs, comparesGraphs, limits, root } = request.context;
-  const options: ModelCheckOptions = {
+  const options: FullCheckOptions = {
     ...toCheckOptions(settings),
     ...((replay || tours) && mode !== 'simulate' && { output: 'graph', forReplay: true }),
     cwd: root,
@@ -338,7 +339,7 @@ export async function modelBehaviours(
  */
 export function modelFailureError(
   { name, module, cfg }: SpecFiles,
-  { verdict, kind, message, diagnostic }: ModelCheckResult,
+  { verdict, kind, message, diagnostic, next }: ModelCheckResult,
   [activity, adviceIfUnfinished]: readonly [string, string],
   checker = 'TLC',
 ): Error {
@@ -353,7 +354,9 @@ export function modelFailureError(
     );
   if (exit === 'inconclusive') {
     const advice =
-      kind === 'timeout' || kind === 'memory' ? adviceIfUnfinished : nextStep(kind ?? '', problem);
+      kind === 'timeout' || kind === 'memory'
+        ? adviceIfUnfinished
+        : (next ?? nextStep(kind ?? '', problem));
     return new ModelUndecided(
       `${name}: ${checker} did not finish ${activity} (${problem})`,
       advice,
@@ -418,6 +421,7 @@ export function summarizeResult(result: ModelResult): ModelCheckResult {
     ...(kind !== null && { kind }),
     ...(property !== null && { property }),
     ...(failureView && { message: [behaviourText(failureView), ...engineNote].join('\n') }),
+    ...(result.tlc.next && { next: result.tlc.next }),
     ...(result.tlc.diagnostic && { diagnostic: result.tlc.diagnostic }),
     ...(failureView && failureView.steps.length > 0 && { shown: failureView }),
     distinct,

@@ -25,6 +25,7 @@ import { hasParallelLiveness } from '../../tla/tlc/features.ts';
 import type { SimulateMode } from '../../tla/tlc/flags.ts';
 import { getJar } from '../../tla/tlc/jar.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
+import { useNewerTlc } from '../../tla/tlc/limitAdvice.ts';
 import { runTlc, type TlcOptions } from '../../tla/tlc/run.ts';
 import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
 import { openCheckpoints } from './checkpoints.ts';
@@ -332,7 +333,8 @@ function rejectVacuousPass(
   const isStalled = constraints.length > 0 && depth > 2 && steps >= num && steps < 2 * num;
   if (jar.rolling || !isStalled) return tlc;
   const message = `The simulation stalled: TLC ${jar.version} ends a behaviour at the first step that ${constraints.join(' or ')} rejects, and generated only ${tlc.generated} states for ${num} behaviours.`;
-  return { ...tlc, verdict: 'unknown', kind: 'unsupported', message };
+  const next = `Move the constraint into Next, or ${useNewerTlc}.`;
+  return { ...tlc, verdict: 'unknown', kind: 'unsupported', message, next };
 }
 
 function noBehaviourMessage({ initial }: TlcResult): string {

@@ -2,22 +2,17 @@
  * Recognizes replay failures that are often a mistake in the binding and not in the code, and says
  * how to correct the binding. The advice is part of the failure's text, which every report shows.
  */
-import type { VariableDifference } from '../../tla/value/rowDifference.ts';
+import type { TypeMismatch, ValueType } from '../../tla/value/typeMismatch.ts';
 import type { FailureReport } from './failure.ts';
 
 const setRefines = "set `refines: true` in the binding (or in an adapter's greeting)";
 const sqlNumbers = 'SQL drivers return BIGINT, NUMERIC and COUNT(*) as strings';
 
-/** Matches a string, a record field, or another word: a number, a boolean or a model value. */
-const atomPattern = /"((?:[^"\\]|\\.)*)"|(\w+) \|->|(-?\w+)/g;
-
 export function adviceFor(failure: FailureReport): string[] {
   // After a refusal, the differences are the changes that the step should have made.
   const isRefusal = failure.kind === 'missing' && failure.after === undefined;
-  const [aboutType] = isRefusal
-    ? []
-    : failure.differences.flatMap((each) => [...collectionAdvice(each), ...typeAdvice(each)]);
-  const advice = aboutType ?? mutationAdvice(failure) ?? refinesAdvice(failure);
+  const types = isRefusal ? undefined : failure.differences.find((each) => each.types)?.types;
+  const advice = types ? typeAdvice(types) : (mutationAdvice(failure) ?? refinesAdvice(failure));
   return advice === undefined ? [] : [advice];
 }
 
@@ -46,78 +41,25 @@ function refinesAdvice(failure: FailureReport): string | undefined {
     : undefined;
 }
 
-/** The collections of TLA+, by how their text starts, and what represents each in a view. */
-const collections = [
-  { start: '{', kind: 'a set', form: 'a Set, as in `new Set(items)`' },
-  { start: '<<', kind: 'a sequence', form: 'an array, whose element 0 is element 1 of the spec' },
-  { start: '[', kind: 'a record or a function over strings', form: 'an object with those keys' },
-  { start: '(', kind: 'a function', form: 'a Map with those keys' },
-];
-
-function collectionAdvice(difference: VariableDifference): string[] {
-  const { variable, parts } = difference;
-  return [{ ...difference, at: variable }, ...parts].flatMap(({ at, code, model }) => {
-    const [inCode, inModel] = [code, model].map((text) =>
-      collections.find(({ start }) => text?.startsWith(start)),
-    );
-    if (inCode === undefined || inModel === undefined || inCode === inModel) return [];
-    const kinds = [inCode.start, inModel.start];
-    // All but sets are functions, which may differ only in their keys. An empty one is written <<>>.
-    const isAboutKeys = !kinds.includes('<<') || code === '<<>>' || model === '<<>>';
-    if (isAboutKeys && !kinds.includes('{')) return [];
-    return `in ${at}, the code has ${inCode.kind} where the model has ${inModel.kind}: return ${inModel.form}`;
-  });
-}
-
-/** Finds values that are spelled alike in code and model, but have different types. */
-function typeAdvice({ variable, code, model, parts }: VariableDifference): string[] {
-  const [inCode, inModel] = [atomsOf(code), atomsOf(model)];
-  const [text] = stringsForWords(inCode, inModel);
-  if (text !== undefined) {
-    const start = `in ${variable}, the code has the string "${text}" where the model has`;
-    if (isInteger(text))
-      return [`${start} the number ${text}: convert it with Number() or BigInt() (${sqlNumbers})`];
-    if (isBoolean(text)) return [`${start} the boolean ${text}: return true or false`];
-    return [
-      `${start} the model value ${text}: return modelValue('${text}'), imported from 'bisim', or write "${text}" in the cfg`,
-    ];
-  }
-  const [word] = stringsForWords(inModel, inCode);
-  if (word !== undefined) {
-    const type = isInteger(word) ? 'number' : isBoolean(word) ? 'boolean' : 'model value';
-    const remedy =
-      type === 'model value' ? `return '${word}', not modelValue('${word}')` : `return '${word}'`;
-    return [
-      `in ${variable}, the code has the ${type} ${word} where the model has the string "${word}": ${remedy}`,
-    ];
-  }
-  return parts
-    .filter((part) => ['0 FALSE', '1 TRUE'].includes(`${part.code} ${part.model}`))
-    .map(
-      (part) =>
-        `in ${variable}, the code has the number ${part.code} where the model has the boolean ${part.model}: convert it with Boolean() (SQLite and MySQL return booleans as 0 and 1)`,
-    );
-}
-
-const isInteger = (word: string): boolean => /^-?\d+$/.test(word);
-const isBoolean = (word: string): boolean => word === 'TRUE' || word === 'FALSE';
-
-interface Atoms {
-  readonly strings: string[];
-  readonly words: string[];
-}
-
-function atomsOf(text: string): Atoms {
-  const atoms: Atoms = { strings: [], words: [] };
-  for (const [, string, field, word] of text.matchAll(atomPattern)) {
-    if (word === undefined) atoms.strings.push((string ?? field)!);
-    else atoms.words.push(word);
-  }
-  return atoms;
-}
-
-/** The strings that only `left` has, and that `right` has without quotes. */
-function stringsForWords(left: Atoms, right: Atoms): string[] {
-  const [strings, words] = [new Set(right.strings), new Set(right.words)];
-  return left.strings.filter((text) => words.has(text) && !strings.has(text));
+function typeAdvice({ at, code, model, spelling }: TypeMismatch): string {
+  const isBit = code === 'number' && model === 'boolean';
+  const describe = (type: ValueType): string => {
+    if (type === 'record') return 'a record or a function over strings';
+    if (spelling === undefined) return `a ${type}`;
+    if (isBit && type === 'boolean') return `the boolean ${spelling === '1' ? 'TRUE' : 'FALSE'}`;
+    return `the ${type} ${type === 'string' ? `"${spelling}"` : spelling}`;
+  };
+  const remedies: Record<ValueType, string> = {
+    set: 'return a Set, as in `new Set(items)`',
+    sequence: 'return an array, whose element 0 is element 1 of the spec',
+    record: 'return an object with those keys',
+    function: 'return a Map with those keys',
+    string: `return '${spelling}'${code === 'model value' ? `, not modelValue('${spelling}')` : ''}`,
+    number: `convert it with Number() or BigInt() (${sqlNumbers})`,
+    boolean: isBit
+      ? 'convert it with Boolean() (SQLite and MySQL return booleans as 0 and 1)'
+      : 'return true or false',
+    'model value': `return modelValue('${spelling}'), imported from 'bisim', or write "${spelling}" in the cfg`,
+  };
+  return `in ${at}, the code has ${describe(code)} where the model has ${describe(model)}: ${remedies[model]}`;
 }

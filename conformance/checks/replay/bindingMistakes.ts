@@ -36,7 +36,7 @@ const reviewedKinds = new Set(['missing', 'forbidden', 'init', 'threw', 'view'])
 /** Code that never started has violated nothing, so this throws instead. */
 export async function rejectFailedStart(context: Context, result: ShardResult): Promise<void> {
   const failures = result.failures.map(({ failure }) => failure);
-  const isStart = ({ summary }: Failure): boolean => summary.startsWith('start of the binding');
+  const isStart = ({ error }: Failure): boolean => error?.during === 'start';
   const [first] = failures;
   if (first === undefined || result.steps > 0 || !failures.every(isStart)) return;
   if (adapterOf(context.binding) !== undefined) return;
@@ -82,7 +82,7 @@ async function findMistake(
   const run = createCaseRunner({ ...context, binding: watchCalls(binding, calls) });
   const { action, failing = { start: graph.initial[0]!, edges: [] } } = failure;
   // The case of a failed view ends before the step that returned the state.
-  const isAboutView = failure.kind === 'view' || failure.summary.startsWith('view of the binding');
+  const isAboutView = failure.kind === 'view' || failure.error?.during === 'view';
   const needsProbes = isAboutView && failure.failing !== undefined && !isRunning(binding);
   const probes = needsProbes ? [...graph.labels.keys()].slice(0, probedLabelsMax) : [];
   for (const each of [failing, ...probes.map((probe) => ({ ...failing, probe }))])

@@ -96,7 +96,8 @@ export interface FailureReport {
   readonly falseGuards?: readonly string[];
   /** The same path in terms of the graph, for shrinking and rerunning it. */
   readonly failing?: FailingCase;
-  readonly error?: { readonly message: string; readonly stack?: string };
+  /** `during` names the function of the binding that threw, such as `start` or `view`. */
+  readonly error?: { readonly message: string; readonly stack?: string; readonly during?: string };
 }
 
 /** A mismatch between code and model, with a formatted report in `text`. */

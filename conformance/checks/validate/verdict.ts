@@ -73,10 +73,8 @@ export const withLimitFlag = (message: string, kind: string | undefined): string
   kind === 'timeout' || kind === 'memory' ? `${message} Raise --${kind}.` : message;
 
 /** Describes, as a sentence, why the engine gave no verdict. */
-export function engineReason({ message }: Error): string {
-  const resource = /needs more (time|memory) than its limit/.exec(message)?.[1];
-  return withLimitFlag(`${message}.`, resource === 'time' ? 'timeout' : resource);
-}
+export const engineReason = (error: Error): string =>
+  withLimitFlag(`${error.message}.`, error instanceof LimitReached ? error.limit : undefined);
 
 /** The search for an order of a run's events reached its limit. */
 export class TooManyOrders extends LimitReached {

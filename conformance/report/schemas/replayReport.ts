@@ -11,7 +11,10 @@ import { goalSchema } from '../../tla/transitions/goalSchema.ts';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { exploreField } from './scenario.ts';
 import { scheduleCoverageSchema, scheduleReportSchema } from './schedule.ts';
+import { valueTypes } from '../../tla/value/typeMismatch.ts';
 import { count, namedValue, values, type FieldsOf, type Infer } from './fields.ts';
+
+const type = z.enum(valueTypes);
 
 const part = z.object({
   at: z.string(),
@@ -80,6 +83,10 @@ const failure = z.object({
       code: z.string(),
       model: z.string(),
       parts: z.array(part),
+      /** A place at which the two values have different types. */
+      types: z
+        .object({ at: z.string(), code: type, model: type, spelling: z.string().exactOptional() })
+        .exactOptional(),
     } satisfies FieldsOf<VariableDifference>),
   ),
   /** Which state of the model the differences refer to. */

@@ -14,6 +14,8 @@ export const secondOpinionSchema = z.object({
   /** The number of distinct states that the engine found. */
   distinct: count,
   reason: z.string().optional(),
+  /** With `partial`, the limit that stopped the engine, unless TLC finished first. */
+  limit: z.enum(['timeout', 'memory']).optional(),
   /**
    * With `agreed`, what was compared besides the verdict: nothing (under VIEW or SYMMETRY), the
    * number of states (and of steps, for a graph), or every state and labelled edge of the graphs.

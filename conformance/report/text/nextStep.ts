@@ -1,5 +1,5 @@
 import { missingConstantHint } from '../../tla/modules/pluscal.ts';
-import { javaFailureAdvice, limitAdvice, useNewerTlc } from '../../tla/tlc/limitAdvice.ts';
+import { javaFailureAdvice, limitAdvice } from '../../tla/tlc/limitAdvice.ts';
 import { missingModuleHint } from '../../tla/tlc/missingModule.ts';
 
 /** Returns advice for the user when TLC reached no verdict, given the error's kind and message. */
@@ -9,11 +9,6 @@ export function nextStep(kind: string, message = ''): string {
   }
   const constant = /constant parameter (\S+) is not assigned a value/.exec(message)?.[1];
   if (constant !== undefined) return missingConstantHint([constant]);
-  if (message.includes('needs --allow-writes')) return 'If you trust the spec, add --allow-writes.';
-  if (message.startsWith('the environment variable')) return 'Set it, and run the command again.';
-  if (message.startsWith('The simulation stalled'))
-    return `Move the constraint into Next, or ${useNewerTlc}.`;
-  if (message.startsWith('cannot read ')) return 'Correct the file or its path.';
   const adviceByKind: Record<string, string> = {
     parse: 'Correct the spec at the reported location.',
     config: 'Correct the cfg: its constants and properties must be those of the spec.',

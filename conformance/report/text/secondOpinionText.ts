@@ -14,6 +14,7 @@ export function secondOpinionText({
   status,
   distinct,
   reason,
+  limit,
   compared,
   liveness: confirmed = [],
   tlcOnly = [],
@@ -24,7 +25,7 @@ export function secondOpinionText({
     case 'agreed':
       return `TLC and the engine agree on safety${confirmed.length > 0 ? ' and liveness' : ''}${compared ? ` (${comparisons[compared]})` : ''}${liveness}`;
     case 'partial':
-      return `TLC only; the engine found no difference in the ${formatInteger(distinct)} states within its budget (${reason?.includes('memory') ? 'see --memory' : 'see --engine-timeout'})`;
+      return `TLC only; the engine found no difference in the ${formatInteger(distinct)} states within its budget (${limit === 'memory' ? 'see --memory' : 'see --engine-timeout'})`;
     case 'unconfirmed':
       return `the engine found no violation in all ${formatInteger(distinct)} distinct states${reason ? ` (${reason})` : ''}, but TLC has not confirmed that`;
     case 'disagreed':

@@ -8,7 +8,7 @@
 import { isNextName } from '../spec/behaviourSpec.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import { formOf } from './compile/setForm.ts';
-import { UnsupportedError } from './errors.ts';
+import { CfgMismatch, UnsupportedError } from './errors.ts';
 import { writtenOperator, type Term, type TermReader } from './term.ts';
 
 /** A subformula, with the INSTANCEs that enclose it, innermost last. */
@@ -180,7 +180,7 @@ export function readBehaviour(
 ): Behaviour {
   const resolveName = (name: string): Term => {
     const term = reader.namedInCfg(name);
-    if (term === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
+    if (term === undefined) throw new CfgMismatch(`${name}, which the cfg names`);
     return bodyOf(term);
   };
   const toProperties = (names: readonly string[]): readonly Property[] =>

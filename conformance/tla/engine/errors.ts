@@ -18,6 +18,16 @@ export class UnsupportedError extends Error {
   }
 }
 
+/** The cfg names something that the spec lacks, or omits a constant. */
+export class CfgMismatch extends UnsupportedError {}
+
+/** The failures for which a diagnostic has specific advice. */
+export type EvaluationProblem =
+  | { readonly kind: 'not-boolean' | 'choose' | 'case' | 'mixed-scalars' | 'overflow' }
+  | { readonly kind: 'infinite'; readonly set: string }
+  | { readonly kind: 'unassigned'; readonly variable: number }
+  | { readonly kind: 'input'; readonly next: string };
+
 /** Messages are truncated, because a value in one may be a set of a million elements. */
 const messageLengthMax = 400;
 
@@ -27,11 +37,14 @@ export class EvaluationError extends Error {
   /** Repeats the evaluation to explain the error. Set by an evaluator that has the spec's text. */
   declare diagnose?: () => Diagnostic | undefined;
 
-  constructor(message: string, options?: ErrorOptions) {
+  readonly problem: EvaluationProblem | undefined;
+
+  constructor(message: string, options?: ErrorOptions & { problem?: EvaluationProblem }) {
     super(
       message.length > messageLengthMax ? `${message.slice(0, messageLengthMax)}…` : message,
       options,
     );
+    this.problem = options?.problem;
   }
 }
 
@@ -47,9 +60,17 @@ export class TooLarge extends NotComputable {}
 /** A primed variable is read before a conjunct has given it a value. */
 export class Unassigned extends NotComputable {}
 
-/** A search exceeded its time or memory limit. */
+/** A search exceeded a limit. `limit` is undefined for a fixed one, which no option raises. */
 export class LimitReached extends Error {
   override readonly name = 'LimitReached';
+
+  constructor(
+    message: string,
+    readonly limit?: 'timeout' | 'memory',
+    options?: ErrorOptions,
+  ) {
+    super(message, options);
+  }
 }
 
 export const shouldFallBackToTlc = (error: unknown): boolean =>

@@ -4,7 +4,7 @@
 import type { CfgConstant } from '../spec/cfg.ts';
 import { spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
 import { child } from '../spec/xml.ts';
-import { UnsupportedError } from './errors.ts';
+import { CfgMismatch, UnsupportedError } from './errors.ts';
 import { parseValue } from './tlaValues.ts';
 import type { Value } from './value/value.ts';
 
@@ -87,8 +87,7 @@ export function resolveOverrides(syntax: SpecSyntax, entries: readonly CfgConsta
   const resolve = (id: string, { name, kind, value, module }: CfgConstant): void => {
     if (kind === '=') return void values.set(id, parseValue(value));
     const substitute = syntax.named(value);
-    if (substitute?.kind !== 'operator')
-      throw new UnsupportedError(`${value}, which the cfg names`);
+    if (substitute?.kind !== 'operator') throw new CfgMismatch(`${value}, which the cfg names`);
     // The cfg names the substitute in the root module, so only an entry of that module affects it.
     const next = deciding.get(substitute.id);
     if (next === undefined || next.module !== undefined) definitions.set(id, substitute);

@@ -299,7 +299,8 @@ type ProgramFactory = (...args: readonly unknown[]) => CompiledFunctions;
 function withActionContext(error: unknown, leaf: Leaf | undefined): unknown {
   if (leaf === undefined) return error;
   const location = `${leaf.action} (${lineText(leaf.span)})`;
-  if (error instanceof LimitReached) return new LimitReached(`${location}: ${error.message}`);
+  if (error instanceof LimitReached)
+    return new LimitReached(`${location}: ${error.message}`, error.limit);
   if (!isEvaluationFailure(error)) return error;
   return new EvaluationError(`${location} has no value: ${evaluationErrorMessage(error)}`);
 }
@@ -491,15 +492,20 @@ export function locateError(
 export function withErrorPosition(error: unknown, program: Program, evaluate: Evaluation): unknown {
   const errorOptions = { cause: error };
   if (error instanceof LimitReached || isEvaluationFailure(error)) {
-    const ErrorClass = [LimitReached, AssertFailed].find((each) => error instanceof each);
-    return new (ErrorClass ?? EvaluationError)(
-      locateError(error, program, evaluate).message,
+    const { message } = locateError(error, program, evaluate);
+    if (error instanceof LimitReached) return new LimitReached(message, error.limit, errorOptions);
+    return new (error instanceof AssertFailed ? AssertFailed : EvaluationError)(
+      message,
       errorOptions,
     );
   }
   if (!(error instanceof RangeError)) return error;
   // An array or a map has exceeded its maximum size.
-  return new LimitReached(`the search exceeded a size limit: ${error.message}`, errorOptions);
+  return new LimitReached(
+    `the search exceeded a size limit: ${error.message}`,
+    undefined,
+    errorOptions,
+  );
 }
 
 /**

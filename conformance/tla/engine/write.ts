@@ -16,7 +16,7 @@ import { compileComposition, compileEnabled } from './compile/innerSearches.ts';
 import { SearchCompiler } from './compile/steps.ts';
 import { temporalFormula } from './compile/temporal.ts';
 import { runtime } from './runtime.ts';
-import { UnsupportedError } from './errors.ts';
+import { CfgMismatch, UnsupportedError } from './errors.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import { instanceResolver } from './resolveInstance.ts';
@@ -270,7 +270,7 @@ export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
   c.code.addTopLevel('var lasso;');
   const exported = cfg.properties.map((name, i) => {
     const term = reader.namedInCfg(name);
-    if (term === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
+    if (term === undefined) throw new CfgMismatch(`${name}, which the cfg names`);
     c.code.defineFunction(`holds${i}`, ['behaviour'], () => {
       c.code.add('lasso = behaviour;');
       c.code.add(`return ${c.truth(term, rootScope)};`);
@@ -285,7 +285,7 @@ export function writeAlias(syntax: SpecSyntax, cfg: Cfg) {
   const { reader, variables, c, writer } = writerFor(syntax, cfg);
   const term = reader.namedInCfg(cfg.alias ?? '');
   if (term === undefined || writtenOperator(term)?.params.length !== 0)
-    throw new UnsupportedError(`${cfg.alias}, which the cfg names`);
+    throw new CfgMismatch(`${cfg.alias}, which the cfg names`);
   c.hasHost = true;
   writer.defineExpression('alias', () => c.compileUncached(term, rootScope));
   return { ...writer.finish(['alias']), variables };

@@ -56,7 +56,8 @@ function undefinedNameError(
         ? `${root} is the module. Name one of its definitions instead.`
         : undefinedNameHint(root);
   const place = { ...cfg.places?.get(name), ...(notes.length > 0 && { notes }) };
-  return new SpecError('unknown-operator', message, hint, place);
+  const error = new SpecError('unknown-operator', message, hint, place);
+  return Object.assign(error, { undefinedName: name });
 }
 
 export function checkCfg(cfg: Cfg, syntax: SpecSyntax): void {

@@ -29,6 +29,8 @@ export class SpecError extends Error {
   readonly next: string;
   readonly location: TlcLocation | undefined;
   readonly diagnostic: Diagnostic;
+  /** The definition that the cfg names and the spec lacks. */
+  declare undefinedName?: string;
 
   /** `place` is a location, and may have the source line and other details of a diagnostic. */
   constructor(

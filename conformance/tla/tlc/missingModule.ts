@@ -16,6 +16,9 @@ const libraryHint =
   'pass its folder with --library FOLDER, or list it under `libraries` in the config';
 const communityHint = 'add --community (or `community: true` to the config), which downloads them';
 
+export const isKnownModule = (name: string): boolean =>
+  isCommunityModule(name) || apalacheModules.has(name);
+
 /** Undefined if `message` is not about a missing module. */
 export function missingModuleHint(message: string): string | undefined {
   const [, operator] = unknownSequenceOperatorPattern.exec(message) ?? [];

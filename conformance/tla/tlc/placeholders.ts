@@ -131,5 +131,5 @@ export function stoppedAtPlaceholder(output: TlcOutput): TlcOutput | undefined {
   const operator = findGuardedOperator(output.message ?? '');
   if (operator === undefined) return undefined;
   const message = `${operator} cannot be evaluated: its TLA+ definition is only a placeholder for Java code, which is not loaded.`;
-  return { ...output, verdict: 'unknown', kind: 'unsupported', message };
+  return { ...output, verdict: 'unknown', kind: 'unsupported', message, placeholder: operator };
 }

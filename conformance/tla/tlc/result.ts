@@ -127,6 +127,10 @@ export interface TlcOutput {
   readonly property?: string;
   readonly message?: string;
   readonly location?: TlcLocation;
+  /** What to do about it, if the code that wrote `message` knows. */
+  readonly next?: string;
+  /** The operator at which TLC stopped, because its Java code is not loaded. */
+  readonly placeholder?: string;
   /** The toolkit's explanation of an error in the spec or the cfg. */
   readonly diagnostic?: Diagnostic;
   readonly distinct: number;

@@ -87,7 +87,7 @@ export class DeepestFailure<C extends Conjunct> implements ProbeListener {
     private readonly probes: readonly Probe[],
     private readonly text: TextAt,
     private readonly describe: (text: TextAt, probe: Probe) => C,
-    private readonly onDeeper?: (probe: Probe) => void,
+    private readonly onDeeper?: (probe: Probe, operands: readonly (() => Value)[]) => void,
   ) {}
 
   get conjuncts(): Failure<C>['conjuncts'] {
@@ -139,7 +139,7 @@ export class DeepestFailure<C extends Conjunct> implements ProbeListener {
     const values = probeValues(labelsOf(this.text, probe), operands);
     const cause = evaluateInner && this.#findInnermostCause(evaluateInner);
     const conjunct = { ...this.describe(this.text, probe), ...values, ...(cause && { cause }) };
-    if (tied === undefined && !this.#isInsideGuard) this.onDeeper?.(probe);
+    if (tied === undefined && !this.#isInsideGuard) this.onDeeper?.(probe, operands);
     this.#failure = {
       depth,
       probes: [...(tied?.probes ?? []), probe],

@@ -4,6 +4,7 @@
  * variable. `code` is the implementation's side of a comparison, and `model` is the spec's.
  */
 import type { ValueTable } from './table.ts';
+import { findTypeMismatch, type TypeMismatch } from './typeMismatch.ts';
 import { entriesOf, type Entries, type TlaValue } from './value.ts';
 
 /**
@@ -22,6 +23,7 @@ export interface VariableDifference {
   readonly code: string;
   readonly model: string;
   readonly parts: readonly PartDifference[];
+  readonly types?: TypeMismatch;
 }
 
 export interface Columns {
@@ -41,14 +43,16 @@ export function rowDifferences(layout: Columns, code: Ids, model: Ids): Variable
     const b = model[column] as number;
     if (a === b) continue;
     const variable = layout.variables[column] as string;
-    const parts = formatPartDifferences(
-      layout.values,
-      variable,
-      layout.values.value(a),
-      layout.values.value(b),
-    );
+    const [left, right] = [layout.values.value(a), layout.values.value(b)];
+    const parts = partDifferences(layout.values, variable, left, right);
+    const types = findTypeMismatch({ at: variable, left, right }, parts);
     const text = { code: layout.values.format(a), model: layout.values.format(b) };
-    differences.push({ variable, ...text, parts });
+    differences.push({
+      variable,
+      ...text,
+      parts: formatParts(layout.values, parts),
+      ...(types && { types }),
+    });
   }
   return differences;
 }
@@ -74,11 +78,10 @@ export function nearest(layout: Columns, row: Ids, candidates: readonly Ids[]): 
   return best;
 }
 
-/** Returns, as text, the parts in which the code's value differs from the model's. */
-function formatPartDifferences(values: ValueTable, name: string, code: TlaValue, model: TlaValue) {
+function formatParts(values: ValueTable, parts: readonly ValueDifference[]): PartDifference[] {
   const text = (value: TlaValue | undefined) =>
     value === undefined ? undefined : values.format(values.intern(value));
-  return partDifferences(values, name, code, model).map((part): PartDifference => {
+  return parts.map((part): PartDifference => {
     const [left, right] = [text(part.left), text(part.right)];
     return {
       at: part.isElement ? `${part.at} has` : part.at,

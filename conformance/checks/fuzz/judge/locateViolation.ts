@@ -1,32 +1,37 @@
 /** Says where a rule is violated: at which nodes and at which index, according to its false conjunct. */
 import type { FuzzFailure } from '../../../report/schemas/fuzzReport.ts';
-import type { QuotedConjunct } from '../../../tla/value/conjunct.ts';
+import { Atom, elements, Fcn, SetValue, type Value } from '../../../tla/engine/entry/values.ts';
+import type { RuleCause } from '../rules.ts';
 
 /** A quantified variable with one of these names is a position in the log. */
 const indexNames = ['index', 'slot'];
 
+/** Skips records and functions: one such as a view mentions nodes that play no part. */
+function namesIn(value: Value | undefined): string[] {
+  if (value instanceof SetValue) return elements(value).flatMap(namesIn);
+  if (value instanceof Fcn && value.domain.isSequence) return value.values.flatMap(namesIn);
+  return value instanceof Atom ? [value.text] : [];
+}
+
 /** `actor` took the last step. It is absent if the first state violates the rule. */
 export function locateViolation(
   summary: string,
-  falseConjunct: QuotedConjunct | undefined,
+  cause: RuleCause | undefined,
   actor: string | undefined,
   allNodes: readonly string[],
 ): Pick<FuzzFailure, 'summary' | 'nodes' | 'index' | 'falseConjunct'> {
-  const { witnesses = [], values = {} } = falseConjunct ?? {};
+  const { witnesses = [], operands = [], conjunct: falseConjunct } = cause ?? {};
   const position = witnesses.find(
-    ({ name, value }) => indexNames.includes(name) && /^\d+$/.test(value),
+    ({ name, value }) => indexNames.includes(name) && typeof value === 'number',
   );
-  const namedIn = (texts: readonly string[]): string[] =>
-    // A record or a function, such as a view, mentions nodes that play no part.
-    allNodes.filter((node) =>
-      texts.some((text) => !/\|->|:>/.test(text) && text.includes(JSON.stringify(node))),
-    );
+  const namedIn = (values: RuleCause['operands']): string[] =>
+    allNodes.filter((node) => values.flatMap(namesIn).includes(node));
   const quantified = namedIn(witnesses.map(({ value }) => value));
-  const named = quantified.length > 0 ? quantified : namedIn(Object.values(values));
+  const named = quantified.length > 0 ? quantified : namedIn(operands);
   const others = named.filter((node) => node !== actor);
   const place = [
     'It fails',
-    ...(position ? [`at ${position.name} ${position.value}`] : []),
+    ...(position ? [`at ${position.name} ${Number(position.value)}`] : []),
     actor === undefined ? 'at the start' : `after a step of node ${actor}`,
   ].join(' ');
   const involved = others.length === 0 ? '' : `, and involves ${others.join(', ')}`;

@@ -2,6 +2,7 @@
 import { instantiateCode } from '../../../tla/engine/entry/programs.ts';
 import { writeCauses } from '../../../tla/engine/entry/terms.ts';
 import {
+  ifEvaluable,
   isEvaluationFailure,
   LimitReached,
   withinLazyBudget,
@@ -11,9 +12,8 @@ import {
 import type { Cfg } from '../../../tla/spec/cfg.ts';
 import type { TextAt } from '../../../tla/spec/sourceText.ts';
 import type { SpecSyntax } from '../../../tla/spec/syntax.ts';
-import type { QuotedConjunct } from '../../../tla/value/conjunct.ts';
 import { findFalseConjunct, isBeyondEngine } from '../../modelCheck/falseConjunct.ts';
-import type { RuleViolation } from '../rules.ts';
+import type { RuleCause, RuleViolation } from '../rules.ts';
 
 /** The limits on judging or explaining one observation, which stop a rule that never terminates. */
 export const allowance = { timeoutMs: 10_000, memoryMb: 1024 };
@@ -42,7 +42,7 @@ export class RuleExplainer {
   }
 
   /** The violation stands even if it cannot be explained. */
-  #explain(property: string, states: readonly State[]): QuotedConjunct | undefined {
+  #explain(property: string, states: readonly State[]): RuleCause | undefined {
     const { syntax, cfg, order, text } = this.spec;
     const isInvariant = cfg.invariants.includes(property);
     try {
@@ -51,9 +51,17 @@ export class RuleExplainer {
       const target = { isInvariant, isInitial: states.length === 1, property };
       const compiled = writeCauses(syntax, withBehaviour, target);
       const { functions } = instantiateCode(compiled, { order });
-      return withinLazyBudget(allowance, () =>
-        findFalseConjunct(compiled, functions, text, states),
+      let values: Omit<RuleCause, 'conjunct'> | undefined;
+      const conjunct = withinLazyBudget(allowance, () =>
+        findFalseConjunct(compiled, functions, text, states, ({ shown, witnesses }, thunks) => {
+          const all = thunks.map((each) => ifEvaluable(each));
+          values = {
+            operands: all.slice(0, shown.length),
+            witnesses: witnesses.map((name, i) => ({ name, value: all[shown.length + i] })),
+          };
+        }),
       );
+      return conjunct && { conjunct, ...values! };
     } catch (error) {
       if (isBeyondEngine(error) || isEvaluationFailure(error) || error instanceof LimitReached)
         return undefined;

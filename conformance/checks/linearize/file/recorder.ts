@@ -69,7 +69,7 @@ export interface HistoryRecorder {
  */
 export function createHistoryRecorder(options: RecorderOptions): HistoryRecorder {
   const { to, clock = microseconds } = options;
-  const file = typeof to === 'string' ? openForAppend(to, clock) : undefined;
+  let file = typeof to === 'string' ? openForAppend(to, clock) : undefined;
   const pendingProcesses = new Set<ProcessName>();
   let closedReason: string | undefined;
   const write = (record: object): void => {
@@ -105,7 +105,8 @@ export function createHistoryRecorder(options: RecorderOptions): HistoryRecorder
       pendingProcesses.delete(process);
     },
     close: () => {
-      if (file !== undefined && closedReason !== 'the recorder is closed') closeSync(file);
+      if (file !== undefined) closeSync(file);
+      file = undefined;
       closedReason = 'the recorder is closed';
     },
   };

@@ -309,10 +309,10 @@ function rejectionOf(error: unknown): Rejection {
   if (error instanceof RejectionError) return error.rejection;
   if (error instanceof ViewError) return { kind: 'view', summary: error.summary };
   if (!(error instanceof BindingCallError)) throw error;
-  const { cause, choice } = error;
+  const { cause, choice, during } = error;
   if (cause instanceof BindingError) throw cause;
   const kind = thrownKind(cause);
-  return { kind, summary: error.summary(kind), choice, error: errorOf(cause) };
+  return { kind, summary: error.summary(kind), choice, error: { ...errorOf(cause), during } };
 }
 
 /** Converts a trace to a linear graph with one node per state, for use in failure reports. */

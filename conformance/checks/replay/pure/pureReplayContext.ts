@@ -175,7 +175,7 @@ export class PureReplayContext<S> {
       ...(choice !== undefined && { choice: this.locator.choice(choice) }),
       differences: [],
       ...(label === undefined ? location() : withAttemptedStep(location(), { probe: label })),
-      error: errorOf(cause),
+      error: { ...errorOf(cause), during: error.during },
     }));
   }
 

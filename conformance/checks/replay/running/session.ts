@@ -46,7 +46,7 @@ export function rejectionOf(error: unknown, lastRequest: RequestedCall = {}): Re
     kind: 'threw',
     summary: error.summary('threw'),
     ...lastRequest,
-    error: errorOf(error.cause),
+    error: { ...errorOf(error.cause), during: error.during },
   };
 }
 

@@ -6,7 +6,7 @@
 // - A term that TLC would not evaluate is not evaluated, since its evaluation may fail.
 // - A constant term is evaluated only once.
 
-import { UnsupportedError } from '../errors.ts';
+import { CfgMismatch, UnsupportedError } from '../errors.ts';
 import type { Span } from '../../spec/syntax.ts';
 import type { Term } from '../term.ts';
 import { containsTypedModelValue } from '../value/typedModelValues.ts';
@@ -378,10 +378,7 @@ export class Compiler {
     if (term.operator !== undefined) return this.calls.call(term.operator, term.args, scope);
     const value = this.declared.values.get(term.id);
     if (value !== undefined) return this.literal(value);
-    throw new UnsupportedError(
-      `the constant ${term.name}, to which the cfg gives no value`,
-      term.span,
-    );
+    throw new CfgMismatch(`the constant ${term.name}, to which the cfg gives no value`, term.span);
   }
 
   /** Returns an expression for a parameterless function that computes what `write` compiles. */

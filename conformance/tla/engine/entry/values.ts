@@ -1,6 +1,7 @@
 /** The engine's values, their conversions and its errors. Nothing here needs Node, so pages can use it. */
 export {
   AssertFailed,
+  CfgMismatch,
   EvaluationError,
   evaluationErrorMessage,
   isEvaluationFailure,

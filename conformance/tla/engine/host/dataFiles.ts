@@ -17,6 +17,10 @@ export function linesOf(text: string): string[] {
   return lines.at(-1) === '' ? lines.slice(0, -1) : lines;
 }
 
+export const badFile = {
+  problem: { kind: 'input', next: 'Correct the file or its path.' },
+} as const;
+
 /**
  * Runs a file operation on regular files only, because opening a pipe or a device could block
  * forever.
@@ -27,7 +31,7 @@ function withFile<T>(verb: string, path: string, use: () => T): T {
       throw new Error('not a regular file');
     return use();
   } catch (error) {
-    throw new EvaluationError(`cannot ${verb} ${path}: ${(error as Error).message}`);
+    throw new EvaluationError(`cannot ${verb} ${path}: ${(error as Error).message}`, badFile);
   }
 }
 
@@ -59,7 +63,7 @@ export class DataFiles {
     const text = this.read(name);
     if (text !== undefined) return text;
     const tried = new Set(this.access.folders.map((folder) => resolve(folder, name)));
-    throw new EvaluationError(`cannot read ${[...tried].join(' or ')}: no such file`);
+    throw new EvaluationError(`cannot read ${[...tried].join(' or ')}: no such file`, badFile);
   }
 
   /** Unlike `read`, this reflects the spec's own writes. */

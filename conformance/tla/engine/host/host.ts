@@ -97,7 +97,10 @@ export class Host {
     this.environment = new OpaqueRecord(
       'IOEnv',
       fromPairs(variables),
-      (key) => new EvaluationError(`the environment variable ${key} is not set`),
+      (key) =>
+        new EvaluationError(`the environment variable ${key} is not set`, {
+          problem: { kind: 'input', next: 'Set it, and run the command again.' },
+        }),
     );
     this.#config = partialRecord('TLCGet("config")', {
       mode: string(options.isSimulation ? 'simulate' : 'bfs'),

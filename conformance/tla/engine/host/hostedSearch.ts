@@ -12,6 +12,7 @@ import { createCanonicalImage, createClassFilter } from '../equivalenceClasses.t
 import { locateError, type Program, type State, type PropertyKind } from '../program.ts';
 import {
   AssertFailed,
+  EvaluationError,
   isEvaluationFailure,
   rejectIfBeyondEngine,
   evaluationErrorMessage,
@@ -33,6 +34,7 @@ import type { FoundStates } from '../variableProfile.ts';
 import { stateRecord, type Host } from './host.ts';
 
 interface FailureDetails {
+  readonly next?: string;
   readonly property?: string;
   readonly span?: Span | undefined;
   /**
@@ -345,7 +347,9 @@ export class HostedSearch {
       });
       rejectIfBeyondEngine(error, span);
       const kind = error instanceof AssertFailed ? 'assert' : 'evaluation';
+      const problem = error instanceof EvaluationError ? error.problem : undefined;
       throw new SearchFailure(kind, evaluationErrorMessage(error), {
+        ...(problem?.kind === 'input' && { next: problem.next }),
         span,
         trace: this.#pathToState(hasSuccessor),
       });

@@ -21,7 +21,7 @@ import {
   type TlcOrder,
   type Value,
 } from '../value/value.ts';
-import { linesOf } from './dataFiles.ts';
+import { badFile, linesOf } from './dataFiles.ts';
 import { recordOf, type Host } from './host.ts';
 import type { TruncatedNumber } from './logs.ts';
 import { tlcText } from './tlcText.ts';
@@ -120,7 +120,10 @@ function parseJson(host: Host, json: string, location: string): Value {
     return fromJson(host, json, location);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    throw new EvaluationError(`cannot read ${location}: ${error.message.replace(/\p{Cc}/gu, ' ')}`);
+    throw new EvaluationError(
+      `cannot read ${location}: ${error.message.replace(/\p{Cc}/gu, ' ')}`,
+      badFile,
+    );
   }
 }
 

@@ -8,6 +8,8 @@ import { assignmentsOf, type ModelContext } from '../../spec/mistakes/modelConte
 import type { Span } from '../../spec/syntax.ts';
 import {
   AssertFailed,
+  EvaluationError,
+  type EvaluationProblem,
   evaluationErrorMessage,
   isEvaluationFailure,
   isStackOverflow,
@@ -43,9 +45,9 @@ export function diagnoseEvaluation(
     const span = tracking.failurePosition();
     if (!span?.line) return undefined;
     const failed = new FailedExpression(context, span, tracking.trackedValues());
-    const unassigned = /^the next value of variable (\d+) /.exec(error.message)?.[1];
-    if (unassigned === undefined) return explainFailure(failed, error);
-    return explainUnassigned(failed, program.variables[Number(unassigned) - 1]!, isInitial);
+    const problem = error instanceof EvaluationError ? error.problem : undefined;
+    if (problem?.kind !== 'unassigned') return explainFailure(failed, error, problem);
+    return explainUnassigned(failed, program.variables[problem.variable]!, isInitial);
   }
 }
 
@@ -60,7 +62,11 @@ export function describeFormula(
   return span && new FailedExpression(context, span, tracking.trackedValues());
 }
 
-function explainFailure(failed: FailedExpression, error: Error): Diagnostic {
+function explainFailure(
+  failed: FailedExpression,
+  error: Error,
+  cause?: EvaluationProblem,
+): Diagnostic {
   const message = evaluationErrorMessage(error);
   const operands = failed.operands();
   if (isStackOverflow(error)) {
@@ -80,8 +86,8 @@ function explainFailure(failed: FailedExpression, error: Error): Diagnostic {
       'UNCHANGED takes a tuple, not a set',
       unchangedAdvice,
     );
-  if (message.endsWith('where TRUE or FALSE should be')) return explainNonBoolean(failed, message);
-  if (message.startsWith('CHOOSE finds no')) {
+  if (cause?.kind === 'not-boolean') return explainNonBoolean(failed, message);
+  if (cause?.kind === 'choose') {
     const [domain] = failed.domains();
     const isEmpty = shownValue(domain?.value) === '{}';
     const guard = isEmpty
@@ -94,9 +100,9 @@ function explainFailure(failed: FailedExpression, error: Error): Diagnostic {
         : `Correct the set or the condition, or evaluate the CHOOSE only if ${guard ?? 'an element exists'}.`;
     return failed.error(`this CHOOSE has no value: ${problem}`, fix, failed.domains());
   }
-  if (message === 'no condition of the CASE holds')
+  if (cause?.kind === 'case')
     return failed.error(message, 'Add an arm for these values, or a last arm: [] OTHER -> …');
-  const infinite = /^all elements of (.+)/.exec(message)?.[1];
+  const infinite = cause?.kind === 'infinite' ? cause.set : undefined;
   const specific = explainOperands(failed);
   if (specific !== undefined) return specific;
   if (infinite !== undefined) {
@@ -108,9 +114,8 @@ function explainFailure(failed: FailedExpression, error: Error): Diagnostic {
       bounded,
     );
   }
-  const isMixed =
-    message.includes(' compared with ') && !/\b(the|a) (set|function)\b/.test(message);
-  const isOverflow = message.endsWith('more than 32 bits');
+  const isMixed = cause?.kind === 'mixed-scalars';
+  const isOverflow = cause?.kind === 'overflow';
   const fix = isMixed ? mixedKindsAdvice : isOverflow ? overflowAdvice : undefined;
   return failed.error(`this expression has no value: ${message}`, fix, operands);
 }

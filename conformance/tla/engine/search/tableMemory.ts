@@ -67,7 +67,7 @@ export class TableMemory {
       const heapGrowth = Math.max(0, heapUsed() - this.#heapAtStart);
       const bytesMax = Math.min(this.#bytesMax, machineBytes() * machineFraction);
       if (this.#tableBytes + heapGrowth + this.workerBytes > bytesMax)
-        throw new LimitReached('the search needs more memory than its limit allows');
+        throw new LimitReached('the search needs more memory than its limit allows', 'memory');
     }
     if (!this.#isShared) return new ArrayBuffer(byteLength);
     const buffer = new SharedArrayBuffer(byteLength);

@@ -10,7 +10,9 @@ function checkInt32(result: number): number {
 }
 
 function throwOverflow(result: number): never {
-  throw new NotComputable(`${result}, which has more than 32 bits`);
+  throw new NotComputable(`${result}, which has more than 32 bits`, {
+    problem: { kind: 'overflow' },
+  });
 }
 
 function throwNotIntegers(...values: readonly Value[]): never {

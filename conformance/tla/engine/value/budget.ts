@@ -71,9 +71,9 @@ function checkBudget(): void {
     return;
   }
   if (performance.now() > currentBudget.deadlineMs)
-    throw new LimitReached('the search needs more time than its limit allows');
+    throw new LimitReached('the search needs more time than its limit allows', 'timeout');
   if (heapUsed() > currentBudget.heapMax)
-    throw new LimitReached('the search needs more memory than its limit allows');
+    throw new LimitReached('the search needs more memory than its limit allows', 'memory');
 }
 
 export function withinBudget<T>(budget: Budget, work: () => T): T {

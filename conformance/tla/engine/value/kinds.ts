@@ -75,7 +75,9 @@ export const isModel = (value: Value): boolean =>
   typeof value === 'object' && value.form === 0 && value.isModel;
 
 function throwIncomparable(a: Value, b: Value): never {
-  throw new EvaluationError(`${describeValue(a)} compared with ${describeValue(b)}`);
+  const message = `${describeValue(a)} compared with ${describeValue(b)}`;
+  const areScalars = !(a instanceof Composite || b instanceof Composite);
+  throw new EvaluationError(message, areScalars ? { problem: { kind: 'mixed-scalars' } } : {});
 }
 
 /** Compares two values that are not the same object. */

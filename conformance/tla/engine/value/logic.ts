@@ -20,7 +20,9 @@ export function truth(value: Value): boolean {
 }
 
 function throwNotBoolean(value: Value): never {
-  throw new EvaluationError(`${describeValue(value)} where TRUE or FALSE should be`);
+  throw new EvaluationError(`${describeValue(value)} where TRUE or FALSE should be`, {
+    problem: { kind: 'not-boolean' },
+  });
 }
 
 /** Evaluates a predicate, and returns false if its evaluation fails. */
@@ -41,11 +43,13 @@ export function throwUnsupported({ text }: Atom): never {
 }
 
 export function throwNoCaseArm(): never {
-  throw new EvaluationError('no condition of the CASE holds');
+  throw new EvaluationError('no condition of the CASE holds', { problem: { kind: 'case' } });
 }
 
 export function throwUnassigned(variable: number): never {
-  throw new Unassigned(`the next value of variable ${variable + 1} is not assigned yet`);
+  throw new Unassigned(`the next value of variable ${variable + 1} is not assigned yet`, {
+    problem: { kind: 'unassigned', variable },
+  });
 }
 
 /** Evaluates an action that the engine cannot search. That is enough unless it must assign a variable. */
@@ -62,7 +66,9 @@ export function testAction(evaluate: () => boolean, description: Atom): boolean 
 export function tupleElements(value: Value, count: number): readonly Value[] {
   const { values, domain } = asFunction(value);
   if (domain.isSequence && values.length === count) return values;
-  throw new EvaluationError(`${show(value)} where a tuple of ${count} should be`);
+  throw new EvaluationError(`${show(value)} where a tuple of ${count} should be`, {
+    problem: { kind: 'not-boolean' },
+  });
 }
 
 /**
@@ -84,7 +90,9 @@ export function choose(from: Value, holds: (each: Value) => boolean, order: TlcO
       );
     return item;
   }
-  throw new EvaluationError(`CHOOSE finds no matching element in ${show(set)}`);
+  throw new EvaluationError(`CHOOSE finds no matching element in ${show(set)}`, {
+    problem: { kind: 'choose' },
+  });
 }
 
 /** Returns the minimum or maximum of a set of integers, or undefined for any other set. */

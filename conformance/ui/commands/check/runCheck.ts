@@ -3,7 +3,7 @@
  */
 import { availableParallelism } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import type { ModelCheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
+import type { FullCheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { distributedSearch } from '../../../checks/modelCheck/distributedSearch.ts';
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
 import { writeItf } from '../../../tla/graph/traces/itf.ts';
@@ -83,9 +83,9 @@ export async function runCheck(
   const memoryMb =
     flags.memory ?? Math.min(neededMb, Math.max(memoryMbMin, defaultMemoryMb(concurrency)));
   const translated = await translateAlgorithms(files, flags, context.signal);
+  const full = toCheckOptions(flags, context, memoryMb);
   const options = translated.files.map((each, index) => ({
-    ...toCheckOptions(flags, context, memoryMb),
-    budget,
+    ...(budget ? { ...full, budget, mode: undefined, output: undefined } : full),
     files: each,
     originalFiles: files[index]!,
   }));
@@ -190,7 +190,7 @@ function toCheckOptions(
   flags: CheckFlags,
   { signal, cwd, environment, progress }: CommandEnvironment,
   memoryMb: number,
-): ModelCheckOptions {
+): FullCheckOptions {
   const { recover, checkpoint: minutes } = flags;
   const folder = recover === undefined ? undefined : resolve(cwd, recover);
   const mode: TlcOptions['mode'] = flags.simulate
@@ -232,7 +232,7 @@ function distributedRun(
   { host, port }: CheckFlags,
   workers: number,
   progress: ProgressSink,
-): NonNullable<ModelCheckOptions['run']> {
+): NonNullable<FullCheckOptions['run']> {
   return distributedSearch({
     workers,
     onStatus: (text) => progress.write(`${text}\n`),

@@ -30,7 +30,6 @@ import type {
 import { type ModelSignature, type PathNode, stepsAfter } from '../model/codeUnderTest.ts';
 
 export const divergedEarlier: CodeResult = { note: 'the code left this path at an earlier step' };
-const ignoredActionNote = 'the binding does not run';
 const stoppedMessage = 'the code was stopped';
 /** Nondeterministic code may need several attempts to take the same path again. */
 const restartsMax = 10;
@@ -65,6 +64,8 @@ interface NodeResult {
   readonly result: CodeResult;
   /** Present while the code agrees with the path. */
   readonly position?: Position;
+  /** The code could not follow, because the binding ignores the action. */
+  readonly isIgnored?: true;
 }
 
 interface OpenExecution {
@@ -190,9 +191,7 @@ export class CodeRunner implements CodeUnderTest {
     const parentResult = this.#nodeResults.get(node.parent!)!;
     const { position, result } = parentResult;
     if (position === undefined)
-      return result.note?.startsWith(ignoredActionNote)
-        ? parentResult
-        : { result: divergedEarlier };
+      return parentResult.isIgnored ? parentResult : { result: divergedEarlier };
     const unchanged = { position, result: { state: result.state! } };
     const [from, expected] = [this.#rowOf(node.parent!), this.#rowOf(node)];
     const isAction = Object.hasOwn(this.signature.parameterNames, node.action ?? '');
@@ -237,7 +236,10 @@ export class CodeRunner implements CodeUnderTest {
     const state = this.running ? undefined : await this.#withInstance(decode);
     if (state !== undefined)
       return this.#nearestState(node, [{ ...state, start: this.#rowOf(node) }]);
-    return { result: { note: `${ignoredActionNote} ${node.action ?? 'this step'}` } };
+    return {
+      isIgnored: true,
+      result: { note: `the binding does not run ${node.action ?? 'this step'}` },
+    };
   }
 
   #nearestState<P extends Position>(

@@ -56,7 +56,10 @@ function check(sections: string, flags: string, floors?: number) {
   return run(`bisim check Tower.tla ${flags}`);
 }
 
-function checkWith(sections: string, options: Partial<ModelCheckOptions>) {
+function checkWith(
+  sections: string,
+  options: Partial<Extract<ModelCheckOptions, { budget: object }>>,
+) {
   writeCfg(sections);
   const [module, cfg] = [join(project.root, 'Tower.tla'), join(project.root, 'Tower.cfg')];
   const limits = { timeoutMs: 100_000, memoryMb: 1_000, workers: 1, budget: { seed: 1 } };
