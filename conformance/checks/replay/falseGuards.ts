@@ -5,7 +5,7 @@
 import type { SpecFiles } from '../../project/config/specFiles.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import type { Run } from '../validate/graphTrace.ts';
-import { falseGuardLine } from '../validate/rejection.ts';
+import { falseGuardLine } from '../../report/text/rejectionText.ts';
 import { diagnoseRuns } from '../validate/validateTraces.ts';
 import { ValueTable } from '../../tla/value/table.ts';
 import { ValueError } from '../../tla/value/valueError.ts';

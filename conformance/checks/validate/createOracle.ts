@@ -27,7 +27,7 @@ import type { Span } from '../../tla/spec/syntax.ts';
 import { formatActionCall, nearestAction } from '../../tla/transitions/nearestAction.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
-import { guardLines } from './rejection.ts';
+import { guardLines } from '../../report/text/rejectionText.ts';
 import { lineText } from '../../tla/modules/origin.ts';
 import { spanLocation } from '../../tla/spec/syntax.ts';
 

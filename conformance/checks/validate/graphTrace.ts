@@ -19,7 +19,8 @@ import {
   type MatchResult,
   type TraceEvent,
 } from './matchTrace.ts';
-import { silentMaxLines, statedSilentMax } from './rejection.ts';
+import { statedSilentMax } from './rejection.ts';
+import { silentMaxLines } from '../../report/text/rejectionText.ts';
 import { recordedStarts } from './runModel.ts';
 import { namedSteps, type TraceRules } from './tracePlan.ts';
 

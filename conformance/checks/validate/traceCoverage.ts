@@ -202,17 +202,3 @@ export class CoverageCounter {
     };
   }
 }
-
-export function coverageLines(coverage: TraceCoverage | undefined): string[] {
-  if (coverage === undefined) return [];
-  const { actions, variables, arguments: args } = coverage;
-  const matchedActions = actions.filter(({ matched }) => matched > 0);
-  const comparedVariables = variables.filter(({ whole, partly }) => whole + partly > 0);
-  const partlyComparedCount = comparedVariables.filter(({ whole }) => whole === 0).length;
-  const counts = [
-    `${matchedActions.length} of ${actions.length} actions`,
-    `${comparedVariables.length} of ${variables.length} variables${partlyComparedCount > 0 ? ` (${partlyComparedCount} only in part)` : ''}`,
-    ...(args.total > 0 ? [`${args.recorded} of ${args.total} arguments`] : []),
-  ];
-  return [`covered: ${counts.join(', ')}`];
-}

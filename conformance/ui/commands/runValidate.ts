@@ -16,8 +16,8 @@ import type { ProgressSink } from '../../report/text/progress.ts';
 import type { ReportPage, BehaviourView } from '../../report/views/reportPage.ts';
 import type { ValidateReport } from '../../report/schemas/validateReport.ts';
 import { createFollowProgress, followTrace } from '../../checks/validate/followTrace.ts';
-import { rejectionLine, rejectionLines, traceLines } from '../../checks/validate/rejection.ts';
-import { coverageLines } from '../../checks/validate/traceCoverage.ts';
+import { rejectionLine, rejectionLines, traceLines } from '../../report/text/rejectionText.ts';
+import { coverageLines } from '../../report/text/rejectionText.ts';
 import {
   validateTraces,
   type ValidationTarget,

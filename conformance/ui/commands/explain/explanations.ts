@@ -26,7 +26,8 @@ import type { ValidateReport } from '../../../report/schemas/validateReport.ts';
 import type { VerifyReport } from '../../../report/schemas/verifyReport.ts';
 import { toBehaviourView } from '../../../report/views/behaviourView.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
-import { rejectionLines, type Rejection } from '../../../checks/validate/rejection.ts';
+import type { Rejection } from '../../../checks/validate/rejection.ts';
+import { rejectionLines } from '../../../report/text/rejectionText.ts';
 import type { TlcKind, TlcTraceStep, TlcVerdict } from '../../../tla/tlc/result.ts';
 
 type Explanation = Pick<ExplainReport, 'summary' | 'findings' | 'next'>;

@@ -5,7 +5,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { guardLines } from '../../../../conformance/checks/validate/rejection.ts';
+import { guardLines } from '../../../../conformance/report/text/rejectionText.ts';
 import {
   createOracle,
   StepRefused,

@@ -9,8 +9,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
-import { rejectionLines } from '../../../../conformance/checks/validate/rejection.ts';
-import { coverageLines } from '../../../../conformance/checks/validate/traceCoverage.ts';
+import { rejectionLines } from '../../../../conformance/report/text/rejectionText.ts';
+import { coverageLines } from '../../../../conformance/report/text/rejectionText.ts';
 import {
   validateTraces,
   type ValidationTarget,

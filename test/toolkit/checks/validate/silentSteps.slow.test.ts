@@ -11,7 +11,7 @@ import {
   Stepper,
   type TraceEvent,
 } from '../../../../conformance/checks/validate/matchTrace.ts';
-import { rejectionLines } from '../../../../conformance/checks/validate/rejection.ts';
+import { rejectionLines } from '../../../../conformance/report/text/rejectionText.ts';
 import {
   validateTraces,
   type UnboundModel,

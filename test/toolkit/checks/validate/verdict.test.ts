@@ -4,10 +4,8 @@
  * prove that it can detect violations.
  */
 import { describe, expect, it } from 'vitest';
-import {
-  bareRejection,
-  rejectionLines,
-} from '../../../../conformance/checks/validate/rejection.ts';
+import { bareRejection } from '../../../../conformance/checks/validate/rejection.ts';
+import { rejectionLines } from '../../../../conformance/report/text/rejectionText.ts';
 import {
   doubtGaps,
   traceFindings,

@@ -1,0 +1,216 @@
+/** Formats the result of validating a trace, and the reason for a rejection. */
+import { citation } from '../../project/recording/recording.ts';
+import type { Conjunct } from '../../tla/value/conjunct.ts';
+import type {
+  EventLocation,
+  FalseGuard,
+  NamedCall,
+  Rejection,
+  validateReportSchema,
+  VariableDiff,
+} from '../schemas/validateReport.ts';
+import type { Infer } from '../schemas/fields.ts';
+import { witnessText } from './conjunctText.ts';
+
+type Report = Infer<typeof validateReportSchema>;
+
+const valueCharsMax = 400;
+const callsMax = 12;
+
+const truncate = (text: string): string =>
+  text.length > valueCharsMax ? `${text.slice(0, valueCharsMax - 1)}…` : text;
+
+export const silentMaxLines = (silentMax: number | undefined): string[] =>
+  silentMax === undefined
+    ? []
+    : [`silent steps: at most ${silentMax} per event, as stated by silentMax or --max-silent`];
+
+function callText({ action, args }: NamedCall): string {
+  const argumentList = Object.entries(args).map(([name, value]) => `${name} = ${truncate(value)}`);
+  return argumentList.length === 0 ? action : `${action}(${argumentList.join(', ')})`;
+}
+
+function eventText({ actions, args }: EventLocation): string {
+  const name = actions.length === 0 ? 'a step without a name' : actions.join(' then ');
+  return callText({ action: name, args });
+}
+
+/** Summarizes a rejection in one line: its location and its cause. */
+export function rejectionLine({
+  event,
+  falseGuard,
+  differences,
+  tlc: tlcError,
+  property,
+}: Rejection): string {
+  if (property !== undefined) {
+    const { source, name, file, line } = property;
+    const subject =
+      event === undefined ? 'the initial state' : `${citation(event)}: ${eventText(event)}`;
+    return `${subject} violates ${source} ${name} (${file}:${line})`;
+  }
+  if (event === undefined) {
+    const names = differences.map(({ variable }) => variable).join(', ');
+    const differenceText = names === '' ? '' : `: the spec expects a different value of ${names}`;
+    return `no initial state of the spec matches the start of this recording${differenceText}`;
+  }
+  const subject = `${citation(event)}: ${eventText(event)} is not a step of the spec`;
+  if (falseGuard !== undefined) return `${subject}: ${falseGuard.text} is false`;
+  if (differences.length > 0) {
+    return `${subject}: the spec expects a different value of ${differences.map(({ variable }) => variable).join(', ')}`;
+  }
+  return tlcError === undefined
+    ? `${subject} there`
+    : `${subject}: TLC cannot compare the recorded values`;
+}
+
+export const falseGuardLine = ({ text, file, line }: Conjunct): string =>
+  `the guard that is false there: ${text} (${file}, line ${line})`;
+
+function callLines(title: string, calls: readonly NamedCall[]): string[] {
+  if (calls.length === 0) return [];
+  // When the list is truncated, every action appears once before any action appears twice.
+  const rank = (call: NamedCall): number =>
+    calls.filter(({ action }) => action === call.action).indexOf(call);
+  const shownCalls = new Set(calls.toSorted((a, b) => rank(a) - rank(b)).slice(0, callsMax));
+  const moreSuffix = calls.length > callsMax ? ['and more'] : [];
+  return [
+    `${title}: ${[...calls.filter((call) => shownCalls.has(call)).map(callText), ...moreSuffix].join(', ')}`,
+  ];
+}
+
+const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
+
+function conjunctLines(title: string, conjunct: Conjunct | undefined): string[] {
+  if (conjunct === undefined) return [];
+  const { text, file, line, column, values = {} } = conjunct;
+  const valueLines = Object.entries(values).map(([name, value]) => `${name} = ${truncate(value)}`);
+  return [
+    `${title}: ${text}${witnessText(conjunct)}`,
+    ...indented([`${file}:${line}:${column}`, ...valueLines]),
+  ];
+}
+
+export function guardLines(guard: FalseGuard, kind = 'guard'): string[] {
+  const { action, cause, nearest } = guard;
+  const nearestLines = nearest
+    ? [`nearest element: ${truncate(nearest.expected)}`, ...indented(nearest.parts.map(truncate))]
+    : [];
+  return [
+    ...conjunctLines(`false ${kind} of ${action}`, guard),
+    ...indented([...conjunctLines('because this is false', cause), ...nearestLines]),
+  ];
+}
+
+function differenceLines({
+  variable,
+  recorded,
+  expected,
+  parts,
+  assignedBy,
+}: VariableDiff): string[] {
+  const detail = parts.length > 0 && (parts[0] ?? '').startsWith(`${variable}:`) ? [] : parts;
+  return [
+    `${variable} differs`,
+    `  recorded: ${truncate(recorded)}`,
+    `  the spec: ${truncate(expected)}`,
+    ...detail.map((part) => `  ${truncate(part)}`),
+    ...indented(conjunctLines('assigned by', assignedBy)),
+  ];
+}
+
+export function rejectionLines(rejection: Rejection): string[] {
+  const {
+    lastMatched,
+    state,
+    states,
+    enabled,
+    unlisted = [],
+    falseGuard,
+    fits: matchingSteps,
+    tlc: tlcError,
+    incomplete: incompleteReason,
+  } = rejection;
+  const lastMatchedLine =
+    lastMatched === undefined
+      ? 'last matched: nothing; it is the first event'
+      : `last matched: ${citation(lastMatched)} ${eventText(lastMatched)}`;
+  const stateCount = states > 1 ? ` (one of ${states} that the recording allows)` : '';
+  const stateHeading =
+    rejection.event === undefined
+      ? 'the nearest initial state of the spec:'
+      : `the spec's state there${stateCount}:`;
+  const { property } = rejection;
+  if (property !== undefined) {
+    const values = Object.entries(state ?? {}).map(
+      ([name, value]) => `  ${name} = ${truncate(value)}`,
+    );
+    const skipHint = `if ${property.name} only bounds the model, leave it out with --skip-property ${property.name}`;
+    return [
+      rejectionLine(rejection),
+      ...(values.length === 0
+        ? []
+        : [rejection.event ? 'the state before this event:' : 'that state:', ...values]),
+      ...(property.source === 'specification' ? [] : [skipHint]),
+      ...silentMaxLines(rejection.silentMax),
+    ];
+  }
+  return [
+    rejectionLine(rejection),
+    ...(rejection.event === undefined ? [] : [lastMatchedLine]),
+    ...silentMaxLines(rejection.silentMax),
+    ...(state === undefined ? [] : [stateHeading]),
+    ...Object.entries(state ?? {}).map(([name, value]) => `  ${name} = ${truncate(value)}`),
+    ...(rejection.event !== undefined &&
+    state &&
+    !incompleteReason &&
+    enabled.length + unlisted.length === 0
+      ? ['enabled there: nothing']
+      : []),
+    ...callLines('enabled there', enabled),
+    ...(unlisted.length === 0
+      ? []
+      : [`could not list all the enabled steps of ${unlisted.join(', ')}`]),
+    ...(falseGuard === undefined ? [] : guardLines(falseGuard)),
+    ...rejection.differences.flatMap(differenceLines),
+    ...callLines('nearest steps that would fit', matchingSteps),
+    ...(incompleteReason === undefined ? [] : [`the diagnosis is incomplete: ${incompleteReason}`]),
+    ...(tlcError === undefined ? [] : [`TLC: ${truncate(tlcError.replace(/\s+/g, ' '))}`]),
+  ];
+}
+
+/**
+ * Formats a trace's result as a summary line, followed by its notes and the reason for any
+ * rejection.
+ */
+export function traceLines(
+  trace: Pick<
+    Report['traces'][number],
+    'name' | 'verdict' | 'events' | 'matched' | 'notes' | 'rejection'
+  >,
+): string[] {
+  const { name, verdict, events, matched, notes, rejection } = trace;
+  const totalText = events === 1 ? '1 event' : `${events} events`;
+  const count = verdict === 'accepted' ? totalText : `${matched} of ${totalText}`;
+  const reasonLines =
+    rejection === undefined ? [] : rejectionLines(rejection).map((line) => `  ${line}`);
+  return [
+    `${verdict} ${name}: ${count}`,
+    ...notes.map((note) => `  note: ${note}`),
+    ...reasonLines,
+  ];
+}
+
+export function coverageLines(coverage: Report['coverage']): string[] {
+  if (coverage === undefined) return [];
+  const { actions, variables, arguments: args } = coverage;
+  const matchedActions = actions.filter(({ matched }) => matched > 0);
+  const comparedVariables = variables.filter(({ whole, partly }) => whole + partly > 0);
+  const partlyComparedCount = comparedVariables.filter(({ whole }) => whole === 0).length;
+  const counts = [
+    `${matchedActions.length} of ${actions.length} actions`,
+    `${comparedVariables.length} of ${variables.length} variables${partlyComparedCount > 0 ? ` (${partlyComparedCount} only in part)` : ''}`,
+    ...(args.total > 0 ? [`${args.recorded} of ${args.total} arguments`] : []),
+  ];
+  return [`covered: ${counts.join(', ')}`];
+}
