@@ -4,7 +4,6 @@
  */
 import { unknownSettings } from '../../project/binding/fields.ts';
 import { unreachedGoalsText } from '../../report/text/goalText.ts';
-import { reusedStepsText } from '../../report/text/memoText.ts';
 import { scheduleBoundsText } from '../../report/text/scheduleText.ts';
 import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, Findings, Gap, Scope } from '../../base/verdict/findings.ts';
@@ -244,10 +243,6 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
     const text = `a trace ends at its first ignored action; steps not run: ${run.dropped}`;
     gaps.push(gap('truncated-trace', text));
   }
-  if (run.reusedSteps > 0) {
-    const accepted = 'requested with `memoizeSteps`';
-    gaps.push(gap('memoized-steps', reusedStepsText(run.reusedSteps), { accepted }));
-  }
   if (shard.count > 1) {
     const text = `only shard ${shard.index + 1} of ${shard.count} ran`;
     gaps.push(gap('replay-shard', text, { accepted: shardReason }));
@@ -299,7 +294,6 @@ const formerWarnings: ReadonlySet<GapId> = new Set([
   'goal-on-hidden-variable',
   'truncated-trace',
   'indistinct-states',
-  'memoized-steps',
   'replay-time-budget',
   'calls-not-overlapped',
   'unchecked-final-state',

@@ -89,8 +89,7 @@ export async function runKnownBadCases(context: ReplayContext): Promise<KnownBad
   if (hasImmutableStates && (settings.mode !== 'tours' || settings.allPhases === true)) {
     // `mayStandStill` accepts a graph without edges. A graph that has lost its only edge must be
     // rejected because of the code's step, not for being empty.
-    const { memoizeSteps = true } = settings;
-    const limits = { stopAfter: 1, mayStandStill: true, memoizeSteps, isKnownBad: true };
+    const limits = { stopAfter: 1, mayStandStill: true };
     return corruptedGraphs(graph, binding, boundedLeaves).map(({ what, graph: corrupted }) =>
       knownBadCase(`${name} ${what}`, driverFor(corrupted, binding, options).replayEdges!(limits)),
     );

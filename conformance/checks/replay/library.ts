@@ -4,7 +4,6 @@
  * call the code in the caller's thread, which cannot be terminated, so a `ThreadGuard` enforces
  * their time limit.
  */
-import { reusedStepsText } from '../../report/text/memoText.ts';
 import type { Binding } from '../../project/binding/binding.ts';
 import type { RunningBinding } from '../../project/binding/runningBinding.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
@@ -45,7 +44,6 @@ function withFindings<Run extends ReplayResult | GraphRun>(
   }: Pick<Claim, 'evidence' | 'scope'> & { failure: Failure | undefined },
 ): Run & ReplayFindings {
   const common = { subject: binding.name, scope };
-  const { reusedSteps = 0 } = run as Partial<ReplayResult>;
   const violation = run.verdict === 'violation' && { violation: failure?.summary ?? 'it failed' };
   const actionClaims = run.perAction
     .filter(({ ignored }) => ignored !== true)
@@ -55,9 +53,6 @@ function withFindings<Run extends ReplayResult | GraphRun>(
       name,
       evidence: replayed,
     }));
-  const memoized = gap('memoized-steps', reusedStepsText(reusedSteps), {
-    accepted: 'requested with `memoizeSteps`',
-  });
   const { verdict, claims, gaps } = conclude(
     withSubject(
       {
@@ -68,7 +63,7 @@ function withFindings<Run extends ReplayResult | GraphRun>(
         gaps:
           run.verdict === 'unknown'
             ? [gap('unfinished', run.reason ?? 'the run was stopped')]
-            : [...bindingGaps(binding), ...(reusedSteps > 0 ? [memoized] : [])],
+            : bindingGaps(binding),
       },
       binding.name,
     ),

@@ -79,7 +79,6 @@ export function buildReplayReport(run: ReplayRun, options: ReportOptions): Repla
     ignored: coverage?.ignoredEdges ?? 0,
     paths: run.paths,
     steps: run.steps,
-    ...(run.reusedSteps > 0 && { reusedSteps: run.reusedSteps }),
     ...(phases && { phases: [...phases] }),
     ...(guided && { guided }),
     ...(schedules && { schedules }),
@@ -374,7 +373,6 @@ function summaryLine(report: ReplayReport): string {
   const remarks = [
     untaken.length === 0 ? '' : `never took ${untaken.join(' or ')}`,
     report.refusalsSkipped === undefined ? '' : 'disabled actions not tried',
-    verdict === 'ok' && report.reusedSteps !== undefined ? 'with memoized steps' : '',
     report.shard === null ? '' : `shard ${report.shard}`,
     // The paths from which the code legitimately departed, which hidden variables allow.
     report.diverged > 0 ? `${report.diverged} diverged` : '',

@@ -3,7 +3,7 @@
  * parts separately and reuse their results. Everything else just calls the function.
  */
 import type { TlaValue } from '../../tla/value/value.ts';
-import type { ActionArguments, CodeView, Constants } from './binding.ts';
+import type { CodeView } from './binding.ts';
 
 export type VariableValue = CodeView[string];
 
@@ -33,36 +33,9 @@ export interface ViewDeclaration {
   readonly variables: Readonly<Record<string, (state: unknown) => VariableValue>>;
 }
 
-export interface UntypedNetwork {
-  readonly nodes: string;
-  readonly messages: string;
-  readonly equal: (a: unknown, b: unknown) => boolean;
-  readonly keeps?: (state: unknown, message: unknown) => boolean;
-  readonly memoizeSteps?: boolean;
-}
-
-export interface UntypedChange {
-  readonly node?: readonly [name: TlaValue, state: unknown];
-  readonly remove?: readonly unknown[];
-  readonly send?: readonly unknown[];
-  readonly set?: object;
-}
-
-export interface ActionDeclaration {
+/** Marks an action that `defineNetwork` built around the user's function. */
+interface ActionDeclaration {
   readonly kind: 'action';
-  readonly network: UntypedNetwork;
-  readonly step: (
-    state: unknown,
-    args: ActionArguments,
-    choice: unknown,
-    constants: Constants,
-  ) => UntypedChange | undefined;
-}
-
-export interface DeliveryDeclaration {
-  readonly kind: 'delivery';
-  readonly network: UntypedNetwork;
-  readonly canDeliver: (state: unknown, args: ActionArguments, message: unknown) => boolean;
 }
 
 export type Declaration = (
@@ -70,7 +43,6 @@ export type Declaration = (
   | SetDeclaration
   | ViewDeclaration
   | ActionDeclaration
-  | DeliveryDeclaration
 ) & {
   /** Must be called before the parts are evaluated without a call of the function itself. */
   readonly onStart?: () => void;

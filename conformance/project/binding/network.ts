@@ -1,14 +1,11 @@
 /**
  * Declares a state that consists of nodes, a set of messages and other fields. An action then
- * returns only what it changes, which lets replay reuse its result in every state that agrees on
- * the nodes and fields that it took from the state.
+ * returns only what it changes.
  */
 import type { TlaValue } from '../../tla/value/value.ts';
 import type { ActionArguments, BoundAction, BoundChoices } from './binding.ts';
 import type { Constants, Narrowable } from './binding.ts';
-import { mapNodes, nodeAt, withDeclaration } from './declaration.ts';
-import type { ActionDeclaration, DeliveryDeclaration, Nodes } from './declaration.ts';
-import type { UntypedChange, UntypedNetwork } from './declaration.ts';
+import { mapNodes, nodeAt, type Nodes, withDeclaration } from './declaration.ts';
 
 /** Options for {@link defineNetwork}. */
 export interface NetworkOptions<S, M> {
@@ -20,11 +17,7 @@ export interface NetworkOptions<S, M> {
   readonly equal: (a: M, b: M) => boolean;
   /** Whether a message stays in flight, given the state after a step. Default: true. */
   readonly keeps?: (state: S, message: M) => boolean;
-  /**
-   * Lets replay skip the code for a step that it has already run with the same inputs. Only one
-   * state in 64 then runs all of its steps, so use it for code that is known to be free of hidden
-   * state. Default: false.
-   */
+  /** Has no effect: replay runs every step. */
   readonly memoizeSteps?: boolean;
 }
 
@@ -61,61 +54,50 @@ export interface NetworkActions<S, N, M> {
   ) => BoundChoices<S>;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
 /** Declares the nodes and the network of a state `S`, which must be a plain object. */
 export function defineNetwork<S, N, M>(options: NetworkOptions<S, M>): NetworkActions<S, N, M> {
-  const { nodes, messages, equal, keeps, memoizeSteps } = options;
-  // A spread alone would lose inherited options.
-  const network = { ...options, nodes, messages, equal, keeps, memoizeSteps } as UntypedNetwork;
-  const actionOf = (step: ActionDeclaration['step']): BoundAction<S> => {
+  const actionOf = (step: NetworkStep<S, N, M>): BoundAction<S> => {
     const action: BoundAction<S> = (state, args, choice, constants) => {
       const change = step(state, args, choice, constants);
-      return change === undefined ? undefined : (apply(network, state as Fields, change) as S);
+      return change === undefined ? undefined : apply(options, state, change);
     };
-    return withDeclaration(action, { kind: 'action', network, step });
+    return withDeclaration(action, { kind: 'action' });
   };
   return {
-    actions: <Name extends string>(steps: Readonly<Record<Name, unknown>>) => {
-      const entries = Object.entries(steps as Record<string, ActionDeclaration['step']>);
+    actions: <Name extends string>(steps: Readonly<Record<Name, NetworkStep<S, N, M>>>) => {
+      const entries = Object.entries<NetworkStep<S, N, M>>(steps);
       const actions = Object.fromEntries(entries.map(([name, step]) => [name, actionOf(step)]));
       return actions as Record<Name, BoundAction<S>>;
     },
-    deliverable: (typedTest = () => true) => {
-      const canDeliver = typedTest as DeliveryDeclaration['canDeliver'];
-      const choices: BoundChoices<S> = (state, args) =>
-        filter(messagesOf(network, state as Fields), (message) => canDeliver(state, args, message));
-      return withDeclaration(choices, { kind: 'delivery', network, canDeliver });
-    },
+    deliverable:
+      (canDeliver = () => true) =>
+      (state, args) =>
+        filter(state[options.messages] as M[], (message) => canDeliver(state, args, message)),
   };
 }
 
-function messagesOf(network: UntypedNetwork, state: Fields): readonly unknown[] {
-  return state[network.messages] as readonly unknown[];
-}
-
 /** V8's own `filter` is several times slower on the frozen arrays of a replay. */
-function filter(items: readonly unknown[], test: (item: unknown) => boolean): unknown[] {
-  const passed: unknown[] = [];
-  for (let i = 0; i < items.length; i += 1) if (test(items[i])) passed.push(items[i]);
+function filter<T>(items: readonly T[], test: (item: T) => boolean): T[] {
+  const passed: T[] = [];
+  for (let i = 0; i < items.length; i += 1) if (test(items[i]!)) passed.push(items[i]!);
   return passed;
 }
 
-function apply(network: UntypedNetwork, state: Fields, change: UntypedChange): Fields {
+function apply<S, N, M>(network: NetworkOptions<S, M>, state: S, change: Change<S, N, M>): S {
   const { node, remove = [], send = [], set } = change;
   const { equal, keeps } = network;
   if (set !== undefined && (network.nodes in set || network.messages in set))
     throw new TypeError('`set` cannot replace the nodes or the messages: use `node` or `send`');
-  const next: Record<string, unknown> = { ...state, ...set };
+  const next = { ...state, ...set } as Record<string, unknown>;
   if (node !== undefined) {
     const nodes = state[network.nodes] as Nodes<unknown>;
     if (nodeAt(nodes, node[0]) === undefined)
       throw new TypeError(`\`node\` names no node of ${network.nodes}`);
     next[network.nodes] = mapNodes(nodes, (each, name) => (name === node[0] ? node[1] : each));
   }
-  const messages = filter(messagesOf(network, state), (message) => !remove.includes(message));
+  const messages = filter(state[network.messages] as M[], (message) => !remove.includes(message));
   for (const sent of send) if (!messages.some((each) => equal(each, sent))) messages.push(sent);
   next[network.messages] = messages;
-  if (keeps !== undefined) next[network.messages] = filter(messages, (each) => keeps(next, each));
-  return next;
+  if (keeps) next[network.messages] = filter(messages, (each) => keeps(next as S, each));
+  return next as S;
 }

@@ -148,7 +148,7 @@ export const replayReportSchema = z.object({
    */
   paths: count,
   steps: count,
-  /** How many of those steps reused an earlier result, if any. That assumes pure functions. */
+  /** Only in reports of earlier releases: the steps that reused an earlier result. */
   reusedSteps: count.optional(),
   /** For a running binding: the paths and steps of each phase that ran, such as `tour` and `walk`. */
   phases: z.array(phase).optional(),

@@ -56,7 +56,7 @@ const modelReport = z.object({
   /** The number of distinct edges in the graph, and the number that were replayed on the code. */
   edges: count,
   replayed: count,
-  /** How many steps of the replay reused an earlier result, if any. That assumes pure functions. */
+  /** Only in reports of earlier releases: the steps that reused an earlier result. */
   reusedSteps: count.optional(),
   replaySeconds: z.number(),
   actions: z.array(z.object({ action: z.string(), edges: count, replayed: count })),

@@ -10,7 +10,6 @@ import { counted, formatInteger, formatSeconds } from '../text/columns.ts';
 import { eventsText, fuzzWork } from '../text/fuzzText.ts';
 import { reachedGoalsText } from '../text/goalText.ts';
 import { guidedSummary } from '../text/guidedText.ts';
-import { reusedStepsText } from '../text/memoText.ts';
 import { sampleSummary } from '../text/sampleText.ts';
 import { proofSummary, solverText } from '../text/proofText.ts';
 import {
@@ -210,10 +209,6 @@ function figuresOf(checks: Checks, attachments: ReportAttachments): ProtocolView
   };
   const killedCount = mutants.filter(({ verdict }) => verdict === 'killed').length;
   const isRecorded = models.some(({ source }) => source === 'recording');
-  const replayNotes = [
-    replayed.length === searched.length ? '' : `in ${counted(replayed.length, 'model')}`,
-    models.some(({ reusedSteps }) => reusedSteps !== undefined) ? 'memoized' : '',
-  ];
   return {
     models: figure(searched.length),
     states: figure(sum(searched, ({ distinct }) => distinct)),
@@ -224,7 +219,7 @@ function figuresOf(checks: Checks, attachments: ReportAttachments): ProtocolView
     replayed: share(
       sum(replayed, (model) => model.replayed),
       sum(replayed, ({ edges }) => edges),
-      replayNotes.filter((note) => note !== '').join(', '),
+      replayed.length === searched.length ? '' : `in ${counted(replayed.length, 'model')}`,
     ),
     schedules: figure(
       sum(models, ({ schedules }) => (schedules?.completed.length ? schedules.systematic : 0)),
@@ -269,10 +264,7 @@ function sampledFigures({ models, harnesses, combinations, clusters }: Checks): 
 }
 
 function protocolFacts({ models, proofs, clusters }: Checks): Fact[] {
-  const reusedSteps = sum(models, (model) => model.reusedSteps ?? 0);
-  const memo: Fact = ['Memoized replay', reusedSteps === 0 ? '' : reusedStepsText(reusedSteps)];
   return [
-    memo,
     ...models.flatMap(({ name, guided, search, goals, schedules }): Fact[] => [
       [`Guided walks of ${name}`, guided ? guidedSummary(guided) : ''],
       [`Search of ${name}`, search ? sampleSummary(search) : ''],

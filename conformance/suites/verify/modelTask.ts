@@ -56,8 +56,6 @@ import { verdictWord } from '../../report/outcomes/protocolChecks.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {
   readonly cache: Cache;
-  /** Whether replay may reuse the results of steps, if the binding asks for that. */
-  readonly memoizeSteps: boolean;
 }
 
 /** The results of running the code on a model: the replay, and the check of client histories. */
@@ -72,8 +70,7 @@ export async function runModel(
   tools: TaskTools,
 ): Promise<TaskResult> {
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
-  const memoizeSteps = task.isLong !== true;
-  const taskContext: ModelTaskContext = { model: task.model, context, cache, tools, memoizeSteps };
+  const taskContext: ModelTaskContext = { model: task.model, context, cache, tools };
   const { mode } = task.model.row;
   const check = (each: ModelTaskContext): Promise<TaskResult> =>
     mode === 'check' || mode === 'liveness'
@@ -314,11 +311,7 @@ async function runOnCode(
     if (graph === undefined) return {};
     const isReplayed = model.row.replay || adapter !== undefined;
     const replayed = isReplayed
-      ? await replayModel(
-          taskContext,
-          { graph, facts: checkResult },
-          { memoizeSteps: taskContext.memoizeSteps },
-        )
+      ? await replayModel(taskContext, { graph, facts: checkResult })
       : undefined;
     // Skip the tours (the paths whose client histories are checked) if the replay was inconclusive,
     // because code that blocked once would only use up the time limit again.
@@ -340,7 +333,7 @@ async function runOnCode(
  * reproduced.
  */
 async function withResultCache(
-  { model, context, cache, adapter, memoizeSteps }: ModelTaskContext,
+  { model, context, cache, adapter }: ModelTaskContext,
   key: string,
   compute: () => Promise<CodeResults>,
 ): Promise<{ result: CodeResults; cached: boolean }> {
@@ -355,8 +348,7 @@ async function withResultCache(
   const cachedResult = isCacheable
     ? ((await cache.getJson(cacheKey)) as CodeResults | undefined)
     : undefined;
-  const isSufficient = memoizeSteps || cachedResult?.replayed?.reusedSteps === undefined;
-  if (cachedResult !== undefined && isSufficient) return { result: cachedResult, cached: true };
+  if (cachedResult !== undefined) return { result: cachedResult, cached: true };
   const result = await compute();
   const hasPassed =
     (result.replayed?.problems.length ?? 0) === 0 &&
@@ -451,7 +443,6 @@ function buildModelReport(
     seconds: checkResult.seconds,
     edges: replayed?.edges ?? 0,
     replayed: replayed?.replayed ?? 0,
-    ...(replayed?.reusedSteps !== undefined && { reusedSteps: replayed.reusedSteps }),
     replaySeconds: replayed?.seconds ?? 0,
     actions: replayed?.actions ?? [],
     ...(replayed?.schedules && { schedules: replayed.schedules }),

@@ -46,9 +46,9 @@ export interface ReplayOptions {
   readonly onProgress?: (done: number, total: number) => void;
   /** Explores pairs of model and code states even if the binding has `decode`. */
   readonly pairs?: boolean;
-  /** Set to false to run every step, even if the binding's network has `memoizeSteps`. */
+  /** Has no effect: replay runs every step. */
   readonly memoizeSteps?: boolean;
-  /** The graph is known to be wrong, so both the step memo and the code must reject it. */
+  /** Has no effect. */
   readonly isKnownBad?: boolean;
   /** An earlier name of `isKnownBad`. */
   readonly isNegativeControl?: boolean;
@@ -77,8 +77,6 @@ export class PureReplayContext<S> {
   /** 1 for each label whose action the binding ignores. */
   readonly ignored: Uint8Array;
   leafCount = 0;
-  /** The number of steps that the step memo answered without running the code. */
-  reusedStepCount = 0;
   /** Whether the time limit has ended the replay. */
   isTimedOut = false;
   readonly #startedAt = performance.now();

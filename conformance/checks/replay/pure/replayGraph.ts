@@ -25,7 +25,6 @@ import type { PathEdge } from '../failureLocator.ts';
 import { emptyFailure } from '../failureText.ts';
 import { Expansion } from './expansion.ts';
 import { KeyAudit } from './keyAudit.ts';
-import { MemoPolicy } from './memoPolicy.ts';
 import type { LazyLocation, PureReplayContext } from './pureReplayContext.ts';
 
 export type { ReplayOptions } from './pureReplayContext.ts';
@@ -225,12 +224,9 @@ export interface ReplayResult {
   readonly leaves: number;
   /** Number of pairs of model and code states explored; equal to `nodes` with `decode`. */
   readonly pairs: number;
-  /** Number of calls to the binding's actions, including those that a step memo answered. */
+  /** Number of calls to the binding's actions. */
   readonly calls: number;
-  /**
-   * The number of those calls that the step memo answered, if any. The verdict then assumes that the
-   * steps are pure functions.
-   */
+  /** Never set: replay runs every step. */
   readonly reusedSteps?: number;
   readonly perAction: readonly ActionCoverage[];
   readonly perLabel: readonly LabelCoverage[];
@@ -295,7 +291,6 @@ function replayNodes<S>(context: PureReplayContext<S>): Exploration {
   const row = new Int32Array(context.width).fill(-1);
   const order = breadthFirstOrder(graph);
   const decodeState = stateDecoder(context);
-  const memo = new MemoPolicy(context);
   const runCode = (state: S, node: number): void => {
     const location = () => locator.describeNode(node);
     if (!context.readRow(state, row, location, node)) return;
@@ -311,7 +306,7 @@ function replayNodes<S>(context: PureReplayContext<S>): Exploration {
     const node = order[done]!;
     const state = decodeState(node);
     if (done % progressEvery === 0) options.onProgress?.(done, order.length);
-    if (state !== undefined) memo.check(state, node, () => runCode(state, node));
+    if (state !== undefined) runCode(state, node);
   }
   options.onProgress?.(done, graph.nodeCount);
   return { pairs: shardNodeCount };
@@ -372,7 +367,6 @@ export function buildReplayResult<S>(
     leaves: context.leafCount,
     pairs: exploration.pairs,
     calls: invoker.callCount,
-    ...(context.reusedStepCount > 0 && { reusedSteps: context.reusedStepCount }),
     perAction: coverage.actions(Object.keys(options.parameterNames)),
     perLabel: coverage.labels(),
     uncovered: coverage.uncovered(uncoveredMax),

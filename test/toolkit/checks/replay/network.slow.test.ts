@@ -3,20 +3,13 @@
  * compared with one that has the same functions without their declarations, which replay can only
  * call.
  */
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { graphOf, labelsOf, type Model } from '../../../../bench/modelGraph.ts';
 import type { Binding } from '../../../../conformance/project/binding/binding.ts';
-import {
-  declarationOf,
-  withDeclaration,
-} from '../../../../conformance/project/binding/declaration.ts';
 import { defineNetwork } from '../../../../conformance/project/binding/network.ts';
 import { nodeDecoder } from '../../../../conformance/project/binding/nodeDecoder.ts';
 import { defineView, perNode, setOf } from '../../../../conformance/project/binding/view.ts';
 import { replayGraph } from '../../../../conformance/checks/replay/library.ts';
-import { corruptedGraphs } from '../../../../conformance/checks/replay/knownBad.ts';
-import { memoLimits } from '../../../../conformance/checks/replay/pure/memoPolicy.ts';
-import { StepMemo } from '../../../../conformance/checks/replay/pure/stepMemo.ts';
 import { modelValue, type TlaValue } from '../../../../conformance/tla/value/value.ts';
 
 const names = ['a', 'b', 'c'];
@@ -77,7 +70,6 @@ const receive = (node: Node, { count }: Message): Node | undefined =>
   count > node.seen ? { ...node, seen: count } : undefined;
 
 interface Code {
-  readonly memoizeSteps: boolean;
   readonly tick?: (node: Node, system: System) => Node | undefined;
   readonly receive?: typeof receive;
   /** Adds to a decoded node what the model does not have. */
@@ -91,7 +83,6 @@ function bindingOf(code: Code): Binding<System> {
     messages: 'msgs',
     equal: (a, b) => a.from === b.from && a.count === b.count,
     keeps: ({ nodes }, { from, count }) => count + 2 > nodes[from]!.count,
-    memoizeSteps: code.memoizeSteps,
   });
   const decodeNode = nodeDecoder(['count', 'seen'], (values) => values as unknown as Node);
   const node = perNode((system: System) => system.nodes);
@@ -142,10 +133,10 @@ function undeclared<S>(binding: Binding<S>): Binding<S> {
   };
 }
 
-/** The result without the time, and without the numbers of calls and gaps, which depend on the memo. */
+/** The result without the time. */
 function reportOf<S>(binding: Binding<S>, pairs = false) {
   const result = replayGraph(graph, binding, { ...options, pairs });
-  const { calls: _calls, reusedSteps: _reused, gaps: _gaps, seconds: _seconds, ...report } = result;
+  const { seconds: _seconds, ...report } = result;
   // A stack trace names the function that called the code.
   const failures = report.failures.map(({ kind, summary, node, differences }) => ({
     kind,
@@ -159,29 +150,17 @@ function reportOf<S>(binding: Binding<S>, pairs = false) {
 const kindsOf = (code: Code): string[] =>
   reportOf(bindingOf(code)).failureCounts.map(({ kind }) => kind);
 
-/** Returns how often a passing replay runs `tick`. */
-function tickCount(code: Code): number {
-  let count = 0;
-  const counted: Code['tick'] = (...args) => {
-    count += 1;
-    return (code.tick ?? tick)(...args);
-  };
-  expect(reportOf(bindingOf({ ...code, tick: counted })).verdict).toBe('ok');
-  return count;
-}
-
 const isLate = ({ count, seen }: Node): boolean => count === 2 && seen === countMax;
 
-describe.each([false, true])('a network with memoizeSteps: %s', (memoizeSteps) => {
-  const expectSameReport = (code: Omit<Code, 'memoizeSteps'>, kind: string): void => {
-    const report = reportOf(bindingOf({ ...code, memoizeSteps }));
+describe('a network', () => {
+  const expectSameReport = (code: Code, kind: string): void => {
+    const report = reportOf(bindingOf(code));
     expect(report.failures[0]?.kind).toBe(kind);
-    expect(report.failures[0]?.node).toBeGreaterThan(memoLimits.auditFirst);
-    expect(report).toEqual(reportOf(undeclared(bindingOf({ ...code, memoizeSteps }))));
+    expect(report).toEqual(reportOf(undeclared(bindingOf(code))));
   };
 
   it('covers every edge of correct code, with and without decoding', () => {
-    const binding = bindingOf({ memoizeSteps });
+    const binding = bindingOf({});
     const report = reportOf(binding);
     expect(report).toMatchObject({ verdict: 'ok', replayed: graph.edgeCount });
     expect(report).toEqual(reportOf(undeclared(binding)));
@@ -244,7 +223,7 @@ describe.each([false, true])('a network with memoizeSteps: %s', (memoizeSteps) =
       hasFailed = true;
       return undefined;
     };
-    expect(kindsOf({ memoizeSteps, tick: flaky })).toEqual(['unstable']);
+    expect(kindsOf({ tick: flaky })).toEqual(['unstable']);
   });
 
   it('reports code that throws once', () => {
@@ -254,7 +233,7 @@ describe.each([false, true])('a network with memoizeSteps: %s', (memoizeSteps) =
       hasFailed = true;
       throw new Error('once');
     };
-    expect(kindsOf({ memoizeSteps, tick: flaky })).toHaveLength(1);
+    expect(kindsOf({ tick: flaky })).toHaveLength(1);
   });
 
   it('reports code that goes wrong only when an input recurs', () => {
@@ -264,13 +243,12 @@ describe.each([false, true])('a network with memoizeSteps: %s', (memoizeSteps) =
       counts.set(key, (counts.get(key) ?? 0) + 1);
       return isLate(node) && counts.get(key)! > 6 ? undefined : tick(node);
     };
-    expect(kindsOf({ memoizeSteps, tick: tiring })).toContain('missing');
+    expect(kindsOf({ tick: tiring })).toContain('missing');
   });
 
   it('reports code in which one action leaves state in a closure for another', () => {
     let previous: Node | undefined;
     const kinds = kindsOf({
-      memoizeSteps,
       tick: (node) => tick((previous = node)),
       receive: (node, m) => (previous && isLate(previous) ? undefined : receive(node, m)),
     });
@@ -292,7 +270,6 @@ describe.each([false, true])('a network with memoizeSteps: %s', (memoizeSteps) =
     }
     let hasChanged = false;
     const binding = bindingOf({
-      memoizeSteps,
       extend: (node) => ({ ...node, extra: new Cell(0) }),
       tick: (node) => {
         if (node.count === countMax && node.seen === countMax && !hasChanged) {
@@ -316,7 +293,7 @@ describe.each([false, true])('a network with memoizeSteps: %s', (memoizeSteps) =
   });
 
   it('notices an action that replaces a declared one', () => {
-    const binding = bindingOf({ memoizeSteps });
+    const binding = bindingOf({});
     const Tick: Binding<System>['actions'][string] = (system, args, ...rest) =>
       isLate(system.nodes['c']!) ? undefined : binding.actions['Tick']!(system, args, ...rest);
     const report = reportOf({ ...binding, actions: { ...binding.actions, Tick } });
@@ -326,124 +303,8 @@ describe.each([false, true])('a network with memoizeSteps: %s', (memoizeSteps) =
   it('rejects a conversion that depends on more than its arguments', () => {
     let callCount = 0;
     const viewOfSeen = (seen: number): number => (callCount++ < 20 ? seen : seen + 1);
-    const summaries = reportOf(bindingOf({ memoizeSteps, viewOfSeen })).failures.map(
-      (f) => f.summary,
-    );
+    const summaries = reportOf(bindingOf({ viewOfSeen })).failures.map((f) => f.summary);
     expect(summaries.join()).toContain('seen has two values in one state');
-  });
-});
-
-describe('the step memo', () => {
-  const defaults = { ...memoLimits };
-  afterEach(() => void Object.assign(memoLimits, defaults));
-  const allTicks = tickCount({ memoizeSteps: false });
-
-  it('is off by default, so that a fault in any single call is found', () => {
-    let callCount = 0;
-    const rare = (node: Node) =>
-      callCount++ === allTicks >> 1 ? { count: 9, seen: 9 } : tick(node);
-    expect(kindsOf({ memoizeSteps: false, tick: rare })).toContain('forbidden');
-  });
-
-  it('saves most calls of the code', () => {
-    expect(tickCount({ memoizeSteps: true })).toBeLessThan(allTicks / 8);
-  });
-
-  it.each([true, false])(
-    'counts the calls that it saves, with memoizeSteps: %s',
-    (memoizeSteps) => {
-      let runCount = 0;
-      const binding = bindingOf({ memoizeSteps: true });
-      const actions = Object.entries(binding.actions).map(([name, action]) => {
-        const declared = declarationOf(action)!;
-        const onStart = (): void => void (runCount += 1);
-        const counted: typeof action = (...args) => {
-          onStart();
-          return action(...args);
-        };
-        return [name, withDeclaration(counted, { ...declared, onStart })] as const;
-      });
-      const countedBinding = { ...binding, actions: Object.fromEntries(actions) };
-      const result = replayGraph(graph, countedBinding, { ...options, memoizeSteps });
-      expect(result.verdict).toBe('ok');
-      expect(result.reusedSteps).toBe(memoizeSteps ? result.calls - runCount : undefined);
-      expect(runCount < result.calls).toBe(memoizeSteps);
-    },
-  );
-
-  it('is tested by the known-bad cases', () => {
-    const binding = bindingOf({ memoizeSteps: true });
-    const controlOptions = {
-      ...options,
-      stopAfter: 1,
-      mayStandStill: true,
-      isKnownBad: true,
-    };
-    const failureKinds = (): (string | undefined)[] =>
-      corruptedGraphs(graph, binding, false).map(
-        (control) => replayGraph(control.graph, binding, controlOptions).failures[0]?.kind,
-      );
-    expect(failureKinds()).toEqual(['forbidden', 'forbidden']);
-    // A memo that confirms every state must make the controls pass, which fails the replay.
-    const confirm = vi.spyOn(StepMemo.prototype, 'confirm').mockReturnValue(true);
-    try {
-      expect(failureKinds()).toEqual([undefined, undefined]);
-    } finally {
-      confirm.mockRestore();
-    }
-  });
-
-  it('checks that a set is the messages even while none is in flight', () => {
-    type Counter = { readonly nodes: readonly { count: number }[]; readonly msgs: string[] };
-    const chain = graphOf({
-      initial: [{ count: [0], msgs: new Set() }],
-      labels: labelsOf('Tick'),
-      next: (state) => [{ ...state, count: [((state['count'] as number[])[0]! + 1) % 60] }],
-    });
-    const network = defineNetwork<Counter, { count: number }, string>({
-      nodes: 'nodes',
-      messages: 'msgs',
-      equal: Object.is,
-      memoizeSteps: true,
-    });
-    const binding: Binding<Counter> = {
-      name: 'counter',
-      spec: 'Counter.tla',
-      init: () => ({ nodes: [{ count: 0 }], msgs: [] }),
-      decode: (model) => ({ nodes: [{ count: (model['count'] as number[])[0]! }], msgs: [] }),
-      view: defineView<Counter>({
-        count: perNode((state: Counter) => state.nodes)('count'),
-        msgs: setOf((state: Counter) => (state.nodes[0]!.count === 50 ? ['extra'] : state.msgs)),
-      }),
-      actions: network.actions({
-        Tick: ({ nodes }) => ({ node: [1, { count: (nodes[0]!.count + 1) % 60 }] }),
-      }),
-    };
-    const { failures } = replayGraph(chain, binding, { ...options, parameterNames: { Tick: [] } });
-    expect(failures[0]).toMatchObject({ kind: 'forbidden', node: 49 });
-  });
-
-  it('switches itself off if no node recurs', () => {
-    const extend = (node: Node): Node => ({ ...node });
-    // A memoized state makes each call once, and otherwise one call in 16 is repeated.
-    const repeatsSkippedMax = (2 * memoLimits.statesPerTrial * names.length) / 16;
-    expect(tickCount({ memoizeSteps: true, extend })).toBeGreaterThan(allTicks - repeatsSkippedMax);
-    memoLimits.missesPerStepMax = Infinity;
-    expect(tickCount({ memoizeSteps: true, extend })).toBeLessThan(allTicks - repeatsSkippedMax);
-  });
-
-  it('starts again at its size limit', () => {
-    const unlimited = tickCount({ memoizeSteps: true });
-    Object.assign(memoLimits, { sizeMax: 1000, missesPerStepMax: Infinity });
-    const limited = tickCount({ memoizeSteps: true });
-    expect(limited).toBeGreaterThan(unlimited);
-    expect(limited).toBeLessThan(allTicks);
-  });
-
-  it('leaves a binding that it cannot observe to ordinary calls', () => {
-    const cloning = (node: Node, system: System) =>
-      tick({ ...node, extra: structuredClone(system.nodes) });
-    expect(tickCount({ memoizeSteps: true, tick: cloning })).toBeGreaterThanOrEqual(allTicks);
   });
 });
 
@@ -496,14 +357,14 @@ describe.each([
     return replayGraph(counters, binding, { ...options, parameterNames: { Tick: ['n'] } });
   };
 
-  it('are memoized', () => {
+  it('take every step, even with memoizeSteps', () => {
     let callCount = 0;
     const result = replayCounters((count) => {
       callCount += 1;
       return count + 1;
     });
     expect(result).toMatchObject({ verdict: 'ok', replayed: counters.edgeCount });
-    expect(callCount).toBeLessThan(counters.edgeCount / 4);
+    expect(callCount).toBeGreaterThanOrEqual(counters.edgeCount);
   });
 
   it('are told apart', () => {

@@ -1,12 +1,8 @@
-/**
- * Runs the binding of docs/bisim/reference/networks.md as the page prints it, and checks that each report
- * states what the step memo assumes.
- */
+/** Runs the binding of docs/bisim/reference/networks.md as the page prints it. */
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
-import type { VerifyReport } from '../../../../conformance/report/schemas/verifyReport.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
@@ -45,8 +41,6 @@ export function receive(node: Node, { term }: Message) {
 }
 `;
 
-const assumption = 'reused an earlier result (memoizeSteps), which assumes pure functions';
-
 describe.skipIf(!hasJava)('the example of docs/bisim/reference/networks.md (needs Java)', () => {
   let project: ToyProject;
   beforeAll(async () => {
@@ -59,7 +53,6 @@ describe.skipIf(!hasJava)('the example of docs/bisim/reference/networks.md (need
       'specs/models.json': { models: [{ ...model, expect: { verdict: 'ok' } }] },
       'src/gossip.ts': code,
       'test/gossip.ts': binding,
-      'test/everyStep.ts': binding.replace('memoizeSteps: true,', ''),
     });
     mkdirSync(join(project.root, 'node_modules'));
     symlinkSync(repository, join(project.root, 'node_modules/bisim'));
@@ -78,42 +71,9 @@ describe.skipIf(!hasJava)('the example of docs/bisim/reference/networks.md (need
   }
   const replay = (file: string, ...flags: string[]): Promise<string> =>
     run('replay', file, '--config', 'specs/Gossip.cfg', ...flags);
-  const html = (): string => readFileSync(join(project.root, 'report.html'), 'utf8');
 
-  it('conforms, and replay reports the reused steps', async () => {
-    const report = JSON.parse(await replay('test/gossip.ts', '--json')) as ReplayReport;
+  it.each([[[]], [['--no-memoize-steps']]])('conforms, with the flags %j', async (flags) => {
+    const report = JSON.parse(await replay('test/gossip.ts', '--json', ...flags)) as ReplayReport;
     expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges });
-    expect(report.reusedSteps).toBeGreaterThan(0);
-    const text = await replay(
-      'test/gossip.ts',
-      '--reporter',
-      'text',
-      '--reporter',
-      'html=report.html',
-    );
-    expect(text).toMatch(/conforms: gossip .*with memoized steps/);
-    expect(report.gaps).toContainEqual(expect.objectContaining({ id: 'memoized-steps' }));
-    expect(text).toContain('[memoized-steps]');
-    expect(html()).toContain(assumption);
-  });
-
-  it('reports nothing about the memo without memoizeSteps', async () => {
-    expect(await replay('test/everyStep.ts', '--json')).not.toMatch(/reused|memoiz/);
-    expect(await replay('test/gossip.ts', '--json', '--no-memoize-steps')).not.toMatch(
-      /reused|memoiz/,
-    );
-  });
-
-  it('reuses steps in verify, but not in its long tier, even after a cached run', async () => {
-    const verify = async (...flags: string[]) =>
-      (JSON.parse(await run('verify', '--json', ...flags)) as VerifyReport).models[0]!;
-    const { reusedSteps, warnings } = await verify();
-    expect(warnings?.join()).not.toContain(assumption);
-    const text = await run('verify', '--reporter', 'text', '--reporter', 'html=report.html');
-    expect(text).toContain('[memoized-steps] Gossip');
-    expect(html()).toContain(`${reusedSteps} steps ${assumption}`);
-    const long = await verify('--tier', 'long');
-    expect(long).toMatchObject({ verdict: 'ok', cached: false });
-    expect(long.reusedSteps).toBeUndefined();
   });
 });

@@ -20,7 +20,6 @@ export const network = defineNetwork<World, State, Message>({
   messages: 'msgs',
   equal: sameMessage,
   keeps: isUseful,
-  memoizeSteps: true,
 });
 
 type MessageOf<T extends Message['type']> = Extract<Message, { type: T }>;
