@@ -1,5 +1,4 @@
 /** Shrinks a failed run of a cluster, and describes it for the report. */
-import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { Shrinker } from '../replay/shrink.ts';
 import type { FuzzFailure } from '../../report/schemas/fuzzReport.ts';
 import type { Decision } from '../../base/runtime/scheduler.ts';
@@ -104,42 +103,45 @@ export async function describeFailure(
   found: ClusterRun,
   signal: AbortSignal,
 ): Promise<FuzzFailure> {
-  const { seed } = found;
-  const notes = [...found.waived].map(
-    (name) => `it follows a waived failure of ${name}, and may be its effect`,
-  );
+  const notes: string[] = [];
   /** The run with the shortest schedule that has failed in this way. */
   let shortest = found;
-  let detailed: ClusterRun | undefined;
-  try {
-    const recur = async (run: ClusterRun, isDetailed = false): Promise<ClusterRun | undefined> => {
-      for (let tries = found.finding!.kind === 'hang' ? 1 : repeatsMax; tries > 0; tries -= 1) {
-        const repeated = await replay(setup, found, stepsOf(run), { isDetailed });
-        if (isSameFailure(repeated, found)) return repeated;
-      }
-      return undefined;
-    };
-    // Each repeat of a hang would wait for the time limit again.
-    if (found.finding!.kind !== 'hang' && (await recur(found))) {
-      // Most events of a failure of progress are the wait for it, so candidates wait less at first.
-      const hasty =
-        found.finding!.kind === 'progress' && (await shrink(found, hastyPatience, signal));
-      shortest = (hasty && (await recur(hasty))) || (await shrink(found, 1, signal));
+  const recur = async (run: ClusterRun, isDetailed = false): Promise<ClusterRun | undefined> => {
+    for (let tries = found.finding!.kind === 'hang' ? 1 : repeatsMax; tries > 0; tries -= 1) {
+      const repeated = await replay(setup, found, stepsOf(run), { isDetailed });
+      if (isSameFailure(repeated, found)) return repeated;
     }
-    detailed = await recur(shortest, true);
-    if (detailed === undefined) {
-      const repeated = await replaySchedule(shortest.setup, shortest);
-      const difference = differenceBetween(shortest, repeated) ?? 'it did not recur';
-      notes.push(`${difference}; the events shown are those recorded when it failed`);
-    } else if (found.setup.describesMessages === true)
-      notes.push('runs do not repeat exactly, so it may not recur every time');
-  } catch (error) {
-    // The nodes have been stopped, but the failure stands.
-    if (!(error instanceof ModelUndecided && signal.aborted)) throw error;
-    notes.push('the run was stopped before it could show the messages; repeat it to see them');
+    return undefined;
+  };
+  // Each repeat of a hang would wait for the time limit again.
+  if (found.finding!.kind !== 'hang' && (await recur(found))) {
+    // Most events of a failure of progress are the wait for it, so candidates wait less at first.
+    const hasty =
+      found.finding!.kind === 'progress' && (await shrink(found, hastyPatience, signal));
+    shortest = (hasty && (await recur(hasty))) || (await shrink(found, 1, signal));
   }
-  const steps = stepsOf(detailed ?? shortest);
-  detailed ??= await playBack(shortest);
+  const detailed = await recur(shortest, true);
+  if (detailed === undefined) {
+    const repeated = await replaySchedule(shortest.setup, shortest);
+    const difference = differenceBetween(shortest, repeated) ?? 'it did not recur';
+    notes.push(`${difference}; the events shown are those recorded when it failed`);
+  } else if (found.setup.describesMessages === true)
+    notes.push('runs do not repeat exactly, so it may not recur every time');
+  return describeRun(found, notes, detailed ?? shortest);
+}
+
+/** Describes `shortest`, a run that fails as `found` did, without calling the nodes. */
+export async function describeRun(
+  found: ClusterRun,
+  remarks: readonly string[],
+  shortest = found,
+): Promise<FuzzFailure> {
+  const { seed, setup } = found;
+  const steps = stepsOf(shortest);
+  const detailed = shortest.timeline ? shortest : await playBack(shortest);
+  const notes = [...found.waived]
+    .map((name) => `it follows a waived failure of ${name}, and may be its effect`)
+    .concat(remarks);
   if (needsHealing(found))
     notes.push(`the events after the first ${steps.length} are those of the healed network`);
 

@@ -13,8 +13,8 @@ import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { ClusterRun, type RunSetup } from './clusterRun.ts';
 import { ConstantFields } from './constantFields.ts';
-import { describeFailure } from './describeFailure.ts';
-import { fuzzFindings } from './findings.ts';
+import { describeFailure, describeRun } from './describeFailure.ts';
+import { fuzzFindings, type SearchResult } from './findings.ts';
 import { withLearnersByRole } from './learnersByRole.ts';
 import { Network } from './network.ts';
 import type { Nodes } from './protocol.ts';
@@ -30,17 +30,20 @@ export interface FuzzOptions extends SearchOptions {
   readonly waivers?: Readonly<Record<string, string>> | undefined;
   /** Saved schedules to run, instead of searching. */
   readonly schedules?: readonly SavedSchedule[] | undefined;
+  /** Receives the report of a failure before it is shrunk, in case the search then never returns. */
+  readonly onFailure?: ((report: FuzzReport) => void) | undefined;
 }
 
 /** Begins the report of progress that precedes shrinking, which can take longer than the search. */
 export const failureNotice = 'found a failure of ';
 
+const unshrunkNote = 'the run was stopped before it could show the messages; repeat it to see them';
 const builtInJudges = ['linearizability', 'progress', 'crash', 'hang'];
 
 /** The report is concluded without a project's policy, so its claims and gaps are raw findings. */
 export async function fuzz(given: Nodes, options: FuzzOptions): Promise<FuzzReport> {
   const startedMs = performance.now();
-  const { schedules, shard, signal, waivers: reasons = {} } = options;
+  const { schedules, signal, waivers: reasons = {} } = options;
   const network = new Network(given.description);
   const probe = await firstStart(given, network);
   const { nodes } = probe.setup;
@@ -56,18 +59,30 @@ export async function fuzz(given: Nodes, options: FuzzOptions): Promise<FuzzRepo
   }
 
   const search = new Search(setup, options);
-  let failure: FuzzFailure | undefined;
+  const report = (failure?: FuzzFailure): FuzzReport =>
+    reportOf(search, options, { setup, firstView, failure, startedMs });
+  const publish = async (run: ClusterRun): Promise<void> =>
+    options.onFailure?.(report(await describeRun(run, [unshrunkNote])));
   try {
     const failed = probe.isOver
       ? probe
-      : await (schedules ? search.replayAll(schedules) : search.explore());
-    if (failed !== undefined)
-      options.onProgress?.(`${failureNotice}${failed.finding!.name}; shrinking its schedule`);
-    failure = failed && (await describeFailure(setup, failed, signal));
+      : await (schedules ? search.replayAll(schedules) : search.explore(publish));
+    if (failed === undefined) return report();
+    await publish(failed);
+    options.onProgress?.(`${failureNotice}${failed.finding!.name}; shrinking its schedule`);
+    return report(await describeFailure(setup, failed, signal));
   } catch (error) {
     if (!(error instanceof ModelUndecided && signal.aborted)) throw error;
+    return report();
   }
+}
 
+type Outcome = Pick<SearchResult, 'setup' | 'firstView' | 'failure'> & { startedMs: number };
+
+function reportOf(search: Search, options: FuzzOptions, outcome: Outcome): FuzzReport {
+  const { schedules, shard, signal, waivers: reasons = {} } = options;
+  const { setup, failure, startedMs } = outcome;
+  const { nodes, rules, constantFields } = setup;
   const { totals } = search;
   const { runs, events, eventCounts, waivedRuns } = totals;
   // Saved schedules are short, so they need to reach only the user's goals.
@@ -81,13 +96,11 @@ export async function fuzz(given: Nodes, options: FuzzOptions): Promise<FuzzRepo
   }));
   const part = shard && shard.count > 1 ? `${shard.index + 1}/${shard.count}` : null;
   const { claims, gaps, checked, notChecked } = fuzzFindings({
-    setup,
+    ...outcome,
     totals,
-    firstView,
-    constantFields: constantFields.names,
+    constantFields: constantFields!.names,
     goals,
     waivers: waivers.map((each) => ({ reason: 'requested with --waive', ...each })),
-    failure,
     isReplay: schedules !== undefined,
     isOneShard: part !== null,
     isStopped: signal.aborted,

@@ -143,7 +143,7 @@ export async function fuzzSource<Node, Message>(
     signal: signal ? AbortSignal.any([signal, limit.signal]) : limit.signal,
   };
   try {
-    const report = await run(source as ClusterSource, search, timeoutMs);
+    const report = await runKeepingFailure(source as ClusterSource, search, timeoutMs);
     const explain = (each: Gap): Gap =>
       each.id === 'unfinished' && limit.signal.aborted
         ? { ...each, text: limitText, next: limitAdvice }
@@ -171,6 +171,21 @@ export function clusterSourceOf<Node, Message>(
     throw new UsageError('no-cluster', 'the first argument is neither a cluster nor a path', next);
   }
   return 'file' in cluster || 'exec' in cluster || 'cluster' in cluster ? cluster : { cluster };
+}
+
+/** Returns a failure that was found, whatever happens to the nodes or their thread afterwards. */
+async function runKeepingFailure(
+  ...[source, search, timeoutMs]: Parameters<typeof run>
+): Promise<FuzzReport> {
+  let found: FuzzReport | undefined;
+  try {
+    const report = await run(source, { ...search, onFailure: (each) => (found = each) }, timeoutMs);
+    return report.failure === undefined ? (found ?? report) : report;
+  } catch (error) {
+    if (found === undefined) throw error;
+    found.failure!.notes.push(`the schedule was not shrunk: ${(error as Error).message}`);
+    return found;
+  }
 }
 
 async function run(source: ClusterSource, search: Search, timeoutMs: number): Promise<FuzzReport> {

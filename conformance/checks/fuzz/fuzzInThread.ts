@@ -24,7 +24,7 @@ export const cell = { serial: 0, key: 1, stepMs: 2 } as const;
 
 export interface FuzzJob {
   readonly path: string;
-  readonly search: Omit<Search, 'signal' | 'onProgress'>;
+  readonly search: Omit<Search, 'signal' | 'onProgress' | 'onFailure'>;
   readonly fatal: readonly FatalRequest[];
   readonly cells: Float64Array;
 }
@@ -58,12 +58,12 @@ export async function fuzzInThread(path: string, search: Search): Promise<FuzzRe
 
 async function attempt(
   path: string,
-  { signal, onProgress, ...search }: Search,
+  { signal, onProgress, onFailure, ...search }: Search,
   fatal: readonly FatalRequest[],
 ): Promise<FuzzReport | FatalRequest> {
   const cells = new Float64Array(new SharedArrayBuffer(3 * Float64Array.BYTES_PER_ELEMENT));
-  const worker = resolveWorkerPath('./worker.js', import.meta.url);
-  const pool = new WorkerPool<FuzzJob, FuzzReport, string>({ path: worker, threads: 1 });
+  const worker = { path: resolveWorkerPath('./worker.js', import.meta.url), threads: 1 };
+  const pool = new WorkerPool<FuzzJob, FuzzReport, string | FuzzReport>(worker);
   const stop = new AbortController();
   // Ticks are counted, rather than time, so that a suspended process is not taken for a hang.
   let [serial, stalledMs, cancelledMs] = [0, 0, 0];
@@ -75,11 +75,9 @@ async function attempt(
     if (stalledMs > stepMs || cancelledMs > cancelMs) stop.abort();
   }, tickMs);
   try {
-    const options = {
-      cancel: signal,
-      stop: stop.signal,
-      ...(onProgress && { onMessage: onProgress }),
-    };
+    const onMessage = (message: string | FuzzReport): void =>
+      typeof message === 'string' ? onProgress?.(message) : onFailure?.(message);
+    const options = { cancel: signal, stop: stop.signal, onMessage };
     return await pool.run({ path, search, fatal, cells }, options);
   } catch (error) {
     if (signal.aborted) throw new ModelUndecided('interrupted');

@@ -167,7 +167,7 @@ export class Search {
    * Returns the first failed run. A failure that follows a waived one may only be its effect, so it
    * is returned only if the budget ends without an independent failure.
    */
-  async explore(): Promise<ClusterRun | undefined> {
+  async explore(onSuspect?: (run: ClusterRun) => Promise<void>): Promise<ClusterRun | undefined> {
     const { totals, guidance } = this;
     const { budgetMs = Infinity, shard, signal, onProgress } = this.options;
     const { steps = budgetMs === Infinity ? stepsDefault : Infinity } = this.options;
@@ -182,7 +182,10 @@ export class Search {
       if (Math.log2(totals.runs) % 2 === 0 && run.finding === undefined)
         run = (await this.repeat(run)) ?? run;
       if (run.finding !== undefined && run.waived.size === 0) return run;
-      if (run.finding !== undefined) suspect ??= run;
+      if (run.finding !== undefined && suspect === undefined) {
+        suspect = run;
+        await onSuspect?.(run);
+      }
       onProgress?.(`${totals.runs} runs, ${totals.events} events, ${guidance.stateCount} states`);
     }
     // A probe compares two runs, which says nothing if they differ anyway.

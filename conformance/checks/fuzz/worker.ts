@@ -15,7 +15,7 @@ import { NodeError, type Nodes } from './protocol.ts';
 
 const progressIntervalMs = 100;
 
-export const run = createJobHandler<FuzzJob, FuzzReport, string>(
+export const run = createJobHandler<FuzzJob, FuzzReport, string | FuzzReport>(
   'fuzz',
   async (job, { signal, report }) => {
     const nodes = watched(new LocalNodes(await loadCluster(job.path)), job);
@@ -26,7 +26,7 @@ export const run = createJobHandler<FuzzJob, FuzzReport, string>(
       reportedMs = performance.now();
       report(text);
     };
-    return fuzzNodes(nodes, { ...job.search, signal, onProgress });
+    return fuzzNodes(nodes, { ...job.search, signal, onProgress, onFailure: report });
   },
 );
 

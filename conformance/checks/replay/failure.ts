@@ -121,15 +121,13 @@ const retainedPerActionMax = 3;
 export class FailureLog {
   readonly failures: Failure[] = [];
   total = 0;
-  private readonly max: number;
+  onFailure: ((failure: Failure) => void) | undefined;
   private readonly countsByKey = new Map<
     string,
     { kind: FailureKind; action?: string; count: number }
   >();
 
-  constructor(max: number) {
-    this.max = max;
-  }
+  constructor(private readonly max: number) {}
 
   /** `report` may be expensive, so it is called only if the failure is retained. */
   add(kind: FailureKind, action: string | undefined, report: () => FailureReport): void {
@@ -140,6 +138,7 @@ export class FailureLog {
     entry.count += 1;
     if (this.failures.length >= this.max || entry.count > retainedPerActionMax) return;
     this.failures.push(withText(report()));
+    this.onFailure?.(this.failures.at(-1)!);
   }
 
   counts(): FailureCount[] {

@@ -274,14 +274,14 @@ function uncheckedRefusals(
 }
 
 /** A run that ended early says nothing about coverage, but a misspelt field may explain it. */
-function failedRunGaps({ verdict, reason, gaps, isUndecidable }: Comparison): Gap[] {
+function failedRunGaps({ verdict, reason, next, gaps, isUndecidable }: Comparison): Gap[] {
   const misspelt = gaps.filter(({ id }) => id === 'unknown-setting');
   if (verdict !== 'unknown') return misspelt;
   const text = reason ?? 'the replay did not finish';
   const ending =
     isUndecidable === true
       ? gap('undecided', text, { next: 'Make the code repeat under the same schedule.' })
-      : gap('unfinished', text);
+      : gap('unfinished', text, next === undefined ? {} : { next });
   return [ending, ...misspelt];
 }
 

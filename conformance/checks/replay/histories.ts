@@ -116,6 +116,13 @@ class HistoryCheck {
   #addProblem(problem: string): void {
     const { seed } = this.context.settings;
     this.#problems.push(`behaviour ${this.#behaviourCount} (seed ${seed}): ${problem}`);
+    const summary = this.#problems.at(-1)!;
+    this.context.options.onFailure?.({
+      kind: 'forbidden',
+      summary,
+      text: summary,
+      differences: [],
+    });
   }
 
   #result(): ShardResult {

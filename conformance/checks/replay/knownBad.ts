@@ -20,6 +20,7 @@ import { fingerprintOf, type Visit } from './guided/steppedModel.ts';
 import { type Strategy, uniformStrategy } from './guided/strategy.ts';
 import { Walker } from './guided/walker.ts';
 import { traceOf, tracePrefix } from './pure/behaviours.ts';
+import { runToEnd } from './pure/replayGraph.ts';
 import { RowReader } from './rows.ts';
 import { runPaths } from './runner.ts';
 import type { ReplayContext } from './strategies.ts';
@@ -90,9 +91,10 @@ export async function runKnownBadCases(context: ReplayContext): Promise<KnownBad
     // `mayStandStill` accepts a graph without edges. A graph that has lost its only edge must be
     // rejected because of the code's step, not for being empty.
     const limits = { stopAfter: 1, mayStandStill: true };
-    return corruptedGraphs(graph, binding, boundedLeaves).map(({ what, graph: corrupted }) =>
-      knownBadCase(`${name} ${what}`, driverFor(corrupted, binding, options).replayEdges!(limits)),
-    );
+    return corruptedGraphs(graph, binding, boundedLeaves).map(({ what, graph: corrupted }) => {
+      const driver = driverFor(corrupted, binding, options);
+      return knownBadCase(`${name} ${what}`, runToEnd(driver.replayEdges!(limits)));
+    });
   }
   if (refines) {
     const edge = edgesOf(context, [...graph.initial]).find((each) => context.coverage.has(each));

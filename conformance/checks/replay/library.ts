@@ -19,6 +19,7 @@ import { BehaviourRunner as UnguardedRunner } from './pure/behaviours.ts';
 import type { BehaviourOptions, BehaviourResult } from './pure/behaviours.ts';
 import {
   replayEdges,
+  runToEnd,
   type Failure,
   type ReplayResult,
   buildReplayResult,
@@ -93,16 +94,15 @@ function replayGraphGuarded<S>(
   binding: Binding<S>,
   options: ReplayOptions,
 ): ReplayResult {
-  const guard = new ThreadGuard(binding, options.timeoutMs);
+  const { timeoutMs = Infinity } = options;
+  const stopReason = () => (context.elapsedMs > timeoutMs ? timeoutReason(timeoutMs) : undefined);
+  const guard = new ThreadGuard(binding, timeoutMs);
   const context = new PureReplayContext(graph, guard.binding, options);
   try {
-    return guard.runSync(() => replayEdges(context));
+    return guard.runSync(() => runToEnd(replayEdges(context), stopReason));
   } catch (error) {
     if (!(error instanceof TimeLimitError)) throw error;
-    return {
-      ...buildReplayResult(context, { pairs: 0, reason: error.message }),
-      verdict: 'unknown',
-    };
+    return buildReplayResult(context, { pairs: 0, reason: error.message });
   }
 }
 
@@ -153,8 +153,8 @@ export function replayRunning<S>(
 ): Promise<GraphRun & ReplayFindings> {
   // A path without edges asks only for the comparison of its initial state.
   let emptyPaths = 0;
-  return runGuarded(graph, binding, options, (driver) =>
-    runPaths(driver, options, options.paths, (path) => {
+  return runGuarded(graph, binding, options, (driver, guarded) =>
+    runPaths(driver, guarded, options.paths, (path) => {
       if (path.edges.length === 0) emptyPaths += 1;
       return driver.follow(path);
     }),
@@ -167,7 +167,7 @@ export function walkRunning<S>(
   binding: RunningBinding<S>,
   options: WalkOptions & TimeLimit,
 ): Promise<GraphRun & ReplayFindings> {
-  return runGuarded(graph, binding, options, (driver) => runWalks(driver, options)).then((run) =>
+  return runGuarded(graph, binding, options, runWalks).then((run) =>
     withPathFindings(run, binding),
   );
 }
@@ -181,28 +181,34 @@ function withPathFindings(
   return withFindings(run, binding, { evidence, scope: 'sampled', failure });
 }
 
-async function runGuarded(
+async function runGuarded<Options extends RunnerOptions & TimeLimit>(
   graph: StateGraph,
   binding: CodeBinding,
-  options: RunnerOptions & TimeLimit,
-  strategy: (driver: Driver) => Promise<GraphRun>,
+  options: Options,
+  strategy: (driver: Driver, options: Options) => Promise<GraphRun>,
 ): Promise<GraphRun> {
   const { timeoutMs = Infinity, signal: callerSignal = new AbortController().signal } = options;
-  if (timeoutMs > timerMsMax) return strategy(driverFor(graph, binding, options));
+  if (timeoutMs > timerMsMax) return strategy(driverFor(graph, binding, options), options);
   const guard = new ThreadGuard(binding, timeoutMs);
   return withDeadline(callerSignal, timeoutMs, async (signal) => {
     const driver = driverFor(graph, guard.binding, { ...options, signal });
     // This runner runs nothing. It provides an empty result with the elapsed time if the strategy
     // has to be abandoned.
     const emptyRunner = new ConcurrentRunner(driver, options);
+    const failed: GraphRun['failed'][number][] = [];
+    const onPath: RunnerOptions['onPath'] = (number, result) => {
+      if (result.failure && !signal.aborted) failed.push({ number, failure: result.failure });
+      options.onPath?.(number, result);
+    };
     try {
-      const run = await guard.run(() => strategy(driver));
+      const run = await guard.run(() => strategy(driver, { ...options, onPath }));
       const timedOut = run.reason !== undefined && signal.aborted && !callerSignal.aborted;
       return timedOut ? { ...run, reason: timeoutReason(timeoutMs) } : run;
     } catch (error) {
       if (!(error instanceof TimeLimitError)) throw error;
       const emptyRun = await emptyRunner.runToResult(() => Promise.resolve());
-      return { ...emptyRun, verdict: 'unknown', failed: [], reason: error.message };
+      const verdict = failed.length > 0 ? 'violation' : 'unknown';
+      return { ...emptyRun, verdict, failed, reason: error.message };
     }
   });
 }

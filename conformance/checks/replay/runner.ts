@@ -49,7 +49,7 @@ export interface GraphRun {
 const maxFailuresDefault = 10;
 const historiesMax = 100_000;
 /** Pure code never yields by itself, so the runner yields to the event loop at this interval. */
-const yieldEveryMs = 50;
+export const yieldEveryMs = 50;
 
 export class ConcurrentRunner {
   steps = 0;
@@ -126,6 +126,7 @@ export class ConcurrentRunner {
     this.options.onProgress?.(this.#paths);
     this.steps += steps;
     if (failure !== undefined) this.#failed.push({ number, failure });
+    if (failure !== undefined) this.options.onFailure?.(failure);
     if (verdict === 'diverged') this.#diverged += 1;
     if (verdict === 'unknown') this.#undecided += 1;
     if (events.length > 0 && this.#histories.length < historiesMax) this.#histories.push(events);

@@ -192,6 +192,7 @@ function choicesOf({ path = [], requests }: Mismatch): (string | null)[] {
 export async function shrinkMismatch(setting: WalkSetting, found: Mismatch): Promise<ShardFailure> {
   const { model, binding, options } = setting;
   const isStopped = (): boolean => options.signal?.aborted === true;
+  options.onFailure?.(found.failure);
   if (found.path === undefined || isStopped()) return { failure: found.failure };
   const repeated = isRunning(binding) ? await shrinkRequests(setting, found) : undefined;
   const mismatch = repeated ?? found;

@@ -16,7 +16,12 @@ import type { Observation, PathResult, Probe, StepMatch } from '../driver.ts';
 import { FailureLog } from '../failure.ts';
 import { FailureLocator, type PathEdge } from '../failureLocator.ts';
 import { withText } from '../failureText.ts';
-import { replayEdges, type ReplayOptions, type ReplayResult } from './replayGraph.ts';
+import {
+  type Pausable,
+  replayEdges,
+  type ReplayOptions,
+  type ReplayResult,
+} from './replayGraph.ts';
 import { BehaviourRunner, traceOf } from './behaviours.ts';
 import { Expansion } from './expansion.ts';
 import { seal } from './seal.ts';
@@ -73,7 +78,7 @@ export class PureDriver implements Driver {
     return (this.#execution ??= new PureExecution(this.#createContext())).run(start, steer);
   }
 
-  replayEdges(options: Partial<ReplayOptions>): ReplayResult {
+  replayEdges(options: Partial<ReplayOptions>): Pausable<ReplayResult> {
     return replayEdges(this.#createContext(options));
   }
 

@@ -24,7 +24,7 @@ import {
   FailureLog,
   type FailureReport,
 } from '../failure.ts';
-import { missingInitialState } from '../failure.ts';
+import { type Failure, missingInitialState } from '../failure.ts';
 import { ActionInvoker, BindingCallError } from '../actionInvoker.ts';
 import type { ParameterNames } from '../../../tla/spec/parameterNames.ts';
 import { ViewError } from '../rows.ts';
@@ -43,7 +43,9 @@ export interface ReplayOptions {
   /** Stops the replay after this many failures. One is enough to kill a mutant. */
   readonly stopAfter?: number;
   /** Called periodically with the number of nodes (or pairs) processed and discovered. */
-  readonly onProgress?: (done: number, total: number) => void;
+  readonly onProgress?: (done: number, total: number, note?: string) => void;
+  /** Receives a failure as soon as it is found, in case the code then blocks or ends its thread. */
+  readonly onFailure?: ((failure: Failure) => void) | undefined;
   /** Explores pairs of model and code states even if the binding has `decode`. */
   readonly pairs?: boolean;
   /** Has no effect: replay runs every step. */
@@ -77,8 +79,6 @@ export class PureReplayContext<S> {
   /** 1 for each label whose action the binding ignores. */
   readonly ignored: Uint8Array;
   leafCount = 0;
-  /** Whether the time limit has ended the replay. */
-  isTimedOut = false;
   readonly #startedAt = performance.now();
 
   constructor(
@@ -104,9 +104,7 @@ export class PureReplayContext<S> {
   }
 
   get shouldStop(): boolean {
-    const { stopAfter = Infinity, timeoutMs } = this.options;
-    this.isTimedOut = timeoutMs !== undefined && this.elapsedMs > timeoutMs;
-    return this.isTimedOut || this.log.total >= stopAfter;
+    return this.log.total >= (this.options.stopAfter ?? Infinity);
   }
 
   isLeaf(node: number): boolean {

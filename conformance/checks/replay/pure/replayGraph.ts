@@ -26,11 +26,14 @@ import { emptyFailure } from '../failureText.ts';
 import { Expansion } from './expansion.ts';
 import { KeyAudit } from './keyAudit.ts';
 import type { LazyLocation, PureReplayContext } from './pureReplayContext.ts';
+import { StateGrowth } from './stateGrowth.ts';
 
 export type { ReplayOptions } from './pureReplayContext.ts';
 export type { Failure, FailureKind } from '../failure.ts';
 
 const defaultPairsMax = 5_000_000;
+/** Faulty code may have endless states, so a failed replay ends this many pairs past the graph's size. */
+const failedExtraPairsMax = 1_000;
 const progressEvery = 4096;
 /**
  * Limits on extra expansions of states with private fields and equal keys: per key, and in total.
@@ -40,11 +43,15 @@ const extraTotalMax = 10_000;
 const privateFieldsWarning =
   'code states have #private fields, which replay cannot compare, so some states may have been skipped without a `key`';
 
-interface Exploration {
-  readonly pairs: number;
-  /** The reason why exploration ended early, if it did. */
-  readonly reason?: string | undefined;
-  readonly warning?: string | undefined;
+type Exploration = Pick<ReplayResult, 'pairs'> &
+  Partial<Record<'reason' | 'next' | 'warning', string | undefined>>;
+
+/** Pauses before each state. To end it early, the caller passes the reason to `next`. */
+export type Pausable<Result> = Generator<void, Result, string | undefined>;
+
+export function runToEnd<R>(work: Pausable<R>, stopReason?: () => string | undefined): R {
+  for (let step = work.next(); ; step = work.next(stopReason?.()))
+    if (step.done === true) return step.value;
 }
 
 class PairReplay<S> {
@@ -63,39 +70,43 @@ class PairReplay<S> {
   private readonly states: (S | undefined)[] = [];
   private readonly parents: number[] = [];
   private readonly steps: (PathEdge | undefined)[] = [];
-  private readonly isNodeReached: Uint8Array;
+  private readonly pairCountByNode: Uint32Array;
+  private readonly growth = new StateGrowth();
   private currentPair = -1;
 
   constructor(private readonly context: PureReplayContext<S>) {
-    this.isNodeReached = new Uint8Array(context.graph.nodeCount);
+    this.pairCountByNode = new Uint32Array(context.graph.nodeCount);
     this.expansion = new Expansion(context, (edge, result, choice) =>
       this.enqueue(context.graph.edgeTarget[edge]!, result, { edge, choice }),
     );
   }
 
-  run(): Exploration {
-    const { context } = this;
+  *run(): Pausable<Exploration> {
+    const { context, growth } = this;
     const { onProgress, pairsMax = defaultPairsMax } = context.options;
     for (const { state, node } of context.compareInitial()) this.enqueue(node, state, undefined);
     const row = new Int32Array(context.width).fill(-1);
     let pairIndex = 0;
     let reason: string | undefined;
     for (; pairIndex < this.nodes.length && !context.shouldStop; pairIndex += 1) {
-      if (pairIndex >= pairsMax) {
-        reason = `limit reached after exploring ${pairsMax} pairs of a model state and a code state`;
-        break;
-      }
+      if (context.log.total > 0 && pairIndex > context.graph.nodeCount + failedExtraPairsMax) break;
+      reason =
+        pairIndex < pairsMax
+          ? yield
+          : `limit reached after exploring ${pairsMax} pairs of a model state and a code state`;
+      if (reason !== undefined) break;
       this.currentPair = pairIndex;
       const node = this.nodes[pairIndex]!;
       const state = this.states[pairIndex] as S;
       this.states[pairIndex] = undefined;
-      if (pairIndex % progressEvery === 0) onProgress?.(pairIndex, this.nodes.length);
+      if (pairIndex % progressEvery === 0) onProgress?.(pairIndex, this.nodes.length, growth.note);
       if (context.isLeaf(node)) continue;
       if (context.readRow(state, row, this.location, node))
         this.expansion.expand(state, node, this.location);
     }
     onProgress?.(pairIndex, this.nodes.length);
-    return { pairs: pairIndex, reason, warning: this.warning ?? this.keyAudit.warning };
+    const warning = this.warning ?? this.keyAudit.warning;
+    return { pairs: pairIndex, reason, next: growth.note, warning };
   }
 
   private readonly location: LazyLocation = () =>
@@ -116,6 +127,7 @@ class PairReplay<S> {
   }
 
   private enqueue(node: number, state: S, step: PathEdge | undefined): void {
+    if (this.nodes.length > (this.context.options.pairsMax ?? defaultPairsMax)) return;
     let key: string;
     try {
       // Any two objects would have the same text.
@@ -128,10 +140,9 @@ class PairReplay<S> {
     }
     if (this.context.binding.key !== undefined) this.keyAudit.add(key, state);
     if (!this.isNew(key, state)) return;
-    if (this.isNodeReached[node] === 0) {
-      this.isNodeReached[node] = 1;
-      if (this.context.isLeaf(node)) this.context.leafCount += 1;
-    }
+    const count = (this.pairCountByNode[node]! += 1);
+    if (count === 1 && this.context.isLeaf(node)) this.context.leafCount += 1;
+    this.growth.add(node, count, state);
     this.nodes.push(node);
     this.states.push(state);
     this.parents.push(step === undefined ? -1 : this.currentPair);
@@ -210,6 +221,8 @@ export interface ReplayResult {
    */
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly reason?: string;
+  /** If a limit was reached while the code's state was growing: the field, and what to do. */
+  readonly next?: string;
   /** A warning about what the verdict does not cover. */
   readonly warning?: string;
   readonly binding: string;
@@ -241,16 +254,18 @@ export const onlyIgnoredEdgesMessage =
   'every edge belongs to an ignored action, or is reachable only through one';
 const uncoveredMax = 100;
 
-export function replayEdges<S>(context: PureReplayContext<S>): ReplayResult {
-  return buildReplayResult(context, reportIfEmpty(context) ? { pairs: 0 } : explore(context));
+export function* replayEdges<S>(context: PureReplayContext<S>): Pausable<ReplayResult> {
+  context.log.onFailure = context.options.onFailure;
+  return buildReplayResult(
+    context,
+    reportIfEmpty(context) ? { pairs: 0 } : yield* explore(context),
+  );
 }
 
-function explore<S>(context: PureReplayContext<S>): Exploration {
+function* explore<S>(context: PureReplayContext<S>): Pausable<Exploration> {
   const { binding, options, coverage, log } = context;
   const byPairs = binding.decode === undefined || options.pairs === true;
-  const explored = byPairs ? new PairReplay(context).run() : replayNodes(context);
-  if (context.isTimedOut)
-    return { ...explored, reason: `the time limit of ${options.timeoutMs! / 1000} s was exceeded` };
+  const explored = yield* byPairs ? new PairReplay(context).run() : replayNodes(context);
   // A single shard may replay no edge, so the caller checks the merged results instead.
   const needsEdge = options.shard === undefined && options.mayStandStill !== true;
   if (needsEdge && coverage.replayed === 0 && log.total === 0 && explored.reason === undefined)
@@ -283,7 +298,7 @@ function breadthFirstOrder(graph: StateGraph): Int32Array {
   return Int32Array.from([...order, ...[...depth.keys()].filter((node) => depth[node] === -1)]);
 }
 
-function replayNodes<S>(context: PureReplayContext<S>): Exploration {
+function* replayNodes<S>(context: PureReplayContext<S>): Pausable<Exploration> {
   const { graph, options, locator } = context;
   const { shard } = options;
   context.compareInitial();
@@ -291,22 +306,21 @@ function replayNodes<S>(context: PureReplayContext<S>): Exploration {
   const row = new Int32Array(context.width).fill(-1);
   const order = breadthFirstOrder(graph);
   const decodeState = stateDecoder(context);
-  const runCode = (state: S, node: number): void => {
-    const location = () => locator.describeNode(node);
-    if (!context.readRow(state, row, location, node)) return;
-    if (!context.matchesNode(row, node)) reportViewMismatch(context, node, row);
-    else if (context.isLeaf(node)) context.leafCount += 1;
-    else expansion.expand(state, node, location);
-  };
   let shardNodeCount = 0;
   let done = 0;
   for (; done < order.length && !context.shouldStop; done += 1) {
     if (shard !== undefined && done % shard.count !== shard.index) continue;
+    const reason = yield;
+    if (reason !== undefined) return { pairs: shardNodeCount, reason };
     shardNodeCount += 1;
     const node = order[done]!;
     const state = decodeState(node);
     if (done % progressEvery === 0) options.onProgress?.(done, order.length);
-    if (state !== undefined) runCode(state, node);
+    const location = () => locator.describeNode(node);
+    if (state === undefined || !context.readRow(state, row, location, node)) continue;
+    if (!context.matchesNode(row, node)) reportViewMismatch(context, node, row);
+    else if (context.isLeaf(node)) context.leafCount += 1;
+    else expansion.expand(state, node, location);
   }
   options.onProgress?.(done, graph.nodeCount);
   return { pairs: shardNodeCount };
@@ -352,20 +366,20 @@ function reportViewMismatch<S>(
 
 export function buildReplayResult<S>(
   context: PureReplayContext<S>,
-  exploration: Exploration,
+  { pairs, reason, next, warning }: Exploration,
 ): ReplayResult {
   const { graph, log, coverage, options, invoker } = context;
   return {
-    verdict: log.total > 0 ? 'violation' : exploration.reason === undefined ? 'ok' : 'unknown',
-    ...(exploration.reason !== undefined && { reason: exploration.reason }),
-    ...(exploration.warning !== undefined && { warning: exploration.warning }),
+    verdict: log.total > 0 ? 'violation' : reason === undefined ? 'ok' : 'unknown',
+    ...(reason !== undefined && { reason, ...(next && { next }) }),
+    ...(warning !== undefined && { warning }),
     binding: context.binding.name,
     edges: graph.edgeCount,
     replayed: coverage.replayed,
     ignored: coverage.ignoredEdges,
     nodes: graph.nodeCount,
     leaves: context.leafCount,
-    pairs: exploration.pairs,
+    pairs,
     calls: invoker.callCount,
     perAction: coverage.actions(Object.keys(options.parameterNames)),
     perLabel: coverage.labels(),

@@ -75,6 +75,42 @@ describe('pairs of a model state and a code state', () => {
     expect(replayGraph(graph, keyedBinding, { ...options, pairsMax: 100 }).verdict).toBe('ok');
   });
 
+  const growing = (binding: Binding<Light>, grow: (n: number) => object): Binding<Light> => {
+    const counts = new WeakMap<Light, number>();
+    const Press: Binding<Light>['actions'][string] = (state, ...rest) => {
+      const count = (counts.get(state) ?? 0) + 1;
+      const next = binding.actions['Press']!(state, ...rest) as Light | undefined;
+      if (next) counts.set(Object.assign(next, grow(count)), count);
+      return next;
+    };
+    return { ...binding, actions: { Press } };
+  };
+
+  it('end soon after a violation, although they are endless', () => {
+    const result = replayGraph(
+      graph,
+      growing(stickyBinding, (n) => ({ n })),
+      options,
+    );
+    expect(result.verdict).toBe('violation');
+    expect(result.pairs).toBeLessThan(2_000);
+  });
+
+  it.each<[string, (n: number) => object]>([
+    ['state.stats.total', (n) => ({ stats: { digit: n % 10, total: n } })],
+    ['state.log', (n) => ({ log: Array<number>(n).fill(0) })],
+    ['state.byId', (n) => ({ byId: { [n]: true } })],
+    ['state.ids', (n) => ({ ids: new Set([n]) })],
+  ])('name the field that grows: %s', (field, grow) => {
+    const result = replayGraph(graph, growing(correctBinding, grow), { ...options, pairsMax: 600 });
+    expect([result.verdict, result.next?.split(' ')[0]]).toEqual(['unknown', field]);
+  });
+
+  it('pass if a field grows only up to a bound', () => {
+    const bounded = growing(correctBinding, (n) => ({ n: Math.min(n, 1_000) }));
+    expect(replayGraph(graph, bounded, options).verdict).toBe('ok');
+  });
+
   it('need a key if the code state cannot be serialized', () => {
     const unserializable: Binding<Light & { f: () => void }> = {
       ...(correctBinding as unknown as Binding<Light & { f: () => void }>),
