@@ -68,12 +68,12 @@ committedUnderNext ==
 \* Uncommitted configurations of different terms may share an index. The term is -1 if it is unknown.
 ConfigurationOf(s) == LET k == s.configIndex IN
   [index |-> k, membership |-> MembershipOf(s),
-   term |-> IF Retains(s, k) THEN EntryAt(s, k).term ELSE IF k <= Len(committed) THEN committed[k].term ELSE -1]
+   term |-> IF Retains(s, k) THEN EntryAt(s, k).term ELSE IF k \in 1..Len(committed) THEN committed[k].term ELSE -1]
 HasLoggedConfiguration(s) == IsConfigured(s) /\ s.configIndex > 0
-IsCommittedConfiguration(c) == c.index <= Len(committed) /\ c.term = committed[c.index].term
+IsCommittedConfiguration(c) == c.index \in 1..Len(committed) /\ c.term = committed[c.index].term
 ChangesConfiguration == After.configIndex # Before.configIndex \/ ChangesMembership
 
-configurationsInit == {ConfigurationOf(node[n]) : n \in {n \in Nodes : HasLoggedConfiguration(node[n])}}
+configurationsInit == {ConfigurationOf(node[n]) : n \in {n \in Nodes : IsConfigured(node[n])}}
 configurationsNext ==
   IF HasLoggedConfiguration(After) /\ ChangesConfiguration
   THEN configurations \cup {ConfigurationOf(node[event.node])'} ELSE configurations
@@ -88,6 +88,12 @@ Supporters == {n \in Nodes : LET s == node'[n] IN
 
 CastsVote == ~Restarts /\ After.vote \notin {None, Actor} /\ (After.vote # Before.vote \/ After.term # Before.term)
 
+\* Whether n still has the log with which it asked for votes, provided that its term has no leader.
+\* Its own vote shows that, however roles are spelled, unless a restart may have cost it entries.
+\* Bisim adds the field logIsImplied if a view shows no separate durable log.
+IsCandidate(n) == LET s == node[n] IN
+  s.role = "candidate" \/ (s.vote = n /\ "logIsImplied" \in DOMAIN s.durable)
+
 \* It is -1 if the last entry is in a snapshot, and no view has shown it.
 LastTermOf(s) == IF Len(s.log) > 0 THEN s.log[Len(s.log)].term
                  ELSE IF s.base = 0 THEN 0 ELSE committed[s.base].term
@@ -99,6 +105,16 @@ TakesOneChange ==
        /\ k <= LastIndex(After)
        /\ LET entry == IF k > After.base THEN EntryAt(After, k) ELSE committed'[k]
           IN entry.term # -1 /\ (entry.value > 0 \/ (isMarked /\ ~entry.change))
+
+\* Whether the actor's entry k is a change, and views have not shown that it affects only learners.
+MayChangeVoters(k) ==
+  LET Entry(j) == IF j > After.base THEN EntryAt(After, j) ELSE committed'[j]
+      inLog == {c \in configurations' : c.index <= k /\ (c.index > 0 => c.term = Entry(c.index).term)}
+      Voting(c) == [c.membership EXCEPT !.learners = {}]
+  IN /\ EntryAt(After, k).change
+     /\ ~\E old, new \in inLog :
+           /\ old.index < k /\ new.index = k /\ Voting(old) = Voting(new)
+           /\ \A j \in old.index + 1..k - 1 : Entry(j) # InitialEntry => Entry(j).term # -1 /\ ~Entry(j).change
 
 -----------------------------------------------------------------------------
 (* These replace the rules of RaftRules whose names they begin with. *)
@@ -159,8 +175,7 @@ ElectedByQuorum ==
 \* A node does not vote for a candidate whose log is less up to date than its own.
 VotesForLaterLog ==
   [][CastsVote => \A candidate \in {After.vote} : LET c == node[candidate] IN
-       \* Until the term has a leader, a candidate's log is the one with which it asked.
-       /\ c.role = "candidate" /\ c.term = After.term /\ \A e \in elected : e[1] # c.term
+       /\ IsCandidate(candidate) /\ c.term = After.term /\ \A e \in elected : e[1] # c.term
        /\ LastTermOf(c) # -1 /\ LastTermOf(Before) # -1
        => /\ LastTermOf(c) >= LastTermOf(Before)
           /\ LastTermOf(c) = LastTermOf(Before) => LastIndex(c) >= LastIndex(Before)]_node
@@ -180,11 +195,11 @@ OnlyVotersLead ==
                        /\ \E k \in CommitIndex(Before) + 1..LastIndex(Before) : EntryAt(Before, k).value = 0)
        => Actor \in AllVoters(Before) \cup AllVoters(After)]_node
 
-\* A leader appends a change of the configuration only after all earlier changes are committed.
+\* A leader appends a change of the voters only after all earlier ones are committed.
 OnePendingChange ==
   [][After.role = "leader" /\ ~Restarts =>
-       \A index \in Written : EntryAt(After, index).change /\ EntryAt(After, index).term = After.term =>
-         \A pendingIndex \in Len(committed') + 1..index - 1 : ~EntryAt(After, pendingIndex).change]_node
+       \A index \in Written : MayChangeVoters(index) /\ EntryAt(After, index).term = After.term =>
+         \A pendingIndex \in Len(committed') + 1..index - 1 : ~MayChangeVoters(pendingIndex)]_node
 
 \* A leader uses an uncommitted single-server change only after it has committed an entry of its own term.
 ChangeFollowsOwnCommit ==
@@ -227,4 +242,7 @@ ConfigurationKeepsUp ==
 -----------------------------------------------------------------------------
 \* An entry that is marked as a change is committed. Without such marks, some rules hold vacuously.
 GoalCommittedChange == \E k \in 1..Len(committed) : committed[k].term # -1 /\ committed[k].change
+
+\* If no run reaches this, VotesForLaterLog holds vacuously.
+CandidateShown == \E n \in Nodes : IsCandidate(n)
 =============================================================================

@@ -72,9 +72,10 @@ async function rulesOf(
   hasMembership: boolean,
 ): Promise<Rules> {
   const { reach } = request;
-  const withConditions = [...reach, ...conditionNames];
+  const withConditions = ({ syntax }: LoadedSpec): string[] =>
+    reach.concat(conditionNames.filter((name) => syntax.named(name) !== undefined));
   if (spec.modules.includes('MembershipRules'))
-    return new MembershipJudge([await judgeOf(spec, request, withConditions)], request);
+    return new MembershipJudge([await judgeOf(spec, request, withConditions(spec))], request);
   const extension = spec.modules.map((name) => membershipModules.get(name)).find(Boolean);
   const isShipped = (name: string): boolean =>
     isShippedModule(spec.syntax.named(name)?.span.module ?? '');
@@ -88,10 +89,10 @@ async function rulesOf(
   const isOwn = (name: string): boolean =>
     spec.syntax.named(name) !== undefined && !isShipped(name);
   const shipped = await loadSpec(shippedFiles(extension), request);
-  const shippedGoals = withConditions.filter((name) => !(reach.includes(name) && isOwn(name)));
+  const goals = withConditions(shipped).filter((name) => !(reach.includes(name) && isOwn(name)));
   return new MembershipJudge(
     [
-      await judgeOf(shipped, request, shippedGoals),
+      await judgeOf(shipped, request, goals),
       await judgeOf(spec, request, reach.filter(isOwn), { isOmitted: isShipped }),
     ],
     request,

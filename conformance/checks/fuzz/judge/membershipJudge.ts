@@ -3,7 +3,7 @@
  * only clusters that change their members, or that have witnesses. Elsewhere they are neither
  * claimed, since they hold vacuously, nor gaps.
  */
-import type { Gap } from '../../../base/verdict/findings.ts';
+import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import type { Observation, Rules, RulesRequest, RuleViolation, View } from '../rules.ts';
 
 /** The rules and goals that apply only if some run satisfies a definition of MembershipRules. */
@@ -23,7 +23,7 @@ const namesByCondition: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The spec of the shipped rules must track these as goals. */
-export const conditionNames = Object.keys(namesByCondition);
+export const conditionNames = [...Object.keys(namesByCondition), 'CandidateShown'];
 
 export class MembershipJudge implements Rules {
   readonly name: string;
@@ -79,7 +79,9 @@ export class MembershipJudge implements Rules {
   }
 
   mistakes(isComplete: boolean): readonly Gap[] {
-    return this.specs.flatMap((spec) => spec.mistakes?.(isComplete) ?? []);
+    const gaps = this.specs.flatMap((spec) => spec.mistakes?.(isComplete) ?? []);
+    if (!isComplete || this.specs[0].goals.get('CandidateShown') !== false) return gaps;
+    return [...gaps, gap('no-candidate', 'no view showed a candidate to VotesForLaterLog')];
   }
 
   start(views: ReadonlyMap<string, View>): readonly RuleViolation[] {

@@ -171,6 +171,8 @@ function durable(parts: Readonly<Record<string, FieldType>>, volatile?: string):
         if (value === undefined) return undefined;
         record[name] = value;
       }
+      // See IsCandidate in RaftMembershipRules.
+      if ('log' in parts && own['log'] === undefined) record['logIsImplied'] = true;
       return record;
     },
   };

@@ -45,6 +45,28 @@ describe.skipIf(!hasJava)('the raft rules with members', { timeout: 60_000 }, ()
     expect(after(pending, ['a', { log: [noOp, change, change] }])).toEqual(['OnePendingChange']);
   });
 
+  it('lets a change of learners overlap any other, but not two changes of voters', () => {
+    const changes = (...views: View[]): Step[] =>
+      views.map((view, i) => [
+        'a',
+        { ...view, log: [noOp, ...Array<View>(i + 1).fill(change)], configIndex: i + 2 },
+      ]);
+    const [learner, removal] = [{ learners: ['c'] }, { voters: ['a'] }];
+    expect(after(...changes(learner, removal))).toEqual([]);
+    expect(after(...changes(removal, learner))).toEqual([]);
+    expect(after(...changes(removal, learner, two))).toEqual(['OnePendingChange']);
+  });
+
+  it('judges a vote however the role is spelled, or else reports a gap', async () => {
+    const candidate = { term: 2, vote: 'c', role: 'StateCandidate' };
+    const vote: Step = ['b', { term: 2, vote: 'c' }];
+    expect(after(['c', candidate], vote)).toEqual(['VotesForLaterLog']);
+    expect(rules.mistakes!(true)).toEqual([]);
+    const fresh = await load('raft', fields);
+    run(fresh, [['c', candidate], vote], { ...two, durable: { log: [] } });
+    expect(fresh.mistakes!(true)).toMatchObject([{ id: 'no-candidate' }]);
+  });
+
   it('lets a match index start again only when the membership changes', () => {
     const demoted = { log: [noOp, change], voters: ['a'], learners: ['b'], configIndex: 2 };
     expect(after(['a', { ...demoted, match: { b: 0 } }])).toEqual([]);
