@@ -18,7 +18,7 @@
 import { crc32 } from 'node:zlib';
 import { Random } from '../../base/runtime/random.ts';
 import type { ClientOperation, ClusterRun } from './clusterRun.ts';
-import { configurationOf } from './membership.ts';
+import { compareTerms, configurationOf } from './membership.ts';
 import type { ClusterEvent, EventChoice } from './network.ts';
 import { isTolerable } from './outages.ts';
 import { isDeclared, type ProgressPromise } from './promises.ts';
@@ -225,7 +225,8 @@ class Healing {
       if (this.isStalled(phase)) await this.timeOut(phase);
       if (phase.failure !== undefined) return false;
       // A state that may be excused is not worth the whole wait.
-      if (this.round - startedAt === 2 * calmRoundsMin && suspicion.excuse !== undefined) break;
+      const mayEnd = this.round - startedAt === 2 * calmRoundsMin && service.excused.length === 0;
+      if (mayEnd && suspicion.excuse !== undefined) break;
     }
     return !run.isOver && (service.problem === undefined || this.giveUp(phase));
   }
@@ -294,10 +295,21 @@ class Healing {
     if (fired !== undefined && !this.mayBeRetry(fired.event)) phase.failure = summary;
   }
 
-  private giveUp(phase: Phase): false {
-    const { excuse } = this.suspicion;
+  private async giveUp(phase: Phase): Promise<false> {
+    const { run, service, suspicion } = this;
+    const { excuse, leader, stranded } = suspicion;
     if (excuse === undefined) phase.failure = this.summaryOf(phase);
-    else this.run.progressExcuse = excuse;
+    else run.progressExcuse = excuse;
+    if (leader === undefined || excuse === undefined || service.excused.length > 0) return false;
+    // The other nodes must still serve and converge, unless a stranded one deposes their leader.
+    const before = run.views.get(leader)!;
+    service.excused = stranded;
+    const retry = { ...phase, startedAt: this.round, leaderlessRounds: 0 };
+    await this.runRounds(retry);
+    service.excused = suspicion.stranded;
+    const stays = suspicion.leader === leader && compareTerms(before, run.views.get(leader)!) === 0;
+    if (stays && !this.hasTime(retry)) phase.failure = this.summaryOf(phase);
+    service.excused = [];
     return false;
   }
 

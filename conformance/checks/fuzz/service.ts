@@ -69,6 +69,8 @@ export class Service {
   private readonly readers = new Set<string>();
   /** The change of membership that is awaited. */
   private change: Change | undefined;
+  /** Nothing is asked of these nodes, nor a change of membership, which might wait for them. */
+  excused: readonly string[] = [];
 
   constructor(
     private readonly run: ClusterRun,
@@ -97,7 +99,7 @@ export class Service {
   /** The members that are up and apply writes. */
   get replicas(): readonly string[] {
     const { members, witnesses } = this.suspicion.configuration;
-    const up = members.filter((node) => this.run.setup.network.up.includes(node));
+    const up = members.filter(this.isJudged);
     const replicas = up.filter((node) => !witnesses.includes(node));
     return [replicas, up, members].find(({ length }) => length > 0)!;
   }
@@ -142,7 +144,7 @@ export class Service {
   /** Makes the calls that are due. */
   async call(round: number): Promise<void> {
     const { run, change } = this;
-    if (change !== undefined) await this.propose(change, round);
+    if (change !== undefined && this.excused.length === 0) await this.propose(change, round);
     if (!this.isWritten && round >= this.writeAt) {
       const { reign } = this;
       if (!(await takeInTurn(run, this.writes))) return;
@@ -160,7 +162,7 @@ export class Service {
     const { change } = this;
     if (!this.isWritten) return 'acknowledge no write';
     if (this.lacksLeader) return 'have no leader';
-    if (change !== undefined)
+    if (change !== undefined && this.excused.length === 0)
       return `have carried out none of ${change.accepted} changes of membership`;
     return (
       this.convergenceProblem ?? this.membershipProblem ?? this.readProblem ?? this.callProblem
@@ -194,6 +196,9 @@ export class Service {
     };
     return unlike(replicas.toSorted((a, b) => sizeAt(b) - sizeAt(a))[0]!);
   }
+
+  private readonly isJudged = (node: string): boolean =>
+    this.run.setup.network.up.includes(node) && !this.excused.includes(node);
 
   private get isWritten(): boolean {
     return !this.description.write || this.servedWrite !== undefined;
@@ -234,13 +239,13 @@ export class Service {
 
   private get membershipProblem(): string | undefined {
     const { nodes, changes } = this.description;
-    const { views, setup } = this.run;
+    const { views } = this.run;
     const held = (node: string): unknown => configurationOf(views.get(node)!, nodes);
     if (changes.length === 0 || !nodes.some(held)) return undefined;
     const { configuration } = this.suspicion;
     if (configuration.outgoingVoters.length > 0) return 'have not left their joint configuration';
     const behind = configuration.members.filter(
-      (node) => setup.network.up.includes(node) && !isDeepStrictEqual(held(node), configuration),
+      (node) => this.isJudged(node) && !isDeepStrictEqual(held(node), configuration),
     );
     return behind.length > 0
       ? `do not agree on their configuration (behind: ${behind.join(', ')})`

@@ -63,40 +63,46 @@ export class Suspicion {
     );
   }
 
+  /** The nodes that are up and show a configuration, each with its `own`. */
+  private get holders(): { node: string; own: Configuration; view: View }[] {
+    const { views, setup } = this.run;
+    return setup.network.up.flatMap((node) => {
+      const own = configurationOf(views.get(node)!, [...views.keys()]);
+      return own === undefined ? [] : [{ node, own, view: views.get(node)! }];
+    });
+  }
+
+  /** The members that reject the leader because of their higher term, but cannot replace it. */
+  get stranded(): string[] {
+    const { leader, configuration } = this;
+    if (leader === undefined) return [];
+    return this.holders
+      .filter(({ view }) => compareTerms(view, this.run.views.get(leader)!) > 0)
+      .filter(({ node, own }) => !isDeepStrictEqual(own, configuration) || !isVoter(node, own))
+      .flatMap(({ node }) => (configuration.members.includes(node) ? [node] : []));
+  }
+
   /**
    * Describes a state in which correct libraries wait for an operator, because a change of membership
    * has reached only some nodes. Undefined if the cluster is in none.
    */
   get excuse(): string | undefined {
-    const { views, setup } = this.run;
-    const { up, down } = setup.network;
-    const { leader, configuration } = this;
-    const holders = up.flatMap((node) => {
-      const own = configurationOf(views.get(node)!, [...views.keys()]);
-      return own === undefined ? [] : [{ node, own, view: views.get(node)! }];
-    });
-    const isOutOfStep = ({ own }: (typeof holders)[number]): boolean =>
-      !isDeepStrictEqual(own, configuration);
-    if (leader !== undefined) {
-      const isBeyondReach = holders.some(
-        (each) =>
-          configuration.members.includes(each.node) &&
-          compareTerms(each.view, views.get(leader)!) > 0 &&
-          (isOutOfStep(each) || !isVoter(each.node, each.own)),
-      );
-      return isBeyondReach
-        ? "a member's term was above the leader's, and its configuration kept it from an election"
-        : undefined;
-    }
+    const { leader, configuration, holders } = this;
+    if (this.stranded.length > 0)
+      return "a member's term was above the leader's, and its configuration kept it from an election";
+    if (leader !== undefined) return undefined;
+    const isInStep = (node: string): boolean =>
+      holders.some((each) => each.node === node && isDeepStrictEqual(each.own, configuration));
     const isVoteWithheld = holders.some(
       ({ node, own, view }) =>
         !isVoter(node, own) &&
         holders.some((other) => isVoter(node, other.own) && compareLogs(view, other.view) > 0),
     );
-    if (isVoteWithheld)
+    // A quorum that agrees on the configuration needs no other vote.
+    if (isVoteWithheld && !hasQuorum(configuration, isInStep))
       return 'candidates needed the vote of a node that had a later log, and no longer campaigned';
-    const isSplit = holders.some((each) => isVoter(each.node, configuration) && isOutOfStep(each));
-    return down.length > 0 && isSplit
+    const isSplit = holders.some(({ node }) => isVoter(node, configuration) && !isInStep(node));
+    return this.run.setup.network.down.length > 0 && isSplit
       ? 'voters with different configurations elected no leader while a node was down'
       : undefined;
   }

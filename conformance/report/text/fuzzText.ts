@@ -11,21 +11,24 @@ const viewLengthMax = 600;
 /** One event may change many fields, and the decisive one may come last. */
 const changesLengthMax = 400;
 
-/** After the network heals, most events are heartbeats that change nothing. */
-function eventLines({ schedule }: FuzzFailure): string[] {
-  const events = schedule.events.filter(
-    ({ step, kind, result }) =>
-      step <= schedule.decisions.length || result !== undefined || kind === 'fault',
-  );
-  const idleCount = schedule.events.length - events.length;
-  return [
-    ...scheduleLines({ ...schedule, events }, changesLengthMax),
-    ...(idleCount === 0
-      ? []
-      : [
-          `      (after healing, events that changed no view are omitted: ${formatInteger(idleCount)})`,
-        ]),
-  ];
+/**
+ * After the network heals, most events are heartbeats that change nothing. But those explain a stall,
+ * so it shows the last of all events that differ only in their numbers.
+ */
+function eventLines({ schedule, kind: failureKind }: FuzzFailure): string[] {
+  const wordsOf = (text: string): string => [...new Set(text.match(/\p{L}+/gu))].join();
+  const keys = schedule.events.map(({ lane, text, result }) => lane + wordsOf(`${text} ${result}`));
+  const lastByKey = new Map(keys.map((key, i) => [key, i]));
+  const isStall = failureKind === 'progress';
+  const events = schedule.events.filter(({ step, kind, result }, i) => {
+    if (step <= schedule.decisions.length || kind === 'fault') return true;
+    return isStall ? lastByKey.get(keys[i]!) === i : result !== undefined;
+  });
+  const lines = scheduleLines({ ...schedule, events }, changesLengthMax);
+  if (events.length === schedule.events.length) return lines;
+  const omitted = isStall ? 'events that recur later' : 'events that changed no view';
+  const count = formatInteger(schedule.events.length - events.length);
+  return [...lines, `      (after healing, ${omitted} are omitted: ${count})`];
 }
 
 function failureText(failure: FuzzFailure): string {

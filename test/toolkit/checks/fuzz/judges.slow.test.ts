@@ -107,14 +107,14 @@ describe('convergence', () => {
   });
 });
 
-it('omits the idle events of the healed network from the text', async () => {
+it('shows each recurring event of a stall once', async () => {
   const cluster = { ...primaryBackup(), receive: () => undefined };
   const report = await fuzzCluster({ cluster }, { steps: 1, depth: 1 });
   expect(report.failure!.schedule.events.length).toBeGreaterThan(100);
   const text = fuzzText(report);
-  expect(text).toContain('write 1 is acknowledged');
-  expect(text).toContain('events that changed no view are omitted');
-  expect(text).not.toContain('a: heartbeat');
+  expect(text.match(/is acknowledged/g)).toHaveLength(1);
+  expect(text).toContain('events that recur later are omitted');
+  expect(text.match(/a: heartbeat/g)).toHaveLength(1);
 });
 
 describe.skipIf(!hasJava)('the rules', () => {

@@ -320,6 +320,20 @@ describe('members', () => {
     expect((await run(withLearners(viewOf), ['take down a, b'])).verdict).toBe('ok');
   });
 
+  it('that are stranded in a higher term excuse only themselves', async () => {
+    const withStranded = (others: View): object =>
+      withLearners((view, isLearner) => ({
+        ...view,
+        learners: ['d', 'e'],
+        ...(isLearner ? { term: 99, applied: [] } : view['role'] === 'follower' && others),
+      }));
+    const excused = await run(withStranded({}), []);
+    expect(excused.failure).toBeUndefined();
+    expect(gapOf(excused, 'excused-stall')).toBeDefined();
+    const { failure } = await run(withStranded({ applied: [] }), []);
+    expect(failure?.summary).toContain('(behind: b, c)');
+  });
+
   it('must be listed if a learner changes its role', async () => {
     const promoted = withLearners((view, isLearner) =>
       isLearner && view['term'] === 0 ? { ...view, role: 'learner' } : view,
