@@ -60,22 +60,15 @@ interface Call<S> {
 export class ActionInvoker<S> {
   private readonly calls: Call<S>[] = [];
   private readonly labelIndexes = new Map<EdgeLabel, number>();
-  private readonly binding: Binding<S>;
-  private readonly parameterNames: ParameterNames;
-  private readonly constants: Constants;
   /** The number of calls to the code's actions so far. */
   callCount = 0;
 
-  constructor(options: {
-    binding: Binding<S>;
-    labels: readonly EdgeLabel[];
-    parameterNames: ParameterNames;
-    constants: Constants;
-  }) {
-    this.binding = options.binding;
-    this.parameterNames = options.parameterNames;
-    this.constants = options.constants;
-    for (const label of options.labels) this.addCall(label);
+  constructor(
+    private readonly binding: Binding<S>,
+    private readonly model: { parameterNames: ParameterNames; constants: Constants },
+    labels: readonly EdgeLabel[] = [],
+  ) {
+    for (const label of labels) this.addCall(label);
   }
 
   /** Returns the label's index, and registers the label when it is first seen. */
@@ -91,7 +84,7 @@ export class ActionInvoker<S> {
       this.calls.push({
         name: label.action,
         action: ignored ? ignoredAction : boundAction(this.binding, label.action),
-        args: namedArguments(label, this.parameterNames[label.action]),
+        args: namedArguments(label, this.model.parameterNames[label.action]),
         choices: entryOf('choices', this.binding.choices, label.action),
       }) - 1
     );
@@ -110,7 +103,7 @@ export class ActionInvoker<S> {
     }
     let choices: Iterable<unknown>;
     try {
-      choices = call.choices(state, call.args, this.constants);
+      choices = call.choices(state, call.args, this.model.constants);
       if (!Array.isArray(choices) && !(choices instanceof Set))
         choices = [...checkedChoices(call.name, choices)];
     } catch (error) {
@@ -123,7 +116,7 @@ export class ActionInvoker<S> {
     this.callCount += 1;
     let result: S | readonly (S | undefined)[] | undefined;
     try {
-      result = call.action(state, call.args, choice, this.constants);
+      result = call.action(state, call.args, choice, this.model.constants);
     } catch (error) {
       throw new BindingCallError('action', error, choice);
     }

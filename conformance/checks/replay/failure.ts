@@ -122,10 +122,7 @@ export class FailureLog {
   readonly failures: Failure[] = [];
   total = 0;
   onFailure: ((failure: Failure) => void) | undefined;
-  private readonly countsByKey = new Map<
-    string,
-    { kind: FailureKind; action?: string; count: number }
-  >();
+  private readonly countsByKey = new Map<string, FailureCount & { count: number }>();
 
   constructor(private readonly max: number) {}
 

@@ -82,8 +82,6 @@ const checkpointsMax = 50_000;
 
 /** Replays traces of one model against a pure binding, reusing its setup between traces. */
 export class BehaviourRunner<S> {
-  private readonly binding: Binding<S>;
-  private readonly options: BehaviourOptions;
   private readonly invoker: ActionInvoker<S>;
   private readonly values: ValueTable;
   private readonly variables: readonly string[];
@@ -96,16 +94,14 @@ export class BehaviourRunner<S> {
   /** Every trace must have the same variables and value table as `template`. */
   constructor(
     template: { readonly variables: readonly string[]; readonly values: ValueTable },
-    binding: Binding<S>,
-    options: BehaviourOptions,
+    private readonly binding: Binding<S>,
+    private readonly options: BehaviourOptions,
   ) {
     const actions = new Set(Object.keys(options.parameterNames));
     checkBinding(binding, { actions, variables: template.variables });
-    this.binding = binding;
-    this.options = options;
     this.values = template.values;
     this.variables = template.variables;
-    this.invoker = new ActionInvoker({ ...options, binding, labels: [] });
+    this.invoker = new ActionInvoker(binding, options);
     this.reader = new StateReader(template.values, template.variables, binding);
     this.row = new Int32Array(template.variables.length).fill(-1);
   }

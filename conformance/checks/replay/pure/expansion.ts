@@ -35,7 +35,6 @@ const rereadFirst = 256;
 const rereadEvery = 64;
 
 export class Expansion<S> {
-  private readonly context: PureReplayContext<S>;
   private readonly graph: StateGraph;
   /**
    * The node's edges as one linked list per label: the first edge of each label, and the next edge
@@ -47,12 +46,7 @@ export class Expansion<S> {
   /** For each label, the number of the last expansion in which it threw or was nondeterministic. */
   private readonly failedInExpansion: Int32Array;
   private readonly repeatCounts: Uint8Array;
-  /** 1 for each label that the binding ignores. Its edges are neither run nor reported missing. */
-  private readonly ignored: Uint8Array;
   private readonly row: Int32Array;
-  private readonly onResult: ResultVisitor<S>;
-  private readonly onRepeat: ResultVisitor<S>;
-  private readonly onMatch: OnMatch<S> | undefined;
   private node = 0;
   private firstEdge = 0;
   private label = 0;
@@ -60,18 +54,16 @@ export class Expansion<S> {
   private resultsHash = 0;
   private location: LazyLocation = () => ({});
 
-  constructor(context: PureReplayContext<S>, onMatch?: OnMatch<S>) {
+  constructor(
+    private readonly context: PureReplayContext<S>,
+    private readonly onMatch?: OnMatch<S>,
+  ) {
     const { graph } = context;
-    this.context = context;
     this.graph = graph;
     this.firstEdgeOfLabel = new Int32Array(graph.labels.length).fill(-1);
     this.failedInExpansion = new Int32Array(graph.labels.length).fill(-1);
     this.repeatCounts = new Uint8Array(graph.labels.length);
-    this.ignored = context.ignored;
     this.row = new Int32Array(context.width).fill(-1);
-    this.onMatch = onMatch;
-    this.onResult = (result, choice) => this.matchResult(result, choice);
-    this.onRepeat = (result) => this.hashResult(result);
   }
 
   /**
@@ -88,11 +80,11 @@ export class Expansion<S> {
     const earlierFailures = context.log.total;
     this.groupEdgesByLabel();
     for (let label = 0; label < this.firstEdgeOfLabel.length; label += 1) {
-      if (this.ignored[label] === 1) continue;
+      if (this.context.ignored[label] === 1) continue;
       this.label = label;
       this.resultsHash = 0;
       try {
-        context.invoker.visitResults(state, label, this.onResult);
+        context.invoker.visitResults(state, label, this.matchResult);
         if (this.shouldRepeat(label)) this.checkDeterminism(state, this.resultsHash);
       } catch (error) {
         if (!(error instanceof BindingCallError)) throw error;
@@ -136,7 +128,7 @@ export class Expansion<S> {
     for (let edge = this.firstEdge; edge < end; edge += 1) {
       const label = edgeLabel[edge]!;
       this.firstEdgeOfLabel[label] = -1;
-      if (this.ignored[label] === 1) continue;
+      if (this.context.ignored[label] === 1) continue;
       if (
         this.isMatched[edge - this.firstEdge] !== 0 ||
         this.failedInExpansion[label] === this.expansionCount
@@ -159,7 +151,7 @@ export class Expansion<S> {
     this.onMatch?.(edge, state, undefined);
   }
 
-  private matchResult(result: S, choice: unknown): void {
+  private readonly matchResult: ResultVisitor<S> = (result, choice) => {
     const { context, row } = this;
     if (!context.readRow(result, row, this.stepLocation)) return;
     this.resultsHash = mixRow(this.resultsHash, row);
@@ -177,7 +169,7 @@ export class Expansion<S> {
       this.onMatch?.(edge, result, choice);
     }
     if (!matched) this.reportForbidden(choice);
-  }
+  };
 
   private readonly stepLocation: LazyLocation = () => ({
     ...this.context.locator.label(this.label),
@@ -194,7 +186,7 @@ export class Expansion<S> {
 
   private checkDeterminism(state: S, resultsHash: number): void {
     this.resultsHash = 0;
-    this.context.invoker.visitResults(state, this.label, this.onRepeat);
+    this.context.invoker.visitResults(state, this.label, this.hashResult);
     if (this.resultsHash !== resultsHash) this.reportUnstable();
   }
 
@@ -211,10 +203,10 @@ export class Expansion<S> {
     }));
   }
 
-  private hashResult(result: S): void {
+  private readonly hashResult: ResultVisitor<S> = (result) => {
     if (this.context.readRow(result, this.row, this.stepLocation))
       this.resultsHash = mixRow(this.resultsHash, this.row);
-  }
+  };
 
   private reportForbidden(choice: unknown): void {
     const { graph, row, label } = this;

@@ -19,9 +19,9 @@ import {
 } from '../../../project/binding/declaration.ts';
 import type { Variable } from '../../../project/binding/view.ts';
 import { partsOfPlainData } from '../../../tla/value/frozen.ts';
+import type { Shape } from '../../../tla/value/shape.ts';
 import type { ValueTable } from '../../../tla/value/table.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
-import { FunctionInterner } from './functionInterner.ts';
 import { isDeeplyFrozen, makeImmutable, seal } from './seal.ts';
 
 /** Replaces a remembered argument that must not match any value. */
@@ -171,7 +171,9 @@ class NodesReader implements ColumnReader {
   /** The nodes that have been in a base state. An entry lasts only as long as its node. */
   private readonly viewByNode = new WeakMap<object, NodeView>();
   private names: readonly TlaValue[] = [];
-  private functions: FunctionInterner;
+  private nameIds: readonly number[] = [];
+  /** The shape of the variables, if they are records. */
+  private shape: Shape | undefined;
   private readonly nodes: unknown[] = [];
   private baseViews: NodeView[] = [];
   /** The ID of each field at each node, field by field. Between reads, the two arrays are equal. */
@@ -184,9 +186,7 @@ class NodesReader implements ColumnReader {
   constructor(
     private readonly values: ValueTable,
     private readonly nodesOf: FieldDeclaration['nodesOf'],
-  ) {
-    this.functions = new FunctionInterner(values, []);
-  }
+  ) {}
 
   add(column: number, { field, convert, inputs }: FieldDeclaration): void {
     for (const input of inputs) if (!this.inputs.includes(input)) this.inputs.push(input);
@@ -279,7 +279,7 @@ class NodesReader implements ColumnReader {
       let id = baseVariableIds[f]!;
       if (isChanged[f] === 1 || id < 0) {
         isChanged[f] = 0;
-        id = this.functions.intern(ids, f * nodeCount);
+        id = this.internVariable(f);
         if (isBase) baseVariableIds[f] = id;
         for (let i = f * nodeCount; i < (f + 1) * nodeCount; i += 1) {
           if (isBase) baseIds[i] = ids[i]!;
@@ -288,6 +288,17 @@ class NodesReader implements ColumnReader {
       }
       row[fields[f]!.column] = id;
     }
+  }
+
+  private internVariable(f: number): number {
+    const { shape, nameIds, ids } = this;
+    const { store } = this.values;
+    const start = store.stackTop;
+    for (let n = 0; n < nameIds.length; n += 1) {
+      if (shape === undefined) store.push(nameIds[n]!);
+      store.push(ids[f * nameIds.length + n]!);
+    }
+    return shape === undefined ? store.finishFunction(start) : store.finishRecord(start, shape);
   }
 
   private collectNodes(collection: Nodes<unknown>): void {
@@ -316,7 +327,11 @@ class NodesReader implements ColumnReader {
 
   /** Forgets the base state, whose nodes had other names. */
   private reset(names: readonly TlaValue[]): void {
-    this.functions = new FunctionInterner(this.values, names);
+    const { shapes } = this.values.store;
+    this.nameIds = names.map((name) => this.values.intern(name));
+    this.shape = names.every((name) => typeof name === 'string')
+      ? shapes.shapeOf(names.reduce((path, name) => path.step(name), shapes.root))
+      : undefined;
     this.names = names;
     const emptyView: NodeView = {
       node: unknown,

@@ -16,16 +16,11 @@ import type { Observation, PathResult, Probe, StepMatch } from '../driver.ts';
 import { FailureLog } from '../failure.ts';
 import { FailureLocator, type PathEdge } from '../failureLocator.ts';
 import { withText } from '../failureText.ts';
-import {
-  type Pausable,
-  replayEdges,
-  type ReplayOptions,
-  type ReplayResult,
-} from './replayGraph.ts';
+import { type Pausable, replayEdges, type ReplayResult } from './replayGraph.ts';
 import { BehaviourRunner, traceOf } from './behaviours.ts';
 import { Expansion } from './expansion.ts';
 import { seal } from './seal.ts';
-import { PureReplayContext } from './pureReplayContext.ts';
+import { PureReplayContext, type ReplayOptions } from './pureReplayContext.ts';
 
 export class PureDriver implements Driver {
   readonly instancesMax = 1;

@@ -17,14 +17,8 @@ import {
 } from '../../../project/binding/contract.ts';
 import { thrownKind } from './seal.ts';
 import { EdgeCoverage, ignoredLabels } from '../coverage.ts';
-import {
-  extraInitialState,
-  withAttemptedStep,
-  errorOf,
-  FailureLog,
-  type FailureReport,
-} from '../failure.ts';
-import { type Failure, missingInitialState } from '../failure.ts';
+import { errorOf, type Failure, FailureLog, type FailureReport } from '../failure.ts';
+import { extraInitialState, missingInitialState, withAttemptedStep } from '../failure.ts';
 import { ActionInvoker, BindingCallError } from '../actionInvoker.ts';
 import type { ParameterNames } from '../../../tla/spec/parameterNames.ts';
 import { ViewError } from '../rows.ts';
@@ -66,9 +60,8 @@ export interface ReplayOptions {
   readonly timeoutMs?: number;
 }
 
-type FailureLocation = Partial<FailureReport>;
 /** The location of a failure. It is computed only for failures that are reported in full. */
-export type LazyLocation = () => FailureLocation;
+export type LazyLocation = () => Partial<FailureReport>;
 
 export class PureReplayContext<S> {
   readonly invoker: ActionInvoker<S>;
@@ -87,13 +80,13 @@ export class PureReplayContext<S> {
     readonly options: ReplayOptions,
     readonly coverage = new EdgeCoverage(graph, binding.ignored, options.taken),
   ) {
-    const { constants, parameterNames } = options;
+    const { parameterNames } = options;
     const labelActions = graph.labels.map(({ action }) => action);
     const actions = new Set([...Object.keys(parameterNames), ...labelActions]);
     checkBinding(binding, { actions, variables: graph.variables });
     this.width = graph.variables.length;
     this.ignored = ignoredLabels(graph, binding.ignored);
-    this.invoker = new ActionInvoker({ binding, labels: graph.labels, parameterNames, constants });
+    this.invoker = new ActionInvoker(binding, options, graph.labels);
     this.reader = new StateReader(graph.values, graph.variables, binding);
     this.log = new FailureLog(options.maxFailures ?? 10);
     this.locator = new FailureLocator(graph, parameterNames, this.reader.columns);

@@ -256,39 +256,25 @@ const uncoveredMax = 100;
 
 export function* replayEdges<S>(context: PureReplayContext<S>): Pausable<ReplayResult> {
   context.log.onFailure = context.options.onFailure;
-  return buildReplayResult(
-    context,
-    reportIfEmpty(context) ? { pairs: 0 } : yield* explore(context),
-  );
+  return buildReplayResult(context, yield* explore(context));
 }
 
 function* explore<S>(context: PureReplayContext<S>): Pausable<Exploration> {
-  const { binding, options, coverage, log } = context;
+  const { graph, binding, options, coverage, log } = context;
+  const reportEmpty = (reason: string): Exploration => {
+    log.add('empty', undefined, () => emptyFailure(reason));
+    return { pairs: 0 };
+  };
+  if (graph.nodeCount === 0) return reportEmpty('the graph has no states');
+  if (graph.initial.length === 0) return reportEmpty('the graph has no initial states');
+  if (graph.edgeCount === 0 && !options.mayStandStill) return reportEmpty('the graph has no edges');
   const byPairs = binding.decode === undefined || options.pairs === true;
   const explored = yield* byPairs ? new PairReplay(context).run() : replayNodes(context);
   // A single shard may replay no edge, so the caller checks the merged results instead.
   const needsEdge = options.shard === undefined && options.mayStandStill !== true;
   if (needsEdge && coverage.replayed === 0 && log.total === 0 && explored.reason === undefined)
-    reportEmpty(context, onlyIgnoredEdgesMessage);
+    reportEmpty(onlyIgnoredEdgesMessage);
   return explored;
-}
-
-function reportIfEmpty<S>(context: PureReplayContext<S>): boolean {
-  const { graph, options } = context;
-  const deficiency =
-    graph.nodeCount === 0
-      ? 'no states'
-      : graph.initial.length === 0
-        ? 'no initial states'
-        : graph.edgeCount === 0 && options.mayStandStill !== true
-          ? 'no edges'
-          : undefined;
-  if (deficiency !== undefined) reportEmpty(context, `the graph has ${deficiency}`);
-  return deficiency !== undefined;
-}
-
-function reportEmpty<S>({ log }: PureReplayContext<S>, reason: string): void {
-  log.add('empty', undefined, () => emptyFailure(reason));
 }
 
 /** Returns all nodes in breadth-first order, so that the first failure has a shortest path. */
@@ -354,11 +340,10 @@ function reportViewMismatch<S>(
   node: number,
   row: Int32Array,
 ): void {
-  const copy = row.slice();
   log.add('view', undefined, () => ({
     kind: 'view',
     summary: 'view(decode(state)) differs from the original state',
-    differences: locator.differences(copy, locator.row(node)),
+    differences: locator.differences(row, locator.row(node)),
     comparedWith: 'the state that was decoded',
     ...locator.describeNode(node),
   }));

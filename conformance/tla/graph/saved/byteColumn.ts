@@ -20,10 +20,6 @@ export class ByteStreamWriter {
     this.bytes[this.length++] = value;
   }
 
-  putSigned(value: number): void {
-    this.put(value < 0 ? -2 * value - 1 : 2 * value);
-  }
-
   putText(text: string): void {
     const utf8 = Buffer.from(text, 'utf8');
     this.put(utf8.length);
@@ -74,11 +70,6 @@ export class ByteStreamReader {
    */
   getCount(): number {
     return this.getBelow(this.bytes.length - this.at + 1);
-  }
-
-  getSigned(): number {
-    const value = this.get();
-    return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
   }
 
   getText(): string {
