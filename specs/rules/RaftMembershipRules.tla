@@ -88,11 +88,13 @@ Supporters == {n \in Nodes : LET s == node'[n] IN
 
 CastsVote == ~Restarts /\ After.vote \notin {None, Actor} /\ (After.vote # Before.vote \/ After.term # Before.term)
 
+\* Bisim adds this to the durable part of a view that shows no separate durable log.
+ImpliedLog == [logIsImplied |-> TRUE]
+
 \* Whether n still has the log with which it asked for votes, provided that its term has no leader.
 \* Its own vote shows that, however roles are spelled, unless a restart may have cost it entries.
-\* Bisim adds the field logIsImplied if a view shows no separate durable log.
 IsCandidate(n) == LET s == node[n] IN
-  s.role = "candidate" \/ (s.vote = n /\ "logIsImplied" \in DOMAIN s.durable)
+  s.role = "candidate" \/ (s.vote = n /\ DOMAIN ImpliedLog \subseteq DOMAIN s.durable)
 
 \* It is -1 if the last entry is in a snapshot, and no view has shown it.
 LastTermOf(s) == IF Len(s.log) > 0 THEN s.log[Len(s.log)].term

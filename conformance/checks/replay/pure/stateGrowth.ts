@@ -33,8 +33,9 @@ export class StateGrowth {
 }
 
 /** Descends through the records that have the same fields in all values. */
-function mostVariedPath(values: readonly unknown[], depth = 0): string {
-  if (depth === depthMax || !values.every(isObject)) return '';
+function mostVariedPath(samples: readonly unknown[], depth = 0): string {
+  const values = samples.filter(isObject);
+  if (depth === depthMax || values.length === 0) return '';
   const names = values.map((value) => Object.keys(value).sort());
   if (depth > 0 && countDistinct(names) > 1) return '';
   const valuesOf = (name: string): unknown[] => values.map((value) => value[name]);

@@ -133,10 +133,10 @@ function undeclared<S>(binding: Binding<S>): Binding<S> {
   };
 }
 
-/** The result without the time. */
+/** The result without the time, and without the calls, of which a sample is repeated. */
 function reportOf<S>(binding: Binding<S>, pairs = false) {
   const result = replayGraph(graph, binding, { ...options, pairs });
-  const { seconds: _seconds, ...report } = result;
+  const { calls: _calls, seconds: _seconds, ...report } = result;
   // A stack trace names the function that called the code.
   const failures = report.failures.map(({ kind, summary, node, differences }) => ({
     kind,
