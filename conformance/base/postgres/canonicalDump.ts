@@ -41,23 +41,27 @@ const parseRows = (json: string): Row[] =>
 export function canonicalDump(contents: Contents, options: DumpOptions): StoreDump {
   const marker = new IdMarker(contents, options);
   const marked = contents.catalog.tables.flatMap((table, i) => {
-    if (options.ignore.includes(table.name)) return [];
+    const { name, root } = table;
+    if (options.ignore.includes(name) || options.ignore.includes(root)) return [];
     const rows = parseRows(contents.rows[i]!);
     const serial = table.columns.find(({ sequence }) => sequence !== null)?.name;
     if (serial !== undefined) rows.sort((a, b) => Number(a[serial]) - Number(b[serial]));
-    return {
-      name: table.name,
-      rows: rows.map((row) => JSON.stringify(marker.markRow(table, row))),
-    };
+    return { name, root, rows: rows.map((row) => JSON.stringify(marker.markRow(table, row))) };
   });
-  const names = canonicalNames(marked.flatMap(({ name, rows }) => rows.map((row) => name + row)));
+  const names = canonicalNames(marked.flatMap(({ root, rows }) => rows.map((row) => root + row)));
   const rename = (row: string): string =>
     row.replaceAll(markPattern, (_, id: string) => names.get(id)!);
   const renamed = marked.map(({ name, rows }) => [name, rows.map(rename)] as const);
-  const state = renamed.map(
-    ([name, rows]) => [name, rows.toSorted().map((row) => JSON.parse(row) as Row)] as const,
-  );
-  return { state: Object.fromEntries(state), key: JSON.stringify(renamed) };
+  const state: Record<string, Row[]> = {};
+  const roots = new Set(marked.map(({ root }) => root));
+  for (const table of new Set([...roots, ...marked.map(({ name }) => name)])) {
+    const parts = renamed.filter(([name], i) => name === table || marked[i]!.root === table);
+    const sorted = parts.flatMap(([, rows]) => rows).sort();
+    state[table] = sorted.map((row) => JSON.parse(row) as Row);
+    // An id may decide the partition of its row, so a partition can be read but is not compared.
+    Object.defineProperty(state, table, { enumerable: roots.has(table) });
+  }
+  return { state, key: JSON.stringify(renamed) };
 }
 
 class IdMarker {
@@ -71,14 +75,23 @@ class IdMarker {
   }
 
   markRow(table: Relation, row: Row): Row {
-    const { ignore } = this.options;
-    const kept = Object.entries(row).filter(([name]) => !ignore.includes(`${table.name}.${name}`));
-    return Object.fromEntries(
-      kept.map(([name, value]) => {
-        const column = table.columns.find((each) => each.name === name);
-        return [name, this.markValue(value, this.sequenceOf(column) ?? this.sequenceNamedBy(name))];
-      }),
-    );
+    const isIgnored = (name: string): boolean =>
+      [table.name, table.root].some((each) => this.options.ignore.includes(`${each}.${name}`));
+    const kept = Object.keys(row).filter((name) => !isIgnored(name));
+    return Object.fromEntries(kept.map((name) => [name, this.markColumn(table, row, name)]));
+  }
+
+  private markColumn(table: Relation, row: Row, name: string): unknown {
+    const column = table.columns.find((each) => each.name === name);
+    const hasId = (input: string): boolean =>
+      JSON.stringify(this.markColumn(table, row, input)).search(markPattern) >= 0;
+    // Comparing the inputs of a generated column is as good as comparing its value.
+    if (column?.inputs?.some(hasId) === true) return `(from ${column.inputs.join(', ')})`;
+    const [value, sequence] = [row[name], this.sequenceOf(column)];
+    const marked = this.markValue(value, sequence ?? this.sequenceNamedBy(name));
+    // The default of a text may be `'INV-' || nextval(…)`.
+    if (typeof marked !== 'string' || sequence === undefined) return marked;
+    return marked.replace(/\d+$/, (digits) => String(this.markValue(digits, sequence)));
   }
 
   private markValue(value: unknown, sequence: string | undefined): unknown {
@@ -108,14 +121,14 @@ class IdMarker {
     return first <= value && value <= this.contents.sequenceValues.get(sequence)!;
   }
 
-  /** Follows foreign keys, which may form a cycle. */
+  /** Follows inheritance and foreign keys, which may form a cycle. */
   private sequenceOf(start: Column | undefined): string | undefined {
     const seen = new Set<Column>();
     for (let column = start; column !== undefined && !seen.has(column);) {
       if (column.sequence !== null) return column.sequence;
       seen.add(column);
       const [table, name] = column.references ?? [];
-      const { columns } = this.catalog.tables.find(({ sqlName }) => sqlName === table) ?? {};
+      const { columns } = this.catalog.relations.find(({ sqlName }) => sqlName === table) ?? {};
       column = columns?.find((each) => each.name === name);
     }
     return undefined;
@@ -127,14 +140,14 @@ class IdMarker {
     const plain = (text: string): string => text.replaceAll('_', '').toLowerCase();
     const stem = plain(name).replace(/ids?$/, '');
     const names = [stem, `${stem}s`, `${stem}es`, stem.replace(/y$/, 'ies')];
-    const table = this.catalog.tables.find((each) => names.includes(plain(each.name)));
+    const table = this.catalog.relations.find((each) => names.includes(plain(each.name)));
     return table?.columns.find(({ sequence }) => sequence !== null)?.sequence ?? undefined;
   }
 
   /** The table, if the sequence is its first. */
   private ownerOf(sequence: string): string {
-    const { tables, sequences } = this.catalog;
-    const owner = tables.find(
+    const { relations, sequences } = this.catalog;
+    const owner = relations.find(
       ({ columns }) => columns.find((c) => c.sequence !== null)?.sequence === sequence,
     );
     return (owner ?? sequences.find(({ sqlName }) => sqlName === sequence)!).name;

@@ -17,8 +17,19 @@ export function textRows(value: unknown): string[][] {
   return results.findLast(({ command }) => command === 'SELECT')?.rows ?? [];
 }
 
-/** DISCARD ALL, except that it keeps the cached plans and can follow another statement. */
-const resetSql = `CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; DEALLOCATE ALL; UNLISTEN *;
+/** Applies the settings of ALTER DATABASE and ALTER ROLE that match `pattern`, the most specific last. */
+export const defaultsSql = (pattern: string): string =>
+  `SELECT set_config(name, substr(entry, length(name) + 2), false)
+  FROM pg_db_role_setting, unnest(setconfig) entry, split_part(entry, '=', 1) name
+  WHERE name LIKE '${pattern}' AND name NOT LIKE 'idle%' AND setrole IN (0, quote_ident(session_user)::regrole)
+    AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+  ORDER BY name = 'role', setrole, setdatabase`;
+
+/** How long a paused session is idle depends on the machine, not on the code. */
+const resetSettingsSql = `SET SESSION AUTHORIZATION DEFAULT; RESET ROLE; RESET ALL;
+  SET idle_in_transaction_session_timeout = 0; SET idle_session_timeout = 0`;
+/** The rest of DISCARD ALL, except that it keeps the cached plans and can follow another statement. */
+const discardSql = `CLOSE ALL; DEALLOCATE ALL; UNLISTEN *;
   SELECT pg_advisory_unlock_all(); DISCARD TEMP; DISCARD SEQUENCES`;
 
 /** A real connection. It outlives the instances, because opening one costs more than a schedule. */
@@ -60,9 +71,9 @@ export class Connection {
     await this.query(`${this.isInTransaction ? 'ROLLBACK; ' : ''}SELECT pg_advisory_unlock_all()`);
   }
 
-  /** Makes the connection like a new one. */
-  async reset(): Promise<void> {
-    await this.query(`${this.isInTransaction ? 'ROLLBACK; ' : ''}${resetSql}`);
+  /** Resets the settings and runs `sql`. By default, that makes the connection like a new one. */
+  async reset(sql: string = discardSql): Promise<void> {
+    await this.query(`${this.isInTransaction ? 'ROLLBACK; ' : ''}${resetSettingsSql}; ${sql}`);
     this.#nowMs = defaultNowMs;
   }
 

@@ -192,10 +192,12 @@ async function migrate(
     );
   }
   await sessions.stop();
+  backend.closeIdle?.();
 }
 
 function checkIgnored({ catalog }: Tables, ignore: readonly string[]): void {
-  const names = catalog.tables.flatMap(({ name, columns }) => [
+  const tables = catalog.relations.filter(({ kind }) => kind === 'r' || kind === 'p');
+  const names = tables.flatMap(({ name, columns }) => [
     name,
     ...columns.map((column) => `${name}.${column.name}`),
   ]);
@@ -203,6 +205,6 @@ function checkIgnored({ catalog }: Tables, ignore: readonly string[]): void {
   if (unknown === undefined) return;
   throw usageError(
     `\`ignore\` of scratchDatabase names ${unknown}, which the schema does not have`,
-    `Write \`table\` or \`table.column\`. The tables are ${catalog.tables.map(({ name }) => name).join(', ')}.`,
+    `Write \`table\` or \`table.column\`. The tables are ${tables.map(({ name }) => name).join(', ')}.`,
   );
 }

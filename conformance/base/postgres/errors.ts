@@ -22,7 +22,9 @@ export function toAdapterError(error: unknown): Error {
   if (isAdapterError(error)) return error;
   return environmentError(
     `the scratch database failed: ${messageOf(error)}`,
-    'Check that the server is running, and that the code drops no table and ends no session.',
+    (error as NodeJS.ErrnoException).code === '42501'
+      ? 'The user in `url` must own the tables and their schemas, or inherit the role that does.'
+      : 'Check that the server is running, and that the code drops no table and ends no session.',
   );
 }
 

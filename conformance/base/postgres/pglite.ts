@@ -7,9 +7,9 @@ import { Duplex } from 'node:stream';
 import pg from 'pg';
 import { realTimers } from '../runtime/realTimers.ts';
 import type { StoreHost } from '../runtime/storeHost.ts';
-import { Connection } from './connection.ts';
+import { Connection, defaultsSql } from './connection.ts';
 import { environmentError, importPeer } from './errors.ts';
-import { Sessions, type Backend, type Session } from './sessions.ts';
+import { Sessions, type Backend, type Session, type Statement } from './sessions.ts';
 
 interface Pglite {
   execProtocolRaw(message: Uint8Array): Promise<Uint8Array>;
@@ -24,6 +24,11 @@ const serverAdvice = 'Give `scratchDatabase` the `url` of a PostgreSQL server.';
 /** Idleness is counted in ticks, so that a descheduled process does not mistake it for a hang. */
 const tickMs = 100;
 const stuckAfterTicks = 30;
+/** No view lists custom settings such as `app.tenant`, so names are taken from the statements. */
+const settingPattern =
+  /(?:(?:^|[;']|\bbegin)\s*set\s+(?:session\s+)?"?|set_config\s*\(\s*'?)(?!local\b|transaction)([\w.$]+)/gim;
+/** SET has a special syntax for these. The role is last, as it may lack the right to set the others. */
+const specialSettings = ['timezone', 'search_path', 'default_transaction_isolation', 'role'];
 
 class PgliteSocket extends Duplex {
   #messages: Buffer[] | undefined;
@@ -58,11 +63,14 @@ class PgliteSocket extends Duplex {
 class PgliteSessions extends Sessions {
   /** The session whose transaction is open. */
   #holder: Session | undefined;
+  /** The session whose settings the connection has. */
+  #current: Session | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
     host: StoreHost,
     private readonly connection: Connection,
+    private readonly settingNames: Set<string>,
   ) {
     super(host);
     host.noteGap(
@@ -88,6 +96,7 @@ class PgliteSessions extends Sessions {
           serverAdvice,
         );
       this.active.add(next.session);
+      await this.#switchSettings(next);
       next.outcome = await this.connection.run(next.config, this.host.nowMs);
       this.#holder = this.connection.isInTransaction ? next.session : undefined;
     }
@@ -107,6 +116,25 @@ class PgliteSessions extends Sessions {
   protected async disconnect(session: Session): Promise<void> {
     this.active.delete(session);
     await this.rollBack(session);
+  }
+
+  /** Otherwise one session would run with the role or the tenant of another. */
+  async #switchSettings({ session, config, storeCall }: Statement): Promise<void> {
+    if (storeCall === undefined) return;
+    const { connection, settingNames } = this;
+    const previous = this.#current;
+    this.#current = session;
+    if (previous === undefined) await connection.reset(defaultsSql('%'));
+    else if (previous !== session && settingNames.size > 0) {
+      const names = [...settingNames, ...specialSettings].map(pg.escapeLiteral).join();
+      const rows =
+        await connection.query(`SELECT format('RESET ROLE; SELECT set_config(%L, %L, false)', name, value)
+        FROM unnest(ARRAY[${names}]) name, current_setting(name, true) value WHERE value IS NOT NULL`);
+      previous.settingsSql = rows.join(';');
+      await connection.reset(`${defaultsSql('%')}; ${session.settingsSql ?? ''}`);
+    }
+    for (const [, name] of config.text.matchAll(settingPattern))
+      settingNames.add(name!.replace(/^\$(\d+)/, (_, n) => String(config.values?.[n - 1])));
   }
 
   /** On a server the statement might not wait at all, so this hang must not count as a violation. */
@@ -137,9 +165,10 @@ export async function openPglite(): Promise<Backend> {
   const client = new pg.Client({ stream: () => socket, user: 'postgres', ssl: false });
   const monitor = new Connection(client);
   await client.connect();
+  const settingNames = new Set<string>();
   return {
     monitor,
-    createSessions: (host) => new PgliteSessions(host, monitor),
+    createSessions: (host) => new PgliteSessions(host, monitor, settingNames),
     close() {
       socket.destroy();
       return database.close();

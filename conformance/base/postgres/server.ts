@@ -113,6 +113,7 @@ export async function openServer(url: ServerUrl): Promise<Backend> {
   const open = async (): Promise<Connection> => {
     const connection = await connect(url, name);
     all.push(connection);
+    await connection.reset();
     return connection;
   };
   const close = async (): Promise<void> => {
@@ -128,5 +129,7 @@ export async function openServer(url: ServerUrl): Promise<Backend> {
     take: async () => idle.pop() ?? open(),
     giveBack: (connection) => void idle.push(connection),
   };
-  return { monitor, createSessions: (host) => new ServerSessions(host, connections), close };
+  const createSessions: Backend['createSessions'] = (host) => new ServerSessions(host, connections);
+  const closeIdle = (): void => idle.splice(0).forEach((connection) => void connection.end());
+  return { monitor, createSessions, closeIdle, close };
 }

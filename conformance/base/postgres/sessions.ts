@@ -13,6 +13,8 @@ import { toAdapterError } from './errors.ts';
 export interface Session {
   /** Assigned by its first statement. */
   connection?: Connection | undefined;
+  /** On PGlite: SQL that restores its settings after another session has had the connection. */
+  settingsSql?: string;
   /** Absent if only the adapter has used the session. */
   lastCall?: StoreCall | undefined;
 }
@@ -32,6 +34,8 @@ export interface Backend {
   /** For the adapter's own statements, while no instance is using the database. */
   readonly monitor: Connection;
   createSessions(host: StoreHost): Sessions;
+  /** Closes the idle connections, since only new ones get the defaults that a migration has set. */
+  closeIdle?(): void;
   close(): Promise<void>;
 }
 

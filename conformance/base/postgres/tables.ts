@@ -1,7 +1,8 @@
 /** Reads the rows of a scratch database, and restores those that its schema inserted (the seed). */
 import pg from 'pg';
+import { privilegedSql } from './access.ts';
 import { readCatalog, versionSql, type Catalog, type Relation } from './catalog.ts';
-import type { Query } from './connection.ts';
+import { defaultsSql, type Query } from './connection.ts';
 
 /** By the SQL name of each sequence: the latest value that it has given out, or one less than its next. */
 export type SequenceValues = ReadonlyMap<string, number>;
@@ -22,8 +23,6 @@ export interface Contents {
 }
 
 const pageBytes = 8_192;
-/** A policy that hides rows then causes an error, instead of an incomplete result. */
-const settingsSql = "SET LOCAL row_security = off; SET LOCAL TimeZone = 'UTC'";
 
 const arraySql = (relations: readonly Relation[], toSql: (relation: Relation) => string): string =>
   `to_json(ARRAY[${relations.map((each) => `(${toSql(each)})::text`).join()}]::text[])`;
@@ -48,7 +47,7 @@ export class Tables {
   /** Databases with one schema share a `seed`, since a migration may insert the real time. */
   static async open(query: Query, getSeed: (own: Seed) => Seed): Promise<Tables> {
     const catalog = await readCatalog(query);
-    const { tables, sequences } = catalog;
+    const { relations, tables, sequences } = catalog;
     const columns = [
       arraySql(tables, ({ sqlName }) => `SELECT array_agg(_row.*) FROM ONLY ${sqlName} _row`),
       arraySql(
@@ -61,7 +60,7 @@ export class Tables {
     const noAnalyze = tables.map(
       ({ sqlName }) => `ALTER TABLE ${sqlName} SET (autovacuum_enabled = off)`,
     );
-    const [row] = await query([settingsSql, ...noAnalyze, `SELECT ${columns.join()}`].join(';'));
+    const [row] = await query(privilegedSql(relations, ...noAnalyze, `SELECT ${columns.join()}`));
     const seed = {
       rows: byName(tables, parseArray(row![0])),
       positions: byName(sequences, parseArray(row![1])),
@@ -74,15 +73,14 @@ export class Tables {
 
   async read(query: Query): Promise<Contents> {
     const { catalog } = this;
-    const { tables, sequences } = catalog;
+    const { relations, tables, sequences } = catalog;
     const rows = arraySql(
       tables,
       ({ sqlName }) =>
         `SELECT coalesce(json_agg(to_jsonb(_row.*)), '[]') FROM ONLY ${sqlName} _row`,
     );
-    const [row] = await query(
-      `${settingsSql}; SELECT ${versionSql}, ${rows}, ${arraySql(sequences, sequenceValueSql)}`,
-    );
+    const select = `SELECT ${versionSql}, ${rows}, ${arraySql(sequences, sequenceValueSql)}`;
+    const [row] = await query(privilegedSql(relations, select));
     if (await this.#refresh(query, catalog, row![0]!)) return this.read(query);
     const sequenceValues = byName(sequences, parseArray(row![2]).map(Number));
     return { catalog, rows: parseArray(row![1]), sequenceValues };
@@ -94,13 +92,13 @@ export class Tables {
    */
   async reset(query: Query): Promise<void> {
     const { catalog, seed } = this;
-    const { tables, sequences, materializedViews } = catalog;
+    const { relations, tables, sequences } = catalog;
     const deletion = changeSql(tables, ({ sqlName }) => `DELETE FROM ONLY ${sqlName}`);
-    const sizesSql = arraySql(
+    const bytes = arraySql(
       tables,
       ({ sqlName }) => `pg_relation_size(${pg.escapeLiteral(sqlName)})`,
     );
-    const [row] = await query(`${deletion}; SELECT ${versionSql}, ${sizesSql}`);
+    const [row] = await query(privilegedSql(relations, deletion, `SELECT ${versionSql}, ${bytes}`));
     if (await this.#refresh(query, catalog, row![0]!)) return this.reset(query);
     const sizes = parseArray(row![1]).map(Number);
     const used = tables.filter((_, i) => sizes[i]! > 0).map(({ sqlName }) => sqlName);
@@ -115,43 +113,39 @@ export class Tables {
     });
     const seeded = tables.filter(({ sqlName }) => seed.rows.has(sqlName));
     const insertion = changeSql(seeded, (table) => insertSql(table, seed.rows.get(table.sqlName)!));
-    const refreshes = materializedViews.map(
-      ({ sqlName }) => `REFRESH MATERIALIZED VIEW ${sqlName}`,
-    );
-    await query([insertion, ...positions, ...refreshes].join(';'));
+    const views = relations.filter(({ kind }) => kind === 'm');
+    const refreshes = views.map(({ sqlName }) => `REFRESH MATERIALIZED VIEW ${sqlName}`);
+    // Constraints and views may call functions that need the search path. Policies apply to views.
+    const restoration = [
+      defaultsSql('search_path'),
+      insertion,
+      ...positions,
+      'RESET bisim.adapter',
+    ];
+    await query(privilegedSql(relations, ...restoration, ...refreshes));
   }
 
-  /** Returns whether the code has created relations since `used` was read. */
+  /** Returns whether the code has changed the catalog since `used` was read. */
   async #refresh(query: Query, used: Catalog, version: string): Promise<boolean> {
     if (version === used.version) return false;
     this.catalog = await readCatalog(query);
-    const namesOf = ({ tables, sequences }: Catalog): string =>
-      [...tables, ...sequences].map(({ sqlName }) => sqlName).join();
-    return namesOf(this.catalog) !== namesOf(used);
+    return true;
   }
 }
 
 function insertSql({ sqlName, columns }: Relation, rows: string): string {
-  const names = columns.flatMap((column) => (column.isComputed ? [] : column.sqlName)).join();
+  const names = columns.flatMap((column) => (column.inputs ? [] : column.sqlName)).join();
   return `INSERT INTO ${sqlName} (${names}) OVERRIDING SYSTEM VALUE
     SELECT ${names} FROM unnest(${pg.escapeLiteral(rows)}::${sqlName}[])`;
 }
 
-/** Changes the tables without their triggers, in one statement so that foreign keys hold at its end. */
+/** Changes the tables without triggers and rules, in one statement so that foreign keys hold at its end. */
 function changeSql(tables: readonly Relation[], toSql: (table: Relation) => string): string {
   if (tables.length === 0) return '';
   const toggles = (isOn: boolean): string[] =>
-    tables.flatMap(({ sqlName, triggers }) =>
-      triggers.map(
-        ([name, enable]) => `ALTER TABLE ${sqlName} ${isOn ? enable : 'DISABLE'} TRIGGER ${name}`,
-      ),
+    tables.flatMap(({ sqlName, hooks }) =>
+      hooks.map(([hook, enable]) => `ALTER TABLE ${sqlName} ${isOn ? enable : 'DISABLE'} ${hook}`),
     );
   const change = `WITH ${tables.map((table, i) => `t${i} AS (${toSql(table)})`).join()} SELECT`;
-  return [
-    settingsSql,
-    'SET CONSTRAINTS ALL IMMEDIATE',
-    ...toggles(false),
-    change,
-    ...toggles(true),
-  ].join(';');
+  return ['SET CONSTRAINTS ALL IMMEDIATE', ...toggles(false), change, ...toggles(true)].join(';');
 }

@@ -19,6 +19,7 @@ const uuidMark = 'b151';
 const uuid = `(overlay(overlay(left(md5(n::text), 20) PLACING '4' FROM 13) PLACING '8' FROM 17)
   || '${uuidMark}' || lpad(to_hex(n), 8, '0'))::uuid FROM (SELECT ${draw} AS n) AS drawn`;
 const random = `('x' || left(md5((${draw})::text), 13))::bit(52)::int8 / 2::float8 ^ 52`;
+const isAdapter = "current_setting('bisim.adapter', true) IS NOT DISTINCT FROM 'on'";
 
 const clocks = ['now', 'transaction_timestamp', 'statement_timestamp', 'clock_timestamp'];
 const uuids = ['gen_random_uuid', 'uuid_generate_v4'];
@@ -37,6 +38,7 @@ export const virtualFunctionsSql: string = [
   define('current_date', '', 'date STABLE', `${now}::date`),
   ...uuids.map((name) => define(name, '', 'uuid', uuid)),
   define('random', '', 'float8', random),
+  define('is_adapter', '', 'bool IMMUTABLE', isAdapter),
 ].join(';\n');
 
 /** The number of the draw that made a UUID, or undefined if the database did not generate it. */
