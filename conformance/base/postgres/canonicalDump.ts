@@ -11,7 +11,7 @@
  * those rows, and so on. The renaming is one-to-one, so it keeps duplicates and dangling references.
  */
 import type { Row, StoreDump } from '../runtime/storeHost.ts';
-import type { Catalog, Column, Relation } from './catalog.ts';
+import type { Column, Relation } from './catalog.ts';
 import type { Contents, SequenceValues } from './tables.ts';
 import { drawOf, drawsSequence } from './virtualFunctions.ts';
 
@@ -38,13 +38,16 @@ const parseRows = (json: string): Row[] =>
     ),
   ) as Row[];
 
+const serialOf = (table: Relation | undefined): Column | undefined =>
+  table?.columns.find(({ sequence }) => sequence !== null);
+
 export function canonicalDump(contents: Contents, options: DumpOptions): StoreDump {
   const marker = new IdMarker(contents, options);
   const marked = contents.catalog.tables.flatMap((table, i) => {
     const { name, root } = table;
     if (options.ignore.includes(name) || options.ignore.includes(root)) return [];
     const rows = parseRows(contents.rows[i]!);
-    const serial = table.columns.find(({ sequence }) => sequence !== null)?.name;
+    const serial = serialOf(contents.catalog.relations.find((each) => each.name === root))?.name;
     if (serial !== undefined) rows.sort((a, b) => Number(a[serial]) - Number(b[serial]));
     return { name, root, rows: rows.map((row) => JSON.stringify(marker.markRow(table, row))) };
   });
@@ -65,14 +68,10 @@ export function canonicalDump(contents: Contents, options: DumpOptions): StoreDu
 }
 
 class IdMarker {
-  private readonly catalog: Catalog;
-
   constructor(
     private readonly contents: Contents,
     private readonly options: DumpOptions,
-  ) {
-    this.catalog = contents.catalog;
-  }
+  ) {}
 
   markRow(table: Relation, row: Row): Row {
     const isIgnored = (name: string): boolean =>
@@ -128,8 +127,8 @@ class IdMarker {
       if (column.sequence !== null) return column.sequence;
       seen.add(column);
       const [table, name] = column.references ?? [];
-      const { columns } = this.catalog.relations.find(({ sqlName }) => sqlName === table) ?? {};
-      column = columns?.find((each) => each.name === name);
+      const target = this.contents.catalog.relations.find(({ sqlName }) => sqlName === table);
+      column = target?.columns.find((each) => each.name === name);
     }
     return undefined;
   }
@@ -140,16 +139,14 @@ class IdMarker {
     const plain = (text: string): string => text.replaceAll('_', '').toLowerCase();
     const stem = plain(name).replace(/ids?$/, '');
     const names = [stem, `${stem}s`, `${stem}es`, stem.replace(/y$/, 'ies')];
-    const table = this.catalog.relations.find((each) => names.includes(plain(each.name)));
-    return table?.columns.find(({ sequence }) => sequence !== null)?.sequence ?? undefined;
+    const table = this.contents.catalog.relations.find((each) => names.includes(plain(each.name)));
+    return serialOf(table)?.sequence ?? undefined;
   }
 
   /** The table, if the sequence is its first. */
   private ownerOf(sequence: string): string {
-    const { relations, sequences } = this.catalog;
-    const owner = relations.find(
-      ({ columns }) => columns.find((c) => c.sequence !== null)?.sequence === sequence,
-    );
+    const { relations, sequences } = this.contents.catalog;
+    const owner = relations.find((table) => serialOf(table)?.sequence === sequence);
     return (owner ?? sequences.find(({ sqlName }) => sqlName === sequence)!).name;
   }
 }

@@ -50,10 +50,7 @@ export class Tables {
     const { relations, tables, sequences } = catalog;
     const columns = [
       arraySql(tables, ({ sqlName }) => `SELECT array_agg(_row.*) FROM ONLY ${sqlName} _row`),
-      arraySql(
-        sequences,
-        ({ sqlName }) => `SELECT last_value || ', ' || is_called FROM ${sqlName}`,
-      ),
+      arraySql(sequences, (each) => `SELECT last_value || ', ' || is_called FROM ${each.sqlName}`),
       arraySql(sequences, sequenceValueSql),
     ];
     // New statistics could change a plan, and with it the order of rows and locks.
@@ -94,10 +91,7 @@ export class Tables {
     const { catalog, seed } = this;
     const { relations, tables, sequences } = catalog;
     const deletion = changeSql(tables, ({ sqlName }) => `DELETE FROM ONLY ${sqlName}`);
-    const bytes = arraySql(
-      tables,
-      ({ sqlName }) => `pg_relation_size(${pg.escapeLiteral(sqlName)})`,
-    );
+    const bytes = arraySql(tables, (each) => `pg_relation_size(${pg.escapeLiteral(each.sqlName)})`);
     const [row] = await query(privilegedSql(relations, deletion, `SELECT ${versionSql}, ${bytes}`));
     if (await this.#refresh(query, catalog, row![0]!)) return this.reset(query);
     const sizes = parseArray(row![1]).map(Number);
@@ -116,13 +110,8 @@ export class Tables {
     const views = relations.filter(({ kind }) => kind === 'm');
     const refreshes = views.map(({ sqlName }) => `REFRESH MATERIALIZED VIEW ${sqlName}`);
     // Constraints and views may call functions that need the search path. Policies apply to views.
-    const restoration = [
-      defaultsSql('search_path'),
-      insertion,
-      ...positions,
-      'RESET bisim.adapter',
-    ];
-    await query(privilegedSql(relations, ...restoration, ...refreshes));
+    const steps = [defaultsSql('search_path'), insertion, ...positions, 'RESET bisim.adapter'];
+    await query(privilegedSql(relations, ...steps, ...refreshes));
   }
 
   /** Returns whether the code has changed the catalog since `used` was read. */
