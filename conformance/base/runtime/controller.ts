@@ -1,15 +1,18 @@
 /** The interface through which a search of schedules takes over the decisions of a runtime. */
+import type { CallSite } from '../text/sourceLine.ts';
 
 /** One call of a method of an object that `interleave` wraps. */
 export interface StoreCall {
   readonly method: string;
   readonly args: readonly unknown[];
   /** Holds the caller's stack, if the controller asks for call sites. */
-  readonly site: { stack?: string };
+  readonly site: CallSite;
   /** Store calls with the same connection get their replies in order. */
   readonly connection?: object | undefined;
   /** Whether the method is that of an object which the store handed out, or of which kind of store. */
   readonly target?: 'handle' | 'external' | 'memory';
+  /** If it is made through the argument of a callback: the running store calls that have the callback. */
+  readonly within?: readonly StoreCall[] | undefined;
   /** Absent until the method has returned or thrown. */
   result?: { readonly value: unknown } | { readonly error: unknown };
 }

@@ -122,6 +122,6 @@ export class ExternalCalls {
 }
 
 /** An ORM takes classes as arguments, and looks them up by identity. */
-function isCallback(value: unknown): value is Method {
+export function isCallback(value: unknown): value is Method {
   return typeof value === 'function' && !/^class\b/.test(Function.prototype.toString.call(value));
 }

@@ -43,6 +43,8 @@ export interface InterleaveOptions {
    * wrapped too. Set it to false if their calls must not be interleaved. Default: true.
    */
   readonly handles?: boolean;
+  /** Whether what the store passes to a callback is a handle too. Default: true unless `external`. */
+  readonly callbacks?: boolean;
   /**
    * Set this if the store is one connection, whose replies arrive in the order of its requests.
    * Default: true for a Redis client, and otherwise false.

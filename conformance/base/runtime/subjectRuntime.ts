@@ -6,6 +6,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { createRequire } from 'node:module';
 import type * as FastCheck from 'fast-check';
+import { captureSite } from './callSites.ts';
 import { InjectedFault, type Controller, type Pause, type StoreCall } from './controller.ts';
 import type { PendingTimer } from './droppedTimers.ts';
 import { ExternalCalls } from './externalCalls.ts';
@@ -30,8 +31,6 @@ const defaultNow = Date.UTC(2030, 0, 1);
  * Code that polls with setImmediate never becomes idle, so it counts as idle after this many turns.
  */
 const busyTurnsMax = 1_000;
-/** A query builder puts many frames between the code and its store. */
-const siteFramesMax = 60;
 
 thread.hostFinders.push(() => {
   const environment = currentEnvironment.getStore();
@@ -239,6 +238,7 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     this.wake();
     const paused = this.controller?.hold(pause) ?? this.pauseAtRandom(pause);
     this.openPauses += 1;
+    if (this.storeUse !== undefined && this.openPauses > 1) this.storeUse.hasConcurrentCalls = true;
     const onEnded = (): void => void (this.openPauses -= 1);
     paused.then(onEnded, onEnded);
     return paused;
@@ -257,22 +257,8 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     }
   }
 
-  runOutside<T>(work: () => T): T {
-    return currentEnvironment.run(undefined, work);
-  }
-
-  noteUnpaused(storeCall: StoreCall, isLazy: boolean): void {
-    this.controller?.noteUnpaused(storeCall, isLazy);
-  }
-
   captureSite(callee: (...args: never[]) => unknown): StoreCall['site'] {
-    const site = {};
-    if (this.controller?.wantsCallSites !== true) return site;
-    const { stackTraceLimit } = Error;
-    Error.stackTraceLimit = siteFramesMax;
-    Error.captureStackTrace(site, callee);
-    Error.stackTraceLimit = stackTraceLimit;
-    return site;
+    return this.controller?.wantsCallSites === true ? captureSite(callee) : {};
   }
 
   async open<T>(store: SharedStore, work: () => Promise<T>): Promise<T> {

@@ -7,11 +7,23 @@ const frame = /^\s+at (?:async )?(?:.*\()?(.+):(\d+):\d+\)?$/gm;
 const toolkitFile = /[\\/](conformance[\\/](base|checks)|dist[\\/]bundle)[\\/]/;
 const libraryFile = /[\\/]node_modules[\\/]/;
 
+export interface CallSite {
+  readonly stack?: string;
+  /** Where the promise or callback was created in which this stack ran. */
+  readonly origin?: CallSite | undefined;
+}
+
 /** If the code under test is itself a library, its line is the best that there is. */
-export function sourceOf(stack = ''): { source?: string } {
-  const frames = [...stack.matchAll(frame)]
-    .map(([, at, line]) => ({ file: at!.startsWith('file:') ? fileURLToPath(at!) : at!, line }))
-    .filter(({ file }) => !file.startsWith('node:') && !toolkitFile.test(file));
-  const found = frames.find(({ file }) => !libraryFile.test(file)) ?? frames[0];
-  return found ? { source: `${relative(process.cwd(), found.file)}:${found.line!}` } : {};
+export function sourceOf(stack = '', origin?: CallSite): { source?: string } {
+  let library: { source: string } | undefined;
+  for (let site: CallSite | undefined = { stack, origin }; site; site = site.origin) {
+    for (const [, at, line] of site.stack!.matchAll(frame)) {
+      const file = at!.startsWith('file:') ? fileURLToPath(at!) : at!;
+      if (file.startsWith('node:') || toolkitFile.test(file)) continue;
+      const found = { source: `${relative(process.cwd(), file)}:${line!}` };
+      if (!libraryFile.test(file)) return found;
+      library ??= found;
+    }
+  }
+  return library ?? {};
 }

@@ -16,6 +16,7 @@ const overlapHint =
 const contentionHint =
   'if callers must expect this when calls overlap, list it in `overlap.errors` or `overlap.refusals` in the binding';
 const faultHint =
+  'if a call reports a fault in its result, throw that in the action, or declare it, as in `overlap: { refusals: [(result) => result?.status === 500] }`\n' +
   'if the store never fails in the middle of a call, set `overlap: { faults: 0 }` in the binding';
 
 function truncate(text: string, max = lineMax): string {
@@ -120,12 +121,12 @@ function overlapLines(failure: FailureReport): string[] {
   const heading = failure.isSelfCompared === true ? 'in sequential runs:' : 'the model allows:';
   const mayBeDeclared = failure.kind === 'threw' || failure.summary.endsWith('in a sequential run');
   const sequential = path.slice(0, schedule!.events[0]!.step - 1);
+  const mark = `  <- ${failure.isSelfCompared === true ? 'differs from every sequential run' : 'code and model diverge'}`;
   const hasFault = schedule!.events.some(({ kind }) => kind === 'fault' || kind === 'crash');
   return [
     ...pathLines({ ...failure, path: sequential }),
     'schedule, with a lane per call:',
-    ...scheduleLines(afterInitialState(schedule!)),
-    `       <- ${failure.isSelfCompared === true ? 'this schedule differs from every sequential run' : 'code and model diverge'}`,
+    ...scheduleLines(afterInitialState(schedule!), undefined, mark),
     ...differenceTable(differences, comparedWith).map((line) => `       ${line}`),
     ...(orders.length === 0 ? [] : [heading, ...orders.map((order) => `  ${order}`)]),
     ...(calls.length > 1 && mayBeDeclared ? [contentionHint] : []),

@@ -14,6 +14,8 @@ export const savedScheduleSchema = z.object({
 export const scheduleReportSchema = savedScheduleSchema.extend({
   /** One lane per call, in the order in which they began. */
   lanes: z.array(z.object({ label: z.string(), result: z.string().optional() })),
+  /** The index of the event after which a result or the state was wrong. */
+  wrongAt: count.optional(),
   events: z.array(
     z.object({
       /** A step lasts as long as one lane runs without interruption. */

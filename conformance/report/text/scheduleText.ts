@@ -8,14 +8,15 @@ import type { ScheduleCoverage, ScheduleReport } from '../schemas/schedule.ts';
 type ScheduleEvent = ScheduleReport['events'][number];
 
 const textLengthMax = 110;
-const resultLengthMax = 70;
+const resultLengthMax = 200;
 const eventsShownMax = 120;
 const marks: Readonly<Record<string, string>> = { begin: '┌', return: '└', fault: '✗', crash: '✗' };
 
 /** Draws the lanes side by side, like branches in `git log --graph`. A free column is reused. */
 export function scheduleLines(
-  { lanes, events }: ScheduleReport,
+  { lanes, events, wrongAt }: ScheduleReport,
   resultLength = resultLengthMax,
+  mark = '',
 ): string[] {
   const { spans } = scheduleLayout(events);
   const rows = events.map((event, i) => {
@@ -30,7 +31,7 @@ export function scheduleLines(
   const lines = events.map((event, i) => {
     const number = event.step === events[i - 1]?.step ? '' : `${event.step}.`;
     const text = eventText(event, lanes[event.lane]!.label, resultLength);
-    return `  ${number.padStart(3)} ${rows[i]!}  ${text}`;
+    return `  ${number.padStart(3)} ${rows[i]!}  ${text}${i === wrongAt ? mark : ''}`;
   });
   if (lines.length <= eventsShownMax) return lines;
   const omitted = `      … ${formatInteger(lines.length - eventsShownMax)} more events`;
@@ -45,7 +46,8 @@ function eventText(
   if (shared === true) return text;
   if (kind === 'begin') return `${label} ${text}`;
   const outcome = result === undefined ? '' : ` -> ${shorten(result, resultLength)}`;
-  return `${label}: ${shorten(text, textLengthMax)}${outcome}${source === undefined ? '' : `  (${source})`}`;
+  const shown = kind === 'store' || kind === 'fault' ? text : shorten(text, textLengthMax);
+  return `${label}: ${shown}${outcome}${source === undefined ? '' : `  (${source})`}`;
 }
 
 function boundText({ calls, preemptions, faults }: ScheduleCoverage['completed'][number]): string {

@@ -27,7 +27,7 @@ interface EventProps {
   readonly column: number;
 }
 
-function EventRow({ schedule: { lanes, events }, index, column }: EventProps): VNode {
+function EventRow({ schedule: { lanes, events, wrongAt }, index, column }: EventProps): VNode {
   const { step, lane, shared = false, kind, text, result, source, from } = events[index]!;
   const previous = events[index - 1];
   const sender = from === undefined ? undefined : events[from];
@@ -51,6 +51,7 @@ function EventRow({ schedule: { lanes, events }, index, column }: EventProps): V
         {result !== undefined && (
           <code class="lane-result">→ {shorten(result, textLengthMax)}</code>
         )}{' '}
+        {index === wrongAt && <span class="badge bad">goes wrong here</span>}{' '}
         {sender && (
           <small>
             sent by {shorten(lanes[sender.lane]!.label, textLengthMax)} in step {sender.step}

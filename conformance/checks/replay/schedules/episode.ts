@@ -12,6 +12,7 @@ import { InjectedFault } from '../../../base/runtime/controller.ts';
 import { edgesOf } from '../compare.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
 import type { ScheduledCall } from './callControl.ts';
+import { thrownBy } from './expectedOutcomes.ts';
 import { linearize, type Linearization, type Obligation, type Position } from './linearize.ts';
 import type { SchedulePolicy } from './policy.ts';
 
@@ -43,7 +44,7 @@ export class Episode<S> {
     return this.calls.filter(
       (call) =>
         call.fault === 'crash' ||
-        (call.result !== undefined && 'error' in call.result) ||
+        call.hasThrown ||
         (call.fault !== undefined && (!call.isTaken || this.policy.isExpected(call))),
     );
   }
@@ -90,18 +91,19 @@ export class Episode<S> {
       ...this.obligationOf(call),
       ...(call.isRunning && { mayStep: false }),
     }));
-    const isEnabled = (node: number, { label }: ScheduledCall): boolean =>
-      this.policy.outcomesOf(label).some((each) => edgesOf(driver, [node], each).length > 0);
     const { ends, crossesBound } = linearize(driver, this.starts, obligations);
-    const isOwed = ({ node }: Position): boolean => running.every((call) => isEnabled(node, call));
-    return !crossesBound && ends.length > 0 && ends.every(isOwed);
+    return !crossesBound && ends.length > 0 && running.every((c) => this.enables(c.label, ends));
+  }
+
+  enables(label: number, positions: readonly Position[] = this.starts): boolean {
+    return positions.every(({ node }) =>
+      this.policy.outcomesOf(label).some((each) => edgesOf(this.driver, [node], each).length > 0),
+    );
   }
 
   /** Returns a call whose exception is a failure in itself, if there is one. */
   unexcusedException(): ScheduledCall | undefined {
-    return this.calls.find(
-      (call) => call.result !== undefined && 'error' in call.result && !this.mayThrow(call),
-    );
+    return this.calls.find((call) => call.hasThrown && !this.mayThrow(call));
   }
 
   /** The calls whose results need a concession, if the code is now at one of the `matching` ends. */
@@ -123,11 +125,7 @@ export class Episode<S> {
   /** The calls that threw something other than the consequence of their own injected fault. */
   excusedThrowers(): ScheduledCall[] {
     return this.calls.filter(
-      ({ result, fault }) =>
-        fault === undefined &&
-        result !== undefined &&
-        'error' in result &&
-        !((result.error as Error).cause instanceof InjectedFault),
+      (call) => call.hasThrown && !call.fault && !(thrownBy(call) instanceof InjectedFault),
     );
   }
 
@@ -165,6 +163,7 @@ export class Episode<S> {
     if (!policy.hasSpec) return unknown;
     // Code that catches a failure of its store can only be held to an explicit claim of success.
     if (fault !== undefined && (answer === false || open!.isVoid === true)) return unknown;
+    if (this.hasFault && answer !== false && policy.isExpected(call)) return unknown;
     const isQuery = open!.isVoid !== true && policy.isReadOnly(call.label);
     const rivals = policy.strict || isQuery ? [] : this.rivalsOf(call);
     // The binding decided before the other calls could take effect.

@@ -24,18 +24,16 @@ export function scheduleFailure<S>(
 ): Failure {
   const describer = new FailureDescriber(context, run);
   if ('report' in mismatch) return describer.describeRun(mismatch.report, saved, path);
-  if ('rejection' in mismatch && !context.policy.hasSpec) {
-    const { kind, summary, error } = mismatch.rejection;
-    return describer.describeRun(
-      { kind, summary, differences: [], ...(error && { error }) },
-      saved,
-      path,
-    );
-  }
+  if ('rejection' in mismatch && !context.policy.hasSpec)
+    return describer.describeRun(bareReport(mismatch.rejection), saved, path);
   const failure = describer.describe(mismatch, saved);
   return run.hasRetriedInVain
     ? withHint(failure, 'a retry of the call does not repair this')
     : failure;
+}
+
+function bareReport({ kind, summary, error }: Rejection, prefix = ''): FailureReport {
+  return { kind, summary: prefix + summary, differences: [], ...(error && { error }) };
 }
 
 const isDisturbed = <S>({ calls, hasPreemption }: Episode<S>): boolean =>
@@ -66,9 +64,7 @@ class FailureDescriber<S> {
     const path = pathOf(start!);
     const { failing, enabled, ...place } = locator.describeNode(start!.node, path);
     const location = { ...place, step: path.length + 1 };
-    const disturbed = run.episodes.filter(
-      ({ calls, isPlain, hasPreemption }) => calls.length > 0 && (!isPlain || hasPreemption),
-    );
+    const disturbed = run.episodes.filter(isDisturbed);
     const cause = disturbed.findLast((each) => each.calls.length > 1) ?? disturbed.at(-1);
     const isPlain = episode.calls.length <= 1 && episode.calls[0]?.fault === undefined;
     const report = isPlain
@@ -157,25 +153,13 @@ class FailureDescriber<S> {
   private episodeReport(mismatch: Mismatch): FailureReport {
     const { episode } = this;
     const event = this.eventOf(episode);
-    if ('rejection' in mismatch) {
-      const { kind, summary, error } = mismatch.rejection;
-      return {
-        kind,
-        summary: `when ${event}, ${summary}`,
-        differences: [],
-        ...(error && { error }),
-      };
-    }
+    if ('rejection' in mismatch) return bareReport(mismatch.rejection, `when ${event}, `);
     const { locator } = this.context.driver;
     const { row } = mismatch;
     const { ends } = episode.linearize();
     const candidates = ends.length > 0 ? ends : episode.linearizeFreely().ends;
-    const nearest =
-      row &&
-      locator.nearest(
-        row,
-        candidates.map(({ node }) => locator.row(node)),
-      );
+    const rows = candidates.map(({ node }) => locator.row(node));
+    const nearest = row && locator.nearest(row, rows);
     const isAlone = episode.calls.length === 1;
     const { isTaken, open } = episode.calls[0]!;
     const aloneProblem =
@@ -194,7 +178,7 @@ class FailureDescriber<S> {
   }
 
   /** What disturbed an episode, as in `A and B overlapped`. */
-  private eventOf({ calls, hasPreemption }: Episode<S>): string {
+  private eventOf({ calls }: Episode<S>): string {
     const names = calls.map(({ label }) => this.context.lister.textOf(label));
     if (calls.length > 1) return `${new Intl.ListFormat('en-GB').format(names)} overlapped`;
     const [name = 'a call'] = names;
@@ -202,7 +186,7 @@ class FailureDescriber<S> {
     if (fault === 'crash') return `${name} crashed`;
     if (fault === 'timeout') return `a timer of ${name} fired during its store call`;
     if (fault === 'failure') return `a store call of ${name} failed`;
-    return hasPreemption ? `the events of ${name} were reordered` : `${name} followed a fault`;
+    return `the events of ${name} were reordered`;
   }
 
   private overlapReport(episode: Episode<S>, hasFailed: boolean): OverlapReport {
@@ -254,7 +238,7 @@ class FailureDescriber<S> {
   }
 
   /** The lanes of `first` and all later episodes. Their steps are numbered after the path to it. */
-  private lanesFrom(first: Episode<S>): Pick<ScheduleReport, 'lanes' | 'events'> {
+  private lanesFrom(first: Episode<S>): Pick<ScheduleReport, 'lanes' | 'events' | 'wrongAt'> {
     const { episodes, events: all } = this.run;
     const calls = episodes.slice(episodes.indexOf(first)).flatMap((episode) => episode.calls);
     const events: ScheduleReport['events'] = [];
@@ -282,7 +266,8 @@ class FailureDescriber<S> {
       label: this.laneLabel(call),
       result: this.replyOf(call) ?? resultText(call),
     }));
-    return { lanes, events };
+    const wrongAt = events.findLastIndex(({ lane }) => calls[lane]!.isWrong);
+    return { lanes, events, wrongAt: wrongAt < 0 ? Math.max(0, events.length - 1) : wrongAt };
   }
 }
 
@@ -302,7 +287,7 @@ function describeEvent({ call, type, held, text }: RunEvent): EventDetails {
       text: pause.kind === 'pause' ? 'resumes' : `${details.text} arrives`,
     };
   const { method, site } = pause.storeCall;
-  const source = sourceOf(site.stack);
+  const source = sourceOf(site.stack, site.origin);
   const { waitsFor, ...statement } = details;
   if (waitsFor !== undefined && type === 'resume') {
     return pause.kind === 'before'

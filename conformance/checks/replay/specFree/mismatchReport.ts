@@ -36,6 +36,9 @@ export function mismatchReport<S>(
   const nameOf = ({ label }: ScheduledCall): string => lister.textOf(label);
   const thrower = differing.find((call) => transcript.replyOf(call)!.threw);
   const culprit = thrower ?? differing[0];
+  // A wrong state shows when the last of its calls ends.
+  for (const call of culprit ? [culprit] : [...segment.calls, ...segment.retries])
+    call.isWrong = true;
   const reply = culprit && shorten(replyText(transcript.replyOf(culprit)!), replyLengthMax);
   const hasOneCall = segment.calls.length === 1;
   const summary =

@@ -310,7 +310,7 @@ describe('overlapping calls', () => {
     });
 
     it('still report a failure if the repetition throws', async () => {
-      const storeUse = { takeIdleSources: () => ['owner'], unwrap() {}, wrapAgain() {} };
+      const storeUse = { takeIdleSources: () => ['owner'], unwrappedSources: new Set() };
       const failed: ShardResult = { verdict: 'violation', paths: 1, steps: 1, failures: [] };
       const run = vi.fn().mockResolvedValueOnce(failed).mockRejectedValue(new Error('port in use'));
       const { signal } = new AbortController();

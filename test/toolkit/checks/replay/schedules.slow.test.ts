@@ -105,6 +105,41 @@ const failureOf = async (...args: Parameters<typeof search>) =>
 const oneFault = { overlap: { faults: 1 } };
 const sleep = (ms: number) => new Promise((done) => setTimeout(done, ms));
 
+describe('the calls after a fault', () => {
+  const model = modelOf({ on: false }, { Set: (s) => !s.on && { on: true } });
+  const set = ({ db }: Subject) => db.write({ on: true }, { on: false });
+  const outcomeOf = async (Set: Actions[string], overlap = {}) => {
+    const options = { steps: 100, overlap: { caller: [], ...overlap } };
+    const { verdict, gaps = [] } = await search(model, { Set }, options);
+    return gaps.find(({ id }) => id === 'excused-after-fault')?.id ?? verdict;
+  };
+
+  it.each([{}, { faults: 1 }])('fail if a flag in memory stays set: %j', async (overlap) => {
+    const Set = async (s: Subject) => {
+      if (s.memory.isBusy) return false;
+      s.memory.isBusy = true;
+      return set(s).then((isSet) => ((s.memory.isBusy = false), isSet));
+    };
+    expect(await outcomeOf(Set, overlap)).toBe('violation');
+  });
+
+  it('are excused if a guard of the binding, or a lock in the store, may refuse them', async () => {
+    const guarded = (s: Subject) => !s.memory.wasCalled && (s.memory.wasCalled = true) && set(s);
+    const locked = async (s: Subject) => {
+      s.table.row.lock ??= false;
+      const unlock = () => s.db.write({ lock: false });
+      return (await s.db.write({ lock: true }, { lock: false })) && set(s).finally(unlock);
+    };
+    for (const Set of [guarded, locked]) expect(await outcomeOf(Set)).toBe('excused-after-fault');
+  });
+
+  it('may follow a declared result that reports the fault', async () => {
+    const Set = (s: Subject) => set(s).catch(() => 500);
+    expect(await outcomeOf(Set)).toBe('violation');
+    expect(await outcomeOf(Set, { refusals: [500] })).toBe('ok');
+  });
+});
+
 describe('a job with an owner', () => {
   const model = modelOf(
     { status: 'ready', owner: '' },

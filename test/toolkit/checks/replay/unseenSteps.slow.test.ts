@@ -1,0 +1,179 @@
+/** Tests the steps inside a store's callbacks and after its faults, and how a race is shown. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { replayBinding } from '../../../../conformance/checks/replay/replayBinding.ts';
+import type { SpecFreeBinding } from '../../../../conformance/project/binding/specFreeBinding.ts';
+
+interface Row {
+  n: number;
+}
+
+/** Checks the actions that `serve` builds on the store that `connect` opens. */
+async function check<Store extends object>(
+  connect: (row: Row) => Store,
+  serve: (store: Store) => () => unknown,
+  { overlap = {}, wrap = {}, replay = {} } = {},
+) {
+  const binding: SpecFreeBinding<{ row: Row; add: () => unknown; get: () => unknown }> = {
+    name: 'counter',
+    overlap,
+    start(_constants, _initial, runtime) {
+      const row = { n: 0 };
+      const { get } = runtime.interleave(table(row));
+      return { row, get, add: serve(runtime.interleave(connect(row), wrap)) };
+    },
+    actions: { Add: ({ add }) => add(), Get: ({ get }) => get() },
+    observe: ({ row }) => ({ ...row }),
+  };
+  const { report } = await replayBinding(binding, { steps: 400, gaps: {}, ...replay });
+  const gaps = report.gaps!.filter(({ id, accepted }) => id !== 'no-spec' && !accepted);
+  return { outcome: [report.verdict, ...gaps.map(({ id }) => id)], failure: report.failures[0] };
+}
+
+const table = (row: Row) => ({
+  get: async (..._request: unknown[]) => row.n,
+  set: async (n: number) => void (row.n = n),
+  add: async () => void (row.n += 1),
+});
+type Table = ReturnType<typeof table>;
+type Body = (tx: Table) => unknown;
+const increment = async (tx: Table) => tx.set((await tx.get()) + 1);
+const unisolated = (row: Row) => ({
+  ...table(row),
+  transaction: async (body: Body) => body(table(row)),
+});
+
+/** Runs one transaction at a time, from a queue, and commits as soon as the callback ends. */
+function serializing(row: Row) {
+  const queue: (() => Promise<void>)[] = [];
+  const commit = async (body: Body) => {
+    const copy = { ...row };
+    await body(table(copy));
+    Object.assign(row, copy);
+  };
+  const drain = async () => {
+    for (; queue.length > 0; queue.shift()) await queue[0]!();
+  };
+  return {
+    transaction: (body: Body) =>
+      new Promise<void>((resolve, reject) => {
+        if (queue.push(() => commit(body).then(resolve, reject)) === 1) void drain();
+      }),
+  };
+}
+const inTransaction = (body: Body) => (db: { transaction(body: Body): unknown }) => () =>
+  db.transaction((tx) => body(tx));
+const overlap = { faults: 0 };
+
+describe("a store's callback", () => {
+  it('loses an update unless the store isolates it', async () => {
+    expect((await check(unisolated, inTransaction(increment))).failure!.kind).toBe('forbidden');
+    expect((await check(serializing, inTransaction(increment))).outcome).toEqual(['ok']);
+    const shared = await check(serializing, (db) => () => db.transaction(increment));
+    expect(shared.outcome).toEqual(['ok']);
+  });
+
+  it.each<Body>([(tx) => void tx.add(), async (tx) => void tx.add()])(
+    'commits a statement that it does not await (%#)',
+    async (body) => {
+      const rows: Row[] = [];
+      const connect = (row: Row) => (rows.push(row), serializing(row));
+      const { failure } = await check(connect, (db) => () => db.transaction(body), { overlap });
+      expect([failure, rows.some(({ n }) => n > 0)]).toEqual([undefined, true]);
+    },
+  );
+
+  it.each([
+    [{ callbacks: false }, 'unscheduled-callback'],
+    [{ handles: false }, 'unscheduled-callback'],
+    [{ external: true }, 'unscheduled-callback'],
+    [{ external: true, callbacks: true }, 'violation'],
+  ])('with %j gives %s', async (wrap, expected) => {
+    const { outcome } = await check(unisolated, inTransaction(increment), { wrap });
+    expect(outcome).toContain(expected);
+  });
+
+  it('leaves the other steps of a saved schedule their names', async () => {
+    const serve = (db: ReturnType<typeof unisolated>) => async () => (
+      await db.transaction(async (tx) => tx.get()),
+      increment(db)
+    );
+    const save = mkdtempSync(join(tmpdir(), 'bisim-saved-'));
+    onTestFinished(() => rmSync(save, { recursive: true }));
+    const before = await check(unisolated, serve, { wrap: { callbacks: false }, replay: { save } });
+    const { decisions } = before.failure!.schedule!;
+    const traces = [before.failure!.saved];
+    const { failure } = await check(unisolated, serve, { replay: { traces } });
+    expect(failure!.schedule!.decisions).toEqual(decisions);
+  });
+
+  it.each([true, false])('may be a tag with lazy queries, or the store may: %s', async (begins) => {
+    const tag = (row: Row) => (_text: TemplateStringsArray, value?: number) => ({
+      // oxlint-disable-next-line unicorn/no-thenable -- as in postgres.js
+      then: (resolve: (n: number) => void) => resolve((row.n = value ?? row.n)),
+    });
+    const add = async (sql: ReturnType<typeof tag>) => sql`SET n = ${(await sql`GET n`) + 1}`;
+    const { failure } = await check(
+      (row) => Object.assign(tag(row), { begin: (body: typeof add) => body(tag(row)) }),
+      (sql) => () => (begins ? sql.begin(add) : add(sql)),
+    );
+    expect(failure!.text).toContain("('SET n = $1', [ 1 ])");
+  });
+});
+
+describe('after a fault', () => {
+  const answering = (blockedMs: number) => (db: Table) => {
+    let blockedUntil = 0;
+    const fail = () => ((blockedUntil = Date.now() + blockedMs), 500);
+    return async () => (Date.now() < blockedUntil ? 500 : db.add().then(() => 204, fail));
+  };
+  const declared = { overlap: { refusals: [500] } };
+
+  it('a result that reports it must be declared', async () => {
+    expect((await check(table, answering(0))).failure!.text).toContain('overlap: { refusals: [');
+    expect((await check(table, answering(0), declared)).outcome).toEqual(['ok']);
+  });
+
+  it('that result may persist for a while, but not for ever', async () => {
+    const { outcome } = await check(table, answering(30_000), declared);
+    expect(new Set(outcome)).toEqual(new Set(['ok', 'excused-after-fault']));
+    const { failure } = await check(table, answering(Infinity), declared);
+    expect(failure!.summary).toContain('Add no longer reaches the store');
+  });
+
+  it('a lock in memory must be free', async () => {
+    const { failure } = await check(table, (db) => {
+      let free = Promise.resolve();
+      return () => {
+        const added = free.then(() => db.add());
+        free = new Promise((release) => void added.then(release, () => undefined));
+        return added;
+      };
+    });
+    expect(failure!.kind).toBe('no-answer');
+  });
+});
+
+describe('the schedule of a race', () => {
+  it('has conditions and parameters, and marks the wrong call instead of the last', async () => {
+    const columns = Array.from({ length: 40 }, (_, i) => `"t"."c${i}" AS "t_c${i}"`).join(', ');
+    const { failure } = await check(
+      (row) => ({ ...table(row), send: async (n: number) => ({ $metadata: {}, n: (row.n = n) }) }),
+      (db) => async () =>
+        db.send((await db.get({ text: `SELECT ${columns} FROM t WHERE k = $1` }, ['x'])) + 1),
+    );
+    const { events, lanes, wrongAt } = failure!.schedule!;
+    expect(failure!.text).toContain(`"t_c0", … FROM t WHERE k = $1', [ 'x' ])`);
+    expect(failure!.text).toContain('send(1) -> { n: 1 }');
+    expect([events[wrongAt!]!.lane, lanes.length]).toEqual([0, 4]);
+    expect(failure!.text).toMatch(/Add: returned .* <- differs/);
+  });
+
+  it('has the line of a store call that is made from a queue', async () => {
+    const later = (call: () => Promise<number>) => Promise.resolve().then(call);
+    const { failure } = await check(table, (db) => () => later(db.get).then((n) => db.set(n + 1)));
+    expect(failure!.schedule!.events[1]!.source).toContain('unseenSteps.slow.test.ts:');
+  });
+});
