@@ -34,9 +34,6 @@ export interface FuzzOptions extends SearchOptions {
   readonly onFailure?: ((report: FuzzReport) => void) | undefined;
 }
 
-/** Begins the report of progress that precedes shrinking, which can take longer than the search. */
-export const failureNotice = 'found a failure of ';
-
 const unshrunkNote = 'the run was stopped before it could show the messages; repeat it to see them';
 const builtInJudges = ['linearizability', 'progress', 'crash', 'hang'];
 
@@ -69,7 +66,10 @@ export async function fuzz(given: Nodes, options: FuzzOptions): Promise<FuzzRepo
       : await (schedules ? search.replayAll(schedules) : search.explore(publish));
     if (failed === undefined) return report();
     await publish(failed);
-    options.onProgress?.(`${failureNotice}${failed.finding!.name}; shrinking its schedule`);
+    options.onProgress?.(
+      `found a failure of ${failed.finding!.name}; shrinking its schedule`,
+      true,
+    );
     return report(await describeFailure(setup, failed, signal));
   } catch (error) {
     if (!(error instanceof ModelUndecided && signal.aborted)) throw error;

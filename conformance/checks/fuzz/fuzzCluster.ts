@@ -77,7 +77,8 @@ export interface FuzzClusterOptions {
   readonly gaps?: GapPolicy | undefined;
   readonly jar?: string | undefined;
   readonly signal?: AbortSignal | undefined;
-  readonly onProgress?: ((text: string) => void) | undefined;
+  /** `isFailure` marks the report that precedes shrinking, which can take longer than the search. */
+  readonly onProgress?: ((text: string, isFailure?: boolean) => void) | undefined;
 }
 
 const optionNames = exhaustiveFieldList<FuzzClusterOptions>()([

@@ -63,7 +63,7 @@ async function attempt(
 ): Promise<FuzzReport | FatalRequest> {
   const cells = new Float64Array(new SharedArrayBuffer(3 * Float64Array.BYTES_PER_ELEMENT));
   const worker = { path: resolveWorkerPath('./worker.js', import.meta.url), threads: 1 };
-  const pool = new WorkerPool<FuzzJob, FuzzReport, string | FuzzReport>(worker);
+  const pool = new WorkerPool<FuzzJob, FuzzReport, [string, boolean] | FuzzReport>(worker);
   const stop = new AbortController();
   // Ticks are counted, rather than time, so that a suspended process is not taken for a hang.
   let [serial, stalledMs, cancelledMs] = [0, 0, 0];
@@ -75,8 +75,8 @@ async function attempt(
     if (stalledMs > stepMs || cancelledMs > cancelMs) stop.abort();
   }, tickMs);
   try {
-    const onMessage = (message: string | FuzzReport): void =>
-      typeof message === 'string' ? onProgress?.(message) : onFailure?.(message);
+    const onMessage = (message: [string, boolean] | FuzzReport): void =>
+      Array.isArray(message) ? onProgress?.(...message) : onFailure?.(message);
     const options = { cancel: signal, stop: stop.signal, onMessage };
     return await pool.run({ path, search, fatal, cells }, options);
   } catch (error) {

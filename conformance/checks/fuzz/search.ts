@@ -26,7 +26,8 @@ export interface SearchOptions {
   readonly depth?: number | undefined;
   readonly shard?: Shard | undefined;
   readonly signal: AbortSignal;
-  readonly onProgress?: ((text: string) => void) | undefined;
+  /** `isFailure` marks the report that precedes shrinking, which can take longer than the search. */
+  readonly onProgress?: ((text: string, isFailure?: boolean) => void) | undefined;
 }
 
 export interface Totals {

@@ -7,7 +7,6 @@ import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { codeClosure } from '../../base/userCode/codeClosure.ts';
 import { loadModule } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { failureNotice } from './fuzz.ts';
 import { cell, type FuzzJob } from './fuzzInThread.ts';
 import { fuzzNodes } from './fuzzNodes.ts';
 import { isCluster, LocalNodes, type AnyCluster } from './localNodes.ts';
@@ -15,16 +14,16 @@ import { NodeError, type Nodes } from './protocol.ts';
 
 const progressIntervalMs = 100;
 
-export const run = createJobHandler<FuzzJob, FuzzReport, string | FuzzReport>(
+export const run = createJobHandler<FuzzJob, FuzzReport, [string, boolean] | FuzzReport>(
   'fuzz',
   async (job, { signal, report }) => {
     const nodes = watched(new LocalNodes(await loadCluster(job.path)), job);
     let reportedMs = -Infinity;
-    const onProgress = (text: string): void => {
+    const onProgress = (text: string, isFailure = false): void => {
       const isDue = performance.now() - reportedMs >= progressIntervalMs;
-      if (!isDue && !text.startsWith(failureNotice)) return;
+      if (!isDue && !isFailure) return;
       reportedMs = performance.now();
-      report(text);
+      report([text, isFailure]);
     };
     return fuzzNodes(nodes, { ...job.search, signal, onProgress, onFailure: report });
   },

@@ -1,5 +1,4 @@
 /** Implements `bisim fuzz`: converts the flags to options, and the report to an outcome. */
-import { failureNotice } from '../../checks/fuzz/fuzz.ts';
 import { fuzzSource, type ClusterSource } from '../../checks/fuzz/fuzzCluster.ts';
 import { fuzzOutcome } from '../../report/outcomes/fuzzOutcome.ts';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
@@ -27,8 +26,8 @@ export async function runFuzz(
     waivers: Object.fromEntries(waive.map((name) => [name, ''])),
     budgetMs: budget && budget * 1000,
     timeoutMs: timeout && timeout * 1000,
-    onProgress: (text) =>
-      text.startsWith(failureNotice) ? progress.note(text) : progress.detail('fuzz', text),
+    onProgress: (text, isFailure) =>
+      isFailure ? progress.note(text) : progress.detail('fuzz', text),
   }).finally(() => progress.end());
   return fuzzOutcome(report, signal.aborted);
 }
