@@ -17,6 +17,12 @@ export function closestName(word: string, names: Iterable<string>): string | und
   return closest;
 }
 
+/** Whether `name` may stand for one of `known`, as `Result`, `reslt` and `resultOf` do for `result`. */
+export function resemblesAny(name: string, known: readonly string[]): boolean {
+  const words = [name, ...name.split(/[\W_]+|(?=[A-Z])/)];
+  return words.some((word) => known.includes(word) || closestName(word, known) !== undefined);
+}
+
 /** The `count` names that are most like `word`, however far they are from it. */
 export function nearNames(word: string, names: readonly string[], count = 3): string[] {
   const text = word.slice(0, nameLengthMax).toLowerCase();

@@ -103,8 +103,8 @@ export class DiskAudit {
       if (store === undefined) return [];
       const text = `the disk holds ${store} under the key ${name}, so whatever that buffers or caches survived each crash`;
       const next =
-        'Create the store in `start`, over plain data on the disk. If it keeps nothing volatile, accept this gap.';
-      return gap('state-survives-crash', text, { name, next });
+        'Create the store in `start`, over plain data on the disk, unless it keeps nothing volatile.';
+      return gap('state-survives-crash', text, { name, next, isNote: true });
     });
     const stopGap = gap('state-survives-crash', '`stop` writes to the disk of a crashed node', {
       name: 'stop',

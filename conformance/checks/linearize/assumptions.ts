@@ -8,8 +8,9 @@
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { checkHistory } from './checkHistory.ts';
 import { FAIL, INFO, OK, operationAt, type Columns } from './columns.ts';
-import { dependsOnRealTime, type Consistency } from './consistency.ts';
+import { dependsOnProcesses, dependsOnRealTime, type Consistency } from './consistency.ts';
 import { nowMs } from './coroutine.ts';
+import { withGaps } from './evidence.ts';
 import { sameValue, showValue } from './interner.ts';
 import type { CheckedHistory } from './linearizability.ts';
 import type { CompiledModel } from './model.ts';
@@ -26,6 +27,8 @@ interface Check {
 }
 
 interface Assumption {
+  /** Default: `decisive-assumption`. */
+  readonly id?: Gap['id'];
   readonly name: string;
   /** Completes "the history is consistent only if". */
   readonly text: string;
@@ -59,6 +62,13 @@ const assumptions: readonly Assumption[] = [
     next: 'Return the same partition for all operations that can affect each other.',
     without: withWholeKeys,
   },
+  {
+    id: 'mixed-types',
+    name: 'spellings',
+    text: 'keys or processes that differ only in type, case or white space are distinct',
+    next: 'Record each key and process in one way.',
+    without: withOneSpelling,
+  },
 ];
 
 /** A longer history is checked only once. */
@@ -73,15 +83,15 @@ interface Budget {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** `result` is the pass of `check`. A second check that does not finish shows nothing. */
-export async function assumptionGaps(
+/** Revises the gaps of `result`, the pass of `check`. A second check that does not finish changes nothing. */
+export async function withAssumptionsChecked(
   check: Check,
   result: CheckedHistory,
   { spentMs, limitMs = Infinity, signal }: Budget,
-): Promise<Gap[]> {
+): Promise<CheckedHistory> {
   // Most of the limit stays unused, because a model that overruns it loses its pass.
   const budgetMs = Math.min(recheckMsMax, limitMs / 4);
-  if (check.columns.count > operationsMax || spentMs > budgetMs) return [];
+  if (check.columns.count > operationsMax || spentMs > budgetMs) return result;
   const deadlineMs = nowMs() + budgetMs;
   const options = {
     maxSteps: result.steps + extraStepsMax,
@@ -89,26 +99,62 @@ export async function assumptionGaps(
     ...(signal && { signal }),
   };
   const gaps: Gap[] = [];
-  for (const { name, text, next, without } of assumptions) {
+  let earlier = result.gaps;
+  for (const { id = 'decisive-assumption', name, text, next, without } of assumptions) {
     if (nowMs() >= deadlineMs) break;
-    if (name === 'ties' && result.gaps.some(({ id }) => id === 'no-real-time-order')) continue;
     try {
       const change = without(check);
       if (change === undefined) continue;
       const { columns, model, consistency } = { ...check, ...change };
       const limits = { ...options, limitMs: deadlineMs - nowMs() };
-      const { verdict, key = null } = await checkHistory(columns, model, consistency, limits);
+      const {
+        verdict,
+        key = null,
+        ...other
+      } = await checkHistory(columns, model, consistency, limits);
+      if (name === 'ties' && earlier.some(lacksOrder)) {
+        const isNote = verdict === 'ok' && !other.gaps.some(lacksOrder);
+        earlier = earlier.map((each) => (isNote && lacksOrder(each) ? { ...each, isNote } : each));
+        continue;
+      }
       if (verdict !== 'violation') continue;
       const part = key === null ? 'the history' : `the key ${showValue(key)}`;
-      gaps.push(
-        gap('decisive-assumption', `${part} is consistent only if ${text}`, { name, next }),
-      );
+      gaps.push(gap(id, `${part} is consistent only if ${text}`, { name, next }));
     } catch (cause) {
       // A model need not be defined for a history that was never recorded.
       if (!(cause instanceof HistoryError)) throw cause;
     }
   }
-  return gaps;
+  return withGaps({ ...result, gaps: earlier }, gaps);
+}
+
+const lacksOrder = ({ id }: Gap): boolean => id === 'no-real-time-order';
+
+/** Reads `7` and `"7"`, or `"k"` and `"K "`, as one key or process. */
+function withOneSpelling({ columns, consistency }: Check): Partial<Check> | undefined {
+  const { table, names, op } = columns;
+  const firstByText = new Map<string, unknown>();
+  let hasMerged = false;
+  const respelled = (name: unknown, role = 'key'): unknown => {
+    if (typeof name !== 'string' && typeof name !== 'number') return name;
+    const text = `${role} ${String(name).trim().normalize().toLowerCase()}`;
+    if (!firstByText.has(text)) firstByText.set(text, name);
+    hasMerged ||= firstByText.get(text) !== name;
+    return firstByText.get(text);
+  };
+  const key = columns.key.map((id) => table.intern(respelled(table.value(id))));
+  const process = dependsOnProcesses(consistency)
+    ? columns.process.map((id) => table.intern(respelled(table.value(id), 'process')))
+    : columns.process;
+  const value = columns.value.map((id, row) => {
+    const steps = table.value(id);
+    if (names[op[row]!] !== 'txn' || !Array.isArray(steps) || !steps.every(Array.isArray))
+      return id;
+    return table.intern(
+      steps.map((step) => step.map((each, at) => (at === 1 ? respelled(each) : each))),
+    );
+  });
+  return hasMerged ? { columns: { ...columns, key, process, value } } : undefined;
 }
 
 /** At equal times, returns come first, then instantaneous operations in file order, then calls. */

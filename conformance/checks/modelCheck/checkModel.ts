@@ -41,6 +41,7 @@ import type {
 } from './checkTypes.ts';
 import type { PresentedLints } from './lint/presentLints.ts';
 import { modelFindings, subjectOf } from './modelFindings.ts';
+import { choosesAtRandom } from './randomChoice.ts';
 import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './modelInput.ts';
 import { gapOfOneModel, neverTakenActions } from './sharedGaps.ts';
 import {
@@ -173,7 +174,7 @@ async function collectCaveats(
   const notes = [
     ...renamings.map((each) => renamingText(each, context)),
     ...(outcome.notes ?? []),
-    ...modelNotes(tlc, decidedBy, context),
+    ...modelNotes(tlc, decidedBy, context, await choosesAtRandom(context)),
   ];
   // Replay reports the actions of a graph, which are split as in the binding.
   const hasAllSteps = tlc.verdict === 'ok' && options.output === undefined;

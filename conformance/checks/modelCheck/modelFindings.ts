@@ -24,7 +24,7 @@ import {
 } from '../../base/verdict/findings.ts';
 import type { CheckContext } from './checkTypes.ts';
 import type { ModelFiles } from './modelInput.ts';
-import { hasNoBehaviour, isRandom } from './warnings.ts';
+import { hasNoBehaviour } from './warnings.ts';
 
 export const deadlockClaim = 'deadlock freedom';
 const assumptionsClaim = 'the ASSUMEs';
@@ -128,6 +128,7 @@ export function failureFindings(
 function reachOf(
   { queue }: TlcResult,
   { options: { mode, budget }, original }: CheckContext,
+  gaps: readonly Gap[],
 ): Pick<Claim, 'scope' | 'bounds'> {
   const within = (scope: Scope, limit?: string): Pick<Claim, 'scope' | 'bounds'> => ({
     scope,
@@ -135,7 +136,8 @@ function reachOf(
   });
   if (typeof mode === 'object' && 'dfid' in mode) return within('bounded', `depth ${mode.dfid}`);
   if (typeof mode === 'object') return within('sampled', 'random behaviours');
-  return within(budget || queue > 0 || isRandom(original) ? 'sampled' : scopeOf(original.cfg));
+  const isRandom = gaps.some(({ id }) => id === 'random-choice');
+  return within(budget || queue > 0 || isRandom ? 'sampled' : scopeOf(original.cfg));
 }
 
 export interface CheckEvidence {
@@ -156,7 +158,7 @@ export function modelFindings(
 ): Findings {
   const { options, original, model } = context;
   const subject = subjectOf(options.files);
-  const common = { subject, ...reachOf(tlc, context) };
+  const common = { subject, ...reachOf(tlc, context, gaps) };
   const checked = propertyNames(model.cfg).filter((name) => !unchecked.includes(name));
   const evidence = Math.max(tlc.distinct, tlc.generated, hasNoBehaviour(model.cfg) ? 1 : 0);
   const requested = new Set([

@@ -34,9 +34,6 @@ export const caveatText = (caveat: Caveat): string =>
 export const gapsAmong = (caveats: readonly Caveat[]): Gap[] =>
   caveats.filter((caveat) => typeof caveat !== 'string');
 
-export const isRandom = ({ unrepeatableOperator = '' }: ModelInput): boolean =>
-  unrepeatableOperator.includes('Random');
-
 type CfgAndModules = Pick<ModelInput, 'cfg' | 'closure'>;
 
 /**
@@ -47,6 +44,7 @@ export function modelNotes(
   tlc: TlcResult,
   decidedBy: 'tlc' | 'engine',
   { options, original, model: { cfg }, jar }: CheckContext,
+  isRandom: boolean,
 ): Caveat[] {
   if (tlc.verdict === 'error') return [];
   const isTlc = decidedBy === 'tlc';
@@ -118,7 +116,7 @@ export function modelNotes(
   const unrepeatable = `another run may reach a different verdict: the spec has ${original.unrepeatableOperator}`;
   addNoteIf(
     isTlc && original.unrepeatableOperator !== undefined,
-    isRandom(original) ? gap('random-choice', unrepeatable) : unrepeatable,
+    isRandom ? gap('random-choice', unrepeatable) : unrepeatable,
   );
   return notes;
 }

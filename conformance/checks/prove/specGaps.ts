@@ -7,7 +7,8 @@ import type { Lint } from '../modelCheck/checkTypes.ts';
 import { repeatedConstants } from '../modelCheck/warnings.ts';
 import { operandsOf, type Term } from '../../tla/engine/entry/terms.ts';
 import type { ProofReport } from '../../report/schemas/proveReport.ts';
-import type { Gap } from '../../base/verdict/findings.ts';
+import { requirementsOf } from '../../tla/spec/requirements.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { ProofRequest } from './request.ts';
 
 /** A conjunct of Init without variables restricts the constants, which the claims call arbitrary. */
@@ -55,6 +56,12 @@ function assumedValues(model: SpecTerms, open: readonly string[]): Lint[] {
     );
 }
 
+/** Whether no finite behaviour can violate any part of the property. */
+function isLiveness({ syntax, cfg }: Pick<ProofRequest, 'syntax' | 'cfg'>, name: string): boolean {
+  const parts = requirementsOf(syntax, { ...cfg, invariants: [], properties: [name] });
+  return ![...parts.required, ...parts.unsupported].some((each) => each.name === name);
+}
+
 const temporalLevel = 3;
 /** As in `None = None`, which stands for a value that the definition only describes. */
 const modelValuePattern = /^(?!TRUE$|FALSE$)[A-Za-z_]\w*$/;
@@ -98,8 +105,8 @@ export function specGaps(
     (model) => assumedValues(model, open),
   ];
   // A lemma that the steps assume, such as a type, matters only if it is all that is claimed.
-  const isAssumedLemma = ({ gap, property = '' }: Lint): boolean =>
-    gap === 'assumed-property' &&
+  const isAssumedLemma = ({ gap: id, property = '' }: Lint): boolean =>
+    id === 'assumed-property' &&
     request.properties.length > 0 &&
     !request.properties.includes(property);
   const goals = [
@@ -111,5 +118,11 @@ export function specGaps(
     (each) => !isAssumedLemma(each),
   );
   const repeated = repeatedConstants(cfg).filter(({ name }) => !open.includes(name!));
-  return [...repeated, ...gapsOfLints(lints)];
+  const accepted = 'induction proves only safety, and bisim check decides liveness';
+  const liveness = request.cfg.properties
+    .filter((name) => !names.includes(name) && isTemporal(name) && isLiveness(request, name))
+    .map((name) =>
+      gap('unproved-property', `the cfg's PROPERTY ${name} was not proved`, { name, accepted }),
+    );
+  return [...repeated, ...liveness, ...gapsOfLints(lints)];
 }

@@ -94,7 +94,6 @@ class Follower {
   readonly #timers: NodeJS.Timeout[] = [];
   readonly #shownNotes = new Set<string>();
   #unreadArguments: Gap | undefined;
-  #unreadValues: readonly Gap[] = [];
   #phase: 'waiting' | 'checking' | 'decided' = 'waiting';
   #acceptedCount = 0;
   /** Why reading stopped before the end of the input, unless the validator stopped it. */
@@ -174,7 +173,6 @@ class Follower {
     if (rest !== undefined) this.#reader.readLastLine(rest);
     this.#reader.end();
     await this.#checkEvents();
-    this.#unreadValues = (await this.#reader.recording().probeMapping?.()) ?? [];
   }
 
   async #checkLines(lines: Iterable<string>): Promise<void> {
@@ -254,7 +252,7 @@ class Follower {
       ? `${this.#name}: events overlap in time, and only the order of the lines was tried. ${withoutFollowAdvice}`
       : this.#unfinishedReason;
     return this.#validator.outcome({
-      ...joinRemarks([recording ?? this.#reader.remarks, ...unread, ...this.#unreadValues]),
+      ...joinRemarks([recording ?? this.#reader.remarks, ...unread]),
       doubts: recording?.doubts ?? [],
       unfinished,
       isInterrupted: this.#options.signal?.aborted === true && unfinished !== undefined,

@@ -7,6 +7,7 @@ import type { Limits } from '../../tla/engine/entry/programs.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../../project/recording/recording.ts';
 import { joinRemarks, type Remarks } from '../../project/recording/remarks.ts';
+import { withSpecNames } from '../../project/recording/unreadFields.ts';
 import {
   ActionError,
   FailedAssertion,
@@ -295,7 +296,12 @@ export class IncrementalValidator {
     const [name, events] = [this.#name, this.#eventCount];
     const rejection = this.#rejection && withSilentMax(this.#rejection, plan.rules);
     const rejectionNotes = rejection ? this.#decoder!.rejectionNotes : [];
-    const remarks = joinRemarks([{ notes: [], ...read }, ...rejectionNotes, ...this.#gaps]);
+    const readGaps = withSpecNames(read.gaps ?? [], plan.spec.declarations.variables);
+    const remarks = joinRemarks([
+      { notes: [], ...read, gaps: readGaps },
+      ...rejectionNotes,
+      ...this.#gaps,
+    ]);
     const hasEnded = this.#isChecking && unfinished === undefined;
     const gaps = [
       ...doubtGaps(name, {

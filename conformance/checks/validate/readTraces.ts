@@ -65,12 +65,9 @@ export async function readTraces(
     recordings.push(...(await readTraceFile(path, { ...options, name, hash, map: mappingFile })));
   }
   const omitted = mappingFile === undefined ? omittedFileGaps(recordings, baseDirectory) : [];
-  // This comes last, because a mapping may keep state in a module that all its instances share.
-  for (const [i, recording] of recordings.entries()) {
-    const found = [...((await recording.probeMapping?.()) ?? []), ...(i === 0 ? omitted : [])];
-    if (found.length === 0) continue;
-    hash.update(JSON.stringify(found));
-    recordings[i] = { ...recording, gaps: [...(recording.gaps ?? []), ...found] };
+  if (omitted.length > 0) {
+    hash.update(JSON.stringify(omitted));
+    recordings[0] = { ...recordings[0]!, gaps: [...(recordings[0]!.gaps ?? []), ...omitted] };
   }
   return { traces: mergeRecordings(recordings, { merge }), key: hash.digest('hex') };
 }

@@ -164,16 +164,21 @@ export function ignoredActionsOf(binding: ValidationTarget['binding']): readonly
   return (binding && 'ignored' in binding && binding.ignored) || [];
 }
 
-function valueGaps({ target: { binding }, counter }: SpecFindingsInput): Gap[] {
-  const gaps = counter
-    .coverage()
-    .variables.filter(({ whole, partly }) => whole + partly === 0)
-    .map(({ variable: name }) =>
-      gap('unrecorded-variable', `no event gives the value of ${name}`, {
-        name,
-        ...(binding?.hidden?.includes(name) && { accepted: 'hidden by the binding' }),
-      }),
-    );
+function valueGaps({ target: { binding }, plan, counter }: SpecFindingsInput): Gap[] {
+  const { variables } = counter.coverage();
+  const unrecorded = variables.filter(({ whole, partly }) => whole + partly === 0);
+  // A recording chooses its variables, as a binding does, unless it has no values at all.
+  const hasValues =
+    unrecorded.length < variables.length ||
+    plan.spec.actions.some(({ params }) => params.length > 0);
+  const omitted = hasValues && binding === undefined ? plan.hidden : [];
+  const gaps = unrecorded.map(({ variable: name }) =>
+    gap('unrecorded-variable', `no event gives the value of ${name}`, {
+      name,
+      ...(omitted.includes(name) && { accepted: 'no recording names it, so it is inferred' }),
+      ...(binding?.hidden?.includes(name) && { accepted: 'hidden by the binding' }),
+    }),
+  );
   for (const name of counter.variablesKnownByElements()) {
     const text = `events give only some elements of ${name}, so a lost or extra one may go unnoticed`;
     const next = 'Record its whole value or its #size in some events.';

@@ -23,7 +23,7 @@ import {
   type Values,
 } from '../../project/recording/recording.ts';
 import { joinRemarks } from '../../project/recording/remarks.ts';
-import { UnreadFields } from '../../project/recording/unreadFields.ts';
+import { UnreadFields, withSpecNames } from '../../project/recording/unreadFields.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { SpecBehaviour } from '../../tla/spec/declarations.ts';
 import type { RecordableAction } from '../../tla/spec/recordableActions.ts';
@@ -281,7 +281,7 @@ export class TracePlan {
     const hiddenOnlyHere = [...hidden].filter((name) => !this.#hidden.has(name)).join(', ');
     const hiddenText = `not compared, as this run never names it: ${hiddenOnlyHere}`;
     const remarks = joinRemarks([
-      trace,
+      { notes: trace.notes, gaps: withSpecNames(trace.gaps ?? [], this.#variables) },
       ...this.#unreadPicks(events).gaps(trace.name),
       ...(hiddenOnlyHere === '' ? [] : [gap('unrecorded-variable', hiddenText)]),
     ]);

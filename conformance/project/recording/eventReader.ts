@@ -355,7 +355,10 @@ export class EventReader {
   #checkSpelling(json: Json): void {
     if (Object.keys(json).every((name) => eventFields.includes(name))) return;
     const { name, intendedField } = findMisspeltField(json) ?? {};
-    this.#unreadFields.add(json, name === undefined ? eventFields : [...eventFields, name]);
+    this.#unreadFields.addAmongExtras(
+      json,
+      name === undefined ? eventFields : [...eventFields, name],
+    );
     if (name === undefined) return;
     if (!ambiguousAliases.includes(name.toLowerCase()))
       this.fail(`unknown field \`${name}\`: did you mean \`${intendedField}\`?`);

@@ -4,7 +4,7 @@
  * recording. An unknown or undefined field is a bug in the mapping, and ignoring it would leave
  * part of the step unchecked.
  */
-import { createHash, type Hash } from 'node:crypto';
+import type { Hash } from 'node:crypto';
 import { basename } from 'node:path';
 import { createContext, Script, type Context } from 'node:vm';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -21,11 +21,10 @@ import {
   isCompleteJsonObject,
   type ReaderOptions,
 } from './eventReader.ts';
-import { loadMapping, type MappedLine, type MappingModule } from './logMapping.ts';
+import type { MappedLine, MappingModule } from './logMapping.ts';
 import { citation, type Recording } from './recording.ts';
 import { joinRemarks } from './remarks.ts';
 import { SkippedLines, type Ending } from './skippedLines.ts';
-import { LogSample } from './unreadValues.ts';
 
 type Json = Record<string, unknown>;
 
@@ -42,7 +41,6 @@ export interface MappedReaderOptions extends ReaderOptions {
 
 export class MappedReader extends EventReader {
   readonly #mapping: MappingModule;
-  readonly #options: MappedReaderOptions;
   readonly #file: string;
   readonly #lineMsMax: number;
   readonly #hash: Hash | undefined;
@@ -55,13 +53,11 @@ export class MappedReader extends EventReader {
   readonly #unmapped = { count: 0, first: 0 };
   /** The lines that it skipped on purpose. */
   readonly #skipped = new SkippedLines();
-  readonly #sample = new LogSample();
   #ending: Ending = 'missing';
 
   constructor(mapping: MappingModule, options: MappedReaderOptions) {
     super(options);
     this.#mapping = mapping;
-    this.#options = options;
     this.#file = options.name;
     this.#hash = options.hash;
     this.#lineMsMax = options.lineMsMax ?? 10_000;
@@ -91,7 +87,6 @@ export class MappedReader extends EventReader {
 
   override line(text: string): void {
     this.#line += 1;
-    this.#sample.noteLine(text, this.#line);
     if (text.trim() === '') return;
     const position = { file: this.#file, line: this.#line };
     let result: MappedLine;
@@ -99,9 +94,8 @@ export class MappedReader extends EventReader {
     this.#linesRead += 1;
     if (items.length > 0) {
       this.#noteRepeatedKey(text);
-      this.#skipped.noteMapped(text);
     } else if (result === null || Array.isArray(result)) {
-      this.#skipped.noteSkipped(text, this.#line);
+      this.#skipped.noteSkipped(this.#line);
     } else {
       this.#unmapped.count += 1;
       this.#unmapped.first ||= this.#line;
@@ -198,28 +192,11 @@ export class MappedReader extends EventReader {
       }),
     );
     const { notes, gaps } = joinRemarks([recording, ...skipped, ...unmapped, ...unread]);
-    const probeMapping = (): Promise<Gap[]> =>
-      this.#sample.gaps(file, (lines) => this.#mapAgain(lines));
-    return { ...recording, notes, gaps: [...gaps, ...this.#skipGaps()], probeMapping };
-  }
-
-  /** Hashes the events of a new instance of the mapping. Undefined if it refuses the lines. */
-  async #mapAgain(lines: readonly string[]): Promise<string | undefined> {
-    const hash = createHash('sha256');
-    try {
-      const mapping = await loadMapping(this.#mapping.path);
-      const reader = new MappedReader(mapping, { ...this.#options, hash });
-      reader.lines(lines);
-      reader.end();
-    } catch (error) {
-      if (error instanceof UsageError) return undefined;
-      throw error;
-    }
-    return hash.digest('hex');
+    return { ...recording, notes, gaps: [...gaps, ...this.#skipGaps()], isMapped: true };
   }
 
   #skipGaps(): Gap[] {
-    return this.#skipped.gaps(this.#file, this.#ending, () => this.#sample.values());
+    return this.#skipped.gaps(this.#file, this.#ending);
   }
 
   override fail(message: string): never {
@@ -288,7 +265,6 @@ export class MappedReader extends EventReader {
       this.fail('`line` is not a line number');
     const isHeld = line < this.#line || (text === '' && 'line' in (item as Json));
     if (isHeld) this.#skipped.noteHeld(line);
-    this.#sample.noteEvent(event, line);
     this.#restoreTime(event, 'begin', text);
     this.#restoreTime(event, 'end', text);
     this.#emitHeader();

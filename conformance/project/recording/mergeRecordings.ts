@@ -50,7 +50,7 @@ export function mergeRecordings(
     const gaps = [...(trace.gaps ?? []), ...added];
     if (runs.size === 1 || files[0]!.run !== undefined) return { ...trace, gaps };
     // Logs of one run may also pass one by one, although they contradict each other.
-    const isLog = i === 0 && files[0]!.probeMapping !== undefined;
+    const isLog = i === 0 && files[0]!.isMapped === true;
     return isLog
       ? { ...trace, gaps, notes: [...trace.notes, mergeHint] }
       : { ...trace, gaps, rejectionNotes: [mergeHint] };

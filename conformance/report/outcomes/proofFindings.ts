@@ -144,7 +144,12 @@ export function proofFindings(proof: ProofReport, context: ProofContext): Findin
   if (proof.result !== 'proved') return withSubject({ claims, gaps }, subject);
 
   gaps.push(...(context.sourceGaps ?? []));
-  gaps.push(...scopeGaps(proof, scopeReason), ...propertyGaps(proof, propertiesReason));
+  const isNew = ({ id, name }: Gap): boolean =>
+    !gaps.some((each) => each.id === id && each.name === name);
+  gaps.push(
+    ...scopeGaps(proof, scopeReason),
+    ...propertyGaps(proof, propertiesReason).filter(isNew),
+  );
   for (const { kind, name, answer } of proof.satisfiability) {
     if (kind !== 'action') continue;
     const fails = needsEveryAction && answer === 'unsat';

@@ -25,6 +25,7 @@ export const gapSchema: z.ZodType<Gap> = z.object({
   text: z.string(),
   next: z.string(),
   isFatal: z.boolean(),
+  isNote: z.boolean().optional(),
   accepted: z.string().optional(),
   strictSince: (z.string() as z.ZodType<StrictVersion>).optional(),
   location: z.object({ file: z.string(), line: count, column: count.optional() }).optional(),
@@ -36,6 +37,6 @@ export const conclusionFields = {
   claims: z.array(claimSchema).optional(),
   /** What was skipped, excused, narrowed or assumed. */
   gaps: z.array(gapSchema).optional(),
-  /** Whether every gap without `accepted` or `strictSince` makes the run inconclusive. */
+  /** Whether every gap without `accepted`, `isNote` or `strictSince` makes the run inconclusive. */
   strict: z.boolean().optional(),
 };

@@ -58,6 +58,8 @@ const file = z.object({
   /** The element of a queue or a set that the anomaly concerns. */
   element: z.unknown().optional(),
   notes: z.array(z.string()).optional(),
+  /** For a linearizable history of registers: how well it would have exposed stale reads. */
+  plantedReads: z.object({ planted: count, exposed: count, undecided: count }).optional(),
   /** With --order and the verdict `ok`, the operations that took effect, in a legal order. */
   order: z.array(operation).optional(),
   /**

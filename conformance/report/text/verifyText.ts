@@ -2,6 +2,7 @@
  * The text report that `bisim verify` prints: every failure in full, the work that was done, what
  * it established, and its gaps.
  */
+import { isOpen } from '../../base/verdict/conclude.ts';
 import { counted, formatColumns, formatInteger, formatSeconds } from './columns.ts';
 import {
   combinationsDetails,
@@ -346,7 +347,7 @@ function closingLine(report: VerifyReport): string {
   };
   const cached = report.cached ? ', all from the cache' : '';
   const { tier = 'fast', omitted: [next] = [], gaps = [] } = report;
-  const openCount = gaps.filter(({ accepted }) => accepted === undefined).length;
+  const openCount = gaps.filter(isOpen).length;
   const line = [
     `${words[report.verdict]} in ${formatSeconds(report.seconds)} s${cached} (exit ${report.exitCode})`,
     ...(openCount === 0 ? [] : [`with ${counted(openCount, 'gap')}`]),

@@ -68,7 +68,7 @@ function gapAnnotations({ gaps = [], strict = false }: Concluded): Annotation[] 
     .filter(({ accepted }) => accepted === undefined)
     .map((gap) => ({
       severity: preventsPass(gap, strict) ? 'error' : 'warning',
-      title: `gap: ${gap.id}`,
+      title: `${gap.isNote ? 'note' : 'gap'}: ${gap.id}`,
       text: `${gapSentence(gap)}\n${gapAdvice(gap)}`,
       place: gap.location ?? {},
     }));

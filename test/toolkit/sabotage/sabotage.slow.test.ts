@@ -1,12 +1,13 @@
 /**
  * The sabotage test. Each command gets a small project with a bug that it detects. The check is then
- * sabotaged in every way that `sabotages.ts` generates, and must never pass without a gap.
+ * sabotaged in every way that `sabotages.ts` generates, and must never pass without a gap that fails a strict run.
  */
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { configSchema } from '../../../conformance/config.ts';
 import { modelRow } from '../../../conformance/project/config/manifests.ts';
+import { isOpen } from '../../../conformance/base/verdict/conclude.ts';
 import type { Gap } from '../../../conformance/base/verdict/findings.ts';
 import { runInProcess } from '../runInProcess.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
@@ -37,9 +38,7 @@ async function resultOf(command: string, files: Files): Promise<string> {
   const { verdict, gaps = [] } = JSON.parse(stdout) as { verdict: string; gaps?: Gap[] };
   if (exitCode !== 0) return verdict;
   // The small budget of these runs may leave the first bound incomplete, whatever the sabotage.
-  const open = gaps.filter(
-    ({ id, accepted }) => accepted === undefined && id !== 'no-schedule-bound',
-  );
+  const open = gaps.filter((each) => isOpen(each) && each.id !== 'no-schedule-bound');
   return open.length > 0 ? 'a gap' : 'a pass without a gap';
 }
 

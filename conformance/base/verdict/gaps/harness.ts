@@ -5,6 +5,7 @@ export const harnessGaps = {
   'tour-not-followed': {
     meaning: 'The system left a tour early, so the remaining steps of that tour were not run.',
     next: 'Read the deviations with --verbose, and make the harness steer the system through them.',
+    declaredBy: '`followedMin`',
   },
   'no-tours': {
     meaning: 'A harness has a budget of tours, but its spec directory has no replayed model.',

@@ -20,6 +20,7 @@ export const proveGaps = {
     meaning:
       'The solver did not decide whether a proof holds for other values of a fixed constant.',
     next: 'Put such a value into the cfg, and run bisim check or bisim prove.',
+    isNote: true,
   },
   'unproved-property': {
     meaning: 'The cfg lists an invariant or a property that the proof does not cover.',

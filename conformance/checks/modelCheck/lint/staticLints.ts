@@ -13,10 +13,9 @@ import { assumedProperties } from './assumedProperties.ts';
 import { misalignedBullets } from './bullets.ts';
 import { bypassedOverrides } from './bypassedOverrides.ts';
 import { formulaLints, gapsOfLints, replacedActions, replacedProperties } from './formulaLints.ts';
-import { unknownStrings } from './literals.ts';
+import { misspeltBooleans, unknownStrings } from './literals.ts';
 import { lookalikes } from './lookalikes.ts';
 import { SpecTerms, type PropertyTerms } from './modelTerms.ts';
-import { misspeltBooleans, stringsForModelValues, unreachableValues } from './modelValues.ts';
 import { omittedActions } from './omittedActions.ts';
 import {
   constantProperties,
@@ -39,7 +38,6 @@ const asSuspect = (lints: readonly Lint[]): Lint[] =>
 export const textLints: readonly StaticLint[] = [
   (model) => asSuspect(misalignedBullets(model)),
   (model) => asSuspect(changedAndUnchanged(model)),
-  (model) => asSuspect(stringsForModelValues(model)),
   (model) => asSuspect(misspeltBooleans(model)),
   (model) => asSuspect(lookalikes(model)),
   bypassedOverrides,
@@ -58,7 +56,6 @@ export const fallbackLints: readonly StaticLint[] = [
   replacedActions,
   (model) => formulaLints(model, propertiesOf(model)),
   (model) => unknownStrings(model, propertiesOf(model)),
-  (model) => unreachableValues(model, propertiesOf(model)),
   assumedProperties,
   omittedActions,
 ];

@@ -52,7 +52,8 @@ export function gapSections({ gaps = [], strict = false }: Concluded): Section[]
 }
 
 function gapRow(gap: Gap, strict: boolean): Markup {
-  const settlement = gap.accepted === undefined ? 'open' : 'accepted';
+  const unaccepted = gap.isNote ? 'note' : 'open';
+  const settlement = gap.accepted === undefined ? unaccepted : 'accepted';
   return markup`<tr><th scope="row" class="code">${gap.id}</th><td>${badge(preventsPass(gap, strict) ? 'inconclusive' : settlement)}</td>
 <td><div class="lines">${truncateText(gapSentence(gap), textMax)}</div><div class="muted">${truncateText(gapAdvice(gap), textMax)}</div></td></tr>
 `;

@@ -2,7 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { gapKinds, type GapKind } from '../../../../conformance/base/verdict/gapKinds.ts';
-import type { GapKindTable } from '../../../../conformance/base/verdict/gaps/gapKind.ts';
+import {
+  gapClassOf,
+  type GapKindTable,
+} from '../../../../conformance/base/verdict/gaps/gapKind.ts';
 import { readRepository } from '../../../repository/rules/fileSet.ts';
 
 const root = join(import.meta.dirname, '../../../..');
@@ -58,18 +61,26 @@ it('gives a version of strictness to exactly the kinds that 0.3.0 lacks', () => 
 });
 
 it('lists every gap in the manual (update it with -u)', async () => {
-  const noteOf = ({ isFatal, isRetired, strictSince = '0.3' }: GapKind): string => {
-    if (isRetired) return ' (retired)';
-    if (isFatal) return ' (fatal)';
-    return strictSince === '0.3' ? '' : ` (since ${strictSince})`;
+  const noteOf = (kind: GapKind): string => {
+    const { declaredBy, strictSince = '0.3' } = kind;
+    const since =
+      gapClassOf(kind) === 'fact' && strictSince !== '0.3' ? `, since ${strictSince}` : '';
+    return ` (${gapClassOf(kind)}${declaredBy === undefined ? since : `, declared by ${declaredBy}`})`;
   };
+  const countOf = (name: string): number =>
+    allKinds.filter(([, kind]) => gapClassOf(kind) === name).length;
   const item = ([id, kind]: [string, GapKind]): string =>
     `- \`${id}\`${noteOf(kind)}: ${kind.meaning.replace(/[<[]/g, '\\$&')}`;
   const sections = tables.map(({ title, kinds }) =>
     [`## ${title}`, '', ...kinds.map(item)].join('\n'),
   );
-  const introduction =
-    '# Gap ids\n\nA project may [accept](../gaps.md#accepting-a-gap) any gap that is not fatal. This page is generated\nfrom `conformance/base/verdict/gaps/`.';
+  const introduction = `# Gap ids
+
+Each id has a [class](../gaps.md#classes). Of ${allKinds.length} ids, ${countOf('fatal')} are fatal, and ${countOf('fact')} are facts that can fail a strict project.
+The others never fail a run: ${countOf('scope')} of declared scope, ${countOf('note')} notes and ${countOf('retired')} retired.
+
+A project may [accept](../gaps.md#accepting-a-gap) any gap that is not fatal. This page is generated
+from \`conformance/base/verdict/gaps/\`.`;
   await expect(`${[introduction, ...sections].join('\n\n')}\n`).toMatchFileSnapshot(
     join(root, 'docs/bisim/reference/gap-ids.md'),
   );

@@ -59,11 +59,13 @@ describe.each([
 
 it('names the model of each abbreviated gap, and shows how to accept every open one', () => {
   const gaps = ['Small', 'Large', 'Timed'].flatMap((subject) =>
-    ['due', 'held'].map((name) => gap('hidden-variable', `${name} is hidden`, { name, subject })),
+    ['due', 'held'].map((name) =>
+      gap('unrecorded-variable', `${name} is hidden`, { name, subject }),
+    ),
   );
   const text = conclusionText(conclude({ claims: [claim], gaps }, { strict: true }));
   expect(text).toContain('likewise held in Timed');
-  expect(text).toMatch(/"hidden-variable:due": .*"hidden-variable:held": /);
+  expect(text).toMatch(/"unrecorded-variable:due": .*"unrecorded-variable:held": /);
 });
 
 it("lists a model's mutants in the same block as its properties", () => {

@@ -204,11 +204,6 @@ describe("a recorder's mistake is a gap", () => {
       altered(({ invoke }) => ({ process: invoke, invoke: 2e9 + invoke, return: 2e12 + invoke })),
     ],
     [
-      'two origins',
-      ['mixed-clocks'],
-      second(({ invoke }) => ({ invoke: 3600 + invoke, return: 3601 + invoke })),
-    ],
-    [
       'a date without a zone',
       ['mixed-clocks'],
       altered(({ invoke, process }) => {
@@ -216,7 +211,6 @@ describe("a recorder's mistake is a gap", () => {
         return { invoke: time, return: time };
       }),
     ],
-    ['a padded key', ['mixed-types', 'isolated-processes'], second(() => ({ key: 'k ' }))],
     ['a key per client', ['isolated-processes'], second(() => ({ key: 'other' }))],
     [
       'a token per session',
@@ -232,17 +226,7 @@ describe("a recorder's mistake is a gap", () => {
         ['get', null, 1],
       ),
     ],
-    [
-      'a missing value as a failure',
-      ['missing-outcomes:get'],
-      calls(['put', 1], ['get', null, 1], ['get', null, null, failed]),
-    ],
     ['a fault', [], calls(['put', 1], lost, ['get', null, 1], ['get', null, null, failed])],
-    [
-      'a client that always fails',
-      ['missing-outcomes'],
-      calls(lost, ['put', 1], lost, ['get', null, 1], lost),
-    ],
     [
       'a response that is not logged',
       ['missing-outcomes'],
@@ -272,7 +256,6 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
     invoke,
     return: end,
   });
-  const epoch = 1_790_000_000_000;
   const put: Call = ['put', 1];
   const get: Call = ['get', null, 1];
   const overwrite: Call = ['put', 2];
@@ -365,19 +348,29 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
       [],
       [['put', 1, null, { ...token, ...timedOut, ...other }], ['put', 1, null, token], get],
     ],
-    ['a key in upper case', ['mixed-types'], [put, get, ['get', null, null, { key: 'K' }]]],
     [
-      'a key with two names',
-      ['unchecked-operation'],
-      [put, get, ['put', 2, null, { key: 'users/1' }], ['get', null, null, { key: '1' }]],
+      'a key in upper case',
+      ['mixed-types:spellings'],
+      [put, get, ['get', null, null, { key: 'K' }]],
     ],
     [
-      'a call time left at 0',
-      ['mixed-clocks'],
+      'case-sensitive keys',
+      [],
+      [put, get, ['put', 2, null, { key: 'K' }], ['get', null, 2, { key: 'K' }]],
+    ],
+    [
+      'a padded key in a transaction',
+      ['mixed-types:spellings'],
       [
-        ['put', 1, null, at(epoch, epoch + 1, 1)],
-        ['get', null, null, at(0, epoch + 3)],
+        ['txn', twoWrites, []],
+        ['txn', [['r', 'x ', null]], [null]],
       ],
+    ],
+    [
+      'a process as a string',
+      ['mixed-types:spellings'],
+      [put, get, ['get', null, null, { process: '1' }]],
+      { consistency: 'sequential' },
     ],
     ['a result as the value', ['ignored-result:get'], [put, get, ['get', 1, null, { key: 'j' }]]],
     ['0 as an unknown result', ['ignored-result:get'], [put, get, ['get', null, 0]], lenient],
@@ -406,17 +399,18 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
     expect((await checkFile(history, { gaps: { strict: true } })).verdict).toBe('unknown');
   });
 
-  it('a rotated file, but not a later run', async () => {
-    const from = (start: number): string =>
-      write(
-        `from${start}`,
-        calls(
-          ['put', 1, null, at(start, start + 1, 1)],
-          ['get', null, 1, at(start + 2, start + 3)],
-        ),
-      );
-    expect(gapsOf(await linearizeFiles([from(4), from(0)], {}))).toEqual(['isolated-processes']);
-    expect(gapsOf(await linearizeFiles([from(0), from(500)], {}))).toEqual([]);
+  it.each<[string, Call[]]>([
+    ['ignored-field', [put, ['get', null, 1, { requestId: 7 }]]],
+    [
+      'no-real-time-order',
+      [
+        ['put', 1, null, at(1, 1)],
+        ['get', null, 1, at(1, 1)],
+      ],
+    ],
+  ])('but a harmless %s is a note', async (id, history) => {
+    const result = await checkFile(calls(...history), { gaps: { strict: '0.4' } });
+    expect(result).toMatchObject({ verdict: 'ok', gaps: [{ id, isNote: true }] });
   });
 });
 

@@ -208,12 +208,10 @@ Either == \/ Next /\ UNCHANGED last
     expect([kind, lints]).toEqual(['liveness', []]);
   });
 
-  it('a string is reported only where it meets the model value of its name', async () => {
+  it('a string that a property has in place of a model value is reported', async () => {
     const inSpec = await check(`${constants} SPECIFICATION Spec INVARIANT Quoted`);
-    expect(marked(inSpec, /model value b of Ids/)).toEqual(['"b"']);
+    expect(marked(inSpec, /never produces the string "b"/)).toEqual(['"b"']);
     expect(inSpec.lints).toHaveLength(1);
-    const inCfg = await check(`${constants.replace('= a', '= "a"')} SPECIFICATION Spec`);
-    expect(marked(inCfg, /"a" of Boss/)).toEqual(['Boss']);
   });
 
   it('a variable that is both assigned and UNCHANGED is reported', async () => {

@@ -134,7 +134,34 @@ describe.skipIf(!hasJava)('the findings of a model check', { timeout: 120_000 },
     const result = await check(cfg, { coverage: false });
     expect(gapsOf(result)).toEqual(gaps);
     expect(concludeModel(result)).toMatchObject({ verdict: 'ok', exitCode: 0 });
-    expect(concludeModel(result, { strict: true }).exitCode).toBe(gaps.length > 0 ? 4 : 0);
+    const hasFact = gaps.some((id) => id !== 'suspect-formula');
+    expect(concludeModel(result, { strict: true }).exitCode).toBe(hasFact ? 4 : 0);
+  });
+
+  it.each([
+    ['Flip PROPERTY Each', [], 'exhaustive'],
+    ['Toss', ['random-choice'], 'sampled'],
+  ])('of NEXT %s have only the gaps of what it uses', async (next, gaps, scope) => {
+    const module = join(folder, 'Coin.tla');
+    writeFileSync(
+      module,
+      String.raw`---- MODULE Coin ----
+EXTENDS Naturals, TLC
+CONSTANT P
+VARIABLE n
+Init == n = 0
+Flip == n' = 1 - n
+Toss == LET side == RandomElement({0, 1}) IN n' = side
+Low == n < 2
+Each == \A p \in P : []Low
+====`,
+    );
+    const cfg = `CONSTANT P = {a, b} INIT Init NEXT ${next} INVARIANT Low`;
+    const result = await checkModel(
+      { module, cfg, libraryPaths: [] },
+      { checker: 'tlc', timeoutMs: 120_000, memoryMb: 1_024 },
+    );
+    expect([gapsOf(result), result.findings.claims[0]!.scope]).toEqual([gaps, scope]);
   });
 
   it('accept what a flag has switched off, and claim no evidence for it', async () => {

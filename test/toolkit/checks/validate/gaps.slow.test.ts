@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runValidate } from '../../../../conformance/ui/commands/runValidate.ts';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
-import { SkippedLines } from '../../../../conformance/project/recording/skippedLines.ts';
 import { validateReportSchema } from '../../../../conformance/report/schemas/validateReport.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
 import { integerType } from '../../../../conformance/checks/types/tlaType.ts';
@@ -64,23 +63,6 @@ const openGaps = ({ gaps }: ValidateOutcome): string[] =>
 const take = { action: 'Take', args: { c: 'ann' }, changed: { holder: 'ann' } };
 const release = { action: 'Release', changed: { holder: 'nobody' } };
 
-it.each([
-  ['10:02 health check passed', false],
-  ['10:02 bob Acquired it', true],
-  ['10:02 ann acquired it', true],
-  ['10:02 bob acquired it -1', true],
-  ['10:02 bob pinged it', false],
-])('decides whether skipping "%s" is suspect', (text, isSuspect) => {
-  const lines = new SkippedLines();
-  lines.noteMapped('10:01 ann acquired it');
-  lines.noteSkipped(text, 2);
-  expect(
-    lines
-      .gaps('log', 'missing', () => new Set(['ann', 'bob']))
-      .map(({ accepted }) => accepted === undefined),
-  ).toEqual([isSuspect]);
-});
-
 it.each<[TlaValue, boolean]>([
   [[1, 2], false],
   [[1, 1], true],
@@ -111,7 +93,6 @@ describe.skipIf(!hasJava)('an accepted run', () => {
   it.each<[string, Line[], string[]?]>([
     ['unchecked-action', [take]],
     ['ignored-field', [{ ...take, holder: 'bob' }, release]],
-    ['unrecorded-variable', [{ action: 'Take', args: { c: 'ann' } }, { action: 'Release' }]],
     ['unrecorded-argument', [{ action: 'Take', partial: true }, release]],
     ['incomplete-event', [take, release, { ...take, args: {} }]],
     ['incomplete-event', [take, release, take, { action: 'Release' }]],
@@ -268,6 +249,16 @@ Next == Add
       const files = run(add({ '#has': [1] }), add(last));
       expect(openGaps(await validateTraces(target, files, { from, cache }))).toEqual(expected);
     }
+  });
+
+  it('passes a strict policy with a field of its own and an inferred variable', async () => {
+    const files = run({ action: 'Take', args: { c: 'ann' }, host: 'a' }, { action: 'Release' });
+    const { verdict, gaps } = await validate(files, { gaps: { strict: '0.4' } });
+    expect([verdict, ...gaps.map(({ id }) => id)]).toEqual([
+      'ok',
+      'ignored-field',
+      'unrecorded-variable',
+    ]);
   });
 
   it('has a gap if nothing orders its files', async () => {

@@ -59,7 +59,10 @@ describe('a recording', () => {
     expect(await readMergedTrace(writeRecording(withCustomFields, withCustomFields))).toMatchObject(
       {
         events: { length: 2 },
-        notes: ['run: fields that were not read: `state`, `tags`, `params`'],
+        notes: [
+          'run: fields that were not read: `tags`, `params`',
+          'run: the field `state` was not read',
+        ],
       },
     );
     const { notes } = await readMergedTrace(

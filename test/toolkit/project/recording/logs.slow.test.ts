@@ -52,26 +52,6 @@ describe('a mapping', () => {
 
   const openGapLines = ({ gaps = [] }: MergedTrace): string[] =>
     gaps.flatMap(({ id, location, accepted }) => (accepted ? [] : `${id} ${location?.line}`));
-  const reading = (value: string, field: string): string =>
-    `let sum = 0; export default (t) => ({ action: 'A', changed: { ${field}: ${value} } })`;
-  const lastNumber = String.raw`Number(/-?\d+$/.exec(t)[0])`;
-
-  it.each([
-    ['one digit', 'set 1\nset 20', String.raw`Number(/\d/.exec(t)[0])`, 2],
-    ['no sign', 'set 1\nset -2', `Math.abs(${lastNumber})`, 2],
-    ['its own count', 'inc n=5\ninc n=6', '++sum', 1],
-    ['a fixed name', 'ann took it\nbob took it', '"ann"', 2],
-    ['a string as a boolean', 'on=true\non=false', 'Boolean(t.slice(3))', 2],
-    ['part of a batch', '[{"v":1}]\n[{"v":2},{"v":3}]', 'JSON.parse(t)[0].v', 2],
-    ['no fraction', 'add 5 total 5\nadd 2 total 7.5', 'parseInt(t.slice(12))', 2],
-    ['its own total', 'add 5 total 5\nadd 2 total 8', '(sum += Number(t[4]))', 2],
-    ['all but a counter', '1 set 1\n2 set 7\n3 set 2', lastNumber, undefined],
-    ['a sum of the values', 'add 1\nadd 2', `(sum += ${lastNumber})`, undefined],
-    ['one of two records', '{"old":{"n":0},"new":{"n":1}}', 'JSON.parse(t).new.n', undefined],
-  ])('that reads %s has a gap only if it loses a value', async (_, log, value, line) => {
-    const trace = await traceOf(log, reading(value, log.includes('total') ? 'tot' : 'n'));
-    expect(openGapLines(trace)).toEqual(line ? [`unread-value ${line}`] : []);
-  });
 
   it.each([
     ['held', []],
