@@ -133,7 +133,7 @@ const builtFiles = /\/dist\/(src|conformance|test)\//;
 
 /** Projects do not extend the root config: they would inherit `maxWorkers`, and ignore `--maxWorkers`. */
 const common = {
-  env: { ...certificateVariables, BISIM_FIXTURES: '1' },
+  env: certificateVariables,
   execArgv,
   setupFiles: ['test/seedProperties.ts', 'test/realTimePriority.ts', 'test/keepParser.ts'],
   server: { deps: { external: [builtFiles] } },

@@ -3,16 +3,13 @@ import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
-// Benchmarks keep their gaps, whatever bisim.config.ts demands of triad.
-process.env['BISIM_FIXTURES'] = '1';
-
 const here = dirname(fileURLToPath(import.meta.url));
 const [name = ''] = process.argv.splice(2, 1);
 const path = join(here, `${name}.ts`);
 
 if (!/^[\w-]+$/.test(name) || name === 'main' || !existsSync(path)) {
   const names = readdirSync(here)
-    .filter((file) => file.endsWith('.ts') && file !== 'main.ts')
+    .filter((file) => /^[\w-]+\.ts$/.test(file) && file !== 'main.ts')
     .map((file) => file.replace('.ts', ''));
   process.stderr.write(`usage: npm run bench -- NAME [flags]; NAME is ${names.join(', ')}\n`);
   process.exitCode = 2;

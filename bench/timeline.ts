@@ -29,7 +29,9 @@ const cli = fileURLToPath(new URL('../dist/conformance/cli.js', import.meta.url)
 
 function linearizeSeconds(...args: string[]): string {
   const start = performance.now();
-  const { status, stderr } = spawnSync(process.execPath, [cli, 'linearize', ...args]);
+  const { status, stderr } = spawnSync(process.execPath, [cli, 'linearize', ...args], {
+    cwd: import.meta.dirname,
+  });
   if (status !== 0 && status !== 1) throw new Error(`linearize failed: ${String(stderr)}`);
   return ((performance.now() - start) / 1000).toFixed(2);
 }

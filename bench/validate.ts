@@ -115,9 +115,7 @@ async function measureValidation(
 ): Promise<Cost> {
   const before = childCpu();
   const args = [cli, 'validate', ...model, ...files, '--json', '--no-cache'];
-  // Otherwise the repository's strict config makes every run with a gap inconclusive.
-  const env = { ...process.env, BISIM_FIXTURES: '1' };
-  const child = spawn(process.execPath, args, { env, stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   const limiter = setInterval(() => {
     if (!child.killed && ownCpu(child.pid!) > cpuMax) child.kill();
   }, 200);

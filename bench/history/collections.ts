@@ -42,7 +42,10 @@ function cpuSeconds(folder: string, set: GeneratedSet, runs: number): number {
   const script = 'TIMEFORMAT="%U %S"; time "$0" "$@"';
   const times = Array.from({ length: runs }, () => {
     const args = ['-c', script, process.execPath, cli, 'linearize', file];
-    const { status, stdout, stderr } = spawnSync('bash', args, { encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync('bash', args, {
+      cwd: import.meta.dirname,
+      encoding: 'utf8',
+    });
     if (status !== (set.bug === 'none' ? 0 : 1))
       throw new Error(`wrong verdict: ${stdout}${stderr}`);
     const [user, system] = stderr.trim().split(/\s+/).slice(-2).map(Number);

@@ -6,9 +6,6 @@ import { execa } from 'execa';
 import { type Check, checks } from './checks.ts';
 import { npmFolder } from './studies.ts';
 
-// The studies keep their gaps, whatever bisim.config.ts demands of triad.
-process.env['BISIM_FIXTURES'] = '1';
-
 const usage = `Usage: npm run case-studies -- [--seeds N] [NAME...]
 
 Replays third-party libraries against their specs with seeds 1 to N (default: 1), and runs the

@@ -89,7 +89,7 @@ describe('the report', () => {
       rendersTimelines: true,
     };
     const { signal } = new AbortController();
-    const outcome = await linearize({ ...options, cwd: process.cwd(), signal });
+    const outcome = await linearize({ ...options, cwd: import.meta.dirname, signal });
     const html = await htmlReport(outcome);
     expect(html.match(/class="tl-bar [^"]*tl-involved/g)).toHaveLength(3);
   });

@@ -20,7 +20,7 @@ const model = '../../examples/twoPhase/TwoPhase.cfg';
 /** The two-phase example, with its spec path relative to the root of this repository. */
 const twoPhaseBinding: Binding<System> = {
   ...twoPhase,
-  spec: 'test/toolkit/examples/twoPhase/TwoPhase.tla',
+  spec: 'examples/twoPhase/TwoPhase.tla',
 };
 const withActions = (actions: Partial<Binding<System>['actions']>): Binding<System> =>
   defineBinding<System>({
