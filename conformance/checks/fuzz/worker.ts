@@ -1,10 +1,8 @@
 /** The worker thread that loads a cluster's file and fuzzes it. See fuzzInThread.ts. */
 import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
-import { shadowedSourceGaps } from '../../project/config/shadowedSources.ts';
 import { createJobHandler } from '../../project/tasks/workerJob.ts';
 import type { FuzzReport } from '../../report/schemas/fuzzReport.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
-import { codeClosure } from '../../base/userCode/codeClosure.ts';
 import { loadModule } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { cell, type FuzzJob } from './fuzzInThread.ts';
@@ -76,11 +74,7 @@ function watched(nodes: Nodes, { cells, fatal, path }: FuzzJob): Nodes {
       const subject = isReset ? 'the stop function of a node' : `node ${request.node}`;
       throw new NodeError(known.kind, `${subject} ${known.problem}`);
     },
-    gaps: () => [
-      ...(nodes.gaps?.() ?? []),
-      ...shadowedSourceGaps(codeClosure(path)),
-      ...repeatedKeyGaps(path),
-    ],
+    gaps: () => [...(nodes.gaps?.() ?? []), ...repeatedKeyGaps(path)],
     // After a fatal request, stopping the nodes might cost this thread too.
     close: () => (fatal.length > 0 ? Promise.resolve() : watch(() => nodes.close())),
   };

@@ -44,16 +44,7 @@ export function bindingGaps(binding: CodeBinding): Gap[] {
       .map((variable) =>
         gap('hidden-variable', `the variable ${variable} was not compared`, { name: variable }),
       ),
-    ...actionsIgnoringChoices(binding).map((action) => {
-      const text = `${action} takes no choice, so its \`choices\` only decide whether the code is called`;
-      return gap('guard-in-binding', text, { name: action });
-    }),
   ];
-}
-
-/** The choice is an action's third parameter. A function without any may be a wrapper. */
-function actionsIgnoringChoices({ actions, choices = {} }: CodeBinding): string[] {
-  return Object.keys(choices).filter((action) => [1, 2].includes(actions[action]?.length ?? 0));
 }
 
 /** What a shard reports about its binding, which only its own thread may have loaded. */
@@ -228,11 +219,8 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
   }
   const { mode, allPhases, histories, schedules } = settings;
   const isPrescribed = mode === 'trace' || schedules !== undefined || histories !== undefined;
-  if (run.conduct !== undefined && !isPrescribed && mode !== 'overlap' && shard.count === 1) {
-    const isNew = (found: Gap): boolean =>
-      !run.gaps.some(({ id, name }) => id === found.id && name === found.name);
-    gaps.push(...conductGaps(run.conduct).filter(isNew));
-  }
+  if (run.conduct !== undefined && !isPrescribed && mode !== 'overlap' && shard.count === 1)
+    gaps.push(...conductGaps(run.conduct));
   if (run.binding?.hasSchedules && !isPrescribed && mode !== 'overlap' && allPhases !== true) {
     const text = 'calls were not overlapped, so no race was looked for';
     const [next, accepted] = ['Also run --mode overlap.', `requested with mode ${mode}`];

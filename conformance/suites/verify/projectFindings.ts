@@ -5,7 +5,6 @@
 import { basename, dirname, relative } from 'node:path';
 import type { Model, Project, SpecDirectory } from '../../project/config/project.ts';
 import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
-import { shadowedSourceGaps } from '../../project/config/shadowedSources.ts';
 import { unusedSiblingBindings } from '../../project/config/siblingBindings.ts';
 import { counted } from '../../report/text/columns.ts';
 import { groupedBy } from '../../report/text/conclusionText.ts';
@@ -136,11 +135,7 @@ function bindingFindings(
   const binding = users[0]?.binding;
   if (binding === undefined) return { claims: [], gaps: [] };
   const ownModel = project.models.find(({ cfg }) => cfg === binding.cfg);
-  const sourceGaps = [
-    ...shadowedSourceGaps(binding.closure),
-    ...repeatedBindingKeyGaps(binding.closure),
-  ];
-  const gaps = sourceGaps.map((each): Gap => ({ ...each, subject }));
+  const gaps = repeatedBindingKeyGaps(binding.closure).map((each): Gap => ({ ...each, subject }));
   if (ownModel?.row.expect.verdict === 'ok' && ownModel.binding === undefined) {
     const problem = `the binding ${name} names ${ownModel.row.cfg}, which is not replayed`;
     gaps.push(gap('binding-model-not-replayed', problem, { subject, name }));

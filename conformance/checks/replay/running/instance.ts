@@ -33,7 +33,6 @@ import type { CodeBinding, DriverOptions } from '../driver.ts';
 import { errorOf } from '../failure.ts';
 import { CallTimeLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './callTimeLimit.ts';
 import type { Data } from '../specFree/snapshot.ts';
-import { endings, noteEnding } from './conduct.ts';
 
 /** An action with its arguments. */
 export interface Call<S> {
@@ -194,25 +193,12 @@ export class Instance<S> {
    * Calls the action. Returns whether the code took the step or, if the call has several possible
    * outcomes, the name of the action that the code reports.
    */
-  perform({ action, args, label }: Call<S>, choice: unknown): Awaitable<boolean | string> {
+  perform({ action, args }: Call<S>, choice: unknown): Awaitable<boolean | string> {
     if (action === undefined) return false;
     const { constants } = this.factory.options;
     const call = (): unknown => action(this.subject, args, choice, constants);
     const result = this.invoke('action', call, choice);
-    if (!isPromise(result)) {
-      if (result === false) this.noteEnding(label, endings.refusedAtOnce);
-      return toStepResult(result);
-    }
-    return result.then((value) => {
-      this.noteEnding(label, value === false ? endings.refusedLater : endings.takenLater);
-      return toStepResult(value);
-    });
-  }
-
-  private noteEnding({ action }: EdgeLabel, ending: number): void {
-    const { conduct } = this.factory.options;
-    if (conduct !== undefined && this.runtime?.hasStore === true)
-      noteEnding(conduct, action, ending);
+    return isPromise(result) ? result.then(toStepResult) : toStepResult(result);
   }
 
   private noteTimers(): void {

@@ -85,11 +85,6 @@ describe('pure code', () => {
     expect(conclude(findings, { strict: true, accept }).verdict).toBe('ok');
   });
 
-  it('has a gap for choices that only guard an action', async () => {
-    const choices = { Clear: ({ n }: State) => (n === 2 ? [n] : []) };
-    expect((await run(counter, { ...binding, choices })).gaps).toEqual(['guard-in-binding:Clear']);
-  });
-
   it.each([
     [({ n }: State) => n, ['indistinct-states']],
     [({ n, laps }: State) => `${n} ${laps ?? ''}`, []],
@@ -409,16 +404,6 @@ describe('overlapping calls', () => {
     };
     const { gaps } = await search(wrapped, delaying, {}, 'tours');
     expect(gaps).toEqual(['unfired-timers', 'calls-not-overlapped']);
-  });
-
-  it('have a gap if the binding refuses in place of the code', async () => {
-    type Subject = { row: Row; connect: () => Client };
-    const actions = {
-      Add: (s: Subject) => atomically(s.connect(), (n) => (n < 2 ? n + 1 : undefined)),
-      Clear: (s: Subject) => s.row.n === 2 && atomically(s.connect(), () => 0),
-    };
-    const { gaps } = await search(wrapped, atomically, { actions }, 'tours');
-    expect(gaps).toEqual(['guard-in-binding:Clear', 'calls-not-overlapped']);
   });
 
   it('report a method that `methods` omits', async () => {

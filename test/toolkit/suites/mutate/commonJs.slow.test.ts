@@ -4,7 +4,6 @@ import ts from 'typescript';
 import { afterAll, expect, it } from 'vitest';
 import { graphOf, labelsOf } from '../../../../bench/modelGraph.ts';
 import { codeClosure } from '../../../../conformance/base/userCode/codeClosure.ts';
-import { shadowedSourceGaps } from '../../../../conformance/project/config/shadowedSources.ts';
 import { CodeJudge, createCodeTarget } from '../../../../conformance/suites/mutate/judge/code.ts';
 import { codeEdits } from '../../../../conformance/suites/mutate/makeMutants.ts';
 import type { TypescriptParser } from '../../../../conformance/suites/mutate/typescriptParser.ts';
@@ -37,9 +36,6 @@ const project = new ToyProject({
     const pressed = (copy) => { press(copy, !copy.on); return copy; };
     export const light = { name: 'light', spec: 'Light.tla', init: () => ({ on: false }),
       view: ({ on }) => ({ on }), actions: { Press: (s) => pressed({ ...s }) } };`,
-  'stale/main.cjs': "require('./lock');",
-  'stale/lock.js': '',
-  'stale/lock.ts': '',
 });
 const pathOf = (name: string): string => join(project.root, name);
 const judge = new CodeJudge({ threads: 1, memoryMb: 256 });
@@ -55,12 +51,6 @@ it('follows require to files, folders, JSON and the main file of a package.json'
     'app/light.ts',
   ]);
   expect(opaque).toBeDefined();
-});
-
-it('reports a required file that runs in place of its source', () => {
-  expect(shadowedSourceGaps(codeClosure(pathOf('stale/main.cjs')))).toMatchObject([
-    { id: 'shadowed-source', name: 'lock.ts' },
-  ]);
 });
 
 const { signal } = new AbortController();

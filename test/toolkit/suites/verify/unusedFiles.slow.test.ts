@@ -6,25 +6,16 @@ import {
   repeatedBindingKeyGaps,
   repeatedKeyGaps,
 } from '../../../../conformance/project/config/repeatedKeys.ts';
-import { shadowedSourceGaps } from '../../../../conformance/project/config/shadowedSources.ts';
 import { codeClosure } from '../../../../conformance/base/userCode/codeClosure.ts';
 import { ToyProject } from '../../toyProject.ts';
 
 const cfg = 'INIT Init\nNEXT Next\n';
 const project = new ToyProject({
-  'lock.ts': '',
-  'lock.js': '',
   'keys.ts': `export default {
     rooms: [{ specs: 'a' }, { specs: '{ specs: 1, specs: 2 }' }], // rooms: [],
     seed: isLong ? seed : pick((seed: number, rooms: number) => 1),
     "rooms": [],
   };`,
-  'compiled.ts': "import './lock.js';",
-  'source.ts': "import './lock.ts';",
-  'src/queue.ts': '',
-  'dist/queue.js': '',
-  'dist/vendor.js': '',
-  'built.ts': "import './dist/queue.js'; import './dist/vendor.js';",
   'twice.ts':
     'function f(a,): void {}\n{ function g(a,): void {} function h(a,): void {} }\nexport const actions = { On: f, On: f };',
   'models/Top.cfg': cfg,
@@ -33,13 +24,6 @@ const project = new ToyProject({
   'models/other/Own.cfg': cfg,
 });
 afterAll(() => project.remove());
-
-it('reports a compiled file only if it runs in place of its source', () => {
-  const gapsOf = (entry: string) => shadowedSourceGaps(codeClosure(join(project.root, entry)));
-  expect(gapsOf('compiled.ts')).toMatchObject([{ id: 'shadowed-source', name: 'lock.ts' }]);
-  expect(gapsOf('built.ts')).toMatchObject([{ id: 'shadowed-source', name: 'queue.ts' }]);
-  expect(gapsOf('source.ts')).toEqual([]);
-});
 
 it('finds a key only if one object has it twice', () => {
   expect(repeatedKeyGaps(join(project.root, 'keys.ts'))).toMatchObject([
