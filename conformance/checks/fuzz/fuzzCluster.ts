@@ -37,6 +37,8 @@ import { concludeReport } from './fuzz.ts';
 import { fuzzInThread } from './fuzzInThread.ts';
 import { fuzzNodes, type Search } from './fuzzNodes.ts';
 import { LocalNodes } from './localNodes.ts';
+import { judgeCodeOf } from '../../project/config/codeScope.ts';
+import { inCallersThread, inOtherProcess } from '../../base/codeCoverage/codeCoverage.ts';
 
 /**
  * Where the nodes come from. A `file` exports one cluster and runs in a worker thread, so even an
@@ -127,6 +129,7 @@ export async function fuzzSource<Node, Message>(
   source: ClusterSource<Node, Message>,
   options: FuzzClusterOptions,
   optionGaps: readonly Gap[] = [],
+  judge: typeof judgeCodeOf = judgeCodeOf,
 ): Promise<FuzzReport> {
   const { from: folder = '.', traces, signal, timeoutMs: given, gaps, ...rest } = options;
   const from = resolve(folder);
@@ -149,8 +152,11 @@ export async function fuzzSource<Node, Message>(
       each.id === 'unfinished' && limit.signal.aborted
         ? { ...each, text: limitText, next: limitAdvice }
         : each;
-    const allGaps = [...(report.gaps ?? []).map(explain), ...optionGaps];
-    const concluded = concludeReport({ ...report, gaps: allGaps }, policy);
+    const measured = { code: 'exec' in source ? inOtherProcess : inCallersThread, ...report };
+    const entry = resolve(from, 'file' in source ? source.file : '.');
+    const { code, gaps: codeGaps } = await judge(entry, measured, !!schedules || !!report.shard);
+    const allGaps = [...(report.gaps ?? []).map(explain), ...optionGaps, ...codeGaps];
+    const concluded = concludeReport({ ...report, code, gaps: allGaps }, policy);
     return withRepeat(concluded, source as ClusterSource, { ...options, from });
   } catch (error) {
     if (!limit.signal.aborted) throw error;

@@ -9,12 +9,14 @@ import { cell, type FuzzJob } from './fuzzInThread.ts';
 import { fuzzNodes } from './fuzzNodes.ts';
 import { isCluster, LocalNodes, type AnyCluster } from './localNodes.ts';
 import { NodeError, type Nodes } from './protocol.ts';
+import { measureCode } from '../../base/codeCoverage/measureCode.ts';
 
 const progressIntervalMs = 100;
 
 export const run = createJobHandler<FuzzJob, FuzzReport, [string, boolean] | FuzzReport>(
   'fuzz',
   async (job, { signal, report }) => {
+    const takeCode = await measureCode(job.path);
     const nodes = watched(new LocalNodes(await loadCluster(job.path)), job);
     let reportedMs = -Infinity;
     const onProgress = (text: string, isFailure = false): void => {
@@ -23,7 +25,8 @@ export const run = createJobHandler<FuzzJob, FuzzReport, [string, boolean] | Fuz
       reportedMs = performance.now();
       report([text, isFailure]);
     };
-    return fuzzNodes(nodes, { ...job.search, signal, onProgress, onFailure: report });
+    const result = await fuzzNodes(nodes, { ...job.search, signal, onProgress, onFailure: report });
+    return { ...result, code: await takeCode() };
   },
 );
 

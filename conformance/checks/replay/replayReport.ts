@@ -41,6 +41,7 @@ interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'second
   readonly settings: ReplaySettings;
   /** The verdict on the model and the replay together, under the project's policy. */
   readonly conclusion: Conclusion;
+  readonly code?: ReplayReport['code'];
   /** The shard that the user requested with `--shard`, before it was split between threads. */
   readonly shard: Shard;
   /** The command-line flags that selected the trace files or the simulated behaviours. */
@@ -63,6 +64,7 @@ export function buildReplayReport(run: ReplayRun, options: ReportOptions): Repla
     claims,
     gaps,
     strict,
+    ...(options.code && { code: options.code }),
     binding: bound.binding.name,
     subject: capabilitiesOf(bound.binding).hasImmutableStates ? 'pure' : 'running',
     model: bound.files?.name ?? specFreeSubject,

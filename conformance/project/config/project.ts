@@ -90,6 +90,7 @@ export interface SpecDirectory {
   /** The absolute paths of the bindings that the config names. */
   readonly bindings: readonly string[];
   readonly exec: string | undefined;
+  readonly code: readonly string[];
   readonly hasUnboundCode: boolean;
   readonly unlistedCfgs: readonly string[];
   readonly unlistedMutants: boolean;
@@ -211,6 +212,7 @@ function describeDirectory(
     specDirectory: relative(root, folder),
     bindings,
     exec,
+    code,
     hasUnboundCode: code.length > 0 && bindings.length === 0 && (exec ?? harness) === undefined,
     unlistedCfgs: [...unused.filter((name) => name.endsWith('.cfg')), ...nested].sort(),
     unlistedMutants: unused.includes('mutants.json'),

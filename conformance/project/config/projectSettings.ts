@@ -7,7 +7,10 @@ import { isHashUnchanged } from '../../base/cache/contentHash.ts';
 import { hashToolkitFile } from '../../base/installation/toolkitHash.ts';
 import { gapKinds } from '../../base/verdict/gapKinds.ts';
 
-export type ProjectSettings = Pick<Config, 'libraries' | 'community' | 'gaps'>;
+export type ProjectSettings = Pick<
+  Config,
+  'libraries' | 'community' | 'gaps' | 'rooms' | 'clusters'
+>;
 
 /**
  * Loading a config loads the whole toolkit, which takes a
@@ -27,8 +30,7 @@ export async function readProjectSettings(path: string): Promise<ProjectSettings
 
 async function loadProjectSettings(path: string): Promise<ProjectSettings> {
   const { loadConfig } = await import('../../config.ts');
-  const { libraries, community, gaps } = (await loadConfig(path, cacheFolder('transpiled'))).config;
-  return { libraries, community, gaps };
+  return (await loadConfig(path, cacheFolder('transpiled'))).config;
 }
 
 const commentOrString =

@@ -4,7 +4,7 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
-import { conclusionFields } from './conclusion.ts';
+import { codeSchema, conclusionFields } from './conclusion.ts';
 import { scheduleReportSchema } from './schedule.ts';
 import { quotedConjunctSchema } from './conjunct.ts';
 import { count } from './fields.ts';
@@ -64,6 +64,7 @@ export const fuzzReportSchema = z.object({
   waivers: z.array(z.object({ name: z.string(), runs: count, reason: z.string().optional() })),
   failure: failure.optional(),
   ...conclusionFields,
+  code: codeSchema.optional(),
   seconds: z.number(),
 });
 

@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import type { PartDifference, VariableDifference } from '../../tla/value/rowDifference.ts';
-import { conclusionFields } from './conclusion.ts';
+import { codeSchema, conclusionFields } from './conclusion.ts';
 import { goalSchema } from '../../tla/transitions/goalSchema.ts';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { exploreField } from './scenario.ts';
@@ -121,6 +121,7 @@ export const replayReportSchema = z.object({
   verdict: z.enum(['ok', 'violation', 'unknown']),
   reason: z.string().nullable(),
   ...conclusionFields,
+  code: codeSchema.optional(),
   binding: z.string(),
   /** The kind of code under test: pure functions, or a stateful (running) instance. */
   subject: z.enum(['pure', 'running']),

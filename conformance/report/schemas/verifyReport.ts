@@ -4,7 +4,7 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
-import { conclusionFields } from './conclusion.ts';
+import { codeSchema, conclusionFields } from './conclusion.ts';
 import { quotedConjunctSchema } from './conjunct.ts';
 import { tiers, tierSelections } from '../../base/limits/tiers.ts';
 import { combinationsSchema } from './combinationsReport.ts';
@@ -181,6 +181,7 @@ export const verifyReportSchema = z.object({
   verdict: z.enum(['ok', 'violation', 'error', 'unknown', 'interrupted']),
   exitCode: z.number().int(),
   ...conclusionFields,
+  code: codeSchema.optional(),
   /** The gaps that the config accepts although they did not occur. A partial run lists none. */
   unusedAcceptances: z.array(z.string()).optional(),
   /** The value of `--shard`, such as `2/4`. */

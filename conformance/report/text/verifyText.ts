@@ -37,6 +37,7 @@ import { scheduleFacts } from './scheduleText.ts';
 import type { MutantReport, OmittedTier, VerifyReport } from '../schemas/verifyReport.ts';
 import { otherThanGaps } from './tlcOutputText.ts';
 import { guardLines } from './guardsText.ts';
+import { codeText } from './codeText.ts';
 
 const namesMax = 12;
 
@@ -64,6 +65,7 @@ export function formatVerifyReport(
     ...(verbose ? (report.combinations ?? []).map(combinationsDetails) : []),
     totals(report, verbose).join('\n'),
     (isSummary ? establishedByProtocol(report) : establishedText(report)).trimEnd(),
+    codeText(report.code, verbose ? Infinity : undefined).trimEnd(),
     gapsText(withoutOmissions(report), verbose ? Infinity : undefined).trimEnd(),
     omittedList(report),
     warningList(report),

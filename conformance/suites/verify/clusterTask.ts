@@ -15,7 +15,7 @@ export async function runClusterTask(
   { signal, detail }: TaskTools,
 ): Promise<TaskResult> {
   const { name, file, exec, seed = context.seed, ...options } = cluster;
-  const report = await fuzzSource(file === undefined ? { exec: exec! } : { file }, {
+  const settings = {
     ...options,
     from: context.root,
     seed,
@@ -26,13 +26,19 @@ export async function runClusterTask(
     onProgress: detail,
     // `verify` applies the project's policy to the findings of all tasks together.
     gaps: {},
-  });
-  const { claims = [], gaps = [], strict: _, ...fields } = report;
+  };
+  const source = file === undefined ? { exec: exec! } : { file };
+  const report = await fuzzSource(source, settings, [], async (_, { code }) => ({
+    code,
+    gaps: [],
+  }));
+  const { claims = [], gaps = [], strict: _, code, ...fields } = report;
   // The other shards are tasks of the same run.
   const ownGaps = gaps.filter(({ id }) => id !== 'other-shards');
   return {
     ...emptyResult,
     findings: withSubject({ claims, gaps: ownGaps }, name),
+    code,
     clusters: [{ name, ...fields }],
     pictures: { ...noAttachments, counterexamples: fuzzCounterexamples(report) },
     line: `${report.verdict}: ${fuzzWork(report)}`,

@@ -53,6 +53,7 @@ import {
 import { conclude } from '../../base/verdict/conclude.ts';
 import { guardsOfModel } from './idleGuards.ts';
 import { verdictWord } from '../../report/outcomes/protocolChecks.ts';
+import { isCacheableCoverage, mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {
   readonly cache: Cache;
@@ -143,6 +144,7 @@ async function checkExhaustively(
       task.model.name,
     ),
     ...(codeRun?.result.replayed && { guards: await guardsOfModel(taskContext, exploration) }),
+    code: coverageOf(codeRun?.result),
     sharedGaps: exploration.sharedGaps ?? [],
     models: [{ ...report, cached, ...(secondOpinion && { secondOpinion }) }],
     knownBad: knownBadOf(codeRun?.result),
@@ -299,6 +301,9 @@ function missingLiveness({ row, cfg }: Model, { verdict }: ModelCheckResult): Ga
 const codeFindings = ({ replayed, histories }: CodeResults = {}): Findings[] =>
   [replayed, histories].flatMap((each) => each?.findings ?? []);
 
+const coverageOf = ({ replayed, histories }: CodeResults = {}): TaskResult['code'] =>
+  mergeCodeCoverage([replayed?.code, histories?.code]);
+
 async function runOnCode(
   taskContext: ModelTaskContext,
   exploration: Exploration,
@@ -357,7 +362,8 @@ async function withResultCache(
   const areSourcesUnchanged =
     isModelUnchanged(context, model) &&
     (binding === undefined || isUnchanged(context.root, binding));
-  if (isCacheable && hasPassed && areSourcesUnchanged) await cache.putJson(cacheKey, result);
+  if (isCacheable && hasPassed && areSourcesUnchanged && isCacheableCoverage(coverageOf(result)))
+    await cache.putJson(cacheKey, result);
   return { result, cached: false };
 }
 
@@ -539,6 +545,7 @@ async function checkBySampling(
   return {
     ...emptyResult,
     findings: withSubject(mergeFindings(codeFindings(result)), model.name),
+    code: rest.code,
     models: [report],
     knownBad,
     pictures: attachments,

@@ -2,6 +2,7 @@
  * Gathers the findings of a whole `verify` run: those of its tasks, and those that only the run as a
  * whole can have, about mutants, known-bad cases, the project and the actions that no model reaches.
  */
+import { resolve } from 'node:path';
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import type { Project } from '../../project/config/project.ts';
 import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
@@ -24,6 +25,7 @@ import { directoryFindings, skipGaps } from './projectFindings.ts';
 import type { TaskResult } from './task.ts';
 import { unreachedActions, type UnreachedAction } from './unreachedActions.ts';
 import { newGuardGaps } from './idleGuards.ts';
+import { judgeCode, partialRunReason } from '../../project/config/codeScope.ts';
 
 export interface Run extends Checks {
   readonly project: Project;
@@ -74,6 +76,36 @@ export function judgeRun(run: Run): { findings: Findings; otherProblems: OtherPr
     findings: mergeFindings(parts),
     otherProblems: parts.flatMap(({ problem }) => problem ?? []),
   };
+}
+
+/** Merges the coverage of the checks that passed. No branch is left to the long tier. */
+export function judgeRunCode({
+  project,
+  results,
+  tier,
+}: Pick<Run, 'project' | 'results' | 'tier'>): ReturnType<typeof judgeCode> {
+  const { root, models, clusters, directories } = project;
+  const declared = [
+    ...models.map(({ name, row, binding, specDirectory }) => {
+      const { code: folders = [] } =
+        directories.find((each) => each.specDirectory === specDirectory) ?? {};
+      return { name, tier: row.tier, file: binding?.path, folders, shards: 1 };
+    }),
+    ...clusters.map((cluster) => ({ ...cluster, folders: [] })),
+  ];
+  let partial: string | undefined;
+  const checks = declared.flatMap(({ name, file, folders, shards = 1, tier: own }) => {
+    const passed = results.filter((result) => {
+      const check = result.models[0] ?? result.clusters?.[0];
+      return check?.name === name && check.verdict === 'ok';
+    });
+    if (file && passed.length < shards && (own !== 'long' || tier === 'long'))
+      partial = partialRunReason;
+    return passed.flatMap(({ code }) =>
+      code ? { entry: resolve(root, file ?? '.'), folders, code } : [],
+    );
+  });
+  return judgeCode(checks, root, partial);
 }
 
 const noFindings: Findings = { claims: [], gaps: [] };

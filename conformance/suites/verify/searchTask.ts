@@ -22,6 +22,7 @@ import { withRepeat } from '../../report/text/sampleText.ts';
 import { verifyOnlyCommand } from '../../report/text/verifyOnly.ts';
 import { scoreSearch } from '../mutate/searchScore.ts';
 import { replayModel, type ModelReplayResult, type ReplayTaskContext } from './replayTask.ts';
+import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 
 /** The budget of `specOnly` counts steps that evaluate every action, and so cost about this much more. */
 const stepsPerGuidedStep = 50;
@@ -113,6 +114,7 @@ export function followedBy(passed: ModelReplayResult, next: ModelReplayResult): 
   return {
     ...passed,
     ...next,
+    code: mergeCodeCoverage([passed.code, next.code]),
     findings: mergeFindings([passed.findings, next.findings]),
     warnings: [...new Set([...passed.warnings, ...next.warnings])],
     knownBad: [...passed.knownBad, ...next.knownBad],

@@ -10,7 +10,14 @@ import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
-import { checkProblems, checksOf, judgeRun, type Check, type Run } from './runFindings.ts';
+import {
+  checkProblems,
+  checksOf,
+  judgeRun,
+  judgeRunCode,
+  type Check,
+  type Run,
+} from './runFindings.ts';
 import type { TaskResult } from './task.ts';
 
 export interface SummaryInput {
@@ -82,7 +89,8 @@ export function summarize(input: SummaryInput): VerifyReport {
     .flatMap(({ errors }) => errors)
     .flatMap(({ diagnostic }) => diagnostic ?? []);
   const { findings, otherProblems } = judgeRun(run);
-  const conclusion = conclude(findings, policy);
+  const { code, gaps } = judgeRunCode(run);
+  const conclusion = conclude({ ...findings, gaps: [...findings.gaps, ...gaps] }, policy);
   // A run that is partial or has failed may not have come to a gap.
   const isWhole =
     input.complete &&
@@ -94,6 +102,7 @@ export function summarize(input: SummaryInput): VerifyReport {
   return {
     schema: 'bisim.verify.1',
     ...conclusion,
+    ...(code && { code }),
     ...(unused.length > 0 && { unusedAcceptances: unused }),
     tier,
     ...(shard && { shard: `${shard.index + 1}/${shard.count}` }),

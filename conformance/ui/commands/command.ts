@@ -46,7 +46,7 @@ const commandFlags = {
     parsed(
       'FORMAT',
       parseReporter,
-      'Output format: text (default), json, junit, github, html or editor. FORMAT=FILE writes a file',
+      'Output format: text (default), json, junit, github, html, editor or lcov. FORMAT=FILE writes a file',
     ),
   ),
   debug: toggle('Print stack traces with errors', false),

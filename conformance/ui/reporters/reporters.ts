@@ -14,7 +14,7 @@ import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
 import { terminalJson, terminalText } from '../../report/text/terminalText.ts';
 
-const reporterKinds = ['text', 'json', 'junit', 'github', 'html', 'editor'] as const;
+const reporterKinds = ['text', 'json', 'junit', 'github', 'html', 'editor', 'lcov'] as const;
 
 export interface Reporter {
   readonly kind: (typeof reporterKinds)[number];
@@ -144,6 +144,8 @@ async function render(
       });
     case 'editor':
       return (await import('./editor.ts')).editorProblems(outcome);
+    case 'lcov':
+      return (await import('./lcov.ts')).formatLcov(outcome.report);
     case 'html':
       return (await import('./html/htmlReport.ts')).htmlReport(outcome);
   }

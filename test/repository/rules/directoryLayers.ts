@@ -24,6 +24,7 @@ const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> =
     ['cache'],
     ['installation'],
     ['postgres', 'userCode'],
+    ['codeCoverage'],
   ],
   'conformance/tla/': [
     ['value', 'modules'],

@@ -73,7 +73,7 @@ export async function watchRealTimers<T>(
       return binding.stop?.(subject);
     },
   };
-  globalThis.setTimeout = new Proxy(original, { apply });
+  globalThis.setTimeout = new Proxy<typeof original>(original, { apply });
   const watched = Object.assign(Object.create(binding) as typeof binding, binding, hooks);
   return run(watched).finally(() => (globalThis.setTimeout = original));
 }

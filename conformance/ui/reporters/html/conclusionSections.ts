@@ -5,11 +5,14 @@ import {
   establishedOf,
   gapAdvice,
   gapSentence,
+  groupedBy,
   type Concluded,
 } from '../../../report/text/conclusionText.ts';
 import { markup, truncateText, type Markup } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
 import { badge, table } from './tables.ts';
+import { unrunBranches } from '../../../base/codeCoverage/codeCoverage.ts';
+import { branchCount, codeText } from '../../../report/text/codeText.ts';
 
 const textMax = 4_000;
 /** A longer list starts collapsed, unless it explains why the run did not pass. */
@@ -49,6 +52,22 @@ export function gapSections({ gaps = [], strict = false }: Concluded): Section[]
       ...(isSettled && gaps.length > expandedRowsMax && { isCollapsed: true }),
     },
   ];
+}
+
+export function codeSections({ code }: Concluded): Section[] {
+  if (code === undefined) return [];
+  const pieces = groupedBy(code.blocks, ({ file }) => file).map((blocks) => {
+    const uncalled = blocks.filter(({ ran, parent }) => !ran && !parent);
+    const lines = [...unrunBranches({ ...code, blocks }), ...uncalled].map(
+      ({ line, text, parent, excuse = parent ? 'never ran' : 'never called' }) =>
+        markup`<div><span class="code">${line}: ${text}</span> <span class="muted">${excuse}</span></div>`,
+    );
+    return markup`<tr><th scope="row" class="code">${blocks[0]!.file}</th><td>${branchCount(blocks)}</td><td>${lines}</td></tr>`;
+  });
+  const frame = (rows: readonly Markup[]): Markup =>
+    markup`<p class="lines">${codeText(code)}</p>${rows[0] && table(['File', 'Branches', 'Lines'], rows, 'conclusion')}`;
+  const isCollapsed = pieces.length > expandedRowsMax;
+  return [{ id: 'code', title: 'Code', pieces, frame, pluralNoun: 'files', isCollapsed }];
 }
 
 function gapRow(gap: Gap, strict: boolean): Markup {

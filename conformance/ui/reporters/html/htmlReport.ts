@@ -20,7 +20,7 @@ import {
   historySection,
   proofSection,
 } from './articleSections.ts';
-import { establishedSections, gapSections } from './conclusionSections.ts';
+import { codeSections, establishedSections, gapSections } from './conclusionSections.ts';
 import { graphSection } from './graphSection.ts';
 import { Markup, markup, noMarkup } from '../../../report/viewer/markup.ts';
 import { omissionSection, protocolId, protocolTable, sampleFigure } from './overview.ts';
@@ -159,6 +159,7 @@ async function flatLayout(page: ReportPage, { cases, report }: Outcome): Promise
     ...failureSections(page),
     ...establishedSections(report),
     ...gapSections(report),
+    ...codeSections(report),
     ...warningSections(cases),
     ...(await resultSections(page)),
     ...optionalSection(cases, caseSection),
@@ -179,7 +180,11 @@ async function overviewLayout(
 ): Promise<Layout> {
   const failures = failureSections(page);
   const notes = [...optionalSection(notChecked, omissionSection), ...warningSections(cases)];
-  const conclusion = [...establishedSections(report), ...gapSections(report)];
+  const conclusion = [
+    ...establishedSections(report),
+    ...gapSections(report),
+    ...codeSections(report),
+  ];
   const details: Section[][] = [];
   for (const [index, { sections: parts }] of protocols.entries()) {
     const id = protocolId(index);
