@@ -1,32 +1,11 @@
-/** Which parts of the user's code ran. This is plain data, which can cross threads and be cached. */
+/** Merges and queries the coverage of code, which schema.ts describes. */
 import { relative, resolve, sep } from 'node:path';
 import { cached } from '../collections/cached.ts';
+import type { z } from 'zod';
+import type { codeSchema } from './schema.ts';
 
-/** The body of a function, or a branch in one, at its place in the source. */
-export interface CodeBlock {
-  readonly file: string;
-  /** Unique in its file. */
-  readonly id: string;
-  /** The id of the block that leads to this branch. A function has none. */
-  readonly parent?: string | undefined;
-  readonly line: number;
-  readonly endLine: number;
-  /** A function's name, or the first line of a branch. */
-  readonly text: string;
-  readonly ran: boolean;
-  /** Set if the branch only refuses, or only throws a built-in error, which may be a refusal too. */
-  readonly exit?: 'refusal' | 'error' | undefined;
-  /** Why it need not run. */
-  readonly excuse?: string | undefined;
-}
-
-export interface CodeCoverage {
-  readonly blocks: readonly CodeBlock[];
-  /** The loaded sources. `glue` belongs to a binding, and `built` ran through a source map. */
-  readonly files: Readonly<Record<string, 'source' | 'built' | 'glue'>>;
-  /** Without a file, the reason applies to all code of a check. */
-  readonly unmeasured: readonly { readonly file?: string | undefined; readonly reason: string }[];
-}
+export type CodeCoverage = z.output<typeof codeSchema>;
+export type CodeBlock = CodeCoverage['blocks'][number];
 
 export function notMeasured(reason: string, file?: string): CodeCoverage {
   return { blocks: [], files: file ? { [file]: 'built' } : {}, unmeasured: [{ file, reason }] };

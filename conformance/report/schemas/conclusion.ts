@@ -4,7 +4,6 @@ import { claimKinds, scopes, type Claim, type Gap } from '../../base/verdict/fin
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import type { StrictVersion } from '../../base/verdict/gaps/gapKind.ts';
 import { count, type FieldsOf } from './fields.ts';
-import type { CodeBlock, CodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 
 export const claimSchema: z.ZodType<Claim> = z.object({
   kind: z.enum(claimKinds),
@@ -31,25 +30,6 @@ export const gapSchema: z.ZodType<Gap> = z.object({
   strictSince: (z.string() as z.ZodType<StrictVersion>).optional(),
   location: z.object({ file: z.string(), line: count, column: count.optional() }).optional(),
 } satisfies FieldsOf<Gap>);
-
-const blockSchema = z.object({
-  file: z.string(),
-  id: z.string(),
-  parent: z.string().optional(),
-  line: count,
-  endLine: count,
-  text: z.string(),
-  ran: z.boolean(),
-  exit: z.enum(['refusal', 'error']).optional(),
-  excuse: z.string().optional(),
-} satisfies FieldsOf<CodeBlock>);
-
-/** Its paths are relative to the project's root. */
-export const codeSchema: z.ZodType<CodeCoverage> = z.object({
-  blocks: z.array(blockSchema),
-  files: z.record(z.string(), z.enum(['source', 'built', 'glue'])),
-  unmeasured: z.array(z.object({ file: z.string().optional(), reason: z.string() })),
-});
 
 /** Optional, because reports that earlier versions saved must still be read. */
 export const conclusionFields = {

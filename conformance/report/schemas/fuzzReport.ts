@@ -4,10 +4,11 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
-import { codeSchema, conclusionFields } from './conclusion.ts';
+import { conclusionFields } from './conclusion.ts';
 import { scheduleReportSchema } from './schedule.ts';
 import { quotedConjunctSchema } from './conjunct.ts';
 import { count } from './fields.ts';
+import { codeSchema } from '../../base/codeCoverage/schema.ts';
 
 const failure = z.object({
   kind: z.enum(['rule', 'history', 'progress', 'crash', 'hang']),

@@ -6,13 +6,14 @@
  */
 import { z } from 'zod';
 import type { PartDifference, VariableDifference } from '../../tla/value/rowDifference.ts';
-import { codeSchema, conclusionFields } from './conclusion.ts';
+import { conclusionFields } from './conclusion.ts';
 import { goalSchema } from '../../tla/transitions/goalSchema.ts';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { exploreField } from './scenario.ts';
 import { scheduleCoverageSchema, scheduleReportSchema } from './schedule.ts';
 import { valueTypes } from '../../tla/value/typeMismatch.ts';
 import { count, namedValue, values, type FieldsOf, type Infer } from './fields.ts';
+import { codeSchema } from '../../base/codeCoverage/schema.ts';
 
 const type = z.enum(valueTypes);
 

@@ -4,7 +4,7 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
-import { codeSchema, conclusionFields } from './conclusion.ts';
+import { conclusionFields } from './conclusion.ts';
 import { quotedConjunctSchema } from './conjunct.ts';
 import { tiers, tierSelections } from '../../base/limits/tiers.ts';
 import { combinationsSchema } from './combinationsReport.ts';
@@ -19,6 +19,7 @@ import { scheduleCoverageSchema } from './schedule.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
 import { exploreField } from './scenario.ts';
 import { count, location } from './fields.ts';
+import { codeSchema } from '../../base/codeCoverage/schema.ts';
 
 const verdict = z.enum(['ok', 'violation', 'error', 'unknown', 'skipped']);
 

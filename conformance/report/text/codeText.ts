@@ -20,8 +20,9 @@ export function codeText(code: CodeCoverage | undefined, listedMax = 3): string 
   const uncalled = blocks.flatMap(({ file, line, text, ran, parent }) =>
     ran || parent ? [] : `${text} (${file}:${line})`,
   );
+  const glue = Object.keys(code.files).filter((file) => code.files[file] === 'glue');
   const reasons = unmeasured.map(({ file, reason }) => file ?? reason);
   if (blocks.length === 0)
     return `Code: not measured (${reasons.join('; ') || 'only glue and packages were loaded'})\n`;
-  return `Code: ${branchCount(blocks)}\n${list('excused', excused)}${list('never called', uncalled)}${list('not measured', reasons)}`;
+  return `Code: ${branchCount(blocks)}\n${list('excused', excused)}${list('never called', uncalled)}${list('left out as glue', glue)}${list('not measured', reasons)}`;
 }

@@ -25,7 +25,7 @@ import { directoryFindings, skipGaps } from './projectFindings.ts';
 import type { TaskResult } from './task.ts';
 import { unreachedActions, type UnreachedAction } from './unreachedActions.ts';
 import { newGuardGaps } from './idleGuards.ts';
-import { judgeCode, partialRunReason } from '../../project/config/codeScope.ts';
+import { judgeCode } from '../../project/config/codeScope.ts';
 
 export interface Run extends Checks {
   readonly project: Project;
@@ -50,13 +50,16 @@ interface Part extends Findings {
   readonly problem?: OtherProblem;
 }
 
-export function judgeRun(run: Run): { findings: Findings; otherProblems: OtherProblem[] } {
+export function judgeRun(
+  run: Run,
+): { findings: Findings; otherProblems: OtherProblem[] } & Pick<VerifyReport, 'code'> {
   const { project, results, complete, interrupted } = run;
   const checkedDirectories = new Set(results.map(({ directory }) => directory));
   const isUnfiltered = complete || !run.skipped.some(({ cause }) => cause === 'only');
   const directories = project.directories.filter(
     ({ specDirectory }) => isUnfiltered && checkedDirectories.has(specDirectory),
   );
+  const { code, gaps: codeGaps } = judgeRunCode(run);
   const parts: Part[] = [
     ...results.map(taskFindings),
     sharedFindings(run),
@@ -66,46 +69,41 @@ export function judgeRun(run: Run): { findings: Findings; otherProblems: OtherPr
       errors.map((each) => errorFindings(each, directory, findings)),
     ),
     ...actionFindings(run),
-    { claims: [], gaps: newGuardGaps(project, run.guards) },
+    { claims: [], gaps: [...newGuardGaps(project, run.guards), ...codeGaps] },
     ...directories.map((directory) => directoryFindings(directory, run)),
     { claims: [], gaps: (project.settingsFiles ?? []).flatMap(repeatedKeyGaps) },
     ...nothingRanFindings(checksOf(run)),
     { claims: [], gaps: skipGaps(run.skipped, run.omitted), isInterrupted: interrupted },
   ];
   return {
+    code,
     findings: mergeFindings(parts),
     otherProblems: parts.flatMap(({ problem }) => problem ?? []),
   };
 }
 
 /** Merges the coverage of the checks that passed. No branch is left to the long tier. */
-export function judgeRunCode({
-  project,
-  results,
-  tier,
-}: Pick<Run, 'project' | 'results' | 'tier'>): ReturnType<typeof judgeCode> {
+function judgeRunCode({ project, results, tier }: Run): ReturnType<typeof judgeCode> {
   const { root, models, clusters, directories } = project;
   const declared = [
     ...models.map(({ name, row, binding, specDirectory }) => {
-      const { code: folders = [] } =
-        directories.find((each) => each.specDirectory === specDirectory) ?? {};
+      const folders = directories.find((each) => each.specDirectory === specDirectory)?.code ?? [];
       return { name, tier: row.tier, file: binding?.path, folders, shards: 1 };
     }),
     ...clusters.map((cluster) => ({ ...cluster, folders: [] })),
   ];
-  let partial: string | undefined;
+  let isPartial = false;
   const checks = declared.flatMap(({ name, file, folders, shards = 1, tier: own }) => {
     const passed = results.filter((result) => {
       const check = result.models[0] ?? result.clusters?.[0];
       return check?.name === name && check.verdict === 'ok';
     });
-    if (file && passed.length < shards && (own !== 'long' || tier === 'long'))
-      partial = partialRunReason;
+    if (file && passed.length < shards && (own !== 'long' || tier === 'long')) isPartial = true;
     return passed.flatMap(({ code }) =>
       code ? { entry: resolve(root, file ?? '.'), folders, code } : [],
     );
   });
-  return judgeCode(checks, root, partial);
+  return judgeCode(checks, root, isPartial);
 }
 
 const noFindings: Findings = { claims: [], gaps: [] };

@@ -10,14 +10,7 @@ import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
-import {
-  checkProblems,
-  checksOf,
-  judgeRun,
-  judgeRunCode,
-  type Check,
-  type Run,
-} from './runFindings.ts';
+import { checkProblems, checksOf, judgeRun, type Check, type Run } from './runFindings.ts';
 import type { TaskResult } from './task.ts';
 
 export interface SummaryInput {
@@ -88,9 +81,8 @@ export function summarize(input: SummaryInput): VerifyReport {
   const diagnostics = results
     .flatMap(({ errors }) => errors)
     .flatMap(({ diagnostic }) => diagnostic ?? []);
-  const { findings, otherProblems } = judgeRun(run);
-  const { code, gaps } = judgeRunCode(run);
-  const conclusion = conclude({ ...findings, gaps: [...findings.gaps, ...gaps] }, policy);
+  const { findings, otherProblems, code } = judgeRun(run);
+  const conclusion = conclude(findings, policy);
   // A run that is partial or has failed may not have come to a gap.
   const isWhole =
     input.complete &&

@@ -1,0 +1,195 @@
+/** Tests which lines of real modules are reported as unrun, excused or not measured. */
+import { join } from 'node:path';
+import ts from 'typescript';
+import { afterAll, afterEach, expect, it, vi } from 'vitest';
+import { graphOf } from '../../../../bench/modelGraph.ts';
+import { unrunBranches } from '../../../../conformance/base/codeCoverage/codeCoverage.ts';
+import { acceptanceKeys } from '../../../../conformance/base/verdict/gapPolicy.ts';
+import { replay } from '../../../../conformance/checks/replay/replay.ts';
+import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
+import { judgeCode, type MeasuredCheck } from '../../../../conformance/project/config/codeScope.ts';
+import { codeText } from '../../../../conformance/report/text/codeText.ts';
+import { formatLcov } from '../../../../conformance/ui/reporters/lcov.ts';
+import { ToyProject } from '../../toyProject.ts';
+
+const project = new ToyProject();
+afterAll(() => project.remove());
+afterEach(() => vi.unstubAllEnvs());
+
+const graph = graphOf({
+  initial: [{ on: false }],
+  labels: [{ action: 'Flip', args: [] }],
+  next: ({ on }) => [{ on: !on }],
+});
+const facts = { constants: {}, parameterNames: { Flip: [] }, boundedLeaves: false };
+
+/** Replays a binding that calls the function `run` of the file with each of the inputs. */
+async function measure(file: string, inputs = [0, 1], reusesThread = true): Promise<MeasuredCheck> {
+  project.write({
+    'flip.ts': `import { run } from './${file}';
+for (const n of [${inputs.join()}]) try { await run(n); } catch {}
+export default { name: 'flip', spec: 'Flip.tla', init: () => ({ on: false }), view: (s) => s ?? 0,
+  actions: { Flip: ({ on }) => ({ on: !on }) } };`,
+  });
+  const path = join(project.root, 'flip.ts');
+  const { signal } = new AbortController();
+  const request = { path, settings: replaySettings(), signal, timeoutMs: 120_000, reusesThread };
+  const { verdict, code } = await replay({ graph, facts }, request);
+  expect(verdict).toBe('ok');
+  return { entry: path, folders: [], code: code! };
+}
+
+const judge = (...checks: MeasuredCheck[]) => judgeCode(checks, project.root);
+
+/** The source marks each line that must be reported. */
+function expectMarkedLines(check: MeasuredCheck, source: string): void {
+  const { code } = judge(check);
+  expect(code!.unmeasured).toEqual([]);
+  expect(
+    unrunBranches(code!).map(({ line, excuse }) => `${line} ${excuse ? 'EXCUSED' : 'UNRUN'}`),
+  ).toEqual(
+    source
+      .split('\n')
+      .flatMap((text, i) => text.match(/UNRUN|EXCUSED/g)?.map((mark) => `${i + 1} ${mark}`) ?? []),
+  );
+}
+
+const branches = `const pick = (n) => (n > 5 ? 'é😀' : n); // UNRUN
+class Box { static all = []; items = []; get size() { return this.items.length; } }
+class Crate extends Box {}
+async function settle(n) {
+  try {
+    if (n) return await pick(n);
+    else return new Crate().size;
+  } finally {
+    await null;
+  }
+}
+function* count(n) { for (;;) { if (n-- < 0) return; yield n; } }
+function unused(n) { return n ? 1 : 2; }
+export async function run(n) {
+  const lazy = (n ? undefined : unused) ?? (() => 1);
+  if ((await settle(n)) > 5) {
+    if (lazy) n += 1; // UNRUN
+    n += 2;
+  }
+  for (const each of count(n)) if (each) continue;
+  try { await settle(n); } catch { n = 0; } // UNRUN
+  switch (n) {
+    case 0:
+    case 1: break;
+    case 2: return 2; // UNRUN
+  }
+  if (n < 5 || pick(n)) return true; // UNRUN
+  return false; // UNRUN
+}`;
+
+it.each([
+  [
+    'a.ts',
+    `${branches}\nenum Kind { A }\nexport * from 'node:os';\nexport class P { constructor(readonly a = 1) {} }`,
+  ],
+  ['b.mjs', `\uFEFF${branches}`],
+  ['c.cjs', `${branches.replace('export ', '').replaceAll('\n', '\r\n')}\nexports.run = run;`],
+])('finds the unrun branches of %s, also in a reused thread', async (file, source) => {
+  project.write({ [file]: source });
+  expectMarkedLines(await measure(file), source);
+  expectMarkedLines(await measure(file), source);
+});
+
+it.each([
+  [
+    'ignore comments',
+    `
+  // v8 ignore next -- a reason
+  if (n === 2) {
+    return 2; // EXCUSED
+  }
+  /* c8 ignore next 2 */
+  if (n === 3) return 3; // EXCUSED
+  if (n === 4) return 4; // EXCUSED
+  if (n === 5) return 5; // UNRUN
+  /* node:coverage disable */
+  if (n === 6) return 6; // EXCUSED
+  /* node:coverage enable */
+  /* istanbul ignore else */
+  if (n === 7) return 7; // UNRUN
+  else if (n === 8) return 8; // EXCUSED
+  if (n === 9) return 9; // v8 ignore next -- EXCUSED
+  if (n === 10) return 10; // UNRUN`,
+  ],
+  [
+    'throws that may be refusals',
+    `
+  if (n === 2) throw new Error('sold out'); // UNRUN
+  if (n === 3) throw new Error('the host is unreachable'); // UNRUN
+  if (n === 4) throw new Error('unreachable'); // EXCUSED
+  if (n === 5) return assertNever(n); // EXCUSED
+  switch (n) {
+    case 0: case 1: break;
+    default: throw new Error('unknown kind'); // EXCUSED
+  }`,
+  ],
+  [
+    'throws beside a returned refusal',
+    `
+  if (n === 0) return false;
+  if (n === 2) throw new RangeError('negative stock'); // EXCUSED
+  if (n === 3) throw new SoldOut(); // UNRUN`,
+  ],
+  [
+    'throws beside a thrown refusal',
+    `
+  if (n === 2) throw new Error('sold out'); // UNRUN
+  if (n === 0) return false;
+  if (n === 1) throw new Error('twice');`,
+  ],
+])('judges %s', async (_, body) => {
+  const source = `export function run(n) {${body}\n}`;
+  project.write({ 'guards.ts': source });
+  expectMarkedLines(await measure('guards.ts'), source);
+});
+
+it('merges checks, and names the files and directories that remain', async () => {
+  project.write({
+    'app/sign.ts': 'export function run(n) {\n  if (n)\n    return 1;\n  return 0;\n}',
+  });
+  const [zero, one] = [await measure('app/sign.ts', [0]), await measure('app/sign.ts', [1])];
+  expect(judge(zero).gaps.map(acceptanceKeys)).toEqual([
+    ['unrun-code:app/sign.ts', 'unrun-code:app', 'unrun-code'],
+  ]);
+  expect(formatLcov(judge(zero))).toMatch(
+    /SF:app\/sign.ts\n[^]*\nDA:3,0\nDA:4,1\n[^]*BRF:2\nBRH:1/,
+  );
+  expect(judge(zero, one).gaps).toEqual([]);
+  expect(judge({ ...zero, folders: ['other'] }).gaps).toMatchObject([{ name: 'other' }]);
+});
+
+it('follows the source map of a build, unless it is stale or missing', async () => {
+  const compilerOptions = {
+    sourceMap: true,
+    inlineSources: true,
+    sourceRoot: '../src',
+    target: ts.ScriptTarget.ES2016,
+  };
+  const built = ts.transpileModule(branches, { fileName: 'built.mts', compilerOptions });
+  project.write({
+    'src/built.mts': branches,
+    'dist/built.mjs': built.outputText,
+    'dist/built.mjs.map': built.sourceMapText!,
+  });
+  expectMarkedLines(await measure('dist/built.mjs'), branches);
+  project.write({ 'src/built.mts': '', 'src/bare.mts': '', 'dist/bare.mjs': branches });
+  for (const name of ['dist/built.mjs', 'dist/bare.mjs'])
+    expect(judge(await measure(name))).toMatchObject({
+      code: { blocks: [] },
+      gaps: [{ id: 'unmeasured-code', name }],
+    });
+});
+
+it('leaves the counters to another coverage tool', async () => {
+  project.write({ 'other.ts': branches });
+  vi.stubEnv('NODE_V8_COVERAGE', join(project.root, 'coverage'));
+  const { code, gaps } = judge({ ...(await measure('other.ts', [0], false)), folders: ['src'] });
+  expect([codeText(code), gaps]).toEqual(['Code: not measured (NODE_V8_COVERAGE is set)\n', []]);
+});
