@@ -25,6 +25,9 @@ export interface Edit {
   readonly probe: { readonly start: number; readonly end: number; readonly replacement: string };
 }
 
+/** The global that a probe in code sets before it throws, because the error may be caught. */
+export const probeFlag = '__bisimProbeRan';
+
 export interface Mutant extends Edit {
   readonly kind: 'spec' | 'code';
   /** `operator@file:line`, followed by a number if several mutants would share that id. */

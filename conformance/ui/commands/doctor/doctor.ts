@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { findConfig, loadConfig } from '../../../config.ts';
 import { loadProject, type Project } from '../../../project/config/project.ts';
-import { loadTypescriptParser } from '../../../suites/mutate/typescriptParser.ts';
 import { findSolver, pinnedZ3Version } from '../../../checks/prove/solver/findSolver.ts';
 import { exitCodes, type ExitCode } from '../../../base/verdict/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
@@ -214,7 +213,6 @@ async function packageFindings(root: string): Promise<Finding[]> {
         throw new UsageError('no-vitest', 'not installed', next, cause);
       }
     }),
-    await runProbe('TypeScript', 'absent', () => loadTypescriptParser(root).version),
   ];
 }
 

@@ -46,10 +46,6 @@ export function detectPackageManager(folder: string): PackageManager {
   return existsSync(join(folder, 'pnpm-lock.yaml')) ? pnpm('latest') : npm;
 }
 
-/**
- * The template's range for TypeScript is the last major version with a parser API, which
- * `bisim mutate` needs.
- */
 function manifestTemplate(): { name: string; devDependencies: StringMap & { typescript: string } } {
   const text = readTemplate({ template: 'project/new', path: 'package.json' });
   return JSON.parse(text) as ReturnType<typeof manifestTemplate>;

@@ -5,8 +5,7 @@ import { afterAll, expect, it } from 'vitest';
 import { graphOf, labelsOf } from '../../../../bench/modelGraph.ts';
 import { codeClosure } from '../../../../conformance/base/userCode/codeClosure.ts';
 import { CodeJudge, createCodeTarget } from '../../../../conformance/suites/mutate/judge/code.ts';
-import { codeEdits } from '../../../../conformance/suites/mutate/makeMutants.ts';
-import type { TypescriptParser } from '../../../../conformance/suites/mutate/typescriptParser.ts';
+import { codeEdits } from '../../../../conformance/suites/mutate/codeEdits.ts';
 import { ToyProject } from '../../toyProject.ts';
 
 const press = 'exports.press = (on) => ({ on: !on, clicks: 1 });';
@@ -96,7 +95,7 @@ it('does not call a mutant equivalent if it omits a hidden change to its argumen
 }, 120_000);
 
 function mutatedParts(text: string): string[] {
-  const edits = codeEdits(ts as unknown as TypescriptParser, '/f.js', text);
+  const edits = codeEdits('/f.js', text);
   return edits.map(({ start, end }) => text.slice(start, end));
 }
 

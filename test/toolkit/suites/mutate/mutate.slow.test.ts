@@ -13,11 +13,10 @@ import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { createEmptyCache } from '../../toyProject.ts';
 import { bindingFiles } from '../../../../conformance/project/config/bindingFiles.ts';
-import { codeEdits, codeOperators } from '../../../../conformance/suites/mutate/makeMutants.ts';
+import { codeEdits, codeOperators } from '../../../../conformance/suites/mutate/codeEdits.ts';
 import { applyEdit, mutantsOf, randomSample } from '../../../../conformance/suites/mutate/edit.ts';
 import { mutateBinding } from '../../../../conformance/suites/mutate/mutateBinding.ts';
 import { runMutate } from '../../../../conformance/ui/commands/mutate/runMutate.ts';
-import type { TypescriptParser } from '../../../../conformance/suites/mutate/typescriptParser.ts';
 import {
   mutateReportSchema,
   type MutateReport,
@@ -364,11 +363,11 @@ describe('mutants of code', () => {
       type Never = 1 | 2;
       export function f(a: number, b: readonly number[], s: { x: number }) {
         assert(a > 7);
-        if (a < 3 && b.length > 0) { g(a); } else { h(b); }
+        if (a < 3 && b.length > 0) { g(a); } else { h({ b }); }
         while (a === 4) a += 1;
         return a ? { ...s, x: Math.min(a, 1) } : [b, a - 1];
       }`;
-    const edits = codeEdits(ts as unknown as TypescriptParser, '/f.ts', text);
+    const edits = codeEdits('/f.ts', text);
     expect(new Set(edits.map(({ operator }) => operator))).toEqual(new Set(codeOperators));
     expect(edits.some(({ start }) => start < text.indexOf('export'))).toBe(false);
     expect(edits.some(({ start, end }) => text.slice(start, end).includes('7'))).toBe(false);
