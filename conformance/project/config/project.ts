@@ -109,6 +109,8 @@ export interface Project {
   readonly models: readonly Model[];
   /** The mutants that models must kill. Each proof lists its own mutants. */
   readonly mutants: readonly Mutant[];
+  /** How many generated mutants to judge for each binding. */
+  readonly sampledMutants?: number;
   readonly proofs: readonly DeclaredProof[];
   readonly combinations: readonly DeclaredCombinations[];
   readonly harnesses: readonly DeclaredHarness[];
@@ -184,6 +186,7 @@ export async function loadProject(
     parallel,
     models,
     mutants,
+    sampledMutants: config.sampleMutants === true ? 12 : Number(config.sampleMutants ?? 0),
     proofs,
     combinations,
     harnesses: harnessesOf(loadedConfig),

@@ -27,6 +27,8 @@ const mutant = z.object({
   /** The check that killed the mutant: a property, replay or a limit. Empty for survivors. */
   by: z.string(),
   reason: z.string(),
+  /** The reason in the comment that accepts this survivor. The totals then leave it out. */
+  accepted: z.string().optional(),
   seconds: z.number(),
   cached: z.boolean(),
   /** For a mutant of the spec, the evaluator that ran the model. */

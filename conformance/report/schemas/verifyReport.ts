@@ -20,6 +20,7 @@ import { secondOpinionSchema } from './secondOpinion.ts';
 import { exploreField } from './scenario.ts';
 import { count, location } from './fields.ts';
 import { codeSchema } from '../../base/codeCoverage/schema.ts';
+import { mutateReportSchema } from './mutateReport.ts';
 
 const verdict = z.enum(['ok', 'violation', 'error', 'unknown', 'skipped']);
 
@@ -216,6 +217,8 @@ export const verifyReportSchema = z.object({
   behaviours: count,
   histories: count,
   mutants: z.object({ killed: count, total: count, list: z.array(mutantReport) }),
+  /** The generated mutants that the config's `sampleMutants` asks for. A survivor is a `hole`. */
+  sampledMutants: mutateReportSchema.shape.mutants.optional(),
   /** The known-bad cases: deliberately wrong cases that the checks must reject. */
   knownBad: z.object({ rejected: count, total: count }),
   skipped: z.array(

@@ -1,11 +1,12 @@
 /** The text of a report of `bisim mutate`. */
 import type { MutantRow, MutateReport } from '../schemas/mutateReport.ts';
 import { counted, formatColumns } from './columns.ts';
-import { conclusionText } from './conclusionText.ts';
+import { conclusionText, groupedBy } from './conclusionText.ts';
 
-export const mutantVerdictText = ({ verdict, by: killedBy }: MutantRow): string =>
-  verdict === 'killed' ? `killed by ${killedBy}` : verdict;
-export const mutantDiffText = ({ before, after }: MutantRow): string => `- ${before}\n+ ${after}`;
+export const mutantVerdictText = ({ verdict, by: killedBy, accepted }: MutantRow): string =>
+  verdict === 'killed' ? `killed by ${killedBy}` : accepted ? 'accepted' : verdict;
+export const mutantDiffText = ({ before, after }: MutantRow): string =>
+  `${before.replace(/^/gm, '- ')}\n${after.replace(/^/gm, '+ ')}`;
 export const scoreText = (score: number | null): string =>
   score === null ? 'none' : `${(Math.floor(score * 1_000) / 10).toFixed(1)} %`;
 
@@ -18,36 +19,22 @@ const sectionTitleByVerdict = {
 } as const;
 
 export function mutateText(report: MutateReport): string {
-  const {
-    binding,
-    model,
-    possible: possibleCount,
-    judged: testedCount,
-    killed,
-    holes,
-    equivalent,
-    outside,
-    mutants,
-  } = report;
+  const { binding, model, possible, judged, killed, holes, equivalent, outside, mutants } = report;
   const survivors = Object.entries({ equivalent, "outside the model's bounds": outside })
     .filter(([, count]) => count > 0)
     .map(([label, count]) => `; ${count} ${label}`);
   const lines = [
     `${binding} on ${model}: score ${scoreText(report.score)} (${killed} killed, ${counted(holes, 'hole')})`,
-    `${testedCount} of ${possibleCount} ${possibleCount === 1 ? 'mutant' : 'mutants'} in ${report.seconds.toFixed(1)} s${survivors.join('')}`,
+    `${judged} of ${counted(possible, 'mutant')} in ${report.seconds.toFixed(1)} s${survivors.join('')}`,
     ...killTable(mutants),
   ];
   for (const [verdict, title] of Object.entries(sectionTitleByVerdict)) {
-    const rows = mutants.filter((mutant) => mutant.verdict === verdict);
+    const rows = mutants.filter((mutant) => mutant.verdict === verdict && !mutant.accepted);
     if (rows.length === 0) continue;
     lines.push('', title);
     for (const mutant of rows) {
       lines.push(`  ${mutant.id} (${mutant.inside}): ${mutant.reason}`);
-      lines.push(
-        ...mutantDiffText(mutant)
-          .split('\n')
-          .map((line) => `    ${line}`),
-      );
+      lines.push(mutantDiffText(mutant).replace(/^/gm, '    '));
     }
   }
   const conclusion = conclusionText(report);
@@ -56,21 +43,12 @@ export function mutateText(report: MutateReport): string {
 
 /** Counts the verdicts of each mutation operator. */
 function killTable(mutants: readonly MutantRow[]): string[] {
-  const counts = new Map<string, Map<string, number>>();
-  for (const mutant of mutants) {
-    const name = `${mutant.kind} ${mutant.operator}`;
-    const verdictCounts = counts.get(name) ?? new Map<string, number>();
-    verdictCounts.set(
-      mutantVerdictText(mutant),
-      (verdictCounts.get(mutantVerdictText(mutant)) ?? 0) + 1,
-    );
-    counts.set(name, verdictCounts);
-  }
-  const rows = [...counts].map(([name, verdictCounts]) => [
-    name,
-    [...verdictCounts]
-      .sort((a, b) => b[1] - a[1])
-      .map(([verdict, count]) => `${verdict} ${count}`)
+  const nameOf = ({ kind, operator }: MutantRow): string => `${kind} ${operator}`;
+  const rows = groupedBy(mutants, nameOf).map((ofOperator) => [
+    nameOf(ofOperator[0]!),
+    groupedBy(ofOperator, mutantVerdictText)
+      .sort((a, b) => b.length - a.length)
+      .map((group) => `${mutantVerdictText(group[0]!)} ${group.length}`)
       .join(', '),
   ]);
   return ['', ...formatColumns(rows)];

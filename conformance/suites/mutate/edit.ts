@@ -51,6 +51,11 @@ export interface MutatedFile {
   readonly probed: string;
 }
 
+export function mutatedFile(edit: Edit, texts: ReadonlyMap<string, string>): MutatedFile {
+  const text = texts.get(edit.file) ?? '';
+  return { file: edit.file, mutated: applyEdit(text, edit), probed: applyEdit(text, edit.probe) };
+}
+
 /** A hand-written mutant: the text `find` in `file` is replaced by `replace`. */
 export interface Patch {
   readonly id: string;

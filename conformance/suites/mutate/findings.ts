@@ -1,4 +1,6 @@
 /** The claims and gaps of mutation testing. Each mutant claims that some check detects it. */
+import { relative, resolve } from 'node:path';
+import { mutantDiffText } from '../../report/text/mutateText.ts';
 import type { MutantRow } from '../../report/schemas/mutateReport.ts';
 import {
   gap,
@@ -8,6 +10,50 @@ import {
   type Gap,
 } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
+import { diffOf, type Mutant } from './edit.ts';
+
+/** Captures the operators that a comment names, if any, and its reason. */
+const acceptingComment =
+  /(?:\/\/|[/\\]\*)\s*(?:bisim-accept-mutant|Stryker disable next-line all)\b([\w\s,-]*)(?::(.*?)(?:\*\/|$))?/;
+const commentLine = /^\s*(?:\/\/|[/\\]\*)/;
+
+/** A survivor is accepted by a comment with a reason, on its line or among the comments just above. */
+export function mutantRow(
+  mutant: Mutant,
+  judged: Pick<MutantRow, 'verdict' | 'by' | 'reason' | 'seconds' | 'cached'>,
+  { root, texts }: { readonly root: string; readonly texts: ReadonlyMap<string, string> },
+): MutantRow {
+  const { id, kind, operator, line, inside } = mutant;
+  const [file, text = ''] = [relative(root, mutant.file), texts.get(mutant.file)];
+  const row = { id, kind, operator, file, line, inside, ...diffOf(text, mutant), ...judged };
+  if (row.verdict !== 'hole' && row.verdict !== 'outside') return row;
+  const lines = ['', ...text.split(/\r?\n/)];
+  for (let at = line; at === line || commentLine.test(lines[at]!); at--) {
+    const [comment, names = '', reason = ''] = acceptingComment.exec(lines[at]!) ?? [];
+    if (comment === undefined) continue;
+    const applies = names.trim() === '' || names.split(/[\s,]+/).includes(operator);
+    if (applies && reason.trim() !== '') return { ...row, accepted: reason.trim() };
+    const problem = reason.trim() ? `does not name ${operator}` : 'needs a colon and a reason';
+    row.reason += `; the comment on line ${at} ${problem}`;
+  }
+  return row;
+}
+
+export function survivorGap(row: MutantRow, root: string): Gap {
+  const { id: name, file, line, reason, accepted } = row;
+  const location = { file: relative('.', resolve(root, file)), line };
+  const text = `${name} survived: ${reason}\n${mutantDiffText(row)}`;
+  return gap('surviving-mutant', text, { name, location, accepted });
+}
+
+export function limitGaps(rows: readonly MutantRow[]): Gap[] {
+  const accepted = 'the original ends well within the limit, so this counts as a kill';
+  return rows
+    .filter(({ by }) => by === 'limit')
+    .map(({ id, reason }) =>
+      gap('mutant-reached-limit', `${id}: ${reason}`, { name: id, accepted }),
+    );
+}
 
 export interface Selection {
   /** The flags that left mutants out. */
@@ -41,10 +87,11 @@ const survivorGaps: readonly (readonly [MutantRow['verdict'], GapId, string, Par
 
 export function mutationFindings(
   subject: string,
-  model: string,
-  rows: readonly MutantRow[],
+  { name: model, root }: { readonly name: string; readonly root: string },
+  allRows: readonly MutantRow[],
   { flags, emptyParts }: Selection,
 ): Findings {
+  const rows = allRows.filter(({ accepted }) => accepted === undefined);
   const claims = rows
     .filter(({ verdict }) => verdict === 'killed' || verdict === 'hole')
     .map(({ id: name, verdict, reason }): Claim => ({
@@ -60,10 +107,8 @@ export function mutationFindings(
     const count = rows.filter((row) => row.verdict === verdict).length;
     return count === 0 ? [] : gap(id, text, { ...details, count });
   });
-  for (const { id: name } of rows.filter(({ by }) => by === 'limit')) {
-    const accepted = 'the original ends well within the limit, so this counts as a kill';
-    gaps.push(gap('mutant-reached-limit', `${name} reached a limit`, { name, accepted }));
-  }
+  for (const row of allRows) if (row.accepted !== undefined) gaps.push(survivorGap(row, root));
+  gaps.push(...limitGaps(rows));
   for (const name of emptyParts)
     gaps.push(gap('nothing-to-mutate', `there is no mutant for ${name}`, { name }));
   if (flags.length > 0) {

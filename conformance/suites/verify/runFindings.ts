@@ -22,6 +22,7 @@ import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import { gap, mergeFindings, type Claim, type Findings } from '../../base/verdict/findings.ts';
 import { directoryFindings, skipGaps } from './projectFindings.ts';
+import { judgesSample } from './plan.ts';
 import type { TaskResult } from './task.ts';
 import { unreachedActions, type UnreachedAction } from './unreachedActions.ts';
 import { newGuardGaps } from './idleGuards.ts';
@@ -64,6 +65,7 @@ export function judgeRun(
     ...results.map(taskFindings),
     sharedFindings(run),
     ...run.mutants.map((mutant) => mutantFindings(mutant, run)),
+    unsampledFindings(run),
     ...knownBadFindings(run),
     ...results.flatMap(({ errors, directory, findings }) =>
       errors.map((each) => errorFindings(each, directory, findings)),
@@ -197,6 +199,17 @@ function mutantFindings(mutant: MutantReport, run: Run): Findings {
       (hasTaskError(mutant, run) ||
         checksOf(run).some((check) => check.verdict !== 'ok' && check.verdict !== 'skipped')));
   return isExplained ? noFindings : violated('mutant', name, subject, mutantProblem(mutant));
+}
+
+function unsampledFindings(run: Run): Findings {
+  const { sampledMutants, models, clusters, harnesses } = run.project;
+  if (!sampledMutants) return noFindings;
+  const others = models.filter((model) => (model.exec ?? model.binding) && !judgesSample(model));
+  const accepted = 'only replays, tours and guided walks of a binding can run mutants';
+  const gaps = [...others, ...clusters, ...harnesses]
+    .filter(({ name }) => checksOf(run).some((check) => check.name === name))
+    .map(({ name }) => gap('unsampled-code', 'no mutant was sampled', { subject: name, accepted }));
+  return { claims: [], gaps };
 }
 
 function hasTaskError({ id, file }: MutantReport, { results }: Run): boolean {

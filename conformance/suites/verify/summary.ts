@@ -65,6 +65,7 @@ export function summarize(input: SummaryInput): VerifyReport {
   const modelMutants = allMutants.filter((mutant) => !proofMutants.includes(mutant));
   // A killed mutant counts only if its control, the unmutated model, passed.
   const mutants = [...applyControlVerdicts(modelMutants, project, models), ...proofMutants];
+  const sampledMutants = results.flatMap((result) => result.sampledMutants ?? []);
   const skipped = [...input.skipped, ...results.flatMap((result) => result.skipped)];
   const run: Run = {
     ...input,
@@ -116,6 +117,7 @@ export function summarize(input: SummaryInput): VerifyReport {
       total: mutants.length,
       list: mutants,
     },
+    ...(sampledMutants.length > 0 && { sampledMutants }),
     knownBad: {
       rejected: knownBad.filter(({ rejected }) => rejected).length,
       total: knownBad.length,
@@ -124,7 +126,8 @@ export function summarize(input: SummaryInput): VerifyReport {
     problems: [...checkProblems(run), ...otherProblems.map(({ text }) => text)],
     ...(otherProblems.length > 0 && { otherProblems }),
     cached:
-      checks.length > 0 && [...checks, ...mutants].every((each) => 'cached' in each && each.cached),
+      checks.length > 0 &&
+      [...checks, ...mutants, ...sampledMutants].every((each) => 'cached' in each && each.cached),
     environment: input.environment,
     seed: project.seed,
     seconds: input.seconds,

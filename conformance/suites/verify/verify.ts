@@ -32,6 +32,7 @@ import { schedule } from './schedule.ts';
 import { summarize } from './summary.ts';
 import {
   directoryOf,
+  emptyResult,
   errorResult,
   uncheckedMutantsResult,
   type Task,
@@ -272,8 +273,11 @@ function headingOf(task: Task, titles: ReadonlyMap<string, string>): string | un
 }
 
 function resultIfModelFailed(task: Task, results: readonly TaskResult[]): TaskResult | undefined {
-  if (task.kind !== 'code-mutants') return undefined;
   const reports = results.flatMap(({ models }) => models);
+  const passed = reports.filter(({ verdict }) => verdict === 'ok').map(({ name }) => name);
+  if (task.kind === 'sample' && task.models.some(({ name }) => !passed.includes(name)))
+    return { ...emptyResult, line: 'not judged: one of its models did not pass' };
+  if (task.kind !== 'code-mutants') return undefined;
   const report = reports.find(({ name }) => name === task.model.name);
   return report?.verdict === 'ok' ? undefined : uncheckedMutantsResult(task, report);
 }

@@ -26,16 +26,35 @@ const startupTimeoutMs = 120_000;
 const survivorTimeoutFactor = 5;
 /** A mutant that takes this many times as long as the original counts as not terminating. */
 const nonTerminatingFactor = 3;
+const pairsFactor = 20;
+const pairsMargin = 2_000;
 const timerMsMax = 2 ** 31 - 1;
+
+/**
+ * The idle judges, by memory limit. Their workers are reused from model to model, so that the
+ * transpiler is loaded once. Idle workers do not keep the process alive.
+ */
+const idleJudges = new Map<number, CodeJudge[]>();
+
+export function withIdleJudge<T>(
+  { memoryMb }: { readonly memoryMb: number },
+  use: (judge: CodeJudge) => Promise<T>,
+): Promise<T> {
+  const idle = idleJudges.get(memoryMb) ?? [];
+  idleJudges.set(memoryMb, idle);
+  const judge = idle.pop() ?? new CodeJudge({ threads: 1, memoryMb });
+  return use(judge).finally(() => idle.push(judge));
+}
 
 let lastTargetId = 0;
 
 export function createCodeTarget(
-  graph: StateGraph,
+  graph: StateGraph | undefined,
   fields: Omit<CodeTarget, 'id' | 'graph'>,
 ): CodeTarget {
   lastTargetId += 1;
-  return { ...fields, id: lastTargetId, graph: encodeGraph(graph, { hash: '', effort: 'fast' }) };
+  const encoded = graph && encodeGraph(graph, { hash: '', effort: 'fast' });
+  return { ...fields, id: lastTargetId, graph: encoded };
 }
 
 export class CodeJudge {
@@ -95,11 +114,11 @@ export class CodeJudge {
   /**
    * Throws unless an unchanged copy of the code passes. Mutants run in a copy that contains only
    * the imported files, so code that reads other files can fail there, and every mutant would then
-   * seem killed.
+   * seem killed. Returns the `pairsMax` for mutants, which is far above the copy's own count.
    */
-  async assertCopyPasses(job: Omit<CodeJob, 'mutant'>, signal: AbortSignal): Promise<void> {
-    const { verdict, reason } = await this.judge(job, signal);
-    if (verdict !== 'killed' && verdict !== 'invalid') return;
+  async assertCopyPasses(job: Omit<CodeJob, 'mutant'>, signal: AbortSignal): Promise<number> {
+    const { verdict, reason, pairs = 0 } = await this.judge(job, signal);
+    if (verdict !== 'killed' && verdict !== 'invalid') return pairsFactor * pairs + pairsMargin;
     throw new UsageError(
       'not-conforming',
       `a copy of the code fails without any mutant: ${firstLine(reason)}`,

@@ -198,22 +198,19 @@ async function projectFindings(options: ProjectOptions): Promise<Finding[]> {
   });
   const specs = project === undefined ? [] : await specFindings(project, options);
   const root = dirname(path);
-  return [config, ...specs, ...(await packageFindings(root)), ...(await typesFindings(root))];
+  return [config, ...specs, await vitestFinding(root), ...(await typesFindings(root))];
 }
 
-/** Checks the optional packages that only some commands need. */
-async function packageFindings(root: string): Promise<Finding[]> {
+function vitestFinding(root: string): Promise<Finding> {
   const projectRequire = createRequire(join(root, 'package.json'));
-  return [
-    await runProbe('vitest', 'absent', () => {
-      try {
-        return (projectRequire('vitest/package.json') as { version: string }).version;
-      } catch (cause) {
-        const next = 'bisim/vitest needs it: npm install --save-dev vitest';
-        throw new UsageError('no-vitest', 'not installed', next, cause);
-      }
-    }),
-  ];
+  return runProbe('vitest', 'absent', () => {
+    try {
+      return (projectRequire('vitest/package.json') as { version: string }).version;
+    } catch (cause) {
+      const next = 'bisim/vitest needs it: npm install --save-dev vitest';
+      throw new UsageError('no-vitest', 'not installed', next, cause);
+    }
+  });
 }
 
 function configPath({ cwd, config }: ProjectOptions): string | Finding {

@@ -68,7 +68,12 @@ export async function runMutate(
 function buildOutcome(report: MutateReport, path: string): Outcome {
   const cases = report.mutants.map((mutant): ReportCase => {
     const { id, file, line, verdict, reason, seconds } = mutant;
-    const caseVerdict = verdict === 'hole' ? 'failed' : verdict === 'unknown' ? 'error' : 'passed';
+    const caseVerdict =
+      verdict === 'hole' && !mutant.accepted
+        ? 'failed'
+        : verdict === 'unknown'
+          ? 'error'
+          : 'passed';
     const message = `${mutantVerdictText(mutant)}: ${reason}`;
     return {
       group: `mutants of ${report.binding}`,
@@ -87,6 +92,15 @@ function buildOutcome(report: MutateReport, path: string): Outcome {
   return { exitCode, report, text: mutateText(report), cases, page: buildPage(report) };
 }
 
+const pageVerdicts = {
+  killed: 'killed',
+  equivalent: 'equivalent',
+  outside: 'survived',
+  hole: 'survived',
+  invalid: 'error',
+  unknown: 'error',
+} as const;
+
 function buildPage(report: MutateReport): ReportPage {
   const { binding, model, verdict, killed, holes, score } = report;
   return {
@@ -100,22 +114,14 @@ function buildPage(report: MutateReport): ReportPage {
     ],
     mutants: report.mutants.map((mutant) => {
       const { id, file, line, by: killedBy, reason } = mutant;
-      const isSurvivor = mutant.verdict === 'outside' || mutant.verdict === 'hole';
-      const normalizedVerdict =
-        mutant.verdict === 'invalid' || mutant.verdict === 'unknown' ? 'error' : mutant.verdict;
-      const pageVerdict = isSurvivor
-        ? 'survived'
-        : normalizedVerdict === 'outside' || normalizedVerdict === 'hole'
-          ? 'survived'
-          : normalizedVerdict;
-      const pageReason = isSurvivor ? `${mutant.verdict}: ${reason}` : reason;
+      const pageVerdict = pageVerdicts[mutant.verdict];
       return {
         id,
         file: `${file}:${line}`,
         description: mutantDiffText(mutant),
         verdict: pageVerdict,
         by: killedBy,
-        reason: pageReason,
+        reason: pageVerdict === 'survived' ? `${mutantVerdictText(mutant)}: ${reason}` : reason,
       };
     }),
   };

@@ -12,7 +12,7 @@ export async function acquire(store: Store, client: string, ttlMs: number): Prom
   // Another client may have acquired the lease since the read above, so the write must check again.
   // To see that race, call store.set(granted) instead, and run the tests.
   const isWritten = await store.setIfVersion(seen.version, granted);
-  // The other client may also have released the lease again, so a lost race is no reason to refuse.
+  // bisim-accept-mutant drop-clause: the spec also allows a refusal, but the lease may be free again.
   return isWritten || acquire(store, client, ttlMs);
 }
 
