@@ -35,6 +35,9 @@ export interface Mutant extends Edit {
   readonly line: number;
 }
 
+/** A project's root, and the original text of each source file by its absolute path. */
+export type Sources = { readonly root: string; readonly texts: ReadonlyMap<string, string> };
+
 type TextReplacement = Pick<Edit, 'start' | 'end' | 'replacement'>;
 
 export function applyEdit(text: string, { start, end, replacement }: TextReplacement): string {
@@ -117,7 +120,7 @@ export function diffOf(text: string, edit: TextReplacement): { before: string; a
 export function mutantsOf(
   kind: Mutant['kind'],
   edits: readonly Edit[],
-  options: { readonly root: string; readonly texts: ReadonlyMap<string, string> },
+  options: Sources,
 ): Mutant[] {
   const seen = new Set<string>();
   const idCounts = new Map<string, number>();

@@ -10,7 +10,7 @@ import {
   type Gap,
 } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
-import { diffOf, type Mutant } from './edit.ts';
+import { diffOf, type Mutant, type Sources } from './edit.ts';
 
 /** Captures the operators that a comment names, if any, and its reason. */
 const acceptingComment =
@@ -21,7 +21,7 @@ const commentLine = /^\s*(?:\/\/|[/\\]\*)/;
 export function mutantRow(
   mutant: Mutant,
   judged: Pick<MutantRow, 'verdict' | 'by' | 'reason' | 'seconds' | 'cached'>,
-  { root, texts }: { readonly root: string; readonly texts: ReadonlyMap<string, string> },
+  { root, texts }: Sources,
 ): MutantRow {
   const { id, kind, operator, line, inside } = mutant;
   const [file, text = ''] = [relative(root, mutant.file), texts.get(mutant.file)];

@@ -40,6 +40,7 @@ export interface Run extends Checks {
   readonly interrupted: boolean;
 }
 
+type RunSoFar = Pick<Run, 'project' | 'results' | 'tier'>;
 export type Check = Checks[Exclude<keyof Checks, 'mutants'>][number];
 
 export function checksOf({ models, proofs, combinations, harnesses, clusters }: Checks): Check[] {
@@ -85,7 +86,7 @@ export function judgeRun(
 }
 
 /** Merges the coverage of the checks that passed. No branch is left to the long tier. */
-function judgeRunCode({ project, results, tier }: Run): ReturnType<typeof judgeCode> {
+export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<typeof judgeCode> {
   const { root, models, clusters, directories } = project;
   const declared = [
     ...models.map(({ name, row, binding, specDirectory }) => {

@@ -28,6 +28,7 @@ import { keepParser } from '../../tla/tlc/resident/residentParser.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { plan } from './plan.ts';
 import { openPool } from './pool.ts';
+import { judgeRunCode } from './runFindings.ts';
 import { schedule } from './schedule.ts';
 import { summarize } from './summary.ts';
 import {
@@ -236,7 +237,7 @@ async function runAll(
       resultIfModelFailed(task, results) ??
       // A task that fails still has a result, so that the others continue.
       (await pool
-        .run(task, {
+        .run(withCoverage(task, results, project), {
           detail: (text) => progress.detail(task.name, text),
           warn: (text) => progress.note(`warning: ${text}`, heading),
         })
@@ -270,6 +271,12 @@ function headingOf(task: Task, titles: ReadonlyMap<string, string>): string | un
     return task.kind === 'cluster' ? 'Checking clusters' : 'Checking the checkers';
   const title = titles.get(directory);
   return `Checking ${directory || '.'}${title === undefined ? '' : `: ${title}`}`;
+}
+
+function withCoverage(task: Task, results: readonly TaskResult[], whole: Project): Task {
+  if (task.kind !== 'sample') return task;
+  const project = { ...whole, models: task.models, clusters: [] };
+  return { ...task, code: judgeRunCode({ project, results, tier: 'long' }).code };
 }
 
 function resultIfModelFailed(task: Task, results: readonly TaskResult[]): TaskResult | undefined {
