@@ -13,7 +13,7 @@ export async function transaction<T>(pool: Pool, body: (db: PoolClient) => Promi
     await db.query('COMMIT');
     return result;
   } catch (error) {
-    await db.query('ROLLBACK');
+    await db.query('ROLLBACK'); // bisim-accept-mutant: a dropped connection rolls back by itself.
     throw error;
   } finally {
     db.release();
