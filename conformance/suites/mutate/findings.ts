@@ -47,12 +47,11 @@ export function survivorGap(row: MutantRow, root: string): Gap {
 }
 
 export function limitGaps(rows: readonly MutantRow[]): Gap[] {
-  const accepted = 'the original ends well within the limit, so this counts as a kill';
-  return rows
-    .filter(({ by }) => by === 'limit')
-    .map(({ id, reason }) =>
-      gap('mutant-reached-limit', `${id}: ${reason}`, { name: id, accepted }),
-    );
+  return rows.flatMap(({ id: name, by, reason }) => {
+    if (by !== 'limit') return [];
+    const accepted = `${reason}; the original ends well within the limit, so this counts as a kill`;
+    return gap('mutant-reached-limit', `${name} reached a limit`, { name, accepted });
+  });
 }
 
 export interface Selection {

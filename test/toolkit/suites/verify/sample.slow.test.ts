@@ -142,6 +142,8 @@ describe.skipIf(!hasJava)('generated mutants', { timeout: 240_000 }, () => {
       '3600',
     );
     expect(mutants).toMatchObject([{ verdict: 'killed', by: 'limit' }]);
-    expect(gaps!.find(({ id }) => id === 'mutant-reached-limit')?.text).toContain('more than 5400');
+    expect(gaps!.find(({ id }) => id === 'mutant-reached-limit')?.accepted).toContain(
+      'more than 5400',
+    );
   });
 });
