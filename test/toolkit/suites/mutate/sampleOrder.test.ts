@@ -6,7 +6,7 @@ import { mutantRow } from '../../../../conformance/suites/mutate/findings.ts';
 import { inSampleOrder } from '../../../../conformance/suites/mutate/sampleOrder.ts';
 
 function survivorsOf(text: string, blocks: CodeBlock[] = []) {
-  const code = { files: { 'f.ts': 'source' }, blocks, unmeasured: [] } as const;
+  const code = { files: { 'f.ts': 'source' }, blocks, unmeasured: [] as never[] } as const;
   const sources = { root: '/', seed: 1, code, texts: new Map([['/f.ts', text]]) };
   const hole = { verdict: 'hole', by: '', reason: '', seconds: 0, cached: false } as const;
   const mutants = mutantsOf('code', codeEdits('/f.ts', text), sources);
