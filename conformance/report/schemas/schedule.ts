@@ -59,6 +59,8 @@ export const scheduleCoverageSchema = z.object({
   /** The first stage: kinds of pairs and of faults, tried at each step, from states up to `depth` calls away. */
   shortRaces: z
     .object({ pairs: count, faults: count, states: count, depth: count, isComplete: z.boolean() })
+    // `isComplete` covers the required states. These calls lead to the nearest one that was left out.
+    .extend({ unvisited: z.array(z.string()).optional() })
     .optional(),
   /** Whether the code has pauses. Without them, calls can be interrupted only as they begin. */
   hasPauses: z.boolean(),

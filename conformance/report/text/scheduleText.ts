@@ -77,10 +77,11 @@ function scheduleSummary(coverage: ScheduleCoverage): string {
 }
 
 function shortRacesText(shortRaces: NonNullable<ScheduleCoverage['shortRaces']>): string {
-  const { pairs, faults, states, depth, isComplete } = shortRaces;
+  const { pairs, faults, states, depth, isComplete, unvisited } = shortRaces;
   const kinds = `${counted(pairs, 'kind')} of pair and ${formatInteger(faults)} of fault`;
   const starts = `${counted(states, 'state')} within ${counted(depth, 'call')} of the start`;
-  return `short races: ${kinds}, from ${starts}${isComplete ? '' : ', and the budget ended before the rest'}`;
+  const reach = isComplete && unvisited ? ` to depth ${unvisited.length - 1}, and some deeper` : '';
+  return `short races within groups of calls${reach}: ${kinds}, from ${starts}${isComplete ? '' : ', and the budget ended before the rest'}`;
 }
 
 export const scheduleCoverageLine = (coverage: ScheduleCoverage): string =>
@@ -102,13 +103,15 @@ export function scheduleCaseText(coverage: ScheduleCoverage): { message: string;
 
 /** Combines the coverage of two shards. A bound is complete only if it is in both. */
 export function mergeScheduleCoverage(a: ScheduleCoverage, b: ScheduleCoverage): ScheduleCoverage {
+  const reachOf = ({ shortRaces }: ScheduleCoverage): number =>
+    shortRaces?.isComplete === false ? -1 : (shortRaces?.unvisited?.length ?? Infinity);
   const stepsNeeded = Math.max(a.stepsNeeded ?? 0, b.stepsNeeded ?? 0);
   return {
     ...a,
     ...b,
     ...(stepsNeeded > 0 && { stepsNeeded }),
     completed: a.completed.filter((bound) => b.completed.some((other) => isWithin(bound, other))),
-    ...(a.shortRaces?.isComplete === false && { shortRaces: a.shortRaces }),
+    ...(reachOf(a) < reachOf(b) && { shortRaces: a.shortRaces }),
     states: Math.max(a.states, b.states),
     systematic: a.systematic + b.systematic,
     sampled: a.sampled + b.sampled,

@@ -3,34 +3,16 @@
  *
  * Two pairs are of one kind if their calls take the same branches, alone and after each other, and
  * share the same arguments and store calls. `Pay(a, b) || Pay(b, a)` from a state in which both
- * succeed is one kind, and from a state in which only one can, another. States are visited nearest
- * first, with a detour for those that a new kind of call reaches.
+ * succeed is one kind, and from a state in which only one can, another.
+ *
+ * A path grows only by calls that share data with it, so the states of unrelated features add up
+ * instead of multiplying. The states that promise a new kind of race are required. The other states
+ * follow, nearest first, and the pairs of unrelated calls come last.
  */
 import type { Scheduler } from '../../../base/runtime/scheduler.ts';
+import { Dependencies, type RaceModel, type RacePath, type RaceStep } from './dependencies.ts';
 import type { SearchContext } from './scheduledRun.ts';
 import type { ScheduleStep } from './steps.ts';
-
-export interface RaceStep<State> {
-  readonly to: State;
-  readonly isWrite: boolean;
-  /** Equal for calls that take the same branch. */
-  readonly kind: string;
-  /** Its store calls with their arguments, if they are known. */
-  readonly requests: readonly string[];
-}
-
-/** A model as far as it tells races apart. Equal states must be identical. */
-export interface RaceModel<State> {
-  initial(): Promise<State[]>;
-  pathTo(state: State): RacePath;
-  step(from: State, label: number): Promise<RaceStep<State>>;
-}
-
-export interface RacePath {
-  /** The initial node, if there may be several. */
-  readonly start?: number;
-  readonly labels: readonly number[];
-}
 
 /** `second` overtakes `first` at one of its steps, or `first` meets a fault there. */
 export interface Race {
@@ -39,107 +21,174 @@ export interface Race {
   readonly second: number | 'crash' | 'fail';
 }
 
-/** States without a new kind of race after which no further one is visited. */
-const staleStatesMax = 16;
-const statesMax = 200;
-const depthMax = 8;
-/** Added to the rank of a state. */
-const delays = { fault: 0.3, readers: 3, idleCall: 1.2, unrelated: 1.1, similarState: 1.5 };
+type Call = readonly [label: number, step: RaceStep];
+type Stage = 'required' | 'optional' | 'unrelated';
+/** A race to run, or else a state to visit. Within a stage, the lowest rank goes first. */
+type Task = Readonly<{ stage: Stage; rank: number; path: RacePath; race?: Race }>;
 
-export class ShortRaces<S, State> {
+const requiredDepthMax = 8;
+/** Enough to meet a limit of ten. */
+const repeatsMax = 11;
+const depthMax = 16;
+const statesMax = 400;
+/** This many states of a group at one depth weigh as one more call, so a wide group starves no other. */
+const statesPerRank = 8;
+/** Added to the rank of a state. */
+const delays = { fault: 0.5, readers: 8, idleCall: 4, unrelated: 2 };
+
+export class ShortRaces<S> {
   /** The paths to the states whose races have been listed. */
-  readonly visited: RacePath[] = [];
-  private readonly queue: ({ rank: number } & ({ race: Race } | { state: State }))[] = [];
-  private readonly reached = new Set<State>();
+  readonly visited: Map<string, RacePath> = new Map();
+  readonly dependencies: Dependencies<S>;
+  queue: Task[] = [];
   private readonly kinds = new Set<string>();
-  private staleStates = 0;
+  private readonly counts = new Map<string, number>();
+  private knownEdges = -1;
 
   constructor(
     private readonly context: SearchContext<S>,
-    private readonly model: RaceModel<State>,
-  ) {}
+    private readonly model: RaceModel,
+    private readonly hasBudget: () => boolean,
+    /** Returns false if the budget ended during the race. */
+    private readonly run: (race: Race) => Promise<boolean>,
+  ) {
+    this.dependencies = new Dependencies(context.policy, model);
+  }
 
-  async *list(): AsyncGenerator<Race> {
-    const { queue } = this;
-    for (const state of await this.model.initial()) queue.push({ rank: 0, state });
-    for (let next; (next = queue.sort((a, b) => a.rank - b.rank).shift());) {
-      if ('race' in next) yield next.race;
-      else if (this.staleStates < staleStatesMax && this.visited.length < statesMax)
-        await this.visit(next.state, next.rank);
+  /** One run shows whether repeating a call meets a limit. The race for the last place goes first. */
+  async start(): Promise<void> {
+    const start = [this.context.driver.graph.initial[0]!];
+    await this.dependencies.survey(start);
+    for (const label of this.dependencies.visibleWriters) {
+      const repeats = Array.from({ length: repeatsMax }, () => label);
+      const steps = this.hasBudget() ? await this.model.steps(start, repeats) : [];
+      const limit = steps.findLastIndex(({ kind }) => kind !== steps.at(-1)!.kind);
+      const path = [...start, ...repeats.slice(0, limit)];
+      if (limit > 0) await this.run({ path, first: label, second: label });
     }
+  }
+
+  /** Returns false if the budget ended first. */
+  async search(stage: Stage): Promise<boolean> {
+    const isDue = (task: Task): boolean =>
+      task.stage === 'required' ||
+      (task.stage === stage &&
+        (!!task.race || (task.path.length <= depthMax && this.visited.size < statesMax)));
+    for (let task; (task = this.queue.sort((a, b) => a.rank - b.rank).find(isDue));) {
+      if (!this.hasBudget()) return false;
+      if (task.race === undefined) await this.visit(task);
+      else if (!(await this.run(task.race))) return false;
+      this.queue.splice(this.queue.indexOf(task), 1);
+    }
+    if (this.knownEdges === this.dependencies.edges.size) return true;
+    // Earlier visits ignored the dependencies that were learned since. Their runs are not repeated.
+    this.knownEdges = this.dependencies.edges.size;
+    this.queue = this.queue.filter(({ race }) => race);
+    for (const [i, node] of this.context.driver.graph.initial.entries())
+      this.queue.push({ stage: i < statesMax ? 'required' : 'optional', rank: 0, path: [node] });
+    this.visited.clear();
+    this.counts.clear();
+    return this.search(stage);
   }
 
   private isNew(...parts: unknown[]): boolean {
     return this.kinds.size < this.kinds.add(JSON.stringify(parts)).size;
   }
 
-  private async visit(state: State, rank: number): Promise<void> {
-    const { model, queue } = this;
+  /** How often these parts have occurred before in the group of a call. */
+  private count(label: number, ...parts: unknown[]): number {
+    const key = JSON.stringify([this.dependencies.groupOf([label]), parts]);
+    return this.counts.set(key, (this.counts.get(key) ?? -1) + 1).get(key)!;
+  }
+
+  private async visit(task: Task): Promise<void> {
+    const { dependencies } = this;
     const { policy } = this.context;
-    const path = model.pathTo(state);
-    const steps = new Map<number, RaceStep<State>>();
-    const add = (delay: number, first: number, second: Race['second']): void => {
-      queue.push({ rank: rank + delay, race: { path, first, second } });
-      this.staleStates = 0;
-    };
-    this.reached.add(state);
-    this.visited.push(path);
-    this.staleStates += 1;
-    for (const label of policy.labels) steps.set(label, await model.step(state, label));
+    const { path } = task;
+    let key = await this.model.stateKey(path);
+    for (const label of this.witnesses)
+      key += (await dependencies.step(path, label)).results.join();
+    if (path.length >= (this.visited.get(key)?.length ?? Infinity)) return;
+    this.visited.set(key, path);
+    const steps = new Map<number, RaceStep>();
+    for (const label of policy.labels) steps.set(label, await dependencies.step(path, label));
+    for (const [label, { kind, changes }] of steps) {
+      const isIdle = changes.length === 0 && dependencies.visibleWriters.has(label);
+      // Other calls may notice only that a limit was reached.
+      const isRepeat = path.slice(1).filter((each) => each === label).length > 1;
+      const isLast = isRepeat && path.length > requiredDepthMax;
+      if ((isIdle && !isRepeat) || !this.hasBudget() || !this.isNew(label, kind, isLast)) continue;
+      const others = policy.labels.filter((each) => each !== label);
+      for (const calls of [[label], others]) await dependencies.probe(path, label, calls);
+    }
+    this.queueSuccessors(task, steps);
     for (const [a, step] of steps) {
-      const isNewCall = this.isNew(policy.actionOf(a), step.kind);
-      this.reach(step.to, rank + (isNewCall ? 0.6 : 1));
       if (!policy.mayOverlap(a) || !policy.traitsOf(a).pauses) continue;
-      if (isNewCall && policy.faultsMax > 0)
+      if (policy.faultsMax > 0 && this.isNew(policy.actionOf(a), step.kind))
         for (const fault of ['crash', 'fail'] as const)
-          add(step.isWrite ? delays.fault : delays.readers, a, fault);
-      for (const [b, other] of steps) {
-        const delay = await this.delayOfNewPair(a, step, b, other);
-        if (delay !== undefined) add(delay, a, b);
-      }
+          this.add(task, this.isWrite(a, step) ? delays.fault : delays.readers, a, fault);
+      for (const other of steps) await this.addIfNew(task, [a, step], other);
     }
   }
 
-  private reach(state: State, rank: number): void {
-    if (this.reached.has(state)) return;
-    this.reached.add(state);
-    const { labels } = this.model.pathTo(state);
-    const { policy, lister } = this.context;
-    // Paths that differ only in the names of their arguments probably lead to similar states.
-    const shape = labels.map((label, i) => [
-      policy.actionOf(label),
-      ...labels.slice(0, i).map((earlier) => lister.sharedArguments(earlier, label)),
-    ]);
-    const delay = this.isNew('path', shape) ? 0 : delays.similarState;
-    if (labels.length <= depthMax) this.queue.push({ rank: rank + delay, state });
+  private add(at: Task, delay: number, first: number, second: Race['second']): void {
+    this.queue.push({ ...at, rank: at.rank + delay, race: { path: at.path, first, second } });
   }
 
-  /** Undefined if this kind of pair is known. Pairs of related writes come first. */
-  private async delayOfNewPair(
-    a: number,
-    first: RaceStep<State>,
-    b: number,
-    second: RaceStep<State>,
-  ): Promise<number | undefined> {
-    const { policy, lister, driver } = this.context;
-    if (!policy.mayOverlap(b)) return undefined;
-    const shared = lister.sharedArguments(a, b);
-    const hasNoArguments = [a, b].some((label) => driver.graph.labels[label]!.args.length === 0);
-    const isSameAction = policy.actionOf(a) === policy.actionOf(b);
-    const isRelated = hasNoArguments || isSameAction || shared.some((at) => at >= 0);
-    const later = async (before: RaceStep<State>, label: number): Promise<RaceStep<State>> =>
-      this.model.step(before.to, label);
-    const afterFirst = isRelated && first.isWrite ? await later(first, b) : second;
-    const afterSecond = isRelated && second.isWrite ? await later(second, a) : first;
+  /** The calls that show the state which nothing observes, such as a warm cache. */
+  private get witnesses(): number[] {
+    const { labels } = this.context.policy;
+    const writers = labels.filter((a) => this.dependencies.isHiddenWriter(a));
+    return labels.filter((b) => writers.some((a) => this.dependencies.affects(a, b)));
+  }
+
+  private isWrite(label: number, { changes }: RaceStep): boolean {
+    return changes.length > 0 || this.dependencies.isHiddenWriter(label);
+  }
+
+  /** A state is required if its last call is of a new kind, affects one, or nears a limit by repeating. */
+  private queueSuccessors({ path, stage: from }: Task, steps: Map<number, RaceStep>): void {
+    const { dependencies, witnesses } = this;
+    const { policy } = this.context;
+    const calls = path.slice(1);
+    const group = dependencies.groupOf(calls);
+    const novel = [...steps].filter(([a, { kind }]) => !this.count(a, policy.actionOf(a), kind));
+    for (const [label, { changes }] of steps) {
+      if (changes.length === 0 && !witnesses.some((b) => dependencies.affects(label, b))) continue;
+      let isPromising = calls.length === 0 || novel.some(([b]) => dependencies.affects(label, b));
+      if (!isPromising && !group.includes(label)) continue;
+      const action = policy.actionOf(label);
+      const repeats = calls.filter((a) => policy.actionOf(a) === action).length;
+      isPromising ||= repeats > 0 && from === 'required' && !this.count(label, action, repeats);
+      const stage = isPromising && calls.length < requiredDepthMax ? 'required' : 'optional';
+      const rank = path.length + this.count(label, path.length, stage) / statesPerRank;
+      this.queue.push({ stage, rank, path: [...path, label] });
+    }
+  }
+
+  /** Adds a pair unless its kind is known. Pairs of related writes come first. */
+  private async addIfNew(at: Task, [a, first]: Call, [b, second]: Call): Promise<void> {
+    const { dependencies } = this;
+    const { policy, lister } = this.context;
+    if (!policy.mayOverlap(b)) return;
+    const actions = [policy.actionOf(a), policy.actionOf(b)];
+    const [writesA, writesB] = [this.isWrite(a, first), this.isWrite(b, second)];
+    const isRelated = dependencies.areRelated(a, b);
+    // Calls that are unrelated in a spec may share a row in the code, so they are only delayed.
+    if (!isRelated && !policy.hasSpec) {
+      const isNew = writesA && writesB ? this.isNew(...actions) : this.isNew(actions.sort());
+      return isNew ? this.add({ ...at, stage: 'unrelated' }, 0, a, b) : undefined;
+    }
+    const afterFirst = writesA ? await dependencies.step([...at.path, a], b) : second;
+    const afterSecond = writesB ? await dependencies.step([...at.path, b], a) : first;
     const conflicts = second.requests.map((request) => first.requests.indexOf(request));
     const kinds = [first, second, afterFirst, afterSecond].map(({ kind }) => kind);
-    if (!this.isNew(policy.actionOf(a), policy.actionOf(b), shared, conflicts, kinds))
-      return undefined;
-    const isActive = (label: number, ...each: RaceStep<State>[]): boolean =>
-      each.some(({ isWrite }) => isWrite) || this.context.readers().includes(label);
-    if (!first.isWrite && !second.isWrite) return delays.readers;
+    if (!this.isNew(actions, lister.sharedArguments(a, b), conflicts, kinds)) return;
+    const isActive = (label: number, ...each: RaceStep[]): boolean =>
+      each.some((step) => this.isWrite(label, step)) || !dependencies.visibleWriters.has(label);
     const areActive = isActive(a, first, afterSecond) && isActive(b, second, afterFirst);
-    return (areActive ? 0 : delays.idleCall) + (isRelated ? 0 : delays.unrelated);
+    const delay = (areActive ? 0 : delays.idleCall) + (isRelated ? 0 : delays.unrelated);
+    this.add(at, writesA || writesB ? delay : delays.readers, a, b);
   }
 }
 
@@ -163,16 +212,15 @@ export class RaceScheduler implements Scheduler {
       find((move) => move?.type === 'begin' && move.label === label);
     const { fallback } = point;
     if (fallback?.kind === 'start')
-      return point.alternatives().find((each) => stepOf(each).node === path.start) ?? fallback;
+      return point.alternatives().find((each) => stepOf(each).node === path[0]) ?? fallback;
     if (fallback === undefined) {
-      const label = [...path.labels, first][(this.begun += 1) - 1];
+      const label = [...path, first][(this.begun += 1)];
       const choice = label === undefined ? undefined : begin(label);
       if (choice === undefined) this.begun = Infinity;
       return choice;
     }
     const { move } = stepOf(fallback);
-    if (this.hasStruck || this.begun <= path.labels.length || move?.type !== 'resume')
-      return fallback;
+    if (this.hasStruck || this.begun < path.length || move?.type !== 'resume') return fallback;
     // Between the end of one store call and the next, other calls see the same store.
     if (second !== 'fail' && move.held.pause.kind === 'before') return fallback;
     const choice =

@@ -3,6 +3,7 @@
  * nodes are never merged, so state that nothing observes, such as a cache, cannot mislead the model.
  */
 import { UsageError } from '../../../base/errors/usageError.ts';
+import type { RaceStep } from '../schedules/dependencies.ts';
 import type { Likeness } from './likeness.ts';
 import { dataText } from './snapshot.ts';
 import { replyText, type Reply, type StoredState, type Transcript } from './transcript.ts';
@@ -11,6 +12,7 @@ export class SequenceNode {
   /** What the last call returned, and the state after it. Absent until a run has shown it. */
   reply: Reply | undefined;
   state: StoredState | undefined;
+  step: RaceStep | undefined;
   /** It has been run again, with its own seed and with another. */
   isConfirmed = false;
   private readonly children = new Map<number, SequenceNode>();

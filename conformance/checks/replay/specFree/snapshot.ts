@@ -1,4 +1,5 @@
 /** Copies arbitrary results and states of the code as plain data, which later calls cannot change. */
+import { EventEmitter } from 'node:events';
 import { inspect } from 'node:util';
 import type { TlaValue } from '../../../tla/value/value.ts';
 
@@ -11,6 +12,8 @@ export type Data =
   | { readonly [key: string]: Data };
 
 const depthMax = 20;
+/** Timestamps, and long words with a digit, such as UUIDs. */
+const generated = /\d\d:\d\d:[\d.]+|(?=[\w-]{10})[\w-]*\d[\w-]*/g;
 
 export const isList = (data: Data | undefined): data is readonly Data[] => Array.isArray(data);
 
@@ -63,6 +66,31 @@ export function errorSnapshot(error: unknown): Data {
 export function sorted(list: readonly Data[]): Data[] {
   const entries = list.map((data) => ({ data, text: JSON.stringify(data) }));
   return entries.sort((a, b) => (a.text < b.text ? -1 : 1)).map(({ data }) => data);
+}
+
+/** The fields in which two states differ, and the rows that only one of them has. */
+export function changedPlaces(a: Data | undefined, b: Data | undefined, place = ''): string[] {
+  if (JSON.stringify(a) === JSON.stringify(b)) return [];
+  if (isList(a) && isList(b)) {
+    const [old, now] = [a, b].map((rows) => new Set(rows.map((row) => JSON.stringify(row))));
+    const rows = [...old!, ...now!].filter((row) => old!.has(row) !== now!.has(row));
+    return rows.length > 0 ? rows.map((row) => `${place} ${row}`) : [place];
+  }
+  if (!a || !b || typeof a !== 'object' || typeof b !== 'object' || isList(a) || isList(b))
+    return [place];
+  const keys = Object.keys({ ...a, ...b });
+  return keys.flatMap((key) => changedPlaces(a[key], b[key], `${place}.${key}`));
+}
+
+/** A text for a request or a result, without the order of rows and what looks generated. */
+export function fingerprint(value: unknown, seen = new Set<unknown>()): string {
+  if (typeof value === 'function' || value instanceof EventEmitter || seen.has(value)) return '';
+  if (typeof value !== 'object' || value === null) return String(value).replaceAll(generated, '*');
+  const textOf = (part: unknown): string => fingerprint(part, seen.add(value));
+  if (Array.isArray(value) || value instanceof Set || value instanceof Map)
+    return `[${[...value].map(textOf).sort().join()}]`;
+  const fields = Object.entries(value).filter(([key]) => !/^(_|\$metadata$)/.test(key));
+  return `{${fields.map(([key, part]) => `${key}:${textOf(part)}`).join()}}`;
 }
 
 export const dataText = (data: Data): string =>

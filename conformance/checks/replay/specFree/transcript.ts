@@ -3,9 +3,10 @@ import { performance } from 'node:perf_hooks';
 import type { StoreCall } from '../../../base/runtime/controller.ts';
 import type { ScheduledCall } from '../schedules/callControl.ts';
 import type { RunEvent } from '../schedules/callRunner.ts';
+import type { RaceStep } from '../schedules/dependencies.ts';
 import { thrownBy } from '../schedules/expectedOutcomes.ts';
 import type { Provenance, Sample } from './likeness.ts';
-import { dataText, errorSnapshot, snapshot, type Data } from './snapshot.ts';
+import { dataText, errorSnapshot, fingerprint, type Data } from './snapshot.ts';
 
 export interface StoredState extends Sample {
   /** The tables of each adapter and the fields of `observe`, by name. */
@@ -14,12 +15,10 @@ export interface StoredState extends Sample {
   readonly rowOrder: string;
 }
 
-export interface Reply extends Sample {
+export interface Reply extends Sample, Pick<RaceStep, 'requests' | 'results'> {
   readonly threw: boolean;
   /** The kind of each store call, which shows the branch that the code took. */
   readonly steps: readonly string[];
-  /** Each store call with its arguments. */
-  readonly requests: readonly string[];
 }
 
 /** The calls between two idle moments, and the retries of those that a fault left incomplete. */
@@ -68,13 +67,24 @@ export class Transcript implements Provenance {
         threw,
         isId: typeof data !== 'object' && ownIds.includes(String(data)),
         steps: pauses.map(({ storeCall, statement }) => `${storeCall.method} ${statement}`),
-        requests: pauses.map(({ storeCall: { args } }) => JSON.stringify(snapshot(args))),
+        requests: pauses.map(({ storeCall }) => requestOf(storeCall)),
+        results: pauses.map(({ storeCall }) => resultOf(storeCall)),
       });
     }
     const sleptMs = this.calls.reduce((sum, call) => sum + call.sleptMs, 0);
     this.slackMs = performance.now() - this.createdAt + sleptMs;
   }
 }
+
+/** `count()`, or `find(1)` of a handle, may be about any table. */
+const requestOf = ({ method, args, target }: StoreCall): string =>
+  args.length > 0 && target !== 'handle' ? method + args.map((arg) => fingerprint(arg)).join() : '';
+
+/** The id or position of a new row is left out, since it would connect all calls that append to a log. */
+const resultOf = ({ method, args, result }: StoreCall): string =>
+  /^(insert|create|append|push|log|audit|query\s*insert)/i.test(method + fingerprint(args[0]))
+    ? fingerprint(result).replaceAll(/[1-9]\d*/g, '*')
+    : fingerprint(result);
 
 /** The ids in the result of a store call: the field `id` of rows, or the result of an insertion. */
 function idsFrom({ method, result }: StoreCall): string[] {

@@ -1,0 +1,129 @@
+/**
+ * Learns from sequential runs which calls touch the same data, without knowing the store.
+ *
+ * If `get('ann')` returns something else after `Deposit` than without it, then `Deposit` affects
+ * every call that makes this request. Calls that change the same row or field affect each other. A
+ * row that calls only read connects none of them, and neither does a log that they only append to.
+ */
+import type { SchedulePolicy } from './policy.ts';
+
+/** The initial node, followed by the labels of calls. */
+export type RacePath = readonly number[];
+
+export interface RaceStep {
+  /** Equal for calls that take the same branch. */
+  readonly kind: string;
+  /** The rows and fields of the state that it changed. */
+  readonly changes: readonly string[];
+  /** Its store calls, if they are known. One that does not name its data is empty. */
+  readonly requests: readonly string[];
+  /** The result of each request, and then that of the call. */
+  readonly results: readonly string[];
+}
+
+/** A model as far as it tells races apart. */
+export interface RaceModel {
+  /** What the `labels` do, one after another, at the end of `path`. */
+  steps(path: RacePath, labels: readonly number[]): Promise<RaceStep[]>;
+  stateKey(path: RacePath): Promise<string>;
+}
+
+/** A field that most actions change, and more than this many, is taken for a log or its counter. */
+const logWritersMin = 4;
+
+export class Dependencies<S> {
+  /** `a b` for each call `a` that affects `b`. A call that writes anything affects itself. */
+  readonly edges: Set<string> = new Set();
+  readonly visibleWriters: Set<number> = new Set();
+  private readonly users = new Map<string, Record<'readers' | 'writers', Set<number>>>();
+  private logs: readonly string[] = [];
+
+  constructor(
+    private readonly policy: SchedulePolicy<S>,
+    private readonly model: RaceModel,
+  ) {}
+
+  /** Makes every call once, in the order of the binding, which is often that of a workflow. */
+  async survey(start: RacePath): Promise<void> {
+    const { policy } = this;
+    const steps = await this.model.steps(start, policy.labels);
+    const writersOf = (test: (place: string) => boolean): number => {
+      const labels = policy.labels.filter((_, i) => steps[i]!.changes.some(test));
+      return new Set(labels.map((label) => policy.actionOf(label))).size;
+    };
+    const writersMax = Math.max(logWritersMin, writersOf(() => true) / 2);
+    const places = steps.flatMap(({ changes }) => changes);
+    this.logs = places.filter((place) => writersOf((each) => each === place) > writersMax);
+    await this.steps(start, policy.labels);
+  }
+
+  affects(a: number, b: number): boolean {
+    return this.edges.has(`${a} ${b}`) || this.policy.traitsOf(a).advancesTime === true;
+  }
+
+  areRelated(a: number, b: number): boolean {
+    return a === b || this.affects(a, b) || this.affects(b, a);
+  }
+
+  /** Whether a call changes only what the state does not show, such as a cache or the clock. */
+  isHiddenWriter(label: number): boolean {
+    return !this.visibleWriters.has(label) && this.affects(label, label);
+  }
+
+  /** The calls connected to `labels`. A reader or the clock may be in several groups, but joins none. */
+  groupOf(labels: readonly number[]): number[] {
+    const group = new Set(labels);
+    for (const a of group)
+      if (this.edges.has(`${a} ${a}`))
+        for (const b of this.policy.labels) if (this.areRelated(a, b)) group.add(b);
+    return this.policy.labels.filter((label) => group.has(label));
+  }
+
+  /** What a call does after `path`. It omits the calls that cannot matter, so that states share runs. */
+  async step(path: RacePath, label: number): Promise<RaceStep> {
+    const [causes, known] = [[] as number[], this.edges.size];
+    for (const each of path.slice(1).reverse())
+      if ([label, ...causes].some((later) => this.affects(each, later))) causes.unshift(each);
+    const [step] = await this.steps(this.policy.hasSpec ? path : [path[0]!, ...causes], [label]);
+    // The call may have taken a new branch, which reads more.
+    return this.edges.size > known ? this.step(path, label) : step!;
+  }
+
+  /** Finds which of the `calls` a call of `writer` affects, by running them with and without it. */
+  async probe(path: RacePath, writer: number, calls: readonly number[]): Promise<void> {
+    const labels = calls.filter((each) => !this.affects(writer, each));
+    const without = path.filter((each, i) => i === 0 || each !== writer);
+    const baseline = await this.steps(without, labels);
+    for (const [i, step] of (await this.steps([...path, writer], labels)).entries()) {
+      const { results, requests, kind } = baseline[i]!;
+      const at = step.results.findIndex((result, j) => result !== results[j]);
+      if (at < 0 && step.kind === kind) continue;
+      const data = (step.requests[at] === requests[at] && requests[at]) || `call ${labels[i]!}`;
+      this.note(data, 'readers', labels[i]!);
+      this.note(data, 'writers', writer);
+      if (!this.visibleWriters.has(writer)) this.note(data, 'readers', writer);
+      // This call may have passed the effect on to later ones, or hidden it from them.
+      return this.probe(path, writer, labels);
+    }
+  }
+
+  private async steps(path: RacePath, labels: readonly number[]): Promise<RaceStep[]> {
+    const steps = await this.model.steps(path, labels);
+    for (const [i, label] of labels.entries()) {
+      const { requests, changes } = steps[i]!;
+      const places = changes.map((place) => (this.logs.includes(place) ? `log ${label}` : place));
+      for (const data of [...requests, ...places]) this.note(data, 'readers', label);
+      for (const data of places) this.note(data, 'writers', label);
+      if (places.length > 0) this.visibleWriters.add(label);
+    }
+    return steps;
+  }
+
+  private note(data: string, role: 'readers' | 'writers', label: number): void {
+    const users = this.users.get(data) ?? { readers: new Set(), writers: new Set() };
+    if (users[role].has(label)) return;
+    users[role].add(label);
+    this.users.set(data, users);
+    for (const a of users.writers) for (const b of users.readers) this.edges.add(`${a} ${b}`);
+  }
+}
