@@ -28,7 +28,7 @@ export interface RaceModel {
   stateKey(path: RacePath): Promise<string>;
 }
 
-/** A field that most actions change, and more than this many, is taken for a log or its counter. */
+/** A field that most calls change, and more than this many, is taken for a log or its counter. */
 const logWritersMin = 4;
 
 export class Dependencies<S> {
@@ -45,16 +45,12 @@ export class Dependencies<S> {
 
   /** Makes every call once, in the order of the binding, which is often that of a workflow. */
   async survey(start: RacePath): Promise<void> {
-    const { policy } = this;
-    const steps = await this.model.steps(start, policy.labels);
-    const writersOf = (test: (place: string) => boolean): number => {
-      const labels = policy.labels.filter((_, i) => steps[i]!.changes.some(test));
-      return new Set(labels.map((label) => policy.actionOf(label))).size;
-    };
-    const writersMax = Math.max(logWritersMin, writersOf(() => true) / 2);
-    const places = steps.flatMap(({ changes }) => changes);
-    this.logs = places.filter((place) => writersOf((each) => each === place) > writersMax);
-    await this.steps(start, policy.labels);
+    const steps = await this.model.steps(start, this.policy.labels);
+    const writes = steps.map(({ changes }) => changes).filter(({ length }) => length > 0);
+    const writersMax = Math.max(logWritersMin, writes.length / 2);
+    const countOf = (place: string): number => writes.filter((each) => each.includes(place)).length;
+    this.logs = writes.flat().filter((place) => countOf(place) > writersMax);
+    await this.steps(start, this.policy.labels);
   }
 
   affects(a: number, b: number): boolean {
@@ -89,9 +85,8 @@ export class Dependencies<S> {
     return this.edges.size > known ? this.step(path, label) : step!;
   }
 
-  /** Finds which of the `calls` a call of `writer` affects, by running them with and without it. */
-  async probe(path: RacePath, writer: number, calls: readonly number[]): Promise<void> {
-    const labels = calls.filter((each) => !this.affects(writer, each));
+  /** Finds what `writer` affects, by running calls with and without it: itself, and then the others. */
+  async probe(path: RacePath, writer: number, labels = [writer]): Promise<void> {
     const without = path.filter((each, i) => i === 0 || each !== writer);
     const baseline = await this.steps(without, labels);
     for (const [i, step] of (await this.steps([...path, writer], labels)).entries()) {
@@ -103,8 +98,20 @@ export class Dependencies<S> {
       this.note(data, 'writers', writer);
       if (!this.visibleWriters.has(writer)) this.note(data, 'readers', writer);
       // This call may have passed the effect on to later ones, or hidden it from them.
-      return this.probe(path, writer, labels);
+      break;
     }
+    const rest = this.policy.labels.filter((b) => b !== writer && !this.affects(writer, b));
+    if (rest.join() !== labels.join()) await this.probe(path, writer, rest);
+  }
+
+  /** Finds what affects a call that reads new data. One run usually rules out all other calls. */
+  async probeReads(path: RacePath, label: number): Promise<void> {
+    const others = this.policy.labels.filter((a) => this.affects(a, a) && !this.affects(a, label));
+    const seenAfter = async (count: number): Promise<string> =>
+      (await this.steps([...path, ...others.slice(0, count)], [label]))[0]!.results.join();
+    for (let i = 0; (await seenAfter(i)) !== (await seenAfter(others.length)); i += 1)
+      if ((await seenAfter(i)) !== (await seenAfter(i + 1)))
+        await this.probe([...path, ...others.slice(0, i)], others[i]!, [label]);
   }
 
   private async steps(path: RacePath, labels: readonly number[]): Promise<RaceStep[]> {

@@ -27,8 +27,6 @@ type Stage = 'required' | 'optional' | 'unrelated';
 type Task = Readonly<{ stage: Stage; rank: number; path: RacePath; race?: Race }>;
 
 const requiredDepthMax = 8;
-/** Enough to meet a limit of ten. */
-const repeatsMax = 11;
 const depthMax = 16;
 const statesMax = 400;
 /** This many states of a group at one depth weigh as one more call, so a wide group starves no other. */
@@ -60,7 +58,7 @@ export class ShortRaces<S> {
     const start = [this.context.driver.graph.initial[0]!];
     await this.dependencies.survey(start);
     for (const label of this.dependencies.visibleWriters) {
-      const repeats = Array.from({ length: repeatsMax }, () => label);
+      const repeats = Array.from({ length: requiredDepthMax }, () => label);
       const steps = this.hasBudget() ? await this.model.steps(start, repeats) : [];
       const limit = steps.findLastIndex(({ kind }) => kind !== steps.at(-1)!.kind);
       const path = [...start, ...repeats.slice(0, limit)];
@@ -70,10 +68,10 @@ export class ShortRaces<S> {
 
   /** Returns false if the budget ended first. */
   async search(stage: Stage): Promise<boolean> {
+    const mayVisit = ({ path }: Task): boolean =>
+      path.length <= depthMax && this.visited.size < statesMax;
     const isDue = (task: Task): boolean =>
-      task.stage === 'required' ||
-      (task.stage === stage &&
-        (!!task.race || (task.path.length <= depthMax && this.visited.size < statesMax)));
+      task.stage === 'required' || (task.stage === stage && (!!task.race || mayVisit(task)));
     for (let task; (task = this.queue.sort((a, b) => a.rank - b.rank).find(isDue));) {
       if (!this.hasBudget()) return false;
       if (task.race === undefined) await this.visit(task);
@@ -112,14 +110,16 @@ export class ShortRaces<S> {
     this.visited.set(key, path);
     const steps = new Map<number, RaceStep>();
     for (const label of policy.labels) steps.set(label, await dependencies.step(path, label));
-    for (const [label, { kind, changes }] of steps) {
+    for (const [label, { kind, changes, requests }] of steps) {
+      const reads = changes.length > 0 ? requests.slice(0, -1) : requests;
+      if (this.isNew(reads.map((request) => request || label)) && path.length > 1)
+        await dependencies.probeReads(path, label);
       const isIdle = changes.length === 0 && dependencies.visibleWriters.has(label);
       // Other calls may notice only that a limit was reached.
       const isRepeat = path.slice(1).filter((each) => each === label).length > 1;
       const isLast = isRepeat && path.length > requiredDepthMax;
       if ((isIdle && !isRepeat) || !this.hasBudget() || !this.isNew(label, kind, isLast)) continue;
-      const others = policy.labels.filter((each) => each !== label);
-      for (const calls of [[label], others]) await dependencies.probe(path, label, calls);
+      await dependencies.probe(path, label);
     }
     this.queueSuccessors(task, steps);
     for (const [a, step] of steps) {

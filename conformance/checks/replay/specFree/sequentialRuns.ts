@@ -12,9 +12,9 @@ export class SequenceNode {
   /** What the last call returned, and the state after it. Absent until a run has shown it. */
   reply: Reply | undefined;
   state: StoredState | undefined;
-  step: RaceStep | undefined;
   /** It has been run again, with its own seed and with another. */
   isConfirmed = false;
+  step: RaceStep | undefined;
   private readonly children = new Map<number, SequenceNode>();
 
   constructor(

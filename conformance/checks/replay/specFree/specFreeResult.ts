@@ -4,6 +4,9 @@ import type { SearchContext } from '../schedules/scheduledRun.ts';
 import type { ShardResult } from '../shards/shard.ts';
 import type { SequentialModel } from './sequentialModel.ts';
 
+const noSpecText =
+  'the code was compared only with itself: a bug that also occurs when calls run one after another needs a spec';
+
 /** The fatal gap of a binding whose schedules could show nothing, if it is one. */
 export function vacuityGap<S>(
   { policy, driver }: SearchContext<S>,
@@ -45,41 +48,23 @@ export async function specFreeResult<S>(
     { name: 'sequential run', paths: model.runs.count, steps: 0 },
   ];
   if (result.verdict !== 'ok') return { ...rest, phases };
-  const actionGaps = Object.keys(driver.binding.actions).flatMap((name) => {
+  const gaps = [vacuityGap(context, model) ?? [], gap('no-spec', noSpecText)].flat();
+  for (const name of Object.keys(driver.binding.actions)) {
     const error = model.errorOf(name);
-    const next = 'Correct the action or its `args`, or create in `start` what it needs.';
-    if (error !== undefined)
-      return gap('untaken-action', `${name} never returned, even alone: it ${error}`, {
-        name,
-        next,
-      });
     const traits = policy.traitsByAction.get(name);
-    const isIdle = traits?.pauses !== true && traits?.awaits !== true;
-    return isIdle ? gap('untaken-action', `${name} never called a store`, { name, next }) : [];
-  });
-  const unobserved =
-    driver.binding.observe === undefined && context.hasPlainStore
-      ? gap(
-          'unobserved-store',
-          'what the wrapped stores hold was compared only through the results of calls',
-        )
-      : [];
-  const traitsList = [...policy.traitsByAction];
-  const timerGaps = traitsList.some(([, { advancesTime }]) => advancesTime)
-    ? []
-    : traitsList.flatMap(([name, { leavesTimer }]) =>
-        leavesTimer ? gap('pending-timer', `${name} sets a timer that never fired`, { name }) : [],
-      );
-  const gaps = [
-    vacuityGap(context, model) ?? [],
-    gap(
-      'no-spec',
-      'the code was compared only with itself: a bug that also occurs when calls run one after another needs a spec',
-    ),
-    actionGaps,
-    unobserved,
-    timerGaps,
-    result.gaps ?? [],
-  ].flat();
+    if (error === undefined && (traits?.pauses || traits?.awaits)) continue;
+    const text = error ? `never returned, even alone: it ${error}` : 'never called a store';
+    const next = 'Correct the action or its `args`, or create in `start` what it needs.';
+    gaps.push(gap('untaken-action', `${name} ${text}`, { name, next }));
+  }
+  if (driver.binding.observe === undefined && context.hasPlainStore) {
+    const text = 'what the wrapped stores hold was compared only through the results of calls';
+    gaps.push(gap('unobserved-store', text));
+  }
+  const hasClock = [...policy.traitsByAction.values()].some(({ advancesTime }) => advancesTime);
+  for (const [name, { leavesTimer }] of policy.traitsByAction)
+    if (leavesTimer && !hasClock)
+      gaps.push(gap('pending-timer', `${name} sets a timer that never fired`, { name }));
+  gaps.push(...(result.gaps ?? []));
   return { ...rest, phases, traceActions, gaps, knownBad: await model.runKnownBad() };
 }

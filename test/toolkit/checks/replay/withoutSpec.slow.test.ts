@@ -53,7 +53,7 @@ const racyAdd = async ({ db }: Subject) => db.set('a', (await db.get('a'))! + 1)
 describe('a race', () => {
   it('is absent from atomic calls, which pass with a control and the gap of a missing spec', async () => {
     const { verdict, gaps, report } = await check({ Add });
-    expect([verdict, gaps]).toEqual(['ok', ['no-spec']]);
+    expect([verdict, gaps]).toEqual(['ok', ['no-spec', 'unvisited-states']]);
     expect(report).toMatchObject({ specFree: true, knownBad: [{ rejected: true }] });
     expect(report.schedules!.shortRaces).toMatchObject({ pairs: 1, isComplete: true });
     expect(scheduleCoverageLine(report.schedules!)).toMatch(/^schedules: all short races/);
@@ -188,7 +188,10 @@ it('tolerates generated ids, tokens and times, and says so', async () => {
     { Order },
     { ...noFaults, args: { Order: { by: ['x', 'y'] } } },
   );
-  expect([verdict, gaps]).toEqual(['ok', ['no-spec', 'generated-values', 'faults-not-injected']]);
+  expect([verdict, gaps]).toEqual([
+    'ok',
+    ['no-spec', 'generated-values', 'unvisited-states', 'faults-not-injected'],
+  ]);
 });
 
 describe('a value that only looks generated', () => {
