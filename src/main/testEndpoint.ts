@@ -14,6 +14,9 @@ import { realClock, wallMs } from '../platform/clock.ts';
 import { startWithCleanup } from './startWithCleanup.ts';
 import type { OnClose } from './startWithCleanup.ts';
 
+// `bisim/dynamodb` shares this bundle, since it needs most of the same code.
+export { ScratchApi } from '../api/scratch/scratchApi.ts';
+
 interface Options {
   readonly host: string;
   readonly port: number;

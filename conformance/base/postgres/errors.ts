@@ -1,6 +1,7 @@
 /** The errors that end a run without a verdict. None has a `cause`, which could hold a password. */
 import { EnvironmentError } from '../errors/environmentError.ts';
 import { UsageError } from '../errors/usageError.ts';
+import { storeHostKey, type StoreHost } from '../runtime/storeHost.ts';
 
 export const usageError = (message: string, next: string): UsageError =>
   new UsageError('database', message, next);
@@ -25,6 +26,16 @@ export function toAdapterError(error: unknown): Error {
     (error as NodeJS.ErrnoException).code === '42501'
       ? 'The user in `url` must own the tables and their schemas, or inherit the role that does.'
       : 'Check that the server is running, and that the code drops no table and ends no session.',
+  );
+}
+
+/** The host behind the runtime that the user has passed to `method` of an adapter. */
+export function hostOf(runtime: unknown, method: string): StoreHost {
+  const host = Reflect.get(Object(runtime) as object, storeHostKey) as StoreHost | undefined;
+  if (host !== undefined) return host;
+  throw usageError(
+    'a scratch database needs the runtime of a deterministic binding',
+    `Set \`deterministic: true\` in the binding, and pass \`${method}\` the runtime that \`start\` receives.`,
   );
 }
 

@@ -6,7 +6,7 @@
  * nor is a store that the binding has declared as `external`.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { thread, type StoreHost } from '../runtime/storeHost.ts';
+import { currentHost, thread, type StoreHost } from '../runtime/storeHost.ts';
 import { usageError } from './errors.ts';
 import { interceptPg, type Address, type Interceptor } from './pgCalls.ts';
 import { callerLine, refuse, type Refusal } from './refusal.ts';
@@ -68,7 +68,7 @@ const intercept: Interceptor = (address, text) => {
     const refusal = check.refusalOf(text ?? '');
     return refusal && refuse(host, refusal);
   }
-  const host = thread.hostFinders.map((find) => find()).find(Boolean);
+  const host = currentHost();
   if (host === undefined) {
     const copy = thread.idleCopies?.getStore();
     // A rejection might crash the command, and the copy that runs reports the same call.

@@ -1,7 +1,7 @@
 import type { Runtime } from '../runtime/runtime.ts';
-import { storeHostKey, type SharedStore, type StoreHost } from '../runtime/storeHost.ts';
+import type { SharedStore, StoreHost } from '../runtime/storeHost.ts';
 import type { Database, DatabaseSettings, Loan } from './database.ts';
-import { importPeer, toAdapterError, usageError } from './errors.ts';
+import { hostOf, importPeer, toAdapterError, usageError } from './errors.ts';
 import type {
   PoolOptions,
   ScratchDatabase,
@@ -59,13 +59,7 @@ class Databases implements SharedStore {
   }
 
   async pool(runtime: Runtime, options: PoolOptions): Promise<ScratchPool> {
-    const host = Reflect.get(Object(runtime) as object, storeHostKey) as StoreHost | undefined;
-    if (host === undefined) {
-      throw usageError(
-        'a scratch database needs the runtime of a deterministic binding',
-        'Set `deterministic: true` in the binding, and pass `pool` the runtime that `start` receives.',
-      );
-    }
+    const host = hostOf(runtime, 'pool');
     guardInstance(host);
     let loan = this.#loans.get(host);
     if (loan === undefined) {

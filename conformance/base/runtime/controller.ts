@@ -1,5 +1,6 @@
 /** The interface through which a search of schedules takes over the decisions of a runtime. */
 import type { CallSite } from '../text/sourceLine.ts';
+import type { StoreChoice } from './storeHost.ts';
 
 /** One call of a method of an object that `interleave` wraps. */
 export interface StoreCall {
@@ -15,6 +16,9 @@ export interface StoreCall {
   readonly within?: readonly StoreCall[] | undefined;
   /** Absent until the method has returned or thrown. */
   result?: { readonly value: unknown } | { readonly error: unknown };
+  /** The other answers that the store may give now. The search sets `chosen` as it ends the first pause. */
+  readonly choices?: () => readonly StoreChoice[];
+  chosen?: StoreChoice | undefined;
 }
 
 /** A place at which the code waits to be resumed. */

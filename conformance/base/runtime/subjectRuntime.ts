@@ -100,6 +100,8 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
       interleave: (target, options) => {
         this.hasStore = true;
         this.hasExternalStore ||= options?.external === true;
+        if (Object(Reflect.get(target, 'config')).serviceId === 'DynamoDB')
+          this.noteGap('store-choices-off', 'no stale reads, conflicts or SDK retries were tried');
         return interleave(this, target, options);
       },
       network: <Body>(faults?: NetworkFaults) => new MemoryNetwork<Body>(this, faults),
@@ -285,8 +287,8 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     this.hasStoreRace = true;
   }
 
-  noteGap(id: StoreGapId, text: string): void {
-    this.storeUse?.gaps.set(id, text);
+  noteGap(id: StoreGapId, text: string, accepted?: string): void {
+    this.storeUse?.gaps.set(id, { text, ...(accepted && { accepted }) });
   }
 
   fail(error: unknown): void {

@@ -15,6 +15,7 @@ const overlapHint =
   'if these calls never overlap in production, or a check in the binding has raced, set `overlap.caller` or `overlap.except` in the binding';
 const contentionHint =
   'if callers must expect this when calls overlap, list it in `overlap.errors` or `overlap.refusals` in the binding';
+const staleHint = 'if this action may answer from old data, list it in `overlap.stale`';
 const faultHint =
   'if a call reports a fault in its result, throw that in the action, or declare it, as in `overlap: { refusals: [(result) => result?.status === 500] }`\n' +
   'if the store never fails in the middle of a call, set `overlap: { faults: 0 }` in the binding';
@@ -132,6 +133,7 @@ function overlapLines(failure: FailureReport): string[] {
     ...(calls.length > 1 && mayBeDeclared ? [contentionHint] : []),
     ...(calls.length > 1 ? [overlapHint] : []),
     ...(hasFault ? [faultHint] : []),
+    ...(schedule!.events.some(({ kind }) => kind === 'stale') ? [staleHint] : []),
   ];
 }
 

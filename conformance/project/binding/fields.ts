@@ -68,6 +68,7 @@ const nestedFields = {
     'errors',
     'refusals',
     'results',
+    'stale',
   ]),
   deterministic: exhaustiveFieldList<RuntimeOptions>()(['now', 'autoAdvance']),
 };

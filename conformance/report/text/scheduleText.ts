@@ -46,7 +46,7 @@ function eventText(
   if (shared === true) return text;
   if (kind === 'begin') return `${label} ${text}`;
   const outcome = result === undefined ? '' : ` -> ${shorten(result, resultLength)}`;
-  const shown = kind === 'store' || kind === 'fault' ? text : shorten(text, textLengthMax);
+  const shown = ['store', 'stale', 'fault'].includes(kind) ? text : shorten(text, textLengthMax);
   return `${label}: ${shown}${outcome}${source === undefined ? '' : `  (${source})`}`;
 }
 

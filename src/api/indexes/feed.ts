@@ -53,7 +53,10 @@ type Write = MultiWrite['also'][number];
  * Returns the writes that make the index entries named by one item's marks match the stored item.
  * An index's `held` lists the attributes that it projects.
  */
-function entryWritesFor(marks: readonly Mark[], storedItem: string | null): readonly Write[] {
+export function entryWritesFor(
+  marks: readonly Mark[],
+  storedItem: string | null,
+): readonly Write[] {
   const item = storedItem === null ? undefined : decodeStoredItem(storedItem);
   const valueByEntryKey = new Map<string, string | null>();
   for (const { key, global, items } of marks) {

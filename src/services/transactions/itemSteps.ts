@@ -50,8 +50,8 @@ function writeAll(draft: Draft, writes: readonly KeyValue[]): void {
 }
 
 /** Evaluates a step's condition and update on the current item, ignoring other transactions. */
-function evaluateStepChange(
-  step: StepOf<'prepare'>,
+export function evaluateStepChange(
+  step: Pick<StepOf<'prepare'>, 'change' | 'shape' | 'isCheck' | 'returnsItem'>,
   storedItem: string | null,
 ): { readonly vote: Vote; readonly staged?: string | null } {
   const before = parseItem(storedItem);

@@ -38,7 +38,7 @@ const layers: Readonly<Record<string, readonly (readonly string[])[]>> = {
       'tableService.ts',
       'workers.ts',
     ],
-    ['http', 'testMode'],
+    ['http', 'scratch', 'testMode'],
   ],
   'src/services/node/': [
     ['damagedStoreCleaner.ts', 'clockJumps.ts', 'routePublisher.ts', 'storageNodeOptions.ts'],

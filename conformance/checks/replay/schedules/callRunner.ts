@@ -129,6 +129,8 @@ export class CallRunner<S> {
     const { call } = move;
     switch (move.type) {
       case 'resume':
+        if (move.choice && 'storeCall' in move.held.pause)
+          call.storeChoices.push((move.held.pause.storeCall.chosen = move.choice));
         return move.held.resume();
       case 'fail':
         call.fault = 'failure';

@@ -35,16 +35,17 @@ export class Episode<S> {
 
   /** One call that nothing disturbed, which must behave exactly as in a tour. */
   get isPlain(): boolean {
-    return this.calls.length === 1 && !this.hasFault;
+    return this.calls.length === 1 && !this.hasFault && this.calls[0]!.storeChoices.length === 0;
   }
 
   /** The calls that their callers would repeat, because a fault kept them from reporting success. */
   get incomplete(): ScheduledCall[] {
-    if (!this.calls.some(({ fault }) => fault !== undefined)) return [];
+    const hasOwnFault = this.calls.some(({ fault }) => fault !== undefined);
     return this.calls.filter(
       (call) =>
         call.fault === 'crash' ||
-        call.hasThrown ||
+        (hasOwnFault && call.hasThrown) ||
+        this.policy.isInterrupted(call) ||
         (call.fault !== undefined && (!call.isTaken || this.policy.isExpected(call))),
     );
   }
@@ -145,10 +146,14 @@ export class Episode<S> {
     return this.driver.binding.refines === true || this.driver.call(label).choices !== undefined;
   }
 
+  isExcusedByStore(call: ScheduledCall): boolean {
+    return this.policy.isInterrupted(call) || this.policy.mayBeStale(call);
+  }
+
   private mayThrow(call: ScheduledCall): boolean {
-    if (this.hasFault) return true;
+    if (this.hasFault || this.isExcusedByStore(call)) return true;
     const rivals = this.rivalsOf(call);
-    if (rivals.length > 0 && this.policy.isExpected(call)) return true;
+    if (rivals.length + call.storeChoices.length > 0 && this.policy.isExpected(call)) return true;
     if (this.policy.strict || rivals.length === 0 || this.policy.mustDeclare(call)) return false;
     const hasWinner = this.driver.binding.refines === true || rivals.some(mayHaveWon);
     return hasWinner && (call.hasStoreError || call.sawAdvance || this.isContested(call));
@@ -160,7 +165,7 @@ export class Episode<S> {
     const unknown = this.unknownEffect(call);
     if (result === undefined || 'error' in result || fault === 'crash') return unknown;
     const { answer } = result;
-    if (!policy.hasSpec) return unknown;
+    if (!policy.hasSpec || this.isExcusedByStore(call)) return unknown;
     // Code that catches a failure of its store can only be held to an explicit claim of success.
     if (fault !== undefined && (answer === false || open!.isVoid === true)) return unknown;
     if (this.hasFault && answer !== false && policy.isExpected(call)) return unknown;
@@ -170,8 +175,10 @@ export class Episode<S> {
     const isUnconfirmed =
       rivals.length > 0 && (open!.immediate || (call.sawAdvance && call.storeCalls === 0));
     if (answer === false) {
-      const mayRefuse =
-        this.mayAlwaysRefuse(call) || this.hasFault || isUnconfirmed || rivals.some(mayHaveWon);
+      // A rejected write after a stale read looks to the code like a lost race.
+      const wasMisled = !policy.strict && call.storeChoices.length > 0 && call.hasStoreError;
+      const hasLost = wasMisled || rivals.some(mayHaveWon);
+      const mayRefuse = this.mayAlwaysRefuse(call) || this.hasFault || isUnconfirmed || hasLost;
       return { ...unknown, mayStep: false, mayDoNothing: mayRefuse ? 'anywhere' : 'if-disabled' };
     }
     // Two calls of one action get no such excuse: if both succeed, that is the classic race.

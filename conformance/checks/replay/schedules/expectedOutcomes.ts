@@ -15,7 +15,7 @@ export function thrownBy({ result }: ScheduledCall): unknown {
 }
 
 /** ORMs wrap the error of their driver. */
-function withCauses(error: unknown): Record<string, unknown>[] {
+export function withCauses(error: unknown): Record<string, unknown>[] {
   const chain: Record<string, unknown>[] = [];
   for (let next = error; next !== undefined && next !== null && chain.length < causesMax;) {
     const fields = Object(next) as Record<string, unknown>;

@@ -74,7 +74,8 @@ class FailureDescriber<S> {
           ...(failing && disturbed.length === 0 && { failing }),
         })
       : { ...this.episodeReport(mismatch), ...locator.label(episode.calls[0]!.label), ...location };
-    const prefix = isPlain && cause && cause !== episode ? `after ${this.eventOf(cause)}, ` : '';
+    const hasPrefix = isPlain && cause && (cause !== episode || !episode.isPlain);
+    const prefix = hasPrefix ? `after ${this.eventOf(cause)}, ` : '';
     const first = disturbed[0] ?? episode;
     const overlap = isPlain ? cause : episode;
     return withText({
@@ -182,10 +183,11 @@ class FailureDescriber<S> {
     const names = calls.map(({ label }) => this.context.lister.textOf(label));
     if (calls.length > 1) return `${new Intl.ListFormat('en-GB').format(names)} overlapped`;
     const [name = 'a call'] = names;
-    const { fault } = calls[0]!;
+    const { fault, storeChoices } = calls[0]!;
     if (fault === 'crash') return `${name} crashed`;
     if (fault === 'timeout') return `a timer of ${name} fired during its store call`;
     if (fault === 'failure') return `a store call of ${name} failed`;
+    if (storeChoices.length > 0) return `${name} met ${storeChoices[0]!.text}`;
     return `the events of ${name} were reordered`;
   }
 
@@ -286,7 +288,7 @@ function describeEvent({ call, type, held, text }: RunEvent): EventDetails {
       kind: pause.kind,
       text: pause.kind === 'pause' ? 'resumes' : `${details.text} arrives`,
     };
-  const { method, site } = pause.storeCall;
+  const { method, site, chosen } = pause.storeCall;
   const source = sourceOf(site.stack, site.origin);
   const { waitsFor, ...statement } = details;
   if (waitsFor !== undefined && type === 'resume') {
@@ -301,7 +303,7 @@ function describeEvent({ call, type, held, text }: RunEvent): EventDetails {
   }
   if (type === 'fail')
     return { kind: 'fault', text: details.text, result: 'throws, without effect', ...source };
-  return { kind: 'store', ...statement, ...source };
+  return { kind: chosen?.kind === 'stale' ? 'stale' : 'store', ...statement, ...source };
 }
 
 function resultText({ result, fault }: ScheduledCall, withMessage = false): string {

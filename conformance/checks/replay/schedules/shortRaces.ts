@@ -14,11 +14,11 @@ import { Dependencies, type RaceModel, type RacePath, type RaceStep } from './de
 import type { SearchContext } from './scheduledRun.ts';
 import type { ScheduleStep } from './steps.ts';
 
-/** `second` overtakes `first` at one of its steps, or `first` meets a fault there. */
+/** `second` overtakes `first` at one of its steps, or `first` meets a fault or a store's choice. */
 export interface Race {
   readonly path: RacePath;
   readonly first: number;
-  readonly second: number | 'crash' | 'fail';
+  readonly second: number | 'crash' | 'fail' | 'choice';
 }
 
 type Call = readonly [label: number, step: RaceStep];
@@ -127,7 +127,21 @@ export class ShortRaces<S> {
       if (policy.faultsMax > 0 && this.isNew(policy.actionOf(a), step.kind))
         for (const fault of ['crash', 'fail'] as const)
           this.add(task, this.isWrite(a, step) ? delays.fault : delays.readers, a, fault);
+      if (policy.hasStoreChoices) this.addChoices(task, [a, step], steps);
       for (const other of steps) await this.addIfNew(task, [a, step], other);
+    }
+  }
+
+  /** A stale read or a short page depends on the writes before it, so each kind of write goes first. */
+  private addChoices(task: Task, [a, { kind }]: Call, others: Iterable<Call>): void {
+    const { policy, lister } = this.context;
+    const affects = (label: number): boolean => this.dependencies.affects(label, a);
+    const call = [policy.actionOf(a), kind, task.path.slice(1).some(affects)];
+    if (this.isNew(call)) this.add(task, 0, a, 'choice');
+    for (const [b, step] of others) {
+      const write = [policy.actionOf(b), step.kind, lister.sharedArguments(a, b)];
+      if (step.changes.length > 0 && affects(b) && this.isNew(call, write))
+        this.add({ ...task, path: [...task.path, b] }, 1, a, 'choice');
     }
   }
 
@@ -195,12 +209,15 @@ export class ShortRaces<S> {
 /** Runs a race with its preemption or fault at the `position`th step at which one is possible. */
 export class RaceScheduler implements Scheduler {
   hasStruck = false;
+  /** How many choices of a store the race has met. It takes the one numbered `offer`, if any. */
+  offers = 0;
   private opportunities = 0;
   private begun = 0;
 
   constructor(
     private readonly race: Race,
     private readonly position: number,
+    private readonly offer = -1,
   ) {}
 
   pick: Scheduler['pick'] = (point) => {
@@ -220,7 +237,14 @@ export class RaceScheduler implements Scheduler {
       return choice;
     }
     const { move } = stepOf(fallback);
-    if (this.hasStruck || this.begun < path.length || move?.type !== 'resume') return fallback;
+    if (this.begun < path.length || move?.type !== 'resume') return fallback;
+    if (this.hasStruck || second === 'choice') {
+      const { pause } = move.held;
+      if (pause.kind !== 'before' || !pause.storeCall.choices) return fallback;
+      const isOffer = (kind?: string): boolean =>
+        (this.hasStruck ? kind === 'conflict' : !!kind) && this.offers++ === this.offer;
+      return find((each) => each?.type === 'resume' && isOffer(each.choice?.kind)) ?? fallback;
+    }
     // Between the end of one store call and the next, other calls see the same store.
     if (second !== 'fail' && move.held.pause.kind === 'before') return fallback;
     const choice =

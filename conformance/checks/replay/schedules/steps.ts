@@ -5,6 +5,7 @@
  * steer the search to the likeliest races: a call that stalls between two of its store calls, while
  * enabled calls with the same arguments run.
  */
+import type { StoreChoice } from '../../../base/runtime/storeHost.ts';
 import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
 import { clientActor } from './pct.ts';
 import { noCost, type Choice, type Cost, type Point } from '../../../base/runtime/scheduler.ts';
@@ -17,7 +18,8 @@ import type { SchedulePolicy } from './policy.ts';
 
 export type Move =
   | { readonly type: 'begin'; readonly label: number }
-  | { readonly type: 'resume' | 'fail'; readonly call: ScheduledCall; readonly held: HeldPause }
+  | Readonly<{ type: 'resume'; call: ScheduledCall; held: HeldPause; choice?: StoreChoice }>
+  | { readonly type: 'fail'; readonly call: ScheduledCall; readonly held: HeldPause }
   /** Time passes for a sleeping call, until something happens or the clock reaches `limitMs`. */
   | { readonly type: 'sleep'; readonly call: ScheduledCall; readonly limitMs: number }
   /** The next timer fires while `call` is paused. A `timeout` is a timer of the call itself. */
@@ -65,6 +67,8 @@ const blockedAfterRepeats = 64;
 const backoffMsMax = 200;
 const backoffsMax = 4;
 const timersPerCallMax = 3;
+/** Correct code may stop retrying at some point, and seldom before its third attempt. */
+const storeChoicesPerCallMax = 2;
 
 const delays = [
   ...[1, 2, 3, 4, 6, 9, 14].map((count) => ({ unit: 'microtask', count }) as const),
@@ -126,9 +130,9 @@ export class StepLister<S> {
         ...switchTo(step),
         ...(!isOldest(step) && { preemptions: 1 }),
       });
-      // A timer or a crash is the same whichever call is next, but a failure belongs to one call.
+      // A timer or a crash is the same whichever call is next. The others belong to one store call.
       const failuresOf = (step: ScheduleStep): ScheduleStep[] =>
-        this.disturbances(step, state).filter(({ move }) => move.type === 'fail');
+        this.disturbances(step, state).filter(({ move }) => 'held' in move);
       return [
         ...others.map((step) => afterSwitch(step, switchToOther(step))),
         ...this.begins(state).map((step) => afterSwitch(step, switchTo(step))),
@@ -192,6 +196,7 @@ export class StepLister<S> {
       return [];
     const resumable = call.held.filter((held) => !isQueued(held, call, state.open));
     return resumable.map((held) => {
+      this.policy.hasStoreChoices ||= 'storeCall' in held.pause && !!held.pause.storeCall.choices;
       const kind = `${action} ${held.place} ${held.statement}`;
       const move = { type: 'resume', call, held } as const;
       return step(`${call.name}: ${held.place}`, actorOf(call), kind, move);
@@ -230,7 +235,7 @@ export class StepLister<S> {
     return { place: kind, preemptions: 1, rank: (isPromising ? 0 : 2) + repeatRank };
   }
 
-  /** The faults and timers that can strike where `next` would continue. */
+  /** The faults, timers and choices of the store that can strike where `next` would continue. */
   private disturbances(next: ScheduleStep, state: RunState<S>): ScheduleStep[] {
     const { move, id, actor } = next;
     const { runtime, open, faults, episode } = state;
@@ -239,10 +244,14 @@ export class StepLister<S> {
     const timer = runtime!.isAdvancing ? undefined : runtime!.clock.next;
     const steps: ScheduleStep[] = [];
     const rank = (isBetweenStoreCalls(held) ? 1 : 2) + (episode.calls.length > 1 ? 3 : 0);
-    const add = (move: Move, cost: Partial<Cost>): void => {
-      const choice = step(`${id}: ${move.type}`, actor, `${next.kind} ${move.type}`, move);
+    const add = (move: Move, cost: Partial<Cost>, name: string = move.type): void => {
+      const choice = step(`${id}: ${name}`, actor, `${next.kind} ${name}`, move);
       steps.push({ ...choice, cost: { ...noCost, ...cost }, rank });
     };
+    if (held.pause.kind === 'before' && call.storeChoices.length < storeChoicesPerCallMax)
+      for (const choice of held.pause.storeCall.choices?.() ?? [])
+        if (!isPartial(choice) || open.length === 1)
+          add({ ...move, choice }, { preemptions: 1 }, choice.id);
     const mayFire = timer !== undefined && call.countOf('timer') < timersPerCallMax;
     if (mayFire && this.policy.firesTimers) add({ type: 'timer', call }, { preemptions: 1 });
     if (faults >= this.policy.faultsMax || !call.isRunning || !('storeCall' in held.pause))
@@ -261,7 +270,7 @@ export class StepLister<S> {
     const { episode, open, nextLabel } = state;
     const callsMax = policy.hasSpec ? episodeCallsMax : specFreeEpisodeCallsMax;
     const isFull = open.length >= openCallsMax || episode.calls.length >= callsMax;
-    if (!state.mayBegin || isFull) return [];
+    if (!state.mayBegin || isFull || open.some((c) => c.storeChoices.some(isPartial))) return [];
     const nodes = episode.linearize().ends.map(({ node }) => node);
     if (nodes.length === 0 || nodes.some((node) => driver.isLeaf(node))) return [];
     const edgeByLabel = new Map(edgesOf(driver, nodes).map((e) => [driver.graph.edgeLabel[e]!, e]));
@@ -341,7 +350,7 @@ function freeSwitch<S>({ open, checkpoint }: RunState<S>): Switch {
 }
 
 function afterSwitch(next: ScheduleStep, { place, preemptions, rank }: Switch): ScheduleStep {
-  const cost = { ...next.cost, preemptions };
+  const cost = { ...next.cost, preemptions: next.cost.preemptions + preemptions };
   return { ...next, kind: `${place} > ${next.kind}`, cost, rank: next.rank + rank };
 }
 
@@ -372,6 +381,7 @@ function step(id: string, actor: string, kind: string, move: Move): ScheduleStep
   return { id, actor, kind, cost: noCost, rank: 0, move };
 }
 
+const isPartial = ({ kind }: StoreChoice): boolean => kind === 'partial';
 const actorOf = ({ name, beganAt }: ScheduledCall): string => `${name} ${beganAt}`;
 const callOf = ({ move }: ScheduleStep): ScheduledCall | undefined =>
   'call' in move ? move.call : undefined;

@@ -41,7 +41,7 @@ const timeLike = new RegExp(`${timestamp.source}|(?<!\\d)\\d{10}(?:\\d{3})?(?!\\
 const idPlace = /(?:[._](?:id|ID)|[a-z]I[dD])s?(?:\[\])?$/;
 const timePlace = /(?:_at|At|[tT]ime|[tT]imestamp|exp|iat|[uU]ntil)$/;
 const clockToleranceMs = 1_000;
-/** Further from the clock, a number of 13 digits is an amount, unless its name says otherwise. */
+/** Further from the clock, a long number is an amount, unless its name says otherwise. */
 const timeRangeMs = 3 * 365 * 86_400_000;
 const tokenLengthMin = 8;
 
@@ -217,12 +217,11 @@ export class Likeness {
 /** NaN unless the token is a timestamp, as text or as milliseconds or seconds since 1970. */
 function timeOf(place: string, text: string, run: Provenance): number {
   if (timestamp.test(text)) return Date.parse(text);
-  if (/^\d{13}$/.test(text)) {
-    const isNear = (clockMs: number): boolean => Math.abs(Number(text) - clockMs) <= timeRangeMs;
-    const isTime = timePlace.test(place) || [run.startedAtMs, run.virtualStartMs].some(isNear);
-    return isTime ? Number(text) : Number.NaN;
-  }
-  return /^\d{10}$/.test(text) && timePlace.test(place) ? Number(text) * 1000 : Number.NaN;
+  if (!/^\d{10}(\d{3})?$/.test(text)) return Number.NaN;
+  const ms = Number(text.padEnd(13, '0'));
+  const clocks = text.length === 13 ? [run.startedAtMs, run.virtualStartMs] : [run.virtualStartMs];
+  const isNear = clocks.some((clockMs) => Math.abs(ms - clockMs) <= timeRangeMs);
+  return isNear || timePlace.test(place) ? ms : Number.NaN;
 }
 
 const valueAt = (place: string, text: string): string => `${place}\0${text}`;

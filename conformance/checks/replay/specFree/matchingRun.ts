@@ -36,7 +36,7 @@ export interface Match {
 export interface OrderContext {
   readonly runs: SequentialRuns;
   readonly likeness: Likeness;
-  readonly policy: Pick<SchedulePolicy<unknown>, 'actionOf' | 'isExpected'>;
+  readonly policy: Pick<SchedulePolicy<unknown>, 'actionOf' | 'isExpected' | 'mayBeStale'>;
   /** Compares only the states, and whether each call threw or returned `false`. */
   readonly ignoresValues?: boolean;
 }
@@ -109,7 +109,8 @@ export class MatchingRunSearch {
 
   /** A call that a fault interrupted, or that gave up as expected, may have had no effect. */
   private mayBeOmitted({ calls, incomplete }: Segment, call: ScheduledCall): boolean {
-    const isContended = calls.length > 1 || this.followsFault(call);
+    if (this.context.policy.mayBeStale(call)) return true;
+    const isContended = calls.length > 1 || call.storeChoices.length > 0 || this.followsFault(call);
     return incomplete.includes(call) || (isContended && this.context.policy.isExpected(call));
   }
 
@@ -140,7 +141,7 @@ export class MatchingRunSearch {
   private compareReply(order: Order, call: ScheduledCall, index: number): string[] | undefined {
     const { likeness, policy, ignoresValues } = this.context;
     const { segment, from, to } = order;
-    if (segment.incomplete.includes(call)) return [];
+    if (segment.incomplete.includes(call) || policy.mayBeStale(call)) return [];
     const reply = this.transcript.replyOf(call)!;
     const expected = to.lineage[from.labels.length + index + 1]!.reply!;
     // A retry that finds part of its work done may answer as the first call or as the second.

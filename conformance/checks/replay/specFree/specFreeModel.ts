@@ -45,7 +45,7 @@ export function withoutSpec(context: ReplayContext): ReplayContext {
   const overlap = typeof original.overlap === 'object' ? original.overlap : {};
   const binding = Object.assign(Object.create(original) as AnyRunningBinding, {
     deterministic: original.deterministic ?? true,
-    overlap: { except: [], caller: [], ...overlap, strict: true },
+    overlap: { except: [], caller: [], ...overlap },
     actions: Object.fromEntries(Object.keys(parameterNames).map((name) => [name, bind(name)])),
   });
   const labels = [...calls.values()].map(({ action, args }) => ({ action, args }));

@@ -62,7 +62,7 @@ function describeRecipe<Db, S extends { db: Db }>(
     it('finds a check that is separate from its write, and shows both reads', async () => {
       const { lanes, events } = failureOf(await replay(withBook(bugs.racyBook)));
       expect(lanes.map(({ result }) => result)).toEqual(['taken', 'taken']);
-      const reads = events.filter(({ text }) => text.includes(statements.read));
+      const reads = events.filter(({ text, code }) => code && text.includes(statements.read));
       expect(reads.map(({ lane }) => lane).sort()).toEqual([0, 1]);
       for (const { code } of reads) expect(code).toContain(statements.read);
       expect(events.filter(({ kind }) => ['fault', 'crash'].includes(kind))).toEqual([]);
@@ -92,7 +92,7 @@ vi.stubEnv('POSTGRES_URL', server?.url);
 const { postgres } = await import('../../examples/stores/postgres/binding.ts');
 
 afterAll(async () => {
-  for (const binding of [sqlite, dynamodb]) await binding.close!();
+  await sqlite.close!();
   await server?.stop();
 });
 
@@ -101,8 +101,8 @@ describe.skipIf(!hasPostgres)(needsPostgres, () =>
 );
 describeRecipe('SQLite', sqlite, sqliteBugs, sql);
 describeRecipe('DynamoDB', dynamodb, dynamodbBugs, {
-  read: 'GetItemCommand',
-  ticket: 'PutItemCommand',
+  read: 'GetItem',
+  ticket: 'PutItem',
 });
 
 describe.skipIf(!hasJava)('an external store', () => {

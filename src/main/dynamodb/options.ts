@@ -1,0 +1,45 @@
+/** The public types of the adapter. */
+import type { CreateTableCommandInput, DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import type { Runtime } from 'bisim';
+
+/** Something that DynamoDB may do, and that the search therefore tries. */
+export type DynamoBehaviour =
+  | 'stale-reads'
+  | 'index-lag'
+  | 'lost-replies'
+  | 'transaction-conflicts'
+  | 'unprocessed-items'
+  | 'short-pages';
+
+/** Items by table, as plain values like those of the document client. */
+export type TableItems = Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>>;
+
+/** Options for `scratchTables`. */
+export interface ScratchTablesOptions {
+  /** The input of `CreateTable` for each table. `BillingMode` may be omitted. */
+  readonly tables: readonly CreateTableCommandInput[];
+  /** The items that are in place at the start of every run. */
+  readonly items?: TableItems;
+  /** What `dump` leaves out, as `table` or `table.attribute`. */
+  readonly ignore?: readonly string[];
+  /** The behaviours that the search leaves out. The result lists them. Default: none. */
+  readonly without?: readonly DynamoBehaviour[];
+}
+
+/** The options of `DynamoDBClient` that do not concern the connection. */
+export interface ClientOptions {
+  /** How often the SDK sends a request. Default: 3. */
+  readonly maxAttempts?: number;
+}
+
+/** A client of scratch tables. Each of its requests is a step of the schedule. */
+export interface ScratchClient extends DynamoDBClient {
+  /** The current items of each table. */
+  dump(): Promise<TableItems>;
+}
+
+/** Tables in memory, which are reset for each instance of the code. */
+export interface ScratchTables {
+  /** Call this first in `start`. From then on, the code's own clients use these tables too. */
+  client(runtime: Runtime, options?: ClientOptions): Promise<ScratchClient>;
+}

@@ -1,0 +1,146 @@
+/**
+ * Runs the commands of an SDK client on a session. The client keeps its marshalling, its serializers
+ * and the user's middleware. It loses the steps that find, sign for and describe a connection, which
+ * are those that read credentials and ~/.aws.
+ */
+import { createRequire } from 'node:module';
+import { isAsyncFunction } from 'node:util/types';
+import type * as Sdk from '@aws-sdk/client-dynamodb';
+import { storeError, type StoreCall } from 'bisim/store';
+import type { Json } from '../../api/errors.ts';
+import type { Session } from './session.ts';
+
+export type Client = Sdk.DynamoDBClient;
+type Stack = Client['middlewareStack'];
+
+interface HttpRequest {
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string | Uint8Array;
+}
+
+const defaultAttempts = 3;
+const url = new URL('http://dynamodb.invalid');
+const decoder = new TextDecoder();
+const connectionSteps = [
+  'endpointV2Middleware',
+  'getUserAgentMiddleware',
+  'hostHeaderMiddleware',
+  'httpAuthSchemeMiddleware',
+  'httpSigningMiddleware',
+  'awsAuthMiddleware',
+  'contentLengthMiddleware',
+  'loggerMiddleware',
+  'recursionDetectionMiddleware',
+];
+
+let sdk: typeof Sdk | undefined;
+
+export function loadSdk(): typeof Sdk {
+  try {
+    return (sdk ??= createRequire(import.meta.url)('@aws-sdk/client-dynamodb') as typeof Sdk);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw error;
+    throw storeError(
+      'bisim/dynamodb needs the package @aws-sdk/client-dynamodb, which is not installed',
+      'Run: npm install --save-dev @aws-sdk/client-dynamodb',
+    );
+  }
+}
+
+/** The request handler of the adapter's own clients, by which they are recognized. */
+export const noConnection = {
+  handle: (): Promise<never> => Promise.reject(new Error('a scratch client has no connection')),
+};
+
+const templates = new Map<number, Client>();
+
+/** A constructor costs as much as a request, so clients are copies of the parts that code may change. */
+export function createClient(maxAttempts: number = defaultAttempts): Client {
+  const template = templates.get(maxAttempts) ?? constructClient(maxAttempts);
+  templates.set(maxAttempts, template);
+  return Object.assign(Object.create(template) as Client, {
+    config: { ...template.config },
+    middlewareStack: template.middlewareStack.clone(),
+  });
+}
+
+function constructClient(maxAttempts: number): Client {
+  const client = new (loadSdk().DynamoDBClient)({
+    region: 'us-east-1',
+    endpoint: url.href,
+    credentials: { accessKeyId: 'scratch', secretAccessKey: 'scratch' },
+    defaultsMode: 'legacy',
+    retryMode: 'standard',
+    maxAttempts,
+    requestHandler: noConnection,
+  });
+  for (const name of connectionSteps) client.middlewareStack.remove(name);
+  return client;
+}
+
+/** The SDK's retry step, and a step that supplies the endpoint, for each number of attempts. */
+const replacements = new Map<number, Stack>();
+
+function replacementSteps(maxAttempts: number): Stack {
+  let stack = replacements.get(maxAttempts);
+  if (stack !== undefined) return stack;
+  stack = constructClient(maxAttempts).middlewareStack;
+  for (const name of ['serializerMiddleware', 'deserializerMiddleware']) stack.remove(name);
+  stack.add((next, context) => {
+    context.endpointV2 = { url };
+    return next;
+  });
+  replacements.set(maxAttempts, stack);
+  return stack;
+}
+
+/** The provider is an async function unless the code gave a number. It would then read ~/.aws. */
+export const maxAttemptsOf = ({ config }: Client): Promise<number> =>
+  isAsyncFunction(config.maxAttempts) ? Promise.resolve(defaultAttempts) : config.maxAttempts();
+
+/** Returns an object on which the SDK's `send` runs one command of `client` on `session`. */
+export function redirected(
+  client: Client,
+  maxAttempts: number,
+  session: Session,
+  site: StoreCall['site'],
+): object {
+  let attempts = 0;
+  const handle = async (
+    { headers, body }: HttpRequest,
+    { abortSignal }: { abortSignal?: AbortSignal } = {},
+  ): Promise<object> => {
+    const operation = headers['x-amz-target']!.split('.')[1]!;
+    const input = JSON.parse(typeof body === 'string' ? body : decoder.decode(body)) as Json;
+    const hasAttemptsLeft = (attempts += 1) < maxAttempts;
+    throwIfAborted(abortSignal);
+    const reply = await session.send({ operation, input, hasAttemptsLeft }, site);
+    throwIfAborted(abortSignal);
+    if (reply === undefined) {
+      // A retry drains the step's retry quota, which must not affect later runs.
+      replacements.delete(maxAttempts);
+      throw Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' });
+    }
+    const bytes = Buffer.from(JSON.stringify(reply.body));
+    return { response: { statusCode: reply.status, headers: {}, body: bytes } };
+  };
+  // A command of the document client adds its steps in two rounds, so they are replaced at the end.
+  const stack = client.middlewareStack.clone();
+  const middlewareStack = {
+    concat(commandSteps: Stack): object {
+      stack.use(commandSteps);
+      return middlewareStack;
+    },
+    resolve(...args: Parameters<Stack['resolve']>): unknown {
+      for (const name of [...connectionSteps, 'retryMiddleware']) stack.remove(name);
+      stack.use(replacementSteps(maxAttempts));
+      return stack.resolve(...args);
+    },
+  };
+  return { config: { ...client.config, requestHandler: { handle } }, middlewareStack };
+}
+
+function throwIfAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted === true)
+    throw Object.assign(new Error('Request aborted'), { name: 'AbortError' });
+}

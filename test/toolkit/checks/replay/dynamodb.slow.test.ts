@@ -1,0 +1,191 @@
+/** Searches the schedules of code on `bisim/dynamodb`, without a spec. */
+import { once } from 'node:events';
+import fs from 'node:fs/promises';
+import http from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { DeleteTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
+import type { OverlapOptions, Runtime } from 'bisim';
+import { scratchTables, type ScratchTables } from 'bisim/dynamodb';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import {
+  replayBinding,
+  type ReplayBindingOptions,
+} from '../../../../conformance/checks/replay/replayBinding.ts';
+import type { AnyRunningBinding } from '../../../../conformance/project/binding/loadBinding.ts';
+import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
+import { races, tables } from '../../examples/stores/dynamodb/races.ts';
+import { Shop, shopTable, usersTable, type Bug } from '../../examples/stores/dynamodb/shop.ts';
+
+async function replay(binding: object, options: ReplayBindingOptions = {}): Promise<ReplayReport> {
+  const named = { name: 'shop', ...binding } as AnyRunningBinding;
+  return (await replayBinding(named, { steps: 400, gaps: {}, ...options })).report;
+}
+
+const startOn =
+  <S>(create: (client: DynamoDBClient) => S, on: ScratchTables = tables) =>
+  async (_constants: unknown, _initial: unknown, runtime: Runtime): Promise<S> =>
+    create(await on.client(runtime));
+
+function shop(
+  actions: string[],
+  bug?: Bug,
+  overlap: OverlapOptions = {},
+  on?: ScratchTables,
+): object {
+  return {
+    start: startOn((client) => new Shop(DynamoDBDocument.from(client), bug), on),
+    actions: Object.fromEntries(actions.map((name) => [name, races.actions[name]])),
+    args: Object.fromEntries(actions.map((name) => [name, { name: ['ann'] }])),
+    overlap: { refusals: ['conflict'], ...overlap },
+  };
+}
+
+const gapText = ({ gaps = [] }: ReplayReport, id: string): string =>
+  gaps.flatMap((gap) => (gap.id === id ? gap.text : [])).join();
+
+describe('the choices of DynamoDB', () => {
+  it.each<[Bug, string[], string]>([
+    ['eventual-read', ['Register', 'MayLogIn'], 'a stale read'],
+    ['index-check', ['Register', 'MayLogIn'], 'a lagging index'],
+    ['plain-add', ['Restock'], 'a lost reply'],
+    ['own-write', ['Register'], 'a lost reply'],
+    ['conflict-as-refusal', ['Buy'], 'a transaction conflict'],
+    ['dropped-items', ['Tag'], 'unprocessed'],
+    ['one-page', ['Buy', 'CountOrders'], 'a page that ends'],
+  ])('expose %s without a fault, at a line of the code', async (bug, actions, choice) => {
+    const { failures } = await replay(shop(actions, bug, { faults: 0 }));
+    const chosen = failures[0]!.schedule!.events.filter(({ result }) => result?.includes(choice));
+    expect(chosen).toMatchObject([{ source: expect.stringContaining('shop.ts') }]);
+  });
+
+  it('are tried together with faults', async () => {
+    expect((await replay(shop(['Buy'], 'torn-write'))).verdict).toBe('violation');
+  });
+
+  it('let correct code pass, and the result lists what was excused', async () => {
+    const binding = shop(Object.keys(races.actions), undefined, { stale: ['Staff'] });
+    const report = await replay(binding, { steps: 1_500 });
+    expect(report).toMatchObject({
+      verdict: 'ok',
+      schedules: { shortRaces: { isComplete: true } },
+    });
+    for (const name of ['Staff', 'Buy', 'Like'])
+      expect(gapText(report, 'excused-result')).toContain(name);
+  });
+
+  it.each<[string, Bug | undefined, OverlapOptions]>([
+    ['the writes of an action that may be stale', 'no-condition', { stale: ['Like'] }],
+    ['a conflict with its own write in strict mode', undefined, { strict: true }],
+  ])('do not excuse %s', async (_, bug, overlap) => {
+    expect((await replay(shop(['Like'], bug, overlap))).verdict).toBe('violation');
+  });
+
+  it('can be left out, which the result says', async () => {
+    const on = scratchTables({ tables: [usersTable], without: ['stale-reads'] });
+    const report = await replay(shop(['Register', 'MayLogIn'], 'eventual-read', {}, on), {
+      steps: 100,
+    });
+    expect(report.verdict).toBe('ok');
+    expect(gapText(report, 'store-choices-off')).toContain('stale-reads');
+  });
+});
+
+describe('scratch tables', () => {
+  it('hold items of every type under binary and numeric keys, in key order', async () => {
+    const pk = Buffer.from([0, 255]);
+    const items = [9, 10].map((sk) => ({ pk, sk, set: new Set([1]), list: [null, { is: true }] }));
+    const AttributeDefinitions = [
+      { AttributeName: 'pk', AttributeType: 'B' as const },
+      { AttributeName: 'sk', AttributeType: 'N' as const },
+    ];
+    const on = scratchTables({
+      tables: [{ ...shopTable, AttributeDefinitions }],
+      items: { shop: items.toReversed() },
+    });
+    const start = async (_constants: unknown, _initial: unknown, runtime: Runtime) => {
+      const client = await on.client(runtime);
+      expect(await client.dump()).toEqual({ shop: items });
+      return DynamoDBDocument.from(client);
+    };
+    const Statement = 'DELETE FROM shop WHERE pk = ? AND sk = 9';
+    const Delete = (db: DynamoDBDocument) => db.executeStatement({ Statement, Parameters: [pk] });
+    expect((await replay({ start, actions: { Delete } }, { steps: 30 })).verdict).toBe('ok');
+  });
+
+  it('make a local index stale when an item changes but its entry does not', async () => {
+    const index = {
+      IndexName: 'local',
+      KeySchema: [shopTable.KeySchema![0]!, { AttributeName: 'rank', KeyType: 'RANGE' as const }],
+      Projection: { ProjectionType: 'ALL' as const },
+    };
+    const AttributeDefinitions = [
+      ...shopTable.AttributeDefinitions!,
+      { AttributeName: 'rank', AttributeType: 'N' as const },
+    ];
+    const item = { pk: 'a', sk: 'b', rank: 1 };
+    const on = scratchTables({
+      tables: [{ ...shopTable, AttributeDefinitions, LocalSecondaryIndexes: [index] }],
+      items: { shop: [item] },
+    });
+    const actions = {
+      Put: (db: DynamoDBDocument) => db.put({ TableName: 'shop', Item: { ...item, isNew: true } }),
+      Scan: (db: DynamoDBDocument) => db.scan({ TableName: 'shop', IndexName: 'local' }),
+    };
+    const start = startOn((client) => DynamoDBDocument.from(client), on);
+    expect((await replay({ start, actions })).failures[0]!.summary).toContain('a stale read');
+  });
+
+  it.each([
+    [{ tables: [] }, 'tables'],
+    [{ seed: {} }, 'seed'],
+    [{ items: { user: [] } }, 'items'],
+    [{ ignore: ['user.id'] }, 'ignore'],
+    [{ without: ['lag'] }, 'without'],
+  ])('reject %j', (options, name) => {
+    expect(() => scratchTables({ tables: [usersTable], ...(options as object) })).toThrow(
+      `\`${name}\``,
+    );
+  });
+});
+
+describe("the code's own client", async () => {
+  let connections = 0;
+  const server = http.createServer((_, response) => response.end('{}')).listen(0, '127.0.0.1');
+  server.on('connection', () => (connections += 1));
+  await once(server, 'listening');
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const credentials = vi.fn(async () => ({ accessKeyId: 'test', secretAccessKey: 'test' }));
+  const ownClient = (options = {}): DynamoDBDocument =>
+    DynamoDBDocument.from(
+      new DynamoDBClient({ endpoint, region: 'us-east-1', credentials, ...options }),
+    );
+  const db = ownClient();
+  afterAll(() => void server.close());
+
+  it.each([
+    [{}, 'violation'],
+    [{ maxAttempts: 1 }, 'ok'],
+  ])('is redirected with %j, and reads no credentials', async (options, verdict) => {
+    const service = new Shop(ownClient(options), 'plain-add');
+    const readFile = vi.spyOn(fs, 'readFile');
+    onTestFinished(() => readFile.mockRestore());
+    const report = await replay(
+      { ...shop(['Restock']), start: startOn(() => service) },
+      { steps: 50 },
+    );
+    expect([report.verdict, connections, credentials.mock.calls]).toEqual([verdict, 0, []]);
+    expect(JSON.stringify(readFile.mock.calls)).not.toContain('.aws');
+  });
+
+  const headers = { 'X-Amz-Target': 'DynamoDB_20120810.PutItem' };
+  it.each<[string, () => Promise<unknown>]>([
+    ['does not support DeleteTable', () => db.send(new DeleteTableCommand({ TableName: 'shop' }))],
+    ['Scan uses carts', () => db.scan({ TableName: 'carts' })],
+    ['PutItem was stopped', async () => http.request(endpoint, { headers }).end()],
+  ])('ends the run with "%s", even if the code catches it', async (message, call) => {
+    const actions = { Call: () => call().catch(() => 'caught') };
+    await expect(replay({ start: startOn(() => ({})), actions })).rejects.toThrow(message);
+    expect(connections).toBe(0);
+  });
+});
