@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { graphOf, labelsOf } from '../../../bench/modelGraph.ts';
 import { fuzzCluster } from '../../../conformance/checks/fuzz/fuzzCluster.ts';
+import { driverFor } from '../../../conformance/checks/replay/driver.ts';
 import {
   replay,
   type ReplayRequest,
@@ -53,6 +54,27 @@ it.each([
   channel.close();
   expect([run.verdict, stop.signal.aborted]).toEqual(['violation', true]);
   expect(run.failures[0]?.failure.summary).toContain('bug');
+});
+
+it('makes no further call of pure code in a walk that has failed', async () => {
+  let calls = 0;
+  const Press = (): never => {
+    calls += 1;
+    throw new Error('bug');
+  };
+  const state = { on: false };
+  const binding = {
+    name: 'light',
+    spec: '',
+    init: () => state,
+    view: () => state,
+    actions: { Press },
+  };
+  const { verdict } = await driverFor(graph, binding, facts).execute(0, async (execution) => {
+    await execution.checkInitial();
+    await execution.checkDisabled();
+  });
+  expect([verdict, calls]).toEqual(['violation', 1]);
 });
 
 it('names a growing field while it runs, and keeps its coverage when it is stopped', async () => {

@@ -43,7 +43,7 @@ export class Expansion<S> {
   private readonly firstEdgeOfLabel: Int32Array;
   private nextEdge = new Int32Array(0);
   private isMatched = new Uint8Array(0);
-  /** For each label, the number of the last expansion in which it threw or was nondeterministic. */
+  /** For each label, the last expansion in which it threw, was nondeterministic or was skipped. */
   private readonly failedInExpansion: Int32Array;
   private readonly repeatCounts: Uint8Array;
   private readonly row: Int32Array;
@@ -80,7 +80,8 @@ export class Expansion<S> {
     const earlierFailures = context.log.total;
     this.groupEdgesByLabel();
     for (let label = 0; label < this.firstEdgeOfLabel.length; label += 1) {
-      if (this.context.ignored[label] === 1) continue;
+      if (context.shouldStop) this.failedInExpansion[label] = this.expansionCount;
+      if (context.shouldStop || context.ignored[label] === 1) continue;
       this.label = label;
       this.resultsHash = 0;
       try {

@@ -70,7 +70,8 @@ export class PureDriver implements Driver {
   }
 
   execute(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult> {
-    return (this.#execution ??= new PureExecution(this.#createContext())).run(start, steer);
+    this.#execution ??= new PureExecution(this.#createContext({ stopAfter: 1 }));
+    return this.#execution.run(start, steer);
   }
 
   replayEdges(options: Partial<ReplayOptions>): Pausable<ReplayResult> {

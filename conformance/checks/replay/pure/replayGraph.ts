@@ -106,7 +106,7 @@ class PairReplay<S> {
     }
     onProgress?.(pairIndex, this.nodes.length);
     const warning = this.warning ?? this.keyAudit.warning;
-    return { pairs: pairIndex, reason, next: growth.note, warning };
+    return { pairs: pairIndex, reason, next: growth.advice, warning };
   }
 
   private readonly location: LazyLocation = () =>

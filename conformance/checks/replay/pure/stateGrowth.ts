@@ -10,7 +10,7 @@ import { isObject } from '../../../base/collections/isObject.ts';
 /** Samples are spaced geometrically, so that a field that grows slowly still differs in most. */
 const sampleRatio = 1.1;
 const samplesPerReview = 8;
-const countMin = 100;
+const countMin = { advice: 16, note: 100 };
 const depthMax = 4;
 
 export class StateGrowth {
@@ -18,7 +18,8 @@ export class StateGrowth {
   #node = -1;
   #count = 0;
   #samples: unknown[] = [];
-  /** Undefined while no node has many code states. */
+  /** `advice` explains a limit. `note` is shown in a run that may yet pass, so it needs more states. */
+  advice: string | undefined;
   note: string | undefined;
 
   /** `state` is the `count`th code state at `node`. */
@@ -27,8 +28,9 @@ export class StateGrowth {
     if (node !== this.#node) this.#samples = [];
     [this.#node, this.#count] = [node, count];
     this.#samples.push(state);
-    if (count < countMin || this.#samples.length % samplesPerReview !== 0) return;
-    this.note = `state${mostVariedPath(this.#samples)} keeps taking new values: one model state has at least ${count} code states. If the field has no bound, bound it in the binding, or give the binding a \`key\` that omits it.`;
+    if (count < countMin.advice || this.#samples.length % samplesPerReview !== 0) return;
+    this.advice = `state${mostVariedPath(this.#samples)} keeps taking new values: one model state has at least ${count} code states. If the field has no bound, bound it in the binding, or give the binding a \`key\` that omits it.`;
+    if (count >= countMin.note) this.note = this.advice;
   }
 }
 

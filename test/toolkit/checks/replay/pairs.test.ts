@@ -102,7 +102,7 @@ describe('pairs of a model state and a code state', () => {
     ['state.byId', (n) => ({ byId: { [n]: true } })],
     ['state.ids', (n) => ({ ids: new Set([n]) })],
   ])('name the field that grows: %s', (field, grow) => {
-    const result = replayGraph(graph, growing(correctBinding, grow), { ...options, pairsMax: 600 });
+    const result = replayGraph(graph, growing(correctBinding, grow), { ...options, pairsMax: 100 });
     expect([result.verdict, result.next?.split(' ')[0]]).toEqual(['unknown', field]);
   });
 
