@@ -58,22 +58,21 @@ export function* plantStaleReads(
  */
 function keyPrefixes(history: Columns): Columns[] {
   const { count, key, status, result, eventual, invoke, end } = history;
-  const prefixes = new Map<number, { rows: number[]; until: number }>();
-  for (let row = 0; row < count && prefixes.size < plantedMax; row += 1)
-    if (isRead(history, row) && result[row] !== 0 && !prefixes.has(key[row]!))
-      prefixes.set(key[row]!, { rows: [], until: Infinity });
-  for (let row = 0; row < count; row += 1) {
-    const prefix = prefixes.get(key[row]!);
-    if (prefix === undefined || status[row] === FAIL || eventual[row] === 1) continue;
-    if (prefix.rows.length < operationsPerKeyMax) prefix.rows.push(row);
-    else if (!isRead(history, row)) prefix.until = Math.min(prefix.until, invoke[row]!);
-  }
+  const rowsByKey = new Map<number, number[]>();
+  for (let row = 0; row < count && rowsByKey.size < plantedMax; row += 1)
+    if (isRead(history, row) && result[row] !== 0) rowsByKey.set(key[row]!, []);
+  for (let row = 0; row < count; row += 1)
+    if (status[row] !== FAIL && eventual[row] !== 1) rowsByKey.get(key[row]!)?.push(row);
+  // Lines may be in any order, and a read's call may be timed too early.
+  const timeOf = (row: number): number => (isRead(history, row) ? end : invoke)[row]!;
   const pending = { status: 'info', return: null, result: null } as const;
-  return [...prefixes.values()].map(({ rows, until }) =>
-    toColumns(
+  return [...rowsByKey.values()].map((rest) => {
+    const rows = rest.sort((a, b) => timeOf(a) - timeOf(b)).splice(0, operationsPerKeyMax);
+    const until = invoke[rest.find((row) => !isRead(history, row)) ?? -1] ?? Infinity;
+    return toColumns(
       rows.map((row) => ({ ...operationAt(history, row), ...(end[row]! >= until && pending) })),
-    ),
-  );
+    );
+  });
 }
 
 /** Each read of one key, with the value that its result replaced, in the order of the responses. */

@@ -39,6 +39,11 @@ describe('planted stale reads', () => {
     expect(await plantedIn(rounds(length))).toEqual({ planted, exposed: planted, undecided: 0 });
   });
 
+  it('do not depend on the order of the lines', async () => {
+    const byOperation = rounds(300).toSorted((a, b) => a.op.localeCompare(b.op));
+    expect(await plantedIn(byOperation)).toMatchObject({ planted: 20, exposed: 20 });
+  });
+
   it.each([30, 300])(
     'stay hidden if %d reads are timed too early, which is no gap',
     async (length) => {
