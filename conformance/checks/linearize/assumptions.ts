@@ -91,7 +91,8 @@ export async function withAssumptionsChecked(
 ): Promise<CheckedHistory> {
   // Most of the limit stays unused, because a model that overruns it loses its pass.
   const budgetMs = Math.min(recheckMsMax, limitMs / 4);
-  if (check.columns.count > operationsMax || spentMs > budgetMs) return result;
+  if (check.columns.count > operationsMax || spentMs > budgetMs)
+    return withGaps(result, similarNameNotes(check));
   const deadlineMs = nowMs() + budgetMs;
   const options = {
     maxSteps: result.steps + extraStepsMax,
@@ -129,6 +130,15 @@ export async function withAssumptionsChecked(
 }
 
 const lacksOrder = ({ id }: Gap): boolean => id === 'no-real-time-order';
+
+/** Without a second check, similar names in the first operations remain a suspicion. */
+function similarNameNotes({ columns, ...check }: Check): Gap[] {
+  const head = (name: 'key' | 'process' | 'value') => columns[name].subarray(0, operationsMax);
+  const first = { ...columns, key: head('key'), process: head('process'), value: head('value') };
+  if (withOneSpelling({ ...check, columns: first }) === undefined) return [];
+  const text = 'some keys or processes differ only in type, case or white space';
+  return [gap('mixed-types', text, { name: 'spellings', isNote: true })];
+}
 
 /** Reads `7` and `"7"`, or `"k"` and `"K "`, as one key or process. */
 function withOneSpelling({ columns, consistency }: Check): Partial<Check> | undefined {

@@ -1,20 +1,23 @@
 /** Lists the operations of a consistent history file that were not compared with each other. */
 import { gap, type Gap } from '../../base/verdict/findings.ts';
-import { mixedUnitGaps } from '../../project/recording/timeUnits.ts';
-import { FAIL, OK, operationAt, type Columns } from './columns.ts';
+import { mixedClockGaps } from '../../project/recording/clockGaps.ts';
+import { FAIL, INFO, OK, operationAt, type Columns } from './columns.ts';
 import { dependsOnRealTime, type Consistency } from './consistency.ts';
-import { Interner } from './interner.ts';
+import { Interner, showValue } from './interner.ts';
 import type { Model } from './model.ts';
 import { toModelOperation } from './models/bigInts.ts';
 import { guardModel } from './models/guardedModel.ts';
 
 const processesMax = 100;
+/** Fewer calls than this may all go wrong by chance. */
+const callsMin = 3;
 
 export function fileGaps(columns: Columns, model: Model, consistency: Consistency): Gap[] {
   return [
     ...(dependsOnRealTime(consistency) ? clockGaps(columns) : []),
     ...(columns.suggested?.nameless === true ? [] : isolationGaps(columns, model, consistency)),
     ...readerGaps(columns),
+    ...outcomeGaps(columns),
   ];
 }
 
@@ -38,11 +41,21 @@ export function activityOf({ process, invoke, end, status, table, origin }: Colu
 }
 
 export function separateFileGaps(files: readonly { readonly activity?: Activity }[]): Gap[] {
-  if (files.length < 2 || files.some(({ activity }) => activity?.processes.length !== 1)) return [];
-  const text = `the ${files.length} histories have one process each, and are checked separately`;
+  const parts = files.flatMap(({ activity }) => activity ?? []);
+  if (files.length < 2 || parts.length < files.length) return [];
+  const processes = parts.flatMap((each) => each.processes);
+  const areSingle = processes.length === parts.length;
+  const areDistinct = new Set(processes).size === processes.length;
+  const periods = parts.flatMap(({ period }) => period ?? []).sort((a, b) => a.from - b.from);
+  // As in a rotated log, each file begins about where another ends.
+  const areConsecutive = periods
+    .slice(1)
+    .every(({ from, to }, at) => Math.abs(from - periods[at]!.to) < (to - from) / 2);
+  if (!areSingle && !areDistinct && !areConsecutive) return [];
+  const text = `the ${files.length} histories may be parts of one run, but are checked separately`;
   const next = 'If the clients used the same system, concatenate their files.';
-  // With one name throughout, they may be several runs of a single client.
-  const isNote = new Set(files.map(({ activity }) => activity!.processes[0])).size < files.length;
+  // Only with a file for each process is it certain that no two of them were compared.
+  const isNote = !areSingle || !areDistinct;
   return [gap('isolated-processes', text, { next, isNote })];
 }
 
@@ -89,7 +102,7 @@ function isolationGaps(columns: Columns, model: Model, consistency: Consistency)
 }
 
 function clockGaps({ hasMixedZones, invoke, end, origin = 0n }: Columns): Gap[] {
-  if (hasMixedZones !== true) return mixedUnitGaps([invoke, end], Number(origin));
+  if (hasMixedZones !== true) return mixedClockGaps([invoke, end], Number(origin));
   return [gap('mixed-clocks', 'only some dates have a time zone, and the others are read as UTC')];
 }
 
@@ -104,4 +117,36 @@ function readerGaps({ repeatedCalls, unansweredLines = [] }: Columns): Gap[] {
     gaps.push(gap('missing-outcomes', text, { count: unansweredLines.length }));
   }
   return gaps;
+}
+
+/** Faults hit all operations and processes now and then, whereas a recorder's mistake is systematic. */
+function outcomeGaps({ names, op, process, status, result, table }: Columns): Gap[] {
+  if (status.every((each) => each === OK)) return [];
+  const tally = (column: Int32Array): Map<number, [number, number, number]> => {
+    const counts = new Map<number, [number, number, number]>();
+    column.forEach((id, row) => {
+      if (!counts.has(id)) counts.set(id, [0, 0, 0]);
+      counts.get(id)![status[row]!]! += 1;
+    });
+    return counts;
+  };
+  const isRead = names.map((name) => name === 'get' || name === 'read');
+  const mayHideMisses = status.every((each, row) =>
+    isRead[op[row]!] ? each === FAIL || table.value(result[row]!) !== null : each === OK,
+  );
+  const gaps = [...tally(op)].flatMap(([id, { [OK]: ok, [FAIL]: failed, [INFO]: unknown }]) => {
+    const name = names[id]!;
+    // A kind that never completes has a gap already.
+    if (ok === 0) return [];
+    if (mayHideMisses && failed > 0)
+      return gap('missing-outcomes', `only reads fail, and no ${name} returns null`, { name });
+    if (unknown < callsMin || unknown <= ok + failed) return [];
+    return gap('missing-outcomes', `most calls of ${name} have an unknown outcome`, { name });
+  });
+  const unserved = [...tally(process)].find(
+    ([, n]) => n[OK] === 0 && n[FAIL] + n[INFO] >= callsMin,
+  );
+  if (unserved === undefined) return gaps;
+  const text = `no call of process ${showValue(table.value(unserved[0]))} succeeded`;
+  return [...gaps, gap('missing-outcomes', text)];
 }

@@ -22,6 +22,7 @@ import {
   type ReaderOptions,
 } from './eventReader.ts';
 import type { MappedLine, MappingModule } from './logMapping.ts';
+import { LogSample } from './logSample.ts';
 import { citation, type Recording } from './recording.ts';
 import { joinRemarks } from './remarks.ts';
 import { SkippedLines, type Ending } from './skippedLines.ts';
@@ -53,6 +54,7 @@ export class MappedReader extends EventReader {
   readonly #unmapped = { count: 0, first: 0 };
   /** The lines that it skipped on purpose. */
   readonly #skipped = new SkippedLines();
+  readonly #sample = new LogSample();
   #ending: Ending = 'missing';
 
   constructor(mapping: MappingModule, options: MappedReaderOptions) {
@@ -88,6 +90,7 @@ export class MappedReader extends EventReader {
   override line(text: string): void {
     this.#line += 1;
     if (text.trim() === '') return;
+    this.#sample.noteLine(text, this.#line);
     const position = { file: this.#file, line: this.#line };
     let result: MappedLine;
     const items = this.#callMapping(() => (result = this.#mapping.map!(text, position)), text);
@@ -172,7 +175,7 @@ export class MappedReader extends EventReader {
     this.#emitHeader();
     // These decide the gaps, which are cached with the verdict.
     this.#hash?.update(
-      JSON.stringify([this.#unmapped, this.#mapping.unreadExports, this.#skipGaps()]),
+      JSON.stringify([this.#unmapped, this.#mapping.unreadExports, this.#lossGaps()]),
     );
   }
 
@@ -192,11 +195,12 @@ export class MappedReader extends EventReader {
       }),
     );
     const { notes, gaps } = joinRemarks([recording, ...skipped, ...unmapped, ...unread]);
-    return { ...recording, notes, gaps: [...gaps, ...this.#skipGaps()], isMapped: true };
+    return { ...recording, notes, gaps: [...gaps, ...this.#lossGaps()], isMapped: true };
   }
 
-  #skipGaps(): Gap[] {
-    return this.#skipped.gaps(this.#file, this.#ending);
+  #lossGaps(): Gap[] {
+    const skipped = this.#skipped.gaps(this.#file, this.#ending, this.#sample);
+    return [...skipped, ...this.#sample.unreadValueGaps(this.#file)];
   }
 
   override fail(message: string): never {
@@ -265,6 +269,7 @@ export class MappedReader extends EventReader {
       this.fail('`line` is not a line number');
     const isHeld = line < this.#line || (text === '' && 'line' in (item as Json));
     if (isHeld) this.#skipped.noteHeld(line);
+    this.#sample.noteEvent(event, line);
     this.#restoreTime(event, 'begin', text);
     this.#restoreTime(event, 'end', text);
     this.#emitHeader();

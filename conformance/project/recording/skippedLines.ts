@@ -1,8 +1,9 @@
 /**
  * Accounts for the lines that a mapping skips on purpose. Their gap is accepted, unless the
- * mapping holds events back and may not have returned the last ones.
+ * mapping may still hold events back, or one of the lines resembles a mapped one.
  */
-import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { gap, type Gap, type GapDetails } from '../../base/verdict/findings.ts';
+import type { LogSample } from './logSample.ts';
 
 /** Bounds the memory for a long log. */
 const linesMax = 2_000;
@@ -41,8 +42,8 @@ export class SkippedLines {
     if (this.#lines.delete(line)) this.count -= 1;
   }
 
-  gaps(file: string, ending: Ending): Gap[] {
-    const at = (line: number, details: { next: string } | { accepted: string }): Gap[] => [
+  gaps(file: string, ending: Ending, sample: LogSample): Gap[] {
+    const at = (line: number, details: GapDetails): Gap[] => [
       gap('skipped-lines', `${file}: a line gave no event, such as line ${line}`, {
         count: Math.max(1, this.count),
         location: { file, line },
@@ -56,6 +57,13 @@ export class SkippedLines {
     const [first] = this.#lines;
     if (first === undefined) return [];
     if (this.#holdsEvents && ending === 'missing') return at(first, { next });
-    return at(first, { accepted: 'skipped by the mapping' });
+    // Held events that do not cite their lines make those lines seem skipped.
+    const mayBeHeld = ending === 'events' && !this.#holdsEvents;
+    const lookalike = mayBeHeld ? undefined : sample.findLookalike(this.#lines);
+    if (lookalike === undefined) return at(first, { accepted: 'skipped by the mapping' });
+    return at(lookalike, {
+      next: 'It resembles a mapped line. Map it if it is a step.',
+      isNote: true,
+    });
   }
 }

@@ -246,6 +246,7 @@ function unusedPartGaps(
       gap('unchecked-property', `linearize does not evaluate the cfg's formula ${name}`, {
         name,
         next: 'Check the spec itself with bisim check.',
+        accepted: 'a property of the spec, which bisim check decides',
       }),
     ),
   ];

@@ -16,6 +16,7 @@ import { formulaLints, gapsOfLints, replacedActions, replacedProperties } from '
 import { misspeltBooleans, unknownStrings } from './literals.ts';
 import { lookalikes } from './lookalikes.ts';
 import { SpecTerms, type PropertyTerms } from './modelTerms.ts';
+import { stringsForModelValues, unreachableValues } from './modelValues.ts';
 import { omittedActions } from './omittedActions.ts';
 import {
   constantProperties,
@@ -38,6 +39,7 @@ const asSuspect = (lints: readonly Lint[]): Lint[] =>
 export const textLints: readonly StaticLint[] = [
   (model) => asSuspect(misalignedBullets(model)),
   (model) => asSuspect(changedAndUnchanged(model)),
+  (model) => asSuspect(stringsForModelValues(model)),
   (model) => asSuspect(misspeltBooleans(model)),
   (model) => asSuspect(lookalikes(model)),
   bypassedOverrides,
@@ -56,6 +58,7 @@ export const fallbackLints: readonly StaticLint[] = [
   replacedActions,
   (model) => formulaLints(model, propertiesOf(model)),
   (model) => unknownStrings(model, propertiesOf(model)),
+  (model) => unreachableValues(model, propertiesOf(model)),
   assumedProperties,
   omittedActions,
 ];

@@ -26,7 +26,9 @@ it.each([
 ] as const)(
   'strict: %j exits with %i on a gap of 0.3.0, and %i on a newer one',
   (strict, ...codes) => {
-    const conclusions = ['view-assumed', 'newer'].map((id) => conclude(passWith(id), { strict }));
+    const conclusions = ['symmetry-assumed', 'newer'].map((id) =>
+      conclude(passWith(id), { strict }),
+    );
     expect(conclusions.map(({ exitCode }) => exitCode)).toEqual(codes);
     expect(conclusions.map((each) => concludeAgain(each, each.strict))).toEqual(conclusions);
     expect(conclusions[0]!.strict).toBe(strict !== false);
@@ -38,8 +40,8 @@ describe('a gap that is newer than the policy', () => {
     expect(gapsText(conclude(passWith('newer'), { strict: true }))).toBe(
       "Gaps\n  [newer] skipped\n    next: Close it. It would fail with strict: '0.4'.\n",
     );
-    const { gaps } = conclude(passWith('newer', 'view-assumed'), { strict: true });
-    expect(gaps.map(({ id }) => id)).toEqual(['view-assumed', 'newer']);
+    const { gaps } = conclude(passWith('newer', 'symmetry-assumed'), { strict: true });
+    expect(gaps.map(({ id }) => id)).toEqual(['symmetry-assumed', 'newer']);
   });
 
   it('fails once the policy is raised, unless it is accepted', () => {

@@ -204,6 +204,11 @@ describe("a recorder's mistake is a gap", () => {
       altered(({ invoke }) => ({ process: invoke, invoke: 2e9 + invoke, return: 2e12 + invoke })),
     ],
     [
+      'two origins',
+      ['mixed-clocks'],
+      second(({ invoke }) => ({ invoke: 3600 + invoke, return: 3601 + invoke })),
+    ],
+    [
       'a date without a zone',
       ['mixed-clocks'],
       altered(({ invoke, process }) => {
@@ -226,7 +231,17 @@ describe("a recorder's mistake is a gap", () => {
         ['get', null, 1],
       ),
     ],
+    [
+      'a missing value as a failure',
+      ['missing-outcomes:get'],
+      calls(['put', 1], ['get', null, 1], ['get', null, null, failed]),
+    ],
     ['a fault', [], calls(['put', 1], lost, ['get', null, 1], ['get', null, null, failed])],
+    [
+      'a client that always fails',
+      ['missing-outcomes'],
+      calls(lost, ['put', 1], lost, ['get', null, 1], lost),
+    ],
     [
       'a response that is not logged',
       ['missing-outcomes'],

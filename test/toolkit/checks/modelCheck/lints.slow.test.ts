@@ -212,6 +212,8 @@ Either == \/ Next /\ UNCHANGED last
     const inSpec = await check(`${constants} SPECIFICATION Spec INVARIANT Quoted`);
     expect(marked(inSpec, /never produces the string "b"/)).toEqual(['"b"']);
     expect(inSpec.lints).toHaveLength(1);
+    const inCfg = await check(`${constants.replace('= a', '= "a"')} SPECIFICATION Spec`);
+    expect(marked(inCfg, /"a" never equals/)).toEqual(['Boss']);
   });
 
   it('a variable that is both assigned and UNCHANGED is reported', async () => {

@@ -111,6 +111,13 @@ describe.skipIf(!hasJava)('without a search', { timeout: 120_000 }, () => {
     expect(lookalikes(model).map(({ message }) => message)).toEqual(expected);
   });
 
+  it.each(['{bop}', '{ann, "bop"}'])('%s has a value that is in no state', async (banned) => {
+    const cfg = cfgOf('SPECIFICATION Spec INVARIANT Allowed', banned);
+    expect(staticLints({ source, syntax: await loadSyntax(source), cfg })).toMatchObject([
+      { gap: 'unknown-string', property: 'Allowed' },
+    ]);
+  });
+
   it.each([
     ['NEXT Typed', []],
     ['NEXT Typed PROPERTIES Live Both', ['unproved-property:Live']],

@@ -421,7 +421,9 @@ describe('overlapping calls', () => {
       tails.set(client, Promise.allSettled([result]));
       return result;
     };
-    expect((await search(wrapped, queued)).gaps).toEqual(['calls-not-overlapped']);
+    const { gaps, findings } = await search(wrapped, queued);
+    expect(gaps).toEqual(['calls-not-overlapped']);
+    expect(findings.gaps.find(({ id }) => id === gaps[0])).not.toHaveProperty('isNote');
   });
 
   it('report a swallowed failure of the store', async () => {

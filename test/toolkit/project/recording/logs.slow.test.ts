@@ -52,6 +52,34 @@ describe('a mapping', () => {
 
   const openGapLines = ({ gaps = [] }: MergedTrace): string[] =>
     gaps.flatMap(({ id, location, accepted }) => (accepted ? [] : `${id} ${location?.line}`));
+  const reading = (value: string, field: string): string =>
+    `let sum = 0; export default (t) => ({ action: 'A', changed: { ${field}: ${value} } })`;
+  const lastNumber = String.raw`Number(/-?\d+$/.exec(t)[0])`;
+
+  it.each([
+    ['one digit', 'set 1\nset 20', String.raw`Number(/\d/.exec(t)[0])`, 2],
+    ['no sign', 'set 1\nset -2', `Math.abs(${lastNumber})`, 2],
+    ['its own count', 'inc n=5\ninc n=6', '++sum', 1],
+    ['a fixed name', 'ann took it\nbob took it', '"ann"', 2],
+    ['a string as a boolean', 'on=true\non=false', 'Boolean(t.slice(3))', 2],
+    ['part of a batch', '[{"v":1}]\n[{"v":2},{"v":3}]', 'JSON.parse(t)[0].v', 2],
+    ['no fraction', 'add 5 total 5\nadd 2 total 7.5', 'parseInt(t.slice(12))', 2],
+    ['its own total', 'add 5 total 5\nadd 2 total 8', '(sum += Number(t[4]))', 2],
+    ['all but a counter', '1 set 1\n2 set 7\n3 set 2', lastNumber, undefined],
+    ['one of two records', '{"old":{"n":0},"new":{"n":1}}', 'JSON.parse(t).new.n', undefined],
+  ])('that reads %s has a note only if it loses a value', async (_, log, value, line) => {
+    const trace = await traceOf(log, reading(value, log.includes('total') ? 'total' : 'n'));
+    expect(openGapLines(trace)).toEqual(line ? [`unread-value ${line}`] : []);
+  });
+
+  it.each([
+    ['10:02 ann Took 1', ['skipped-lines 2']],
+    ['10:02 ann took -1', ['skipped-lines 2']],
+    ['10:02 ann pinged 1', []],
+  ])('that skips "%s" has a note if it maps similar lines', async (text, expected) => {
+    const mapping = String.raw`export default (t) => (/took \d/.test(t) ? { action: 'A' } : null)`;
+    expect(openGapLines(await traceOf(`10:01 ann took 1\n${text}`, mapping))).toEqual(expected);
+  });
 
   it.each([
     ['held', []],

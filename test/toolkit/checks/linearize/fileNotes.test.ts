@@ -1,0 +1,42 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { linearizeFiles, type Operation } from '../../../../conformance/history.ts';
+import { calls, type Call } from './calls.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'bisim-notes-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function write(name: string, history: readonly Operation[]): string {
+  writeFileSync(join(folder, name), history.map((each) => JSON.stringify(each)).join('\n'));
+  return join(folder, name);
+}
+
+async function notesOf(...histories: Operation[][]): Promise<string[]> {
+  const files = histories.map((history, n) => write(`h${n}`, history));
+  const { verdict, gaps } = await linearizeFiles(files, { gaps: { strict: '0.4' } });
+  expect(verdict).toBe('ok');
+  return gaps.map(({ id }) => id);
+}
+
+const from = (start: number, readAt = start + 2): Operation[] =>
+  calls(
+    ['put', 1, null, { process: 1, invoke: start, return: start + 1 }],
+    ['get', null, 1, { process: 2, invoke: readAt, return: start + 3 }],
+  );
+
+it('notes a rotated file, but not a later run', async () => {
+  expect(await notesOf(from(4), from(0))).toEqual(['isolated-processes']);
+  expect(await notesOf(from(0), from(500))).toEqual([]);
+});
+
+it('notes a call time that was left at 0', async () => {
+  expect(await notesOf(from(2e12, 0))).toEqual(['mixed-clocks']);
+});
+
+it('notes similar keys in a history that is too long to check twice', async () => {
+  const reads = Array<Call>(20_000).fill(['get', null, 1]);
+  const history = calls(['put', 1], ['get', null, null, { key: 'k ' }], ...reads);
+  expect(await notesOf(history)).toEqual(['mixed-types']);
+});
