@@ -21,6 +21,8 @@ export interface DumpOptions {
   /** The UUIDs that the code has drawn. */
   readonly generatedIds: ReadonlySet<string>;
   readonly ignore: readonly string[];
+  /** Which keys are enumerable. An id may decide the partition of its row, so runs compare roots. */
+  readonly listedBy: 'name' | 'root';
 }
 
 /** Marks a generated id within a text. JSON from PostgreSQL never contains the character NUL. */
@@ -56,13 +58,12 @@ export function canonicalDump(contents: Contents, options: DumpOptions): StoreDu
     row.replaceAll(markPattern, (_, id: string) => names.get(id)!);
   const renamed = marked.map(({ name, rows }) => [name, rows.map(rename)] as const);
   const state: Record<string, Row[]> = {};
-  const roots = new Set(marked.map(({ root }) => root));
-  for (const table of new Set([...roots, ...marked.map(({ name }) => name)])) {
+  const listed = new Set(marked.map((table) => table[options.listedBy]));
+  for (const table of new Set(marked.flatMap(({ root, name }) => [root, name]))) {
     const parts = renamed.filter(([name], i) => name === table || marked[i]!.root === table);
     const sorted = parts.flatMap(([, rows]) => rows).sort();
     state[table] = sorted.map((row) => JSON.parse(row) as Row);
-    // An id may decide the partition of its row, so a partition can be read but is not compared.
-    Object.defineProperty(state, table, { enumerable: roots.has(table) });
+    Object.defineProperty(state, table, { enumerable: listed.has(table) });
   }
   return { state, key: JSON.stringify(renamed) };
 }

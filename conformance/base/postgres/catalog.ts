@@ -5,6 +5,8 @@ import type { Query } from './connection.ts';
 export interface Column {
   readonly name: string;
   readonly sqlName: string;
+  /** `tableID.columnID`, as in the fields of a result. */
+  readonly fieldId: string;
   /** If it is a generated column, the columns from which the server computes it. */
   readonly inputs: readonly string[] | null;
   /** The sequence from which it takes its default. */
@@ -35,6 +37,7 @@ export interface Catalog {
   readonly relations: readonly Relation[];
   readonly tables: readonly Relation[];
   readonly sequences: readonly Relation[];
+  readonly serials: readonly string[];
 }
 
 export const versionSql = `(SELECT concat_ws(' ', max(oid), sum(oid::int8) FILTER (WHERE relrowsecurity AND row_security_active(oid)),
@@ -45,7 +48,7 @@ const nameOf = (oid: string, form = "format('%I.%I', nspname, relname)"): string
   `(SELECT ${form} FROM pg_class x JOIN pg_namespace y ON y.oid = x.relnamespace WHERE x.oid = ${oid})`;
 
 const columnsSql = `SELECT coalesce(json_agg(json_build_object(
-    'name', a.attname, 'sqlName', quote_ident(a.attname),
+    'name', a.attname, 'sqlName', quote_ident(a.attname), 'fieldId', c.oid || '.' || a.attnum,
     'inputs', (
       SELECT ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND adbin::text LIKE '%:varattno ' || attnum || ' %' ORDER BY attname)
       FROM pg_attrdef WHERE adrelid = c.oid AND adnum = a.attnum AND a.attgenerated <> ''),
@@ -87,5 +90,9 @@ export async function readCatalog(query: Query): Promise<Catalog> {
   const [row] = await query(privilegedSql([], exemptionSql, relationsSql));
   const relations = JSON.parse(row![1]!) as Relation[];
   const ofKind = (kind: Relation['kind']): Relation[] => relations.filter((r) => r.kind === kind);
-  return { version: row![0]!, relations, tables: ofKind('r'), sequences: ofKind('S') };
+  const serials = relations.flatMap(({ columns }) => {
+    const isSerial = (name: string): boolean => columns.some((c) => c.name === name && c.sequence);
+    return columns.filter((c) => (c.inputs ?? [c.name]).every(isSerial)).map((c) => c.fieldId);
+  });
+  return { version: row![0]!, relations, tables: ofKind('r'), sequences: ofKind('S'), serials };
 }

@@ -102,6 +102,7 @@ export class Loan implements AttachedStore, PoolTarget {
   execute(session: Session, config: pg.QueryConfig, storeCall: StoreCall): Promise<unknown> {
     if (this.host.isServingActions) this.#fixBaseline();
     else this.#hasStartWritten ||= !/^\s*select\b/i.test(config.text);
+    storeCall.serialFields = this.tables.catalog.serials;
     return this.sessions.execute(session, config, storeCall);
   }
 
@@ -109,12 +110,12 @@ export class Loan implements AttachedStore, PoolTarget {
     return this.sessions.end(session);
   }
 
-  async dump(): Promise<StoreDump> {
+  async dump(listedBy: 'name' | 'root' = 'root'): Promise<StoreDump> {
     this.#fixBaseline();
     const [contents, baseline] = await Promise.all([this.tables.read(this.#query), this.#baseline]);
     const { host, ignore } = this;
     if (ignore.length > 0) host.noteGap('ignored-data', `not compared: ${ignore.join(', ')}`);
-    return canonicalDump(contents, { baseline, generatedIds: host.generatedIds, ignore });
+    return canonicalDump(contents, { baseline, generatedIds: host.generatedIds, ignore, listedBy });
   }
 
   crash(fault: Error): void {

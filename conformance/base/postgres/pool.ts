@@ -21,7 +21,7 @@ export interface PoolTarget {
   readonly check: StatementCheck | undefined;
   execute(session: Session, config: pg.QueryConfig, storeCall: StoreCall): Promise<unknown>;
   end(session: Session): Promise<void>;
-  dump(): Promise<StoreDump>;
+  dump(listedBy: 'name'): Promise<StoreDump>;
 }
 
 type Callback = (error: unknown, ...values: unknown[]) => void;
@@ -227,7 +227,7 @@ export class ScheduledPool extends BasePool {
   }
 
   async dump(): Promise<StoreDump['state']> {
-    return (await this.#target.dump()).state;
+    return (await this.#target.dump('name')).state;
   }
 
   /** Takes back the clients of the calls that have died, so that a retry finds the pool as new. */

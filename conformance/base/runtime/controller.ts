@@ -14,6 +14,10 @@ export interface StoreCall {
   readonly target?: 'handle' | 'external' | 'memory';
   /** If it is made through the argument of a callback: the running store calls that have the callback. */
   readonly within?: readonly StoreCall[] | undefined;
+  /** Repeats it with another callback. Absent if the binding has set `callbacks`. */
+  probe?: (callback: () => unknown) => Promise<unknown>;
+  /** The `tableID.columnID` of each column whose values come from a sequence. */
+  serialFields?: readonly string[];
   /** Absent until the method has returned or thrown. */
   result?: { readonly value: unknown } | { readonly error: unknown };
   /** The other answers that the store may give now. The search sets `chosen` as it ends the first pause. */

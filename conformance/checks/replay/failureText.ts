@@ -17,7 +17,7 @@ const contentionHint =
   'if callers must expect this when calls overlap, list it in `overlap.errors` or `overlap.refusals` in the binding';
 const staleHint = 'if this action may answer from old data, list it in `overlap.stale`';
 const faultHint =
-  'if a call reports a fault in its result, throw that in the action, or declare it, as in `overlap: { refusals: [(result) => result?.status === 500] }`\n' +
+  'if a call reports a fault in its result, throw that in the action, or declare it, as in `overlap: { refusals: [(result, afterFault) => afterFault && result?.status === 500] }`\n' +
   'if the store never fails in the middle of a call, set `overlap: { faults: 0 }` in the binding';
 
 function truncate(text: string, max = lineMax): string {

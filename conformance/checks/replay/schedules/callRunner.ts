@@ -87,7 +87,7 @@ export class CallRunner<S> {
     const { session, open } = this;
     let name = text;
     for (let n = 2; open.some((call) => call.name === name); n += 1) name = `${text} #${n}`;
-    const call = new ScheduledCall(name, label, choice, (this.moves += 1));
+    const call = new ScheduledCall(name, label, choice, (this.moves += 1), this.episode);
     if (open.length === 0) this.episodeStartedAt = performance.now();
     call.beganAtMs = this.runtime?.clock.now ?? 0;
     this.episode.calls.push(call);
@@ -192,9 +192,12 @@ export class CallRunner<S> {
     const next = hasVirtualTime ? runtime.clock.next : undefined;
     const maySleep = hasVirtualTime && (next !== undefined || runtime.isBusy);
     if (!maySleep && this.open.every(({ held }) => held.length === 0) && episode.owesProgress()) {
+      // The I/O of a callback that runs as one step has a gap of its own.
+      const hasGap = runtime?.hasExternalStore && Boolean(runtime.storeUse?.unscheduled.size);
+      const unwrapped = waiting.filter((call) => !hasGap || call.runningStoreCalls === 0);
       if (!(await this.awaitProgress(this.patienceMs))) throw this.hangError();
       this.hasSeenRealIo ||= !isExternal;
-      for (const call of waiting) call.awaitedRealIo ||= !isExternal;
+      for (const call of unwrapped) call.awaitedRealIo ||= !isExternal;
       return true;
     }
     const awaited = waiting.filter((call) => !call.isBlocked && call !== next?.owner);

@@ -55,7 +55,7 @@ export function isExpected(
     return withCauses(thrownBy(call)).some((each) => errors.some((p) => matches(p, each)));
   return refusals.some((refusal) =>
     typeof refusal === 'function'
-      ? (refusal as (result: unknown) => unknown)(open!.value) === true
+      ? (refusal as (...args: unknown[]) => unknown)(open!.value, call.episode.hasFault) === true
       : isDeepStrictEqual(refusal, open!.value),
   );
 }

@@ -15,7 +15,7 @@ export interface Provenance {
   readonly virtualStartMs: number;
   /** How far its timestamps may stray: the time that it took, and for which its calls slept. */
   readonly slackMs: number;
-  /** The values that its stores returned as ids. */
+  /** The values that its stores returned as ids, each also as a `namedId`. */
   readonly ids: ReadonlySet<string>;
 }
 
@@ -44,6 +44,10 @@ const clockToleranceMs = 1_000;
 /** Further from the clock, a long number is an amount, unless its name says otherwise. */
 const timeRangeMs = 3 * 365 * 86_400_000;
 const tokenLengthMin = 8;
+
+/** Equal for the column `sale_no` and the place `Buy.saleNo`. */
+export const namedId = (place: string, id: string | number): string =>
+  valueAt(place.replaceAll(/.*\.|_/g, '').toLowerCase(), String(id));
 
 const isUuid = (text: string): boolean => text.length === 36 && uuid.test(text);
 /** Whether a text could be a random token, rather than a status or an amount. */
@@ -195,12 +199,14 @@ export class Likeness {
     const isSeeded = [x, y].some((text) => this.initialValues.has(valueAt(place, text)));
     const [xs, ys] = [x.split(token), y.split(token)];
     const isText = xs.length > 3 || xs[0] !== '' || xs[2] !== '';
+    const isId = (text: string, part: string, { run: { ids } }: Sample): boolean =>
+      (!isSeeded && !place.endsWith('.id') && ids.has(namedId(place, text))) ||
+      ((isText || idPlace.test(place)) && (ids.has(part) || ids.has(part.replace(/^0+/, ''))));
     const areTokensAlike = (p: string, q: string): boolean => {
       if (isUuid(p) && isUuid(q))
         return !isSeeded && ![p, q].some((id) => this.argumentText.includes(id));
       const areIds = place.endsWith('.id') && !isText && /^\d+$/.test(p + q);
-      if (areIds || ((isText || idPlace.test(place)) && a.run.ids.has(p) && b.run.ids.has(q)))
-        return !(isSeeded && areIds);
+      if (areIds || (isId(x, p, a) && isId(y, q, b))) return !(isSeeded && areIds);
       const differenceMs = timeOf(place, p, a.run) - timeOf(place, q, b.run);
       const slackMs = clockToleranceMs + a.run.slackMs + b.run.slackMs;
       return [0, a.run.startedAtMs - b.run.startedAtMs].some(

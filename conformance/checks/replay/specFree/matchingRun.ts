@@ -110,12 +110,8 @@ export class MatchingRunSearch {
   /** A call that a fault interrupted, or that gave up as expected, may have had no effect. */
   private mayBeOmitted({ calls, incomplete }: Segment, call: ScheduledCall): boolean {
     if (this.context.policy.mayBeStale(call)) return true;
-    const isContended = calls.length > 1 || call.storeChoices.length > 0 || this.followsFault(call);
+    const isContended = calls.length > 1 || call.storeChoices.length > 0 || call.episode.hasFault;
     return incomplete.includes(call) || (isContended && this.context.policy.isExpected(call));
-  }
-
-  private followsFault({ beganAt }: ScheduledCall): boolean {
-    return this.transcript.calls.some((each) => each.fault !== undefined && each.beganAt < beganAt);
   }
 
   private compareState({ segment, to }: Order): string[] | undefined {

@@ -1,11 +1,12 @@
 /** What one run returned and left behind, in the form in which it is compared with other runs. */
 import { performance } from 'node:perf_hooks';
+import type { FieldDef } from 'pg';
 import type { StoreCall } from '../../../base/runtime/controller.ts';
 import type { ScheduledCall } from '../schedules/callControl.ts';
 import type { RunEvent } from '../schedules/callRunner.ts';
 import type { RaceStep } from '../schedules/dependencies.ts';
 import { thrownBy } from '../schedules/expectedOutcomes.ts';
-import type { Provenance, Sample } from './likeness.ts';
+import { namedId, type Provenance, type Sample } from './likeness.ts';
 import { dataText, errorSnapshot, fingerprint, type Data } from './snapshot.ts';
 
 export interface StoredState extends Sample {
@@ -86,16 +87,19 @@ const resultOf = ({ method, args, result }: StoreCall): string =>
     ? fingerprint(result).replaceAll(/[1-9]\d*/g, '*')
     : fingerprint(result);
 
-/** The ids in the result of a store call: the field `id` of rows, or the result of an insertion. */
-function idsFrom({ method, result }: StoreCall): string[] {
+/** The ids in the result of a store call: serial columns, the field `id`, or the result of an insertion. */
+function idsFrom({ method, result, serialFields = [] }: StoreCall): string[] {
   if (result === undefined || 'error' in result) return [];
   const { value } = result;
   if (typeof value === 'number') return /insert|create|id$/i.test(method) ? [String(value)] : [];
-  const { rows = value, fields } = Object(value) as { rows?: unknown; fields?: { name: string }[] };
-  const column = Array.isArray(fields) ? fields.findIndex(({ name }) => name === 'id') : -1;
-  return (Array.isArray(rows) ? (rows as unknown[]) : [rows]).flatMap((row) => {
-    const id: unknown = Array.isArray(row) ? row[column] : Reflect.get(Object(row), 'id');
-    return typeof id === 'number' || typeof id === 'string' ? String(id) : [];
+  const { rows = value, fields } = Object(value) as { rows?: unknown; fields?: FieldDef[] };
+  const columns: Partial<FieldDef>[] = Array.isArray(fields) ? fields : [{ name: 'id' }];
+  return columns.flatMap(({ name, tableID, columnID }, i) => {
+    if (name !== 'id' && !serialFields.includes(`${tableID}.${columnID}`)) return [];
+    return [rows].flat().flatMap((row) => {
+      const id: unknown = Reflect.get(Object(row), Array.isArray(row) && fields ? i : name!);
+      return typeof id === 'number' || typeof id === 'string' ? [`${id}`, namedId(name!, id)] : [];
+    });
   });
 }
 

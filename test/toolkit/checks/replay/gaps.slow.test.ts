@@ -3,7 +3,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { graphOf } from '../../../../bench/modelGraph.ts';
 import type { CodeBinding } from '../../../../conformance/checks/replay/driver.ts';
 import { replay } from '../../../../conformance/checks/replay/replay.ts';
-import { runWithoutIdleWrappers } from '../../../../conformance/checks/replay/running/storeWrappers.ts';
+import { runWithRemedies } from '../../../../conformance/checks/replay/running/storeWrappers.ts';
 import {
   replaySettings,
   type ShardResult,
@@ -305,11 +305,15 @@ describe('overlapping calls', () => {
     });
 
     it('still report a failure if the repetition throws', async () => {
-      const storeUse = { takeIdleSources: () => ['owner'], unwrappedSources: new Set() };
+      const storeUse = {
+        droppedTimers: { takeSuspects: () => [] },
+        takeIdleSources: () => ['owner'],
+        unwrappedSources: new Set(),
+      };
       const failed: ShardResult = { verdict: 'violation', paths: 1, steps: 1, failures: [] };
       const run = vi.fn().mockResolvedValueOnce(failed).mockRejectedValue(new Error('port in use'));
       const { signal } = new AbortController();
-      expect(await runWithoutIdleWrappers(storeUse as never, signal, run)).toBe(failed);
+      expect(await runWithRemedies(storeUse as never, signal, run)).toBe(failed);
     });
 
     it('still find a race on the handle that returns them', async () => {

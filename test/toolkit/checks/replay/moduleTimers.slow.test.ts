@@ -4,7 +4,7 @@ import { Random } from '../../../../conformance/base/runtime/random.ts';
 import { StoreUse } from '../../../../conformance/base/runtime/storeUse.ts';
 import { SubjectRuntime } from '../../../../conformance/base/runtime/subjectRuntime.ts';
 import {
-  runWithModuleTimers,
+  runWithRemedies,
   storeUseGaps,
 } from '../../../../conformance/checks/replay/running/storeWrappers.ts';
 import {
@@ -30,7 +30,7 @@ async function replay(now: () => number) {
     }
     return { ...emptyResult, verdict: 'ok' };
   };
-  const { verdict } = await runWithModuleTimers(storeUse, new AbortController().signal, run);
+  const { verdict } = await runWithRemedies(storeUse, new AbortController().signal, run);
   return { verdict, runs, gaps: storeUseGaps(storeUse).map(({ id }) => id) };
 }
 

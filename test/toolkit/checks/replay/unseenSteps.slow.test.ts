@@ -75,6 +75,38 @@ describe("a store's callback", () => {
     expect(shared.outcome).toEqual(['ok']);
   });
 
+  it('is not blamed for a fake that has only a mutex', async () => {
+    const locking = (row: Row) => {
+      let free: Promise<unknown> = Promise.resolve();
+      return {
+        transaction: (body: Body) => (free = free.catch(() => 0).then(() => body(table(row)))),
+      };
+    };
+    const twice = inTransaction(async (tx) => (await tx.add(), tx.add()));
+    const { outcome } = await check(locking, twice);
+    expect(new Set(outcome)).toEqual(new Set(['ok', 'unscheduled-callback']));
+    const declared = await check(locking, twice, { wrap: { callbacks: true } });
+    expect(declared.failure!.kind).toBe('forbidden');
+    expect((await check(unisolated, twice)).failure!.text).toContain('{ callbacks: false }');
+  });
+
+  it('is a gap inside options, as is a cursor', async () => {
+    const connect = (row: Row) => ({
+      run: async ({ body }: { body: Body }) => body(table(row)),
+      scan: async () => ({
+        async *[Symbol.asyncIterator]() {
+          yield table(row);
+        },
+      }),
+    });
+    const { outcome } = await check(connect, (db) => () => db.run({ body: increment }));
+    expect(outcome).toContain('unscheduled-callback');
+    const scanned = await check(connect, (db) => async () => {
+      for await (const each of await db.scan()) await increment(each);
+    });
+    expect(scanned.outcome).toContain('unscheduled-callback');
+  });
+
   it.each<Body>([(tx) => void tx.add(), async (tx) => void tx.add()])(
     'commits a statement that it does not await (%#)',
     async (body) => {
@@ -141,6 +173,20 @@ describe('after a fault', () => {
     expect(new Set(outcome)).toEqual(new Set(['ok', 'excused-after-fault']));
     const { failure } = await check(table, answering(Infinity), declared);
     expect(failure!.summary).toContain('Add no longer reaches the store');
+  });
+
+  it('a result can be declared for faults alone, and a lock left in the store is a gap', async () => {
+    const connect = (row: Row) => {
+      let isLocked = false;
+      return { ...table(row), lock: async (on: boolean) => isLocked !== (isLocked = on) };
+    };
+    const serve = (db: ReturnType<typeof connect>) => async () =>
+      (await db.lock(true)) ? (await db.add(), db.lock(false)) : 500;
+    expect((await check(connect, serve, declared)).outcome).toContain('excused-after-fault');
+    const refusals = [(result: unknown, afterFault: boolean) => afterFault && result === 500];
+    expect((await check(table, answering(0), { overlap: { refusals } })).outcome).toEqual(['ok']);
+    const { failure } = await check(connect, serve, { overlap: { refusals } });
+    expect(failure!.summary).toContain('overlapped, and Add returned 500');
   });
 
   it('a lock in memory must be free', async () => {

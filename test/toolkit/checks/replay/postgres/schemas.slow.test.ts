@@ -3,6 +3,8 @@ import type pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasPostgres, needsPostgres, password } from '../../../../../bench/postgres/server.ts';
 import { scratchDatabase, type ScratchDatabase } from '../../../../../conformance/postgres.ts';
+import { replayBinding } from '../../../../../conformance/checks/replay/replayBinding.ts';
+import type { SpecFreeBinding } from '../../../../../conformance/project/binding/specFreeBinding.ts';
 import { inInstance, useServer } from './fixtures.ts';
 
 const server = useServer(afterAll);
@@ -109,7 +111,9 @@ function describeSchema(database: () => ScratchDatabase): void {
     const first = await dumpAfter(['ann', 'tea'], ['bob', 'jam']);
     expect(first['sales']).toHaveLength(3);
     expect(first['sales_old']).toMatchObject([{ loud: 'ANN' }, { label: 'S1' }]);
-    expect(await dumpAfter(['bob', 'jam'], ['ann', 'tea'])).toEqual(first);
+    expect(Object.keys(first)).toContain('sales_old');
+    const { sales, invoices } = await dumpAfter(['bob', 'jam'], ['ann', 'tea']);
+    expect([sales, invoices]).toEqual([first['sales'], first['invoices']]);
     expect(await dumpAfter(['ann', 'jam'], ['bob', 'tea'])).not.toEqual(first);
   });
 }
@@ -127,6 +131,28 @@ describe.skipIf(!hasPostgres)(`a schema on a server, without a superuser ${needs
     });
   });
   describeSchema(() => database);
+
+  it('recognizes serial columns in results, and no other numbers', async () => {
+    const verdictOf = async (count: string): Promise<string> => {
+      const binding: SpecFreeBinding<{ pool: pg.Pool }> = {
+        name: 'sales',
+        stepMs: 60_000,
+        overlap: { faults: 0 },
+        start: async (_constants, _initial, runtime) => ({ pool: await database.pool(runtime) }),
+        actions: {
+          async Sell({ pool }) {
+            const sql = 'INSERT INTO sales DEFAULT VALUES RETURNING no AS sale_no, label';
+            const { sale_no: saleNo, label } = (await pool.query(sql)).rows[0];
+            const [rank] = await valuesOf(pool, count);
+            return { saleNo, label, code: `S-00${saleNo}`, rank };
+          },
+        },
+      };
+      return (await replayBinding(binding, { steps: 30, gaps: {} })).report.verdict;
+    };
+    expect(await verdictOf('UPDATE kept SET n = n + 1 RETURNING n')).toBe('ok');
+    expect(await verdictOf('SELECT count(*) FROM sales')).toBe('violation');
+  });
 
   it('dumps beside an open transaction, and leaves the owner restricted', () =>
     inInstance(database, async (pool) => {

@@ -8,7 +8,11 @@ const database = scratchDatabase({ url: process.env['POSTGRES_URL'], schema });
 
 export const races = defineRunningBinding({
   name: 'fastify',
-  overlap: { refusals: [(result: { status: number }) => result.status === 500] },
+  overlap: {
+    refusals: [
+      (result: { status: number }, afterFault: boolean) => afterFault && result.status === 500,
+    ],
+  },
   async start(_constants, _initial, runtime) {
     const scratch = await database.pool(runtime);
     pool.query = scratch.query.bind(scratch);
