@@ -92,6 +92,8 @@ export interface FailureReport {
   readonly schedule?: ScheduleReport;
   /** The model was the code's own sequential runs. */
   readonly isSelfCompared?: boolean;
+  /** A call's result differs from those runs, and not only the state. */
+  readonly hasWrongReply?: boolean;
   /** The guards of the action that are false in that state. */
   readonly falseGuards?: readonly string[];
   /** The same path in terms of the graph, for shrinking and rerunning it. */

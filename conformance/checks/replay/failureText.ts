@@ -120,7 +120,7 @@ function overlapLines(failure: FailureReport): string[] {
   const { overlap, schedule, path = [], differences, comparedWith = 'its state' } = failure;
   const { calls, orders = [] } = overlap!;
   const heading = failure.isSelfCompared === true ? 'in sequential runs:' : 'the model allows:';
-  const mayBeDeclared = failure.kind === 'threw' || failure.summary.endsWith('in a sequential run');
+  const mayBeDeclared = failure.kind === 'threw' || failure.hasWrongReply === true;
   const sequential = path.slice(0, schedule!.events[0]!.step - 1);
   const mark = `  <- ${failure.isSelfCompared === true ? 'differs from every sequential run' : 'code and model diverge'}`;
   const hasFault = schedule!.events.some(({ kind }) => kind === 'fault' || kind === 'crash');

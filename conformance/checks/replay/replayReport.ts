@@ -115,6 +115,7 @@ function toReportedFailure(
     step: _step,
     alike: _alike,
     isSelfCompared: _isSelfCompared,
+    hasWrongReply: _hasWrongReply,
     error: _error,
     ...reportedFields
   } = failure;

@@ -58,6 +58,7 @@ export function mismatchReport<S>(
   return {
     kind: thrower === undefined ? 'forbidden' : 'threw',
     summary,
+    hasWrongReply: culprit !== undefined,
     differences: stateDifferences(nearest),
     comparedWith: 'the closest sequential run',
     ...(segment.state && { after: stateText(values, segment.state.data) }),
