@@ -11,11 +11,11 @@ import { describeValue, missingReturnAdvice } from '../../project/binding/contra
 import { declarationOf } from '../../project/binding/declaration.ts';
 import { isRunning } from '../../project/binding/loadBinding.ts';
 import { hasSpec } from '../../project/binding/specFreeBinding.ts';
-import { adviceFor } from './advice.ts';
+import { adviceFor } from '../../report/replay/advice.ts';
 import { adapterOf } from './adapter/adapterDriver.ts';
 import { createCaseRunner, probeOf } from './failingCase.ts';
-import type { Failure } from './failure.ts';
-import { thrownAt, withText } from './failureText.ts';
+import type { Failure } from '../../report/replay/failure.ts';
+import { thrownAt, withText } from '../../report/replay/failureText.ts';
 import type { ShardFailure, ShardResult } from './shards/shard.ts';
 import type { ReplayContext } from './strategies.ts';
 import { type NameUse, watchCalls, type WatchedCall } from './watchedCalls.ts';

@@ -9,7 +9,8 @@
  */
 import type { EdgeLabel, StateGraph } from '../../tla/graph/graph.ts';
 import { callText, labelText } from './coverage.ts';
-import { withAttemptedStep, type FailureKind, type FailureReport } from './failure.ts';
+import { withAttemptedStep } from './failure.ts';
+import type { FailureKind, FailureReport } from '../../report/replay/failure.ts';
 import type { FailureLocator } from './failureLocator.ts';
 
 /**

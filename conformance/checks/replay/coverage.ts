@@ -51,9 +51,6 @@ export function ignoredLabels({ labels }: StateGraph, ignored: readonly string[]
   return Uint8Array.from(labels, ({ action }) => Number(ignored.includes(action)));
 }
 
-/** The row for the steps of a trace file that name no action. */
-export const unnamedAction = '(unnamed)';
-
 /** Sums the rows of each action, in the order of `actions` and including those without a row. */
 export function sumByAction(
   actions: Iterable<string>,

@@ -9,7 +9,7 @@ import { falseGuardLine } from '../../report/text/rejectionText.ts';
 import { diagnoseRuns } from '../validate/validateTraces.ts';
 import { ValueTable } from '../../tla/value/table.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
-import type { Failure } from './failure.ts';
+import type { Failure } from '../../report/replay/failure.ts';
 
 interface GuardOptions {
   readonly jar?: string;

@@ -5,8 +5,8 @@
  * Invariant: `best` is either the original case or one that has failed in a run.
  */
 import { performance } from 'node:perf_hooks';
-import type { Failure } from './failure.ts';
-import { withHint } from './failureText.ts';
+import type { Failure } from '../../report/replay/failure.ts';
+import { withHint } from '../../report/replay/failureText.ts';
 import type { Awaitable } from './running/callTimeLimit.ts';
 
 const shrinkBudgetMs = 10_000;

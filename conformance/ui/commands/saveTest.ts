@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { loadExportedBinding } from '../../project/binding/loadBinding.ts';
 import { codeTest, testFileName, testPaths } from '../explore/code/regressionTest.ts';
 import type { BoundCode, BoundModel } from '../../project/config/bindingFiles.ts';
-import { groupByCause } from '../../checks/replay/causes.ts';
+import { groupByCause } from '../../report/replay/causes.ts';
 import type { ReplayOutcome } from '../../checks/replay/replayBinding.ts';
 import type { ReplayReport } from '../../report/schemas/replayReport.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';

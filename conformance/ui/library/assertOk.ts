@@ -2,7 +2,7 @@
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { ReplayOutcome } from '../../checks/replay/replayBinding.ts';
-import { formatReplayReport } from '../../checks/replay/replayReport.ts';
+import { formatReplayReport } from '../../report/replay/replayText.ts';
 import type { FuzzReport } from '../../report/schemas/fuzzReport.ts';
 import type { MutateReport } from '../../report/schemas/mutateReport.ts';
 import { gapsText } from '../../report/text/conclusionText.ts';

@@ -23,9 +23,10 @@ import {
   reportOf,
 } from '../compare.ts';
 import type { DriverOptions, PathResult, Probe } from '../driver.ts';
-import { errorOf, type Failure } from '../failure.ts';
+import { errorOf } from '../failure.ts';
+import type { Failure } from '../../../report/replay/failure.ts';
 import { FailureLocator } from '../failureLocator.ts';
-import { withText } from '../failureText.ts';
+import { withText } from '../../../report/replay/failureText.ts';
 import { ViewError } from '../rows.ts';
 import { seal, thrownKind } from './seal.ts';
 import { StateReader } from './stateReader.ts';

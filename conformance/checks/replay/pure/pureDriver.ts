@@ -15,7 +15,7 @@ import type { Branch, ChoiceOrder, Driver, DriverOptions, Execution } from '../d
 import type { Observation, PathResult, Probe, StepMatch } from '../driver.ts';
 import { FailureLog } from '../failure.ts';
 import { FailureLocator, type PathEdge } from '../failureLocator.ts';
-import { withText } from '../failureText.ts';
+import { withText } from '../../../report/replay/failureText.ts';
 import { type Pausable, replayEdges, type ReplayResult } from './replayGraph.ts';
 import { BehaviourRunner, traceOf } from './behaviours.ts';
 import { Expansion } from './expansion.ts';

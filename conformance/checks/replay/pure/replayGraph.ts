@@ -20,16 +20,17 @@ import { pathTree } from '../../../tla/graph/tour.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
 import { BindingCallError } from '../actionInvoker.ts';
 import type { ActionCoverage, LabelCoverage, UncoveredEdge } from '../coverage.ts';
-import type { Failure, FailureCount } from '../failure.ts';
+import type { FailureCount } from '../failure.ts';
+import type { Failure } from '../../../report/replay/failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
-import { emptyFailure } from '../failureText.ts';
+import { emptyFailure } from '../../../report/replay/failureText.ts';
 import { Expansion } from './expansion.ts';
 import { KeyAudit } from './keyAudit.ts';
 import type { LazyLocation, PureReplayContext } from './pureReplayContext.ts';
 import { StateGrowth } from './stateGrowth.ts';
 
 export type { ReplayOptions } from './pureReplayContext.ts';
-export type { Failure, FailureKind } from '../failure.ts';
+export type { Failure, FailureKind } from '../../../report/replay/failure.ts';
 
 const defaultPairsMax = 5_000_000;
 /** Faulty code may have endless states, so a failed replay ends this many pairs past the graph's size. */

@@ -24,7 +24,7 @@ import { edgesOf, missingEdge, RejectionError, type Nodes, type Rejection } from
 import { callText, EdgeCoverage } from '../coverage.ts';
 import type { Driver, DriverOptions, PathResult, PlannedStep, Probe } from '../driver.ts';
 import { FailureLocator } from '../failureLocator.ts';
-import { emptyFailure } from '../failureText.ts';
+import { emptyFailure } from '../../../report/replay/failureText.ts';
 import { traceToGraph } from '../pure/behaviours.ts';
 import { RowReader } from '../rows.ts';
 import { RunEnded } from './callTimeLimit.ts';

@@ -22,9 +22,14 @@ import type { Nodes, Rejection } from '../compare.ts';
 import { callText } from '../coverage.ts';
 import type { ChoiceOrder, Execution, Observation, PlannedStep, StepMatch } from '../driver.ts';
 import { AdapterError } from '../adapter/adapterError.ts';
-import { errorOf, extraInitialState, type Failure, missingInitialState } from '../failure.ts';
+import { errorOf } from '../failure.ts';
+import {
+  extraInitialState,
+  type Failure,
+  missingInitialState,
+} from '../../../report/replay/failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
-import { withText } from '../failureText.ts';
+import { withText } from '../../../report/replay/failureText.ts';
 import { ViewError } from '../rows.ts';
 import { type Awaitable, isPromise, NoAnswer } from './callTimeLimit.ts';
 import { type Call, choiceKey, type Instance } from './instance.ts';

@@ -5,7 +5,7 @@ import { graphOf } from '../../../../bench/modelGraph.ts';
 import type { ModelFacts } from '../../../../conformance/checks/modelCheck/modelGraph.ts';
 import type { CodeBinding } from '../../../../conformance/checks/replay/driver.ts';
 import { StateShape } from '../../../../conformance/checks/replay/adapter/stateShape.ts';
-import { failureView } from '../../../../conformance/checks/replay/failureView.ts';
+import { failureView } from '../../../../conformance/report/replay/failureView.ts';
 import { replay, type ReplayRequest } from '../../../../conformance/checks/replay/replay.ts';
 import {
   replaySettings,

@@ -5,7 +5,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { Binding } from '../../../../conformance/project/binding/binding.ts';
-import { failureView } from '../../../../conformance/checks/replay/failureView.ts';
+import { failureView } from '../../../../conformance/report/replay/failureView.ts';
 import { rowDifferences } from '../../../../conformance/tla/value/rowDifference.ts';
 import { replayGraph } from '../../../../conformance/checks/replay/library.ts';
 import { ValueTable } from '../../../../conformance/tla/value/table.ts';

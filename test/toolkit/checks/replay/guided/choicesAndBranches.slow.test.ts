@@ -13,7 +13,7 @@ import {
   replayBinding,
   type ReplayBindingOptions,
 } from '../../../../../conformance/checks/replay/replayBinding.ts';
-import { formatReplayReport } from '../../../../../conformance/checks/replay/replayReport.ts';
+import { formatReplayReport } from '../../../../../conformance/report/replay/replayText.ts';
 import { replaySettings } from '../../../../../conformance/checks/replay/shards/shard.ts';
 import type { ReplayReport } from '../../../../../conformance/report/schemas/replayReport.ts';
 import { hasJava, testJar } from '../../../tlcPresent.ts';

@@ -16,7 +16,7 @@ import {
   replayBinding,
   type ReplayBindingOptions,
 } from '../../../../../conformance/checks/replay/replayBinding.ts';
-import { formatReplayReport } from '../../../../../conformance/checks/replay/replayReport.ts';
+import { formatReplayReport } from '../../../../../conformance/report/replay/replayText.ts';
 import {
   type ReplayReport,
   replayReportSchema,

@@ -2,9 +2,9 @@
  * Presents a replay failure as a behaviour for the report: the path to the state where code and
  * model diverge, and the diverging step with the result on each side.
  */
-import type { BehaviourView, StepView } from '../../report/views/reportPage.ts';
-import type { ReplayReport } from '../../report/schemas/replayReport.ts';
-import { toStepViews } from '../../report/views/stepView.ts';
+import type { BehaviourView, StepView } from '../views/reportPage.ts';
+import type { ReplayReport } from '../schemas/replayReport.ts';
+import { toStepViews } from '../views/stepView.ts';
 import type { GivenStep } from '../../tla/value/stepText.ts';
 import { extraInitialState, type Failure } from './failure.ts';
 

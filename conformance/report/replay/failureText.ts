@@ -1,7 +1,7 @@
 /** Formats a replay failure (a mismatch between code and model) as plain text. */
-import { scheduleLines } from '../../report/text/scheduleText.ts';
+import { scheduleLines } from '../text/scheduleText.ts';
 import type { PartDifference, VariableDifference } from '../../tla/value/rowDifference.ts';
-import { afterInitialState } from '../../report/viewer/diagramLayout.ts';
+import { afterInitialState } from '../viewer/diagramLayout.ts';
 import { adviceFor } from './advice.ts';
 import type { Failure, FailureReport, FailureStep } from './failure.ts';
 
