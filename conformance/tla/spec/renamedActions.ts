@@ -7,6 +7,7 @@
  * TLC names a step after the last operator that it enters, so it counts both as `Become`. Generated
  * types do much the same, but stop at a LET. Nothing here changes a name.
  */
+import { pushTo } from '../../base/collections/groupBy.ts';
 import { behaviourSpec, inlineNextId, resolveOverride } from './behaviourSpec.ts';
 import type { Cfg } from './cfg.ts';
 import { callersBelow, splitAtHandlers } from './handlers.ts';
@@ -83,10 +84,8 @@ class RenamingFinder {
   find(chains: readonly CallChain[]): Map<Definition, Renaming> {
     const tails = new Map<Definition, CallChain[]>();
     for (const chain of chains)
-      for (const [index, { operator }] of chain.entries()) {
-        if (!tails.has(operator)) tails.set(operator, []);
-        tails.get(operator)!.push(chain.slice(index + 1));
-      }
+      for (const [index, { operator }] of chain.entries())
+        pushTo(tails, operator, chain.slice(index + 1));
     const renamings = new Map([...tails].map(([each, below]) => [each, this.#of(each, below)]));
     return new Map(
       chains.flatMap((chain) => {

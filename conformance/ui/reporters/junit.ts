@@ -4,6 +4,7 @@
  * `failure` and `error` to be distinct, a reason for each skipped case, and no character that XML
  * forbids, whatever a spec or a history contains.
  */
+import { groupBy } from '../../base/collections/groupBy.ts';
 import { preventsPass } from '../../base/verdict/conclude.ts';
 import {
   establishedOf,
@@ -16,9 +17,7 @@ import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 
 export function formatJunit(outcome: Outcome): string {
   const cases = [...outcome.cases, ...conclusionCases(outcome.report)];
-  const groups = new Map<string, ReportCase[]>();
-  for (const reportCase of cases)
-    groups.set(reportCase.group, [...(groups.get(reportCase.group) ?? []), reportCase]);
+  const groups = groupBy(cases, ({ group }) => group);
   const suites = [...groups].flatMap(([group, list]) => [
     `  <testsuite${formatAttributes({ name: group, ...totals(list) })}>`,
     ...list.flatMap(caseLines),

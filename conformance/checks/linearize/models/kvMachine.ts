@@ -10,6 +10,7 @@
  * to) pair. A delete is a put of the value that a missing key reads as. The status `INFO` means
  * that an operation's outcome is unknown.
  */
+import { pushTo } from '../../../base/collections/groupBy.ts';
 import { INFO, type Columns } from '../columns.ts';
 import { sameValue, showValue, type Interner } from '../interner.ts';
 import type {
@@ -367,9 +368,7 @@ function* forcedTransitions(
   let iterations = 0;
   for (const transition of transitions) {
     if ((++iterations & slowYieldMask) === 0) yield;
-    const existing = byTarget.get(transition.to);
-    if (existing === undefined) byTarget.set(transition.to, [transition]);
-    else existing.push(transition);
+    pushTo(byTarget, transition.to, transition);
   }
   const forced = new Map<number, AppendTransition>();
   const suffixesNeededTwice = new Set<number>();

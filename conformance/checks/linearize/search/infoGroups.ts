@@ -19,6 +19,7 @@
  * operations after them. `machine.known` holds tables about the effects of a register model;
  * `known.made` lists the states that each effect can produce.
  */
+import { pushTo } from '../../../base/collections/groupBy.ts';
 import type { Machine, Partition } from '../model.ts';
 import type { VisitedSet } from './visited.ts';
 
@@ -166,9 +167,7 @@ export class InfoGroups {
       for (let at = known.offset[group.effect] as number; at < end; at += 1) {
         const state = known.made[at] as number;
         const producer = { group, from: known.madeFrom[at] as number };
-        const existing = producers.get(state);
-        if (existing === undefined) producers.set(state, [producer]);
-        else existing.push(producer);
+        pushTo(producers, state, producer);
       }
     }
     return producers;

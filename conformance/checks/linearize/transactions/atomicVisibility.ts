@@ -17,13 +17,13 @@
  * key, and `process` to the next transaction of a session.
  */
 import { adjacency } from '../../../base/collections/components.ts';
+import { pushTo } from '../../../base/collections/groupBy.ts';
 import { partitionPoint } from '../../../base/collections/partitionPoint.ts';
 import type { IsolationLevel } from '../consistency.ts';
 import { showValue } from '../interner.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { operationText } from '../explain/operationText.ts';
 import type { OrderSearchInput } from './transactionOrder.ts';
-import { pushTo } from './keyWriters.ts';
 import { sessionsOf } from './realTime.ts';
 import { pathBetween, shortestCycle } from './transactionCycles.ts';
 import type { Edge } from './transactionEdges.ts';

@@ -2,6 +2,7 @@
  * Indexes the transactions that wrote each key, and those that read each version. The search for a
  * version order (the order of the writes to each key) works on this index.
  */
+import { pushTo } from '../../../base/collections/groupBy.ts';
 import type { AppendedLists } from './appendedLists.ts';
 import type { Interner } from '../interner.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
@@ -116,10 +117,4 @@ function writersInListOrder(
     const writerIndex = writer === undefined ? undefined : committedIndex.get(writer.historyIndex);
     return writerIndex === undefined ? [] : [writerIndex];
   });
-}
-
-export function pushTo<T>(lists: Map<number, T[]>, key: number, item: T): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [item]);
-  else list.push(item);
 }

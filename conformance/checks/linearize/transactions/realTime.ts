@@ -3,6 +3,7 @@
  * globally or within one process. Transitively implied edges are omitted by tracking a frontier of
  * the latest completed transactions, which yields a few edges per transaction instead of all pairs.
  */
+import { groupBy, pushTo } from '../../../base/collections/groupBy.ts';
 import type { Operation, ProcessName } from '../../../project/binding/operation.ts';
 import type { IsolationLevel } from '../consistency.ts';
 import { Interner } from '../interner.ts';
@@ -56,11 +57,7 @@ function sessionEdges(transactions: readonly Operation[]): Edge[] {
 
 /** Groups the indexes of transactions by process, in call order. */
 export function sessionsOf(transactions: readonly Operation[]): number[][] {
-  const sessions = new Map<ProcessName, number[]>();
-  transactions.forEach(({ process }, index) => {
-    if (!sessions.has(process)) sessions.set(process, []);
-    sessions.get(process)!.push(index);
-  });
+  const sessions = groupBy(transactions.keys(), (index) => transactions[index]!.process);
   const byCall = (a: number, b: number): number =>
     transactions[a]!.invoke - transactions[b]!.invoke;
   return [...sessions.values()].map((session) => session.sort(byCall));
@@ -74,11 +71,7 @@ function perKeyRealTimeEdges(transactions: readonly Operation[]): Edge[] {
     const keys = (transaction.value as [string, unknown, unknown][]).map(([, key]) => {
       return table.intern(key);
     });
-    for (const key of new Set(keys)) {
-      const group = byKey.get(key);
-      if (group === undefined) byKey.set(key, [index]);
-      else group.push(index);
-    }
+    for (const key of new Set(keys)) pushTo(byKey, key, index);
   });
   return [...byKey.values()].flatMap((members) => frontierEdges(transactions, members));
 }

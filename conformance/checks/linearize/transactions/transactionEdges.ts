@@ -4,6 +4,7 @@
  * them is an anomaly under every version order. Versions whose order the reads do not reveal stay
  * unordered, so this graph alone may miss an anomaly between them.
  */
+import { pushTo } from '../../../base/collections/groupBy.ts';
 import { Interner, sameValue, showValue } from '../interner.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import { OperationError, type Operation } from '../../../project/binding/operation.ts';
@@ -16,7 +17,6 @@ import {
 } from './appendedLists.ts';
 import {
   indexKeyWriters,
-  pushTo,
   type TransactionAccess,
   type KeyWriters,
   type Write,

@@ -14,6 +14,7 @@
  * guarantees across keys, see causal.ts.
  */
 import { adjacency, components, type Arc } from '../../../base/collections/components.ts';
+import { pushTo } from '../../../base/collections/groupBy.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { sessionGuarantees, type SessionGuarantee } from '../consistency.ts';
 import { runSync } from '../coroutine.ts';
@@ -21,7 +22,6 @@ import { withFindings, type GapOptions } from '../evidence.ts';
 import { showValue } from '../interner.ts';
 import type { CheckedHistory, HistoryResult } from '../linearizability.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
-import { pushTo } from '../transactions/keyWriters.ts';
 import { pathBetween } from '../transactions/transactionCycles.ts';
 import { operationText } from '../explain/operationText.ts';
 import { findViolatingPairs } from './violatingPairs.ts';
@@ -336,9 +336,7 @@ function addKnownOrder(graph: VersionGraph, { operations, keys, writes }: Versio
   operations.forEach((operation, version) => {
     if (writes[version] !== true) return;
     const key = keys[version] as number;
-    const keyWrites = byKey.get(key);
-    if (keyWrites === undefined) byKey.set(key, [{ version, operation }]);
-    else keyWrites.push({ version, operation });
+    pushTo(byKey, key, { version, operation });
   });
   for (const [key, writesOfKey] of byKey) {
     const initialChain = graph.chain('initial');

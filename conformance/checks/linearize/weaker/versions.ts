@@ -6,6 +6,7 @@
  * Invariant: a read is assigned a source (the write that it read from) only if exactly one write
  * can have produced its value.
  */
+import { groupBy } from '../../../base/collections/groupBy.ts';
 import { partitionPoint } from '../../../base/collections/partitionPoint.ts';
 import { operationsOf, toColumns } from '../columns.ts';
 import type { Accounting } from '../evidence.ts';
@@ -230,14 +231,7 @@ function valueReadBy({ op, status, value, result }: Operation): { value: unknown
 }
 
 export function sessionsOf(operations: readonly Operation[]): number[][] {
-  const sessions = new Map<string, number[]>();
-  operations.forEach(({ process }, index) => {
-    const sessionKey = `${typeof process}:${process}`;
-    const session = sessions.get(sessionKey);
-    if (session === undefined) sessions.set(sessionKey, [index]);
-    else session.push(index);
-  });
-  return [...sessions.values()];
+  return [...groupBy(operations.keys(), (index) => operations[index]!.process).values()];
 }
 
 /**

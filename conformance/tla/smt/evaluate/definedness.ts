@@ -1,6 +1,7 @@
 // Collects the conditions under which an expression has a value, such as `b > 0` for `a \div b`. As
 // in TLC, an operand needs a value only if the operands to its left do not decide the result.
 
+import { pushTo } from '../../../base/collections/groupBy.ts';
 import type { Span } from '../../spec/syntax.ts';
 import { allOf, implies } from '../logic/operators.ts';
 import { TRUE, type Expr } from '../logic/expr.ts';
@@ -31,8 +32,7 @@ function combine(conditions: readonly Condition[]): readonly Condition[] {
   for (const each of conditions) {
     const { module, line, column, endColumn } = each.span;
     const key = `${module} ${line} ${column} ${endColumn} ${each.reason}`;
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key)!.push(each);
+    pushTo(groups, key, each);
   }
   return [...groups.values()].map((group) => ({
     ...group[0]!,

@@ -2,6 +2,7 @@
  * The sections of the HTML report that are tables or lists: models, coverage, mutants, individual
  * checks, problems and warnings.
  */
+import { groupBy } from '../../../base/collections/groupBy.ts';
 import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
 import type { ReportCase } from '../../../report/outcomes/outcome.ts';
 import type { CoverageRow, Fact, ModelRow, MutantView } from '../../../report/views/reportPage.ts';
@@ -86,8 +87,7 @@ export function bar(part: number, total: number): Markup {
 }
 
 export function coverageSection(rows: readonly CoverageRow[]): Section {
-  const byGroup = new Map<string, CoverageRow[]>();
-  for (const row of rows) byGroup.set(row.group, [...(byGroup.get(row.group) ?? []), row]);
+  const byGroup = groupBy(rows, ({ group }) => group);
   const pieces = [...byGroup].map(([group, list]) => {
     const reached = list.filter((row) => row.reached > 0).length;
     const lines = list.map(coverageRow);
@@ -220,12 +220,8 @@ const mergedCasesMin = 4;
  * unselected models would bury the few that ran.
  */
 function mergeSkippedCases(cases: readonly ReportCase[]): ReportCase[] {
-  const byReason = new Map<string, ReportCase[]>();
   const skipped = cases.filter(({ verdict }) => verdict === 'skipped');
-  for (const item of skipped) {
-    const reason = item.message ?? '';
-    byReason.set(reason, [...(byReason.get(reason) ?? []), item]);
-  }
+  const byReason = groupBy(skipped, ({ message }) => message ?? '');
   const rows = [...byReason].flatMap(([message, list]): ReportCase[] => {
     if (list.length < mergedCasesMin) return list;
     const details = list.map(({ name }) => name).join('\n');
