@@ -1,3 +1,5 @@
+import { doubleCapacity } from './int32List.ts';
+
 /**
  * A cache from byte strings to numbers that never allocates a JavaScript string. Keys are copied
  * into one arena and compared byte by byte, so hash collisions are harmless. When the arena is
@@ -86,12 +88,6 @@ export class ByteMemo {
     this.slots = new Int32Array(this.slots.length * 2);
     for (let entry = 0; entry < this.count; entry++) this.insertSlot(entry);
   }
-}
-
-function doubleCapacity(from: Int32Array): Int32Array {
-  const grown = new Int32Array(from.length * 2);
-  grown.set(from);
-  return grown;
 }
 
 export const hashSeed = 0x811c9dc5 | 0;

@@ -30,3 +30,9 @@ export class Int32List {
     return this.items.slice(0, this.length);
   }
 }
+
+export function doubleCapacity(from: Int32Array): Int32Array<ArrayBuffer> {
+  const grown = new Int32Array(from.length * 2);
+  grown.set(from);
+  return grown;
+}

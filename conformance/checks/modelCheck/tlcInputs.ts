@@ -4,10 +4,10 @@
  * runs in a temporary directory. If an input cannot be determined from the spec's text, TLC fails
  * when it needs that input.
  */
-import { statSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, extname, isAbsolute, join, resolve } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { isFile } from '../../base/io/isFile.ts';
 import type { Jar } from '../../tla/tlc/jar.ts';
 import { withKnownCases } from '../../tla/tlc/placeholders.ts';
 import { importedCode, usedOperator } from '../../tla/tlc/sideEffects.ts';
@@ -94,14 +94,6 @@ export const dataFolders = ({
   files,
   originalFiles = files,
 }: ModelCheck): [string, string] => [cwd, dirname(resolve(originalFiles.module))];
-
-function isFile(path: string): boolean {
-  try {
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
-}
 
 /**
  * Selects the data files to copy into TLC's directory. It excludes paths that leave that directory,

@@ -15,6 +15,7 @@ import {
   integerType,
   noType,
   stringType,
+  unionMembers,
   type RecordType,
   type TlaType,
 } from '../types/tlaType.ts';
@@ -31,12 +32,9 @@ type Fields = Readonly<Record<string, TlaValue>>;
 
 const integerName = /^(0|-?[1-9]\d{0,9})$/;
 
-const membersOf = (type: TlaType): readonly TlaType[] =>
-  type.kind === 'union' ? type.parts : [type];
-
 /** Unlike `join`, this takes no time to merge similar members. */
 function unionOf(types: readonly TlaType[]): TlaType {
-  const parts = types.flatMap(membersOf).filter(({ kind }) => kind !== 'none');
+  const parts = types.flatMap(unionMembers).filter(({ kind }) => kind !== 'none');
   return parts.length > 1 ? { kind: 'union', parts } : (parts[0] ?? noType);
 }
 
@@ -44,7 +42,7 @@ const hasKind = (type: TlaType, kind: TlaType['kind']): boolean =>
   type.kind === kind || (type.kind === 'union' && type.parts.some((each) => each.kind === kind));
 
 const hasLiteral = (type: TlaType, text: string): boolean =>
-  membersOf(type).some((each) => each.kind === 'literals' && each.values.includes(text));
+  unionMembers(type).some((each) => each.kind === 'literals' && each.values.includes(text));
 
 function keyTypeOf(type: TlaType): TlaType {
   switch (type.kind) {
@@ -163,7 +161,7 @@ export class TypedDecoder {
       return key;
     });
     if (kind === 'append') {
-      const elementType = unionOf(membersOf(type).map((each) => typeAt(each, 1)));
+      const elementType = unionOf(unionMembers(type).map((each) => typeAt(each, 1)));
       type = { kind: 'sequence', of: elementType };
     }
     return { path: keys, kind, value: this.decode(value, type) };

@@ -1,4 +1,5 @@
 /** A running binding without a spec. Its model is the code's own sequential runs. */
+import { isObject } from '../../base/collections/isObject.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { RunningBinding } from './runningBinding.ts';
 
@@ -79,13 +80,10 @@ export function listCalls(binding: SpecFreeBinding<unknown>): ListedCall[] {
   return calls;
 }
 
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 /** Returns no record if `values` is malformed. */
 function recordsOf(values: unknown): ListedCall['args'][] {
-  if (Array.isArray(values)) return values.every(isRecord) ? values : [];
-  if (!isRecord(values)) return [];
+  if (Array.isArray(values)) return values.every(isObject) ? values : [];
+  if (!isObject(values)) return [];
   let records: ListedCall['args'][] = [{}];
   for (const [name, domain] of Object.entries(values)) {
     if (!Array.isArray(domain)) return [];

@@ -1,4 +1,5 @@
 /** Formats a behaviour as plain text: each step with its action, its arguments and its changes. */
+import { shorten } from '../../base/text/shorten.ts';
 import { falseConjunctLines, logRejectionLines, stateLines } from './conjunctText.ts';
 import type { BehaviourView, ChangeView, StepView } from '../views/reportPage.ts';
 
@@ -85,6 +86,5 @@ function changeLine({ at, isElement, before, after }: ChangeView): string {
 }
 
 function truncateLine(text: string): string {
-  const line = text.replaceAll(/\s+/g, ' ');
-  return line.length > lineLengthMax ? `${line.slice(0, lineLengthMax - 1)}…` : line;
+  return shorten(text.replaceAll(/\s+/g, ' '), lineLengthMax);
 }

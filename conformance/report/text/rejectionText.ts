@@ -1,4 +1,5 @@
 /** Formats the result of validating a trace, and the reason for a rejection. */
+import { shorten } from '../../base/text/shorten.ts';
 import { citation } from '../../project/recording/recording.ts';
 import type { Conjunct } from '../../tla/value/conjunct.ts';
 import type {
@@ -17,8 +18,7 @@ type Report = Infer<typeof validateReportSchema>;
 const valueCharsMax = 400;
 const callsMax = 12;
 
-const truncate = (text: string): string =>
-  text.length > valueCharsMax ? `${text.slice(0, valueCharsMax - 1)}…` : text;
+const truncate = (text: string): string => shorten(text, valueCharsMax);
 
 export const silentMaxLines = (silentMax: number | undefined): string[] =>
   silentMax === undefined

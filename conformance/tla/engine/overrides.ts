@@ -2,6 +2,7 @@
 // TLC's rules. `TermReader` applies the result wherever the spec uses a name.
 
 import type { CfgConstant } from '../spec/cfg.ts';
+import { layersOf } from '../spec/instanceBody.ts';
 import { spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
 import { child } from '../spec/xml.ts';
 import { CfgMismatch, UnsupportedError } from './errors.ts';
@@ -36,25 +37,20 @@ export function overriddenDefinitions(
     throw new UnsupportedError(`the cfg's override of ${name} in module ${module}`);
   // TLC replaces the definition's body, which its copies share. An INSTANCE of a module without
   // parameters adds no layer, so an override of its copy replaces the original too.
-  const [replaced] = layersOf(own);
+  const [replaced] = layerPositions(own);
   return [...syntax.definitions].filter(
     (each) =>
       each.kind === 'operator' &&
       each.name.split('!').at(-1) === name &&
-      layersOf(each).includes(replaced!),
+      layerPositions(each).includes(replaced!),
   );
 }
 
 /** Returns the positions of the INSTANCEs around a definition's body, and finally that of the body. */
-function layersOf({ instance, body }: Definition): string[] {
-  const layers: string[] = [];
-  for (let layer = instance ?? body; layer !== undefined;) {
-    const { module, line, column } = spanOf(layer);
-    layers.push(`${module} ${line} ${column}`);
-    layer = layer.name === 'SubstInNode' ? child(layer, 'body')?.children[0] : undefined;
-  }
-  return layers;
-}
+const layerPositions = (definition: Definition): string[] =>
+  layersOf(definition)
+    .map(spanOf)
+    .map(({ module, line, column }) => `${module} ${line} ${column}`);
 
 /**
  * Sorts entries so that the last one for a name decides: an entry of the root module takes

@@ -3,6 +3,7 @@
 // Invariant: two states are the same if and only if all their values are equal. Unlike in TLC, a
 // fingerprint collision cannot merge them.
 
+import { doubleCapacity } from '../../base/collections/int32List.ts';
 import { mix } from './value/hash.ts';
 import { Composite, hashOf, type Value } from './value/value.ts';
 
@@ -123,9 +124,7 @@ export class StateTable {
   }
 
   #growRows(): void {
-    const rows = new Int32Array(this.#rows.length * 2);
-    rows.set(this.#rows);
-    this.#rows = rows;
+    this.#rows = doubleCapacity(this.#rows);
   }
 
   #growSlots(): void {

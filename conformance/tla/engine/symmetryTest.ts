@@ -16,6 +16,7 @@ import { RecordTable } from './search/recordTable.ts';
 import { Canonicalizer, type Permutation } from './search/symmetry.ts';
 import { ValueCodec } from './search/valueCodec.ts';
 import type { Span } from '../spec/syntax.ts';
+import { falseOnError } from './value/logic.ts';
 import type { Value } from './value/value.ts';
 
 /** An action, property or constraint. */
@@ -231,14 +232,7 @@ export class SymmetryTest {
 }
 
 /** A property that has no value is not true. */
-function isTrue({ holds }: Properties[number]): boolean {
-  try {
-    return holds();
-  } catch (error) {
-    if (isEvaluationFailure(error)) return false;
-    throw error;
-  }
-}
+const isTrue = ({ holds }: Properties[number]): boolean => falseOnError(holds);
 
 function signatureOf({ facts, steps }: Conduct, keyOf: (successor: State) => string): Signature {
   const signature = new Map(facts);

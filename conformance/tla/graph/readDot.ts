@@ -7,6 +7,7 @@
  * - Any input that differs from what TLC writes causes a `GraphError`.
  * - A dump without its final closing brace is rejected.
  */
+import { doubleCapacity } from '../../base/collections/int32List.ts';
 import { LineBlockSplitter } from '../../base/io/lineRuns.ts';
 import { ByteMemo, finishHash, hashSeed } from '../../base/collections/byteMemo.ts';
 import { ValueTable } from '../value/table.ts';
@@ -430,11 +431,6 @@ class Fingerprints {
   }
 
   private grow(): void {
-    const doubleCapacity = (from: Int32Array): Int32Array => {
-      const to = new Int32Array(from.length * 2);
-      to.set(from);
-      return to;
-    };
     this.heads = doubleCapacity(this.heads);
     this.middles = doubleCapacity(this.middles);
     this.tails = doubleCapacity(this.tails);

@@ -16,7 +16,7 @@ class NotExpressibleError extends Error {}
  * The layers of a definition: the INSTANCE substitutions around it, outermost first, followed by
  * its own body.
  */
-function layersOf({ instance, body }: Definition): readonly XmlElement[] {
+export function layersOf({ instance, body }: Definition): readonly XmlElement[] {
   const layers: XmlElement[] = [];
   for (let layer = instance ?? body; layer !== undefined;) {
     layers.push(layer);

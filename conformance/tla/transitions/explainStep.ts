@@ -2,6 +2,7 @@
 // report when each conjunct or argument check passes or fails. The reason is the conjunct that
 // fails after the evaluation has got furthest.
 
+import { shorten } from '../../base/text/shorten.ts';
 import type { Action, ArgumentFilter, Program } from '../engine/entry/programs.ts';
 import {
   Probes,
@@ -41,7 +42,7 @@ export function oneLine(source: string): string {
     .replace(/("(?:[^"\\]|\\.)*")|\\\*.*/g, '$1')
     .replace(/\s+/g, ' ')
     .trim();
-  return text.length > textCharsMax ? `${text.slice(0, textCharsMax - 1)}…` : text;
+  return shorten(text, textCharsMax);
 }
 
 export const conjunctAt = (text: TextAt, span: Span): Conjunct => ({

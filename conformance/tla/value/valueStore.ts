@@ -7,7 +7,7 @@
  *   function with an empty domain as <<>>.
  * - Sets and function domains are sorted by ID and have no duplicates.
  */
-import { Int32List } from '../../base/collections/int32List.ts';
+import { Int32List, doubleCapacity } from '../../base/collections/int32List.ts';
 import { assertWellFormed, ShapeTrie, type Shape } from './shape.ts';
 import type { ModelValue, TlaValue } from './value.ts';
 import { ValueError } from './valueError.ts';
@@ -91,11 +91,7 @@ export class ValueStore {
   }
 
   push(id: number): void {
-    if (this.stackTop === this.stack.length) {
-      const grown = new Int32Array(this.stack.length * 2);
-      grown.set(this.stack);
-      this.stack = grown;
-    }
+    if (this.stackTop === this.stack.length) this.stack = doubleCapacity(this.stack);
     this.stack[this.stackTop++] = id;
   }
 

@@ -4,14 +4,13 @@ import {
   argument,
   integer,
   jarFlags,
-  parsed,
-  parseShard,
   repeatable,
   seed,
   text,
   timeoutFlag,
   toggle,
   withDefault,
+  shard,
   type FlagsOf,
 } from './options.ts';
 import { tuneForSearch } from './v8Tuning.ts';
@@ -44,11 +43,7 @@ const flags = {
     'Maximum number of events that a run adds before the network heals (default: 300)',
   ),
   seed: withDefault('1', seed('Random seed for the schedules and the nodes')),
-  shard: parsed(
-    'INDEX/COUNT',
-    parseShard,
-    'Run one part of the work, as INDEX/COUNT; 2/4 is the second of four parts (default: all)',
-  ),
+  shard,
   trace: repeatable(text('PATH', 'Run only this saved schedule, or those in this directory')),
   save: text('DIR', 'Write a failing schedule to this directory, for use with --trace'),
   timeout: {

@@ -11,6 +11,7 @@
  * switches.ts lists the optimizations. The search can be paused and resumed, so that keys can share
  * a budget (see conformance/checks/linearize/search/decideHistory.ts).
  */
+import { doubleCapacity } from '../../../base/collections/int32List.ts';
 import type { Machine, Partition } from '../model.ts';
 import { yieldMask, type Coroutine } from '../coroutine.ts';
 import { DominanceVisitedSet, InfoGroups } from './infoGroups.ts';
@@ -339,12 +340,6 @@ export class Search {
     }
     if (this.#commonPrefixLength > undoLength) this.#commonPrefixLength = undoLength;
   }
-}
-
-function doubleCapacity(old: Int32Array): Int32Array {
-  const grown = new Int32Array(2 * old.length);
-  grown.set(old);
-  return grown;
 }
 
 /**

@@ -10,12 +10,13 @@
 //   column for each way to apply an atom to them.
 // - A sample is a state together with its instance (the spec under one choice of constants).
 
+import { multisets } from '../../../base/collections/multisets.ts';
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { spend, type Value } from '../../../tla/engine/entry/values.ts';
 import type { Atom } from './atoms.ts';
 import type { Instance, Sample } from './instance.ts';
 import { headOf } from './printTerm.ts';
-import { cartesianProduct, type Shapes, type Sort, type Variable } from './shapes.ts';
+import { cartesianProduct, type Shapes, type Variable } from './shapes.ts';
 import { atRoot, op, quantified, reference, subterms, type TermBuilder } from './terms.ts';
 
 type Bits = Int32Array;
@@ -235,13 +236,6 @@ const rankingProbeCount = 100;
 
 export const satisfies = ({ instance, state }: Sample, term: Term): boolean =>
   instance.value(term, state) === true;
-
-function multisets(sorts: readonly Sort[], size: number): Sort[][] {
-  if (size === 0) return [[]];
-  return sorts.flatMap((sort, i) =>
-    multisets(sorts.slice(i), size - 1).map((rest) => [sort, ...rest]),
-  );
-}
 
 /**
  * Returns probes: random well-typed states at various distances from the reachable ones, on which

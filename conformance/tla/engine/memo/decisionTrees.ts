@@ -9,7 +9,7 @@
 // - A path has the reads of one evaluation in their order, so following it evaluates nothing that
 //   the function would not.
 
-import { Int32List } from '../../../base/collections/int32List.ts';
+import { Int32List, doubleCapacity } from '../../../base/collections/int32List.ts';
 import type { FlatStep, Time } from '../flat/flatStep.ts';
 import { PairMap } from './pairMap.ts';
 
@@ -284,11 +284,7 @@ export class DecisionTrees {
   #allocate(length: number): number {
     const address = this.#wordCount;
     this.#wordCount += length;
-    if (this.#wordCount > this.#words.length) {
-      const grown = new Int32Array(2 * this.#words.length);
-      grown.set(this.#words);
-      this.#words = grown;
-    }
+    if (this.#wordCount > this.#words.length) this.#words = doubleCapacity(this.#words);
     return address;
   }
 }

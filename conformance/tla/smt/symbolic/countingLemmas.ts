@@ -8,6 +8,7 @@
 // Every lemma is true of finite sets, whatever the query says. The query only determines which
 // instances are worth stating. The lemmas are not complete, so a model of them may be spurious.
 
+import { multisets } from '../../../base/collections/multisets.ts';
 import {
   call,
   FALSE,
@@ -282,14 +283,6 @@ function pointsOf(element: Element, definitions: readonly Collection[]): readonl
   return [...points.values()].slice(0, maxPoints);
 }
 
-/** The multisets of `size` items. */
-function choices<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
-  if (size === 0) return [[]];
-  return items.flatMap((item, i) =>
-    choices(items.slice(i), size - 1).map((rest) => [item, ...rest]),
-  );
-}
-
 /**
  * The combinations that most proofs need: two sets that overlap, and one sum against another sum or
  * against the sums of one comparison.
@@ -353,22 +346,22 @@ class Lemmas {
             .filter((right) => !right.some((each) => each.isClosed && left.includes(each)))
             .map((right) => [left, right] as const),
         );
-    const twoSmall = choices(small, 2).filter(([a, b]) => a !== b || !a!.isClosed);
+    const twoSmall = multisets(small, 2).filter(([a, b]) => a !== b || !a!.isClosed);
     const universes = small.filter((each) => each.isClosed);
     return [
-      ...pairs(choices(large, 1), choices(small, 1)),
+      ...pairs(multisets(large, 1), multisets(small, 1)),
       // Two quorums intersect.
-      ...pairs(choices(large, 2), choices(small, 1)),
+      ...pairs(multisets(large, 2), multisets(small, 1)),
       // A set is covered by two others.
-      ...pairs(choices(large, 1), twoSmall),
+      ...pairs(multisets(large, 1), twoSmall),
       // Two quorums intersect outside a set of faulty nodes.
       ...pairs(
-        choices(large, 2),
+        multisets(large, 2),
         twoSmall.filter(([a, b]) => a!.isClosed || b!.isClosed),
       ),
       // Three quorums intersect.
       ...pairs(
-        choices(large, 3),
+        multisets(large, 3),
         universes.map((each) => [each, each]),
       ),
     ];

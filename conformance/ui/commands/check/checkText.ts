@@ -1,6 +1,7 @@
 /** Formats the result of a check as text: the verdict, the counterexample and the coverage. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
+import { shorten } from '../../../base/text/shorten.ts';
 import { behaviourText } from '../../../report/text/behaviourText.ts';
 import { conclusionText, gapsText } from '../../../report/text/conclusionText.ts';
 import { reachedGoalsLines } from '../../../report/text/goalText.ts';
@@ -235,7 +236,7 @@ function expressionLines({ expressions }: CheckRun, model: ModelInput): string[]
       source(file)
         [line - 1]?.slice(column - 1)
         .trim() ?? '';
-    const excerpt = text.length > sourceLengthMax ? `${text.slice(0, sourceLengthMax - 1)}…` : text;
+    const excerpt = shorten(text, sourceLengthMax);
     return [`${indent}${file}:${line}:${column}`, formatInteger(count), excerpt];
   };
   const neverEvaluated = expressions.filter(({ count }) => count === 0);

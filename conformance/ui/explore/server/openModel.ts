@@ -2,8 +2,8 @@
 // attached by a binding (a TypeScript module) or by an adapter (the external program that `--exec`
 // starts). The explorer loads the model again whenever its files change.
 
-import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { isFile } from '../../../base/io/isFile.ts';
 import { type SpecFiles, requireFile, specFiles } from '../../../project/config/specFiles.ts';
 import { commandWords } from '../../../checks/replay/adapter/commandWords.ts';
 import { codeClosure } from '../../../base/userCode/codeClosure.ts';
@@ -114,14 +114,6 @@ async function openSpec(target: Target, options: ModelOptions): Promise<Sources>
       await close();
     },
   };
-}
-
-function isFile(path: string): boolean {
-  try {
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
 }
 
 async function openBinding(target: Target, options: ModelOptions): Promise<Sources> {

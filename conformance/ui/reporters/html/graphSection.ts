@@ -2,6 +2,7 @@
  * The state graph section of the HTML report. A small graph is drawn, with links to a list of its
  * states. A large graph is summarized by its edges per action and its out-degrees.
  */
+import { shorten } from '../../../base/text/shorten.ts';
 import { formatInteger } from '../../../report/text/columns.ts';
 import { drawnStatesMax } from '../../../report/views/graphView.ts';
 import type { GraphView, GraphNode } from '../../../report/views/reportPage.ts';
@@ -138,7 +139,7 @@ edge[fontname="Courier",fontsize=${fontSize},arrowsize=0.6];${lines.join('\n')}}
 
 function labelOf({ labels }: ArrowBundle): string {
   const [first = ''] = labels;
-  const name = first.length > labelMax ? `${first.slice(0, labelMax - 1)}…` : first;
+  const name = shorten(first, labelMax);
   return labels.length > 1 ? `${name} +${labels.length - 1}` : name;
 }
 
