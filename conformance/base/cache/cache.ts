@@ -7,12 +7,13 @@
  * - Several processes may share the cache, because they write the same bytes under the same key.
  * - A failed write is only a warning. It costs time, but never changes a result.
  */
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
-import { open, readdir, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { open, readdir, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import envPaths from 'env-paths';
 import { makeFolder } from '../io/makeFolder.ts';
+import { writeAtomically } from '../io/writeAtomically.ts';
 
 const magic = Buffer.from('bisimc1\n');
 const digestBytes = 32;
@@ -85,17 +86,14 @@ export class Cache {
   /** Stores `bytes` under `key`. An I/O error, such as a full disk, is only a warning. */
   async put(key: string, bytes: Uint8Array): Promise<void> {
     const path = this.path(key);
-    const temporaryPath = `${path}.${process.pid}.${randomUUID()}.part`;
     try {
       makeFolder(join(this.folder, key.slice(0, 2)));
-      await writeFile(temporaryPath, Buffer.concat([magic, sha256(bytes), bytes]), {
-        flag: 'wx',
-        mode: entryMode,
-      });
-      await rename(temporaryPath, path);
+      const entry = Buffer.concat([magic, sha256(bytes), bytes]);
+      await writeAtomically(path, (file) =>
+        writeFile(file, entry, { flag: 'wx', mode: entryMode }),
+      );
     } catch (error) {
       this.warn(`the cache cannot store ${path}: ${String(error)}`);
-      await rm(temporaryPath, { force: true }).catch(() => undefined);
     }
   }
 

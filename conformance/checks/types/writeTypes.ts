@@ -6,8 +6,9 @@
  * - A file that the user wrote is never overwritten.
  * - No file is left half written.
  */
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';
 import { specFiles, type SpecFiles } from '../../project/config/specFiles.ts';
 import { newTranslationOf } from '../../tla/modules/readModule.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
@@ -222,14 +223,8 @@ function toReportTypes(types: SpecTypes): TypesReport['types'] {
   };
 }
 
-/** Writes the file atomically, by renaming a temporary file. */
+/** Creates the folder too. */
 export function writeAtomically(path: string, text: string): void {
   makeFolder(dirname(path));
-  const temporaryPath = `${path}.${process.pid}.tmp`;
-  try {
-    writeFileSync(temporaryPath, text);
-    renameSync(temporaryPath, path);
-  } finally {
-    rmSync(temporaryPath, { force: true });
-  }
+  writeAtomicallySync(path, text);
 }

@@ -2,9 +2,9 @@
 // `bisim explore` command line that opens each failure. A failure is saved as a scenario: a list of
 // steps, together with the model (spec, cfg and settings) that they belong to.
 
-import { randomUUID } from 'node:crypto';
-import { readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
+import { writeAtomicallySync } from '../../../base/io/writeAtomically.ts';
 import type { FailureOrigin } from '../../../report/outcomes/failureOrigin.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import type { BehaviourView } from '../../../report/views/reportPage.ts';
@@ -145,14 +145,8 @@ function storeJson(folder: string, title: string, json: object): string {
   const text = `${JSON.stringify(json)}\n`;
   const name = title.replaceAll(/\W+/g, '-').slice(0, 60);
   const file = join(folder, `${name}-${hashParts([text]).slice(0, 12)}.json`);
-  const temporary = `${file}.${randomUUID()}`;
   makeFolder(folder);
-  try {
-    writeFileSync(temporary, text, { flag: 'wx' });
-    renameSync(temporary, file);
-  } finally {
-    rmSync(temporary, { force: true });
-  }
+  writeAtomicallySync(file, text);
   evictOldest(folder, file);
   return file;
 }
