@@ -11,7 +11,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type AnyBinding, loadBinding } from '../conformance/project/binding/loadBinding.ts';
+import {
+  isRunning,
+  loadAnyBinding,
+  type AnyBinding,
+} from '../conformance/project/binding/loadBinding.ts';
 import { findConfig, loadConfig } from '../conformance/config.ts';
 import { loadProject, type Model, type Mutant } from '../conformance/project/config/project.ts';
 import { patchedFile } from '../conformance/suites/mutate/seeded.ts';
@@ -100,7 +104,10 @@ try {
     const model = chosen ?? mutant.model;
     const { closure, path } = model.binding!;
     if (!races.has(model))
-      races.set(model, await prepareRace(model, libraries, await loadBinding(path, transpiled)));
+      races.set(
+        model,
+        await prepareRace(model, libraries, await loadPureBinding(path, transpiled)),
+      );
     const { file, mutated } = patchedFile(mutant.row, root);
     const staging = {
       replacements: new Map([[file, mutated]]),
@@ -109,7 +116,7 @@ try {
       temporaryRoot: temporary,
     };
     const binding = await withStagedCode(staging, ({ entry }) =>
-      loadBinding(entry, join(temporary, 'transpiled')),
+      loadPureBinding(entry, join(temporary, 'transpiled')),
     );
     const result = await measure(mutant, binding, races.get(model)!);
     results.push(result);
@@ -143,3 +150,9 @@ const table = [
 process.stdout.write(
   `${formatColumns(table, { indent: '', rightAligned: [1, 2, 3, 4, 5, 6, 7, 8] }).join('\n')}\n`,
 );
+
+async function loadPureBinding(path: string, cacheFolder: string): Promise<AnyBinding> {
+  const binding = await loadAnyBinding(path, cacheFolder);
+  if (isRunning(binding)) throw new Error(`${path} must export a pure binding`);
+  return binding;
+}

@@ -21,8 +21,6 @@ interface UnionDoc {
   readonly parts: readonly Doc[];
 }
 
-export type Lines = readonly string[];
-
 const widthMax = 100;
 
 export function list(

@@ -93,14 +93,3 @@ export async function loadRecordedSpec(
   // A module may also export the original of which its default export is a copy.
   return [module['default'], ...Object.values(module)].find(isRecordedSpec);
 }
-
-/** Loads the module's only binding, which must be pure. */
-export async function loadBinding(path: string, cacheFolder?: string): Promise<AnyBinding> {
-  const binding = await loadAnyBinding(path, cacheFolder);
-  if (!isRunning(binding)) return binding;
-  throw new UsageError(
-    'running-binding',
-    `${path} exports a running binding, but a pure binding is needed`,
-    'Bind pure functions with defineBinding, or use bisim replay.',
-  );
-}

@@ -131,7 +131,7 @@ export async function loadProject(
   const models: Model[] = [];
   const proofRows: { row: ProofRow; folder: string }[] = [];
   const combinations: DeclaredCombinations[] = [];
-  const mutantManifests: { path: string; declaredIn: string }[] = [];
+  const mutantManifests: string[] = [];
   for (const specDirectory of config.rooms) {
     const folder = resolve(root, specDirectory.specs);
     const bindings: BindingFile[] = [];
@@ -140,8 +140,7 @@ export async function loadProject(
     }
     const path = join(folder, 'models.json');
     const manifest = readModels(path);
-    if (manifest.mutants !== undefined)
-      mutantManifests.push({ path: join(folder, manifest.mutants), declaredIn: path });
+    if (manifest.mutants !== undefined) mutantManifests.push(join(folder, manifest.mutants));
     proofRows.push(...manifest.proofs.map((row) => ({ row, folder })));
     combinations.push(...manifest.combinations.map((row) => readCombinations(row, root, folder)));
     for (const row of manifest.models) {
@@ -155,7 +154,7 @@ export async function loadProject(
     proofRows.map(({ row }) => row),
     combinations,
   );
-  const mutantEntries = mutantManifests.flatMap(({ path }) =>
+  const mutantEntries = mutantManifests.flatMap((path) =>
     readMutants(path).map((row) => ({ path, row })),
   );
   const proofs = proofRows.map(({ row, folder }) =>
@@ -168,7 +167,7 @@ export async function loadProject(
   const usedFiles = new Set([
     ...[...models, ...proofs, ...combinations].map(({ cfg }) => resolve(cfg)),
     ...config.clusters.flatMap(clusterCfgs).map((path) => resolve(root, path)),
-    ...mutantManifests.map(({ path }) => path),
+    ...mutantManifests,
   ]);
   const folders = config.rooms.map(({ specs }) => resolve(root, specs));
   return {
@@ -177,7 +176,7 @@ export async function loadProject(
     settingsFiles: [
       loadedConfig.path,
       ...folders.map((folder) => join(folder, 'models.json')),
-      ...mutantManifests.map(({ path }) => path),
+      ...mutantManifests,
     ],
     gaps: config.gaps,
     libraries,

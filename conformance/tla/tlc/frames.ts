@@ -21,8 +21,6 @@ export interface Frame {
   readonly reasons: readonly number[];
   /** False if the output ended, or another message started, before this message was closed. */
   readonly closed: boolean;
-  /** The number of lines dropped because the frame was larger than frameCharsMax. */
-  readonly dropped: number;
 }
 
 /** A line outside any message: SANY's progress and errors, or the output of PrintT. */
@@ -56,7 +54,6 @@ interface OpenFrame {
    */
   linePrefix: string;
   chars: number;
-  dropped: number;
 }
 
 const stateSeverity = 4;
@@ -154,7 +151,7 @@ export class FrameReader {
     if (start) {
       this.#close(false);
       const emptyContent = { lines: [], reasons: [], openNestedCodes: [], linePrefix: '' };
-      this.#openFrame = { ...start, ...emptyContent, chars: 0, dropped: 0 };
+      this.#openFrame = { ...start, ...emptyContent, chars: 0 };
     } else if (!openFrame) {
       this.#emit({ type: 'line', text: line });
     } else if (parseEndLine(line) === openFrame.code) {
@@ -187,8 +184,7 @@ export class FrameReader {
     const line = openFrame.linePrefix + text;
     openFrame.linePrefix = '';
     openFrame.chars += line.length + 1;
-    if (openFrame.chars > frameCharsMax) openFrame.dropped += 1;
-    else openFrame.lines.push(line);
+    if (openFrame.chars <= frameCharsMax) openFrame.lines.push(line);
   }
 
   #close(closed: boolean): void {
@@ -196,7 +192,7 @@ export class FrameReader {
     if (!openFrame) return;
     this.#openFrame = undefined;
     if (openFrame.linePrefix !== '') this.#appendText(openFrame, '');
-    const { code, severity, lines, reasons, dropped } = openFrame;
-    this.#emit({ type: 'frame', code, severity, lines, reasons, closed, dropped });
+    const { code, severity, lines, reasons } = openFrame;
+    this.#emit({ type: 'frame', code, severity, lines, reasons, closed });
   }
 }

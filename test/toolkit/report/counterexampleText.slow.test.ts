@@ -11,7 +11,7 @@ import {
 import { parseCfg } from '../../../conformance/tla/spec/cfg.ts';
 import { counterexampleTrace } from '../../../conformance/tla/spec/counterexampleTrace.ts';
 import { readSpecBehaviour } from '../../../conformance/tla/spec/declarations.ts';
-import { stateGraph } from '../../../conformance/tla/spec/graphOf.ts';
+import { stateGraph } from '../tla/spec/tlcGraph.ts';
 import { labelCounterexample } from '../../../conformance/tla/spec/stepNames.ts';
 import type { TlcResult } from '../../../conformance/tla/tlc/result.ts';
 import { runTlc } from '../../../conformance/tla/tlc/run.ts';

@@ -15,7 +15,7 @@ import type { StateGraph } from '../../../../conformance/tla/graph/graph.ts';
 import { decodeGraph } from '../../../../conformance/tla/graph/saved/savedGraph.ts';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
 import { loadModule } from '../../../../conformance/base/userCode/loadModule.ts';
-import { stateGraph } from '../../../../conformance/tla/spec/graphOf.ts';
+import { stateGraph } from '../../tla/spec/tlcGraph.ts';
 import { typesOf } from '../../../../conformance/checks/types/typesOf.ts';
 import { readRecording } from '../../../../conformance/checks/modelCheck/recordedGraph.ts';
 import type { TlaValue } from '../../../../conformance/tla/value/value.ts';

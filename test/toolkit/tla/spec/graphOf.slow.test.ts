@@ -13,10 +13,11 @@ import {
 } from '../../../../conformance/tla/spec/arguments.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { readSpecBehaviour } from '../../../../conformance/tla/spec/declarations.ts';
-import { prepareModel, simulate, stateGraph } from '../../../../conformance/tla/spec/graphOf.ts';
+import { prepareModel, simulate } from '../../../../conformance/tla/spec/graphOf.ts';
 import { modelValue } from '../../../../conformance/tla/value/value.ts';
 import { hasJava, specs } from '../../tlcPresent.ts';
 import { createSpecFolder } from './specFolder.ts';
+import { stateGraph } from './tlcGraph.ts';
 
 // `tiny` tunes the JVM for short runs.
 const limits = { timeoutMs: 60_000, memoryMb: 256, tiny: true };

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import { stateGraph } from '../../../../conformance/tla/spec/graphOf.ts';
+import { stateGraph } from '../spec/tlcGraph.ts';
 import { readCfgText } from '../../../../conformance/tla/tlc/cfgText.ts';
 import { normalizeCfgWhitespace, cfgTokens } from '../../../../conformance/tla/tlc/cfgTokens.ts';
 import { findJava } from '../../../../conformance/tla/tlc/java.ts';

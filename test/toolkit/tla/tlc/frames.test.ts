@@ -21,7 +21,6 @@ const frame = (code: number, lines: string[], closed = true, severity = 0): Fram
   lines,
   reasons: [],
   closed,
-  dropped: 0,
 });
 const line = (text: string): FrameEvent => ({ type: 'line', text });
 
