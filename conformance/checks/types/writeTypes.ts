@@ -9,7 +9,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';
-import { specFiles, type SpecFiles } from '../../project/config/specFiles.ts';
+import {
+  specFiles,
+  type SpecFiles,
+  type SpecFilesRequest,
+} from '../../project/config/specFiles.ts';
 import { newTranslationOf } from '../../tla/modules/readModule.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { refreshTranslations } from '../../tla/tlc/currentTranslation.ts';
@@ -28,11 +32,7 @@ import { typeDoc } from './typeText.ts';
 import { type SpecTypes, typesOf } from './typesOf.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 
-export interface WriteTypesOptions {
-  readonly spec: string;
-  readonly cfg?: string;
-  readonly libraries?: readonly string[];
-  readonly community?: boolean;
+export interface WriteTypesOptions extends Omit<SpecFilesRequest, 'from'> {
   readonly out?: string;
   readonly from?: string;
   readonly check: boolean;

@@ -35,7 +35,7 @@ export interface SpecFiles {
   readonly picked?: Readonly<Record<string, readonly string[]>>;
 }
 
-interface SpecFilesRequest {
+export interface SpecFilesRequest {
   /** The path of a .tla file, with or without the extension. */
   readonly spec: string;
   /**

@@ -1,33 +1,23 @@
 /** Combines the results of all tasks into the `verify` report, and concludes from their findings. */
+import { type Checks } from '../../report/outcomes/protocolChecks.ts';
 import { isWarningOf } from '../../report/text/tlcOutputText.ts';
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
-import type { Project } from '../../project/config/project.ts';
 import { applyControlVerdicts } from '../mutate/judge/verdict.ts';
 import { neverEnabledMessage } from '../../checks/replay/coverage.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { ModelReport, OmittedTier, VerifyReport } from '../../report/schemas/verifyReport.ts';
-import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { checkProblems, checksOf, judgeRun, type Check, type Run } from './runFindings.ts';
-import type { TaskResult } from './task.ts';
 
-export interface SummaryInput {
-  readonly project: Project;
+export interface SummaryInput extends Omit<Run, keyof Checks> {
   /** Keyed by spec directory. */
   readonly titles: ReadonlyMap<string, string>;
-  readonly results: readonly TaskResult[];
-  readonly skipped: VerifyReport['skipped'];
-  readonly guards?: VerifyReport['guards'];
-  readonly tier: TierSelection;
   readonly omitted: OmittedTier[];
   readonly environment: VerifyReport['environment'];
-  /** True if every model of the tier was selected, because --only was not given. */
-  readonly complete: boolean;
   readonly shard?: Shard | undefined;
   readonly policy?: GapPolicy | undefined;
-  readonly interrupted: boolean;
   readonly seconds: number;
 }
 

@@ -26,12 +26,8 @@ export const isInAlgorithm = (origin: Origin | undefined): origin is Origin =>
 export const isQuotable = (origin: Origin | undefined): origin is Origin =>
   origin?.kind === 'expression' || origin?.kind === 'statement';
 
-interface Located {
+interface Located extends Omit<Origin, 'kind' | 'callLine'> {
   readonly module: string;
-  readonly line: number;
-  readonly column: number;
-  readonly endLine: number;
-  readonly endColumn: number;
   readonly origin?: Origin | undefined;
 }
 
