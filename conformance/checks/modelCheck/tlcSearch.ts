@@ -266,14 +266,8 @@ async function searchUnmodifiedSpec(options: TlcOptions): Promise<SearchOutcome>
     },
   });
   if (tlc.verdict !== 'ok' || graph === undefined) return { tlc };
-  const { distinct, generated, queue, initialGenerated: initial } = tlc;
-  assertComplete(graph, {
-    distinct,
-    generated,
-    queue,
-    initial,
-    constrained: hasConstraints(readCfg(options.cfg)),
-  });
+  const constrained = hasConstraints(readCfg(options.cfg));
+  assertComplete(graph, { ...tlc, initial: tlc.initialGenerated, constrained });
   return { tlc, graph };
 }
 

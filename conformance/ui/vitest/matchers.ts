@@ -60,25 +60,22 @@ async function toConform(
   const from = testFile();
   const {
     graph,
-    facts: checkResult,
+    facts,
     files,
     name,
     findings: modelFindings,
-    missing: missingReason,
+    missing,
   } = await loadModelGraph(binding, model);
   const policy = await gapPolicyOf(from);
-  if (checkResult === undefined)
-    throw new ConformanceError(`${name}: ${missingReason ?? 'not explored'}`);
+  if (facts === undefined) throw new ConformanceError(`${name}: ${missing ?? 'not explored'}`);
   if (graph === undefined)
-    throw new ConformanceError(
-      checkResult.message ?? `TLC reports ${checkResult.verdict} for ${name}`,
-    );
+    throw new ConformanceError(facts.message ?? `TLC reports ${facts.verdict} for ${name}`);
   const settings = suiteSettings({ binding, options, timeoutMs: matcherWalksMs });
   // A timeout of 0 means no limit. Under `.not`, the failure is not shown, so the spec is not
   // needed to find its false guard.
   const timeoutMs = this.task?.timeout === 0 ? Infinity : (this.task?.timeout ?? defaultTimeoutMs);
   const suite = { binding, timeoutMs, files: this.isNot ? undefined : files };
-  const run = await replayInThisThread({ graph, facts: checkResult }, suite, { settings });
+  const run = await replayInThisThread({ graph, facts }, suite, { settings });
   if (run.failures.every(({ failure }) => failure.kind === 'empty')) assertPassed(run);
   if (run.verdict === 'ok' && !this.isNot) {
     const { claims, gaps } = withModelFindings(run.findings, modelFindings);
@@ -103,19 +100,11 @@ async function toBeBehaviorOf(
 ): Promise<MatcherResult> {
   const binding = asBinding(bindingArgument, 'toBeBehaviorOf');
   const from = testFile();
-  const {
-    graph,
-    facts: checkResult,
-    files,
-    name,
-    missing: missingReason,
-  } = await loadModelGraph(binding, options.model);
-  if (graph === undefined || checkResult === undefined) {
-    throw new ConformanceError(
-      missingReason ?? checkResult?.message ?? `${name} could not be explored`,
-    );
+  const { graph, facts, files, name, missing } = await loadModelGraph(binding, options.model);
+  if (graph === undefined || facts === undefined) {
+    throw new ConformanceError(missing ?? facts?.message ?? `${name} could not be explored`);
   }
-  const system = new GraphSystem(graph, checkResult.parameterNames);
+  const system = new GraphSystem(graph, facts.parameterNames);
   const steps = traceSteps(received, system);
   const negatedMessage = `the trace of ${steps.length} steps is a behaviour of ${name}, and should not be`;
   const failure = await traceFailure(steps, system, { binding, files });

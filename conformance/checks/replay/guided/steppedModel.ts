@@ -420,11 +420,7 @@ export class SteppedModel {
       } catch (error) {
         // After a waived guard an expression may well be undefined. Any other evaluation error
         // recurs when the state is visited.
-        if (
-          error instanceof LimitReached ||
-          !(shouldFallBackToTlc(error) || error instanceof RangeError)
-        )
-          throw error;
+        if (!isUndefinedExpression(error)) throw error;
         const { waivedGuard: guard } = trail;
         if (guard !== undefined) nearMisses.push({ label, branch: 0, guard });
       }
@@ -472,11 +468,7 @@ export class SteppedModel {
             if (targets.length > allowed.length && distinctCount(targets) > distinctCount(allowed))
               idle.delete(guard);
           } catch (error) {
-            if (
-              error instanceof LimitReached ||
-              !(shouldFallBackToTlc(error) || error instanceof RangeError)
-            )
-              throw error;
+            if (!isUndefinedExpression(error)) throw error;
             idle.delete(guard);
           }
         }
@@ -523,3 +515,6 @@ export class SteppedModel {
     return this.#system.evaluate((program) => withinLazyBudget(this.#limits, () => work(program)));
   }
 }
+
+const isUndefinedExpression = (error: unknown): boolean =>
+  !(error instanceof LimitReached) && (shouldFallBackToTlc(error) || error instanceof RangeError);
