@@ -2,9 +2,8 @@
  * The known-bad cases of replay. After a replay has passed, it is repeated on corrupted copies of
  * the model. A replay that accepts one of them checks nothing.
  *
- * A variable is "visible" if the code exposes it, and otherwise "hidden". A "tour" is one of the
- * paths that together cover the state graph. A "guided walk" evaluates the model on demand, without
- * a stored graph.
+ * A variable is "visible" if the code exposes it, and otherwise "hidden". A "guided walk" evaluates
+ * the model on demand, without a stored graph.
  *
  * Invariant: correct code fails every case, so the corrupted part must always be executed and
  * visible to the code.

@@ -1,7 +1,7 @@
 /**
  * Random walks through a model's state graph, which the code follows in lock-step. Planned tours
- * take each edge once; walks find the bugs that depend on how a state was reached. A "label" is an
- * action with its arguments. "Refining" code is allowed to refuse steps that the model enables.
+ * take each edge once; walks find the bugs that depend on how a state was reached. "Refining" code
+ * is allowed to refuse steps that the model enables.
  *
  * Invariant: a seed gives the same walks regardless of the code's timing. Concurrent walks run in
  * rounds, and the walks of one round do not see each other's coverage.

@@ -35,7 +35,6 @@ export function list(
 
 const isDocArray = (doc: Doc): doc is readonly Doc[] => Array.isArray(doc);
 
-/** Renders a doc on one line. */
 function renderFlat(doc: Doc): string {
   if (typeof doc === 'string') return doc;
   if (isDocArray(doc)) return doc.map(renderFlat).join('');

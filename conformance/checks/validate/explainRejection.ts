@@ -3,7 +3,7 @@
 // diagnosis that runs out of time returns what it has found so far.
 //
 // An event may consist of several steps. A position is a state within an event, and its `base` is
-// the state before the event's first step. A column is the index of a variable.
+// the state before the event's first step.
 
 import {
   budgetOf,

@@ -1,6 +1,6 @@
 // Validates one recorded run against a spec, event by event, in the order given. It keeps only the
 // states that the spec can be in now (the candidates), so its memory does not grow with the length
-// of the run. A column is the index of a variable.
+// of the run.
 
 import { groupBy } from '../../base/collections/groupBy.ts';
 import { isSame, LimitReached, withinLazyBudget } from '../../tla/engine/entry/values.ts';

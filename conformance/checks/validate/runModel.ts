@@ -2,7 +2,7 @@
 // checks the requirements: the invariants and safety properties that the run must satisfy.
 //
 // A run starts in an initial state, or from a snapshot, a recorded state that need not satisfy
-// Init. A column is the index of a variable.
+// Init.
 
 import { falseAssumption, runYielding, type Limits } from '../../tla/engine/entry/programs.ts';
 import { fromTla, valueIfAny, variableBit, type Value } from '../../tla/engine/entry/values.ts';

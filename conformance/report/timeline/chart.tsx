@@ -1,7 +1,6 @@
 /**
  * The chart in the timeline of a client history. It draws the visible operations as bars, one row
- * per client, and joins their linearization points with a line. An offender is an operation that is
- * involved in the violation, or that cannot extend the longest legal order.
+ * per client, and joins their linearization points with a line.
  */
 import type { VNode } from 'preact';
 import type { Band } from './data.ts';

@@ -248,7 +248,6 @@ export interface HistorySample {
 export interface MutantView {
   readonly id: string;
   readonly file: string;
-  /** A description of the mutation. */
   readonly description: string;
   readonly verdict: 'killed' | 'survived' | 'equivalent' | 'error' | 'skipped';
   /** The check that killed the mutant, or was expected to. */

@@ -27,7 +27,6 @@ export const idOf = (guard: Guard): string =>
   `${definitionOf(guard)} ${guard.text.replaceAll(' ', '')}`;
 
 export interface Measurement {
-  /** The model's hash. */
   readonly hash: string;
   readonly deciding: readonly Guard[];
   readonly idle: readonly Guard[];

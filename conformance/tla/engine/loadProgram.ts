@@ -25,7 +25,6 @@ import { FirstSeenOrder, type OrderRules } from './value/tlcOrder.ts';
 import type { GuardUnit } from './compile/probes.ts';
 
 export interface ModelSource extends SpecSource {
-  /** The cfg's text. */
   readonly cfgText: string;
   /** Also compiles the functions that find which action, if any, allows a given step. */
   readonly withStepCheck?: boolean;

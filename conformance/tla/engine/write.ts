@@ -48,7 +48,6 @@ export class ProgramWriter {
     return instances.reduce((inside, each) => this.c.enterInstance(each, inside), scope);
   }
 
-  /** Defines a function that returns an expression. */
   defineExpression(name: string, expression: () => string, params: readonly string[] = []): string {
     const { code } = this.c;
     code.defineFunction(name, params, () => code.add(`return ${expression()};`));

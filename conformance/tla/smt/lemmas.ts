@@ -1,6 +1,6 @@
 // Splits the invariants of an inductive proof into lemmas, which are their conjuncts. Type facts
 // among them, such as `x \in S`, give variables and open (arbitrary) constants their symbolic
-// values for the SMT solver. A `Closure` is a term together with the scope of its names.
+// values for the SMT solver.
 
 import { writtenOperator } from '../engine/entry/terms.ts';
 import { Evaluator, withLocation, type Environment } from './evaluate/evaluator.ts';

@@ -73,7 +73,6 @@ class PickRewriter {
   readonly #enclosingOperatorIds = new Set<string>();
   #copyCount = 0;
 
-  /** Whether the term refers to the next state. */
   refersToNextState(term: Term): boolean {
     if (isBuiltin(term, 'ENABLED')) return false;
     if (isBuiltin(term, ...nextStateOperators)) return true;

@@ -24,7 +24,6 @@ interface BeginCommitArc extends Arc {
   readonly edge?: Edge;
 }
 
-/** Builds the graph of begins and commits for `transactionCount` transactions. */
 export function beginCommitGraph(
   transactionCount: number,
   edges: readonly Edge[],

@@ -30,7 +30,6 @@ export interface KeyWriters {
 
 /** The reads and writes of one transaction. */
 export interface TransactionAccess {
-  /** The index of the transaction in the history. */
   readonly historyIndex: number;
   readonly operation: Operation;
   /** The interned keys and values that the transaction read, excluding reads of its own writes. */

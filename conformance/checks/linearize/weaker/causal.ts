@@ -287,7 +287,6 @@ export class CausalOrder {
     return sorted.length < size ? undefined : order;
   }
 
-  /** Whether `one` precedes `other` in this order. */
   precedes(one: number, other: number): boolean {
     const { session, indexInSession } = this.#graph;
     return this.countBefore(other, session[one] as number) > (indexInSession[one] as number);

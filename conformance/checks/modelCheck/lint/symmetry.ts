@@ -154,7 +154,6 @@ function* compareStates(
   return { count };
 }
 
-/** The formulas that must be symmetric. */
 function symmetricFormulas({ behaviour }: ModelTerms): Subformula[] {
   const { next, invariants, constraints, stepConstraints, temporal } = behaviour;
   const properties = [...invariants, ...behaviour.steps, ...temporal];

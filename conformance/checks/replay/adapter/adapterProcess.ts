@@ -1,6 +1,5 @@
 /**
- * Runs adapter processes and exchanges lines with them. An adapter is a program in any language
- * that runs the code under test. Its first reply is a "greeting" that lists its actions.
+ * Runs adapter processes and exchanges lines with them.
  *
  * Invariants:
  * - Every request ends with its replies or with an AdapterError.

@@ -3,8 +3,7 @@
 // cases. Shrinking drops some steps and re-evaluates the remaining ones in the model, so every
 // shrunk path is a behaviour of the model, and has failed when run on its own.
 //
-// A `Visit` is a state together with the step that led to it. A "probe" is one extra call after the
-// last step of a path, which the model may forbid.
+// A "probe" is one extra call after the last step of a path, which the model may forbid.
 
 import { isRunning } from '../../../project/binding/loadBinding.ts';
 import {

@@ -4,8 +4,7 @@
 //
 // In a large model nearly every state is new, so novelty is measured on features: small facts about
 // a step, such as its action and the values that it writes. A "lookahead" evaluates a candidate
-// step's target state in advance, to learn which guards a visit there would exercise. A `Visit` is
-// a state together with the step that led to it.
+// step's target state in advance, to learn which guards a visit there would exercise.
 
 import { Fcn, hashOf, mix, SetValue, type Domain } from '../../../tla/engine/entry/values.ts';
 import type { Random } from '../../../base/runtime/random.ts';

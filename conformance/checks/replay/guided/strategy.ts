@@ -1,7 +1,6 @@
 /**
  * Strategies choose the steps of a guided walk, a test path through a model that is evaluated on
- * demand. They never decide what counts as a failure. A `Visit` is a state together with the step
- * that led to it.
+ * demand. They never decide what counts as a failure.
  */
 import type { Random } from '../../../base/runtime/random.ts';
 import type { Successors, Visit } from './steppedModel.ts';

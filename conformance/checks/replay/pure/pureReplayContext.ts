@@ -3,8 +3,6 @@
  * share this context: the one that decodes a code state for each node, and the one that explores
  * pairs of a node and a code state. The constructor throws a BindingError if the binding does not
  * fit the graph.
- *
- * A "view" is the code's state expressed as the spec's variables.
  */
 import { type BoundedLeaves, isOnBound } from '../../../tla/graph/boundedLeaves.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';

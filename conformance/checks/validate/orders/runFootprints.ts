@@ -93,7 +93,6 @@ export const changedPart = ({ variable, path, membership }: Write): Part => ({
 export const maySupply = ({ path, membership }: Write, need: Part): boolean =>
   membership === 'adds' || path.length < need.path.length;
 
-/** Replaces the end of a queue by the whole queue. */
 export function wholeQueue<T extends Part>(part: T): T | Part {
   const end = part.path.findIndex((key) => key === front || key === back);
   return end < 0 ? part : { variable: part.variable, path: part.path.slice(0, end) };
@@ -102,7 +101,6 @@ export function wholeQueue<T extends Part>(part: T): T | Part {
 const joinStates = (states: readonly Knowledge[]): Knowledge =>
   states.reduce((a, b) => a.map((value, i) => join(value, b[i]!)));
 
-/** The parts that a recorded change is compared with. */
 function comparedParts(variable: number, change: RecordedChange | undefined): Part[] {
   if (change?.kind !== 'parts') return change === undefined ? [] : [{ variable, path: [] }];
   return change.parts.flatMap(({ path, kind, value }) => {

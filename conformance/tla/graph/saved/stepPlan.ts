@@ -4,9 +4,8 @@
  * order, so only mispredicted outcomes need to be stored.
  *
  * An outcome is a number to predict: whether a state has edges, how many edges of one label it has,
- * or which changes (the "step") an edge makes. A column is a variable or one of its fields. The
- * plan says which columns predict which outcome, and the values of those columns are the outcome's
- * context.
+ * or which changes (the "step") an edge makes. The plan says which columns predict which outcome,
+ * and the values of those columns are the outcome's context.
  */
 import type { ValueTable } from '../../value/table.ts';
 import type { ByteStreamWriter } from './byteColumn.ts';

@@ -1,7 +1,6 @@
 // Symbolic evaluation of quantifiers, CHOOSE, and set and function constructors.
 //
-// A `Closure` is a term together with its scope. Each `Rule` evaluates one operator, and receives
-// the evaluator, the operands and the whole term.
+// Each `Rule` evaluates one operator, and receives the evaluator, the operands and the whole term.
 
 import type { Parameter } from '../../engine/entry/terms.ts';
 import { and } from '../logic/operators.ts';

@@ -45,7 +45,6 @@ export interface CfgMistake {
 
 /** The tokens of one line, up to the next keyword, without their own. */
 interface Entry {
-  /** The keyword of the section. */
   readonly keyword: CfgToken | undefined;
   readonly tokens: CfgToken[];
 }

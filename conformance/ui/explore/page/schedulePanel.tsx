@@ -9,7 +9,6 @@ import { messageOf, type ExplorerApi, type Rerun } from '../api.ts';
 
 interface SchedulePanelProps {
   readonly api: ExplorerApi;
-  /** The index of the scenario. */
   readonly index: number;
   readonly schedule: ScheduleReport;
   /** The text of the saved failure, which the page already shows. */
