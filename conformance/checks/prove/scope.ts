@@ -4,10 +4,8 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { openableConstants, translate } from '../../tla/smt/translate.ts';
-import type { SortMerges, Translation } from '../../tla/smt/translation.ts';
-import { Untranslatable } from '../../tla/smt/translation.ts';
-import type { ProofRequest } from './request.ts';
-import { requireKnown } from './request.ts';
+import { Untranslatable, type SortMerges, type Translation } from '../../tla/smt/translation.ts';
+import { requireKnown, type ProofRequest } from './request.ts';
 
 export interface Scope {
   readonly open: readonly string[];

@@ -23,13 +23,12 @@ import { projectRoot } from '../../project/config/specFiles.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { shareClass } from '../../base/errors/sharedClass.ts';
 import { readSources } from '../../tla/spec/sourceText.ts';
-import type { Span } from '../../tla/spec/syntax.ts';
 import { formatActionCall, nearestAction } from '../../tla/transitions/nearestAction.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import { guardLines } from '../../report/text/rejectionText.ts';
 import { lineText } from '../../tla/modules/origin.ts';
-import { spanLocation } from '../../tla/spec/syntax.ts';
+import { spanLocation, type Span } from '../../tla/spec/syntax.ts';
 
 /** The parts of a binding that are needed to check individual steps. */
 export interface Judged<S> {

@@ -6,8 +6,7 @@
  */
 import type { VNode } from 'preact';
 import type { KeyOrder, OperationOutcome, TimelineData } from './data.ts';
-import { orderOf, outcomeOf } from './selection.ts';
-import type { Offenders, LinearizationPoints } from './selection.ts';
+import { orderOf, outcomeOf, type Offenders, type LinearizationPoints } from './selection.ts';
 
 /** Timeline data, with the linearization points and offending operations derived from it. */
 export interface TimelineAnalysis {

@@ -2,12 +2,10 @@
 import type { VNode } from 'preact';
 import { Chart } from './chart.tsx';
 import { SearchBox, KeySelector, ChartSurface, ZoomControls } from './controls.tsx';
-import { outcomes } from './data.ts';
-import type { TimelineData } from './data.ts';
+import { outcomes, type TimelineData } from './data.ts';
 import { Legend, OffenderList, OperationDetails } from './explanation.tsx';
 import { stepAlongOrder, barAfterKeyPress, nextMatch, orderOf } from './selection.ts';
-import { useTimeline } from './useTimeline.ts';
-import type { TimelineState } from './useTimeline.ts';
+import { useTimeline, type TimelineState } from './useTimeline.ts';
 import { pan } from './viewport.ts';
 
 interface TimelineProps {

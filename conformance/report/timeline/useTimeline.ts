@@ -2,10 +2,8 @@
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { TimelineData } from './data.ts';
 import type { TimelineAnalysis } from './explanation.tsx';
-import { characterWidth, layOut } from './layout.ts';
-import type { Bar, Layout } from './layout.ts';
-import { filterOperations, offendersOf, pointsOf } from './selection.ts';
-import type { Filter } from './selection.ts';
+import { characterWidth, layOut, type Bar, type Layout } from './layout.ts';
+import { filterOperations, offendersOf, pointsOf, type Filter } from './selection.ts';
 import { clamp, readableView, reveal, toScreen, zoomBy } from './viewport.ts';
 import type { UpdateViewport, Viewport } from './viewport.ts';
 

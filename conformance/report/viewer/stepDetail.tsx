@@ -6,8 +6,7 @@ import type { VNode } from 'preact';
 import type { StepView } from '../views/reportPage.ts';
 import { StepTitle } from './traceList.tsx';
 import { Value } from './value.tsx';
-import type { Filter } from './variableFilter.tsx';
-import { passesFilter } from './variableFilter.tsx';
+import { passesFilter, type Filter } from './variableFilter.tsx';
 
 type State = StepView['state'];
 

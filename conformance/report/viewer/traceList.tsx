@@ -3,8 +3,7 @@ import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { truncateText } from './markup.ts';
 import type { BehaviourView } from '../views/reportPage.ts';
-import type { RowRange } from './diagram.tsx';
-import { Diagram, rowHeight } from './diagram.tsx';
+import { Diagram, rowHeight, type RowRange } from './diagram.tsx';
 import { traceLayout, type TraceStep } from './diagramLayout.ts';
 
 /**

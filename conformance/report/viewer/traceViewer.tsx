@@ -10,8 +10,7 @@ import { StepDetail } from './stepDetail.tsx';
 import { moveByKey, Stepper } from './stepper.tsx';
 import { TraceList } from './traceList.tsx';
 import { Change } from './value.tsx';
-import type { Filter } from './variableFilter.tsx';
-import { noFilter, VariableFilter } from './variableFilter.tsx';
+import { noFilter, VariableFilter, type Filter } from './variableFilter.tsx';
 
 export interface TraceData {
   readonly id: string;

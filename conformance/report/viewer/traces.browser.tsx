@@ -1,8 +1,7 @@
 /** Replaces each static trace of a report with the interactive viewer. */
 import { render } from 'preact';
 import { readPageData } from './pageData.ts';
-import type { TraceData } from './traceViewer.tsx';
-import { TraceViewer } from './traceViewer.tsx';
+import { TraceViewer, type TraceData } from './traceViewer.tsx';
 
 for (const container of document.querySelectorAll('.behaviour .trace')) {
   container.replaceChildren();

@@ -3,8 +3,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { truncateText } from './markup.ts';
 import type { ChangeView } from '../views/reportPage.ts';
-import type { Composite, Diff, Entry } from './valueDiff.ts';
-import { splitValue, valueDiff } from './valueDiff.ts';
+import { splitValue, valueDiff, type Composite, type Diff, type Entry } from './valueDiff.ts';
 
 const unwrappedLengthMax = 24;
 const entriesMax = 40;

@@ -2,8 +2,7 @@
 import { checkCombinations } from '../combinations/checkCombinations.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { combinationsSummary } from '../../report/text/combinationsText.ts';
-import type { CombinationsTask, TaskResult } from './task.ts';
-import { noAttachments, emptyResult } from './task.ts';
+import { noAttachments, emptyResult, type CombinationsTask, type TaskResult } from './task.ts';
 
 export async function runCombinations(
   task: CombinationsTask,

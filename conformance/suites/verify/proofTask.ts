@@ -22,8 +22,7 @@ import { Cache } from '../../base/cache/cache.ts';
 import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
 import type { GeneratedModule } from '../../tla/tlc/stage.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
-import type { ProofTask, TaskResult } from './task.ts';
-import { emptyResult } from './task.ts';
+import { emptyResult, type ProofTask, type TaskResult } from './task.ts';
 
 interface ProofTaskContext {
   readonly proof: DeclaredProof;

@@ -3,12 +3,10 @@
  * have a legal order. The first operation that returns after that point demonstrates the violation.
  * The operations that returned before it are linearizable together.
  */
-import { FAIL, INFO } from '../columns.ts';
-import type { Columns } from '../columns.ts';
+import { FAIL, INFO, type Columns } from '../columns.ts';
 import type { PartitionDecision } from '../search/decidePartition.ts';
 import { buildPartition, sortByTimeYielding } from '../search/partition.ts';
-import { Search } from '../search/search.ts';
-import type { SearchVerdict } from '../search/search.ts';
+import { Search, type SearchVerdict } from '../search/search.ts';
 import { registerMachine } from '../models/kvMachine.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import { allOn } from '../search/switches.ts';

@@ -1,6 +1,5 @@
 /** The text report for one history file: the verdict, its reason and the operations involved. */
-import { formatFileSummary } from '../linearizeFiles.ts';
-import type { FileResult } from '../linearizeFiles.ts';
+import { formatFileSummary, type FileResult } from '../linearizeFiles.ts';
 import { printable } from '../../../base/text/printable.ts';
 import { involvedLines, prefixLines } from './prefixLines.ts';
 

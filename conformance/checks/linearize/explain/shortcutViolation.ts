@@ -6,8 +6,7 @@
  * Invariant: every sentence is true of the history, and names only operations that are reported
  * with it.
  */
-import { operationAt } from '../columns.ts';
-import type { Columns } from '../columns.ts';
+import { operationAt, type Columns } from '../columns.ts';
 import type { PartitionDecision } from '../search/decidePartition.ts';
 import type { Partition } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';

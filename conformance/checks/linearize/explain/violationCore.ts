@@ -8,8 +8,7 @@
  * history is still a violation, the operation was not needed. The operation with the wrong result
  * always remains in the core, because the others are legal without it.
  */
-import { FAIL, INFO, OK } from '../columns.ts';
-import type { Columns } from '../columns.ts';
+import { FAIL, INFO, OK, type Columns } from '../columns.ts';
 import { PartitionDecision } from '../search/decidePartition.ts';
 import { buildPartition, sortByTimeYielding } from '../search/partition.ts';
 import { allOn } from '../search/switches.ts';

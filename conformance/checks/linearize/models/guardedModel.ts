@@ -9,8 +9,7 @@ import { operationText } from '../explain/operationText.ts';
 import { Interner } from '../interner.ts';
 import type { Model } from '../model.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
-import { UnsoundModelError } from '../../../project/binding/operation.ts';
-import type { Operation } from '../../../project/binding/operation.ts';
+import { UnsoundModelError, type Operation } from '../../../project/binding/operation.ts';
 import { ResultProbe } from './resultProbe.ts';
 
 /**

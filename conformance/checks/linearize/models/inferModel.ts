@@ -4,8 +4,7 @@
  * are checked here, with the same error messages as in the reader. The history's columns hold
  * interned values, in which the ID 0 stands for null.
  */
-import { OK, operationAt } from '../columns.ts';
-import type { Columns } from '../columns.ts';
+import { OK, operationAt, type Columns } from '../columns.ts';
 import { HistoryFileError } from '../file/lineReader.ts';
 import type { Model } from '../model.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';

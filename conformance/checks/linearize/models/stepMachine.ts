@@ -5,15 +5,13 @@
  * reads them (see conformance/checks/linearize/models/fieldTracking.ts). If an operation's outcome is
  * unknown (status `info`), its effect also excludes its result.
  */
-import { operationAt } from '../columns.ts';
-import type { Columns } from '../columns.ts';
+import { operationAt, type Columns } from '../columns.ts';
 import { guardModel } from './guardedModel.ts';
 import { HeapLimit, noteRetained } from '../../../base/limits/heapLimit.ts';
 import { Interner, showValue } from '../interner.ts';
 import type { CompiledModel, Machine, MachineOptions, Model, Partition } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
-import { yieldMask } from '../coroutine.ts';
-import type { Coroutine } from '../coroutine.ts';
+import { yieldMask, type Coroutine } from '../coroutine.ts';
 import { registerMachine } from './kvMachine.ts';
 import { fieldsAccessedBy, StaleMachineError, trackFieldAccess } from './fieldTracking.ts';
 import type { AccessedFields } from './fieldTracking.ts';

@@ -6,16 +6,12 @@
  * violation is confirmed with a second seed.
  */
 import type { Machine, Partition } from '../model.ts';
-import { narrowIntervals } from './narrow.ts';
-import type { NarrowedPartition } from './narrow.ts';
-import { Search } from './search.ts';
-import type { SearchVerdict } from './search.ts';
-import { findStaleRead } from './staleReads.ts';
-import type { StaleRead } from './staleReads.ts';
+import { narrowIntervals, type NarrowedPartition } from './narrow.ts';
+import { Search, type SearchVerdict } from './search.ts';
+import { findStaleRead, type StaleRead } from './staleReads.ts';
 import type { Switches } from './switches.ts';
 import type { Coroutine } from '../coroutine.ts';
-import { findZoneClash } from './zones.ts';
-import type { ZoneClash } from './zones.ts';
+import { findZoneClash, type ZoneClash } from './zones.ts';
 
 const confirmationSeedMask = 0x5bd1e995;
 /** The number of search steps between two yields. */

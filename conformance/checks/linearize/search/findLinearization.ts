@@ -4,8 +4,7 @@
  * Every operation gets the earliest linearization point that its key's order allows, and the orders
  * of all keys are merged by those points.
  */
-import { operationAt } from '../columns.ts';
-import type { Columns } from '../columns.ts';
+import { operationAt, type Columns } from '../columns.ts';
 import type { CompiledModel, Partition } from '../model.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import type { Operation } from '../../../project/binding/operation.ts';

@@ -19,8 +19,7 @@
  * the states that each effect (an operation's precondition and update) can produce.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
-import { yieldMask } from '../coroutine.ts';
-import type { Coroutine } from '../coroutine.ts';
+import { yieldMask, type Coroutine } from '../coroutine.ts';
 
 /** One ordered, doubly linked list per state. Removed nodes must be restored in reverse order. */
 class StateLists {

@@ -14,8 +14,7 @@
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
 import { buildEntries, sortByTimeYielding } from './partition.ts';
-import { yieldMask } from '../coroutine.ts';
-import type { Coroutine } from '../coroutine.ts';
+import { yieldMask, type Coroutine } from '../coroutine.ts';
 
 /** Limits the passes, because a chain that runs against the call order needs one pass per link. */
 const passesMax = 8;

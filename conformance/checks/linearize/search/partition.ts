@@ -7,11 +7,9 @@
  * A definite operation completed successfully, and an info operation has an unknown outcome. An
  * entry is the call or the return of a definite operation.
  */
-import { FAIL, INFO } from '../columns.ts';
-import type { Columns } from '../columns.ts';
+import { FAIL, INFO, type Columns } from '../columns.ts';
 import type { Partition } from '../model.ts';
-import { yieldMask, runSync } from '../coroutine.ts';
-import type { Coroutine } from '../coroutine.ts';
+import { yieldMask, runSync, type Coroutine } from '../coroutine.ts';
 
 /** Returns all row indexes, sorted by call time. */
 function* rowsByInvoke(columns: Columns): Coroutine<Int32Array> {

@@ -1,8 +1,7 @@
 /**
  * Returns the interned partition ID of each row, or undefined if the model has only one partition.
  */
-import { operationAt } from '../columns.ts';
-import type { Columns } from '../columns.ts';
+import { operationAt, type Columns } from '../columns.ts';
 import type { CompiledModel } from '../model.ts';
 import { guardModel } from '../models/guardedModel.ts';
 import { toModelOperation } from '../models/bigInts.ts';

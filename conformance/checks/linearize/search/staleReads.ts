@@ -15,8 +15,7 @@
  * history is linearizable.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
-import { yieldMask } from '../coroutine.ts';
-import type { Coroutine } from '../coroutine.ts';
+import { yieldMask, type Coroutine } from '../coroutine.ts';
 
 export interface StaleRead {
   readonly kind: 'phantom' | 'future' | 'stale';

@@ -5,11 +5,9 @@
  * operations are all legal in this order is linearizable. It then needs no search, whose setup
  * dominates the cost of keys with few operations. The sweep proves nothing about the other keys.
  */
-import { FAIL, INFO } from '../columns.ts';
-import type { Columns } from '../columns.ts';
+import { FAIL, INFO, type Columns } from '../columns.ts';
 import type { ValueSteps } from '../model.ts';
-import { yieldMask } from '../coroutine.ts';
-import type { Coroutine } from '../coroutine.ts';
+import { yieldMask, type Coroutine } from '../coroutine.ts';
 import { sortByTimeYielding } from './partition.ts';
 
 const none = -1;

@@ -18,8 +18,7 @@
  * completed) operations first, and then its info operations, whose outcome is unknown.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
-import { yieldMask } from '../coroutine.ts';
-import type { Coroutine } from '../coroutine.ts';
+import { yieldMask, type Coroutine } from '../coroutine.ts';
 
 export interface ZoneClash {
   /** The operations that together form a violation, by their numbers in the partition. */

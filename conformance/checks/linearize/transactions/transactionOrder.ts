@@ -7,10 +7,8 @@
 import type { IsolationLevel } from '../consistency.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { isSnapshot } from './isolation.ts';
-import { searchPlacement } from './placement.ts';
-import type { PlacementResult, PlacementInput } from './placement.ts';
-import { narrowSpans } from './spans.ts';
-import type { Spans } from './spans.ts';
+import { searchPlacement, type PlacementResult, type PlacementInput } from './placement.ts';
+import { narrowSpans, type Spans } from './spans.ts';
 import type { Dependencies, Edge } from './transactionEdges.ts';
 import { buildVersionTable } from './versionTable.ts';
 

@@ -28,10 +28,9 @@ import { findAnyOrder, findOrderNearRealTime, type OrderSearchInput } from './tr
 import { findForbiddenCycle, isSnapshot } from './isolation.ts';
 import type { KeyWriters } from './keyWriters.ts';
 import { respectsRealTimePerKey, timeEdges } from './realTime.ts';
-import { repairVersionOrder } from './versionOrder.ts';
+import { repairVersionOrder, type Contradiction } from './versionOrder.ts';
 import { likelyCommitOrder } from './serialOrder.ts';
 import { DependencyReader, type DirectAnomaly, type Edge } from './transactionEdges.ts';
-import type { Contradiction } from './versionOrder.ts';
 
 /**
  * `G0` has only ww edges, and `G1c` also wr edges. `G-single` has one rw edge. `G-nonadjacent` has

@@ -3,8 +3,7 @@
  * still return a plausible value: null, the initial value, or the result of a write that had begun
  * by the time the read ended.
  */
-import { FAIL, OK, operationAt } from '../columns.ts';
-import type { Columns } from '../columns.ts';
+import { FAIL, OK, operationAt, type Columns } from '../columns.ts';
 import { printable } from '../../../base/text/printable.ts';
 import { showValue } from '../interner.ts';
 import type { Operation } from '../../../project/binding/operation.ts';

@@ -8,8 +8,7 @@
  * if it is not done but all its predecessors are.
  */
 import type { Arc } from '../../../base/collections/components.ts';
-import { canServe, endOf } from './versions.ts';
-import type { CandidateWriters, Versions } from './versions.ts';
+import { canServe, endOf, type CandidateWriters, type Versions } from './versions.ts';
 
 /** A read, a write, or a link node that only propagates an ordering constraint. */
 interface Node {

@@ -14,8 +14,7 @@ import { Interner, showValue } from '../interner.ts';
 import type { ResultUse } from '../model.ts';
 import { compared, ignoredRead, writeUse } from '../models/resultUse.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
-import { OperationError } from '../../../project/binding/operation.ts';
-import type { Operation } from '../../../project/binding/operation.ts';
+import { OperationError, type Operation } from '../../../project/binding/operation.ts';
 
 /** The writes that may have produced the value that a read returned. */
 export interface CandidateWriters {

@@ -6,8 +6,7 @@
  */
 import type { SessionGuarantee } from '../consistency.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
-import { endOf, foldCandidateWrites } from './versions.ts';
-import type { Versions } from './versions.ts';
+import { endOf, foldCandidateWrites, type Versions } from './versions.ts';
 
 export interface ViolatingPair {
   readonly guarantee: SessionGuarantee;

@@ -1,10 +1,8 @@
 import type { Model, Query, SelectableScript } from '../../../tla/smt/translation.ts';
-import type { Cache } from '../../../base/cache/cache.ts';
-import { cacheKey } from '../../../base/cache/cache.ts';
+import { cacheKey, type Cache } from '../../../base/cache/cache.ts';
 import { isAnswer, type Answer, type Solver } from './solver.ts';
 import { SolverFailure, SolverStall } from './solverProcess.ts';
-import type { Settings } from './strategies.ts';
-import { preamble } from './strategies.ts';
+import { preamble, type Settings } from './strategies.ts';
 import { findCore, isCore, type Core, type CoreBounds } from './unsatCore.ts';
 
 type Question = readonly [kind: string, text: string];

@@ -1,11 +1,9 @@
 import type { SendCommands } from '../../../tla/smt/translation.ts';
-import type { SolverChoice, SolverProgram } from './findSolver.ts';
-import { findSolver } from './findSolver.ts';
+import { findSolver, type SolverChoice, type SolverProgram } from './findSolver.ts';
 import { resetRequest } from './protocol.ts';
 import { SolverFailure, SolverProcess } from './solverProcess.ts';
 import { allowanceMs } from './stall.ts';
-import type { Settings } from './strategies.ts';
-import { preamble } from './strategies.ts';
+import { preamble, type Settings } from './strategies.ts';
 
 export type Answer = 'sat' | 'unsat' | 'unknown';
 

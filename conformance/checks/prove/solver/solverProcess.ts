@@ -1,5 +1,4 @@
-import type { ChildProcessWithoutNullStreams } from 'node:child_process';
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { registerForCleanup, killGroup } from '../../../tla/tlc/children.ts';
 import { endMarker, endRequest } from './protocol.ts';
 import { hasStalled } from './stall.ts';

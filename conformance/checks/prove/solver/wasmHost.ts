@@ -2,8 +2,7 @@
 // thread, so it runs in a worker while the main thread exits as soon as the parent is gone.
 
 import { createRequire } from 'node:module';
-import type { MessagePort } from 'node:worker_threads';
-import { Worker, parentPort, workerData } from 'node:worker_threads';
+import { Worker, parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import { endRequest, resetRequest } from './protocol.ts';
 
 /** The synchronous entry points. The package's asynchronous ones start a thread for each call. */

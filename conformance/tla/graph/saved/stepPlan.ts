@@ -8,8 +8,7 @@
  * and the values of those columns are the outcome's context.
  */
 import type { ValueTable } from '../../value/table.ts';
-import type { ByteStreamWriter } from './byteColumn.ts';
-import { corruptGraphError, type ByteStreamReader } from './byteColumn.ts';
+import { corruptGraphError, type ByteStreamWriter, type ByteStreamReader } from './byteColumn.ts';
 import { OutcomeCache, StateColumns, type StateColumn } from './stateColumn.ts';
 
 export interface StepPlan {

@@ -9,10 +9,8 @@ import { argumentText } from '../../../report/viewer/traceList.tsx';
 import { Change } from '../../../report/viewer/value.tsx';
 import type { ActionStatus, FalseGuard, Successor } from '../api.ts';
 import { pageSize } from './navigation.ts';
-import type { PanelProps } from './panel.tsx';
-import { Panel } from './panel.tsx';
-import type { Modules, Subject } from './sourcePanel.tsx';
-import { spanKey } from './sourcePanel.tsx';
+import { Panel, type PanelProps } from './panel.tsx';
+import { spanKey, type Modules, type Subject } from './sourcePanel.tsx';
 import { excerpt } from './sourceText.ts';
 
 /** The place of a PlusCal step's test of `pc` is its label, or the algorithm's start for `Done`. */

@@ -3,8 +3,7 @@ import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { messageOf, type NodeId, type SearchResult } from '../api.ts';
 import { pause } from './navigation.ts';
-import type { PanelProps } from './panel.tsx';
-import { Panel } from './panel.tsx';
+import { Panel, type PanelProps } from './panel.tsx';
 
 interface Progress {
   readonly text: string;

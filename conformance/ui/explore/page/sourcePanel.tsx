@@ -7,8 +7,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import type { NodeView } from '../api.ts';
 import { Panel } from './panel.tsx';
-import type { Token } from './sourceText.ts';
-import { columnsOn, highlightLines } from './sourceText.ts';
+import { columnsOn, highlightLines, type Token } from './sourceText.ts';
 
 export type Modules = ReadonlyMap<string, readonly string[]>;
 

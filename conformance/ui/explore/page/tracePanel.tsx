@@ -3,14 +3,12 @@ import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { RowRange } from '../../../report/viewer/diagram.tsx';
 import { LassoNote } from '../../../report/viewer/stepper.tsx';
-import type { TraceColumn } from '../../../report/viewer/traceList.tsx';
-import { TraceList } from '../../../report/viewer/traceList.tsx';
+import { TraceList, type TraceColumn } from '../../../report/viewer/traceList.tsx';
 import { Value } from '../../../report/viewer/value.tsx';
 import { useStored } from '../../../report/viewer/useStored.ts';
 import { messageOf, type Evaluation, type NodeId } from '../api.ts';
 import type { Branch } from './navigation.ts';
-import type { PanelProps } from './panel.tsx';
-import { Panel } from './panel.tsx';
+import { Panel, type PanelProps } from './panel.tsx';
 
 type Lookup = (expression: string, step: number) => Evaluation | undefined;
 

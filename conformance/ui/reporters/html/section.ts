@@ -2,8 +2,7 @@
  * A section of the HTML report, as a list of pieces. A report that exceeds its size limit omits
  * whole pieces, never part of one, and says how many it omitted.
  */
-import type { Markup } from '../../../report/viewer/markup.ts';
-import { markup } from '../../../report/viewer/markup.ts';
+import { markup, type Markup } from '../../../report/viewer/markup.ts';
 
 export interface Section {
   readonly id: string;

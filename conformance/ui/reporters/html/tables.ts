@@ -6,8 +6,7 @@ import { groupBy } from '../../../base/collections/groupBy.ts';
 import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
 import type { ReportCase } from '../../../report/outcomes/outcome.ts';
 import type { CoverageRow, Fact, ModelRow, MutantView } from '../../../report/views/reportPage.ts';
-import type { Markup } from '../../../report/viewer/markup.ts';
-import { markup, noMarkup, truncateText } from '../../../report/viewer/markup.ts';
+import { markup, noMarkup, truncateText, type Markup } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
 
 const messageMax = 20_000;

@@ -12,8 +12,7 @@ import { falseConjunctLines, logRejectionLines } from '../../../report/text/conj
 import type { EntryTable } from '../../../report/views/entryTables.ts';
 import type { BehaviourView, StepView } from '../../../report/views/reportPage.ts';
 import { LassoNote } from '../../../report/viewer/stepper.tsx';
-import type { TraceData } from '../../../report/viewer/traceViewer.tsx';
-import { StaticTrace } from '../../../report/viewer/traceViewer.tsx';
+import { StaticTrace, type TraceData } from '../../../report/viewer/traceViewer.tsx';
 import { Markup, truncateText } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
 
