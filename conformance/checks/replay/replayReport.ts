@@ -7,14 +7,13 @@
 //   the model on demand instead of using a stored graph.
 // - A shard is the part of the work that one machine or thread does.
 
-import { randomUUID } from 'node:crypto';
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { capabilitiesOf } from './driver.ts';
 import type { BoundCode, BoundModel } from '../../project/config/bindingFiles.ts';
 import type { ReplayFailure, ReplayReport } from '../../report/schemas/replayReport.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
+import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import type { Conclusion } from '../../base/verdict/conclude.ts';
 import { adapterOf } from './adapter/adapterDriver.ts';
@@ -214,14 +213,7 @@ export function saveTrace(
 ): string {
   const name = bindingName.replaceAll(/[^\w.-]+/g, '-').replace(/^[-.]+/, '');
   const path = join(folder, `${name}-${hashParts([trace]).slice(0, 12)}${extension}`);
-  const temporaryPath = `${path}.${process.pid}.${randomUUID()}.part`;
   makeFolder(folder);
-  try {
-    writeFileSync(temporaryPath, trace, { flag: 'wx' });
-    renameSync(temporaryPath, path);
-  } catch (error) {
-    rmSync(temporaryPath, { force: true });
-    throw error;
-  }
+  writeAtomicallySync(path, trace);
   return path;
 }
