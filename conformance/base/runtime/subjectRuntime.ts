@@ -44,8 +44,6 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   readonly clock: VirtualClock;
   /** While set, it decides when pauses end and when time passes. */
   controller: Controller | undefined;
-  /** Whether the binding has wrapped a store. */
-  hasStore = false;
   hasExternalStore = false;
   /** Whether a store may now decide the order of events, so that the run may not repeat. */
   hasStoreRace = false;
@@ -98,7 +96,6 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
       },
       pause: () => this.pause({ kind: 'pause' }),
       interleave: (target, options) => {
-        this.hasStore = true;
         this.hasExternalStore ||= options?.external === true;
         if (Object(Reflect.get(target, 'config')).serviceId === 'DynamoDB')
           this.noteGap('store-choices-off', 'no stale reads, conflicts or SDK retries were tried');
@@ -270,7 +267,6 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   }
 
   attach(store: AttachedStore): void {
-    this.hasStore = true;
     if (this.closed) store.stop();
     else this.attachedStores.push(store);
   }

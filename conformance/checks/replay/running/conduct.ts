@@ -22,12 +22,8 @@ const jitterFactor = 2;
 export const emptyConduct = (): Conduct => ({ pendingTimerMs: 0, firedTimerMs: 0 });
 
 export function mergeConduct(parts: readonly Conduct[]): Conduct {
-  const total = emptyConduct();
-  for (const part of parts) {
-    total.pendingTimerMs = Math.max(total.pendingTimerMs, part.pendingTimerMs);
-    total.firedTimerMs = Math.max(total.firedTimerMs, part.firedTimerMs);
-  }
-  return total;
+  const longest = (key: keyof Conduct): number => Math.max(0, ...parts.map((part) => part[key]));
+  return { pendingTimerMs: longest('pendingTimerMs'), firedTimerMs: longest('firedTimerMs') };
 }
 
 export function conductGaps({ pendingTimerMs, firedTimerMs }: Conduct): Gap[] {
