@@ -26,6 +26,7 @@ import { judgesSample } from './plan.ts';
 import type { TaskResult } from './task.ts';
 import { unreachedActions, type UnreachedAction } from './unreachedActions.ts';
 import { newGuardGaps } from './idleGuards.ts';
+import { notMeasured } from '../../base/codeCoverage/codeCoverage.ts';
 import { judgeCode } from '../../project/config/codeScope.ts';
 
 export interface Run extends Checks {
@@ -106,6 +107,8 @@ export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<t
       code ? { entry: resolve(root, file ?? '.'), folders, code } : [],
     );
   });
+  if (results.some(({ harnesses }) => harnesses?.length))
+    checks.push({ entry: root, folders: [], code: notMeasured('the code runs in a harness') });
   return judgeCode(checks, root, isPartial);
 }
 
