@@ -14,10 +14,6 @@ export function notMeasured(reason: string, file?: string): CodeCoverage {
 export const inOtherProcess: CodeCoverage = notMeasured('the code runs behind an adapter');
 export const inCallersThread: CodeCoverage = notMeasured("the code ran in the caller's thread");
 
-/** The key of a cached result covers neither the sources of a build, nor other coverage tools. */
-export const isCacheableCoverage = (code: CodeCoverage | undefined): boolean =>
-  !code || (code.unmeasured.length === 0 && !Object.values(code.files).includes('built'));
-
 export function mergeCodeCoverage(
   given: readonly (CodeCoverage | undefined)[],
 ): CodeCoverage | undefined {
@@ -48,13 +44,4 @@ export function relocate(code: CodeCoverage, from: string, to: string): CodeCove
 export function unrunBranches({ blocks }: CodeCoverage): CodeBlock[] {
   const entered = new Set(blocks.filter(({ ran }) => ran).map(({ file, id }) => file + id));
   return blocks.filter(({ ran, file, parent }) => !ran && parent && entered.has(file + parent));
-}
-
-/** A built-in error is an assertion if its file was seen to refuse, but never with such an error. */
-export function excuseAssertions(blocks: readonly CodeBlock[]): CodeBlock[] {
-  const seen = new Set(blocks.filter(({ ran }) => ran).map(({ file, exit }) => `${file} ${exit}`));
-  const isAssertion = ({ file, exit }: CodeBlock): boolean =>
-    exit === 'error' && seen.has(`${file} refusal`) && !seen.has(`${file} error`);
-  const excuse = 'throws a built-in error, in a file that refuses in other ways';
-  return blocks.map((each) => (!each.excuse && isAssertion(each) ? { ...each, excuse } : each));
 }

@@ -6,7 +6,7 @@ import { parse, type AnyNode } from 'acorn';
 import { fullAncestor } from 'acorn-walk';
 import type { CodeBlock } from './codeCoverage.ts';
 
-export interface ScriptBlock extends Pick<CodeBlock, 'exit' | 'excuse'> {
+export interface ScriptBlock extends Pick<CodeBlock, 'excuse'> {
   readonly start: number;
   readonly end: number;
   /** The start of the function, or of the statement or expression that branches. */
@@ -34,7 +34,7 @@ export function findBlocks(code: string): ScriptBlock[] {
       if (body.length === 0) continue;
       const [start, end] = [body[0]!.start, body.at(-1)!.end];
       const path = [...ancestors.slice(1), arm[0]!, body[0]!];
-      blocks.push({ start, end, origin: node.start, path, ...classify(body, path, code) });
+      blocks.push({ start, end, origin: node.start, path, excuse: excuseOf(body, path, code) });
     }
   });
   return blocks.sort((a, b) => a.start - b.start || b.end - a.end);
@@ -63,27 +63,32 @@ function continuations(statements: readonly AnyNode[]): AnyNode[][] {
 const failingCall =
   /^(return |throw )?(\(0, )?[\w.]*(assertNever|unreachable|exhaustive\w*|absurd|panic|assert[\w.]*\.fail)\)?\(/i;
 const impossibleState =
-  /(new |['"`]|: )unreachable|impossible|invariant|assertion|exhaustive|corrupt|\bbug\b|(never|not|'t) (happen|be reached)/i;
-const builtInThrow = /^throw (new )?(Type|Range)?Error\(/;
-const refusal = /^(throw |return;|return \{|(return )?(false|null|undefined|void 0)\b)/;
+  /(new |['"`]|: )unreachable|impossible(?! to)|invariant|assertion|exhaustive|corrupt|\bbug\b|(never|not|'t) (happen|be reached)/i;
 
-/** Tells an assertion from a refusal where its text does. `excuseAssertions` decides the rest. */
-function classify(
-  body: readonly AnyNode[],
-  path: readonly AnyNode[],
-  code: string,
-): Pick<CodeBlock, 'exit' | 'excuse'> {
-  if (body.slice(0, -1).some(({ type }) => type !== 'VariableDeclaration')) return {};
+/** Tells an assertion from a refusal. In doubt, a `throw` is a refusal, and has to run. */
+function excuseOf(body: AnyNode[], path: AnyNode[], code: string): string | undefined {
+  if (body.slice(0, -1).some(({ type }) => type !== 'VariableDeclaration')) return undefined;
   const text = code.slice(body.at(-1)!.start, body.at(-1)!.end);
   const owner = path.at(-3)!;
   const isDefault = owner.type === 'SwitchCase' && !owner.test;
   const isImpossible =
-    impossibleState.test(text) || (isDefault && /un(known|handled|expected)/i.test(text));
+    path.some((node) => 'params' in node && /^(assert|invariant)$/.test(node.id?.name ?? '')) ||
+    impossibleState.test(text) ||
+    (isDefault && /un(known|handled|expected)/i.test(text));
   if (failingCall.test(text) || (text.startsWith('throw') && isImpossible))
-    return { excuse: 'throws for an impossible state' };
+    return 'throws for an impossible state';
   if (/^throw \w+;?$/.test(text) && path.some(({ type }) => type === 'CatchClause'))
-    return { excuse: 'only passes on an error' };
-  if (builtInThrow.test(text)) return { exit: 'error' };
-  // The last `return` of a function is its result.
-  return refusal.test(text) && owner.type !== 'BlockStatement' ? { exit: 'refusal' } : {};
+    return 'only passes on an error';
+  const isBuiltIn = /^throw new (Type|Range)?Error\(/.test(text);
+  return isBuiltIn && isPostcondition(path) ? 'checks a postcondition' : undefined;
+}
+
+/** An `if` that ends a function, after the function has assigned to something, can refuse nothing. */
+function isPostcondition(path: readonly AnyNode[]): boolean {
+  const [outer, block, check] = path.slice(-5);
+  if (check?.type !== 'IfStatement' || check.alternate || block?.type !== 'BlockStatement')
+    return false;
+  const assigns = (node: AnyNode): boolean =>
+    node.type === 'ExpressionStatement' && /^(Assignment|Update)/.test(node.expression.type);
+  return 'params' in outer! && block.body.at(-1) === check && block.body.some(assigns);
 }

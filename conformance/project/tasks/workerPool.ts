@@ -53,6 +53,8 @@ export class WorkerPool<Job, Result, Message = never> {
       maxThreads: threads,
       idleTimeout: Infinity,
       workerData: setup,
+      // Code from Node's compile cache has no counters for coverage.
+      ...(process.env['NODE_COMPILE_CACHE'] && { env: { ...process.env, NODE_COMPILE_CACHE: '' } }),
       ...(memoryMb !== undefined && { resourceLimits: { maxOldGenerationSizeMb: memoryMb } }),
     });
   }

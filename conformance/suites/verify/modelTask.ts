@@ -51,9 +51,10 @@ import {
   type Gap,
 } from '../../base/verdict/findings.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
+import { judgeWithCache } from '../mutate/judge/verdict.ts';
 import { guardsOfModel } from './idleGuards.ts';
 import { verdictWord } from '../../report/outcomes/protocolChecks.ts';
-import { isCacheableCoverage, mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
+import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {
   readonly cache: Cache;
@@ -350,21 +351,16 @@ async function withResultCache(
   const code = [binding?.hash ?? '', basename(binding?.path ?? '')];
   const parts = ['on-code', key, ...code, context.environmentHash, String(context.seed)];
   const cacheKey = hashParts([...parts, JSON.stringify(model.row)]);
-  const cachedResult = isCacheable
-    ? ((await cache.getJson(cacheKey)) as CodeResults | undefined)
-    : undefined;
-  if (cachedResult !== undefined) return { result: cachedResult, cached: true };
-  const result = await compute();
-  const hasPassed =
-    (result.replayed?.problems.length ?? 0) === 0 &&
-    (result.histories?.problems.length ?? 0) === 0 &&
-    knownBadOf(result).every(({ rejected }) => rejected);
-  const areSourcesUnchanged =
+  const isReusable = (result: CodeResults): boolean =>
+    [result.replayed, result.histories].every((each) => !each?.problems.length) &&
+    knownBadOf(result).every(({ rejected }) => rejected) &&
+    // The key does not cover what prevented a measurement, such as another coverage tool.
+    !coverageOf(result)?.unmeasured.length &&
     isModelUnchanged(context, model) &&
     (binding === undefined || isUnchanged(context.root, binding));
-  if (isCacheable && hasPassed && areSourcesUnchanged && isCacheableCoverage(coverageOf(result)))
-    await cache.putJson(cacheKey, result);
-  return { result, cached: false };
+  const entry = { cache, key: isCacheable ? cacheKey : undefined, isReusable };
+  const { cached, seconds: _, ...result } = await judgeWithCache(entry, compute);
+  return { result, cached };
 }
 
 function knownBadOf(result: CodeResults | undefined): KnownBadCase[] {

@@ -4,6 +4,7 @@ import ts from 'typescript';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { graphOf } from '../../../../bench/modelGraph.ts';
 import { unrunBranches } from '../../../../conformance/base/codeCoverage/codeCoverage.ts';
+import { codeClosure, hashClosure } from '../../../../conformance/base/userCode/codeClosure.ts';
 import { acceptanceKeys } from '../../../../conformance/base/verdict/gapPolicy.ts';
 import { replay } from '../../../../conformance/checks/replay/replay.ts';
 import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
@@ -134,15 +135,18 @@ it.each([
     'throws beside a returned refusal',
     `
   if (n === 0) return false;
-  if (n === 2) throw new RangeError('negative stock'); // EXCUSED
-  if (n === 3) throw new SoldOut(); // UNRUN`,
+  if (n === 2) throw new Error('sold out'); // UNRUN
+  if (n === 3) throw new Error('impossible to book'); // UNRUN`,
   ],
   [
-    'throws beside a thrown refusal',
+    'assertions',
     `
-  if (n === 2) throw new Error('sold out'); // UNRUN
-  if (n === 0) return false;
-  if (n === 1) throw new Error('twice');`,
+  function assert(holds) { if (!holds) throw new Error('no'); } // EXCUSED
+  assert(n < 2);
+  n += 1;
+  if (n === 3) throw new Error('sold out'); // UNRUN
+  n -= 1;
+  if (n < 0) throw new RangeError('negative stock'); // EXCUSED`,
   ],
 ])('judges %s', async (_, body) => {
   const source = `export function run(n) {${body}\n}`;
@@ -178,13 +182,29 @@ it('follows the source map of a build, unless it is stale or missing', async () 
     'dist/built.mjs': built.outputText,
     'dist/built.mjs.map': built.sourceMapText!,
   });
-  expectMarkedLines(await measure('dist/built.mjs'), branches);
+  const check = await measure('dist/built.mjs');
+  expectMarkedLines(check, branches);
+  const closure = codeClosure(check.entry);
+  const hash = hashClosure(project.root, closure);
   project.write({ 'src/built.mts': '', 'src/bare.mts': '', 'dist/bare.mjs': branches });
-  for (const name of ['dist/built.mjs', 'dist/bare.mjs'])
-    expect(judge(await measure(name))).toMatchObject({
+  expect(hashClosure(project.root, closure)).not.toBe(hash);
+  project.write({ 'bundle.mjs': built.outputText });
+  for (const [file, id, name] of [
+    ['dist/built.mjs', 'shadowed-source', 'built.mts'],
+    ['dist/bare.mjs', 'shadowed-source', 'bare.mts'],
+    ['bundle.mjs', 'unmeasured-code', 'bundle.mjs'],
+  ] as const)
+    expect(judge(await measure(file))).toMatchObject({
       code: { blocks: [] },
-      gaps: [{ id: 'unmeasured-code', name }],
+      gaps: [{ id, name }],
     });
+});
+
+it("bypasses Node's compile cache", async () => {
+  const source = `if (process.env.NODE_COMPILE_CACHE) throw new Error('cached');\n${branches}`;
+  project.write({ 'kept.mjs': source });
+  vi.stubEnv('NODE_COMPILE_CACHE', join(project.root, 'compiled'));
+  expectMarkedLines(await measure('kept.mjs', [0, 1], false), source);
 });
 
 it('leaves the counters to another coverage tool', async () => {
