@@ -1,17 +1,17 @@
 /**
  * Runs the commands of an SDK client on a session. The client keeps its marshalling, its serializers
- * and the user's middleware. It loses the steps that find, sign for and describe a connection, which
- * are those that read credentials and ~/.aws.
+ * and the user's middleware.
  */
 import { createRequire } from 'node:module';
 import { isAsyncFunction } from 'node:util/types';
 import type * as Sdk from '@aws-sdk/client-dynamodb';
 import { storeError, type StoreCall } from 'bisim/store';
 import type { Json } from '../../api/errors.ts';
+import { addOfflineSteps, retryStep, stepsOf, url } from './middleware.ts';
+import type { Middleware, Stack } from './middleware.ts';
 import type { Session } from './session.ts';
 
-export type Client = Sdk.DynamoDBClient;
-type Stack = Client['middlewareStack'];
+export type Client = Sdk.DynamoDB;
 
 interface HttpRequest {
   readonly headers: Readonly<Record<string, string>>;
@@ -19,19 +19,7 @@ interface HttpRequest {
 }
 
 const defaultAttempts = 3;
-const url = new URL('http://dynamodb.invalid');
 const decoder = new TextDecoder();
-const connectionSteps = [
-  'endpointV2Middleware',
-  'getUserAgentMiddleware',
-  'hostHeaderMiddleware',
-  'httpAuthSchemeMiddleware',
-  'httpSigningMiddleware',
-  'awsAuthMiddleware',
-  'contentLengthMiddleware',
-  'loggerMiddleware',
-  'recursionDetectionMiddleware',
-];
 
 let sdk: typeof Sdk | undefined;
 
@@ -65,7 +53,7 @@ export function createClient(maxAttempts: number = defaultAttempts): Client {
 }
 
 function constructClient(maxAttempts: number): Client {
-  const client = new (loadSdk().DynamoDBClient)({
+  return new (loadSdk().DynamoDB)({
     region: 'us-east-1',
     endpoint: url.href,
     credentials: { accessKeyId: 'scratch', secretAccessKey: 'scratch' },
@@ -74,25 +62,22 @@ function constructClient(maxAttempts: number): Client {
     maxAttempts,
     requestHandler: noConnection,
   });
-  for (const name of connectionSteps) client.middlewareStack.remove(name);
-  return client;
 }
 
-/** The SDK's retry step, and a step that supplies the endpoint, for each number of attempts. */
-const replacements = new Map<number, Stack>();
+/** The SDK's standard retry step, for each number of attempts. */
+const retries = new Map<number, Middleware>();
 
-function replacementSteps(maxAttempts: number): Stack {
-  let stack = replacements.get(maxAttempts);
-  if (stack !== undefined) return stack;
-  stack = constructClient(maxAttempts).middlewareStack;
-  for (const name of ['serializerMiddleware', 'deserializerMiddleware']) stack.remove(name);
-  stack.add((next, context) => {
-    context.endpointV2 = { url };
-    return next;
-  });
-  replacements.set(maxAttempts, stack);
-  return stack;
+function standardRetry(maxAttempts: number): Middleware {
+  if (!retries.has(maxAttempts)) {
+    const steps = stepsOf(constructClient(maxAttempts).middlewareStack);
+    retries.set(maxAttempts, steps.find(({ name }) => name === retryStep)!.middleware);
+  }
+  return retries.get(maxAttempts)!;
 }
+
+/** The SDK exports no constructor for stacks, but a new command has an empty one. */
+const emptyStack = (): Stack =>
+  new (loadSdk().ListTablesCommand)({}).middlewareStack as unknown as Stack;
 
 /** The provider is an async function unless the code gave a number. It would then read ~/.aws. */
 export const maxAttemptsOf = ({ config }: Client): Promise<number> =>
@@ -118,22 +103,22 @@ export function redirected(
     throwIfAborted(abortSignal);
     if (reply === undefined) {
       // A retry drains the step's retry quota, which must not affect later runs.
-      replacements.delete(maxAttempts);
+      retries.delete(maxAttempts);
       throw Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' });
     }
     const bytes = Buffer.from(JSON.stringify(reply.body));
     return { response: { statusCode: reply.status, headers: {}, body: bytes } };
   };
   // A command of the document client adds its steps in two rounds, so they are replaced at the end.
-  const stack = client.middlewareStack.clone();
+  const steps = stepsOf(client.middlewareStack);
   const middlewareStack = {
     concat(commandSteps: Stack): object {
-      stack.use(commandSteps);
+      steps.push(...stepsOf(commandSteps));
       return middlewareStack;
     },
     resolve(...args: Parameters<Stack['resolve']>): unknown {
-      for (const name of [...connectionSteps, 'retryMiddleware']) stack.remove(name);
-      stack.use(replacementSteps(maxAttempts));
+      const stack = emptyStack();
+      addOfflineSteps(stack, steps, standardRetry(maxAttempts));
       return stack.resolve(...args);
     },
   };
