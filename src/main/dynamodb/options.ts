@@ -1,5 +1,5 @@
 /** The public types of the adapter. */
-import type { CreateTableCommandInput, DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import type { CreateTableCommandInput, DynamoDB } from '@aws-sdk/client-dynamodb';
 import type { Runtime } from 'bisim';
 
 /** Something that DynamoDB may do, and that the search therefore tries. */
@@ -24,6 +24,8 @@ export interface ScratchTablesOptions {
   readonly ignore?: readonly string[];
   /** The behaviours that the search leaves out. The result lists them. Default: none. */
   readonly without?: readonly DynamoBehaviour[];
+  /** Whether a call may give up because the SDK's retry fails on the call's own write. Default: false. */
+  readonly allowOwnWriteConflicts?: boolean;
 }
 
 /** The options of `DynamoDBClient` that do not concern the connection. */
@@ -33,7 +35,7 @@ export interface ClientOptions {
 }
 
 /** A client of scratch tables. Each of its requests is a step of the schedule. */
-export interface ScratchClient extends DynamoDBClient {
+export interface ScratchClient extends DynamoDB {
   /** The current items of each table. */
   dump(): Promise<TableItems>;
 }

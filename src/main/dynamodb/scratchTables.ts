@@ -15,7 +15,13 @@ import { errorTextOf, Session } from './session.ts';
 
 export type * from './options.ts';
 
-const neverTried = ['expiry by TTL', 'other calls in the middle of a batch, query or scan'];
+const neverTried = [
+  'expiry by TTL',
+  'throttling',
+  'reads that miss other writes than the last three',
+  'short pages under a `Limit`',
+  'other calls in the middle of a batch, query or scan',
+];
 
 type Settings = Required<ScratchTablesOptions>;
 
@@ -26,9 +32,16 @@ export function scratchTables(options: ScratchTablesOptions): ScratchTables {
   const store = { close: async (): Promise<void> => void (opened = undefined) };
   interceptClients();
   return {
-    async client(runtime, { maxAttempts } = {}) {
+    async client(runtime, { maxAttempts, ...others } = {}) {
       const host = hostOf(runtime, 'client');
       guardInstance(host);
+      const isValid =
+        maxAttempts === undefined || (Number.isInteger(maxAttempts) && maxAttempts > 0);
+      if (!isValid || Object.keys(others).length > 0)
+        throw storeError(
+          'the only option of `tables.client` is `maxAttempts`, a positive integer',
+          'For other options, create a client yourself. It uses the same tables.',
+        );
       const api = await host.open(store, () => (opened ??= createTables(settings)));
       const session = sessions.get(host) ?? attachSession(host, api, settings);
       if (session.api !== api)
@@ -64,6 +77,7 @@ function toSettings(options: ScratchTablesOptions): Settings {
     items = {},
     ignore = [],
     without = [],
+    allowOwnWriteConflicts = false,
     ...others
   } = Object(options) as ScratchTablesOptions;
   const check = (isValid: boolean, problem: string, next: string): void => {
@@ -78,11 +92,14 @@ function toSettings(options: ScratchTablesOptions): Settings {
   check(
     unknown === undefined,
     `has no option \`${unknown}\``,
-    'Use tables, items, ignore and without.',
+    'Use tables, items, ignore, without and allowOwnWriteConflicts.',
   );
   const names = tables.map(({ TableName }) => TableName);
   check(
-    Object.entries(items).every(([name, list]) => names.includes(name) && isListOf('object', list)),
+    isListOf('object', [items]) &&
+      Object.entries(items).every(
+        ([name, list]) => names.includes(name) && isListOf('object', list),
+      ),
     'has invalid `items`',
     `Give a list of items under the name of its table: ${names.join(', ')}.`,
   );
@@ -98,7 +115,12 @@ function toSettings(options: ScratchTablesOptions): Settings {
     'has an invalid `without`',
     `List some of ${Object.keys(behaviours).join(', ')}.`,
   );
-  return { tables, items, ignore, without };
+  check(
+    typeof allowOwnWriteConflicts === 'boolean',
+    'has an invalid `allowOwnWriteConflicts`',
+    'Write true or false.',
+  );
+  return { tables, items, ignore, without, allowOwnWriteConflicts };
 }
 
 async function createTables({ tables, items }: Settings): Promise<ScratchApi> {

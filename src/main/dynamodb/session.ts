@@ -106,7 +106,7 @@ export class Session implements AttachedStore {
   #variationsOf(request: Request): Variation[] {
     return Object.entries(behaviours)
       .filter(([name]) => !this.#options.without.includes(name as DynamoBehaviour))
-      .flatMap(([, behaviour]) => behaviour(request, this.#contents, this.#ongoing));
+      .flatMap(([, behaviour]) => behaviour(request, this.#contents, this.#ongoing, this.#options));
   }
 
   async #answer(plan: Plan, input: Json, variation?: Variation): Promise<Reply> {

@@ -45,7 +45,7 @@ export class Episode<S> {
       (call) =>
         call.fault === 'crash' ||
         (hasOwnFault && call.hasThrown) ||
-        this.policy.isInterrupted(call) ||
+        this.policy.isInterrupted(call, this.calls) ||
         (call.fault !== undefined && (!call.isTaken || this.policy.isExpected(call))),
     );
   }
@@ -147,7 +147,7 @@ export class Episode<S> {
   }
 
   isExcusedByStore(call: ScheduledCall): boolean {
-    return this.policy.isInterrupted(call) || this.policy.mayBeStale(call);
+    return this.policy.isInterrupted(call, this.calls) || this.policy.mayBeStale(call);
   }
 
   private mayThrow(call: ScheduledCall): boolean {

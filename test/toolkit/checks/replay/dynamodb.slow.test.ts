@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { DeleteTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
 import type { OverlapOptions, Runtime } from 'bisim';
-import { scratchTables, type ScratchTables } from 'bisim/dynamodb';
+import { scratchTables, type ScratchClient, type ScratchTables } from 'bisim/dynamodb';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   replayBinding,
@@ -23,7 +23,7 @@ async function replay(binding: object, options: ReplayBindingOptions = {}): Prom
 }
 
 const startOn =
-  <S>(create: (client: DynamoDBClient) => S, on: ScratchTables = tables) =>
+  <S>(create: (client: ScratchClient) => S, on: ScratchTables = tables) =>
   async (_constants: unknown, _initial: unknown, runtime: Runtime): Promise<S> =>
     create(await on.client(runtime));
 
@@ -50,6 +50,7 @@ describe('the choices of DynamoDB', () => {
     ['index-check', ['Register', 'MayLogIn'], 'a lagging index'],
     ['plain-add', ['Restock'], 'a lost reply'],
     ['own-write', ['Register'], 'a lost reply'],
+    ['own-conflict', ['Like'], 'a lost reply'],
     ['conflict-as-refusal', ['Buy'], 'a transaction conflict'],
     ['dropped-items', ['Tag'], 'unprocessed'],
     ['one-page', ['Buy', 'CountOrders'], 'a page that ends'],
@@ -70,15 +71,37 @@ describe('the choices of DynamoDB', () => {
       verdict: 'ok',
       schedules: { shortRaces: { isComplete: true } },
     });
-    for (const name of ['Staff', 'Buy', 'Like'])
-      expect(gapText(report, 'excused-result')).toContain(name);
+    for (const name of ['Staff', 'Buy']) expect(gapText(report, 'excused-result')).toContain(name);
   });
 
   it.each<[string, Bug | undefined, OverlapOptions]>([
     ['the writes of an action that may be stale', 'no-condition', { stale: ['Like'] }],
-    ['a conflict with its own write in strict mode', undefined, { strict: true }],
+    ['a conflict with an effect in strict mode', undefined, { strict: true }],
   ])('do not excuse %s', async (_, bug, overlap) => {
     expect((await replay(shop(['Like'], bug, overlap))).verdict).toBe('violation');
+  });
+
+  it('excuse a conflict with its own write on request, which the result says', async () => {
+    const on = scratchTables({ tables: [shopTable], allowOwnWriteConflicts: true });
+    const report = await replay(shop(['Like'], 'own-conflict', {}, on), { steps: 100 });
+    expect(report.verdict).toBe('ok');
+    expect(gapText(report, 'excused-result')).toContain('Like');
+  });
+
+  it.each([
+    [[], 'violation'],
+    [['missing'], 'ok'],
+  ])('excuse only the errors %j after an unprocessed key', async (errors, verdict) => {
+    const Keys = [{ name: 'ann' }, { name: 'bob' }];
+    const on = scratchTables({ tables: [usersTable, shopTable], items: { users: Keys } });
+    const Pair = async (db: DynamoDBDocument): Promise<void> => {
+      const { Responses } = await db.batchGet({ RequestItems: { users: { Keys } } });
+      if (Responses!['users']!.length < 2) throw new Error('missing');
+      await db.put({ TableName: 'shop', Item: { pk: 'ann', sk: 'bob' } });
+    };
+    const start = startOn((client) => DynamoDBDocument.from(client), on);
+    const report = await replay({ start, actions: { Pair }, overlap: { errors } }, { steps: 100 });
+    expect(report.verdict).toBe(verdict);
   });
 
   it('can be left out, which the result says', async () => {
@@ -136,7 +159,29 @@ describe('scratch tables', () => {
     expect((await replay({ start, actions })).failures[0]!.summary).toContain('a stale read');
   });
 
+  it.each(['getUserAgentMiddleware', 'httpSigningMiddleware'])(
+    'run middleware that is placed after %s',
+    async (toMiddleware) => {
+      const middleware = vi.fn((next: unknown) => next as never);
+      const start = startOn((client) => {
+        client.middlewareStack.addRelativeTo(middleware, { relation: 'after', toMiddleware });
+        return client;
+      });
+      const Put = (db: ScratchClient) =>
+        db.putItem({ TableName: 'users', Item: { name: { S: 'ann' } } });
+      expect((await replay({ start, actions: { Put } }, { steps: 30 })).verdict).toBe('ok');
+      expect(middleware).toHaveBeenCalled();
+    },
+  );
+
+  it.each([{ maxAttempts: 0 }, { region: 'local' }])('reject a client with %j', async (options) => {
+    const start = (_constants: unknown, _initial: unknown, runtime: Runtime) =>
+      tables.client(runtime, options);
+    await expect(replay({ ...shop(['Restock']), start })).rejects.toThrow('`maxAttempts`');
+  });
+
   it.each([
+    [{ items: null }, 'items'],
     [{ tables: [] }, 'tables'],
     [{ seed: {} }, 'seed'],
     [{ items: { user: [] } }, 'items'],

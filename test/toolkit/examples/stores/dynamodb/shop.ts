@@ -12,6 +12,7 @@ export type Bug =
   | 'index-check'
   | 'plain-add'
   | 'own-write'
+  | 'own-conflict'
   | 'conflict-as-refusal'
   | 'dropped-items'
   | 'one-page'
@@ -136,16 +137,24 @@ export class Shop {
     return count;
   }
 
-  /** The read may be stale, because the write checks it. */
+  /** The read may be stale, because the write checks it. The request id lets the SDK repeat the write. */
   async like(): Promise<string> {
     const Key = { pk: 'likes', sk: 'tea' };
     const { Item } = await this.db.get({ TableName, Key });
     const likes = (Item?.['likes'] ?? 0) as number;
+    const requestId = randomUUID();
     const condition = this.bug !== 'no-condition' && {
-      ConditionExpression: 'attribute_not_exists(likes) OR likes = :likes',
-      ExpressionAttributeValues: { ':likes': likes },
+      ConditionExpression: 'attribute_not_exists(likes) OR likes = :likes OR requestId = :id',
+      ExpressionAttributeValues: {
+        ':likes': likes,
+        ':id': this.bug === 'own-conflict' ? '' : requestId,
+      },
     };
-    const write = this.db.put({ TableName, Item: { ...Key, likes: likes + 1 }, ...condition });
+    const write = this.db.put({
+      TableName,
+      Item: { ...Key, likes: likes + 1, requestId },
+      ...condition,
+    });
     return (await succeeds(write)) ? 'liked' : 'conflict';
   }
 
