@@ -180,21 +180,35 @@ const admissionAction =
     return applyStep(system, n, action(get(system.nodes, n), request, setupOf(system, n)), request);
   };
 
+/**
+ * The code must refuse a charge of an earlier term, which arrives first, and a duplicate of the
+ * latest charge, which arrives if none is pending.
+ */
 function chargeFollower(system: System, p: string, m: string): System | undefined {
-  const { [m]: message, ...otherCharges } = get(system.charges, p);
-  if (!message) return undefined;
-  const next = applyStep(system, m, charge(get(system.nodes, m), message));
+  const { [m]: pending, ...otherCharges } = get(system.charges, p);
+  const state = get(system.nodes, m);
+  const latest = state.charged[p];
+  const duplicate = latest && ({ type: 'Charge', partition: p, ...latest } as const);
+  const outdated = duplicate && { ...duplicate, term: duplicate.term - 1, total: 1 };
+  const deliver = (message?: ChargeMessage): Step | undefined => message && charge(state, message);
+  const next = applyStep(system, m, deliver(outdated) ?? deliver(pending ?? duplicate));
   return next && { ...next, charges: { ...next.charges, [p]: otherCharges } };
 }
 
-/** Runs both halves of Collect: the follower sends its report, and the leader receives it. */
+/**
+ * Runs both halves of Collect: the follower sends its report, and the leader receives it. An earlier
+ * report then arrives late, which the code must refuse.
+ */
 function collectReport(system: System, p: string, m: string): System | undefined {
   const subject = { partition: p, term: termOf(system, p) };
   const reportStep = report(get(system.nodes, m), subject, setupOf(system, m));
   if (!reportStep) return undefined;
   const afterReport = { ...system, nodes: { ...system.nodes, [m]: reportStep.state } };
   const n = leaderOf(system, p);
-  return applyStep(afterReport, n, collect(get(afterReport.nodes, n), reportStep.message));
+  const { message } = reportStep;
+  const step = collect(get(afterReport.nodes, n), message);
+  const overtaken = { ...message, number: message.number - 1, tokens: message.tokens + 1 };
+  return step && applyStep(afterReport, n, collect(step.state, overtaken) ?? step);
 }
 
 /** As on a node, the state is first fitted to the setup of the new term. */

@@ -19,7 +19,7 @@ import { memoize, readModel } from './paxosGroup/model.ts';
 import type { ByName } from './paxosGroup/model.ts';
 import { deliverable, network } from './paxosGroup/network.ts';
 import { onBallot, onlyIf, onMessage, onRead, onReplica, onWrite } from './paxosGroup/steps.ts';
-import { perform, sameEpoch } from './paxosGroup/steps.ts';
+import { asComputedWrite, perform, sameEpoch } from './paxosGroup/steps.ts';
 import type { Args, WorldStep } from './paxosGroup/steps.ts';
 import { variables } from './paxosGroup/view.ts';
 import { init, replicaOf } from './paxosGroup/world.ts';
@@ -72,7 +72,7 @@ export const actions = {
   Overdue: (world, { c }) => environment.overdue(world, c),
   GiveUp: (world, { c }) => environment.giveUp(world, c),
   ReceiveReply: (world, _, reply) => environment.receiveReply(world, reply as Reply),
-  Put: onWrite(epoch.put),
+  Put: onWrite((state, args) => epoch.put(state, asComputedWrite(args))),
   Recognize: onWrite(sameEpoch(calls.recognize)),
   Reply: (world, { r, c }) =>
     perform(world, r, (state, nowMs) => sameEpoch(calls.reply)(state, { call: c, nowMs })),

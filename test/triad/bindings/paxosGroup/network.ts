@@ -35,7 +35,7 @@ export function remainingLease(
 
 /**
  * Offers an action the messages of a type that can arrive. That includes those meant for another
- * replica, which the code must refuse.
+ * replica and the replica's own, which the code must refuse.
  */
 export function deliverable(type: Message['type']): BoundChoices<World> {
   return network.deliverable((world, args, message) => {
@@ -43,7 +43,8 @@ export function deliverable(type: Message['type']): BoundChoices<World> {
     if (message.type === 'reply') return message.call === args['c'];
     if (message.type === 'epoch') return true;
     const from = 'from' in message ? message.from : message.ballot.replica;
-    return canSend(world, from, message.type === 'join' ? message.to : (args['r'] as ReplicaId));
+    const to = message.type === 'join' ? message.to : (args['r'] as ReplicaId);
+    return to === from || canSend(world, from, to);
   });
 }
 

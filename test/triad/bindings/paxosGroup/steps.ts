@@ -165,6 +165,15 @@ export function putArgsOf(world: World, state: State, c: string): calls.PutArgs 
   };
 }
 
+/** Expresses a write as a function of the key's current value, as a node does for items. */
+export function asComputedWrite(args: calls.PutArgs): calls.PutArgs {
+  if ('decide' in args) return args;
+  const { value, condition, ...call } = args;
+  const decide: calls.Decide = (current) =>
+    condition === undefined || current === condition.expected ? { value, answer: null } : undefined;
+  return { ...call, decide, isPlain: condition === undefined };
+}
+
 function markTaken(world: World, change: WorldChange, c: string): WorldChange {
   const before = change.set?.calls ?? world.calls;
   if (before[c]!.status !== 'invoked') return change;

@@ -34,13 +34,15 @@ function tryEncode(entries: readonly ArchivedEntry[]): Buffer | undefined {
 
 export function uploadSegment(world: World, segment: number): World | undefined {
   const { bounds, log, start, acked, archive } = world;
-  // Only a running replica has an archiver, and the model omits uploads that change nothing.
-  if (log.mode !== 'up' || archive[segment] === 'right') return undefined;
   const { from, to } = rangeOf(bounds, segment);
+  // Only a running replica has an archiver, and the model omits a second upload of an intact
+  // segment. Once that segment is listed, the code must refuse it.
+  if (log.mode !== 'up' || (archive[segment] === 'right' && to > log.manifest)) return undefined;
+  const after = Math.max(from - 1, log.manifest);
   const records = readBack(world);
   const commands = records.map(({ position }) => commandAt(position));
   const state = { log: CommandLog.of(commands, start - 1), commit: acked };
-  const segmentBuilder = nextSegment(state, { after: from - 1, upTo: to, bytesMax: Infinity });
+  const segmentBuilder = nextSegment(state, { after, upTo: to, bytesMax: Infinity });
   if (segmentBuilder === undefined) return undefined;
   // In the model, a bad record's body has changed since its checksum was computed.
   const entries = runSync(segmentBuilder).map((entry) =>
