@@ -23,4 +23,7 @@ BToC == {<<"b", "c">>}
 \* r's questions) or b has started an election. c still answers b, both while it
 \* receives heartbeats and while it does not.
 OnlyBAsks == question["c"] = 0 /\ phase["b"] # "electing"
+
+\* Like OnlyBAsks, but the search continues after b has started an election.
+CNeverAsks == question["c"] = 0
 =============================================================================
