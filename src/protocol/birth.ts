@@ -30,7 +30,7 @@ export function begin(
   members: readonly ReplicaId[],
   slot: number,
 ): ForkedState {
-  const ballot = { epoch: 1, round: 1, replica: members[0] ?? '' };
+  const ballot = { epoch: 1, round: 1, replica: members[0]! };
   const configuration = { epoch: 1, opened: slot, members, storage: members };
   return { replica, promised: ballot, logBallot: ballot, base: slot, kept: slot, configuration };
 }

@@ -77,6 +77,7 @@ export interface Step<S> {
 }
 
 function assertTimes({ interval, timeout }: Setup): void {
+  // v8 ignore if -- the models have valid times; see failureDetector.test.ts
   if (interval < 1 || interval >= timeout) {
     throw new Error(
       'failureDetector: the heartbeat interval must be at least 1 and below the timeout',

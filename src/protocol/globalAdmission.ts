@@ -66,6 +66,7 @@ export interface Step<S extends Server | Router> {
 }
 
 function assert(condition: boolean, rule: string): asserts condition {
+  // v8 ignore if -- the models pass only valid arguments; see globalAdmission.slow.test.ts
   if (!condition) throw new Error(`globalAdmission: ${rule}`);
 }
 

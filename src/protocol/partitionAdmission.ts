@@ -108,6 +108,7 @@ export interface Request {
 const kinds: readonly Kind[] = ['read', 'write'];
 
 function assert(condition: boolean, rule: string): asserts condition {
+  // v8 ignore if -- the models pass only valid arguments; see partitionAdmission.test.ts
   if (!condition) throw new Error(`partitionAdmission: ${rule}`);
 }
 
@@ -183,6 +184,7 @@ export function newTerm(
   state: State,
   { partition, term }: { readonly partition: string; readonly term: number },
 ): Step | undefined {
+  // v8 ignore if -- the spec has no term numbers to repeat; see partitionAdmission.test.ts
   if (term === lookUp(state.written, partition).term) return undefined;
   const zeros = mapOf(Object.keys(lookUp(state.reported, partition)), () => 0);
   return {
@@ -358,10 +360,11 @@ export function collect(state: State, message: ReportMessage): Step | undefined 
   const written = state.written[partition];
   const reported = state.reported[partition];
   const lastReportNumbers = state.heard[partition];
+  // v8 ignore if -- in the spec, leadership never leaves a node; see partitionAdmission.test.ts
   if (written === undefined || reported === undefined || lastReportNumbers === undefined)
     return undefined;
   if (written.term !== term || reported[from] === undefined) return undefined;
-  if (number <= (lastReportNumbers[from] ?? 0)) return undefined;
+  if (number <= lastReportNumbers[from]!) return undefined;
   const remaining = Math.max(0, tokens - (written.total - total));
   return {
     state: {

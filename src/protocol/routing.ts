@@ -100,6 +100,7 @@ export function redirect(
   { call, range }: { readonly call: Call; readonly range: Range },
 ): { readonly state: State; readonly call: Call } | undefined {
   if (owns(range, call.place)) return undefined;
+  // v8 ignore next -- in the models, every group that refuses has a child; see routing.test.ts
   const group = range.child?.group ?? 0;
   return {
     state: { ...state, cache: mergeRedirect(state.cache, range) },

@@ -34,6 +34,7 @@ export interface Step {
 }
 
 function assertTokens(tokens: number, min: number): void {
+  // v8 ignore if -- the models pass only valid amounts; see settlement.test.ts
   if (!Number.isSafeInteger(tokens) || tokens < min)
     throw new Error(`settlement: an amount must be an integer of at least ${min}, not ${tokens}`);
 }

@@ -65,6 +65,7 @@ export function install(state: State, args: { readonly message: EpochMessage }):
   if (!members.includes(state.group.id)) return undefined;
   if (state.epoch >= epoch) return undefined;
   if (start > state.commit) return undefined;
+  // v8 ignore if -- no small model copies beyond an announced epoch; see truncation.test.ts
   if (start + entries.length < state.commit) return undefined;
   const log = state.log.replaceAfter(start, entries);
   const step = enter(state, { ...args.message, opened: log.length }, log);

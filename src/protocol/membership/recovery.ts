@@ -37,6 +37,7 @@ export function restart({
   const { epoch } = promised;
   const { opened, members, storage } = configurationOf(image, baseConfiguration);
   const isJoining = epoch === 0;
+  // v8 ignore if -- the spec's disks are never damaged; see recovery.test.ts
   if (!isJoining && (durableCommit < log.base || durableCommit > log.length)) {
     const logRange = `its log holds slots ${log.base + 1} to ${log.length}`;
     throw new Error(`membership: ${identity.id} committed ${durableCommit} slots, but ${logRange}`);
@@ -61,6 +62,7 @@ function configurationOf(
     if (command.kind !== 'reconfigure' || command.epoch !== promised.epoch - 1) continue;
     return { ...command, epoch: promised.epoch, opened: slot };
   }
+  // v8 ignore if -- the spec's disks are never damaged; see recovery.test.ts
   if (baseConfiguration.epoch !== promised.epoch) {
     throw new Error(`membership: the log lacks the members of epoch ${promised.epoch}`);
   }

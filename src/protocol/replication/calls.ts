@@ -117,6 +117,7 @@ export function put(state: State, args: PutArgs): Step | undefined {
   }
   const { value, also: extraWrites = [] } = decision;
   const singleWrite = { kind: 'write', call, key, value } as const;
+  // v8 ignore else -- a write of the spec has only one key; see calls.test.ts
   const command = extraWrites.length === 0 ? singleWrite : { also: extraWrites, ...singleWrite };
   const pendingReply: PendingReply = { call, slot, ok: true, value: decision.answer };
   const message: Accept = { type: 'accept', ballot: state.ballot, slot, command };

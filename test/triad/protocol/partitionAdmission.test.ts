@@ -261,6 +261,11 @@ describe('Collect', () => {
     expect(collect(init(setup), { ...first.message, from: 'n9' })).toBeUndefined();
   });
 
+  it('ignores a report for a partition that the node does not lead', () => {
+    const { message } = report(init(follower), { partition: 'p', term: 1 }, follower)!;
+    expect(collect(init({ ...setup, led: {} }), message)).toBeUndefined();
+  });
+
   it('gets no report while a refill is due at the follower', () => {
     const refillDue = { ...init(follower), unrefilled: 1 };
     expect(report(refillDue, { partition: 'p', term: 1 }, follower)).toBeUndefined();

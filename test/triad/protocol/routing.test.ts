@@ -73,6 +73,11 @@ describe('Redirect', () => {
     expect(routing.redirect(staleRouter, { call: sentCall, range: wholeRange })).toBeUndefined();
   });
 
+  it('names no group if the last one refuses an earlier key hash', () => {
+    const refusal = { call: { place: 'A', group: 2 }, range: child };
+    expect(routing.redirect(staleRouter, refusal)?.call.group).toBe(0);
+  });
+
   it('redirects to the most recent child for a range that an earlier split gave away', () => {
     const secondSplit = { generation: 1, at: 'C', group: 3, members: [] };
     const { parent: twiceSplitParent } = split(parent, secondSplit)!;

@@ -111,6 +111,13 @@ describe('Resend', () => {
       { kind: 'send', to: ['r2', 'r3'], message: { type: 'commit', ballot: b1, slot: 1 } },
     ]);
   });
+  it('sends each member at most `slotsMax` slots', () => {
+    const state = leader([noop, write('a'), write('b'), write('c')], { acked: { r2: 1, r3: 3 } });
+    expect(assertEnabled(resend(state, { slotsMax: 1 })).outputs).toMatchObject([
+      { to: ['r2'], message: { slot: 2 } },
+      { to: ['r3'], message: { slot: 4 } },
+    ]);
+  });
   it('is disabled for a follower, and for a candidate whose own promise is not yet durable', () => {
     expect(resend(member('r1', b1))).toBeUndefined();
     const campaigning = assertEnabled(startElection(member('r2', b1), { ballot: b2 })).state;

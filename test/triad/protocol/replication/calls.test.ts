@@ -32,6 +32,16 @@ describe('Put', () => {
     const step = assertEnabled(put(state, { ...call, condition, applied: () => 'old' }));
     expect(step.state.log.length).toBe(2);
   });
+  it('logs further keys in the same slot, where a later condition reads them', () => {
+    const also = [{ key: 'other', value: 'x' }];
+    const decide = () => ({ value: 'a', answer: null, also });
+    const { state } = assertEnabled(put(leader(), { ...call, call: 'a', decide }));
+    expect(state.log.slice(1)).toEqual([{ ...write('a'), also }]);
+    const later = assertEnabled(
+      put(state, { ...call, key: 'other', condition: { expected: 'x' } }),
+    );
+    expect(later.state.log.length).toBe(2);
+  });
   it('is disabled for a follower and for a deposed leader', () => {
     expect(put(member('r1', b1), call)).toBeUndefined();
     expect(put(leader([], { promised: b2 }), call)).toBeUndefined();

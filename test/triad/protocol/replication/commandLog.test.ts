@@ -1,7 +1,7 @@
 /** Compares `CommandLog` with a plain array, with and without a truncated prefix. */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { CommandLog } from '../../../../src/protocol/replication/commandLog.ts';
+import { CommandLog, noop, sameCommand } from '../../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';
 
 const write = (call: string): Command => ({ kind: 'write', call, key: 'k', value: call });
@@ -12,7 +12,30 @@ const operationArbitrary = fc.oneof(
   fc.record({ kind: fc.constant('revert' as const), at: fc.nat(40) }),
 );
 
+describe('sameCommand', () => {
+  it('equates a command only with itself and its copies', () => {
+    const commands: (Command | undefined)[] = [
+      undefined,
+      noop,
+      write('a'),
+      { kind: 'write', call: 'a', key: 'k', value: 'a', also: [{ key: 'other', value: 'x' }] },
+      { kind: 'write', call: 'a', key: 'k', value: 'a', also: [{ key: 'other', value: 'y' }] },
+      { kind: 'reconfigure', epoch: 1, members: ['r1'], storage: ['r1'] },
+    ];
+    for (const a of commands) {
+      expect(commands.filter((b) => sameCommand(a, b))).toEqual([a]);
+      expect(sameCommand(a, structuredClone(a))).toBe(true);
+    }
+  });
+});
+
 describe('CommandLog', () => {
+  it('has no slot beyond its end, even if a longer log shares its array', () => {
+    const log = CommandLog.of([noop]);
+    expect(log.append(noop).at(2)).toBe(noop);
+    expect(() => log.at(2)).toThrow(RangeError);
+  });
+
   it.prop([fc.array(operationArbitrary, { maxLength: 60 })])(
     'holds the same commands as an array',
     (operations) => {
