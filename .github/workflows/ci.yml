@@ -17,7 +17,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [lint, verify, test, package, toolkit, store, models]
+        # `code` reads the reports of `verify` and `models`, so they share a job.
+        stage: [lint, test, package, toolkit, store, verify models code]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:

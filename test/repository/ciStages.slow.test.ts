@@ -53,10 +53,10 @@ function runCi(args: readonly string[], failing = '') {
   return { status, calls, stdout, stderr, lastLine: stdout.trimEnd().split('\n').at(-1) };
 }
 
-const allCalls = 'ci lint verify test test:node24 test:toolkit test:store verify:rest';
+const allCalls = 'ci lint verify test test:node24 test:toolkit test:store verify:rest verify:code';
 
 it('installs, lints, and then runs every other stage', () => {
-  expect(runCi([])).toMatchObject({ status: 0, calls: allCalls, lastLine: '11 passed, 0 failed' });
+  expect(runCi([])).toMatchObject({ status: 0, calls: allCalls, lastLine: '12 passed, 0 failed' });
 });
 
 it('runs one stage alone', () => {
@@ -77,7 +77,7 @@ it('continues after a failure with --keep-going, and still fails', () => {
   expect(runCi(['--keep-going'], 'verify')).toMatchObject({
     status: 1,
     calls: allCalls,
-    lastLine: '10 passed, 1 failed',
+    lastLine: '11 passed, 1 failed',
   });
 });
 

@@ -25,8 +25,9 @@ const commands = jobs.flatMap(commandsOf);
 it('runs every stage of .ci/run, which is executable', () => {
   expect(commands).toContain('.ci/run ${{ matrix.stage }}');
   const usage = execFileSync('bash', [join(root, '.ci/run'), '--help'], { encoding: 'utf8' });
-  expect(jobs.flatMap(({ strategy }) => strategy?.matrix.stage ?? [])).toEqual(
-    usage.match(/(?<=^ {2})\w+/gm),
+  const stages = jobs.flatMap(({ strategy }) => strategy?.matrix.stage ?? []);
+  expect(stages.flatMap((names) => names.split(' ')).toSorted()).toEqual(
+    usage.match(/(?<=^ {2})\w+/gm)?.toSorted(),
   );
   expect(statSync(join(root, '.ci/run')).mode & 0o100).not.toBe(0);
 });
