@@ -1,7 +1,7 @@
 /** Ends a run because a statement or a connection would leave the scratch database. */
 import { nextTurn } from '../runtime/realTimers.ts';
 import type { StoreHost } from '../runtime/storeHost.ts';
-import { sourceOf } from '../text/sourceLine.ts';
+import { sourceOf } from '../runtime/callSites.ts';
 
 /** Makes the error that names a source line. */
 export type Refusal = (line: string) => Error;

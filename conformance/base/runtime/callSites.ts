@@ -3,7 +3,19 @@
  * the stack has lost the caller, so the stacks that led to the running callback are kept too.
  */
 import { createHook, executionAsyncResource, type AsyncHook } from 'node:async_hooks';
-import type { CallSite } from '../text/sourceLine.ts';
+import { relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const frame = /^\s+at (?:async )?(?:.*\()?(.+):(\d+):\d+\)?$/gm;
+/** The frames of Node, and of Bisim wherever it is installed. */
+const toolkitFile = /^node:|[\\/](conformance[\\/](base|checks)|dist[\\/]bundle)[\\/]/;
+const libraryFile = /[\\/]node_modules[\\/]/;
+
+export interface CallSite {
+  readonly stack?: string;
+  /** Where the promise or callback was created in which this stack ran. */
+  readonly origin?: CallSite | undefined;
+}
 
 /** A query builder puts many frames between the code and its store. */
 const framesMax = 60;
@@ -27,4 +39,30 @@ export function traceOrigins(isWanted: () => boolean): AsyncHook {
     if (isWanted() && (count += 1) <= resourcesMax) siteByResource.set(resource, captureSite(init));
   };
   return createHook({ init }).enable();
+}
+
+/** Whether one of the user's files has called into another, as a binding calls the code. */
+export function isBelowBinding(): boolean {
+  const original: unknown = Reflect.get(Error, 'prepareStackTrace');
+  // Formatting a stack costs far more than capturing it.
+  Error.prepareStackTrace = (_, frames) =>
+    frames.map((each) => (each.isAsync() ? '' : each.getFileName())).join('\n');
+  const files = captureSite(isBelowBinding).stack!.split('\n');
+  Reflect.set(Error, 'prepareStackTrace', original);
+  return new Set(files.filter((file) => file !== '' && !toolkitFile.test(file))).size > 1;
+}
+
+/** If the code under test is itself a library, its line is the best that there is. */
+export function sourceOf(stack = '', origin?: CallSite): { source?: string } {
+  let library: { source: string } | undefined;
+  for (let site: CallSite | undefined = { stack, origin }; site; site = site.origin) {
+    for (const [, at, line] of site.stack!.matchAll(frame)) {
+      const file = at!.startsWith('file:') ? fileURLToPath(at!) : at!;
+      if (toolkitFile.test(file)) continue;
+      const found = { source: `${relative(process.cwd(), file)}:${line!}` };
+      if (!libraryFile.test(file)) return found;
+      library ??= found;
+    }
+  }
+  return library ?? {};
 }

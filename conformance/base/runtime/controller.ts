@@ -1,5 +1,5 @@
 /** The interface through which a search of schedules takes over the decisions of a runtime. */
-import type { CallSite } from '../text/sourceLine.ts';
+import type { CallSite } from './callSites.ts';
 import type { StoreChoice } from './storeHost.ts';
 
 /** One call of a method of an object that `interleave` wraps. */

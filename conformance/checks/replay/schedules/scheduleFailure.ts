@@ -11,7 +11,7 @@ import type { RunEvent } from './callRunner.ts';
 import type { Episode } from './episode.ts';
 import { pathOf } from './linearize.ts';
 import type { Mismatch, ScheduledRun, SearchContext, SequentialMismatch } from './scheduledRun.ts';
-import { sourceOf } from '../../../base/text/sourceLine.ts';
+import { sourceOf } from '../../../base/runtime/callSites.ts';
 
 const ordersMax = 6;
 

@@ -66,19 +66,20 @@ export class ShortRaces<S> {
     }
   }
 
-  /** Returns false if the budget ended first. */
-  async search(stage: Stage): Promise<boolean> {
+  /** `initial` is every stage in the initial state. Returns false if the budget ended first. */
+  async search(stage: Stage | 'initial'): Promise<boolean> {
     const mayVisit = ({ path }: Task): boolean =>
       path.length <= depthMax && this.visited.size < statesMax;
     const isDue = (task: Task): boolean =>
       task.stage === 'required' || (task.stage === stage && (!!task.race || mayVisit(task)));
-    for (let task; (task = this.queue.sort((a, b) => a.rank - b.rank).find(isDue));) {
+    const isNext = stage === 'initial' ? ({ path }: Task) => path.length === 1 : isDue;
+    for (let task; (task = this.queue.sort((a, b) => a.rank - b.rank).find(isNext));) {
       if (!this.hasBudget()) return false;
       if (task.race === undefined) await this.visit(task);
       else if (!(await this.run(task.race))) return false;
       this.queue.splice(this.queue.indexOf(task), 1);
     }
-    if (this.knownEdges === this.dependencies.edges.size) return true;
+    if (stage === 'initial' || this.knownEdges === this.dependencies.edges.size) return true;
     // Earlier visits ignored the dependencies that were learned since. Their runs are not repeated.
     this.knownEdges = this.dependencies.edges.size;
     this.queue = this.queue.filter(({ race }) => race);

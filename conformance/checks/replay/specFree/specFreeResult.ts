@@ -49,6 +49,8 @@ export async function specFreeResult<S>(
   ];
   if (result.verdict !== 'ok') return { ...rest, phases };
   const gaps = [vacuityGap(context, model) ?? [], gap('no-spec', noSpecText)].flat();
+  if (result.schedules && result.paths === 0)
+    gaps.push(gap('nothing-checked', 'no race had time to run', { next: 'Use --steps.' }));
   for (const name of Object.keys(driver.binding.actions)) {
     const error = model.errorOf(name);
     const traits = policy.traitsByAction.get(name);

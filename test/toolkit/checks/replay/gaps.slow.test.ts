@@ -11,6 +11,7 @@ import {
 import type { InterleaveOptions, Runtime } from '../../../../conformance/base/runtime/runtime.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import type { TlaValue } from '../../../../conformance/tla/value/value.ts';
+import { runAfterAwait, runAtOnce } from './asyncCode.ts';
 
 function modelOf<S extends Record<string, TlaValue>>(
   initial: S,
@@ -345,6 +346,39 @@ describe('overlapping calls', () => {
     const { gaps, schedules, findings } = await search((row) => () => clientOf(row), change);
     expect(gaps.toSorted()).toEqual(['uncontrolled-await:Add', 'uncontrolled-await:Clear']);
     expect([schedules!.completed, findings.claims[0]!.scope]).toEqual([[], 'sampled']);
+  });
+
+  it.each([
+    ['a note if only the binding awaits', runAtOnce, true],
+    ['a gap if the code awaits', runAfterAwait, undefined],
+  ])('have %s', async (_, method, isNote) => {
+    const Add = async (row: Row) => (await method(() => unpaused.actions.Add(row))) !== false;
+    const binding = { ...unpaused, actions: { ...unpaused.actions, Add } };
+    const { findings } = await run(counter, binding, { mode: 'overlap', steps: 200 });
+    expect(findings.gaps.find(({ id }) => id === 'uncontrolled-await')!.isNote).toBe(isNote);
+  });
+
+  it('only note the error of a lock in memory that an injected crash left', async () => {
+    type Locked = { row: Row; db: { add(): Promise<unknown> }; isBusy?: boolean };
+    const Add = async (s: Locked) => {
+      if (s.isBusy) throw new Error('busy');
+      s.isBusy = true;
+      return s.db.add().finally(() => (s.isBusy = false));
+    };
+    const start = (_constants: unknown, _initial: unknown, runtime: Runtime): Locked => {
+      const row = { n: 0 };
+      return { row, db: runtime.interleave({ add: async () => unpaused.actions.Add(row) }) };
+    };
+    const graph = graphOf({
+      initial: [{ n: 0 }],
+      labels: [{ action: 'Add', args: ['w1'] }],
+      next: ({ n }) => (n === 2 ? [] : [{ n: Number(n) + 1 }]),
+    });
+    const model = { graph, facts: { ...counter.facts, parameterNames: { Add: ['w'] as never } } };
+    const [overlap, observe] = [{ caller: 'w', faults: 1 }, ({ row }: Locked) => ({ ...row })];
+    const binding = { deterministic: true, overlap, start, actions: { Add }, observe };
+    const { findings } = await run(model, binding, { mode: 'overlap', steps: 200 });
+    expect(findings.gaps.find(({ id }) => id === 'excused-error')!.isNote).toBe(true);
   });
 
   it('advise on an await that involves no store, which looks like one in memory', async () => {

@@ -20,7 +20,7 @@ class Store {
 type Subject = { readonly db: Store; readonly direct: Store };
 type Actions = SpecFreeBinding<Subject>['actions'];
 
-async function check(actions: Actions, steps = 10_000) {
+async function check(actions: Actions, steps = 10_000, strict: boolean | '0.4' = false) {
   const binding: SpecFreeBinding<Subject> = {
     name: 'application',
     start(_constants, _initial, runtime) {
@@ -30,7 +30,7 @@ async function check(actions: Actions, steps = 10_000) {
     actions,
     observe: ({ direct: { rows, log } }) => ({ rows, log, logged: log.length }),
   };
-  const { report } = await replayBinding(binding, { steps, gaps: {} });
+  const { report } = await replayBinding(binding, { steps, gaps: { strict } });
   return { ...report, gaps: report.gaps!.map(({ id }) => id) };
 }
 
@@ -72,18 +72,27 @@ describe('the short races', { timeout: 120_000 }, () => {
   });
 
   it('visit the sum of the states of unrelated features, not their product', async () => {
-    const { gaps, schedules } = await check({ ...workflow('Page'), ...workflow('Post') }, 1_500);
+    const { gaps, schedules } = await check({ ...workflow('Page'), ...workflow('Post') }, 2_000);
     expect(schedules!.shortRaces).toMatchObject({ isComplete: true, states: 9 });
     expect(gaps).not.toContain('unvisited-states');
   });
 
   it('name the nearest state that they left out', async () => {
-    const { gaps, schedules } = await check(limited(100), 600);
+    const { verdict, gaps, schedules } = await check(limited(100), 600, '0.4');
+    expect(verdict).toBe('ok');
     expect(gaps).toContain('unvisited-states');
     expect(schedules!.shortRaces!.unvisited).toEqual(Array.from({ length: 16 }, () => 'Pin'));
   });
 
-  it('are incomplete if the budget ends first', async () => {
-    expect((await check(workflow('Page'), 50)).gaps).toContain('short-races-unfinished');
+  it('fail only the strictness of 0.4 if the budget ends beyond the initial state', async () => {
+    const actions = { ...workflow('Page'), ...counter(0) };
+    expect((await check(actions, 250, true)).verdict).toBe('ok');
+    expect((await check(actions, 250, '0.4')).verdict).toBe('unknown');
+  });
+
+  it('run a race even if learning the groups spends the budget', async () => {
+    const { verdict, gaps } = await check(merged(8, counter), 1);
+    expect(verdict).toBe('ok');
+    expect(gaps).toContain('short-races-unfinished');
   });
 });

@@ -28,7 +28,7 @@ async function check<Store extends object>(
     observe: ({ row }) => ({ ...row }),
   };
   const { report } = await replayBinding(binding, { steps: 400, gaps: {}, ...replay });
-  const gaps = report.gaps!.filter(({ id, accepted }) => id !== 'no-spec' && !accepted);
+  const gaps = report.gaps!.filter(({ isNote, accepted }) => !isNote && !accepted);
   return { outcome: [report.verdict, ...gaps.map(({ id }) => id)], failure: report.failures[0] };
 }
 

@@ -53,7 +53,7 @@ const racyAdd = async ({ db }: Subject) => db.set('a', (await db.get('a'))! + 1)
 describe('a race', () => {
   it('is absent from atomic calls, which pass with a control and the gap of a missing spec', async () => {
     const { verdict, gaps, report } = await check({ Add });
-    expect([verdict, gaps]).toEqual(['ok', ['no-spec', 'unvisited-states']]);
+    expect([verdict, gaps]).toEqual(['ok', ['unvisited-states', 'no-spec']]);
     expect(report).toMatchObject({ specFree: true, knownBad: [{ rejected: true }] });
     expect(report.schedules!.shortRaces).toMatchObject({ pairs: 1, isComplete: true });
     expect(scheduleCoverageLine(report.schedules!)).toMatch(/^schedules: all short races/);
@@ -190,7 +190,7 @@ it('tolerates generated ids, tokens and times, and says so', async () => {
   );
   expect([verdict, gaps]).toEqual([
     'ok',
-    ['no-spec', 'generated-values', 'unvisited-states', 'faults-not-injected'],
+    ['unvisited-states', 'no-spec', 'generated-values', 'faults-not-injected'],
   ]);
 });
 
