@@ -1,4 +1,4 @@
-/** Tests .ci/unrunCode.js, which judges the code coverage of several runs of `verify` together. */
+/** Tests unrunCode.ts, which judges the code coverage of several runs of `verify` together. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,11 @@ function report(file: string, ran: boolean): string {
 }
 
 const judge = (...reports: string[]) =>
-  spawnSync(process.execPath, ['.ci/unrunCode.js', ...reports], { cwd: root, encoding: 'utf8' });
+  spawnSync(
+    process.execPath,
+    ['node_modules/jiti/lib/jiti-cli.mjs', 'test/repository/unrunCode.ts', ...reports],
+    { cwd: root, encoding: 'utf8' },
+  );
 
 const file = 'src/protocol/wal.ts';
 
