@@ -110,6 +110,10 @@ it.each([
   if (n === 3) return 3; // EXCUSED
   if (n === 4) return 4; // EXCUSED
   if (n === 5) return 5; // UNRUN
+  if (n === 11) {
+    // v8 ignore if -- only this arm, not the block that begins with it
+    if (n) return 11; // UNRUN
+  }
   /* node:coverage disable */
   if (n === 6) return 6; // EXCUSED
   /* node:coverage enable */
