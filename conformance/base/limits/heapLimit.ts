@@ -33,9 +33,20 @@ export function noteRetained(bytes: number): void {
  * @throws {@link HeapLimit} if the heap has no room for it.
  */
 export function reserveHeap(bytes: number): void {
-  if (bytes < megabyte || usedShare(bytes) < collectAbove) return;
+  if (!hasHeapFor(bytes)) throw new HeapLimit();
+}
+
+export function hasHeapFor(bytes: number): boolean {
+  if (bytes < megabyte || usedShare(bytes) < collectAbove) return true;
   collectGarbage();
-  if (usedShare(bytes) >= collectAbove) throw new HeapLimit();
+  return usedShare(bytes) < collectAbove;
+}
+
+/** Roughly how much heap it takes to parse and decode this JSON. Small values cost the most. */
+export function parsingBytes(text: string): number {
+  let values = 1;
+  for (const separator = /[,[{]/g; separator.test(text);) values += 1;
+  return 4 * text.length + 128 * values;
 }
 
 /** Undefined in a browser. Modules are loaded on demand, because a short check needs none. */

@@ -1,6 +1,7 @@
 /** Lists the operations of a consistent history file that were not compared with each other. */
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { mixedClockGaps } from '../../project/recording/clockGaps.ts';
+import { mixedZonesText, precisionText } from '../../project/recording/times.ts';
 import { FAIL, INFO, OK, operationAt, type Columns } from './columns.ts';
 import { dependsOnRealTime, type Consistency } from './consistency.ts';
 import { Interner, showValue } from './interner.ts';
@@ -101,9 +102,10 @@ function isolationGaps(columns: Columns, model: Model, consistency: Consistency)
   return [gap('isolated-processes', 'no two processes use the same key or partition')];
 }
 
-function clockGaps({ hasMixedZones, invoke, end, origin = 0n }: Columns): Gap[] {
-  if (hasMixedZones !== true) return mixedClockGaps([invoke, end], Number(origin));
-  return [gap('mixed-clocks', 'only some dates have a time zone, and the others are read as UTC')];
+function clockGaps({ hasMixedZones, tickNs, invoke, end, origin = 0n }: Columns): Gap[] {
+  const coarse = tickNs ? [gap('coarse-times', precisionText(tickNs), { isNote: true })] : [];
+  if (hasMixedZones) return [gap('mixed-clocks', mixedZonesText), ...coarse];
+  return [...mixedClockGaps([invoke, end], Number(origin)), ...coarse];
 }
 
 function readerGaps({ repeatedCalls, unansweredLines = [] }: Columns): Gap[] {

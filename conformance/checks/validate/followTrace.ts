@@ -64,12 +64,12 @@ export async function followTrace(
       'a binding with `lower` needs complete files',
       withoutFollowAdvice,
     );
-  const { from = process.cwd() } = options;
+  const { from = process.cwd(), sequential } = options;
   const name = path === '-' ? 'stdin' : path;
   const openLog = createLogSource(path, from);
   const map = mappingPath(options.map, from);
   const validator = await createIncrementalValidator(target, options);
-  const reader = await createReader({ name, map, modelValues: validator.modelValues });
+  const reader = await createReader({ name, map, sequential, modelValues: validator.modelValues });
   return new Follower(name, reader, validator, options).follow(openLog);
 }
 
@@ -196,7 +196,7 @@ class Follower {
       if (this.#phase === 'waiting') await this.#start();
       if (this.#isStopped) return;
       if (this.#phase === 'checking') this.#check(event);
-      else if (this.#order.mayPrecede(event)) {
+      else if (this.#order.mayPrecede(event, this.#reader.isSequential)) {
         this.#mayHaveOtherOrder = true;
         this.#stop();
       }
@@ -224,7 +224,7 @@ class Follower {
       return this.#stop(
         `${file}:${line}: this event ended before an earlier line began. ${withoutFollowAdvice}`,
       );
-    this.#order.add(event);
+    this.#order.add(event, this.#reader.isSequential);
     this.#unreadArguments ??= unreadArguments([event])[0];
     if (this.#validator.push(event)) {
       this.#acceptedCount += 1;

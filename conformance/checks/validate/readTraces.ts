@@ -58,11 +58,13 @@ export async function readTraces(
   const hash = createHash('sha256').update(`${merge} ${options.sequential}\n`);
   const mappingFile = mappingPath(options.map, baseDirectory);
   const recordings: Recording[] = [];
+  // A collector may rotate its file between a batch and its repetition.
+  const shared = { ...options, hash, map: mappingFile, ...(merge && { seen: new Set<string>() }) };
   for (const path of new Set(paths.map((each) => resolve(baseDirectory, each)))) {
     requireFile(path, 'recording', 'Give a file that createRecorder wrote, or a trace in ITF.');
     const name = relative(baseDirectory, path) || path;
     hash.update(`\n${name}\n`);
-    recordings.push(...(await readTraceFile(path, { ...options, name, hash, map: mappingFile })));
+    recordings.push(...(await readTraceFile(path, { ...shared, name })));
   }
   const omitted = mappingFile === undefined ? omittedFileGaps(recordings, baseDirectory) : [];
   if (omitted.length > 0) {

@@ -23,7 +23,7 @@ import {
   type Values,
 } from './recording.ts';
 import { joinRemarks, type Remarks } from './remarks.ts';
-import { parseSpan } from './times.ts';
+import { mixedZonesText, precisionText, TimestampParser } from './times.ts';
 import { UnreadFields } from './unreadFields.ts';
 
 type Json = Record<string, unknown>;
@@ -99,7 +99,8 @@ export interface ReaderOptions extends DecodeOptions {
 export class EventReader {
   /** Which part of the current line is being read, if a line holds several records. */
   protected part: string | undefined;
-  protected isSequential: boolean | undefined;
+  protected readonly times: TimestampParser = new TimestampParser();
+  isSequential: boolean | undefined;
   readonly #options: ReaderOptions;
   #events: RecordedEvent[] = [];
   #previousEvent: RecordedEvent | undefined;
@@ -198,6 +199,9 @@ export class EventReader {
     if (this.#header === undefined) this.#failWithoutHeader();
     const { process, run } = this.#header;
     const { events, notes } = assignLanes(this.#events, this.isSequential);
+    const ticks = new Set([...this.times.precisions.values()].map(({ tickNs }) => tickNs));
+    for (const tickNs of ticks)
+      if (tickNs > 1) notes.push(`${this.#options.name}: ${precisionText(tickNs)}`);
     return {
       file: this.#options.name,
       process,
@@ -386,7 +390,9 @@ export class EventReader {
     if (typeof process !== 'string') this.fail('the process is not a string');
     const actions = this.#parseActions(json);
     this.#checkSpelling(json);
-    const span = this.#parseSpan(json);
+    const span = this.parseSpan(json, process);
+    if (this.times.hasMixedZones)
+      this.addGapOnce('mixed-clocks', 'zones', this.#line, mixedZonesText);
     const receivedClocks = this.#parseReceivedClocks(json, clock);
     // Bisim's recorders increment the clock by one, starting from the header's value. In files
     // without that value, a jump of the clock means nothing.
@@ -436,23 +442,21 @@ export class EventReader {
   }
 
   /** Parses `begin` and `end`, which either all events of a file or none of them must have. */
-  #parseSpan(json: Json): RecordedEvent['span'] {
+  protected parseSpan(json: Json, process: string): RecordedEvent['span'] {
     const { begin, end } = json;
     const isTimed = begin !== undefined || end !== undefined;
     const earlierAreTimed = this.#previousEvent?.span !== undefined;
     if (this.#count > 0 && earlierAreTimed !== isTimed) {
-      const description = isTimed
-        ? 'has times and those before it have'
-        : 'has no times and those before it have';
+      const [own, earlier] = isTimed ? ['times', 'none'] : ['no times', 'some'];
       this.fail(
-        `this event ${description} ${isTimed ? 'none' : 'some'}: give \`begin\` and \`end\` to all or none`,
+        `this event has ${own} and those before it have ${earlier}: give \`begin\` and \`end\` to all or none`,
       );
     }
     if (!isTimed) return undefined;
     return (
-      parseSpan(begin, end) ??
+      this.times.span(begin, end, process) ??
       this.fail(
-        `begin is ${jsonText(begin)} and end ${jsonText(end)}; expected numbers with begin <= end`,
+        `begin is ${jsonText(begin)} and end ${jsonText(end)}; expected numbers or ISO dates with begin <= end`,
       )
     );
   }

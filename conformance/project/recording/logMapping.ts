@@ -10,12 +10,12 @@ type NamedValues = Readonly<Record<string, TlaValue>>;
 /** An event with the fields of the recording format. Values may also use `Set` and `Map`. */
 export interface MappedEvent {
   readonly action?: string | readonly string[];
-  readonly args?: NamedValues | readonly NamedValues[];
-  readonly changed?: Readonly<Record<string, TlaValue | Change>>;
+  readonly args?: NamedValues | readonly NamedValues[] | undefined;
+  readonly changed?: Readonly<Record<string, TlaValue | Change>> | undefined;
   readonly partial?: boolean;
   readonly process?: string;
-  readonly begin?: number | bigint;
-  readonly end?: number | bigint;
+  readonly begin?: number | bigint | string | Date | undefined;
+  readonly end?: number | bigint | string | Date | undefined;
   readonly clock?: number;
   readonly heardFrom?: Readonly<Record<string, number>>;
   /**

@@ -1,8 +1,8 @@
 /**
  * Reads a log in any line format through a mapping: the user's function that converts each line to
  * events of Bisim's recording format. The mapping's results are checked more strictly than a
- * recording. An unknown or undefined field is a bug in the mapping, and ignoring it would leave
- * part of the step unchecked.
+ * recording. An unknown field or undefined value is a bug in the mapping, and ignoring it would
+ * leave part of the step unchecked.
  */
 import type { Hash } from 'node:crypto';
 import { basename } from 'node:path';
@@ -35,6 +35,7 @@ const mappedEventFields = [...eventFields, 'line'];
 const depthMax = 200;
 
 export interface MappedReaderOptions extends ReaderOptions {
+  /** Receives everything that is read, to form the cache key of the verdict. */
   readonly hash?: Hash;
   /** How long the mapping may take for one line. */
   readonly lineMsMax?: number;
@@ -55,6 +56,8 @@ export class MappedReader extends EventReader {
   /** The lines that it skipped on purpose. */
   readonly #skipped = new SkippedLines();
   readonly #sample = new LogSample();
+  /** A field that is undefined in every result may come from a misspelt property. */
+  readonly #hadValue = new Map<string, boolean>();
   #ending: Ending = 'missing';
 
   constructor(mapping: MappingModule, options: MappedReaderOptions) {
@@ -132,8 +135,6 @@ export class MappedReader extends EventReader {
    */
   #restoreTime(event: Json, side: 'begin' | 'end', text: string): void {
     const time = event[side];
-    // JSON from Protobuf, such as OTLP, writes 64-bit integers as strings.
-    if (typeof time === 'string' && /^\d{1,40}$/.test(time)) event[side] = { '#bigint': time };
     if (typeof time !== 'number' || Math.abs(time) <= Number.MAX_SAFE_INTEGER) return;
     const written = (text.match(/(?<![\d.])\d{16,40}(?![\d.])/g) ?? [])
       .filter((digits) => Number(digits) === time)
@@ -200,7 +201,12 @@ export class MappedReader extends EventReader {
 
   #lossGaps(): Gap[] {
     const skipped = this.#skipped.gaps(this.#file, this.#ending, this.#sample);
-    return [...skipped, ...this.#sample.unreadValueGaps(this.#file)];
+    const unset = [...this.#hadValue].flatMap(([name, hadValue]) =>
+      hadValue
+        ? []
+        : gap('ignored-field', `${this.#file}: \`${name}\` is always mapped to undefined`),
+    );
+    return [...skipped, ...unset, ...this.#sample.unreadValueGaps(this.#file)];
   }
 
   override fail(message: string): never {
@@ -319,8 +325,12 @@ export class MappedReader extends EventReader {
     const json: Json = {};
     for (const [name, value] of Object.entries(item)) {
       if (!known.includes(name)) this.fail(`${what} has the unknown field ${JSON.stringify(name)}`);
+      this.#hadValue.set(name, value !== undefined || this.#hadValue.get(name) === true);
+      // An event without an action would match any step.
+      if (value === undefined && name !== 'action') continue;
+      const isDate = value instanceof Date && (name === 'begin' || name === 'end');
       try {
-        json[name] = toJson(value, name, 0);
+        json[name] = isDate ? String(value.toJSON()) : toJson(value, name, 0);
       } catch (error) {
         if (error instanceof BadValueError) this.fail(error.message);
         throw error;

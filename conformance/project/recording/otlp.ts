@@ -66,8 +66,11 @@ export class BadRecordError extends Error {
 
 type Json = Readonly<Record<string, unknown>>;
 
+/** Jaeger wraps a batch in `result`. Tempo wraps it in `trace`, or calls its resources `batches`. */
 export const startsAsOtlp = (head: string): boolean =>
-  /^\s*(\[\s*)?\{\s*"resource_?(spans|logs|metrics)"\s*:/i.test(head);
+  /^\[?(\{"(result|trace)":)?\{"(resource_?(spans|logs|metrics)":|batches":\[\{"(resource|scope|schema|instrumentation))/i.test(
+    head.slice(0, 4096).replace(/\s/g, ''),
+  );
 
 /** Matches the brackets outside strings, and the strings. A string that is not closed ends with its line. */
 export const jsonTokens = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"?|[{}[\]\n]/g;
@@ -212,16 +215,28 @@ const nesting = [
   ['log', 'resourceLogs', ['scopeLogs', 'instrumentationLibraryLogs'], 'logRecords'],
 ] as const;
 
+function unwrap(json: unknown): unknown[] {
+  const inner = fieldOf(json, 'result') ?? fieldOf(json, 'trace') ?? json;
+  if (hasSignal(json)) return [json];
+  if (fieldOf(inner, 'batches') === undefined) return [inner];
+  return listOf(inner, 'batches').map((each) =>
+    hasSignal(each) ? each : { resourceSpans: [each], resourceLogs: [each] },
+  );
+}
+
+const hasSignal = (json: unknown): boolean =>
+  ['resourceSpans', 'resourceLogs', 'resourceMetrics'].some((name) => fieldOf(json, name));
+
 /**
  * Lists the records of a batch, or of an array of batches. `text` must be valid JSON. Throws
  * `BadValueError` or `BadRecordError` if it is not OTLP.
  */
 export function recordsOf(text: string, firstLine: number): LocatedRecord[] {
   const json: unknown = JSON.parse(withExactValues(withPositions(text, firstLine)));
-  return [json].flat().flatMap((batch) => {
-    const signals = ['resourceSpans', 'resourceLogs', 'resourceMetrics'];
+  const batches = [json].flat().flatMap(unwrap);
+  return batches.flatMap((batch) => {
     const isEmpty = isObject(batch) && Object.keys(batch).length === 0;
-    if (!isEmpty && signals.every((name) => fieldOf(batch, name) === undefined))
+    if (!isEmpty && !hasSignal(batch))
       throw new BadValueError('this is not a batch with resourceSpans or resourceLogs');
     return nesting.flatMap(([kind, resources, scopes, records]) =>
       listOf(batch, resources).flatMap((each) => {

@@ -10,12 +10,13 @@
 import { UsageError } from '../../base/errors/usageError.ts';
 import { canonicalText } from '../../tla/value/table.ts';
 import { citation, type RecordedEvent } from './recording.ts';
-import { compareTimes, endsBefore, haveEqualDurations, spanBetween, type Span } from './times.ts';
+import { compareTimes, endsBefore, haveEqualDurations, spanBetween, widened } from './times.ts';
+import type { Span } from './times.ts';
 
 interface OrderedEvents {
   readonly events: readonly RecordedEvent[];
   /** States the order that was assumed wherever times overlap. */
-  readonly notes: readonly string[];
+  readonly notes: string[];
 }
 
 const assumptions = {
@@ -40,16 +41,18 @@ export function assignLanes(
   const assumed = new Set<keyof typeof assumptions>();
   let laneCount = 0;
   for (const indexes of indexesByProcess.values()) {
-    const own = indexes.map((i) => events[i]!);
-    const lanes = lanesWithoutOverlap(own);
+    const written = indexes.map((i) => events[i]!);
+    const own = written.map((event) => ({ ...event, span: widened(event.span!) }));
+    // Lines within one tick keep their order, unless they are known to be concurrent calls.
+    const lanes = lanesWithoutOverlap(isSequential === false ? own : written);
     const count = lanes.reduce((max, lane) => Math.max(max, lane + 1), 0);
-    const keepsOrder = count > 1 && (isSequential ?? hasMargins(own));
+    const keepsOrder = count > 1 && (isSequential ?? hasMargins(written));
     const spans = keepsOrder ? sequentialSpans(own) : undefined;
     if (keepsOrder) assumed.add(isSequential ? 'declaredSequential' : 'margin');
     else if (count > 1 && haveOverlap(own)) assumed.add('concurrent');
     const isUndeclared = count > 1 && isSequential === undefined;
     for (const [k, event] of own.entries()) {
-      const ifConcurrent = { span: event.span!, lane: laneCount + lanes[k]! };
+      const ifConcurrent = { span: event.span, lane: laneCount + lanes[k]! };
       assigned[indexes[k]!] = {
         ...event,
         ...(spans ? { span: spans[k]!, lane: laneCount } : ifConcurrent),

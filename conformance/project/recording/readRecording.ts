@@ -6,26 +6,23 @@
  * - Memory use is bounded by the valid part of the file.
  * - The only lines skipped are those that a crash truncated, and each gets a note.
  */
-import type { Hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { unpack } from '../../base/io/unpack.ts';
-import { noteRetained } from '../../base/limits/heapLimit.ts';
+import { hasHeapFor, noteRetained, parsingBytes } from '../../base/limits/heapLimit.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { LineBlockSplitter, linesOfBlock } from '../../base/io/lineRuns.ts';
 import { readHead } from '../../base/io/readHead.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { EventReader, eventsMax, type ReaderOptions } from './eventReader.ts';
+import { EventReader, eventsMax } from './eventReader.ts';
 import { loadMapping } from './logMapping.ts';
 import { MappedReader } from './mappedReader.ts';
 import { startsAsOtlp } from './otlp.ts';
 import { OtlpReader, type OtlpReaderOptions } from './otlpReader.ts';
 import type { Recording } from './recording.ts';
 
-interface ReadRecordingOptions extends ReaderOptions, Pick<OtlpReaderOptions, 'parametersOf'> {
+interface ReadRecordingOptions extends OtlpReaderOptions {
   /** The absolute path of a module that maps the file's lines to events. */
   readonly map?: string | undefined;
-  /** Receives every byte that is read, to form the cache key of the verdict. */
-  readonly hash?: Hash;
 }
 
 /** Roughly how much the parsed events take, for each byte of their text. */
@@ -109,20 +106,17 @@ export class LineSplitter {
   *lines(bytes: Buffer): Generator<string> {
     for (const run of this.#lineRuns.split(bytes)) {
       for (const line of linesOfBlock(run)) {
+        yield this.#decode(line);
         this.#line += 1;
-        yield decodeLine(line);
       }
     }
-    if (this.#lineRuns.rest.length > lineBytesMax) {
-      const message = `${this.#name}:${this.#line}: the line is longer than ${lineBytesMax} bytes`;
-      throw new UsageError('bad-trace', message, 'Write one event per line.');
-    }
+    if (this.#lineRuns.rest.length > lineBytesMax) this.#refuse(`${lineBytesMax} bytes`);
   }
 
   /** The text after the last newline, if there is any. */
   get rest(): string | undefined {
     if (this.#lineRuns.rest.length === 0) return undefined;
-    const text = decodeLine(this.#lineRuns.rest);
+    const text = this.#decode(this.#lineRuns.rest);
     // A mapping would receive the whole log as one line, and might check only its first event.
     if (this.#line === 1 && text.includes('\r')) {
       const message = `${this.#name}: lines end with a carriage return alone`;
@@ -130,9 +124,15 @@ export class LineSplitter {
     }
     return text;
   }
-}
 
-function decodeLine(bytes: Uint8Array): string {
-  const text = decoder.decode(bytes);
-  return text.endsWith('\r') ? text.slice(0, -1) : text;
+  #decode(bytes: Uint8Array): string {
+    const text = decoder.decode(bytes);
+    if (!hasHeapFor(parsingBytes(text))) this.#refuse('the heap has room for');
+    return text.endsWith('\r') ? text.slice(0, -1) : text;
+  }
+
+  #refuse(limit: string): never {
+    const message = `${this.#name}:${this.#line}: the line is longer than ${limit}`;
+    throw new UsageError('bad-trace', message, 'Write one event per line, with smaller values.');
+  }
 }

@@ -8,7 +8,8 @@
  * - After an error, no further event is written, because a gap in a recording would cause a false
  *   violation.
  */
-import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs';
+import { closeSync, openSync, writeFileSync } from 'node:fs';
+import { markStopped, readTail } from '../../base/io/recorderFile.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import { Change, encodeChange } from './change.ts';
 import { encodeValue, type JsonValue } from './encodeValue.ts';
@@ -65,7 +66,7 @@ export interface RecorderOptions {
   readonly state?: RecordedValues;
   /** Constants that differ from the cfg in this run, such as the set of participants. */
   readonly constants?: RecordedValues;
-  /** Called once if recording stops early. Exceptions that it throws propagate to the program. */
+  /** Called once if recording stops early, and may throw into the program. Default: prints to stderr. */
   readonly onError?: (error: Error) => void;
 }
 
@@ -105,8 +106,6 @@ export interface Recorder {
 }
 
 const version = 1;
-const tailBytes = 1 << 20;
-const newline = 10;
 /**
  * How far a restarted process advances its clock beyond the last line of its file. Before it
  * exited, it may have received and passed on higher clock values than it recorded. Its new events
@@ -115,25 +114,16 @@ const newline = 10;
  */
 const restartClockGap = 2 ** 20;
 
-/**
- * Reads the end of an existing file. Returns whether a crash left its last line incomplete
- * (`torn`), its last clock value (`time`) and its size.
- */
-function readTail(fd: number): { torn: boolean; time: number; size: number } {
-  const { size } = fstatSync(fd);
-  const bytes = Buffer.alloc(Math.min(size, tailBytes));
-  const bytesRead = readSync(fd, bytes, 0, bytes.length, size - bytes.length);
-  const torn = bytesRead > 0 && bytes[bytesRead - 1] !== newline;
-  const lines = bytes.subarray(0, bytesRead).toString('utf8').split('\n').reverse();
-  for (const line of lines) {
+function lastClock(tail: Buffer): number {
+  for (const line of tail.toString('utf8').split('\n').reverse()) {
     try {
       const { clock } = JSON.parse(line) as { clock?: unknown };
-      if (typeof clock === 'number') return { torn, time: clock, size };
+      if (typeof clock === 'number') return clock;
     } catch {
       continue;
     }
   }
-  return { torn, time: 0, size };
+  return 0;
 }
 
 /**
@@ -170,9 +160,12 @@ class FileRecorder implements Recorder {
     predecessorsByClock.set(this.#clock, this.#predecessors);
     this.#stopOnError(() => {
       this.#fd = openSync(options.file, 'a+');
-      const { torn, time, size } = readTail(this.#fd);
+      const { tail, size, isTorn } = readTail(this.#fd);
       this.#bytes = size;
-      this.#clock.time = Math.max(this.#clock.time, size > 0 ? time + restartClockGap : 0);
+      this.#clock.time = Math.max(
+        this.#clock.time,
+        size > 0 ? lastClock(tail) + restartClockGap : 0,
+      );
       const header = { bisim: 'trace', version, process: options.process };
       const run = options.run === undefined ? {} : { run: options.run };
       const state = options.state === undefined ? {} : { state: encodeValues(options.state) };
@@ -182,7 +175,7 @@ class FileRecorder implements Recorder {
       const line = JSON.stringify(headerFields);
       // Terminates an incomplete last line from a crashed run, so that the header starts on its own
       // line.
-      this.#write(`${torn ? '\n' : ''}${line}\n`);
+      this.#write(`${isTorn ? '\n' : ''}${line}\n`);
     });
   }
 
@@ -244,7 +237,9 @@ class FileRecorder implements Recorder {
 
   close(): void {
     this.flush();
-    this.#closeFile();
+    const fd = this.#fd;
+    this.#fd = undefined;
+    if (fd !== undefined) this.#stopOnError(() => closeSync(fd));
   }
 
   /**
@@ -279,9 +274,8 @@ class FileRecorder implements Recorder {
 
   #write(text: string): void {
     if (this.#fd === undefined) return;
-    const bytes = Buffer.from(text, 'utf8');
-    for (let offset = 0; offset < bytes.length;) offset += writeSync(this.#fd, bytes, offset);
-    this.#bytes += bytes.length;
+    writeFileSync(this.#fd, text);
+    this.#bytes += Buffer.byteLength(text);
   }
 
   /** Runs `step`. An exception stops the recording instead of reaching the program. */
@@ -289,36 +283,15 @@ class FileRecorder implements Recorder {
     try {
       step();
     } catch (thrown) {
+      // If the earlier events cannot be written either, that failure is the one to report.
+      this.flush();
       if (this.#error !== undefined) return;
-      this.#error = thrown instanceof Error ? thrown : new Error(String(thrown));
-      this.#stop(this.#error.message);
-      this.#options.onError?.(this.#error);
-    }
-  }
-
-  /**
-   * Writes a marker that the recording is incomplete, if the file is still writable, and closes it.
-   */
-  #stop(reason: string): void {
-    const fd = this.#fd;
-    if (fd === undefined) return;
-    const text = this.#buffer.join('');
-    this.#buffer = [];
-    try {
-      writeSync(fd, `${text}${JSON.stringify({ bisim: 'stopped', reason })}\n`);
-    } catch {
-      // The disk is full or unavailable, so the file is left truncated, without the marker.
-    }
-    this.#closeFile();
-  }
-
-  #closeFile(): void {
-    const fd = this.#fd;
-    this.#fd = undefined;
-    try {
-      if (fd !== undefined) closeSync(fd);
-    } catch (thrown) {
-      this.#error ??= thrown as Error;
+      const error = (this.#error = thrown instanceof Error ? thrown : new Error(String(thrown)));
+      const { file } = this.#options;
+      this.#stopOnError(() => this.#fd !== undefined && markStopped(this.#fd, file, error.message));
+      this.close();
+      if (this.#options.onError) this.#options.onError(error);
+      else console.error(`bisim: the recording ${file} is incomplete: ${error.message}`);
     }
   }
 }

@@ -9,9 +9,10 @@
  *
  * Invariants:
  * - A value is recorded only if it reads back unchanged.
- * - Nothing more is written after a write fails.
+ * - After a write fails, only a marker is written, so that the file does not pass as a whole run.
  */
-import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
+import { closeSync, fstatSync, ftruncateSync, openSync, writeFileSync } from 'node:fs';
+import { markStopped, readTail } from '../../../base/io/recorderFile.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import type { Operation, ProcessName, Status } from '../../../project/binding/operation.ts';
 
@@ -79,10 +80,11 @@ export function createHistoryRecorder(options: RecorderOptions): HistoryRecorder
     const line = `${JSON.stringify({ ...record, time })}\n`;
     try {
       if (typeof to === 'function') to(line);
-      else writeFully(file as number, line);
+      else writeFileSync(file as number, line);
     } catch (cause) {
       // The file may now end in the middle of a line, and another line would be joined to it.
       closedReason = 'the recorder stopped when a line could not be written';
+      if (typeof to === 'string') markStopped(file as number, to, (cause as Error).message);
       throw cause;
     }
   };
@@ -124,11 +126,9 @@ function microseconds(): number {
 function openForAppend(path: string, clock: () => number): number {
   const file = openSync(path, 'a+');
   try {
-    const { size } = fstatSync(file);
-    const tail = Buffer.alloc(Math.min(size, tailBytes));
-    readSync(file, tail, 0, tail.length, size - tail.length);
+    const { tail, size, isTorn } = readTail(file);
     const end = tail.lastIndexOf(10) + 1;
-    if (end === 0 && size > tailBytes)
+    if (end === 0 && size > tail.length)
       throw new HistoryError(`${path} does not end with a history event`);
     const lastEventTime = parseLastEventTime(tail.subarray(0, end).toString('utf8'));
     if (lastEventTime !== -Infinity && lastEventTime > clock()) {
@@ -136,7 +136,7 @@ function openForAppend(path: string, clock: () => number): number {
         `${path} ends at ${lastEventTime}, later than the clock: start a new file`,
       );
     }
-    if (end === tail.length) return file;
+    if (!isTorn) return file;
     if (isGrowing(file, size)) {
       const reopened = openForAppend(path, clock);
       closeSync(file);
@@ -158,19 +158,10 @@ function isGrowing(file: number, size: number): boolean {
   return fstatSync(file).size !== size;
 }
 
-/** How far from the end of the file to search for the last complete line. */
-const tailBytes = 4 * 1024 * 1024;
-
 function parseLastEventTime(text: string): number {
   const line = text.trimEnd().split('\n').at(-1) ?? '';
   const time = /"time":(\d+)\}$/.exec(line)?.[1];
   return time === undefined ? -Infinity : Number(time);
-}
-
-function writeFully(file: number, line: string): void {
-  const bytes = Buffer.from(line);
-  let written = 0;
-  while (written < bytes.length) written += writeSync(file, bytes, written);
 }
 
 /** Throws if JSON would drop or change any part of the value. */
