@@ -5,6 +5,7 @@
  */
 import { writeSync } from 'node:fs';
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
+import { createContext, runInContext, type Context } from 'node:vm';
 import { isMainThread, Worker } from 'node:worker_threads';
 
 /** Captured at load, because the code may install fake timers. */
@@ -18,6 +19,22 @@ export class TimeLimitError extends Error {
 
 /** The longest delay that `setTimeout` accepts. */
 export const timerMsMax = 2 ** 31 - 1;
+
+/** Shared, because a new context costs a millisecond. */
+let context: Context | undefined;
+
+/** Stops synchronous work, which blocks even signal handlers. Each call starts a thread, so batch. */
+export function runWithin<T>(timeoutMs: number, work: () => T, timeoutError: () => Error): T {
+  context = Object.assign(context ?? createContext(), { work });
+  try {
+    return runInContext('work()', context, { timeout: timeoutMs, displayErrors: false }) as T;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw code === 'ERR_SCRIPT_EXECUTION_TIMEOUT' ? timeoutError() : error;
+  } finally {
+    context['work'] = undefined;
+  }
+}
 
 interface WatchOptions {
   readonly timeoutMs: number;

@@ -4,10 +4,14 @@
  * shared memory (the "cells") record its "activity": which function of the binding the thread
  * entered last, and how many calls it has made.
  */
-import { type Context, createContext, runInContext } from 'node:vm';
 import { declarationOf, withDeclaration } from '../../project/binding/declaration.ts';
 import { withLoadOf } from '../../base/userCode/loadModule.ts';
-import { TimeLimitError, timerMsMax, withWatchdog } from '../../base/userCode/watchdog.ts';
+import {
+  runWithin,
+  TimeLimitError,
+  timerMsMax,
+  withWatchdog,
+} from '../../base/userCode/watchdog.ts';
 import type { CodeBinding } from './driver.ts';
 
 /**
@@ -21,12 +25,6 @@ export const timeoutReason = (timeoutMs: number): string =>
 
 export const blockedReason = (timeoutMs: number, activity: string): string =>
   `${timeoutReason(timeoutMs)}, and the code was still blocking its thread when the run was stopped (${activity})`;
-
-/**
- * The `vm` context in which guarded work runs. All guards share it, because a new context costs a
- * millisecond.
- */
-let context: Context | undefined;
 
 /**
  * Stops code that blocks the calling thread, with a `TimeLimitError` that names the blocked
@@ -49,15 +47,7 @@ export class ThreadGuard<B extends CodeBinding> {
   runSync<T>(work: () => T): T {
     if (this.#cells === undefined) return work();
     const timeout = Math.min(Math.ceil(this.timeoutMs) + graceMs, timerMsMax);
-    context = Object.assign(context ?? createContext(), { work });
-    try {
-      return runInContext('work()', context, { timeout, displayErrors: false }) as T;
-    } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
-      throw code === 'ERR_SCRIPT_EXECUTION_TIMEOUT' ? this.#blockedError() : error;
-    } finally {
-      context['work'] = undefined;
-    }
+    return runWithin(timeout, work, () => this.#blockedError());
   }
 
   /** `remainingMs` is the part of the limit that is still unused. */

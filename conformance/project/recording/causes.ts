@@ -17,6 +17,7 @@
  *   are possible.
  * - Sorting the events by clock satisfies all causes.
  */
+import { groupBy } from '../../base/collections/groupBy.ts';
 import { partitionPoint } from '../../base/collections/partitionPoint.ts';
 import type { RecordedEvent } from './recording.ts';
 import { endsBefore } from './times.ts';
@@ -102,12 +103,8 @@ function endedBefore(
 }
 
 function groupByProcess({ events }: RecordedProcess): EventsByProcess {
-  const eventsByProcess = new Map<string, { clock: number; count: number }[]>();
-  for (const [index, { process, clock }] of events.entries()) {
-    if (!eventsByProcess.has(process)) eventsByProcess.set(process, []);
-    eventsByProcess.get(process)!.push({ clock, count: index + 1 });
-  }
-  return eventsByProcess;
+  const counted = events.map(({ process, clock }, index) => ({ process, clock, count: index + 1 }));
+  return groupBy(counted, ({ process }) => process);
 }
 
 /**

@@ -147,9 +147,7 @@ function decodeObject(json: Json, at: string, options: DecodeOptions, depth: num
     case '#decimal':
       return throwBadValue(at, `${String(inner).slice(0, 80)}, which is not an integer of 32 bits`);
     case '#tup': {
-      const items = expectList(inner, at).map((each, i) =>
-        decodeValue(each, `${at}[${i}]`, options, depth),
-      );
+      const items = decodeValue(expectList(inner, at), at, options, depth - 1) as TlaValue[];
       explicitTuples.add(items);
       return items;
     }

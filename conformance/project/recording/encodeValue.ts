@@ -44,28 +44,18 @@ function encodePart(value: TlaValue, at: string, ancestors: object[]): JsonValue
       return Number.isSafeInteger(value) ? value : throwNotRecordable(String(value), at);
     case 'bigint':
       return { '#bigint': String(value) };
-    case 'object':
-      return encodeWithCycleCheck(value, at, ancestors);
+    case 'object': {
+      // The depth limit alone would encode a cycle's contents again on every lap. There are few
+      // ancestors, so a linear search is cheaper than a set.
+      if (ancestors.includes(value)) throwNotRecordable('in a cycle', at.slice(0, 200));
+      ancestors.push(value);
+      const encoded = encodeObject(value, at, ancestors);
+      ancestors.pop();
+      return encoded;
+    }
     default:
       return throwNotRecordable(typeof value, at);
   }
-}
-
-/**
- * Rejects a cycle as soon as it closes. The depth limit alone would encode the cycle's contents
- * again on every lap.
- */
-function encodeWithCycleCheck(
-  value: TlaValue & object,
-  at: string,
-  ancestors: object[],
-): JsonValue {
-  // There are few ancestors, so a linear search is cheaper than a set.
-  if (ancestors.includes(value)) throwNotRecordable('in a cycle', at.slice(0, 200));
-  ancestors.push(value);
-  const encoded = encodeObject(value, at, ancestors);
-  ancestors.pop();
-  return encoded;
 }
 
 /** A lone surrogate would be decoded as a different character. */
@@ -79,12 +69,8 @@ function encodeObject(value: TlaValue & object, at: string, ancestors: object[])
   if (value === null) return throwNotRecordable('null', at);
   if (isModelValue(value)) return value.name;
   if (Array.isArray(value)) {
-    const items: JsonValue[] = [];
-    // Iterates by index so that holes in a sparse array are rejected.
-    for (let i = 0; i < value.length; i++) {
-      items.push(encodePart(value[i] as TlaValue, `${at}[${i}]`, ancestors));
-    }
-    return items;
+    // Unlike `map`, this visits the holes of a sparse array, which are rejected.
+    return Array.from(value, (each: TlaValue, i) => encodePart(each, `${at}[${i}]`, ancestors));
   }
   if (value instanceof Set) {
     const elements = [...(value as ReadonlySet<TlaValue>)];

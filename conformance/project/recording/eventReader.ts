@@ -5,7 +5,12 @@
  * wrong.
  */
 import { UsageError } from '../../base/errors/usageError.ts';
-import { repeatedKeys, repeatedKeyText, withExactValues } from '../../base/text/exactJson.ts';
+import {
+  isJson,
+  repeatedKeys,
+  repeatedKeyText,
+  withExactValues,
+} from '../../base/text/exactJson.ts';
 import { isObject } from '../../base/collections/isObject.ts';
 import { ValueTable } from '../../tla/value/table.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
@@ -81,13 +86,7 @@ function parseExactly(text: string): unknown {
 const jsonText = (json: unknown): string | undefined =>
   JSON.stringify(json)?.replace(/\{"#(?:bigint|decimal)":"([^"]*)"\}/g, '$1');
 
-export function isCompleteJsonObject(text: string): boolean {
-  try {
-    return isObject(JSON.parse(text));
-  } catch {
-    return false;
-  }
-}
+export const isCompleteJsonObject = (text: string): boolean => /^\s*\{/.test(text) && isJson(text);
 
 export interface ReaderOptions extends DecodeOptions {
   /** The file's name in errors and reports. */
@@ -267,19 +266,10 @@ export class EventReader {
     if (!isObject(json)) this.fail('not a JSON object');
     for (const repeated of repeatedKeys(text)) {
       const readFields = 'bisim' in json ? headerLineFields : eventFields;
-      if (!readFields.includes(repeated.field!))
-        this.addGapOnce(
-          'ignored-field',
-          'repeated',
-          this.#line,
-          `${repeatedKeyText(repeated)}, which is not read`,
-        );
-      else
-        throw new UsageError(
-          'bad-trace',
-          `${this.#options.name}:${this.#line}: ${repeatedKeyText(repeated)}`,
-          'Give each key one value.',
-        );
+      const [problem, place] = [repeatedKeyText(repeated), `${this.#options.name}:${this.#line}`];
+      if (readFields.includes(repeated.field!))
+        throw new UsageError('bad-trace', `${place}: ${problem}`, 'Give each key one value.');
+      this.addGapOnce('ignored-field', 'repeated', this.#line, `${problem}, which is not read`);
     }
     return json;
   }
@@ -319,16 +309,10 @@ export class EventReader {
     // A crash changes variables, and the event that records it may come after this header, so the
     // header's state cannot be checked.
     const text = 'the process restarted its recording here';
-    if (state === undefined) this.addNote(`${this.#options.name}:${this.#line}: ${text}`);
-    else
-      this.#addGap(
-        'ignored-field',
-        this.#line,
-        `${text}; the state in this header is not checked`,
-        {
-          next: 'Record the restart as an event, with the variables that it changed.',
-        },
-      );
+    if (state === undefined) return this.addNote(`${this.#options.name}:${this.#line}: ${text}`);
+    this.#addGap('ignored-field', this.#line, `${text}; the state in this header is not checked`, {
+      next: 'Record the restart as an event, with the variables that it changed.',
+    });
   }
 
   #mergeRestartConstants(constants: unknown): void {
@@ -545,8 +529,12 @@ export class EventReader {
   }
 
   #parseValue(json: unknown, at: string): TlaValue {
+    return this.decoding(() => decodeValue(json, at, this.#options));
+  }
+
+  protected decoding<T>(decode: () => T): T {
     try {
-      return decodeValue(json, at, this.#options);
+      return decode();
     } catch (error) {
       if (error instanceof BadValueError) this.fail(error.message);
       throw error;

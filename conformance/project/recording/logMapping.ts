@@ -4,18 +4,19 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import type { Change } from './change.ts';
 import type { OtlpRecord } from './otlp.ts';
+import type { Side } from './times.ts';
 
 type NamedValues = Readonly<Record<string, TlaValue>>;
 
 /** An event with the fields of the recording format. Values may also use `Set` and `Map`. */
 export interface MappedEvent {
   readonly action?: string | readonly string[];
-  readonly args?: NamedValues | readonly NamedValues[] | undefined;
-  readonly changed?: Readonly<Record<string, TlaValue | Change>> | undefined;
+  readonly args?: NamedValues | readonly NamedValues[];
+  readonly changed?: Readonly<Record<string, TlaValue | Change>>;
   readonly partial?: boolean;
   readonly process?: string;
-  readonly begin?: number | bigint | string | Date | undefined;
-  readonly end?: number | bigint | string | Date | undefined;
+  readonly begin?: number | bigint;
+  readonly end?: number | bigint;
   readonly clock?: number;
   readonly heardFrom?: Readonly<Record<string, number>>;
   /**
@@ -36,7 +37,12 @@ export interface MappedHeader {
   readonly sequential?: boolean;
 }
 
-type MappedItem = MappedEvent | { readonly header: MappedHeader } | undefined | null;
+/** Times may also be dates, and a field that is undefined counts as absent. */
+type LooseEvent = {
+  [K in keyof MappedEvent]: MappedEvent[K] | (K extends Side ? Date | string : never) | undefined;
+};
+
+type MappedItem = LooseEvent | { readonly header: MappedHeader } | undefined | null;
 
 /**
  * An event, header fields, or an iterable of these. Null or an empty array skips a line on purpose.

@@ -6,7 +6,8 @@
  */
 import type { Hash } from 'node:crypto';
 import { basename } from 'node:path';
-import { createContext, Script, type Context } from 'node:vm';
+import { isPlainObject } from '../../base/collections/isObject.ts';
+import { runWithin } from '../../base/userCode/watchdog.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { repeatedKeys, repeatedKeyText } from '../../base/text/exactJson.ts';
 import { isModelValue } from '../../tla/value/value.ts';
@@ -114,19 +115,10 @@ export class MappedReader extends EventReader {
   /** A mapping that parses JSON sees only the last value of a key. */
   #noteRepeatedKey(text: string): void {
     const json = text.slice(Math.max(0, text.indexOf('{"')));
-    let repeated;
-    try {
-      if (/^\s*\{/.test(json)) [repeated] = repeatedKeys(json);
-    } catch {
-      return; // The line is not JSON.
-    }
-    if (repeated !== undefined && isCompleteJsonObject(json))
-      this.addGapOnce(
-        'ignored-field',
-        'repeated',
-        this.#line,
-        `${repeatedKeyText(repeated)}; JSON.parse keeps only its last value`,
-      );
+    const [repeated] = isCompleteJsonObject(json) ? repeatedKeys(json) : [];
+    if (repeated === undefined) return;
+    const problem = `${repeatedKeyText(repeated)}; JSON.parse keeps only its last value`;
+    this.addGapOnce('ignored-field', 'repeated', this.#line, problem);
   }
 
   /**
@@ -218,13 +210,11 @@ export class MappedReader extends EventReader {
   }
 
   #runWithTimeout(work: () => void): void {
-    if (finishesWithin(this.#lineMsMax, work)) return;
-    const message = `${this.#location()}: the mapping did not return within ${this.#lineMsMax / 1000} s`;
-    throw new UsageError(
-      'mapping',
-      message,
-      'Look for an endless loop or a slow regular expression.',
-    );
+    runWithin(this.#lineMsMax, work, () => {
+      const message = `${this.#location()}: the mapping did not return within ${this.#lineMsMax / 1000} s`;
+      const next = 'Look for an endless loop or a slow regular expression.';
+      return new UsageError('mapping', message, next);
+    });
   }
 
   #location(): string {
@@ -329,21 +319,10 @@ export class MappedReader extends EventReader {
       // An event without an action would match any step.
       if (value === undefined && name !== 'action') continue;
       const isDate = value instanceof Date && (name === 'begin' || name === 'end');
-      try {
-        json[name] = isDate ? String(value.toJSON()) : toJson(value, name, 0);
-      } catch (error) {
-        if (error instanceof BadValueError) this.fail(error.message);
-        throw error;
-      }
+      json[name] = isDate ? String(value.toJSON()) : this.decoding(() => toJson(value, name, 0));
     }
     return json;
   }
-}
-
-function isPlainObject(value: unknown): value is Json {
-  if (typeof value !== 'object' || value === null) return false;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === null || prototype === Object.prototype;
 }
 
 const isRounded = (value: number): boolean =>
@@ -402,26 +381,4 @@ function mappingStackFrame(path: string, error: unknown): string {
   const stack = error instanceof Error ? (error.stack ?? '') : '';
   const line = /^\d+/.exec(stack.split(`${path}:`)[1] ?? '');
   return line === null ? '' : ` (${basename(path)}:${line[0]})`;
-}
-
-const workScript = new Script('work()');
-let context: Context | undefined;
-
-/**
- * Runs `work` with a timeout, because synchronous user code that never returns would also block
- * every signal handler. Returns false if `work` was stopped. Each call starts a thread, so batch
- * short tasks.
- */
-function finishesWithin(timeoutMs: number, work: () => void): boolean {
-  context ??= createContext();
-  context['work'] = work;
-  try {
-    workScript.runInContext(context, { timeout: timeoutMs, displayErrors: false });
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return false;
-    throw error;
-  } finally {
-    context['work'] = undefined;
-  }
 }

@@ -8,6 +8,7 @@
  *   event whose message its process had received.
  * - The order does not depend on the order of the files.
  */
+import { groupBy } from '../../base/collections/groupBy.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import { ValueTable } from '../../tla/value/table.ts';
@@ -37,12 +38,7 @@ export function mergeRecordings(
   recordings: readonly Recording[],
   options: { readonly merge: boolean },
 ): MergedTrace[] {
-  const runs = new Map<string, Recording[]>();
-  for (const [i, recording] of recordings.entries()) {
-    const runKey = recording.run === undefined ? `file ${i}` : `run ${recording.run}`;
-    const key = options.merge ? 'all' : runKey;
-    runs.set(key, [...(runs.get(key) ?? []), recording]);
-  }
+  const runs = groupBy(recordings, (each) => (options.merge ? 'all' : (each.run ?? each)));
   const separateGaps = separateRunGaps([...runs.values()]);
   return [...runs.values()].map((files, i) => {
     const trace = mergeRun(files);
@@ -63,28 +59,18 @@ const mergeHint =
 function mergeRun(recordings: readonly Recording[]): MergedTrace {
   const [first] = recordings;
   const events = recordings.flatMap((each) => each.events);
-  const remarks = joinRemarks([...recordings, ...unreadArguments(events)]);
-  const inconclusiveReasons = recordings.flatMap((each) => each.doubts ?? []);
+  const doubts = recordings.flatMap((each) => each.doubts ?? []);
   const starts = recordings.flatMap(({ start }) => (start === undefined ? [] : [start]));
   const constants = constantsOf(recordings);
   const isTimed = recordings.some(({ events }) => events.some(({ span }) => span !== undefined));
-  if (recordings.length === 1) {
-    const ordered = isTimed ? sortByTime(events) : events;
-    return {
-      name: first!.file,
-      constants,
-      starts,
-      events: ordered,
-      ...remarks,
-      doubts: inconclusiveReasons,
-    };
-  }
   assertDistinct(recordings);
-  const name = first!.run ?? recordings.map(({ file }) => file).join(' + ');
-  const { notes, gaps } = joinRemarks([remarks, ...unknownSenders(recordings, events)]);
+  const isMerged = recordings.length > 1;
+  const name =
+    (isMerged ? first!.run : undefined) ?? recordings.map(({ file }) => file).join(' + ');
+  const senderGaps = isMerged ? unknownSenders(recordings, events) : [];
+  const remarks = joinRemarks([...recordings, ...unreadArguments(events), ...senderGaps]);
   const ordered = isTimed ? sortByTime(events) : events.sort(byClock);
-  const doubts = inconclusiveReasons;
-  return { name, constants, starts, events: ordered, notes, gaps, doubts };
+  return { name, constants, starts, events: ordered, ...remarks, doubts };
 }
 
 const hasUnreadArguments = ({ actions, args }: RecordedEvent): boolean =>

@@ -7,6 +7,7 @@
  * each really took. Unless the user says which, equal durations are taken as a margin. That
  * is only a guess, so it never rejects a run (see checks/validate/secondAttempts.ts).
  */
+import { groupBy } from '../../base/collections/groupBy.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { canonicalText } from '../../tla/value/table.ts';
 import { citation, type RecordedEvent } from './recording.ts';
@@ -32,15 +33,10 @@ export function assignLanes(
   isSequential: boolean | undefined,
 ): OrderedEvents {
   if (events[0]?.span === undefined) return { events, notes: [] };
-  const indexesByProcess = new Map<string, number[]>();
-  for (const [i, { process }] of events.entries()) {
-    if (!indexesByProcess.has(process)) indexesByProcess.set(process, []);
-    indexesByProcess.get(process)!.push(i);
-  }
   const assigned = [...events];
   const assumed = new Set<keyof typeof assumptions>();
   let laneCount = 0;
-  for (const indexes of indexesByProcess.values()) {
+  for (const indexes of groupBy(events.keys(), (i) => events[i]!.process).values()) {
     const written = indexes.map((i) => events[i]!);
     const own = written.map((event) => ({ ...event, span: widened(event.span!) }));
     // Lines within one tick keep their order, unless they are known to be concurrent calls.

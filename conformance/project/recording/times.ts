@@ -17,7 +17,7 @@ export interface Span {
   readonly precision?: Precision;
 }
 
-type Side = 'begin' | 'end';
+export type Side = 'begin' | 'end';
 
 const decimalPattern = /^(-?\d{1,40})(?:\.(\d{1,40}))?(?:[eE]([+-]?\d{1,3}))?$/;
 const datePattern = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d+))?\s*(Z|[+-]\d\d:?\d\d)?$/i;

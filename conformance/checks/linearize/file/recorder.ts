@@ -12,6 +12,7 @@
  * - After a write fails, only a marker is written, so that the file does not pass as a whole run.
  */
 import { closeSync, fstatSync, ftruncateSync, openSync, writeFileSync } from 'node:fs';
+import { isPlainObject } from '../../../base/collections/isObject.ts';
 import { markStopped, readTail } from '../../../base/io/recorderFile.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import type { Operation, ProcessName, Status } from '../../../project/binding/operation.ts';
@@ -169,16 +170,9 @@ function checkSerializable(value: unknown, description: string): void {
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return;
   if (value === undefined || Number.isSafeInteger(value)) return;
   if (typeof value === 'number' && Number.isFinite(value) && !Number.isInteger(value)) return;
-  if (Array.isArray(value)) {
-    for (const part of value) checkSerializable(part ?? null, description);
+  if (Array.isArray(value) || isPlainObject(value)) {
+    for (const part of Object.values(value)) checkSerializable(part, description);
     return;
-  }
-  if (typeof value === 'object') {
-    const prototype: unknown = Object.getPrototypeOf(value);
-    if (prototype === null || prototype === Object.prototype) {
-      for (const part of Object.values(value)) checkSerializable(part, description);
-      return;
-    }
   }
   const kind = typeof value === 'object' ? `a ${value.constructor.name}` : String(value);
   throw new HistoryError(
