@@ -153,6 +153,17 @@ describe.skipIf(!hasJava)('following a log', () => {
     expect((await followPipe(jsonLines(header, ...events))).verdict).toBe(verdict);
   });
 
+  it.each([
+    ['p', 'violation'],
+    ['q', 'unknown'],
+  ])('with --sequential, and an overlapping event of %s, gives %s', async (process, verdict) => {
+    writeFileSync(
+      log,
+      jsonLines(header, withTimes(grant, 2, 3), withTimes({ ...ask, process }, 1, 4)),
+    );
+    expect((await follow(log, { sequential: true })).verdict).toBe(verdict);
+  });
+
   it('reports a rejection although a later line is malformed', async () => {
     expect((await followPipe(jsonLines(header, grant, { action: 7 }))).verdict).toBe('violation');
   });

@@ -74,6 +74,48 @@ describe.each([
   );
 });
 
+describe.each([undefined, byRecord, byBatch])('mapping %#', (mapping) => {
+  const lines = (...spans: object[]): string =>
+    spans.map((each) => JSON.stringify(batch(each))).join('\n');
+  const timed = (n: number, begin: number, end: number): object => ({
+    ...span(n),
+    startTimeUnixNano: time(begin),
+    endTimeUnixNano: time(end),
+  });
+
+  it.each([
+    [1_000_000, 1_400_000],
+    [1_001_000, 401_000],
+    [1_000_001, 400_001],
+  ])('takes the precision from all starts, of which one is %i', async (start, end) => {
+    const { events, notes } = await read(
+      lines(timed(1, 0, 400_001), timed(2, start, 2e6)),
+      mapping,
+    );
+    expect(events[0]!.span!.exact!.end).toBe(time(end));
+    expect(notes.join().includes('cut to steps')).toBe(end !== 400_001);
+  });
+
+  it('skips a resent span, but keeps and reports one that differs', async () => {
+    const sent = { ...span(1), traceId: 'ab' };
+    const resent = await read(lines(sent, { ...sent, traceId: 'AB' }), mapping);
+    expect([numbers(resent), resent.gaps]).toEqual([[1], []]);
+    const changed = await read(lines(sent, { ...sent, attributes: attributes(2) }), mapping);
+    expect(numbers(changed)).toEqual([1, 2]);
+    expect(changed.gaps).toContainEqual(expect.objectContaining({ id: 'repeated-span' }));
+    expect(numbers(await read(lines(span(1), span(1)), mapping))).toEqual([1, 1]);
+  });
+});
+
+it.each([
+  `{"result": ${pretty}}`,
+  `{"trace":${oneLine}}`,
+  `{"batches":[${oneLine}]}`,
+  pretty.replace('resourceSpans', 'batches'),
+])('reads a wrapped batch (%#)', async (text) => {
+  expect(numbers(await read(text))).toEqual([1, 2]);
+});
+
 it('reads log records, bare 64-bit times and the field names of the schema', async () => {
   const record = {
     time_unix_nano: 0,
