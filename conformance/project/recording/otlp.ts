@@ -3,6 +3,7 @@
  * log records) within resources and scopes, lists attributes as pairs with tagged values, and may
  * write 64-bit integers as strings.
  */
+import { cached } from '../../base/collections/cached.ts';
 import { isObject } from '../../base/collections/isObject.ts';
 import { withExactValues } from '../../base/text/exactJson.ts';
 import { BadValueError } from './decodeValue.ts';
@@ -72,11 +73,15 @@ export const startsAsOtlp = (head: string): boolean =>
     head.slice(0, 4096).replace(/\s/g, ''),
   );
 
-/** Matches the brackets outside strings, and the strings. A string that is not closed ends with its line. */
-export const jsonTokens = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"?|[{}[\]\n]/g;
+/**
+ * Matches the brackets outside strings, and the strings. A string that is not closed ends with its
+ * line. The match is lazy, because a repeated group would overflow the stack on many escapes.
+ */
+export const jsonTokens = /"[^\n]*?(?:"(?<=[^\\](?:\\\\)*")|(?=\n|$))|[{}[\]\n]/g;
 
 const positionKey = '#position';
 const depthMax = 100;
+const recordsMax = 200_000;
 
 /** Gives each record a field with its line and column, which `JSON.parse` would not tell. */
 function withPositions(text: string, firstLine: number): string {
@@ -93,6 +98,8 @@ function withPositions(text: string, firstLine: number): string {
       const position = `"${positionKey}":[${line},${index - lineStart + 1}]${comma}`;
       pieces.push(text.slice(copied, index + 1), position);
       copied = index + 1;
+      if (pieces.length > 2 * recordsMax)
+        throw new BadValueError(`this batch is longer than ${recordsMax} records`);
     }
     if (token === '{' || token === '[')
       holdsRecords.push(token === '[' && /^"(spans|logRecords|log_records)"$/.test(previous));
@@ -103,10 +110,9 @@ function withPositions(text: string, firstLine: number): string {
 }
 
 /** Protobuf's own printers may keep the names of the schema, such as `span_id`. */
+const snakeCase = cached((name: string) => name.replace(/[A-Z]/g, '_$&').toLowerCase());
 const fieldOf = (json: unknown, name: string): unknown =>
-  isObject(json)
-    ? (json[name] ?? json[name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)])
-    : undefined;
+  isObject(json) ? (json[name] ?? json[snakeCase(name)]) : undefined;
 
 function listOf(json: unknown, ...names: readonly string[]): readonly Json[] {
   return names.flatMap((name) => {

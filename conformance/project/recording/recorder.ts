@@ -291,6 +291,7 @@ class FileRecorder implements Recorder {
       this.#stopOnError(() => this.#fd !== undefined && markStopped(this.#fd, file, error.message));
       this.close();
       if (this.#options.onError) this.#options.onError(error);
+      // oxlint-disable-next-line no-console -- Unlike a stream, it survives a full disk too.
       else console.error(`bisim: the recording ${file} is incomplete: ${error.message}`);
     }
   }

@@ -158,6 +158,7 @@ describe.skipIf(process.platform === 'win32')('a file that cannot grow', () => {
 it.each([
   ['an unclosed string', `${header}\n{"action":"`, 'x', 20e6, ''],
   ['many small values', `${header}\n{"args":{"n":[`, '{},', 4e6, '1]}}\n'],
+  ['a batch of many spans', '\n{"resourceSpans":[{"spans":[', '{},', 3e5, '{}]}]}'],
   ['a batch of many lines', '\n{"resourceSpans":[', '{},\n', 8e6, '{}]}'],
 ])('refuses %s with its line, under a small heap', (_, start, piece, count, end) => {
   writeFileSync(log, start + piece.repeat(count) + end);

@@ -116,6 +116,11 @@ it.each([
   expect(numbers(await read(text))).toEqual([1, 2]);
 });
 
+it('reads a string with millions of escapes', async () => {
+  const traceState = `${'\n'.repeat(7e6)}"{\\`;
+  expect(numbers(await read(JSON.stringify(batch({ traceState, ...span(1) }))))).toEqual([1]);
+});
+
 it('reads log records, bare 64-bit times and the field names of the schema', async () => {
   const record = {
     time_unix_nano: 0,
