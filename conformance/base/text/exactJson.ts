@@ -128,6 +128,20 @@ export function repeatedKeys(text: string): RepeatedKey[] {
   return repeated;
 }
 
+/** A quick test before `repeatedKeys`: whether `parsed` may have fewer keys than its text. */
+export function mayRepeatKeys(text: string, parsed: unknown): boolean {
+  let count = 0;
+  for (let at = text.indexOf(':'); at !== -1; at = text.indexOf(':', at + 1))
+    if (text.charCodeAt(at - 1) <= quote) count += 1; // A quote or white space ends a key.
+  for (const open = [parsed ?? {}]; open.length > 0 && count > 0;) {
+    const value = open.pop()!;
+    const parts: unknown[] = Object.values(value);
+    if (!Array.isArray(value)) count -= parts.length;
+    for (const part of parts) if (typeof part === 'object' && part !== null) open.push(part);
+  }
+  return count > 0;
+}
+
 export const repeatedKeyText = ({ key, field }: RepeatedKey): string =>
   `the key ${JSON.stringify(truncate(key))} occurs twice in one object${field === undefined || field === key ? '' : ` within ${JSON.stringify(truncate(field))}`}`;
 

@@ -60,12 +60,12 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
       ...(init && { init }),
     });
   const limitOption = limit === undefined ? {} : { limitMs: await parseLimit(limit) };
-  const consistencyModel = withUsageErrors(() => consistencyNamed(consistency));
+  const consistencyModel = await withUsageErrors(() => consistencyNamed(consistency));
   const needsTimeline = request.html !== undefined || request.rendersTimelines === true;
   const timelineOption = needsTimeline ? { timeline: { bands: await loadBands(request) } } : {};
   // A history is often a temporary file, and the project that checks it must stay strict.
   const policy = await readGapPolicy(dirname(resolve(request.cwd, files[0]!)), request.cwd);
-  const checked = await withUsageErrorsAsync(() =>
+  const checked = await withUsageErrors(() =>
     checkFiles({
       ...request,
       ...limitOption,
@@ -132,27 +132,15 @@ async function loadBands({ faults, cwd }: LinearizeRequest) {
   return readBands(resolve(cwd, faults));
 }
 
-function withUsageErrors<T>(work: () => T): T {
-  try {
-    return work();
-  } catch (cause) {
-    throw toUsageError(cause);
-  }
-}
-
-async function withUsageErrorsAsync<T>(work: () => Promise<T>): Promise<T> {
+/** An unreadable history is a usage error. */
+async function withUsageErrors<T>(work: () => T | Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (cause) {
-    throw toUsageError(cause);
+    if (!(cause instanceof HistoryError)) throw cause;
+    const advice = 'Correct the file or the command; no verdict was reached.';
+    throw new UsageError('bad-history', cause.message, advice, cause);
   }
-}
-
-/** An unreadable history is a usage error. */
-function toUsageError(cause: unknown): unknown {
-  if (!(cause instanceof HistoryError)) return cause;
-  const advice = 'Correct the file or the command; no verdict was reached.';
-  return new UsageError('bad-history', cause.message, advice, cause);
 }
 
 async function writeTimeline(path: string, results: readonly FileResult[]): Promise<void> {
@@ -181,7 +169,9 @@ function toReportCase(result: FileResult, text: string, repeat: string): ReportC
   const { file, verdict, seconds, reason } = result;
   const caseVerdict = verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'error';
   const details = `${text}To repeat: ${repeat}\n`;
-  const failureFields = reason === undefined ? {} : { message: reason, details, file };
+  const last = result.operationsInvolved?.at(-1) ?? result.longestPrefix?.refused[0]?.operation;
+  const place = last?.sourceLocation ?? { file };
+  const failureFields = reason === undefined ? {} : { message: reason, details, ...place };
   return { group: 'linearize', name: file, verdict: caseVerdict, seconds, ...failureFields };
 }
 

@@ -34,6 +34,8 @@ export interface Operation {
   readonly token?: string;
   /** The log position the server returned. */
   readonly position?: number;
+  /** Set in the result of checking a file. It has the times as written if they were converted. */
+  readonly sourceLocation?: { file: string; line: number; invoke?: string; return?: string };
 }
 
 export const operationFields: ReadonlySet<string> = new Set(
@@ -49,7 +51,7 @@ export function ignoredFieldsOf(operations: readonly Operation[]): string[] {
   for (const operation of operations.slice(0, inspectedOperationsMax)) {
     for (const field in operation) if (!operationFields.has(field)) ignored.add(field);
   }
-  return [...ignored];
+  return [...ignored].filter((field) => field !== 'sourceLocation');
 }
 
 interface InvokeEvent {

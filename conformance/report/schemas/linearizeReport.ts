@@ -5,6 +5,7 @@ import { conclusionFields } from './conclusion.ts';
 import { count, type FieldsOf } from './fields.ts';
 
 const verdict = z.enum(['ok', 'violation', 'unknown']);
+const time = z.string().exactOptional();
 
 const operation = z.object({
   process: z.union([z.string(), z.number()]),
@@ -18,6 +19,9 @@ const operation = z.object({
   eventual: z.boolean().optional(),
   token: z.string().optional(),
   position: z.number().optional(),
+  sourceLocation: z
+    .object({ file: z.string(), line: count, invoke: time, return: time })
+    .optional(),
 } satisfies FieldsOf<Operation>);
 
 const file = z.object({

@@ -52,6 +52,8 @@ export interface TimelineData {
   readonly invoke: readonly number[];
   /** The time of each return, or null if the operation's outcome is unknown. */
   readonly end: readonly (number | null)[];
+  /** For a history from a file: each operation's times as written, and its file and line. */
+  readonly source?: readonly string[];
   /** The operations that demonstrate the reported violation. */
   readonly involved: readonly number[];
   /** The operations that cannot extend the longest legal order of the reported violation. */

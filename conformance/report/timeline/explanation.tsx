@@ -31,7 +31,8 @@ const outcomeNotes: Record<OperationOutcome, string> = {
 
 export function formatClientAndTime(data: TimelineData, operation: number): string {
   const client = data.clients[data.client[operation] as number];
-  return `client ${client}, time ${data.invoke[operation]} to ${data.end[operation] ?? '?'}`;
+  const times = `${data.invoke[operation]} to ${data.end[operation] ?? '?'}`;
+  return `client ${client}, time ${data.source?.[operation] ?? times}`;
 }
 
 function OrderPosition({ analysis, operation }: OperationProps): VNode {

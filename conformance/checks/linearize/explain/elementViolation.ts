@@ -1,5 +1,5 @@
 /** Reports the violation that a monitor has found in a queue or a set, by naming its element. */
-import { FAIL, operationAt, type Columns } from '../columns.ts';
+import { FAIL, locatedAt, type Columns } from '../columns.ts';
 import { showValue } from '../interner.ts';
 import type { HistoryResult } from '../linearizability.ts';
 import type { Model, Partition } from '../model.ts';
@@ -20,13 +20,13 @@ export function describeElementViolation(
 ): Omit<HistoryResult, 'verdict' | 'operations' | 'steps'> {
   const { table, invoke } = columns;
   const describe = describerFor(model);
-  const operation = (row: number): string => describe(operationAt(columns, row));
+  const operation = (row: number): string => describe(locatedAt(columns, row));
   const element = (id: number): string => showValue(table.value(id));
   const failed = findFailedCause(columns, partition, found);
   const rows = [...new Set([...found.rows, failed])].filter((row) => row !== noRow);
   const operationsInvolved = rows
     .sort((a, b) => invoke[a]! - invoke[b]! || a - b)
-    .map((row) => operationAt(columns, row));
+    .map((row) => locatedAt(columns, row));
   const hint =
     failed === noRow
       ? ''

@@ -7,7 +7,7 @@
  * row is the index of an operation in the history. In a result, `told` holds operations as
  * formatted by the model's `describe`.
  */
-import { FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
+import { FAIL, INFO, OK, locatedAt, operationAt, type Columns } from '../columns.ts';
 import { showValue } from '../interner.ts';
 import type { CompiledModel, Machine, Model, Partition } from '../model.ts';
 import { toModelOperation } from '../models/bigInts.ts';
@@ -218,7 +218,7 @@ function prefixOf(
   whyRefused: (op: number, operation: Operation) => string,
 ): LongestPrefix {
   const describe = describerFor(model);
-  const operationOf = (op: number): Operation => operationAt(columns, partition.rows[op] as number);
+  const operationOf = (op: number): Operation => locatedAt(columns, partition.rows[op] as number);
   const candidates = nextCandidates(partition, order).slice(0, refusedMax);
   const refused = candidates.map((op): Refused => {
     const operation = operationOf(op);
@@ -235,7 +235,7 @@ function* operationsAt(columns: Columns, rows: ArrayLike<number>): Coroutine<Ope
   const operations: Operation[] = [];
   for (let index = 0; index < rows.length; index += 1) {
     if ((index & yieldMask) === yieldMask) yield;
-    operations.push(operationAt(columns, rows[index] as number));
+    operations.push(locatedAt(columns, rows[index] as number));
   }
   return operations;
 }
@@ -301,7 +301,7 @@ function* diagnoseAsRecorded(violation: Violation, finder: CoreFinder): Coroutin
 }
 
 function textOf({ columns, describe }: Violation, row: number): string {
-  return describe(operationAt(columns, row));
+  return describe(locatedAt(columns, row));
 }
 
 /** The most operations that one sentence names. */
@@ -429,7 +429,7 @@ function* findMisrecordedFailure(
   if (suspects.size === 0 || !(yield* finder.isLegalIfApplied([...suspects]))) return undefined;
   for (const row of suspects) {
     if (!(yield* finder.isLegalIfApplied([row]))) continue;
-    const [read, write] = [blockedRow, row].map((each) => describe(operationAt(columns, each)));
+    const [read, write] = [blockedRow, row].map((each) => describe(locatedAt(columns, each)));
     const reason =
       `Possibly ${read} saw the effect of ${write}, which is recorded as failed; ` +
       'record "info" only if its outcome was really unknown, as after a timeout';

@@ -10,9 +10,17 @@ const counterOperations = new Set(['increment', 'decrement']);
 
 /** Formats an operation, for example `get "k" = "a" by 4 [13,16]`. */
 export function operationText(operation: Operation): string {
-  const { process, invoke } = operation;
-  const end = operation.return === null ? '?' : operation.return;
-  return callText(operation) + printable(` by ${process} [${invoke},${end}]`);
+  return callText(operation) + printable(` by ${operation.process} [${timesOf(operation).join()}]`);
+}
+
+/** The times of the call and the response, as the file spells them. */
+export function timesOf({ invoke, return: end, sourceLocation }: Operation): (string | number)[] {
+  return [sourceLocation?.invoke ?? invoke, end === null ? '?' : (sourceLocation?.return ?? end)];
+}
+
+/** Appends the operation's file and line to a text, if it has them. */
+export function withLocation(text: string, { sourceLocation: at }: Operation): string {
+  return at === undefined ? text : `${text} at ${at.file}:${at.line}`;
 }
 
 /** Formats an operation without its process and times. */

@@ -1,5 +1,5 @@
 /** Formats the operations of a violation, and its longest legal prefix, as lines of text. */
-import { operationText } from './operationText.ts';
+import { operationText, withLocation } from './operationText.ts';
 import type { Explanation, LongestPrefix } from './explainViolation.ts';
 
 /**
@@ -14,13 +14,12 @@ const involvedShownMax = 16;
  * Formats the operations of a violation. If there are many, only the last are shown, since they
  * usually demonstrate it.
  */
-export function involvedLines({
-  operationsInvolved = [],
-  told: descriptions,
-}: Partial<Explanation>): string[] {
-  const texts = descriptions ?? operationsInvolved.map(operationText);
+export function involvedLines({ operationsInvolved = [], told }: Partial<Explanation>): string[] {
+  const texts = operationsInvolved.map((each, at) =>
+    withLocation(told?.[at] ?? operationText(each), each),
+  );
   const omittedCount = texts.length - involvedShownMax;
-  return omittedCount > 0 ? [`… ${omittedCount} more`, ...texts.slice(omittedCount)] : [...texts];
+  return omittedCount > 0 ? [`… ${omittedCount} more`, ...texts.slice(omittedCount)] : texts;
 }
 
 /**

@@ -6,7 +6,7 @@
  * Invariant: every sentence is true of the history, and names only operations that are reported
  * with it.
  */
-import { operationAt, type Columns } from '../columns.ts';
+import { locatedAt, type Columns } from '../columns.ts';
 import type { PartitionDecision } from '../search/decidePartition.ts';
 import type { Partition } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
@@ -51,11 +51,11 @@ function describeStaleRead(
   describe: Describe,
 ): string | undefined {
   const describeOp = (op: number): string => {
-    return describe(operationAt(columns, partition.rows[op] as number));
+    return describe(locatedAt(columns, partition.rows[op] as number));
   };
   // The shortcut treats an append as a bad read only because a later read implies the state before
   // it. The general explanation shows that case better.
-  if (operationAt(columns, partition.rows[staleRead.read] as number).op === 'append')
+  if (locatedAt(columns, partition.rows[staleRead.read] as number).op === 'append')
     return undefined;
   const value = machine.show(staleRead.state);
   // Appends can build a value that no single operation wrote, so "never written" would be
@@ -150,7 +150,7 @@ function describeZoneClash(
           machine.known?.sets[effect] === wantedState
         );
       })
-      .map((op) => operationAt(columns, partition.rows[op] as number));
+      .map((op) => locatedAt(columns, partition.rows[op] as number));
   const [first, second] = [operationsOnState(state), operationsOnState(other)];
   const [value, otherValue] = [machine.show(state), machine.show(other)];
   if (state === other) return `${value} is read too early: ${first.map(describe).join(', ')}`;

@@ -66,9 +66,9 @@ function startsWithNativeLine(text: string): boolean {
   try {
     parsed = JSON.parse(firstLine);
   } catch {
-    // A first line with only the opening brace, or the start of a field, indicates JSON that spans
-    // several lines.
-    return !/^\{\s*(?:"[^"]*"\s*:\s*[^{}]*,?\s*)?$/.test(firstLine) || end === -1;
+    // A first line with only the opening brace, or the start of a field or a list, indicates JSON
+    // that spans several lines.
+    return !/^\{\s*(?:"[^"]*"\s*:\s*[^{}]*,?\s*)?$|\[\s*$/.test(firstLine) || end === -1;
   }
   return isNativeRecord(parsed as Record<string, unknown>);
 }

@@ -33,7 +33,9 @@ export async function readHistory(
   options: ReadOptions = {},
 ): Promise<Columns> {
   try {
-    return await readAnyFormat(source, options);
+    const reader = new LineReader(options);
+    await readInto(reader, source, options);
+    return reader.columns();
   } catch (cause) {
     if (!(cause instanceof InvalidLineError)) throw cause;
     const { explainLine } = await import('./historySchema.ts');
@@ -45,21 +47,13 @@ export async function readHistory(
 /** The number of bytes from which the format is detected. It exceeds any header or log line. */
 const headBytes = 1 << 16;
 
-async function readAnyFormat(
-  source: AsyncIterable<Uint8Array>,
-  options: ReadOptions,
-): Promise<Columns> {
-  const reader = new LineReader(options);
-  await readInto(reader, source, options);
-  return reader.columns();
-}
-
 /** Reads one file into `reader`. A history may span several files. */
 export async function readInto(
   reader: LineReader,
   source: AsyncIterable<Uint8Array>,
   { name = 'history', recover = false, history }: ReadOptions,
 ): Promise<void> {
+  reader.startFile(name, history === undefined ? name : name.replace(/#\d+$/, ''));
   let { head, stream } = await peek(source, headBytes);
   while (!isPlainJsonLines(head)) {
     const { unpack } = await import('../../../base/io/unpack.ts');
@@ -106,7 +100,8 @@ async function readLines(reader: LineReader, source: AsyncIterable<Buffer>): Pro
       feedLines(reader, isFirst ? stripByteOrderMark(completeLines) : completeLines);
       isFirst = false;
     }
-    if (lines.rest.length > lineLengthMax) reader.failTooLong();
+    if (lines.rest.length > lineLengthMax)
+      reader.failNextLine(`the line is longer than ${lineLengthMax} bytes`);
   }
   const rest = isFirst ? stripByteOrderMark(lines.rest) : lines.rest;
   if (rest.length > 0) reader.addLastLine(isUtf8(rest) ? rest.toString('utf8') : rest);
@@ -119,7 +114,8 @@ function feedLines(reader: LineReader, completeLines: Buffer): void {
     return;
   }
   for (const line of linesOfBlock(completeLines)) {
-    if (!isUtf8(line)) reader.failNotUtf8();
+    if (!isUtf8(line))
+      reader.failNextLine('not UTF-8 text: different bytes would be read as the same value');
     reader.line(line.toString('utf8'));
   }
 }

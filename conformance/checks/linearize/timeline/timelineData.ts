@@ -17,7 +17,7 @@ import { partitionIds } from '../search/partitionIds.ts';
 import { allOn } from '../search/switches.ts';
 import { nowMs, type Coroutine } from '../coroutine.ts';
 import { nextCandidates, findFrontier } from '../explain/frontier.ts';
-import { callText, operationText } from '../explain/operationText.ts';
+import { callText, operationText, timesOf, withLocation } from '../explain/operationText.ts';
 import type { Describe } from '../explain/shortcutViolation.ts';
 import {
   outcomes,
@@ -122,6 +122,9 @@ function assemble(
     ),
     invoke: operations.map(({ invoke }) => invoke),
     end: operations.map((operation) => (operation.status === 'info' ? null : operation.return)),
+    ...(operations[0]?.sourceLocation && {
+      source: operations.map((each) => withLocation(timesOf(each).join(' to '), each)),
+    }),
     involved,
     refusals: keyOrders?.orders.get(reportedKey)?.refusals ?? refusals,
     firstKey: involvesOneKey ? keys.index.get(reportedKey) : undefined,

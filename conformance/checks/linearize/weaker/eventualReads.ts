@@ -3,9 +3,8 @@
  * still return a plausible value: null, the initial value, or the result of a write that had begun
  * by the time the read ended.
  */
-import { FAIL, OK, operationAt, type Columns } from '../columns.ts';
-import { printable } from '../../../base/text/printable.ts';
-import { showValue } from '../interner.ts';
+import { FAIL, OK, locatedAt, type Columns } from '../columns.ts';
+import { operationText } from '../explain/operationText.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 
 interface InvalidRead {
@@ -39,14 +38,11 @@ export function findInvalidEventualRead(
     const end = respectsRealTime ? (columns.end[row] as number) : Number.MAX_VALUE;
     if (resultId === 0 || resultId === initialId || canHaveBeenWritten(columns, keys, row, end))
       continue;
-    const operation = operationAt(columns, row);
+    const operation = locatedAt(columns, row);
     return {
       verdict: 'violation',
       key: operation.key,
-      reason:
-        `eventual ${operation.op} ${showValue(operation.key)} = ${showValue(operation.result)} by ` +
-        `${printable(String(operation.process))} [${operation.invoke},${operation.return}] returns a value that ` +
-        'had not been written by then',
+      reason: `eventual ${operationText(operation)} returns a value that had not been written by then`,
       operationsInvolved: [operation],
     };
   }

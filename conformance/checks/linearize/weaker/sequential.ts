@@ -5,7 +5,7 @@
  * order refutes the whole history. Only then are all keys searched together (sequentialSearch.ts).
  * A violation is confirmed with a second hash seed, and then minimized.
  */
-import { toColumnsYielding, FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
+import { toColumnsYielding, FAIL, INFO, OK, locatedAt, type Columns } from '../columns.ts';
 import { modelAccounting, withFindings } from '../evidence.ts';
 import { withinMemory } from '../withinMemory.ts';
 import { showValue } from '../interner.ts';
@@ -198,7 +198,7 @@ function* explainViolation(
   yield* finalSearch.run({ ...limits, deadlineMs: Infinity });
   const operationsInvolved = [...status.keys()]
     .filter((row) => status[row] !== FAIL)
-    .map((row) => operationAt(columns, row));
+    .map((row) => locatedAt(columns, row));
   const longestPrefix = prefixOf(relaxed, minimalInput, finalSearch);
   const reason =
     `no order of these ${operationsInvolved.length} operations preserves program order ` +
@@ -233,12 +233,12 @@ function prefixOf(
   const refused = input.sessions.flatMap((members) => {
     const op = members.find((each) => !inPrefix.has(each));
     if (op === undefined) return [];
-    const operation = operationAt(columns, rowOf(op));
+    const operation = locatedAt(columns, rowOf(op));
     const state = formatState((input.operations[op] as SearchOperation).partitionIndex);
     const subject = operation.key === null ? 'the state' : showValue(operation.key);
     return [{ operation, why: `impossible, or a dead end, while ${subject} is ${state}` }];
   });
-  const operations = search.best.map((op) => operationAt(columns, rowOf(op)));
+  const operations = search.best.map((op) => locatedAt(columns, rowOf(op)));
   const placed = operations.length;
   const state = input.machines.map((_, partitionIndex) => formatState(partitionIndex)).join(', ');
   return { operations, placed, state, refused };

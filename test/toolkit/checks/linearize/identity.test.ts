@@ -140,10 +140,7 @@ describe('a history file', () => {
 
     expect((await checkFile(writeHistory('ns.jsonl', put, get('"a"')), 'kv')).verdict).toBe('ok');
     const result = await checkFile(writeHistory('stale.jsonl', put, get('null')), 'kv');
-    expect(result.reason).toContain('get "k" = null by 2 [99,200] is stale');
-    expect(result.notes).toEqual([
-      'times are relative to the first timestamp, 1767607212345678901',
-    ]);
+    expect(result.reason).toContain('by 2 [1767607212345679000,1767607212345679101] is stale');
   });
 
   it('may have timestamps that cross 2^53, as on a machine with a long uptime', async () => {
@@ -157,7 +154,7 @@ describe('a history file', () => {
       event('return', 2, '"status":"ok","result":null', '9007199254740995'),
     );
 
-    expect((await checkFile(path, 'kv')).reason).toContain('put "k" 1 by 1 [0,93] had completed');
+    expect((await checkFile(path, 'kv')).reason).toContain('[9007199254740900,9007199254740993]');
   });
 
   it('is rejected, with its name and line, if a value that must be unique is written twice', async () => {

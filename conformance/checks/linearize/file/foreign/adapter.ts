@@ -58,9 +58,7 @@ export class RequiredFieldTracker {
   }
 
   #note(description: string, isPresent: boolean): void {
-    this.#isPresentByField.set(
-      description,
-      isPresent || this.#isPresentByField.get(description) === true,
-    );
+    if (!this.#isPresentByField.get(description))
+      this.#isPresentByField.set(description, isPresent);
   }
 }

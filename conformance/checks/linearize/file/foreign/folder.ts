@@ -31,7 +31,6 @@ export async function readFolder(
   }
   const reader = new LineReader(options);
   for (const client of clients) {
-    reader.startFile(`${name}/${client}`);
     const bytes = createReadStream(join(path, client));
     await readInto(reader, bytes, { ...options, name: `${name}/${client}` });
   }

@@ -55,7 +55,7 @@ export async function readForeign(
     }
     if (isAnnotation(record as Fields)) {
       initialValue ??= initialValueOf(record as Fields);
-      if (recognizeFields(Object.keys(record)).has('result')) reader.noteSkippedResult(line);
+      if (recognizeFields(Object.keys(record)).has('result')) reader.skippedLines.push(line);
       continue;
     }
     adapter ??= adapterFor(record as Fields);
@@ -78,7 +78,7 @@ export async function readForeign(
     ...(format.startsWith('session') ? { timeless: true as const } : {}),
     ...adapter?.formatDefaults,
   };
-  if (Object.keys(formatDefaults).length > 0) reader.setFormatDefaults(formatDefaults);
+  if (Object.keys(formatDefaults).length > 0) reader.facts.suggested = formatDefaults;
 }
 
 /**

@@ -2,10 +2,9 @@
  * Extracts the records of a history file in JSON or EDN (Clojure's data notation), whether they are
  * on separate lines, in a list or nested in an object.
  */
-import { withExactNumbers } from '../../../../base/text/exactJson.ts';
 import { isObject } from '../../../../base/collections/isObject.ts';
 import { HistoryError } from '../../../../base/errors/historyError.ts';
-import { HistoryFileError } from '../lineReader.ts';
+import { HistoryFileError, lineLengthMax } from '../lineReader.ts';
 import { MultipleHistoriesError } from '../multipleHistories.ts';
 import type { Fields } from './adapter.ts';
 import { EdnReader } from './edn.ts';
@@ -13,34 +12,53 @@ import { recognizeFields } from './fieldNames.ts';
 import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
 
 type Syntax = 'json' | 'edn';
+type NestedRecord = Omit<SourceRecord, 'line'>;
 
 export async function* readObjectRecords(
-  text: TextSource,
+  source: TextSource,
   syntax: Syntax,
   { name, recover, history, reader }: ForeignSource,
 ): AsyncIterable<SourceRecord> {
-  const splitter = new ObjectSplitter(syntax);
+  const splitter = new ObjectSplitter(syntax, name);
   const selector = new HistorySelector(history ?? 1);
-  try {
-    for await (const chunk of text) {
-      for (const objectText of splitter.push(chunk)) {
-        yield* selector.recordsIn(
-          syntax === 'edn' ? parseEdn(objectText, name) : parseJson(objectText, name),
-          objectText.line,
-        );
+  const edn = new EdnReader();
+  for await (const chunk of source) {
+    for (const { text, line } of splitter.push(chunk)) {
+      const parsed = syntax === 'edn' ? edn.parse(text, name, line) : reader.parseJson(text, line);
+      let lines: Map<unknown, number> | undefined;
+      for (const { record, init } of selector.recordsIn(parsed)) {
+        if (record !== parsed) lines ??= objectLines(parsed, { text, line });
+        yield { record, init, line: lines?.get(record) ?? line };
       }
     }
-    const truncated = splitter.end();
-    if (truncated !== undefined) reader.noteTruncated(truncated.line);
-    else if (splitter.unclosedLine !== undefined) reader.noteUnclosedList(splitter.unclosedLine);
-    if (truncated === undefined || recover) return selector.checkSelection(name, history);
-    const problem = 'the record that starts here is truncated; use --recover to skip it';
-    throw new HistoryFileError(name, truncated.line, problem);
-  } catch (cause) {
-    if (!(cause instanceof ExpectedObjectError)) throw cause;
-    const problem = `expected an object, one for each operation or event, found ${cause.found}`;
-    throw new HistoryFileError(name, cause.line, problem, cause);
   }
+  edn.finish(reader.mergedSpellings);
+  const truncatedLine = splitter.end();
+  if (truncatedLine !== undefined) reader.facts.torn = truncatedLine;
+  else if (splitter.unclosedLine !== undefined) reader.facts.unclosedAt = splitter.unclosedLine;
+  if (truncatedLine === undefined || recover) return selector.checkSelection(name, history);
+  const problem = 'the record that starts here is truncated; use --recover to skip it';
+  throw new HistoryFileError(name, truncatedLine, problem);
+}
+
+/** Matches line breaks, the braces of objects, and the tokens in which a brace opens no object. */
+const bracePattern = /"[^"\\]*(?:\\.[^"\\]*)*"|;.*|\\.|#\{|\{(?!\s*"#bigint")|\n/g;
+
+/** Finds the line of each object in a parsed text, by visiting them in the order of their braces. */
+export function objectLines(parsed: unknown, { text, line }: ObjectText): Map<unknown, number> {
+  const lines = new Map<unknown, number>();
+  const open = [parsed];
+  for (const [token] of text.includes('\n') ? text.matchAll(bracePattern) : []) {
+    if (token.includes('\n')) line += token.split('\n').length - 1;
+    for (let isFound = token !== '{'; !isFound && open.length > 0;) {
+      const value = open.pop();
+      if (typeof value !== 'object' || value === null || '#bigint' in value) continue;
+      for (const part of Object.values(value).reverse()) open.push(part);
+      isFound = !Array.isArray(value);
+      if (isFound) lines.set(value, line);
+    }
+  }
+  return lines;
 }
 
 /**
@@ -56,18 +74,18 @@ class HistorySelector {
     this.#selectedNumber = selectedNumber;
   }
 
-  *recordsIn(record: unknown, line: number): Iterable<SourceRecord> {
+  *recordsIn(record: unknown): Iterable<NestedRecord> {
     const { histories, history } = record as Fields;
     const nestedHistories = Array.isArray(histories)
       ? histories
       : Array.isArray(history)
         ? [record]
         : [];
-    if (nestedHistories.length === 0) yield* toSourceRecords(record, line);
+    if (nestedHistories.length === 0) yield* unwrap(record);
     for (const each of nestedHistories) {
       this.#historyCount += 1;
       if (this.#historyCount === this.#selectedNumber)
-        yield* toSourceRecords(each, line, initialValueOf(record as Fields));
+        yield* unwrap(each, initialValueOf(record as Fields));
     }
   }
 
@@ -80,40 +98,12 @@ class HistorySelector {
   }
 }
 
-function toSourceRecords(
-  record: unknown,
-  line: number,
-  outerInit?: unknown,
-): readonly SourceRecord[] {
-  if (Array.isArray(record)) return record.map((each) => ({ record: each, line, init: outerInit }));
+function unwrap(record: unknown, outerInit?: unknown): readonly NestedRecord[] {
+  if (Array.isArray(record)) return record.map((each) => ({ record: each, init: outerInit }));
   const wrappedList = findWrappedList(record);
-  if (wrappedList === undefined) return [{ record, line }];
+  if (wrappedList === undefined) return [{ record }];
   const init = initialValueOf(record as Fields) ?? outerInit;
-  return wrappedList.map((each) => ({ record: each, line, init }));
-}
-
-function parseEdn({ text, line }: ObjectText, name: string): unknown {
-  try {
-    return new EdnReader(text).next();
-  } catch (cause) {
-    throw new HistoryFileError(name, line, `invalid EDN: ${(cause as Error).message}`, cause);
-  }
-}
-
-function parseJson({ text, line }: ObjectText, name: string): unknown {
-  const { text: exactText, lost: inexactNumber } = withExactNumbers(text);
-  if (inexactNumber !== undefined) {
-    throw new HistoryFileError(
-      name,
-      line,
-      `${inexactNumber} cannot be represented exactly: write it as a string`,
-    );
-  }
-  try {
-    return JSON.parse(exactText);
-  } catch (cause) {
-    throw new HistoryFileError(name, line, `invalid JSON: ${(cause as Error).message}`, cause);
-  }
+  return wrappedList.map((each) => ({ record: each, init }));
 }
 
 /**
@@ -157,22 +147,6 @@ interface ObjectText {
   readonly line: number;
 }
 
-/** Thrown when the file has something else where an object is expected. */
-class ExpectedObjectError extends Error {
-  override readonly name = 'ExpectedObjectError';
-  readonly line: number;
-  readonly found: string;
-
-  constructor(line: number, found: string) {
-    super(`${line}: ${found}`);
-    this.line = line;
-    this.found = found;
-  }
-}
-
-/** The maximum length of an object. A report could not display a larger value anyway. */
-const objectCharsMax = 64 * 1024 * 1024;
-
 /** The significant tokens in an object: strings, brackets, comments and characters like `\\{`. */
 const tokenPatterns = { json: /["{}[\]]/g, edn: /["{}[\]();\\]/g };
 
@@ -190,6 +164,11 @@ class ObjectSplitter {
   readonly #tokenPattern: RegExp;
   readonly #prefixPattern: RegExp;
   readonly #commentStart: string;
+  readonly #file: string;
+  /** The scanned text of the open object. It is apart from `#text`, so that no chunk copies it. */
+  #scanned = '';
+  #startLine = 0;
+  #indent = 0;
   #text = '';
   #at = 0;
   /** The position at which the current object starts, or -1 between objects. */
@@ -201,7 +180,8 @@ class ObjectSplitter {
   #lineBreakCount = 0;
   #countedUpTo = 0;
 
-  constructor(syntax: 'json' | 'edn') {
+  constructor(syntax: Syntax, file: string) {
+    this.#file = file;
     this.#tokenPattern = new RegExp(tokenPatterns[syntax]);
     this.#prefixPattern = new RegExp(prefixPatterns[syntax]);
     this.#commentStart = syntax === 'json' ? '#' : ';';
@@ -214,23 +194,30 @@ class ObjectSplitter {
     for (;;) {
       if (this.#start === -1 && !this.#findObjectStart(false)) return;
       if (!this.#findObjectEnd()) break;
-      const line = this.#lineAt(this.#start);
-      const text = this.#text.slice(this.#start, this.#at);
+      const text = this.#scanned + this.#text.slice(this.#start, this.#at);
       this.#start = -1;
-      yield { text, line };
+      this.#scanned = '';
+      yield { text, line: this.#startLine };
     }
-    if (this.#text.length - this.#start > objectCharsMax) {
-      const line = this.#lineAt(this.#start);
-      throw new ExpectedObjectError(line, `an object of more than ${objectCharsMax} characters`);
-    }
+    if (this.#scanned.length + this.#text.length - this.#start > lineLengthMax)
+      this.#failUnclosed(`within ${lineLengthMax} characters`);
   }
 
-  /** Call this after the last chunk. Returns the truncated object at the end, if there is one. */
-  end(): ObjectText | undefined {
+  /** Call this after the last chunk. Returns the line of a truncated object at the end. */
+  end(): number | undefined {
     // The last line may be a comment without a line break.
     this.#text += '\n';
     if (this.#start === -1 && !this.#findObjectStart(true)) return undefined;
-    return { text: this.#text.slice(this.#start), line: this.#lineAt(this.#start) };
+    this.#discardConsumed();
+    // An object that is indented no further is another record, which `recover` must not skip.
+    const nextRecord = new RegExp(String.raw`\n[\t ,]{0,${this.#indent}}(?:#\S+ ?)?\{`);
+    if (nextRecord.test(this.#scanned)) this.#failUnclosed('before the next one');
+    return this.#startLine;
+  }
+
+  #failUnclosed(limit: string): never {
+    const problem = `the record that starts here does not end ${limit}: close its quotes and brackets`;
+    throw new HistoryFileError(this.#file, this.#startLine, problem);
   }
 
   /** After `end`: the last line, if a list is still open. */
@@ -238,9 +225,12 @@ class ObjectSplitter {
     return this.#listDepth === 0 ? undefined : this.#lineAt(this.#at);
   }
 
-  /** Discards the text that was already returned. */
+  /** Discards the text that was already scanned, except backslashes that may escape a quote. */
   #discardConsumed(): void {
-    const keepFrom = this.#start === -1 ? this.#at : this.#start;
+    if (this.#start > 0) this.#indent = this.#start - 1 - this.#text.lastIndexOf('\n', this.#start);
+    let keepFrom = this.#at;
+    while (this.#text[keepFrom - 1] === '\\') keepFrom -= 1;
+    if (this.#start !== -1) this.#scanned += this.#text.slice(this.#start, keepFrom);
     this.#lineAt(keepFrom);
     this.#text = this.#text.slice(keepFrom);
     this.#at -= keepFrom;
@@ -269,6 +259,7 @@ class ObjectSplitter {
       this.#at = next;
       if (found === '{') {
         this.#start = next;
+        this.#startLine = this.#lineAt(next);
         return true;
       }
       if (found === '[' || found === '(') this.#listDepth += 1;
@@ -281,7 +272,8 @@ class ObjectSplitter {
 
   #failUnexpected(at: number): never {
     const [found = ''] = /^[^\s,\])]{0,40}/.exec(this.#text.slice(at, at + 41)) ?? [];
-    throw new ExpectedObjectError(this.#lineAt(at), found || (this.#text[at] as string));
+    const problem = `expected an object, one for each operation or event, found ${found || this.#text[at]}`;
+    throw new HistoryFileError(this.#file, this.#lineAt(at), problem);
   }
 
   /** Advances to the end of the current object. Returns false if the text ends first. */
@@ -291,10 +283,7 @@ class ObjectSplitter {
       if (this.#isInString && !this.#skipString()) return false;
       this.#tokenPattern.lastIndex = this.#at;
       const token = this.#tokenPattern.exec(text);
-      if (token === null) {
-        this.#at = text.length;
-        return false;
-      }
+      if (token === null) return this.#resumeAt(text.length);
       this.#at = token.index + 1;
       switch (token[0]) {
         case '"':

@@ -4,10 +4,10 @@
  * have no timestamps, only the order within each session, so positions in a session serve as
  * timestamps.
  */
-import { withExactNumbers } from '../../../../base/text/exactJson.ts';
 import { sessionLine } from '../detectFormat.ts';
 import { HistoryFileError } from '../lineReader.ts';
 import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
+import { objectLines } from './objectRecords.ts';
 import { textLines } from './textLines.ts';
 
 type MicroOperation = readonly [kind: 'r' | 'w', key: unknown, value: unknown];
@@ -27,31 +27,22 @@ export async function* readSessionLines(
   { name, recover, reader }: ForeignSource,
 ): AsyncIterable<SourceRecord> {
   const transactions = new Map<string, Transaction>();
-  let invalidLine: number | undefined;
   for await (const { text, line } of textLines(source, name)) {
     if (text.trim() === '') continue;
-    if (invalidLine !== undefined) failInvalidLine(name, invalidLine);
+    if (reader.facts.torn !== undefined) failInvalidLine(name, reader.facts.torn);
     const match = sessionLine.exec(text.trim());
     if (match === null) {
       if (!recover) failInvalidLine(name, line);
-      invalidLine = line;
-      reader.noteTruncated(line);
+      reader.facts.torn = line;
       continue;
     }
-    const [, kind, key = '', value = '', session = '', txn = ''] = match;
-    const id = txn === abortedId ? `line ${line}` : `${session} ${txn}`;
+    const [, kind, , , , txn] = match;
+    const numbers = `[${match.slice(2, 5).join()}]`;
+    const [key, value, session] = reader.parseJson(numbers, line) as unknown[];
+    const id = txn === abortedId ? `line ${line}` : `${match[4]} ${txn}`;
     const isCommitted = txn !== abortedId;
-    const transaction = transactions.get(id) ?? {
-      session: parseExactNumber(session),
-      microOperations: [],
-      isCommitted,
-      line,
-    };
-    transaction.microOperations.push([
-      kind as 'r' | 'w',
-      parseExactNumber(key),
-      parseExactNumber(value),
-    ]);
+    const transaction = transactions.get(id) ?? { session, microOperations: [], isCommitted, line };
+    transaction.microOperations.push([kind as 'r' | 'w', key, value]);
     transactions.set(id, transaction);
   }
   yield* toSourceRecords(normalizeInitialValues([...transactions.values()]));
@@ -60,10 +51,6 @@ export async function* readSessionLines(
 function failInvalidLine(name: string, line: number): never {
   const problem = 'expected a read or a write as r(key,value,session,transaction)';
   throw new HistoryFileError(name, line, problem);
-}
-
-function parseExactNumber(number: string): unknown {
-  return JSON.parse(withExactNumbers(number).text);
 }
 
 /**
@@ -90,24 +77,22 @@ function normalizeInitialValues(allTransactions: readonly Transaction[]): readon
 
 export async function* readSessionJson(
   source: TextSource,
-  { name }: ForeignSource,
+  { name, reader }: ForeignSource,
 ): AsyncIterable<SourceRecord> {
   let jsonText = '';
   for await (const chunk of source) jsonText += chunk;
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(withExactNumbers(jsonText).text);
-  } catch (cause) {
-    throw new HistoryFileError(name, 1, `invalid JSON: ${(cause as Error).message}`, cause);
-  }
+  const parsed = reader.parseJson(jsonText, 1);
+  const lines = objectLines(parsed, { text: jsonText, line: 1 });
   const sessions = (
     Array.isArray(parsed) ? parsed : (parsed as { data: unknown }).data
   ) as DbcopTransaction[][];
   yield* toSourceRecords(
     sessions.flatMap((session, at) => {
-      return session.map(({ events, committed = true }) => {
-        const microOperations = events.map((event) => parseMicroOperation(event, name));
-        return { session: at + 1, microOperations, isCommitted: committed, line: 1 };
+      return session.map((transaction) => {
+        const { events, committed = true } = transaction;
+        const line = lines.get(transaction) ?? 1;
+        const microOperations = events.map((event) => parseMicroOperation(event, name, line));
+        return { session: at + 1, microOperations, isCommitted: committed, line };
       });
     }),
   );
@@ -127,14 +112,14 @@ interface DbcopAccess {
  * Parses an event, which is `["r", 0, 1]`, or `{"Read": {"variable": 0, "version": 1}}` in older
  * files.
  */
-function parseMicroOperation(event: unknown, name: string): MicroOperation {
+function parseMicroOperation(event: unknown, name: string, line: number): MicroOperation {
   if (Array.isArray(event) && (event[0] === 'r' || event[0] === 'w'))
     return event as unknown as MicroOperation;
   const { Read, Write } = event as { readonly Read?: DbcopAccess; readonly Write?: DbcopAccess };
   if (Read !== undefined) return ['r', Read.variable, Read.version];
   if (Write !== undefined) return ['w', Write.variable, Write.version];
   const found = JSON.stringify(event);
-  throw new HistoryFileError(name, 1, `expected a read or a write, found ${found}`);
+  throw new HistoryFileError(name, line, `expected a read or a write, found ${found}`);
 }
 
 /** Converts transactions to Bisim's format, using their positions in each session as timestamps. */

@@ -4,9 +4,13 @@
  * fields of an operation. Titles above it and empty rows are skipped. Empty cells and `null` are
  * missing values.
  */
+import { noteRetained } from '../../../../base/limits/heapLimit.ts';
+import { isJson } from '../../../../base/text/exactJson.ts';
 import { findHeader } from '../detectFormat.ts';
-import { HistoryFileError, lineLengthMax } from '../lineReader.ts';
+import { HistoryFileError, lineLengthMax, valueReturningOps } from '../lineReader.ts';
 import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
+import { canonicalOperation, recognizeFields, type Field } from './fieldNames.ts';
+import { Spellings } from './spellings.ts';
 import { textLines, type TextLine } from './textLines.ts';
 
 export async function* readTableRecords(
@@ -15,6 +19,20 @@ export async function* readTableRecords(
 ): AsyncIterable<SourceRecord> {
   let splitter: RowSplitter | undefined;
   let names: readonly string[] | undefined;
+  const columnOf: Partial<Record<Field, number>> = {};
+  const [keys, values] = [new Spellings(), new Spellings()];
+  // The meaning of a spelling such as 3.20 depends on the whole file, so the rows from there on wait.
+  const waiting: string[] = [];
+  const parse = (cell: string): unknown => parseCell(cell, splitter!.delimiter);
+  const toRecord = (cells: string[], line: number, distinct: Set<string>[] = []): SourceRecord => {
+    const record: Record<string, unknown> = {};
+    names!.forEach((field, at) => {
+      const cell = cells[at] ?? '';
+      if (/^\s*[[{]/.test(cell) && isJson(cell)) record[field] = reader.parseJson(cell, line);
+      else record[field] = distinct[at]?.has(cell) ? cell : parse(cell);
+    });
+    return { record, line };
+  };
   for await (const textLine of textLines(source, name)) {
     if (splitter === undefined) {
       const header = findHeader([textLine.text]);
@@ -27,6 +45,8 @@ export async function* readTableRecords(
       names = cells.map((cell) => cell.trim());
       const repeated = names.find((each, at, all) => each !== '' && all.indexOf(each) < at);
       if (repeated !== undefined) reader.noteIgnoredField(repeated);
+      for (const [field, title] of recognizeFields(names))
+        columnOf[field] = names.lastIndexOf(title);
       continue;
     }
     const { delimiter, line } = splitter;
@@ -35,18 +55,41 @@ export async function* readTableRecords(
       throw new HistoryFileError(name, line, `${problem} ${JSON.stringify(delimiter)}`);
     }
     if (textLine.lacksLineBreak && cells.length < names.length) {
-      if (recover) return reader.noteTruncated(line);
-      const problem = 'the last row is truncated; use --recover to skip it';
-      throw new HistoryFileError(name, line, problem);
+      reader.facts.torn = line;
+      if (recover) break;
+      throw new HistoryFileError(name, line, 'the last row is truncated; use --recover to skip it');
     }
-    yield {
-      record: Object.fromEntries(
-        names.map((field, at) => [field, parseCell(cells[at], delimiter)]),
-      ),
-      line,
-    };
+    const op = canonicalOperation(cells[columnOf.op ?? columnOf.type ?? -1]?.toLowerCase() ?? '');
+    const isWrite = storingOperations.includes(op);
+    const readField = valueReturningOps.includes(op) && ('result' in columnOf ? 'result' : 'value');
+    let mustWait = waiting.length > 0;
+    for (const field of dataFields) {
+      const cell = cells[columnOf[field] ?? cells.length] ?? '';
+      if ((cell === '' && field !== readField) || (isWrite && field === 'result')) continue;
+      const isWritten = field === 'key' || (isWrite && field !== 'from');
+      (field === 'key' ? keys : values).note(cell, isWritten);
+      mustWait ||= cell !== String(parse(cell) ?? '');
+    }
+    noteRetained(textLine.text.length);
+    if (mustWait) waiting.push(JSON.stringify([cells, line]));
+    else yield toRecord(cells, line);
   }
+  if (waiting.length === 0) return;
+  const [ofKeys, ofValues] = [keys, values].map((each) =>
+    each.resolve(parse, reader.mergedSpellings),
+  );
+  const distinct: Set<string>[] = [];
+  for (const field of dataFields)
+    distinct[columnOf[field] ?? -1] = field === 'key' ? ofKeys! : ofValues!;
+  for (const row of waiting) yield toRecord(...(JSON.parse(row) as [string[], number]), distinct);
 }
+
+const dataFields = ['key', 'value', 'from', 'to', 'result'] as const;
+/** These store their value as it is, whereas `add` may calculate with it. */
+const storingOperations = ['put', 'write', 'cas', 'enqueue', 'push'];
+/** The limit on the cells and on the lines of a row, each of which takes more memory than its text. */
+const rowPartsMax = 100_000;
+const rowQuotesMax = 2_000_000;
 
 const quotingAdvice = 'put the whole cell in quotes, and write each quote in it as ""';
 const openingQuote = / *"/y;
@@ -64,6 +107,7 @@ class RowSplitter {
   /** The text so far of a quoted cell that is still open. */
   #quoted: string | undefined;
   #rowLength = 0;
+  #quoteCount = 0;
 
   constructor(file: string, delimiter: string) {
     this.#file = file;
@@ -74,14 +118,20 @@ class RowSplitter {
   push({ text, line, lacksLineBreak }: TextLine): string[] | undefined {
     if (this.#quoted === undefined) {
       this.line = line;
-      if (!text.includes('"')) return text.split(this.delimiter);
+      if (!text.includes('"'))
+        return text.split(this.delimiter, rowPartsMax).map((cell) => cell.trim());
       this.#cells = [];
       this.#rowLength = 0;
+      this.#quoteCount = 0;
     }
     this.#rowLength += text.length + 1;
-    for (let at = 0; at <= text.length;) at = this.#readCell(text, at, line) + 1;
+    this.#quoteCount += text.split('"', rowQuotesMax + 2).length - 1;
+    if (this.#quoteCount > rowQuotesMax) this.#fail(`a row has over ${rowQuotesMax} quotes`);
+    for (let at = 0; at <= text.length && this.#cells.length < rowPartsMax;)
+      at = this.#readCell(text, at, line) + 1;
     if (this.#quoted === undefined) return this.#cells;
-    if (lacksLineBreak || this.#rowLength > lineLengthMax) this.#fail('a quote is never closed');
+    const isTooLong = this.#rowLength > lineLengthMax || line - this.line > rowPartsMax;
+    if (lacksLineBreak || isTooLong) this.#fail('a quote is never closed');
     return undefined;
   }
 
@@ -91,7 +141,7 @@ class RowSplitter {
     if (this.#quoted === undefined && !openingQuote.test(text)) {
       const cell = text.slice(from, this.#cellEnd(text, from));
       if (cell.split('"').length % 2 === 0) this.#fail('a cell has a stray quote', line);
-      this.#cells.push(cell);
+      this.#cells.push(cell.trim());
       return from + cell.length;
     }
     const start = this.#quoted === undefined ? openingQuote.lastIndex : from;
@@ -125,12 +175,10 @@ const exactDigitsMax = 15;
 
 const nullWords = ['', 'null', 'nil', 'none'];
 
-/**
- * Parses a cell as a number, boolean or JSON value if possible. In a file delimited by semicolons,
- * a comma is a decimal point.
- */
-function parseCell(cell: string | undefined, delimiter: string): unknown {
-  const text = cell?.trim() ?? '';
+/** Parses a number or a boolean if possible. Between semicolons, a comma is a decimal point. */
+function parseCell(cell: string, delimiter: string): unknown {
+  const text = cell.trim();
+  if (text.length > exactDigitsMax && delimiter !== ';') return text;
   const lower = text.toLowerCase();
   if (nullWords.includes(lower)) return null;
   if (lower === 'true' || lower === 'false') return lower === 'true';
@@ -138,10 +186,5 @@ function parseCell(cell: string | undefined, delimiter: string): unknown {
   if (text.length <= exactDigitsMax && /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[-+]?\d+)?$/i.test(text)) {
     return Number(text);
   }
-  if (!/^[[{]/.test(text)) return text;
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
+  return text;
 }
