@@ -3,7 +3,7 @@
  * have an order that respects real time and that the model allows. An `unknown` verdict is never a
  * pass.
  */
-import { toColumnsYielding } from './columns.ts';
+import { operationAt, toColumnsYielding } from './columns.ts';
 import type { Columns } from './columns.ts';
 import type { PartitionDecision } from './search/decidePartition.ts';
 import { decideHistory, type HistoryDecision, type Outcome } from './search/decideHistory.ts';
@@ -24,7 +24,7 @@ import { restartIfStale } from './models/fieldTracking.ts';
 import type { CompiledModel, Model } from './model.ts';
 import type { Operation } from '../../project/binding/operation.ts';
 import { partitionIds } from './search/partitionIds.ts';
-import { findOrder } from './search/findLinearization.ts';
+import { linearizedRows } from './search/findLinearization.ts';
 import { compileMachine, withoutPartitions } from './models/stepMachine.ts';
 import { allOn } from './search/switches.ts';
 import type { Switches } from './search/switches.ts';
@@ -183,7 +183,8 @@ export function* buildResult(
   const counts = { operations: columns.count, steps: outcome.steps };
   if (outcome.verdict === 'ok') {
     if (options.order !== true) return { verdict: 'ok', ...counts };
-    const order = yield* findOrder(columns, model, partitions, deadlineMs);
+    const rows = yield* linearizedRows(columns, model, partitions, deadlineMs);
+    const order = rows?.map((row) => operationAt(columns, row));
     const orderFields = order === undefined ? { notes: [orderTimeoutNote] } : { order };
     return { verdict: 'ok', ...counts, ...orderFields };
   }
@@ -247,6 +248,11 @@ function undecidedResult(
     undecidedKeys.length === 1 ? '' : `, and ${undecidedKeys.length - 1} more keys`;
   const { key } = firstUndecided;
   const subject = key === null ? 'the history' : `key ${showValue(key)}`;
+  const causeText =
+    outcome.repeated === undefined
+      ? ''
+      : `. The value ${showValue(columns.table.value(outcome.repeated))} is inserted more than once: ` +
+        'use distinct values, or give retries the same "token" if the system applies them only once';
   const exhaustedLimit = outcome.spent as 'steps' | 'time' | 'memory';
   return {
     verdict: 'unknown',
@@ -255,6 +261,6 @@ function undecidedResult(
     undecided: undecidedKeys,
     reason:
       `${exhaustedLimit} limit reached: ${subject} is undecided, ` +
-      `${firstUndecided.placed} of ${firstUndecided.of} operations placed${moreKeysText}`,
+      `${firstUndecided.placed} of ${firstUndecided.of} operations placed${moreKeysText}${causeText}`,
   };
 }

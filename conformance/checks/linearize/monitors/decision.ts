@@ -6,13 +6,17 @@ export type Decision =
       readonly verdict: 'ok';
       /** The rows that took effect, in a legal order. */
       readonly order: readonly number[];
+      /** The value to blame if the replay rejects the order. */
+      readonly repeated?: number | undefined;
     }
+  /** The key needs the general search. `repeated` is the interned value to blame, if there is one. */
+  | { readonly verdict: 'unknown'; readonly repeated?: number | undefined }
   | ElementViolation;
 
 /**
  * - lost: it was inserted, and is missing for good.
  * - stale: an operation misses it, although a later one finds it.
- * - duplicated: it was inserted once, and returned or removed twice.
+ * - duplicated: it was inserted once, and returned or removed twice; or a set inserted it twice.
  * - reordered: it overtook another element.
  * - phantom: it was returned without having been inserted.
  * - resurrected: it was found after its removal.
@@ -42,6 +46,8 @@ export interface Wording {
 }
 
 export const noRow = -1;
+/** The work on a value is quadratic in its repeats, so more are left to the general search. */
+export const repeatsMax = 32;
 
 export function violation(
   anomaly: ElementAnomaly,

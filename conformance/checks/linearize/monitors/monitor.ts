@@ -1,5 +1,5 @@
 /**
- * Monitors decide one key of a queue or a set with unique values, without a search. Each first
+ * Monitors decide one key of a queue or a set without a search over orders. Each first
  * looks for the few patterns that refute a history, and otherwise constructs a linearization.
  *
  * Invariant: a key passes only if its linearization has been replayed (replay.ts). A key that is
@@ -13,8 +13,7 @@ import { decideQueue } from './queue.ts';
 import { isQueueLinearization, isSetLinearization } from './replay.ts';
 import { decideSet } from './set.ts';
 
-/** Returns undefined if the key needs the general search. */
-export type Monitor = (columns: Columns, partition: Partition) => Coroutine<Decision | undefined>;
+export type Monitor = (columns: Columns, key: Partition, untilMs?: number) => Coroutine<Decision>;
 
 const algorithms = {
   queue: { decide: decideQueue, isLinearization: isQueueLinearization },
@@ -24,9 +23,10 @@ const algorithms = {
 export function monitorOf({ shortcuts: { monitor } }: CompiledModel): Monitor | undefined {
   if (monitor === undefined) return undefined;
   const { decide, isLinearization } = algorithms[monitor];
-  return function* (columns, partition) {
-    const decision = yield* decide(columns, partition);
-    if (decision?.verdict !== 'ok') return decision;
-    return (yield* isLinearization(columns, partition, decision.order)) ? decision : undefined;
+  return function* (columns, partition, deadlineMs = Infinity) {
+    const decision = yield* decide(columns, partition, deadlineMs);
+    if (decision.verdict !== 'ok') return decision;
+    const isLegal = yield* isLinearization(columns, partition, decision.order);
+    return isLegal ? decision : { verdict: 'unknown', repeated: decision.repeated };
   };
 }

@@ -1,5 +1,5 @@
 /**
- * Decides a FIFO queue with unique values in O(n log n). For example, in
+ * Decides a FIFO queue, in O(n log n) if its values are unique. For example, in
  *
  *     enqueue a [1,2]    enqueue b [3,4]    dequeue = b [5,6]    dequeue = a [7,8]
  *
@@ -16,6 +16,11 @@
  * only if its element was returned. A dequeue may have removed an element that nobody returned, and
  * the earliest such dequeue gets the element whose enqueue completed first. Any other assignment
  * keeps elements in the queue at more points in time, which can only add to VOrd and VWit.
+ *
+ * If a value is enqueued again, each of its dequeues has a choice of enqueues. Every linearization
+ * defines such a matching, and a matching makes the elements unique. So the history is linearizable
+ * exactly if some matching has no violation, and only the matchings are searched (choices.ts).
+ * A violation rules out just the matchings that agree on the choices it depends on.
  */
 import { MinHeap } from '../../../base/collections/minHeap.ts';
 import { partitionPoint } from '../../../base/collections/partitionPoint.ts';
@@ -23,14 +28,15 @@ import { noteRetained } from '../../../base/limits/heapLimit.ts';
 import { INFO, type Columns } from '../columns.ts';
 import { yieldMask, type Coroutine } from '../coroutine.ts';
 import type { Partition } from '../model.ts';
-import { sortByTimeYielding } from '../search/partition.ts';
-import { nameAt, noRow, phantom, resultAt, violation } from './decision.ts';
+import { sortedIndexes } from '../search/partition.ts';
+import { backtrack, type Choice, type Conflict } from './choices.ts';
+import { nameAt, noRow, phantom, repeatsMax, resultAt, violation } from './decision.ts';
 import type { Decision, ElementViolation, Wording } from './decision.ts';
 
-/** The rows of one key by their role, each in call order. */
+/** The rows of one key by their role, in call order unless stated. */
 interface Calls {
-  /** By interned element. Those of unknown outcome come last. */
-  readonly enqueues: Map<number, number>;
+  /** By interned element. These and `dequeues` are in the order of their returns. */
+  readonly enqueues: Map<number, number[]>;
   readonly dequeues: number[];
   readonly unknownDequeues: number[];
   /** The operations that found the queue empty. */
@@ -49,34 +55,49 @@ interface Elements {
   readonly dequeuedFrom: Float64Array;
 }
 
+/** Beyond this limit, a key is left to the general search. */
+const matchingsMax = 200;
+
 export function* decideQueue(
   columns: Columns,
   partition: Partition,
-): Coroutine<Decision | undefined> {
+  deadlineMs: number,
+): Coroutine<Decision> {
   const calls = yield* classify(columns, partition);
-  if (calls === undefined) return undefined;
-  const dequeueOf = yield* matchDequeues(columns, calls);
-  if (!(dequeueOf instanceof Map)) return dequeueOf;
-  const elements = yield* complete(columns, calls, dequeueOf);
-  const found = yield* findOverlooked(columns, calls, elements);
-  return found ?? { verdict: 'ok', order: yield* linearize(columns, calls, elements) };
+  if ('verdict' in calls) return calls;
+  const choices = new Map<number, Choice[]>();
+  for (let matchings = 1; ; matchings += 1) {
+    const dequeueOf = yield* matchDequeues(columns, calls, choices);
+    if ('verdict' in dequeueOf) return dequeueOf;
+    const elements = yield* complete(columns, calls, dequeueOf);
+    const causesOf = causeFinder(columns, calls, choices, dequeueOf);
+    const conflicts = yield* findOverlooked(columns, calls, elements, causesOf);
+    if (conflicts[0] === undefined)
+      return { verdict: 'ok', order: yield* linearize(columns, calls, elements) };
+    const proof = backtrack([...choices.values()].flat(), conflicts);
+    if (proof !== undefined) return withCopies(columns, calls, proof);
+    if (matchings === matchingsMax || performance.now() > deadlineMs)
+      return { verdict: 'unknown', repeated: columns.result[conflicts[0].causes[0]!.row] };
+  }
 }
 
-/** Returns undefined if a value repeats, or is null, which a dequeue cannot tell from "empty". */
-function* classify(columns: Columns, { rows }: Partition): Coroutine<Calls | undefined> {
-  const enqueues = new Map<number, number>();
+/** Gives up if null is enqueued, which a dequeue cannot tell from "empty". */
+function* classify(columns: Columns, { rows }: Partition): Coroutine<Calls | Decision> {
+  const enqueues = new Map<number, number[]>();
+  const byReturn = (a: number, b: number): number => columns.end[a]! - columns.end[b]! || 0;
   const calls: Calls = { enqueues, dequeues: [], unknownDequeues: [], empties: [], sizes: [] };
   for (let at = 0; at < rows.length; at += 1) {
     if ((at & yieldMask) === yieldMask) yield;
-    noteRetained(64);
+    noteRetained(96);
     const row = rows[at]!;
     const name = nameAt(columns, row);
     if (name === 'enqueue') {
       const element = columns.value[row]!;
-      if (element === 0 || enqueues.has(element)) return undefined;
-      enqueues.set(element, row);
-    } else if (name !== 'dequeue' && name !== 'size' && name !== 'empty') return undefined;
-    else if (columns.status[row] === INFO) {
+      const earlier = enqueues.get(element);
+      if (element === 0) return { verdict: 'unknown' };
+      if (earlier?.length === repeatsMax) return { verdict: 'unknown', repeated: element };
+      enqueues.set(element, earlier?.concat(row).sort(byReturn) ?? [row]);
+    } else if (columns.status[row] === INFO) {
       if (name === 'dequeue') calls.unknownDequeues.push(row);
     } else if (name === 'dequeue')
       (columns.result[row] === 0 ? calls.empties : calls.dequeues).push(row);
@@ -85,30 +106,85 @@ function* classify(columns: Columns, { rows }: Partition): Coroutine<Calls | und
       (isEmpty ? calls.empties : calls.sizes).push(row);
     }
   }
+  calls.dequeues.sort(byReturn);
   return calls;
 }
 
-/** Maps each enqueue to the dequeue that returned its element, or finds VFresh or VRepet. */
+/**
+ * Maps each enqueue to the dequeue that returned its element, or finds VFresh or VRepet. A dequeue
+ * could take whatever an earlier one took, so its number of options is the same in every matching.
+ */
 function* matchDequeues(
   { result, invoke, end }: Columns,
   { enqueues, dequeues }: Calls,
+  choices: Map<number, Choice[]>,
 ): Coroutine<Map<number, number> | ElementViolation> {
   const dequeueOf = new Map<number, number>();
   for (const dequeue of dequeues) {
     if ((dequeueOf.size & yieldMask) === yieldMask) yield;
     const element = result[dequeue]!;
-    const enqueue = enqueues.get(element) ?? noRow;
-    if (enqueue === noRow || end[dequeue]! < invoke[enqueue]!)
-      return phantom(element, dequeue, enqueue);
-    const earlier = dequeueOf.get(enqueue);
-    if (earlier !== undefined) {
+    const copies = enqueues.get(element) ?? [];
+    const options = copies.filter((row) => invoke[row]! <= end[dequeue]! && !dequeueOf.has(row));
+    if (options.length === 0) {
+      const earlier = copies.flatMap((row) => dequeueOf.get(row) ?? []);
+      if (earlier.length === 0) return phantom(element, dequeue, copies[0] ?? noRow);
+      const [times, all] =
+        earlier.length > 1 ? [`${earlier.length} times`, 'all'] : ['once', 'both'];
       const evidence = ({ operation }: Wording): string =>
-        `it was enqueued once, but ${operation(earlier)} and ${operation(dequeue)} both returned it`;
-      return violation('duplicated', element, [enqueue, earlier, dequeue], evidence);
+        `it was enqueued ${times}${earlier.length < copies.length ? ' by then' : ''}, ` +
+        `but ${earlier.map(operation).join(', ')} and ${operation(dequeue)} ${all} returned it`;
+      return violation('duplicated', element, [...copies, ...earlier, dequeue], evidence);
     }
-    dequeueOf.set(enqueue, dequeue);
+    const known = choices.get(element) ?? [];
+    const choice = known.find(({ row }) => row === dequeue);
+    if (choice === undefined && options.length > 1)
+      choices.set(element, [...known, { row: dequeue, optionCount: options.length, rejected: [] }]);
+    dequeueOf.set(options[choice?.rejected.length ?? 0]!, dequeue);
   }
   return dequeueOf;
+}
+
+/**
+ * Finds the choices on which a row's part in a violation depends. For a dequeue, those are the ones
+ * up to its own. An unreturned element competes with the earlier ones for the dequeues of unknown
+ * outcome. A value with only first options is no cause of that: at any time, they leave the fewest.
+ */
+function causeFinder(
+  columns: Columns,
+  { enqueues }: Calls,
+  choices: ReadonlyMap<number, Choice[]>,
+  dequeueOf: ReadonlyMap<number, number>,
+): (row: number) => Choice[] {
+  const { value, result, status, end } = columns;
+  const rivals = [...choices]
+    .filter(([, ofValue]) => ofValue.some(({ rejected }) => rejected.length > 0))
+    .flatMap(([element]) => enqueues.get(element)!)
+    .filter((row) => status[row] !== INFO && !dequeueOf.has(row));
+  return (row) => {
+    if (nameAt(columns, row) === 'dequeue')
+      return choices.get(result[row]!)?.filter((each) => end[each.row]! <= end[row]!) ?? [];
+    if (nameAt(columns, row) !== 'enqueue' || dequeueOf.has(row)) return [];
+    return rivals.flatMap((rival) => (end[rival]! <= end[row]! ? choices.get(value[rival]!)! : []));
+  };
+}
+
+/** Words one violation of a proof. If it has a repeated value, adds the rows of the others. */
+function withCopies(columns: Columns, calls: Calls, proof: Conflict['proof']): ElementViolation {
+  const isRepeated = (id: number): boolean => (calls.enqueues.get(id)?.length ?? 0) > 1;
+  const repeatedIn = ({ rows }: ElementViolation): number[] =>
+    rows.map((row) => columns.value[row]!).filter(isRepeated);
+  const repeated = [...new Set(proof.flatMap(repeatedIn))];
+  const rows = [
+    ...proof.flatMap((each) => each.rows),
+    ...repeated.flatMap((id) => calls.enqueues.get(id)!),
+    ...calls.dequeues.filter((row) => repeated.includes(columns.result[row]!)),
+  ];
+  const prefixOf = (id: number): string => (isRepeated(id) ? 'that copy of ' : '');
+  const evidence = ({ operation, element }: Wording): string =>
+    proof[0]!.evidence({ operation, element: (id) => prefixOf(id) + element(id) }) +
+    `. No other matching of dequeues to the repeated enqueues of ` +
+    `${repeated.map(element).join(', ')} is legal either`;
+  return proof.find((each) => repeatedIn(each).length === 0) ?? { ...proof[0]!, rows, evidence };
 }
 
 function* complete(
@@ -116,7 +192,7 @@ function* complete(
   { enqueues, unknownDequeues }: Calls,
   dequeueOf: ReadonlyMap<number, number>,
 ): Coroutine<Elements> {
-  const rows = Int32Array.from(enqueues.values()).filter(
+  const rows = Int32Array.from([...enqueues.values()].flat()).filter(
     (row) => status[row] !== INFO || dequeueOf.has(row),
   );
   yield;
@@ -143,19 +219,17 @@ function* complete(
 const timeOf = (times: Float64Array, row: number): number =>
   row === noRow ? Infinity : times[row]!;
 
-function sortedIndexes(times: Float64Array): Coroutine<Int32Array> {
-  return sortByTimeYielding(
-    new Int32Array(times.length).map((_, at) => at),
-    times,
-  );
-}
-
-/** Finds VOrd or VWit: an operation that overlooked an element that was certainly in the queue. */
+/** Finds VOrd and VWit: operations that overlooked an element that was certainly in the queue. */
 function* findOverlooked(
   columns: Columns,
   { empties }: Calls,
   elements: Elements,
-): Coroutine<ElementViolation | undefined> {
+  causesOf: (row: number) => Choice[],
+): Coroutine<Conflict[]> {
+  const conflicts: Conflict[] = [];
+  const note = (found: ElementViolation): number =>
+    conflicts.push({ causes: found.rows.flatMap(causesOf), proof: [found] });
+  const isRefuted = (): boolean => conflicts.at(-1)?.causes.length === 0;
   const { invoke, end } = columns;
   const { enqueue, dequeue, enqueuedBy, dequeuedFrom } = elements;
   // For each prefix of the elements, the one that certainly stays longest.
@@ -167,24 +241,24 @@ function* findOverlooked(
     const holder = count === 0 ? undefined : longest[count - 1]!;
     return holder !== undefined && dequeuedFrom[holder]! > time ? holder : undefined;
   };
-  for (let at = 0; at < enqueue.length; at += 1) {
+  for (let at = 0; at < enqueue.length && !isRefuted(); at += 1) {
     if ((at & yieldMask) === yieldMask) yield;
     const holder = holderAt(invoke[enqueue[at]!]!);
     if (holder !== undefined && dequeuedFrom[holder]! > timeOf(end, dequeue[at]!))
-      return overtaken(columns, elements, holder, at);
+      note(overtaken(columns, elements, holder, at));
   }
   let steps = 0;
   for (const empty of empties) {
     const holders: number[] = [];
-    for (let time = invoke[empty]!; ; time = dequeuedFrom[holders.at(-1)!]!) {
+    for (let time = invoke[empty]!; !isRefuted(); time = dequeuedFrom[holders.at(-1)!]!) {
       if ((steps++ & yieldMask) === yieldMask) yield;
-      if (time > end[empty]!) return neverEmpty(columns, elements, holders, empty);
+      if (time > end[empty]!) note(neverEmpty(columns, elements, holders, empty));
       const holder = holderAt(time);
-      if (holder === undefined) break;
+      if (holder === undefined || time > end[empty]!) break;
       holders.push(holder);
     }
   }
-  return undefined;
+  return conflicts;
 }
 
 const wasReturned = ({ status }: Columns, { dequeue }: Elements, at: number): boolean =>

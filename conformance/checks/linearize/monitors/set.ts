@@ -1,5 +1,5 @@
 /**
- * Decides a set whose elements are added once. For example, in
+ * Decides a set whose elements are inserted once, although an add may be retried. For example, in
  *
  *     add a [1,2]    contains a = false [3,4]    remove a [5,6]
  *
@@ -10,45 +10,48 @@
  * the whole set also tie elements together. If nothing is removed, they must form a chain under
  * inclusion that agrees with the order of the adds, and that decides the history too. With both
  * reads and removals, these conditions are only necessary, and the construction in setOrder.ts may
- * fail.
+ * fail. The same holds if an element is ambiguous (setElements.ts).
  */
 import type { Columns } from '../columns.ts';
 import { yieldMask, type Coroutine } from '../coroutine.ts';
 import type { Partition } from '../model.ts';
-import { sortByTimeYielding } from '../search/partition.ts';
-import { noRow, phantom, violation } from './decision.ts';
+import { sortedIndexes } from '../search/partition.ts';
+import { noRow, phantom, repeatsMax, violation } from './decision.ts';
 import type { Decision, ElementViolation, Wording } from './decision.ts';
-import { groupByElement, insertionWitness, memberUntil } from './setElements.ts';
+import { didChange, groupByElement, insertionWitness, memberUntil } from './setElements.ts';
 import type { Element, Read, SetHistory } from './setElements.ts';
 import { linearizeSet } from './setOrder.ts';
 
-export function* decideSet(
-  columns: Columns,
-  partition: Partition,
-): Coroutine<Decision | undefined> {
+export function* decideSet(columns: Columns, partition: Partition): Coroutine<Decision> {
   const history = yield* groupByElement(columns, partition);
-  if (history === undefined) return undefined;
+  if (history === undefined) return { verdict: 'unknown' };
   let count = 0;
   for (const element of history.elements.values()) {
     if ((count++ & yieldMask) === yieldMask) yield;
-    const found = checkElement(columns, element);
+    const { id, adds, removals, isAmbiguous } = element;
+    if (isAmbiguous && adds.length + removals.length > repeatsMax)
+      return { verdict: 'unknown', repeated: adds.length > 1 ? id : undefined };
+    const found = isAmbiguous ? undefined : checkElement(columns, element);
     if (found !== undefined) return found;
   }
   const found =
     (yield* findIncompleteRead(columns, history)) ?? (yield* findReordering(columns, history));
-  return found ?? { verdict: 'ok', order: yield* linearizeSet(columns, partition, history) };
+  return found ?? (yield* linearizeSet(columns, partition, history));
 }
 
 function checkElement(columns: Columns, element: Element): ElementViolation | undefined {
   const { invoke, end } = columns;
-  const { id, add, remove, secondRemove, firstSeen, lastSeen, misses } = element;
+  const { id, add, remove, adds, removals, firstSeen, lastSeen, misses } = element;
   if (firstSeen !== noRow && (add === noRow || end[firstSeen]! < invoke[add]!))
     return phantom(id, firstSeen, add);
   if (add === noRow) return undefined;
-  if (secondRemove !== noRow) {
+  const changes = adds.length > 1 ? adds : removals;
+  const [first, second] = changes.filter((row) => didChange(columns, row));
+  if (second !== undefined) {
+    const [fact, verb] = changes === adds ? ['never removed', 'added'] : ['added once', 'removed'];
     const evidence = ({ operation }: Wording): string =>
-      `it was added once, but ${operation(remove)} and ${operation(secondRemove)} both removed it`;
-    return violation('duplicated', id, [add, remove, secondRemove], evidence);
+      `it was ${fact}, but ${operation(first!)} and ${operation(second)} both ${verb} it`;
+    return violation('duplicated', id, [add, first!, second], evidence);
   }
   const witness = insertionWitness(columns, element);
   if (remove !== noRow && lastSeen !== noRow && invoke[lastSeen]! > end[remove]!) {
@@ -82,9 +85,9 @@ function* findIncompleteRead(
 ): Coroutine<ElementViolation | undefined> {
   if (reads.length === 0) return undefined;
   const { invoke, end } = columns;
-  const added = [...elements.values()].filter(({ add }) => add !== noRow);
+  const added = [...elements.values()].filter((each) => each.add !== noRow && !each.isAmbiguous);
   const addedBy = Float64Array.from(added, (each) => end[insertionWitness(columns, each)]!);
-  const order = yield* sortByTimeYielding(Int32Array.from(added.keys()), addedBy);
+  const order = yield* sortedIndexes(addedBy);
   let certain: Element[] = [];
   let next = 0;
   for (const { row, members } of reads) {
@@ -111,7 +114,8 @@ function* findReordering(
   columns: Columns,
   { elements, reads }: SetHistory,
 ): Coroutine<ElementViolation | undefined> {
-  const isKept = ({ add, remove }: Element): boolean => add !== noRow && remove === noRow;
+  const isKept = (each: Element): boolean =>
+    each.add !== noRow && each.remove === noRow && !each.isAmbiguous;
   const chain = reads
     .map(({ row, members }) => ({ row, members: members.filter(isKept) }))
     .sort((a, b) => a.members.length - b.members.length);

@@ -5,14 +5,17 @@ import { yieldMask, type Coroutine } from '../coroutine.ts';
 import type { Partition } from '../model.ts';
 import { membersAt, nameAt, noRow, resultAt } from './decision.ts';
 
-/** The fields other than `id` are rows, and `noRow` if there is no such operation. */
+/** The numbers other than `id` are rows, and `noRow` if there is no such operation. */
 export interface Element {
   readonly id: number;
   /** The operations that inserted and removed it. Either may have an unknown outcome. */
   add: number;
   remove: number;
-  /** Another removal that reports success. */
-  secondRemove: number;
+  /** All calls that may have inserted or removed it. Those of unknown outcome come last. */
+  readonly adds: number[];
+  readonly removals: number[];
+  /** Whether `add` and `remove` are only guesses, so that the element refutes nothing. */
+  isAmbiguous: boolean;
   /** Of the operations that show it present, the first to return and the last to be called. */
   firstSeen: number;
   lastSeen: number;
@@ -32,7 +35,7 @@ export interface SetHistory {
   readonly reads: readonly Read[];
 }
 
-/** Returns undefined if an element may have been added twice, or by its removals is ambiguous. */
+/** Returns undefined if a result is malformed. */
 export function* groupByElement(
   columns: Columns,
   { rows }: Partition,
@@ -40,7 +43,6 @@ export function* groupByElement(
   const elements = new Map<number, Element>();
   const elementOf = (id: number): Element => elements.get(id) ?? addElement(elements, id);
   const reads: Read[] = [];
-  const removals: number[] = [];
   for (let at = 0; at < rows.length; at += 1) {
     if ((at & yieldMask) === yieldMask) yield;
     const row = rows[at]!;
@@ -59,28 +61,28 @@ export function* groupByElement(
     }
     const element = elementOf(columns.value[row]!);
     const result = isUnknown ? null : resultAt(columns, row);
-    if (isAdd && result !== false) {
-      if (element.add !== noRow) return undefined;
-      element.add = row;
-    } else if (isAdd || (name === 'contains' && result === true)) noteSeen(columns, element, row);
+    if (isAdd && result !== false) noteAdd(columns, element, row);
+    else if (isAdd || (name === 'contains' && result === true)) noteSeen(columns, element, row);
     else if (result === false) (element.misses ??= []).push(row);
     else if (name !== 'remove') return undefined;
-    else if (result !== true) removals.push(row);
     else {
-      element[element.remove === noRow ? 'remove' : 'secondRemove'] = row;
-      noteSeen(columns, element, row);
+      element.removals.push(row);
+      if (result === true) noteSeen(columns, element, row);
     }
   }
-  return resolveRemovals(columns, elements, removals) ? { elements, reads } : undefined;
+  for (const element of elements.values()) resolveRemovals(columns, element);
+  return { elements, reads };
 }
 
 function addElement(elements: Map<number, Element>, id: number): Element {
-  noteRetained(160);
+  noteRetained(400);
   const element: Element = {
     id,
     add: noRow,
     remove: noRow,
-    secondRemove: noRow,
+    adds: [],
+    removals: [],
+    isAmbiguous: false,
     firstSeen: noRow,
     lastSeen: noRow,
     misses: undefined,
@@ -89,6 +91,23 @@ function addElement(elements: Map<number, Element>, id: number): Element {
   return element;
 }
 
+/**
+ * Of several adds, the one that reports a change inserted the element. Otherwise the first to be
+ * called did, since it spans every point at which another could have. The others find it present.
+ */
+function noteAdd(columns: Columns, element: Element, row: number): void {
+  const rank = (add: number): number =>
+    didChange(columns, add) ? -Infinity : columns.invoke[add]!;
+  element.adds.push(row);
+  let other = row;
+  if (element.add === noRow || rank(row) < rank(element.add))
+    [element.add, other] = [row, element.add];
+  if (other !== noRow && columns.status[other] !== INFO) noteSeen(columns, element, other);
+}
+
+export const didChange = (columns: Columns, row: number): boolean =>
+  columns.status[row] !== INFO && resultAt(columns, row) === true;
+
 function noteSeen({ invoke, end }: Columns, element: Element, row: number): void {
   if (element.firstSeen === noRow || end[row]! < end[element.firstSeen]!) element.firstSeen = row;
   if (element.lastSeen === noRow || invoke[row]! > invoke[element.lastSeen]!)
@@ -96,30 +115,27 @@ function noteSeen({ invoke, end }: Columns, element: Element, row: number): void
 }
 
 /**
- * Interprets the removals that do not say whether they found their element. `removals` lists the
- * completed ones first. One that can take effect after the add is taken to do so, because that
- * keeps the element in the set for the shortest time. Of those with an unknown outcome, the first
- * can do whatever a later one can. Returns false if several could be the effective one.
+ * Finds the effective removal. If none reports a change, one that can take effect after the add is
+ * taken to do so, because that keeps the element in the set for the shortest time. Of those with an
+ * unknown outcome, the first can do whatever a later one can. The element is ambiguous if several
+ * could be the effective one, or if a second add could bring it back.
  */
-function resolveRemovals(
-  columns: Columns,
-  elements: ReadonlyMap<number, Element>,
-  removals: readonly number[],
-): boolean {
-  const { invoke, end, status, value } = columns;
+function resolveRemovals(columns: Columns, element: Element): void {
+  const { invoke, end, status } = columns;
+  const { adds, removals } = element;
+  element.isAmbiguous = adds.length > 1 && removals.length > 0;
+  element.remove = removals.find((row) => didChange(columns, row)) ?? noRow;
   for (const row of removals) {
-    const element = elements.get(value[row]!)!;
+    if (didChange(columns, row)) continue;
     const { add, remove } = element;
     const isUnknown = status[row] === INFO;
-    const isSettled =
-      remove !== noRow && (status[remove] === INFO || resultAt(columns, remove) === true);
+    const isSettled = remove !== noRow && (status[remove] === INFO || didChange(columns, remove));
     if (add === noRow || isSettled || end[row]! < invoke[add]!) {
       if (!isUnknown) (element.misses ??= []).push(row);
-    } else if (remove !== noRow) return false;
+    } else if (remove !== noRow) element.isAmbiguous = true;
     else if (mustPrecedeAdd(columns, element, row)) (element.misses ??= []).push(row);
     else element.remove = row;
   }
-  return true;
 }
 
 /** Whether the removal overlaps the add, and the element is seen after it. */

@@ -9,18 +9,19 @@
  *
  * The sweep never backtracks and checks nothing, so its result must be replayed.
  */
+import { pushTo } from '../../../base/collections/groupBy.ts';
 import type { Columns } from '../columns.ts';
 import { slowYieldMask, type Coroutine } from '../coroutine.ts';
 import type { Partition } from '../model.ts';
-import { nameAt, noRow, resultAt } from './decision.ts';
-import { insertionWitness, memberUntil } from './setElements.ts';
+import { nameAt, noRow, resultAt, type Decision } from './decision.ts';
+import { didChange, insertionWitness, memberUntil } from './setElements.ts';
 import type { Element, Read, SetHistory } from './setElements.ts';
 
 export function* linearizeSet(
   columns: Columns,
   { rows, entryOp }: Partition,
   history: SetHistory,
-): Coroutine<number[]> {
+): Coroutine<Decision> {
   const sweep = new Sweep(columns, history);
   for (let entry = 0; entry < entryOp.length; entry += 1) {
     const op = entryOp[entry]!;
@@ -29,7 +30,7 @@ export function* linearizeSet(
     else sweep.onCall(row);
     if ((entry & slowYieldMask) === slowYieldMask || nameAt(columns, row) === 'read') yield;
   }
-  return sweep.order;
+  return { verdict: 'ok', order: [...sweep.order], repeated: sweep.repeated };
 }
 
 interface PendingRead {
@@ -44,11 +45,12 @@ interface PendingRead {
 const depthMax = 200;
 
 class Sweep {
-  readonly order: number[] = [];
+  readonly order = new Set<number>();
+  /** The first element with several adds for which a needed change was not available. */
+  repeated: number | undefined;
   readonly #columns: Columns;
   readonly #history: SetHistory;
   readonly #members = new Set<Element>();
-  readonly #removed = new Set<Element>();
   /** The pending queries of single elements, which wait for the element's next change. */
   readonly #waiting = new Map<Element, number[]>();
   /** The elements whose next change waits for the reads that are being placed. */
@@ -72,10 +74,9 @@ class Sweep {
     else if (name === 'size' || name === 'empty') this.#sizes.add(row);
     else {
       const element = this.#elementAt(row);
-      if (row === element.add || row === element.remove) return;
-      if (this.#expectsMember(row) === this.#members.has(element)) this.order.push(row);
-      else if (this.#waiting.get(element)?.push(row) === undefined)
-        this.#waiting.set(element, [row]);
+      if (row === element.remove || this.#mustChange(element, row)) return;
+      if (this.#expectsMember(row) === this.#members.has(element)) this.order.add(row);
+      else pushTo(this.#waiting, element, row);
       return;
     }
     this.#placeLegalQueries();
@@ -84,23 +85,38 @@ class Sweep {
   onReturn(row: number): void {
     this.#now = this.#columns.end[row]!;
     const name = nameAt(this.#columns, row);
-    if (name === 'size' || name === 'empty') return;
+    if (name === 'size' || name === 'empty' || this.order.has(row)) return;
     if (name === 'read') {
       const read = this.#reads.find((each) => each.row === row);
       if (read !== undefined) this.#placeRead(read);
       return;
     }
     const element = this.#elementAt(row);
-    const isWaiting = this.#waiting.get(element)?.includes(row) === true;
-    if (row === element.add || (isWaiting && this.#expectsMember(row))) this.#add(element);
-    else if (row === element.remove || isWaiting) this.#remove(element);
+    const expectsMember = this.#expectsMember(row);
+    if (!expectsMember || this.#members.has(element)) this.#remove(element);
+    if (expectsMember) this.#add(element);
+    this.order.add(row);
+  }
+
+  /** Whether the row reports a change, or seems needed for its element to leave and come back. */
+  #mustChange({ adds, remove, lastSeen }: Element, row: number): boolean {
+    const { invoke, end } = this.#columns;
+    const name = nameAt(this.#columns, row);
+    if (name === 'contains' || resultAt(this.#columns, row) === false) return false;
+    if (name === 'remove') {
+      const left = adds.filter((add) => !this.order.has(add));
+      const isBetweenAdds = left.length > 1 && left.some((add) => invoke[add]! <= end[row]!);
+      return didChange(this.#columns, row) || isBetweenAdds;
+    }
+    const isBack = remove !== noRow && lastSeen !== noRow && invoke[lastSeen]! > end[remove]!;
+    return didChange(this.#columns, row) || (isBack && invoke[remove]! <= end[row]!);
   }
 
   #elementAt(row: number): Element {
     return this.#history.elements.get(this.#columns.value[row]!)!;
   }
 
-  /** For an operation that changes nothing: whether it found its element. */
+  /** Whether the operation's element is a member just after it. */
   #expectsMember(row: number): boolean {
     const name = nameAt(this.#columns, row);
     return name === 'contains' ? resultAt(this.#columns, row) === true : name !== 'remove';
@@ -113,32 +129,38 @@ class Sweep {
     this.#reads.sort((a, b) => a.members.size - b.members.size);
   }
 
-  #wasAdded(element: Element): boolean {
-    return this.#members.has(element) || this.#removed.has(element);
+  /** Picks the most urgent of `rows` that has been called and is not placed yet. */
+  #nextChange(element: Element, rows: readonly number[]): number | undefined {
+    const { invoke, end } = this.#columns;
+    const free = rows.filter((row) => !this.order.has(row) && invoke[row]! <= this.#now);
+    if (free.length === 0 && element.adds.length > 1) this.repeated ??= element.id;
+    free.sort((a, b) => end[a]! - end[b]! || 0);
+    return free.find((row) => didChange(this.#columns, row)) ?? free[0];
   }
 
   #add(element: Element): void {
-    if (this.#wasAdded(element) || element.add === noRow) return;
+    const row = this.#members.has(element) ? undefined : this.#nextChange(element, element.adds);
+    if (row === undefined) return;
     this.#changing.add(element);
     for (const read of this.#reads) {
       if (read.members.has(element)) continue;
       if (!this.#canFollowRemoval(read, element) || this.#canGoNow(read)) this.#placeRead(read);
     }
     this.#changing.delete(element);
-    if (this.#wasAdded(element)) return;
+    if (this.order.has(row)) return;
     this.#members.add(element);
-    this.#placeChange(element, element.add);
+    this.#placeChange(element, row);
   }
 
   #remove(element: Element): void {
-    if (this.#removed.has(element) || element.remove === noRow) return;
+    const row = this.#nextChange(element, element.removals);
+    if (row === undefined) return;
     this.#add(element);
     this.#changing.add(element);
     for (const read of this.#reads) if (read.members.has(element)) this.#placeRead(read);
     this.#changing.delete(element);
     if (!this.#members.delete(element)) return;
-    this.#removed.add(element);
-    this.#placeChange(element, element.remove);
+    this.#placeChange(element, row);
   }
 
   /**
@@ -201,8 +223,8 @@ class Sweep {
   }
 
   #placeChange(element: Element, row: number): void {
-    this.order.push(row);
-    for (const query of this.#waiting.get(element) ?? []) this.order.push(query);
+    this.order.add(row);
+    for (const query of this.#waiting.get(element) ?? []) this.order.add(query);
     this.#waiting.delete(element);
     const isMember = this.#members.has(element);
     for (const read of this.#reads)
@@ -212,14 +234,14 @@ class Sweep {
 
   #placeLegalQueries(): void {
     if (this.#reads.some(({ distance }) => distance === 0)) {
-      for (const { row, distance } of this.#reads) if (distance === 0) this.order.push(row);
+      for (const { row, distance } of this.#reads) if (distance === 0) this.order.add(row);
       this.#reads = this.#reads.filter(({ distance }) => distance !== 0);
     }
     const { size } = this.#members;
     for (const row of this.#sizes) {
       const isSize = nameAt(this.#columns, row) === 'size';
       const isLegal = resultAt(this.#columns, row) === (isSize ? size : size === 0);
-      if (isLegal) this.order.push(row);
+      if (isLegal) this.order.add(row);
       if (isLegal || this.#columns.end[row]! < this.#now) this.#sizes.delete(row);
     }
   }

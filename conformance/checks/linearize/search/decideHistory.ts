@@ -68,17 +68,17 @@ export function* decideHistory(
     if (!useShortSearch || !passesShortSearch(partition, valueSteps)) partitions.push(partition);
     yield;
   }
-  const unmonitored: Partition[] = [];
+  const unmonitored = new Map<Partition, number | undefined>();
   for (const partition of partitions) {
-    const decision = monitor && (yield* monitor(columns, partition));
-    if (decision === undefined) unmonitored.push(partition);
-    else if (decision.verdict === 'violation') {
+    const decision = monitor && (yield* monitor(columns, partition, deadlineMs));
+    if (decision?.verdict === 'violation') {
       const refuted = { partition, violation: decision };
       const outcome = { verdict: 'violation', steps: 0, unresolved: [], refuted } as const;
       return { partitions, deadlineMs, outcome };
-    } else yield;
+    } else if (decision?.verdict === 'ok') yield;
+    else unmonitored.set(partition, decision?.repeated);
   }
-  const decisionFactories = unmonitored.map((partition) => {
+  const decisionFactories = [...unmonitored.keys()].map((partition) => {
     return function* (): Coroutine<PartitionDecision> {
       const machine = yield* machineOf(columns, partition, model);
       return yield* PartitionDecision.create(partition, machine, switches, seed);
@@ -86,7 +86,9 @@ export function* decideHistory(
   });
   const { maxSteps = Infinity, maxMemoryBytes } = options;
   const budget = { maxSteps, deadlineMs, maxMemoryBytes, rounds: switches.rounds };
-  return { partitions, deadlineMs, outcome: yield* decideInRounds(decisionFactories, budget) };
+  const outcome = yield* decideInRounds(decisionFactories, budget);
+  const repeated = outcome.unresolved[0] && unmonitored.get(outcome.unresolved[0].partition);
+  return { partitions, deadlineMs, outcome: { ...outcome, repeated } };
 }
 
 function checkOperationNames(columns: Columns, model: CompiledModel): void {
@@ -117,6 +119,8 @@ export interface Outcome {
   readonly refuted?: { readonly partition: Partition; readonly violation: ElementViolation };
   /** For the verdict `unknown`: the limit that was reached. */
   readonly spent?: 'steps' | 'time' | 'memory';
+  /** The interned value whose repetition kept a monitor from deciding the first unresolved key. */
+  readonly repeated?: number | undefined;
 }
 
 /** The number of search steps between two yields. */

@@ -4,10 +4,9 @@
  * Every operation gets the earliest linearization point that its key's order allows, and the orders
  * of all keys are merged by those points.
  */
-import { operationAt, type Columns } from '../columns.ts';
+import type { Columns } from '../columns.ts';
 import type { CompiledModel, Partition } from '../model.ts';
 import { compileMachine } from '../models/stepMachine.ts';
-import type { Operation } from '../../../project/binding/operation.ts';
 import type { Coroutine } from '../coroutine.ts';
 import { monitorOf } from '../monitors/monitor.ts';
 import { Search } from './search.ts';
@@ -15,17 +14,7 @@ import { allOn } from './switches.ts';
 
 const stepsPerYield = 1000;
 
-/** Returns the operations in a valid order, or undefined if the deadline passes first. */
-export function* findOrder(
-  columns: Columns,
-  model: CompiledModel,
-  partitions: readonly Partition[],
-  deadlineMs: number,
-): Coroutine<Operation[] | undefined> {
-  const rows = yield* linearizedRows(columns, model, partitions, deadlineMs);
-  return rows?.map((row) => operationAt(columns, row));
-}
-
+/** Returns the rows in a valid order, or undefined if the deadline passes first. */
 export function* linearizedRows(
   columns: Columns,
   model: CompiledModel,
@@ -60,19 +49,14 @@ function* searchOrder(
   deadlineMs: number,
 ): Coroutine<number[] | undefined> {
   const machine = yield* compileMachine(columns, partition, model);
-  let seed = 17;
-  let search = yield* Search.create(partition, machine, allOn, seed);
-  for (
-    let verdict = search.run(stepsPerYield);
-    verdict !== 'ok';
-    verdict = search.run(stepsPerYield)
-  ) {
-    if (performance.now() > deadlineMs) return undefined;
-    yield;
-    if (verdict === 'paused') continue;
-    // An order exists, so this violation comes from a hash collision. Retry with another seed.
-    seed += 1;
-    search = yield* Search.create(partition, machine, allOn, seed);
+  // An order exists, so a violation comes from a hash collision. Retry with another seed.
+  for (let seed = 17; ; seed += 1) {
+    const search = yield* Search.create(partition, machine, allOn, seed);
+    for (let verdict = 'paused'; verdict === 'paused';) {
+      verdict = search.run(stepsPerYield);
+      if (verdict === 'ok') return Array.from(search.best, (op) => partition.rows[op] as number);
+      if (performance.now() > deadlineMs) return undefined;
+      yield;
+    }
   }
-  return Array.from(search.best, (op) => partition.rows[op] as number);
 }

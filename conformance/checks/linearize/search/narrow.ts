@@ -13,7 +13,7 @@
  * chain, such as a sequence of appends.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
-import { buildEntries, sortByTimeYielding } from './partition.ts';
+import { buildEntries, sortedIndexes } from './partition.ts';
 import { yieldMask, type Coroutine } from '../coroutine.ts';
 
 /** Limits the passes, because a chain that runs against the call order needs one pass per link. */
@@ -157,9 +157,7 @@ function* renumber(
   { invoke, end, known: effectTables }: Intervals & { readonly known: KnownEffects },
 ): Coroutine<NarrowedPartition> {
   const size = partition.rows.length;
-  const byCall = new Int32Array(size);
-  for (let op = 0; op < size; op += 1) byCall[op] = op;
-  yield* sortByTimeYielding(byCall, invoke);
+  const byCall = yield* sortedIndexes(invoke);
   const order = new Int32Array(size);
   let definite = 0;
   for (const op of byCall) if (end[op] !== Infinity) order[definite++] = op;

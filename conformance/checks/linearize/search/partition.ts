@@ -7,15 +7,16 @@
  * A definite operation completed successfully, and an info operation has an unknown outcome. An
  * entry is the call or the return of a definite operation.
  */
+import { partitionPoint } from '../../../base/collections/partitionPoint.ts';
 import { FAIL, INFO, type Columns } from '../columns.ts';
 import type { Partition } from '../model.ts';
 import { yieldMask, runSync, type Coroutine } from '../coroutine.ts';
 
-/** Returns all row indexes, sorted by call time. */
-function* rowsByInvoke(columns: Columns): Coroutine<Int32Array> {
-  const order = new Int32Array(columns.count);
-  for (let row = 0; row < order.length; row += 1) order[row] = row;
-  return yield* sortByTimeYielding(order, columns.invoke);
+/** Returns the indexes of `times`, sorted by time. */
+export function sortedIndexes(times: Float64Array): Coroutine<Int32Array> {
+  const order = new Int32Array(times.length);
+  for (let at = 0; at < order.length; at += 1) order[at] = at;
+  return sortByTimeYielding(order, times);
 }
 
 /**
@@ -91,7 +92,7 @@ export function* splitPartitions(
   rowPartitions: Int32Array | undefined,
   skip: Uint8Array,
 ): Coroutine<Partition[]> {
-  const order = yield* rowsByInvoke(columns);
+  const order = yield* sortedIndexes(columns.invoke.subarray(0, columns.count));
   const indexByKey = new Map<number, number>();
   const counts: number[] = [];
   const partitionIndexByRow = new Int32Array(columns.count).fill(-1);
@@ -166,61 +167,30 @@ export function* buildEntries(
   definite: number,
 ): Coroutine<Pick<Partition, 'callEntry' | 'returnEntry' | 'entryOp' | 'infoAt'>> {
   const { invoke, end } = columns;
-  const ends = new Float64Array(definite);
-  const byEnd = new Int32Array(definite);
-  for (let op = 0; op < definite; op += 1) {
-    ends[op] = end[rows[op] as number] as number;
-    byEnd[op] = op;
-  }
-  yield* sortByTimeYielding(byEnd, ends);
+  const ends = new Float64Array(definite).map((_, op) => end[rows[op]!]!);
+  const byEnd = yield* sortedIndexes(ends);
   const callEntry = new Int32Array(definite);
   const returnEntry = new Int32Array(definite);
   const entryOp = new Int32Array(2 * definite);
-  const infoAt = new Int32Array(rows.length - definite);
   let callIndex = 0;
-  let infoIndex = 0;
   let entry = 0;
   for (let returnIndex = 0; returnIndex < definite; returnIndex += 1) {
     if ((returnIndex & yieldMask) === yieldMask) yield;
     const returningOp = byEnd[returnIndex] as number;
     const returnTime = ends[returningOp] as number;
     while (callIndex < definite && (invoke[rows[callIndex] as number] as number) <= returnTime) {
-      const callTime = invoke[rows[callIndex] as number] as number;
-      infoIndex = positionInfoCalls(infoAt, infoIndex, entry, rows, definite, invoke, callTime);
       callEntry[callIndex] = entry;
       entryOp[entry] = callIndex;
       entry += 1;
       callIndex += 1;
     }
-    infoIndex = positionInfoCalls(infoAt, infoIndex, entry, rows, definite, invoke, returnTime);
     returnEntry[returningOp] = entry;
     entryOp[entry] = ~returningOp;
     entry += 1;
   }
-  infoAt.fill(entry, infoIndex);
+  const timeOf = (op: number): number => (op < 0 ? ends[~op]! : invoke[rows[op]!]!);
+  const infoAt = rows
+    .subarray(definite)
+    .map((row) => partitionPoint(entryOp, (op) => timeOf(op) < invoke[row]!));
   return { callEntry, returnEntry, entryOp, infoAt };
-}
-
-/**
- * Records in `infoAt` that the info operations called up to `untilTime` come before `entry`.
- * Starts at the info operation `from`, and returns the index of the first one that is called later.
- */
-function positionInfoCalls(
-  infoAt: Int32Array,
-  from: number,
-  entry: number,
-  rows: Int32Array,
-  definite: number,
-  invoke: Float64Array,
-  untilTime: number,
-): number {
-  let infoIndex = from;
-  while (
-    infoIndex < infoAt.length &&
-    (invoke[rows[definite + infoIndex] as number] as number) <= untilTime
-  ) {
-    infoAt[infoIndex] = entry;
-    infoIndex += 1;
-  }
-  return infoIndex;
 }

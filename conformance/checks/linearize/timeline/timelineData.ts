@@ -262,10 +262,11 @@ function* findKeyOrder(
     const { states } = yield* replay(columns, monitored.order, model);
     return { isComplete: true, operations: monitored.order, states, refusals: [] };
   }
-  if (monitored !== undefined && partition.rows.length > prefixSearchRowsMax) return undefined;
+  const isRefuted = monitored?.verdict === 'violation';
+  if (isRefuted && partition.rows.length > prefixSearchRowsMax) return undefined;
   const machine = yield* compileMachine(columns, partition, model);
   let decision = yield* PartitionDecision.create(partition, machine, allOn, 1);
-  let isComplete = monitored === undefined && (yield* isLinearizable(decision));
+  let isComplete = !isRefuted && (yield* isLinearizable(decision));
   if (isComplete && decision.search === undefined) {
     // The shortcut for unique values decides without producing an order, so search without it.
     decision = yield* PartitionDecision.create(

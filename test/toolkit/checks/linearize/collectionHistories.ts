@@ -1,4 +1,4 @@
-/** Generates histories of a queue or a set with unique values, correct and corrupted. */
+/** Generates histories of a queue or a set, correct and corrupted. */
 import type { Operation } from '../../../../conformance/history.ts';
 import type { Random } from './generator.ts';
 
@@ -18,6 +18,8 @@ export interface CollectionShape {
   readonly durationMax: number;
   /** The percentage of calls with an unknown outcome. As many fail. */
   readonly unknownPercent: number;
+  /** The percentage of insertions that repeat a recent value. */
+  readonly repeatPercent?: number;
 }
 
 type Call = Pick<Operation, 'op' | 'value' | 'result'>;
@@ -41,7 +43,7 @@ export function generateCollection(shape: CollectionShape, random: Random): Oper
   return calls
     .sort((a, b) => a.point - b.point)
     .map(({ process, invoke, end, status, hasEffect }): Operation => {
-      const { op, value, result } = store.call(hasEffect);
+      const { op, value, result } = store.call(hasEffect, shape.repeatPercent ?? 0);
       const outcome = { result: status === 'ok' ? result : null, status };
       return { process, op, value, invoke, return: status === 'info' ? null : end, ...outcome };
     })
@@ -60,13 +62,15 @@ class Store {
     this.#random = random;
   }
 
-  call(hasEffect: boolean): Call {
+  call(hasEffect: boolean, repeatPercent: number): Call {
     const [workload, random, items] = [this.#workload, this.#random, this.#items];
     if (random(100) < (workload === 'queue' ? 48 : 40)) {
-      const value = this.#count++;
-      if (hasEffect) items.push(value);
+      const isRepeat = repeatPercent > 0 && random(100) < repeatPercent;
+      const value = isRepeat ? Math.max(0, this.#count - 1 - random(3)) : this.#count++;
+      const inserts = workload === 'queue' || !items.includes(value);
+      if (hasEffect && inserts) items.push(value);
       if (workload === 'queue') return { op: 'enqueue', value, result: null };
-      return { op: 'add', value, result: random(2) === 0 ? true : null };
+      return { op: 'add', value, result: random(2) === 0 ? inserts : null };
     }
     if (workload === 'queue')
       return { op: 'dequeue', value: null, result: (hasEffect ? items.shift() : null) ?? null };

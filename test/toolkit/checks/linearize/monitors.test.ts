@@ -1,4 +1,4 @@
-// Tests the checkers for queues and sets with unique values, which need no search.
+// Tests the checkers for queues and sets, which need no search over orders.
 
 import { describe, expect, it } from 'vitest';
 import { checkLinearizable, queue, set } from '../../../../conformance/history.ts';
@@ -30,36 +30,45 @@ function isLinearization(
 describe(`generated histories (seed ${seedOfTier})`, () => {
   const runs = Number(process.env['BISIM_FUZZ'] ?? (isLong ? 30_000 : 250));
 
-  it.each(workloads)('%s: agrees with the general search', { timeout: 600_000 }, (workload) => {
-    const random = randomFrom(seedOfTier);
-    const model = modelOf(workload);
-    let [violations, searches] = [0, 0];
-    for (let run = 0; run < runs; run += 1) {
-      let history = generateCollection(
-        {
-          workload,
-          operations: 3 + random(12),
-          clients: 1 + random(5),
-          durationMax: 1 + random(8),
-          unknownPercent: [0, 10, 25][random(3)]!,
-        },
-        random,
-      );
-      for (let count = random(4); count > 0; count -= 1)
-        history = corruptCollection(history, random);
-      const found = checkLinearizable(history, model, { order: true, explainMs: 0 });
-      const { verdict, order = [], operationsInvolved = [], anomaly } = found;
-      const isSound =
-        verdict === checkLinearizable(history, model, bySearch).verdict &&
-        (verdict !== 'ok' || isLinearization(model, history, order)) &&
-        (!anomaly || checkLinearizable(operationsInvolved, model, bySearch).verdict === verdict);
-      if (!isSound) expect.fail(`${found.reason ?? verdict}\n${JSON.stringify(history)}`);
-      if (verdict === 'violation') violations += 1;
-      if (found.steps > 0 || (verdict === 'violation' && anomaly === undefined)) searches += 1;
-    }
-    expect(violations).toBeGreaterThan(runs / 10);
-    expect(searches).toBeLessThanOrEqual(workload === 'mixed' ? runs / 100 : 0);
-  });
+  const shapes = workloads.flatMap((each) => [0, 40].map((percent) => [each, percent] as const));
+
+  it.each(shapes)(
+    '%s, %i in 100 repeated: agrees with the general search',
+    { timeout: 600_000 },
+    (workload, repeatPercent) => {
+      const random = randomFrom(seedOfTier);
+      const model = modelOf(workload);
+      let [violations, searches] = [0, 0];
+      for (let run = 0; run < runs; run += 1) {
+        let history = generateCollection(
+          {
+            workload,
+            repeatPercent,
+            operations: 3 + random(12),
+            clients: 1 + random(5),
+            durationMax: 1 + random(8),
+            unknownPercent: [0, 10, 25][random(3)]!,
+          },
+          random,
+        );
+        for (let count = random(4); count > 0; count -= 1)
+          history = corruptCollection(history, random);
+        const found = checkLinearizable(history, model, { order: true, explainMs: 0 });
+        const { verdict, order = [], operationsInvolved = [], anomaly } = found;
+        const isSound =
+          verdict === checkLinearizable(history, model, bySearch).verdict &&
+          (verdict !== 'ok' || isLinearization(model, history, order)) &&
+          (!anomaly || checkLinearizable(operationsInvolved, model, bySearch).verdict === verdict);
+        if (!isSound) expect.fail(`${found.reason ?? verdict}\n${JSON.stringify(history)}`);
+        if (verdict === 'violation') violations += 1;
+        if (found.steps > 0 || (verdict === 'violation' && anomaly === undefined)) searches += 1;
+      }
+      expect(violations).toBeGreaterThan(runs / 10);
+      if (repeatPercent === 0)
+        expect(searches).toBeLessThanOrEqual(workload === 'mixed' ? runs / 100 : 0);
+      else expect(searches).toBeLessThanOrEqual(runs / (workload === 'queue' ? 100 : 10));
+    },
+  );
 
   it('agrees with the search on repeated calls and sizes', { timeout: 600_000 }, () => {
     const random = randomFrom(seedOfTier);
@@ -149,6 +158,9 @@ describe('a violation names its element', () => {
     ['stale', 'a', [enqueue('a'), dequeue(null), dequeue('a')], [0, 1, 2]],
     ['duplicated', 'a', [enqueue('a'), dequeue('a'), enqueue('b'), dequeue('a')], [0, 1, 3]],
     ['reordered', 'b', [enqueue('a'), enqueue('b'), dequeue('b'), dequeue('a')], [0, 1, 2, 3]],
+    ['duplicated', 1, [...[1, 1].map(enqueue), ...[1, 1, 1].map(dequeue)], [0, 1, 2, 3, 4]],
+    ['reordered', 2, [...[1, 1, 2].map(enqueue), ...[1, 2, 1].map(dequeue)], [0, 1, 2, 3, 4, 5]],
+    ['lost', 1, [add(1), add(1), read()], [0, 2]],
     ['phantom', 'c', [enqueue('a'), dequeue('c')], [1]],
     ['phantom', 'a', [dequeue('a'), enqueue('a')], [0, 1]],
     ['lost', 2, [add(1), add(2), add(3), read(3, 1)], [1, 3]],
@@ -177,13 +189,59 @@ describe('a violation names its element', () => {
   });
 });
 
+describe('repeated values', () => {
+  const timedOut = (op: string, value: unknown, invoke = 0): Row => [
+    op,
+    value,
+    null,
+    [invoke, null],
+  ];
+
+  it.each<[string, Row[]]>([
+    ['had no effect', [timedOut('enqueue', 1), enqueue(1), dequeue(1), dequeue(null)]],
+    ['came first', [timedOut('enqueue', 1), ...[2, 1].map(enqueue), ...[1, 2, 1].map(dequeue)]],
+    ['came last', [timedOut('enqueue', 1), ...[1, 2].map(enqueue), ...[1, 2, 1].map(dequeue)]],
+    ['undid a removal', [timedOut('add', 1), add(1), ['remove', 1], read(), read(1)]],
+    ['was a removal', [add(1), timedOut('remove', 1), read(), ['remove', 1]]],
+  ])('accepts a first attempt that %s, without the general search', (_name, rows) => {
+    expect(check(rows)).toMatchObject({ verdict: 'ok', steps: 0 });
+  });
+
+  it('decides hundreds of them in one queue', () => {
+    const shape = { operations: 5000, clients: 3, durationMax: 9, unknownPercent: 2 };
+    const history = generateCollection(
+      { ...shape, workload: 'queue', repeatPercent: 10 },
+      randomFrom(1),
+    );
+    expect(checkLinearizable(history, queue, { maxSteps: 1 })).toMatchObject({
+      verdict: 'ok',
+      steps: 0,
+    });
+  });
+
+  it('says that a copy is lost, if another was returned', () => {
+    const { reason } = check([enqueue(1), enqueue(1), dequeue(1), dequeue(null)]);
+    expect(reason).toContain('no dequeue returned that copy of 1. No other matching');
+  });
+
+  it('names the value that leaves a history undecided, and no harmless one', () => {
+    const reasonWith = (...rows: Row[]): string | undefined => {
+      const overlapping = Array.from({ length: 9 }, (_, at): Row => ['enqueue', at, null, [0, 1]]);
+      const history = operationsOf([...overlapping, enqueue(1), ...rows]);
+      return checkLinearizable(history, queue, { maxSteps: 1 }).reason;
+    };
+    const copies = Array.from({ length: 40 }, () => enqueue('x'));
+    expect(reasonWith(...copies, dequeue(null))).toMatch(/undecided.*value "x".*"token"/);
+    expect(reasonWith(['size', null, 3])).toMatch(/undecided.*placed$/);
+  });
+});
+
 describe('the general search takes over', () => {
   it.each<[string, string, Row[], Partial<Model>]>([
-    ['a repeated value', 'ok', [enqueue(1), enqueue(1), dequeue(1), dequeue(1)], {}],
     ['an enqueued null', 'ok', [enqueue(null), enqueue(1), dequeue(null), dequeue(1)], {}],
     ['a wrong size', 'violation', [enqueue(1), ['size', null, 2]], {}],
     ['a wrong size of a set', 'violation', [add(1), ['empty', null, true]], {}],
-    ['an element that is added again', 'ok', [add(1), ['remove', 1], add(1), read(1)], {}],
+    ['a return without an add', 'violation', [add(1), add(1), ['remove', 1], read(1)], {}],
     ['initial elements', 'violation', [dequeue(null)], { init: [1] }],
     ['another step', 'violation', [enqueue(1), dequeue(1)], { step: () => undefined }],
   ])('for %s', (_name, verdict, rows, overrides) => {
