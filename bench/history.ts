@@ -12,6 +12,7 @@
  * The timeout applies to each check, so the time of an undecided check is a lower bound. --table
  * appends one JSON line per history and resumes an earlier run. --summary only prints such a table.
  * The set `collections` instead measures the command on queues and sets, without Porcupine.
+ * The set `retries` measures what retried enqueues add to that.
  * --ablation disables each optimization in turn, and does not run Porcupine. Exits with 1 if two
  * verdicts differ.
  */
@@ -28,7 +29,7 @@ import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ablationTable } from './history/ablation.ts';
 import { buildPorcupine, runBisim, runPorcupine } from './history/checkers.ts';
-import { compareCollections } from './history/collections.ts';
+import { compareCollections, compareRetries } from './history/collections.ts';
 import { generate, setName } from './history/generate.ts';
 import { etcdHistories, kvHistories } from './history/recorded.ts';
 import { ablationSets, bigSets, gridSets, quickSets } from './history/sets.ts';
@@ -59,6 +60,7 @@ const pairs: Pair[] = values.table === undefined ? [] : readTable(values.table);
 let differences = 0;
 
 if (values.sets === 'collections') compareCollections(folder, seed);
+else if (values.sets === 'retries') compareRetries(folder, seed);
 else if (values.summary === undefined) {
   const built = buildPorcupine(folder);
   if ('missing' in built) console.log(`Porcupine is skipped: ${built.missing}`);

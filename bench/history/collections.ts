@@ -19,6 +19,35 @@ const cases = [
   ['set', 'lost'],
 ] as const;
 
+/** Long queues and short ones, which are also measured with 1 % of their enqueues retried. */
+const retryCases = [
+  [48, 'none'],
+  [48, 'stale'],
+  [48, 'lost'],
+  [55, 'none'],
+  [55, 'lost'],
+] as const;
+
+export function compareRetries(folder: string, seed: number): void {
+  for (const [dequeues, bug] of retryCases) {
+    const set = {
+      kind: 'queue',
+      operations,
+      dequeues,
+      bug,
+      seed,
+      clients: 10,
+      keys: 1,
+      info: 1,
+    } as const;
+    const seconds = cpuSeconds(folder, { ...set, retried: 1 }, 3);
+    console.log(
+      `queue with retries, ${dequeues} % dequeues, bug ${bug}: ${seconds.toFixed(2)} s, ` +
+        `${(seconds / cpuSeconds(folder, set, 3)).toFixed(1)} x without retries`,
+    );
+  }
+}
+
 /** Prints one line for each case. */
 export function compareCollections(folder: string, seed: number): void {
   let baseline: number | undefined;

@@ -3,6 +3,7 @@
  * each operation takes effect at one moment between its call and its return. A stale read or a lost
  * write can be injected.
  */
+import { groupBy } from '../../conformance/base/collections/groupBy.ts';
 
 export interface GeneratedSet {
   readonly clients: number;
@@ -12,7 +13,8 @@ export interface GeneratedSet {
    * - unique: get, and put of values that never repeat.
    * - cas: get, put and cas over five values.
    * - mixed: like cas, plus append and delete.
-   * - queue: enqueue of values that never repeat, and dequeue. Its bug lets an element overtake.
+   * - queue: enqueue of values that never repeat, and dequeue. The bug `stale` lets an element
+   *   overtake, and `lost` holds one back for 500 dequeues.
    * - set: add of such values, remove, contains and about ten reads of all members. Its bug loses
    *   an element.
    */
@@ -21,6 +23,10 @@ export interface GeneratedSet {
   readonly info: number;
   readonly bug: 'none' | 'stale' | 'lost';
   readonly seed: number;
+  /** For a queue: the percentage of enqueues that are sent again. Its bug then hits such a value. */
+  readonly retried?: number;
+  /** For a queue: the percentage of dequeues, 48 by default. Above 50, it is often empty. */
+  readonly dequeues?: number;
 }
 
 export function setName(set: GeneratedSet): string {
@@ -86,7 +92,7 @@ export function generate(set: GeneratedSet): string[] {
 }
 
 /** Runs the calls on one queue or set. The last call of a set reads all of it. */
-function runCollection({ kind, bug }: GeneratedSet, calls: Call[]): string[] {
+function runCollection({ kind, bug, retried }: GeneratedSet, calls: Call[]): string[] {
   if (kind === 'set')
     Object.assign(calls.at(-1)!, { op: 'read', value: null, known: true, at: calls.at(-1)!.end });
   const items: unknown[] = [];
@@ -95,11 +101,23 @@ function runCollection({ kind, bug }: GeneratedSet, calls: Call[]): string[] {
   const bugTime = calls[Math.floor(calls.length * 0.7)]!.invoke;
   let isBugDone = bug === 'none';
   let head = 0;
+  const attempts = groupBy(retried ? calls : [], ({ value }) => value);
+  // An attempt of unknown outcome could take effect late, and so excuse a value that is held back.
+  const isTarget = (value: unknown): boolean =>
+    !retried || attempts.get(value)!.filter(({ known }) => known || bug === 'stale').length > 1;
+  const victim = (): unknown => (bug === 'lost' ? items[head] : items.at(-1));
+  let [held, heldFor]: [unknown, number] = [null, 0];
   const apply = ({ op, value, known, at }: Call): unknown => {
-    const canFail = op === 'dequeue' || (op === 'add' && !removed.has(value));
+    const canFail =
+      op === 'dequeue'
+        ? head < items.length && isTarget(victim())
+        : op === 'add' && !removed.has(value);
     const isBuggy = !isBugDone && canFail && known && at > bugTime;
     isBugDone ||= isBuggy;
-    if (op === 'dequeue') return isBuggy ? items.pop() : head < items.length ? items[head++] : null;
+    if (op === 'dequeue' && isBuggy && bug === 'stale') return items.pop();
+    if (op === 'dequeue' && isBuggy) [held, heldFor] = [items[head++], 500];
+    if (op === 'dequeue' && known && --heldFor === 0) return held;
+    if (op === 'dequeue') return head < items.length ? items[head++] : null;
     if (op === 'enqueue') items.push(value);
     if (op === 'add' && !isBuggy) members.add(value);
     if (op === 'remove') return members.delete(value);
@@ -137,6 +155,7 @@ function generateCalls(set: GeneratedSet, random: (below: number) => number): Ca
   const calls: Call[] = [];
   const readyAt = Array.from({ length: set.clients }, () => random(100));
   const processOfClient = readyAt.map((_, client) => client);
+  const retries = new Map<number, Pick<Call, 'op' | 'key' | 'value'>>();
   let nextProcess = set.clients;
   while (calls.length < set.operations) {
     let client = 0;
@@ -156,9 +175,16 @@ function generateCalls(set: GeneratedSet, random: (below: number) => number): Ca
       end,
       known: isOutcomeKnown,
     };
-    calls.push({ ...call, ...randomOperation(set, random, calls.length) });
+    const operation = retries.get(client) ?? randomOperation(set, random, calls.length);
+    retries.delete(client);
+    if (set.retried && operation.op === 'enqueue' && random(100) < set.retried) {
+      retries.set(client, operation);
+      // One in four keeps its outcome, so that both attempts can be acknowledged.
+      if (random(4) > 0) Object.assign(call, { known: false, at: lateOrNever(invoke, random) });
+    }
+    calls.push({ ...call, ...operation });
     readyAt[client] = end + 1 + random(60);
-    if (!isOutcomeKnown) {
+    if (!call.known) {
       processOfClient[client] = nextProcess;
       nextProcess += 1;
     }
@@ -178,7 +204,9 @@ function randomOperation(set: GeneratedSet, random: (below: number) => number, c
     return roll < 50 ? { op: 'get', key, value: null } : { op: 'put', key, value: nextValue() };
   }
   if (set.kind === 'queue') {
-    return roll < 48 ? { op: 'dequeue', key, value: null } : { op: 'enqueue', key, value: count };
+    return roll < (set.dequeues ?? 48)
+      ? { op: 'dequeue', key, value: null }
+      : { op: 'enqueue', key, value: count };
   }
   if (set.kind === 'set') {
     if (random(set.operations) < 10) return { op: 'read', key, value: null };
