@@ -125,8 +125,7 @@ function resolveRemovals(columns: Columns, element: Element): void {
   const { adds, removals } = element;
   element.isAmbiguous = adds.length > 1 && removals.length > 0;
   element.remove = removals.find((row) => didChange(columns, row)) ?? noRow;
-  for (const row of removals) {
-    if (didChange(columns, row)) continue;
+  for (const row of removals.filter((each) => !didChange(columns, each))) {
     const { add, remove } = element;
     const isUnknown = status[row] === INFO;
     const isSettled = remove !== noRow && (status[remove] === INFO || didChange(columns, remove));

@@ -103,13 +103,13 @@ class Sweep {
     const { invoke, end } = this.#columns;
     const name = nameAt(this.#columns, row);
     if (name === 'contains' || resultAt(this.#columns, row) === false) return false;
+    if (didChange(this.#columns, row)) return true;
     if (name === 'remove') {
       const left = adds.filter((add) => !this.order.has(add));
-      const isBetweenAdds = left.length > 1 && left.some((add) => invoke[add]! <= end[row]!);
-      return didChange(this.#columns, row) || isBetweenAdds;
+      return left.length > 1 && left.some((add) => invoke[add]! <= end[row]!);
     }
     const isBack = remove !== noRow && lastSeen !== noRow && invoke[lastSeen]! > end[remove]!;
-    return didChange(this.#columns, row) || (isBack && invoke[remove]! <= end[row]!);
+    return isBack && invoke[remove]! <= end[row]!;
   }
 
   #elementAt(row: number): Element {
