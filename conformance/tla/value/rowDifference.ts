@@ -37,22 +37,17 @@ export type Ids = ArrayLike<number>;
 
 /** Returns the variables in which the rows differ. `code` and `model` are rows of value IDs. */
 export function rowDifferences(layout: Columns, code: Ids, model: Ids): VariableDifference[] {
+  const { values, variables, columns } = layout;
   const differences: VariableDifference[] = [];
-  for (const column of layout.columns) {
-    const a = code[column] as number;
-    const b = model[column] as number;
+  for (const column of columns) {
+    const [a, b] = [code[column]!, model[column]!];
     if (a === b) continue;
-    const variable = layout.variables[column] as string;
-    const [left, right] = [layout.values.value(a), layout.values.value(b)];
-    const parts = partDifferences(layout.values, variable, left, right);
+    const variable = variables[column]!;
+    const [left, right] = [values.value(a), values.value(b)];
+    const parts = partDifferences(values, variable, left, right);
     const types = findTypeMismatch({ at: variable, left, right }, parts);
-    const text = { code: layout.values.format(a), model: layout.values.format(b) };
-    differences.push({
-      variable,
-      ...text,
-      parts: formatParts(layout.values, parts),
-      ...(types && { types }),
-    });
+    const whole = { variable, code: values.format(a), model: values.format(b) };
+    differences.push({ ...whole, parts: formatParts(values, parts), ...(types && { types }) });
   }
   return differences;
 }
@@ -79,16 +74,11 @@ export function nearest(layout: Columns, row: Ids, candidates: readonly Ids[]): 
 }
 
 function formatParts(values: ValueTable, parts: readonly ValueDifference[]): PartDifference[] {
-  const text = (value: TlaValue | undefined) =>
-    value === undefined ? undefined : values.format(values.intern(value));
-  return parts.map((part): PartDifference => {
-    const [left, right] = [text(part.left), text(part.right)];
-    return {
-      at: part.isElement ? `${part.at} has` : part.at,
-      ...(left === undefined ? {} : { code: left }),
-      ...(right === undefined ? {} : { model: right }),
-    };
-  });
+  return parts.map(({ at, left, right, isElement }) => ({
+    at: isElement ? `${at} has` : at,
+    ...(left !== undefined && { code: values.format(values.intern(left)) }),
+    ...(right !== undefined && { model: values.format(values.intern(right)) }),
+  }));
 }
 
 /**
@@ -106,11 +96,6 @@ export interface ValueDifference {
   readonly key?: TlaValue;
 }
 
-interface ValuePath {
-  readonly at: string;
-  readonly key?: TlaValue;
-}
-
 /**
  * Returns the parts in which two values differ, in the order of the left value. Each path starts
  * with `name`.
@@ -122,47 +107,30 @@ export function partDifferences(
   right: TlaValue,
 ): ValueDifference[] {
   const differences: ValueDifference[] = [];
-  compare({ values, found: differences }, { at: name }, left, right);
+  const compare = (path: Pick<ValueDifference, 'at' | 'key'>, a: TlaValue, b: TlaValue): void => {
+    if (values.intern(a) === values.intern(b)) return;
+    if (a instanceof Set && b instanceof Set) {
+      for (const each of setDifference(values, a, b))
+        differences.push({ ...path, left: each, isElement: true });
+      for (const each of setDifference(values, b, a))
+        differences.push({ ...path, right: each, isElement: true });
+      return;
+    }
+    const [leftEntries, rightEntries] = [byKeyId(values, a), byKeyId(values, b)];
+    if (leftEntries === undefined || rightEntries === undefined) {
+      differences.push({ ...path, left: a, right: b, isElement: false });
+      return;
+    }
+    for (const id of new Set([...leftEntries.keys(), ...rightEntries.keys()])) {
+      const [inLeft, inRight] = [leftEntries.get(id), rightEntries.get(id)];
+      const [key, value] = (inLeft ?? inRight)!;
+      const inner = { at: path.at + selector(values, inLeft ? a : b, key), key };
+      if (inLeft && inRight) compare(inner, value, inRight[1]);
+      else differences.push({ ...inner, [inLeft ? 'left' : 'right']: value, isElement: false });
+    }
+  };
+  compare({ at: name }, left, right);
   return differences;
-}
-
-interface Comparison {
-  readonly values: ValueTable;
-  readonly found: ValueDifference[];
-}
-
-function compare(comparison: Comparison, path: ValuePath, left: TlaValue, right: TlaValue): void {
-  const { values, found: differences } = comparison;
-  if (values.intern(left) === values.intern(right)) return;
-  if (left instanceof Set && right instanceof Set) {
-    for (const each of setDifference(values, left, right)) {
-      differences.push({ ...path, left: each, isElement: true });
-    }
-    for (const each of setDifference(values, right, left)) {
-      differences.push({ ...path, right: each, isElement: true });
-    }
-    return;
-  }
-  const [leftEntries, rightEntries] = [byKeyId(values, left), byKeyId(values, right)];
-  if (leftEntries === undefined || rightEntries === undefined) {
-    differences.push({ ...path, left, right, isElement: false });
-    return;
-  }
-  for (const [id, [key, value]] of leftEntries) {
-    const other = rightEntries.get(id);
-    const inner = { at: path.at + selector(values, left, key), key };
-    if (other !== undefined) compare(comparison, inner, value, other[1]);
-    else differences.push({ ...inner, left: value, isElement: false });
-  }
-  for (const [id, [key, value]] of rightEntries) {
-    if (leftEntries.has(id)) continue;
-    differences.push({
-      at: path.at + selector(values, right, key),
-      key,
-      right: value,
-      isElement: false,
-    });
-  }
 }
 
 function setDifference(
