@@ -122,7 +122,7 @@ function overlapLines(failure: FailureReport): string[] {
   const heading = failure.isSelfCompared === true ? 'in sequential runs:' : 'the model allows:';
   const mayBeDeclared = failure.kind === 'threw' || failure.hasWrongReply === true;
   const sequential = path.slice(0, schedule!.events[0]!.step - 1);
-  const mark = `  <- ${failure.isSelfCompared === true ? 'differs from every sequential run' : 'code and model diverge'}`;
+  const mark = `  <- ${failure.hasWrongReply === false ? 'the state after this ' : ''}${failure.isSelfCompared === true ? 'differs from every sequential run' : 'code and model diverge'}`;
   const hasFault = schedule!.events.some(({ kind }) => kind === 'fault' || kind === 'crash');
   return [
     ...pathLines({ ...failure, path: sequential }),

@@ -78,7 +78,7 @@ function scheduleSummary(coverage: ScheduleCoverage): string {
 
 function shortRacesText(shortRaces: NonNullable<ScheduleCoverage['shortRaces']>): string {
   const { pairs, faults, states, depth, isComplete, unvisited } = shortRaces;
-  const kinds = `${counted(pairs, 'kind')} of pair and ${formatInteger(faults)} of fault`;
+  const kinds = `${counted(pairs, 'kind')} of pair and, separately, ${formatInteger(faults)} of fault`;
   const starts = `${counted(states, 'state')} within ${counted(depth, 'call')} of the start`;
   const reach = isComplete && unvisited ? ` to depth ${unvisited.length - 1}, and some deeper` : '';
   return `short races within groups of calls${reach}: ${kinds}, from ${starts}${isComplete ? '' : ', and the budget ended before the rest'}`;

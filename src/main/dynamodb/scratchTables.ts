@@ -21,6 +21,7 @@ const neverTried = [
   'reads that miss other writes than the last three',
   'short pages under a `Limit`',
   'other calls in the middle of a batch, query or scan',
+  'in short races, two choices at once, or a stale read while calls overlap',
 ];
 
 type Settings = Required<ScratchTablesOptions>;

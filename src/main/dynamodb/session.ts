@@ -90,8 +90,11 @@ export class Session implements AttachedStore {
       .dump(this.#contents)
       .filter(([table]) => !ignore.includes(table))
       .map(([table, items]) => [table, items.map((item) => rowOf(table, item))] as const);
+    const keys = this.#options.tables
+      .map((each) => [each.TableName!, each.KeySchema!.map((key) => key.AttributeName!)] as const)
+      .filter(([table, names]) => !names.some((name) => ignore.includes(`${table}.${name}`)));
     // The order of items follows from their keys, so the state says all.
-    return { state: Object.fromEntries(tables), key: '' };
+    return { state: Object.fromEntries(tables), key: '', primaryKeys: Object.fromEntries(keys) };
   }
 
   /** DynamoDB finishes a transaction without its client. */

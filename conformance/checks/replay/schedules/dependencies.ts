@@ -80,13 +80,33 @@ export class Dependencies<S> {
     const [causes, known] = [[] as number[], this.edges.size];
     for (const each of path.slice(1).reverse())
       if ([label, ...causes].some((later) => this.affects(each, later))) causes.unshift(each);
-    const [step] = await this.steps(this.policy.hasSpec ? path : [path[0]!, ...causes], [label]);
+    // The reads of the last write leave each other unchanged, and share one run.
+    const { hasSpec, labels } = this.policy;
+    const readers = labels.filter((b) => !this.affects(b, b));
+    const reads = readers.filter((b) => this.edges.has(`${causes.at(-1)} ${b}`));
+    const batch = !hasSpec && reads.includes(label) ? reads : [label];
+    const steps = await this.steps(hasSpec ? path : [path[0]!, ...causes], batch);
     // The call may have taken a new branch, which reads more.
-    return this.edges.size > known ? this.step(path, label) : step!;
+    return this.edges.size > known ? this.step(path, label) : steps[batch.indexOf(label)]!;
   }
 
-  /** Finds what `writer` affects, by running calls with and without it: itself, and then the others. */
-  async probe(path: RacePath, writer: number, labels = [writer]): Promise<void> {
+  /** Finds what a call affects: itself, and then the others. */
+  async probeEffects(path: RacePath, label: number, { requests }: RaceStep): Promise<void> {
+    await this.probe(path, label, [label]);
+    const sources = requests.map((request) => [...(this.users.get(request)?.writers ?? [])]);
+    const isRead = sources.every((writers) => writers.some((a) => this.visibleWriters.has(a)));
+    // A read of observed data can at most fill a cache, which concerns only the users of that data.
+    const isLocal = isRead && requests.length > 0 && !this.affects(label, label);
+    const others = isLocal ? this.groupOf(sources.flat()) : this.policy.labels;
+    await this.probe(path, label, this.unaffected(label, others));
+  }
+
+  private unaffected(writer: number, labels: readonly number[]): number[] {
+    return labels.filter((b) => b !== writer && !this.affects(writer, b));
+  }
+
+  /** Runs the `labels` with and without `writer`, and notes those that behave differently. */
+  private async probe(path: RacePath, writer: number, labels: readonly number[]): Promise<void> {
     const without = path.filter((each, i) => i === 0 || each !== writer);
     const baseline = await this.steps(without, labels);
     for (const [i, step] of (await this.steps([...path, writer], labels)).entries()) {
@@ -97,11 +117,10 @@ export class Dependencies<S> {
       this.note(data, 'readers', labels[i]!);
       this.note(data, 'writers', writer);
       if (!this.visibleWriters.has(writer)) this.note(data, 'readers', writer);
-      // This call may have passed the effect on to later ones, or hidden it from them.
-      break;
+      // A call that writes may have passed the effect on to later ones, or hidden it from them.
+      if (this.affects(labels[i]!, labels[i]!) || !this.visibleWriters.has(writer))
+        return this.probe(path, writer, this.unaffected(writer, labels));
     }
-    const rest = this.policy.labels.filter((b) => b !== writer && !this.affects(writer, b));
-    if (rest.join() !== labels.join()) await this.probe(path, writer, rest);
   }
 
   /** Finds what affects a call that reads new data. One run usually rules out all other calls. */

@@ -23,13 +23,16 @@ export function scheduleFailure<S>(
   path: Partial<FailureReport> = {},
 ): Failure {
   const describer = new FailureDescriber(context, run);
-  if ('report' in mismatch) return describer.describeRun(mismatch.report, saved, path);
   if ('rejection' in mismatch && !context.policy.hasSpec)
     return describer.describeRun(bareReport(mismatch.rejection), saved, path);
-  const failure = describer.describe(mismatch, saved);
-  return run.hasRetriedInVain
-    ? withHint(failure, 'a retry of the call does not repair this')
-    : failure;
+  const { calls } = firstDisturbed(run);
+  const hints = calls.length === 1 ? calls[0]!.storeChoices.flatMap(({ hint }) => hint ?? []) : [];
+  if (run.hasRetriedInVain) hints.push('a retry of the call does not repair this');
+  const failure =
+    'report' in mismatch
+      ? describer.describeRun(mismatch.report, saved, path)
+      : describer.describe(mismatch, saved);
+  return [...new Set(hints)].reduce(withHint, failure);
 }
 
 function bareReport({ kind, summary, error }: Rejection, prefix = ''): FailureReport {
@@ -239,10 +242,14 @@ class FailureDescriber<S> {
     );
   }
 
-  /** The lanes of `first` and all later episodes. Their steps are numbered after the path to it. */
+  /** The lanes from `first` to the wrong episode. Their steps are numbered after the path to it. */
   private lanesFrom(first: Episode<S>): Pick<ScheduleReport, 'lanes' | 'events' | 'wrongAt'> {
     const { episodes, events: all } = this.run;
-    const calls = episodes.slice(episodes.indexOf(first)).flatMap((episode) => episode.calls);
+    const end = episodes.findLastIndex((each) => each.calls.some(({ isWrong }) => isWrong)) + 1;
+    const start = episodes.indexOf(first);
+    const calls = episodes
+      .slice(start, end > start ? end : undefined)
+      .flatMap((episode) => episode.calls);
     const events: ScheduleReport['events'] = [];
     let step = pathOf(first.starts[0]!).length;
     let running: ScheduledCall | undefined;
@@ -256,13 +263,8 @@ class FailureDescriber<S> {
       const isRetry = this.run.transcript?.segments.some(({ retries }) => retries.includes(call));
       const text =
         type === 'return' ? this.replyOf(call) : type === 'begin' && isRetry && 'is retried';
-      for (const each of crashed)
-        events.push({
-          step,
-          lane: calls.indexOf(each),
-          ...describeEvent(event),
-          ...(text && { text }),
-        });
+      const details = { ...describeEvent(event), ...(text && { text }) };
+      for (const each of crashed) events.push({ step, lane: calls.indexOf(each), ...details });
     }
     const lanes = calls.map((call) => ({
       label: this.laneLabel(call),

@@ -19,6 +19,8 @@ export interface Race {
   readonly path: RacePath;
   readonly first: number;
   readonly second: number | 'crash' | 'fail' | 'choice';
+  /** Whether `second` also runs between a lost reply of `first` and the client's retry. */
+  readonly splitsRetry?: boolean;
 }
 
 type Call = readonly [label: number, step: RaceStep];
@@ -111,16 +113,19 @@ export class ShortRaces<S> {
     this.visited.set(key, path);
     const steps = new Map<number, RaceStep>();
     for (const label of policy.labels) steps.set(label, await dependencies.step(path, label));
-    for (const [label, { kind, changes, requests }] of steps) {
-      const reads = changes.length > 0 ? requests.slice(0, -1) : requests;
-      if (this.isNew(reads.map((request) => request || label)) && path.length > 1)
+    for (const [label, step] of steps) {
+      const { kind, changes } = step;
+      const requests = step.requests.map((request) => request || label);
+      // The probes of all writers include the requests of the initial state.
+      if (path.length === 1) this.isNew(requests);
+      if (this.isNew(changes.length > 0 ? requests.slice(0, -1) : requests) && path.length > 1)
         await dependencies.probeReads(path, label);
       const isIdle = changes.length === 0 && dependencies.visibleWriters.has(label);
       // Other calls may notice only that a limit was reached.
       const isRepeat = path.slice(1).filter((each) => each === label).length > 1;
       const isLast = isRepeat && path.length > requiredDepthMax;
       if ((isIdle && !isRepeat) || !this.hasBudget() || !this.isNew(label, kind, isLast)) continue;
-      await dependencies.probe(path, label);
+      await dependencies.probeEffects(path, label, step);
     }
     this.queueSuccessors(task, steps);
     for (const [a, step] of steps) {
@@ -147,7 +152,9 @@ export class ShortRaces<S> {
   }
 
   private add(at: Task, delay: number, first: number, second: Race['second']): void {
-    this.queue.push({ ...at, rank: at.rank + delay, race: { path: at.path, first, second } });
+    const splitsRetry = typeof second === 'number' && this.dependencies.affects(second, first);
+    const race = { path: at.path, first, second, splitsRetry };
+    this.queue.push({ ...at, rank: at.rank + delay, race });
   }
 
   /** The calls that show the state which nothing observes, such as a warm cache. */
@@ -222,7 +229,7 @@ export class RaceScheduler implements Scheduler {
   ) {}
 
   pick: Scheduler['pick'] = (point) => {
-    const { path, first, second } = this.race;
+    const { path, first, second, splitsRetry } = this.race;
     const stepOf = (choice: unknown): Partial<ScheduleStep> & { node?: number } => Object(choice);
     const find = (test: (move: ScheduleStep['move'] | undefined) => boolean): typeof fallback =>
       point.alternatives().find((choice) => test(stepOf(choice).move));
@@ -239,15 +246,18 @@ export class RaceScheduler implements Scheduler {
     }
     const { move } = stepOf(fallback);
     if (this.begun < path.length || move?.type !== 'resume') return fallback;
-    if (this.hasStruck || second === 'choice') {
-      const { pause } = move.held;
+    const { pause } = move.held;
+    const mayRepeat =
+      splitsRetry && pause.kind === 'before' && this.opportunities === this.position;
+    if (this.hasStruck || second === 'choice' || mayRepeat) {
       if (pause.kind !== 'before' || !pause.storeCall.choices) return fallback;
+      const wanted = this.hasStruck ? 'conflict' : 'repeat';
       const isOffer = (kind?: string): boolean =>
-        (this.hasStruck ? kind === 'conflict' : !!kind) && this.offers++ === this.offer;
+        (second === 'choice' ? !!kind : kind === wanted) && this.offers++ === this.offer;
       return find((each) => each?.type === 'resume' && isOffer(each.choice?.kind)) ?? fallback;
     }
     // Between the end of one store call and the next, other calls see the same store.
-    if (second !== 'fail' && move.held.pause.kind === 'before') return fallback;
+    if (second !== 'fail' && pause.kind === 'before') return fallback;
     const choice =
       typeof second === 'number' ? begin(second) : find((each) => each?.type === second);
     this.hasStruck = choice !== undefined && (this.opportunities += 1) > this.position;

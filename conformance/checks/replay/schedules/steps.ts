@@ -133,6 +133,8 @@ export class StepLister<S> {
       // A timer or a crash is the same whichever call is next. The others belong to one store call.
       const failuresOf = (step: ScheduleStep): ScheduleStep[] =>
         this.disturbances(step, state).filter(({ move }) => 'held' in move);
+      // Every attempt of a polling call is a new kind of step, which would use up the search for novelty.
+      const penalty = Math.max(0, ...open.map(({ equalRepeats }) => 2 * equalRepeats));
       return [
         ...others.map((step) => afterSwitch(step, switchToOther(step))),
         ...this.begins(state).map((step) => afterSwitch(step, switchTo(step))),
@@ -140,16 +142,9 @@ export class StepLister<S> {
         ...others.flatMap((step) =>
           failuresOf(step).map((each) => afterSwitch(each, switchToOther(step))),
         ),
-      ];
+      ].map((each) => (penalty === 0 ? each : { ...each, rank: each.rank + penalty }));
     };
-    // Every attempt of a polling call is a new kind of step, which would use up the search for novelty.
-    const rankedAlternatives = (): ScheduleStep[] => {
-      const penalty = Math.max(0, ...open.map(({ equalRepeats }) => 2 * equalRepeats));
-      return alternatives().map((each) =>
-        penalty === 0 ? each : { ...each, rank: each.rank + penalty },
-      );
-    };
-    return { fallback, alternatives: rankedAlternatives, checkpoint };
+    return { fallback, alternatives, checkpoint };
   }
 
   /** Code without pauses can be interrupted only here, before its promise callbacks have run. */
@@ -295,8 +290,8 @@ export class StepLister<S> {
       const variant = edge === undefined ? undefined : this.variantOf(edge, nodes[0]!);
       const isPredictable = edge !== undefined && state.checkpoint !== undefined && policy.hasSpec;
       const leadsTo = isPredictable ? checkpointOf([driver.graph.edgeTarget[edge]!]) : undefined;
-      const begin = step(this.textOf(label), clientActor, kind, { type: 'begin', label });
-      return [{ ...begin, variant, cost, rank, leadsTo }];
+      const [id, move] = [this.textOf(label), { type: 'begin', label } as const];
+      return [{ id, actor: clientActor, kind, move, variant, cost, rank, leadsTo }];
     });
   }
 

@@ -3,6 +3,7 @@ import { shorten } from '../../../base/text/shorten.ts';
 import type { StateText } from '../../../tla/value/stepText.ts';
 import { rowDifferences, type VariableDifference } from '../../../tla/value/rowDifference.ts';
 import type { ValueTable } from '../../../tla/value/table.ts';
+import type { TlaValue } from '../../../tla/value/value.ts';
 import { errorOf } from '../failure.ts';
 import type { FailureReport } from '../../../report/replay/failure.ts';
 import type { ScheduledCall } from '../schedules/callControl.ts';
@@ -11,7 +12,7 @@ import type { SearchContext } from '../schedules/scheduledRun.ts';
 import type { Attempt } from './matchingRun.ts';
 import type { SequenceNode } from './sequentialRuns.ts';
 import { toTlaValue, type Data } from './snapshot.ts';
-import { replyText, type Transcript } from './transcript.ts';
+import { replyText, type StoredState, type Transcript } from './transcript.ts';
 
 type Context<S> = Pick<SearchContext<S>, 'driver' | 'lister'>;
 type Fields = Readonly<Record<string, Data>>;
@@ -29,7 +30,7 @@ export function mismatchReport<S>(
   const depth = Math.max(...attempts.map(({ earlier }) => earlier.length));
   const deepest = attempts.filter(({ earlier }) => earlier.length === depth);
   const stateDifferences = ({ segment, to }: Attempt): VariableDifference[] =>
-    segment.state ? differences(values, segment.state.data, to.state!.data) : [];
+    segment.state ? differences(values, segment.state, to.state!) : [];
   const distance = (attempt: Attempt): number =>
     1000 * attempt.differing.length + stateDifferences(attempt).flatMap((d) => d.parts).length;
   const nearest = deepest.reduce((a, b) => (distance(b) < distance(a) ? b : a));
@@ -82,7 +83,7 @@ export function pathReport<S>(
   const path = nodes.map(({ labels, state, parent }) => ({
     label: lister.textOf(labels.at(-1)!),
     ...driver.locator.label(labels.at(-1)!),
-    changes: differences(values, state!.data, parent!.state!.data).flatMap(({ parts }) => parts),
+    changes: differences(values, state!, parent!.state!).flatMap(({ parts }) => parts),
     state: stateText(values, state!.data),
   }));
   const [initial, state] = [root!, last].map((node) => stateText(values, node.state!.data));
@@ -94,10 +95,16 @@ function stateText(values: ValueTable, fields: Fields): StateText {
   return Object.fromEntries(Object.entries(fields).map(([name, data]) => [name, text(data)]));
 }
 
-function differences(values: ValueTable, code: Fields, model: Fields): VariableDifference[] {
-  const variables = Object.keys({ ...code, ...model });
-  const rowOf = (fields: Fields): number[] =>
-    variables.map((name) => values.intern(toTlaValue(fields[name] ?? null)));
+function differences(values: ValueTable, a: StoredState, b: StoredState): VariableDifference[] {
+  const variables = Object.keys({ ...a.data, ...b.data });
+  const rowOf = ({ data, keys }: StoredState): number[] =>
+    variables.map((name) => values.intern(byKey(data[name] ?? null, keys.get(name))));
   const columns = Int32Array.from(variables.keys());
-  return rowDifferences({ values, variables, columns }, rowOf(code), rowOf(model));
+  return rowDifferences({ values, variables, columns }, rowOf(a), rowOf(b));
+}
+
+function byKey(data: Data, key: readonly string[] | undefined): TlaValue {
+  if (key === undefined) return toTlaValue(data);
+  const keyOf = (row: Fields): Data => (key.length > 1 ? key.map((k) => row[k]!) : row[key[0]!]!);
+  return new Map((data as Fields[]).map((row) => [toTlaValue(keyOf(row)), toTlaValue(row)]));
 }

@@ -12,6 +12,7 @@ import { dataText, errorSnapshot, fingerprint, type Data } from './snapshot.ts';
 export interface StoredState extends Sample {
   /** The tables of each adapter and the fields of `observe`, by name. */
   readonly data: Readonly<Record<string, Data>>;
+  readonly keys: Map<string, readonly string[] | undefined>;
   /** Tells apart tables whose rows were inserted in another order. */
   readonly rowOrder: string;
 }
@@ -51,7 +52,8 @@ export class Transcript implements Provenance {
     return this.replies.get(call);
   }
 
-  add(segment: Segment, events: readonly RunEvent[]): void {
+  /** Describing requests is slow, and only the runs that teach dependencies need it. */
+  add(segment: Segment, events: readonly RunEvent[], describesRequests: boolean): void {
     this.segments.push(segment);
     for (const call of [...segment.calls, ...segment.retries]) {
       const pauses = events.flatMap(({ call: caller, held }) =>
@@ -68,8 +70,8 @@ export class Transcript implements Provenance {
         threw,
         isId: typeof data !== 'object' && ownIds.includes(String(data)),
         steps: pauses.map(({ storeCall, statement }) => `${storeCall.method} ${statement}`),
-        requests: pauses.map(({ storeCall }) => requestOf(storeCall)),
-        results: pauses.map(({ storeCall }) => resultOf(storeCall)),
+        requests: describesRequests ? pauses.map(({ storeCall }) => requestOf(storeCall)) : [],
+        results: describesRequests ? pauses.map(({ storeCall }) => resultOf(storeCall)) : [],
       });
     }
     const sleptMs = this.calls.reduce((sum, call) => sum + call.sleptMs, 0);

@@ -61,7 +61,21 @@ describe('the choices of DynamoDB', () => {
   });
 
   it('are tried together with faults', async () => {
-    expect((await replay(shop(['Buy'], 'torn-write'))).verdict).toBe('violation');
+    const [failure] = (await replay(shop(['Buy'], 'torn-write'))).failures;
+    expect(failure!.text).toContain('<- the state after this differs');
+    expect(failure!.differences[0]!.parts[0]!.at).toMatch(/^shop\[<</);
+  });
+
+  it('let a rival run between a lost reply and its retry, among the short races', async () => {
+    const [TableName, Key] = ['users', { name: 'ann' }];
+    const Delete = { TableName, Key, ConditionExpression: 'attribute_exists(isHired)' };
+    const actions = {
+      Hire: (db: DynamoDBDocument) => db.put({ TableName, Item: { ...Key, isHired: true } }),
+      Fire: (db: DynamoDBDocument) => db.transactWrite({ TransactItems: [{ Delete }] }),
+    };
+    const start = startOn((client) => DynamoDBDocument.from(client));
+    const { verdict } = await replay({ start, actions, overlap: { faults: 0 } }, { steps: 40 });
+    expect(verdict).toBe('violation');
   });
 
   it('let correct code pass, and the result lists what was excused', async () => {
@@ -102,6 +116,7 @@ describe('the choices of DynamoDB', () => {
     const start = startOn((client) => DynamoDBDocument.from(client), on);
     const report = await replay({ start, actions: { Pair }, overlap: { errors } }, { steps: 100 });
     expect(report.verdict).toBe(verdict);
+    for (const { text } of report.failures) expect(text).toContain('`overlap.errors`');
   });
 
   it('can be left out, which the result says', async () => {

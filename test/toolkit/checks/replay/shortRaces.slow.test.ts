@@ -47,6 +47,7 @@ const workflow = (name: string, racyStage?: number): Actions =>
     },
   }));
 const counter = (i: number): Actions => ({ [`Count${i}`]: ({ db }) => db.add(`counter${i}`) });
+const reader = (i: number): Actions => ({ [`Read${i}`]: ({ db }) => db.get(`counter${i}`) });
 const limited = (limit: number): Actions => ({
   Pin: async ({ db }) => (await db.get('pins')) < limit && db.add('pins'),
 });
@@ -54,6 +55,7 @@ const limited = (limit: number): Actions => ({
 describe('the short races', { timeout: 120_000 }, () => {
   it.each([
     ['at the end of a workflow', workflow('Page', 3), merged(4, (i) => workflow(`Post${i}`))],
+    ['among reads', workflow('Page', 3), merged(8, (i) => ({ ...counter(i), ...reader(i) }))],
     ['at a limit', limited(5), merged(16, counter)],
   ])('find a race %s beside 16 unrelated calls in six times its steps', async (_, own, others) => {
     const [alone, beside] = [await check(own), await check({ ...others, ...own })];

@@ -213,7 +213,7 @@ describe('the schedule of a race', () => {
     const { events, lanes, wrongAt } = failure!.schedule!;
     expect(failure!.text).toContain(`"t_c0", … FROM t WHERE k = $1', [ 'x' ])`);
     expect(failure!.text).toContain('send(1) -> { n: 1 }');
-    expect([events[wrongAt!]!.lane, lanes.length]).toEqual([0, 4]);
+    expect([events[wrongAt!]!.lane, lanes.length]).toEqual([0, 2]);
     expect(failure!.text).toMatch(/Add: returned .* <- differs/);
   });
 

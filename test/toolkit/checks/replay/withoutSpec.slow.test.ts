@@ -157,6 +157,22 @@ describe('a crash', () => {
     expect(verdict).toBe('violation');
   });
 
+  it.each([
+    [['a'], 'ok'],
+    [['a', 'b'], 'unknown'],
+  ])('is judged without its retry if a lock in memory guards %j', async (keys, expected) => {
+    const queues = new WeakMap<Subject, Promise<unknown>>();
+    const Locked = (s: Subject) => {
+      const write = async () => {
+        for (const key of keys) await s.db.set(key, 7);
+      };
+      return queues.set(s, (queues.get(s) ?? Promise.resolve()).then(write, write)).get(s);
+    };
+    const accept = { 'calls-not-overlapped': 'one process', 'completed-by-retry': 'callers retry' };
+    const { verdict } = await check({ Locked }, {}, { gaps: { strict: '0.4', accept } });
+    expect(verdict).toBe(expected);
+  });
+
   it('is left unchecked if the retry is told to wait for its lock', async () => {
     const Locked = async (s: Subject) => {
       if (!(await s.db.swap('lock', undefined, 1))) return 'busy';
