@@ -103,7 +103,8 @@ function isolationGaps(columns: Columns, model: Model, consistency: Consistency)
 }
 
 function clockGaps({ hasMixedZones, tickNs, invoke, end, origin = 0n }: Columns): Gap[] {
-  const coarse = tickNs ? [gap('coarse-times', precisionText(tickNs), { isNote: true })] : [];
+  const isNote = tickNs !== 1e9; // A whole second is long enough to hide most stale reads.
+  const coarse = tickNs ? [gap('coarse-times', precisionText(tickNs), { isNote })] : [];
   if (hasMixedZones) return [gap('mixed-clocks', mixedZonesText), ...coarse];
   return [...mixedClockGaps([invoke, end], Number(origin)), ...coarse];
 }

@@ -161,7 +161,8 @@ export class EventReader {
     if (this.#malformedLine) this.noteTruncated(this.#malformedLine.line);
     this.#malformedLine = undefined;
     if ('bisim' in json) this.#readHeader(json);
-    else this.#readEvent(json);
+    // Events are missing after a recorder failed, so those of a restart need not be steps.
+    else if (this.#inconclusiveReasons.length === 0) this.#readEvent(json);
   }
 
   /**

@@ -162,10 +162,8 @@ class FileRecorder implements Recorder {
       this.#fd = openSync(options.file, 'a+');
       const { tail, size, isTorn } = readTail(this.#fd);
       this.#bytes = size;
-      this.#clock.time = Math.max(
-        this.#clock.time,
-        size > 0 ? lastClock(tail) + restartClockGap : 0,
-      );
+      if (size > 0)
+        this.#clock.time = Math.max(this.#clock.time, lastClock(tail) + restartClockGap);
       const header = { bisim: 'trace', version, process: options.process };
       const run = options.run === undefined ? {} : { run: options.run };
       const state = options.state === undefined ? {} : { state: encodeValues(options.state) };

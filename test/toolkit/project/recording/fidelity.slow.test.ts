@@ -117,6 +117,17 @@ it.each([
   if (!isOrdered) expect(tickNs).toBeGreaterThan(0);
 });
 
+it('reports a gap if whole seconds excuse a stale read', () => {
+  const operations = [
+    { process: 0, op: 'put', value: 1, return: '2026-02-03T09:00:01Z' },
+    { process: 1, op: 'get', result: null, return: '2026-02-03T09:00:01.5Z' },
+  ].map((each) => JSON.stringify({ ...each, key: 'k', status: 'ok', invoke: each.return }));
+  writeFileSync(log, operations.join('\n'));
+  const args = ['dist/conformance/cli.js', 'linearize', log, '--model', 'kv'];
+  const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  expect(stdout).toMatch(/^Gaps.*\n( .*\n)* +\[coarse-times\]/m);
+});
+
 it('keeps lines with one date in order, and reports a field that is always undefined', async () => {
   const mapping = `{ action: 'A', args: JSON.parse(text).args, begin: new Date(0), end: new Date(0) }`;
   expect(await read('{"args":{}}\n{}', mapping)).toMatchObject({
@@ -124,6 +135,12 @@ it('keeps lines with one date in order, and reports a field that is always undef
     gaps: [],
   });
   expect((await read('{}', mapping)).gaps).toMatchObject([{ id: 'ignored-field' }]);
+});
+
+it('does not join a restart to the events before a recorder failed', async () => {
+  const run = `${header}\n{"action":"A"}\n`;
+  const { events, doubts } = await read(`${run}{"bisim":"stopped","reason":"ENOSPC"}\n${run}`);
+  expect([events.length, doubts!.length]).toEqual([1, 1]);
 });
 
 describe.skipIf(process.platform === 'win32')('a file that cannot grow', () => {

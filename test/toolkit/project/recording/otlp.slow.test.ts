@@ -98,7 +98,10 @@ describe.each([undefined, byRecord, byBatch])('mapping %#', (mapping) => {
 
   it('skips a resent span, but keeps and reports one that differs', async () => {
     const sent = { ...span(1), traceId: 'ab' };
-    const resent = await read(lines(sent, { ...sent, traceId: 'AB' }), mapping);
+    const resent = await read(
+      lines(sent, { ...sent, traceId: 'AB' }, { ...sent, traceId: 'qw==' }),
+      mapping,
+    );
     expect([numbers(resent), resent.gaps]).toEqual([[1], []]);
     const changed = await read(lines(sent, { ...sent, attributes: attributes(2) }), mapping);
     expect(numbers(changed)).toEqual([1, 2]);
@@ -114,6 +117,32 @@ it.each([
   pretty.replace('resourceSpans', 'batches'),
 ])('reads a wrapped batch (%#)', async (text) => {
   expect(numbers(await read(text))).toEqual([1, 2]);
+});
+
+const logBatch = (times: number[], fields = {}): object => {
+  const record = { eventName: 'Send', attributes: attributes(1), ...fields };
+  const logRecords = times.map((n) => ({ ...record, timeUnixNano: time(n) }));
+  return { resourceLogs: [{ resource, scopeLogs: [{ logRecords }] }] };
+};
+
+it.each([
+  [[0, 1e6], 2, []],
+  [[7], 1, []],
+  [[1e6], 2, ['repeated-span']],
+])('reads a repeated batch of logs at %j as %i events', async (times, count, gapIds) => {
+  const { events, gaps } = await read(`${JSON.stringify(logBatch(times))}\n`.repeat(2));
+  expect([events.length, gaps!.map(({ id }) => id)]).toEqual([count, gapIds]);
+});
+
+const withEmpty = [{ key: 'n', value: { arrayValue: { values: [{}] } } }];
+it.each([
+  ['links', batch({ ...span(1), links: [{ spanId: '02' }] }), undefined],
+  ['empty element', batch({ ...span(1), attributes: withEmpty }), undefined],
+  ['bodies', logBatch([1], { body: { stringValue: 'failed' } }), undefined],
+  ['count as exact', batch(span(0)), 'export const otlp = () => ({ begin: 1, end: 2 })'],
+])('notes what it loses: %s', async (note, json, mapping) => {
+  expect((await read(JSON.stringify(json), mapping)).notes.join()).toContain(note);
+  expect((await read(oneLine, mapping)).notes.join()).not.toContain(note);
 });
 
 it('reads a string with millions of escapes', async () => {
