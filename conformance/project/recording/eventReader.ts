@@ -110,7 +110,7 @@ export class EventReader {
   readonly #notes: (string | Gap)[] = [];
   readonly #gapIds = new Set<GapId>();
   readonly #notedTopics = new Set<string>();
-  readonly #inconclusiveReasons: string[] = [];
+  #failure: string | undefined;
   #line = 0;
   #header: { process: string; run: string | undefined } | undefined;
   #start: RecordedStart | undefined;
@@ -162,7 +162,7 @@ export class EventReader {
     this.#malformedLine = undefined;
     if ('bisim' in json) this.#readHeader(json);
     // Events are missing after a recorder failed, so those of a restart need not be steps.
-    else if (this.#inconclusiveReasons.length === 0) this.#readEvent(json);
+    else if (this.#failure === undefined) this.#readEvent(json);
   }
 
   /**
@@ -212,7 +212,7 @@ export class EventReader {
       events,
       ...joinRemarks([this.remarks, ...notes]),
       // The reasons why validation is inconclusive even if every event conforms.
-      doubts: this.#inconclusiveReasons,
+      doubts: this.#failure === undefined ? [] : [this.#failure],
     };
   }
 
@@ -279,10 +279,8 @@ export class EventReader {
     if (json['bisim'] === 'stopped') {
       const reason = String(json['reason']).slice(0, 300);
       this.#addGap('truncated-recording', this.#line, `the recorder stopped here: ${reason}`);
-      if (!sizeLimitReason.test(reason) && this.#inconclusiveReasons.length < notesMax)
-        this.#inconclusiveReasons.push(
-          `${this.#options.name}:${this.#line}: later events were not recorded`,
-        );
+      if (!sizeLimitReason.test(reason))
+        this.#failure ??= `${this.#options.name}:${this.#line}: later events were not recorded`;
       return;
     }
     if (json['bisim'] !== 'trace') this.fail('not the header of a recording');
@@ -344,10 +342,7 @@ export class EventReader {
   #checkSpelling(json: Json): void {
     if (Object.keys(json).every((name) => eventFields.includes(name))) return;
     const { name, intendedField } = findMisspeltField(json) ?? {};
-    this.#unreadFields.addAmongExtras(
-      json,
-      name === undefined ? eventFields : [...eventFields, name],
-    );
+    this.#unreadFields.addAmongExtras(json, eventFields.concat(name ?? []));
     if (name === undefined) return;
     if (!ambiguousAliases.includes(name.toLowerCase()))
       this.fail(`unknown field \`${name}\`: did you mean \`${intendedField}\`?`);
@@ -360,15 +355,14 @@ export class EventReader {
   #readEvent(json: Json): void {
     if (this.#header === undefined) this.#failWithoutHeader();
     const { clock = this.#count + 1, process = this.#header.process } = json;
-    const lastClock = this.#previousEvent?.clock;
-    const clockLowerBound = lastClock ?? -1;
+    const lastClock = this.#previousEvent?.clock ?? -1;
     if (typeof clock !== 'number' || !Number.isSafeInteger(clock) || clock < 0) {
       this.fail(`the clock is ${jsonText(clock)}, not an integer from 0 to 2^53`);
     }
-    if (clock <= clockLowerBound)
+    if (clock <= lastClock)
       this.fail(
         'clock' in json && this.#hasWrittenClock
-          ? `the clock goes from ${clockLowerBound} to ${clock}: it must increase`
+          ? `the clock goes from ${lastClock} to ${clock}: it must increase`
           : 'the clock must increase, but only some events have one: give `clock` to all or none',
       );
     this.#hasWrittenClock = 'clock' in json;
@@ -382,7 +376,7 @@ export class EventReader {
     // Bisim's recorders increment the clock by one, starting from the header's value. In files
     // without that value, a jump of the clock means nothing.
     const clockBeforeJump =
-      this.#startClock === undefined ? Infinity : Math.max(lastClock ?? 0, this.#startClock);
+      this.#startClock === undefined ? Infinity : Math.max(lastClock, 0, this.#startClock);
     this.#previousEvent = {
       file: this.#options.name,
       line: this.#line,
@@ -474,10 +468,8 @@ export class EventReader {
   #parseChanged(changed: unknown): ReadonlyMap<string, RecordedChange> | undefined {
     if (changed === undefined) return undefined;
     if (!isObject(changed)) this.fail('changed must be an object keyed by variable');
-    const changes = new Map<string, RecordedChange>();
-    for (const [name, json] of Object.entries(changed))
-      changes.set(name, this.#parseChange(json, name));
-    return changes;
+    const entries = Object.entries(changed);
+    return new Map(entries.map(([name, json]) => [name, this.#parseChange(json, name)]));
   }
 
   #parseChange(json: unknown, name: string): RecordedChange {

@@ -193,11 +193,9 @@ export class MappedReader extends EventReader {
 
   #lossGaps(): Gap[] {
     const skipped = this.#skipped.gaps(this.#file, this.#ending, this.#sample);
-    const unset = [...this.#hadValue].flatMap(([name, hadValue]) =>
-      hadValue
-        ? []
-        : gap('ignored-field', `${this.#file}: \`${name}\` is always mapped to undefined`),
-    );
+    const unset = [...this.#hadValue.keys()]
+      .filter((name) => !this.#hadValue.get(name))
+      .map((name) => gap('ignored-field', `${this.#file}: \`${name}\` is always undefined`));
     return [...skipped, ...unset, ...this.#sample.unreadValueGaps(this.#file)];
   }
 
@@ -235,12 +233,8 @@ export class MappedReader extends EventReader {
         if (++count > eventsMax) break;
       }
     } catch (cause) {
-      const input =
-        text === undefined
-          ? this.part === undefined
-            ? 'at the end of the log'
-            : 'on that record'
-          : `on ${JSON.stringify(text.slice(0, 200))}`;
+      const place = this.part === undefined ? 'at the end of the log' : 'on that record';
+      const input = text === undefined ? place : `on ${JSON.stringify(text.slice(0, 200))}`;
       const thrown = `${String(cause)}${mappingStackFrame(this.#mapping.path, cause)}`;
       const message = `${this.#location()}: the mapping threw ${thrown}\n  ${input}`;
       throw new UsageError('mapping', message, mappingHint, cause);

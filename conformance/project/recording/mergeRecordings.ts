@@ -73,11 +73,8 @@ function mergeRun(recordings: readonly Recording[]): MergedTrace {
   return { name, constants, starts, events: ordered, ...remarks, doubts };
 }
 
-const hasUnreadArguments = ({ actions, args }: RecordedEvent): boolean =>
-  actions.length === 0 && (args[0]?.size ?? 0) > 0;
-
 export function unreadArguments(events: readonly RecordedEvent[]): Gap[] {
-  const first = events.find(hasUnreadArguments);
+  const first = events.find(({ actions, args }) => actions.length === 0 && args[0]?.size);
   if (first === undefined) return [];
   const text = `${first.file}:${first.line}: arguments without an action are not compared`;
   return [gap('ignored-field', text, { next: 'Record the action with its arguments.' })];
@@ -131,16 +128,12 @@ function byClock(a: RecordedEvent, b: RecordedEvent): number {
 
 /** Rejects two recordings of the same process, because they have no meaningful merge order. */
 function assertDistinct(recordings: readonly Recording[]): void {
-  const fileByProcess = new Map<string, string>();
-  for (const { process, file } of recordings) {
-    const otherFile = fileByProcess.get(process);
-    if (otherFile !== undefined) {
-      throw new UsageError(
-        'one-process',
-        `${otherFile} and ${file} are both recordings of process ${process}`,
-        'Give each process its own name, or validate the files one by one.',
-      );
-    }
-    fileByProcess.set(process, file);
+  for (const [process, [first, second]] of groupBy(recordings, (each) => each.process)) {
+    if (second === undefined) continue;
+    throw new UsageError(
+      'one-process',
+      `${first!.file} and ${second.file} are both recordings of process ${process}`,
+      'Give each process its own name, or validate the files one by one.',
+    );
   }
 }

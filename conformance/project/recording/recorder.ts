@@ -164,13 +164,11 @@ class FileRecorder implements Recorder {
       this.#bytes = size;
       if (size > 0)
         this.#clock.time = Math.max(this.#clock.time, lastClock(tail) + restartClockGap);
-      const header = { bisim: 'trace', version, process: options.process };
-      const run = options.run === undefined ? {} : { run: options.run };
+      const header = { bisim: 'trace', version, process: options.process, run: options.run };
       const state = options.state === undefined ? {} : { state: encodeValues(options.state) };
       const constants =
         options.constants === undefined ? {} : { constants: encodeValues(options.constants) };
-      const headerFields = { ...header, ...run, clock: this.#clock.time, ...state, ...constants };
-      const line = JSON.stringify(headerFields);
+      const line = JSON.stringify({ ...header, clock: this.#clock.time, ...state, ...constants });
       // Terminates an incomplete last line from a crashed run, so that the header starts on its own
       // line.
       this.#write(`${isTorn ? '\n' : ''}${line}\n`);
