@@ -37,7 +37,7 @@ describe('times that a double would round', () => {
     expect(events.map(({ lane }) => lane)).toEqual([0, 1, 1]);
     expect(notes).toEqual([expect.stringContaining('count as concurrent')]);
     const order = new LineOrder();
-    order.add(events[0]!);
+    order.add(events[0]!, undefined);
     expect(events.map((event) => order.mustPrecede(event))).toEqual([false, true, false]);
   });
 
