@@ -41,7 +41,7 @@ import type {
 } from './checkTypes.ts';
 import type { PresentedLints } from './lint/presentLints.ts';
 import { modelFindings, subjectOf } from './modelFindings.ts';
-import { choosesAtRandom } from './randomChoice.ts';
+import { choosesAtRandom } from './usedDefinitions.ts';
 import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './modelInput.ts';
 import { gapOfOneModel, neverTakenActions } from './sharedGaps.ts';
 import {
@@ -177,7 +177,7 @@ async function collectCaveats(
     ...modelNotes(tlc, decidedBy, context, await choosesAtRandom(context)),
   ];
   // Replay reports the actions of a graph, which are split as in the binding.
-  const hasAllSteps = tlc.verdict === 'ok' && options.output === undefined;
+  const hasAllSteps = tlc.verdict === 'ok' && options.output === undefined && !tlc.log;
   const coverage = [
     ...(tlc.coverage.length > 0 ? tlc.coverage : actionCounts),
     ...renamings.flatMap(({ neverTaken: row }) => row ?? []),

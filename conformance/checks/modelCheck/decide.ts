@@ -130,6 +130,15 @@ async function searchWithFallback(context: CheckContext): Promise<SearchOutcome>
     const tlc = { verdict: 'unknown', kind: 'unsupported', message: `${limitation}.` } as const;
     return { tlc: resultWithoutTlc(jar, tlc), next: 'Omit --checker tlc: the engine can decide.' };
   }
+  // Running a spec twice must not repeat its writes.
+  const mayValidate = mayFallBack && !options.output && !options.allowWrites;
+  if (
+    mayValidate &&
+    context.model.closure.some((path) => /ndJsonDeserialize/.test(readModule(path)))
+  ) {
+    const validated = await searchWithHost(context, 'the spec follows a log');
+    if (validated.tlc.log) return validated;
+  }
   const tlcOutcome = await searchWithTlc(context);
   const { verdict, kind, generated } = tlcOutcome.tlc;
   if (options.allowOverrides)

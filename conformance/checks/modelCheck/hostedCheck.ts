@@ -19,12 +19,15 @@ import {
   type TruncatedNumber,
 } from '../../tla/engine/entry/hosted.ts';
 import { CfgMismatch, LimitReached, UnsupportedError } from '../../tla/engine/entry/values.ts';
-import { runYielding } from '../../tla/engine/entry/programs.ts';
+import { budgetOf, withinBudget } from '../../tla/engine/entry/values.ts';
+import { runYielding, type Program, type State } from '../../tla/engine/entry/programs.ts';
 import { profileStates } from '../../tla/engine/entry/searches.ts';
 import { formatInteger } from '../../report/text/columns.ts';
+import { entryLocation, matchedText } from '../../report/text/rejectionText.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
 import { checkCfg } from '../../tla/spec/checkCfg.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
+import type { TextAt } from '../../tla/spec/sourceText.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import type { SimulateMode } from '../../tla/tlc/flags.ts';
 import { resultWithoutTlc, type TlcOutput, type TlcResult } from '../../tla/tlc/result.ts';
@@ -34,11 +37,15 @@ import { gap } from '../../base/verdict/findings.ts';
 import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
 import { progressReporter, toCoverage } from './engineSearch.ts';
 import { isBeyondEngine, withFalseConjuncts } from './falseConjunct.ts';
-import { explainRejectedLog, uncheckedEventGaps } from './rejectedLog.ts';
+import { LogFollower, NotALog } from './traceSpec/logFollower.ts';
+import { cfgUses } from './usedDefinitions.ts';
 import { dataFolders } from './tlcInputs.ts';
 import { engineAloneNote, rejectEmptySearch } from './warnings.ts';
 
 type Outcome = Pick<TlcOutput, 'verdict'> & Partial<TlcOutput>;
+
+/** An outcome whose trace is not formatted yet. */
+type Ending = Outcome & { readonly states?: readonly State[] };
 
 const verdictByFailureKind: Readonly<Record<string, Outcome['verdict']>> = {
   evaluation: 'error',
@@ -78,17 +85,19 @@ function rejectUnsupportedOptions(
 async function search(
   model: HostedModel,
   options: ModelCheck,
-  checkDeadlock: boolean,
+  follower: LogFollower | undefined,
   onVisited: CheckContext['onVisited'],
   onBehaviour: (steps: readonly SimulatedStep[]) => void,
 ): Promise<Outcome> {
   const { timeoutMs, memoryMb, signal = new AbortController().signal } = options;
   const program = await model.program();
   const { stats } = model.host;
+  const { checkDeadlock = true } = model.cfg;
   const simulation = simulationOf(options);
   const report = progressReporter(options.onProgress, simulation ? 'simulation' : 'search');
   const onProgress = (): void => report(() => ({ ...stats, depth: stats.diameter }));
-  const hostedSearch = new HostedSearch(program, model.host, memoryMb);
+  const hostedSearch = new HostedSearch(program, model.host, memoryMb, follower);
+  let ending: Ending = { verdict: 'ok' };
   try {
     const steps = simulation
       ? hostedSearch.simulate(simulation, checkDeadlock, (behaviour) => {
@@ -106,41 +115,72 @@ async function search(
   } catch (error) {
     if (!simulation && (error instanceof LimitReached || signal.aborted)) {
       const profile = profileStates(program.variables, hostedSearch.foundStates());
-      return { ...outcomeFromError(error, options, ''), profile };
-    }
-    if (!(error instanceof SearchFailure)) throw error;
-    const { kind, message, evidence } = error;
-    const { property, span, lasso, next } = evidence;
-    // These are the ways in which a trace spec reports that it has not reached the end of its log.
-    const mayBeStuck = kind === 'postcondition' || kind === 'liveness' || kind === 'deadlock';
-    const rejected =
-      mayBeStuck && !simulation && options.explain !== false
-        ? await explainRejectedLog(model, hostedSearch, kind === 'deadlock')
-        : undefined;
-    const trace = kind === 'postcondition' && rejected ? rejected.trace : evidence.trace;
-    const longestTraceNote =
-      kind === 'postcondition' && trace.length > 0 && !rejected
-        ? ` A longest behaviour follows; it ends in step ${trace.length}.`
-        : '';
+      ending = { ...outcomeFromError(error, options, ''), profile };
+    } else if (error instanceof SearchFailure) ending = endingOfFailure(error);
+    else throw error;
+  }
+  if (ending.verdict === 'ok' && simulation && simulation.depth > 1 && stats.diameter === 1)
+    return { verdict: 'unknown', kind: 'empty', message: 'No behaviour took a single step.' };
+  if (follower?.isActive && !signal.aborted) {
+    const text = await model.sources();
+    const log = { ...follower.progress, endedBy: hostedSearch.endedBy };
+    const conclude = (): Ending => concludeLog({ ...ending, log }, follower, model, program, text);
+    ending = model.host.withoutEffects(() => withinBudget(budgetOf(options), conclude));
+  } else if (ending.verdict === 'ok' && !simulation)
+    for (const entry of model.host.logs.unreadLines())
+      model.host.gaps.push(
+        gap('log-not-matched', `the spec reads nothing from ${entryLocation(entry)} on`),
+      );
+  const { states, ...outcome } = ending;
+  return { ...outcome, ...(states && { trace: await model.steps(program.variables, states) }) };
+}
+
+function endingOfFailure({ kind, message, evidence }: SearchFailure): Ending {
+  const { span, trace: states, ...details } = evidence;
+  const longestTraceNote =
+    kind === 'postcondition' && states.length > 0
+      ? ` A longest behaviour follows; it ends in step ${states.length}.`
+      : '';
+  return {
+    ...details,
+    verdict: verdictByFailureKind[kind] ?? 'violation',
+    kind,
+    message: message + longestTraceNote,
+    ...(span && { location: { file: `${span.module}.tla`, line: span.line, column: span.column } }),
+    states,
+  };
+}
+
+/** A trace spec passes only if it has matched its whole log, whatever its properties say. */
+function concludeLog(
+  ending: Ending,
+  follower: LogFollower,
+  { host }: HostedModel,
+  program: Program,
+  text: TextAt,
+): Ending {
+  follower.confirm();
+  const log = ending.log!;
+  if (follower.isAtEnd()) {
+    if (ending.verdict === 'ok') host.gaps.push(...follower.gaps());
+    return ending;
+  }
+  const skipped = program.behaviour.temporal.find((name) => follower.isAboutProgress(name));
+  const { kind = skipped ? 'liveness' : 'rejected', property = ending.kind ? undefined : skipped } =
+    ending;
+  if (!['rejected', 'postcondition', 'liveness', 'deadlock'].includes(kind)) return ending;
+  const stuck = follower.explain(text);
+  if (host.hasExited && host.stats.queue > 0) {
+    const message = `The spec ended the search before it matched ${entryLocation(stuck.rejection.event)}.`;
+    const next = 'Exit only after the last line, as in l > Len(Log) => TLCSet("exit", TRUE).';
     return {
-      verdict: verdictByFailureKind[kind] ?? 'violation',
-      kind,
-      message: message + longestTraceNote,
-      ...(lasso !== undefined && { lasso }),
-      ...(property && { property }),
-      ...(next && { next }),
-      ...(span && {
-        location: { file: `${span.module}.tla`, line: span.line, column: span.column },
-      }),
-      ...(rejected && { rejection: rejected.rejection }),
-      trace: await model.steps(program.variables, trace),
+      ...ending,
+      ...(!ending.kind && { verdict: 'unknown', kind: 'rejected', message }),
+      next,
     };
   }
-  if (simulation && simulation.depth > 1 && stats.diameter === 1)
-    return { verdict: 'unknown', kind: 'empty', message: 'No behaviour took a single step.' };
-  if (!simulation && options.explain !== false)
-    model.host.gaps.push(...uncheckedEventGaps(model, hostedSearch));
-  return { verdict: 'ok' };
+  const message = `The log is rejected: the spec ${matchedText(log)}.`;
+  return { verdict: 'violation', kind, message, log, ...(property && { property }), ...stuck };
 }
 
 export function outcomeFromError(error: unknown, options: ModelCheck, reason: string): Outcome {
@@ -211,10 +251,11 @@ function hostNotes({ files, logs, hasExited }: Host, options: ModelCheck): strin
  * notes.
  */
 export async function hostedCheck(
-  { options, model: input, jar, onVisited }: CheckContext,
+  context: CheckContext,
   reason: string,
-  { maySimulate = false } = {},
+  { maySimulate = false, isDesign = false } = {},
 ): Promise<SearchOutcome> {
+  const { options, model: input, jar, onVisited } = context;
   const { cfg, cfgText } = input;
   const behaviours: (readonly SimulatedStep[])[] = [];
   const startedAt = performance.now();
@@ -226,10 +267,14 @@ export async function hostedCheck(
     // Validate the cfg here, because only this parse of it has the line numbers for error messages.
     checkCfg(cfg, await loadSyntax(source));
     model = await loadHostedModel(options, cfgText);
-    outcome = await search(model, options, cfg.checkDeadlock ?? true, onVisited, (steps) => {
+    const mayFollow = !isDesign && !options.output && !simulationOf(options);
+    const readsFile = mayFollow && cfgUses(model.syntax, cfgText, /JsonDeserialize$|CSVRead$/);
+    const follower = readsFile ? new LogFollower(model) : undefined;
+    outcome = await search(model, options, follower, onVisited, (steps) => {
       if (options.output === 'traces') behaviours.push(steps);
     });
   } catch (error) {
+    if (error instanceof NotALog) return hostedCheck(context, reason, { isDesign: true });
     outcome = outcomeFromError(error, options, reason);
   }
   const seconds = (performance.now() - startedAt) / 1_000;
@@ -263,6 +308,9 @@ export async function hostedCheck(
     prints: host.prints,
   });
   const notes = [engineAloneNote(reason), ...hostNotes(host, options)];
+  if (tlc.log?.endedBy) notes.push(`${tlc.log.endedBy} is false only because the log has ended`);
+  if (tlc.log && tlc.verdict === 'ok' && tlc.queue > 0)
+    notes.push('one behaviour matches the log; the others were not all checked');
   // A property may read the registers of this search, which a new host would lack.
   const explained = options.explain === false ? tlc : await withFalseConjuncts(tlc, model);
   const hasOutput = explained.verdict === 'ok' && behaviours.length > 0;

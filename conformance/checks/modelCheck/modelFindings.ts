@@ -14,6 +14,7 @@ import {
   type CfgConstant,
 } from '../../tla/spec/cfg.ts';
 import type { TlcResult, TlcVerdict } from '../../tla/tlc/result.ts';
+import { matchedText } from '../../report/text/rejectionText.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import {
   gap,
@@ -27,6 +28,7 @@ import type { ModelFiles } from './modelInput.ts';
 import { hasNoBehaviour } from './warnings.ts';
 
 export const deadlockClaim = 'deadlock freedom';
+const logClaim = 'the log matches';
 const assumptionsClaim = 'the ASSUMEs';
 /** All that a search checks if nothing else is asked for. */
 const evaluationClaim = 'no evaluation error';
@@ -90,6 +92,7 @@ type Failure = Pick<TlcResult, 'kind' | 'property' | 'message'>;
 
 function violatedName({ kind, property }: Failure, cfg: Cfg): string {
   if (kind === 'deadlock') return deadlockClaim;
+  if (kind === 'rejected') return logClaim;
   if (kind === 'assume') return assumptionsClaim;
   if (kind === 'empty') return 'a model with states';
   if (kind === 'assert') return 'the assertions';
@@ -126,7 +129,7 @@ export function failureFindings(
 
 /** The scope and the bounds of a search that the options or the spec have narrowed. */
 function reachOf(
-  { queue }: TlcResult,
+  { queue, log }: TlcResult,
   { options: { mode, budget }, original }: CheckContext,
   gaps: readonly Gap[],
 ): Pick<Claim, 'scope' | 'bounds'> {
@@ -136,6 +139,7 @@ function reachOf(
   });
   if (typeof mode === 'object' && 'dfid' in mode) return within('bounded', `depth ${mode.dfid}`);
   if (typeof mode === 'object') return within('sampled', 'random behaviours');
+  if (log) return { scope: 'bounded', bounds: matchedText(log) };
   const isRandom = gaps.some(({ id }) => id === 'random-choice');
   return within(budget || queue > 0 || isRandom ? 'sampled' : scopeOf(original.cfg));
 }
@@ -165,6 +169,12 @@ export function modelFindings(
     ...propertyNames(original.cfg).filter((name) => name !== evaluationClaim),
     ...checked,
   ]);
+  if (tlc.log) {
+    for (const name of [deadlockClaim, evaluationClaim, tlc.log.endedBy ?? ''])
+      requested.delete(name);
+    requested.add(logClaim);
+    checked.push(logClaim);
+  }
   const claims = [...requested].map((name): Claim => {
     const isChecked = hasNoBehaviour(model.cfg)
       ? name === assumptionsClaim

@@ -50,7 +50,10 @@ export function modelNotes(
   const isTlc = decidedBy === 'tlc';
   const checker = isTlc ? 'TLC' : 'the engine';
   const searched = options.budget ? withoutSearchSections(original.cfg) : original.cfg;
-  const notes = cfgWarnings({ ...original, cfg: searched }, checker);
+  // A trace spec uses a VIEW, constraints and an exit to follow its log, and needs no property.
+  const notes: Caveat[] = tlc.log
+    ? repeatedConstants(searched)
+    : cfgWarnings({ ...original, cfg: searched }, checker);
   const addNoteIf = (applies: boolean | undefined, caveat: Caveat): void =>
     void (applies && notes.push(caveat));
   for (const path of options.allowOverrides ? [] : original.closure) {
@@ -83,6 +86,7 @@ export function modelNotes(
     notes.push(
       `not every state was searched: ${'dfid' in options.mode ? `to depth ${options.mode.dfid}` : 'random behaviours'}`,
     );
+  if (tlc.log) return notes;
   // TLC reports success after TLCSet("exit", TRUE).
   addNoteIf(
     tlc.verdict === 'ok' && typeof options.mode !== 'object' && tlc.queue > 0,

@@ -82,6 +82,7 @@ const checkRun = z.object({
   falseConjunct: quotedConjunctSchema.optional(),
   /** Set if a trace spec cannot follow its log to the end. */
   rejection: logRejectionSchema.optional(),
+  log: z.object({ matched: count, lines: count, endedBy: z.string().optional() }).optional(),
   /**
    * A liveness counterexample stutters for ever, or loops back to this state of the trace (from 1).
    */

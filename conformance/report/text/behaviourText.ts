@@ -1,6 +1,6 @@
 /** Formats a behaviour as plain text: each step with its action, its arguments and its changes. */
 import { shorten } from '../../base/text/shorten.ts';
-import { falseConjunctLines, logRejectionLines, stateLines } from './conjunctText.ts';
+import { falseConjunctLines } from './conjunctText.ts';
 import type { BehaviourView, ChangeView, StepView } from '../views/reportPage.ts';
 
 const lineLengthMax = 160;
@@ -12,13 +12,7 @@ export function behaviourText(behaviour: BehaviourView): string {
   const { title, reason, steps, repeat, falseConjunct, rejection } = behaviour;
   const lines = reason.includes(title) ? [reason] : [`${title}: ${reason}`];
   // The steps would only repeat the part of the log that matches.
-  if (rejection)
-    return [
-      ...lines,
-      ...logRejectionLines(rejection),
-      "the spec's state there (--json and the HTML report have the steps before it):",
-      ...stateLines(rejection.state),
-    ].join('\n');
+  if (rejection) return reason;
   if (falseConjunct) lines.push(...falseConjunctLines(falseConjunct));
   const omitted = steps.length > stepsMax ? steps.length - stepsMax : 0;
   for (const [index, step] of steps.entries()) {

@@ -1,7 +1,8 @@
 /** Formats the result of validating a trace, and the reason for a rejection. */
+import { escapeControlCharacters } from '../../base/errors/diagnostic.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { citation } from '../../project/recording/recording.ts';
-import type { Conjunct } from '../../tla/value/conjunct.ts';
+import type { Conjunct, LogEntry, LogProgress, LogRejection } from '../../tla/value/conjunct.ts';
 import type {
   EventLocation,
   FalseGuard,
@@ -17,6 +18,7 @@ type Report = Infer<typeof validateReportSchema>;
 
 const valueCharsMax = 400;
 const callsMax = 12;
+const guardsMax = 3;
 
 const truncate = (text: string): string => shorten(text, valueCharsMax);
 
@@ -119,7 +121,8 @@ function differenceLines({
   ];
 }
 
-export function rejectionLines(rejection: Rejection): string[] {
+/** `listsEnabled` is false if the enabled steps were not sought. */
+export function rejectionLines(rejection: Rejection, { listsEnabled = true } = {}): string[] {
   const {
     lastMatched,
     state,
@@ -163,6 +166,7 @@ export function rejectionLines(rejection: Rejection): string[] {
     ...Object.entries(state ?? {}).map(([name, value]) => `  ${name} = ${truncate(value)}`),
     ...(rejection.event !== undefined &&
     state &&
+    listsEnabled &&
     !incompleteReason &&
     enabled.length + unlisted.length === 0
       ? ['enabled there: nothing']
@@ -177,6 +181,35 @@ export function rejectionLines(rejection: Rejection): string[] {
     ...(incompleteReason === undefined ? [] : [`the diagnosis is incomplete: ${incompleteReason}`]),
     ...(tlcError === undefined ? [] : [`TLC: ${truncate(tlcError.replace(/\s+/g, ' '))}`]),
   ];
+}
+
+export const entryLocation = ({ file, line, number }: LogEntry): string =>
+  line === undefined ? `${file}, element ${number}` : `${file}:${line}`;
+
+export const matchedText = ({ matched, lines }: LogProgress): string =>
+  `matched ${matched} of ${lines} lines`;
+
+/** Formats the rejection by a trace spec as that of a recording, whose events are the log's entries. */
+export function logRejectionLines({
+  event,
+  lastMatched,
+  state,
+  falseGuards,
+}: LogRejection): string[] {
+  const toEvent = ({ file, line, number, text }: LogEntry): EventLocation => {
+    const part = line === undefined ? `element ${number}` : undefined;
+    return { file, line: line ?? 1, part, actions: [truncate(text)], args: {} };
+  };
+  const [falseGuard, ...others] = falseGuards
+    .slice(0, guardsMax)
+    .map((each) => ({ ...each, action: each.definitions.join(' > ') || 'Next' }));
+  const events = { event: toEvent(event), lastMatched: lastMatched && toEvent(lastMatched) };
+  const rest = { state, states: 1, falseGuard, enabled: [], differences: [], fits: [] };
+  return [
+    ...rejectionLines({ ...events, ...rest }, { listsEnabled: false }),
+    ...others.flatMap((each) => guardLines(each)),
+    ...(falseGuards.length > guardsMax ? ['and more false guards (--json has them)'] : []),
+  ].map(escapeControlCharacters);
 }
 
 /**

@@ -2,6 +2,7 @@
  * Converts a TLC counterexample or a trace to the form that reports display, in which each step has
  * its action, its named arguments and its changes.
  */
+import { logRejectionLines } from '../text/rejectionText.ts';
 import { stateText } from '../../tla/graph/graph.ts';
 import type { NamedTrace } from '../../tla/graph/traces/traceFile.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
@@ -60,8 +61,11 @@ export function toBehaviourView(
     reason: options.reason ?? reasonOf(tlc),
     steps: toStepViews(steps),
     ...(tlc.falseConjunct && { falseConjunct: tlc.falseConjunct }),
-    ...(tlc.rejection && { rejection: tlc.rejection }),
     ...(trace.some((step) => step.unaliased ?? step.handler) && { modelSteps }),
+    ...(tlc.rejection && {
+      rejection: tlc.rejection,
+      modelSteps: [...modelSteps, { state: {}, problem: logRejectionLines(tlc.rejection)[0] }],
+    }),
     // For a liveness violation, `lasso` is where the behaviour loops back to, and `back` is the
     // step that closes the loop.
     ...(tlc.lasso === undefined ? {} : { lasso: tlc.lasso }),
@@ -83,7 +87,8 @@ function namedCall(
   };
 }
 
-function titleOf({ kind, property, verdict, diagnostic }: TlcFinding): string {
+function titleOf({ kind, property, verdict, diagnostic, rejection }: TlcFinding): string {
+  if (rejection) return 'The log is rejected';
   if (diagnostic && verdict !== 'violation') return diagnostic.message.split('\n')[0]!;
   switch (kind) {
     case 'invariant':
@@ -113,11 +118,12 @@ function titleOf({ kind, property, verdict, diagnostic }: TlcFinding): string {
 function reasonOf(finding: TlcFinding): string {
   const { message, location, property, kind, verdict, diagnostic } = finding;
   const text = message ?? `TLC: ${property ?? kind ?? verdict}`;
+  if (finding.rejection) return [...logRejectionLines(finding.rejection), text].join('\n');
   // The fix is printed last, after the behaviour.
   const explanation = diagnostic && formatDiagnostic({ ...diagnostic, fix: undefined });
   if (explanation && verdict !== 'violation') return explanation;
   if (diagnostic?.file !== undefined) return `${text}\n${explanation}`;
-  if (location === undefined || finding.falseConjunct || finding.rejection) return text;
+  if (location === undefined || finding.falseConjunct) return text;
   const { file, line, column } = location;
   const module = file.endsWith('.tla') ? file : `${file}.tla`;
   return `${text}\nat ${module}, line ${line}, column ${column}`;

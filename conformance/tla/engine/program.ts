@@ -278,6 +278,7 @@ export interface Program {
 export interface ProgramHost {
   readonly order: TlcOrder;
   readonly call: (name: string, ...operands: Value[]) => Value;
+  readonly runtime?: typeof runtime;
 }
 
 export interface StartOptions {
@@ -345,7 +346,8 @@ export function instantiateCode(
 ): { readonly functions: CompiledFunctions; readonly script: Script } {
   const script = new Script(factoryText(body), { ...(codeCache && { cachedData: codeCache }) });
   const factory = script.runInThisContext() as ProgramFactory;
-  return { functions: factory(runtime, literals, domains, next, order, host), script };
+  const library = host?.runtime ? { ...runtime, ...host.runtime } : runtime;
+  return { functions: factory(library, literals, domains, next, order, host), script };
 }
 
 export const readExceptUpdates = (

@@ -1,7 +1,7 @@
 // The types that describe the result of a TLC run.
 
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
-import type { LogRejection, QuotedConjunct } from '../value/conjunct.ts';
+import type { LogProgress, LogRejection, QuotedConjunct } from '../value/conjunct.ts';
 import { type NamedArgument } from '../value/stepText.ts';
 
 export type TlcVerdict = 'ok' | 'violation' | 'error' | 'unknown';
@@ -13,6 +13,8 @@ export type TlcKind =
   | 'deadlock'
   | 'assume'
   | 'postcondition'
+  /** No behaviour of a trace spec matches its log, although no property says so. */
+  | 'rejected'
   | 'assert'
   | 'parse'
   | 'config'
@@ -158,6 +160,8 @@ export interface TlcOutput {
   readonly falseConjunct?: QuotedConjunct;
   /** Set if a trace spec cannot follow its log to the end. */
   readonly rejection?: LogRejection;
+  /** Set if the spec is a trace spec. */
+  readonly log?: LogProgress;
   /**
    * How a liveness counterexample ends: it stutters forever, or loops back to the state with this
    * one-based index.

@@ -38,6 +38,14 @@ export interface LogEntry {
   readonly text: string;
 }
 
+/** How many of the entries that a trace spec selects from its logs it has matched. */
+export interface LogProgress {
+  readonly matched: number;
+  readonly lines: number;
+  /** The invariant whose violation only says that the log has ended. */
+  readonly endedBy?: string | undefined;
+}
+
 /** Why a trace spec cannot follow its log to the end. */
 export interface LogRejection {
   /** The entry that no step matches. */

@@ -7,6 +7,7 @@ export {
   HostedSearch,
   SearchFailure,
   type HostedPath,
+  type SearchGuide,
   type SimulatedStep,
 } from '../host/hostedSearch.ts';
-export type { Logs, TruncatedNumber } from '../host/logs.ts';
+export { Logged, type LogField, type Logs, type TruncatedNumber } from '../host/logs.ts';

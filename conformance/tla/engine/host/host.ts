@@ -66,7 +66,7 @@ export class Host {
   /** The most recent lines that the spec has printed. */
   readonly prints: string[] = [];
   readonly gaps: Gap[] = [];
-  readonly registers = new Map<Value, Value>();
+  registers = new Map<Value, Value>();
   readonly stats = { distinct: 0, generated: 0, initial: 0, diameter: 0, queue: 0 };
   /** The steps and the new states of each action of Next. */
   actions: (NextAction & { generated: number; distinct: number })[] = [];
@@ -121,6 +121,19 @@ export class Host {
       behaviour()
         .slice(0, level)
         .map((each) => stateRecord(variables, each));
+  }
+
+  /** Runs evaluations of which the search and its verdict must notice nothing. */
+  withoutEffects<T>(evaluate: () => T): T {
+    const { isMuted, levels, trace, hasExited, registers } = this;
+    const { firstTruncatedUse } = this.logs;
+    this.registers = new Map(registers);
+    try {
+      return evaluate();
+    } finally {
+      Object.assign(this, { isMuted, levels, trace, hasExited, registers });
+      this.logs.firstTruncatedUse = firstTruncatedUse;
+    }
   }
 
   /** As in TLC, strings from a file are ordered by their first appearance. */

@@ -40,7 +40,12 @@ export class HostedModel {
     const host = new Host(options, await orderRules(source));
     const call = (name: string, ...operands: Value[]): Value =>
       hostOperators[name]!(host, ...operands);
-    return new HostedModel({ ...source, host: { order: host.order, call } }, syntax, host);
+    const { order, logs } = host;
+    return new HostedModel(
+      { ...source, host: { order, call, runtime: logs.runtime } },
+      syntax,
+      host,
+    );
   }
 
   get cfg(): Cfg {

@@ -1,7 +1,8 @@
 // Breadth-first search for a spec that observes the search itself, through TLCGet and TLCSet. The
 // host holds the statistics and registers that those operators access. Unlike
 // conformance/tla/engine/explore.ts, this search evaluates such expressions every time, in the order of
-// single-worker TLC. It also generates the engine's random behaviours.
+// single-worker TLC. It also generates the engine's random behaviours. With a `SearchGuide`, it is
+// depth-first in a log, and breadth-first only among the states at one entry.
 
 import { Random } from '../../../base/runtime/random.ts';
 import type { Span } from '../../spec/syntax.ts';
@@ -101,7 +102,28 @@ export interface HostedPath {
   readonly prefix: () => HostedPath | undefined;
 }
 
+/** Tells the search of a trace spec how far a path has come in the log. */
+export interface SearchGuide {
+  /** False until the spec is seen to have a position in a log. */
+  readonly isActive: boolean;
+  readonly hasSilentSteps: boolean;
+  /** The number of entries that the path has matched. */
+  rankOf(path: HostedPath): number;
+  /** Whether the path has matched all entries. Default: the furthest path. */
+  isAtEnd(path?: HostedPath): boolean;
+  /** Whether a property depends on no variable other than the position. */
+  isAboutProgress(property: string): boolean;
+  onExpand(path: HostedPath): void;
+  onStep(from: HostedPath, to: HostedPath, isNew: boolean): void;
+}
+
 export class HostedSearch {
+  /** The invariant whose violation has signalled the end of the log. */
+  endedBy: string | undefined;
+  readonly #guide: SearchGuide | undefined;
+  /** The states to expand, by rank. The highest rank goes first. */
+  readonly #queues: ({ readonly states: number[]; head: number } | undefined)[] = [];
+  readonly #levels: number[] = [];
   readonly #program: Program;
   readonly #host: Host;
   readonly #states: StateTable;
@@ -113,7 +135,7 @@ export class HostedSearch {
   /** Under a VIEW, maps the number of a state to its index in `#states`. */
   readonly #stateIndexes: number[] = [];
   readonly #parents: number[] = [];
-  readonly #hasTemporal: boolean;
+  #hasTemporal: boolean;
   readonly #memory: TableMemory;
   /** Undefined until the first state is expanded. */
   #temporalCheck: TemporalCheck | undefined;
@@ -129,7 +151,8 @@ export class HostedSearch {
   #level = 0;
   #target: EvaluationTarget = 'nothing';
 
-  constructor(program: Program, host: Host, memoryMb: number) {
+  constructor(program: Program, host: Host, memoryMb: number, guide?: SearchGuide) {
+    this.#guide = guide;
     this.#program = program;
     this.#host = host;
     host.mayDraw = true;
@@ -150,27 +173,49 @@ export class HostedSearch {
     this.#check('assumptions');
     this.#expand();
     stats.initial = stats.generated;
-    for (let levelEnd = 0; stats.queue > 0 && !this.#host.hasExited;) {
-      if (++this.#currentIndex === levelEnd) {
-        this.#level++;
-        levelEnd = stats.distinct;
-      }
-      stats.queue--;
-      this.#currentState = this.#readState(this.#currentIndex);
-      const { generated } = stats;
+    const guide = this.#guide;
+    const { invariants, steps, behaviour } = this.#program;
+    let deadEnd: number | undefined;
+    while (stats.queue > 0 && !this.#host.hasExited && this.endedBy === undefined) {
+      const path = this.#dequeue();
+      const wasActive = guide?.isActive;
+      guide?.onExpand(path);
+      // Such properties only ask whether the log matches, which one behaviour settles.
+      if (guide?.isActive && !wasActive)
+        this.#hasTemporal = !behaviour.temporal.every((name) => guide.isAboutProgress(name));
+      const { generated, distinct } = stats;
       this.#expand();
-      if (checkDeadlock && stats.generated === generated)
-        throw new SearchFailure('deadlock', 'Deadlock reached.', {
-          trace: this.#pathToState(false),
-        });
+      if (guide?.isAtEnd(path)) {
+        const hasProperty = this.#hasTemporal || invariants.length + steps.length > 0;
+        const mayDeadlock = checkDeadlock && guide.hasSilentSteps;
+        if (stats.distinct === distinct && !hasProperty && !mayDeadlock) break;
+      } else if (checkDeadlock && stats.generated === generated) {
+        deadEnd ??= this.#currentIndex;
+        if (!guide?.isActive) break;
+      }
       onProgress();
       yield;
     }
-    yield* this.#checkTemporal();
-    // A false postcondition is shown with the path to the last state found. For a spec that checks
-    // a log, this is the part of the log that matched.
+    // Without silent steps, a dead end is only a wrong guess at what the log leaves open.
+    if (deadEnd !== undefined && (!guide?.isAtEnd() || guide.hasSilentSteps))
+      throw new SearchFailure('deadlock', 'Deadlock reached.', {
+        trace: this.#pathToState(false, deadEnd),
+      });
+    if (this.#hasTemporal) yield* this.#checkTemporal();
+    // A false postcondition is shown with the path to the last state found.
     this.#currentIndex = stats.distinct - 1;
     this.#check('postconditions');
+  }
+
+  #dequeue(): HostedPath {
+    const queues = this.#queues;
+    while (queues.at(-1)?.head === queues.at(-1)?.states.length) queues.pop();
+    const queue = queues.at(-1)!;
+    this.#currentIndex = queue.states[queue.head++]!;
+    this.#host.stats.queue--;
+    const path = this.#pathAt(this.#currentIndex);
+    [this.#currentState, this.#level] = [path.state, path.level];
+    return path;
   }
 
   /**
@@ -248,20 +293,15 @@ export class HostedSearch {
     });
   }
 
-  /**
-   * Returns the paths to the states that were expanded last, starting with the very last. After a
-   * search without a violation, these are the states that were found last.
-   */
-  lastPaths(count: number): HostedPath[] {
-    const last = this.#currentIndex;
-    const levels = new Int32Array(last + 1);
-    for (let i = 0; i <= last; i++) levels[i] = (levels[this.#parents[i]!] ?? 0) + 1;
-    const pathAt = (index: number): HostedPath => ({
-      state: this.#readState(index),
-      level: levels[index]!,
-      prefix: () => (levels[index] === 1 ? undefined : pathAt(this.#parents[index]!)),
-    });
-    return Array.from({ length: Math.min(count, last + 1) }, (_, i) => pathAt(last - i));
+  #pathAt(index: number, state = this.#readState(index)): HostedPath {
+    const parent = this.#parents[index]!;
+    const prefix = (): HostedPath | undefined => (parent < 0 ? undefined : this.#pathAt(parent));
+    return { state, level: this.#levels[index]!, prefix };
+  }
+
+  #successorPath(): HostedPath {
+    const from = this.#pathAt(this.#currentIndex, this.#currentState);
+    return { state: this.#successorState, level: this.#level + 1, prefix: () => from };
   }
 
   foundStates(): FoundStates {
@@ -371,7 +411,10 @@ export class HostedSearch {
       for (const property of program[propertyKind]) {
         const isUnaffected =
           changed !== undefined && (property.reads & (changed | volatileBit)) === 0;
-        if (!isUnaffected && !property.holds()) return property;
+        if (isUnaffected || property.holds()) continue;
+        const isAtEnd = changed !== undefined && this.#guide?.isAtEnd(this.#successorPath());
+        if (!isAtEnd || !this.#guide!.isAboutProgress(property.name)) return property;
+        if (this.#guide!.isAtEnd()) this.endedBy = property.name;
       }
       return undefined;
     });
@@ -430,11 +473,17 @@ export class HostedSearch {
     const satisfiesConstraints = this.#satisfiesConstraints(isInitial);
     const index = satisfiesConstraints ? this.#storeSuccessor() : -1;
     const isNew = index === stats.distinct;
+    const path = this.#guide?.isActive && satisfiesConstraints && this.#successorPath();
+    if (path) this.#guide.onStep(path.prefix()!, path, isNew);
     if (isNew) {
+      // The graph of a temporal check needs the states in the order of their numbers.
+      const rank = path && !this.#hasTemporal ? this.#guide.rankOf(path) : 0;
+      (this.#queues[rank] ??= { states: [], head: 0 }).states.push(index);
+      this.#levels.push(this.#level + 1);
       this.#parents.push(this.#currentIndex);
       stats.distinct++;
       if (!isInitial) actions[action]!.distinct++;
-      stats.diameter = this.#level + 1;
+      stats.diameter = Math.max(stats.diameter, this.#level + 1);
     }
     // TLC queues an initial state before it checks it, and a successor afterwards.
     if (isNew && isInitial) stats.queue++;

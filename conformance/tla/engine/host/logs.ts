@@ -1,23 +1,9 @@
-// The logs that a spec has read: JSON lines, JSON arrays and CSV files. To explain a rejected log,
-// it must be known which of their entries an evaluation reads.
+// The logs that a spec has read: JSON lines, JSON arrays and CSV files. Their values remember where
+// they come from, because a spec may filter or sort a log, or copy it into a variable.
 
 import type { LogEntry } from '../../value/conjunct.ts';
-import { Fcn, type Value } from '../value/value.ts';
-
-interface Log {
-  readonly sequence: Fcn;
-  /** Describes the element of the sequence with this index, from 0. */
-  readonly entryAt: (index: number) => LogEntry;
-}
-
-/** Changes the scalars in an entry that `mostRead` has returned. */
-interface Corruption {
-  readonly entry: LogEntry;
-  /** Replaces the strings. */
-  readonly word: Value;
-  /** The index of the only field to change. Default: all fields. */
-  readonly field?: number | undefined;
-}
+import { apply, field } from '../value/functions.ts';
+import { Fcn, type Atom, type Value } from '../value/value.ts';
 
 export interface TruncatedNumber {
   readonly text: string;
@@ -25,8 +11,44 @@ export interface TruncatedNumber {
   readonly location: string;
 }
 
-/** A trace spec may read both entries of a shorter log, to compare an event with the one before. */
-const tableEntriesMin = 3;
+/** A path such as `state.term` in the entries of one file. The elements of an array share one. */
+export class LogField {
+  readonly children = new Map<Value, LogField>();
+  /** Whether the spec has selected the field in some entry. */
+  isSelected = false;
+
+  constructor(readonly path: string) {}
+
+  child(key: Value): LogField {
+    if (typeof key === 'number') return this;
+    if (!this.children.has(key))
+      this.children.set(key, new LogField(`${this.path}${this.path && '.'}${(key as Atom).text}`));
+    return this.children.get(key)!;
+  }
+}
+
+/** An entry of a log, or a record or an array within one. */
+export class Logged extends Fcn {
+  isRead = false;
+
+  constructor(
+    { domain, values }: Fcn,
+    readonly field: LogField,
+    readonly entry?: () => LogEntry,
+  ) {
+    super(domain, values);
+    markParts(this, field);
+  }
+}
+
+/** Works in place, to keep the getters of `watchTruncated`. */
+function markParts(whole: Fcn, parent: LogField, entryAt?: (index: number) => LogEntry): void {
+  const parts = whole.values as Value[];
+  for (const [i, part] of parts.entries()) {
+    const child = parent.child(whole.domain.keys[i]!);
+    if (part instanceof Fcn) parts[i] = new Logged(part, child, entryAt?.bind(undefined, i));
+  }
+}
 
 export class Logs {
   /** The files without an entry. */
@@ -34,20 +56,51 @@ export class Logs {
   /** The first number that is not a 32-bit integer, and the first such number that the spec used. */
   firstTruncated: TruncatedNumber | undefined;
   firstTruncatedUse: TruncatedNumber | undefined;
-  readonly #logs: Log[] = [];
-  /** The entries of each log that has been instrumented. */
-  readonly #watchedEntries: (readonly LogEntry[])[] = [];
-  #readCounts: Map<LogEntry, number> | undefined;
-  #corruption: (Corruption & { isRead: boolean }) | undefined;
+  /** Called when the spec evaluates `log[index]`, for any sequence of entries. */
+  onLookup: ((log: Fcn, index: number) => void) | undefined;
+  readonly #files = new Map<Fcn, (index: number) => LogEntry>();
 
-  add(file: string, sequence: Fcn, entryAt: Log['entryAt']): Fcn {
+  /** Replaces the functions with which compiled code evaluates `f[x]` and `r.name`. */
+  readonly runtime = {
+    apply: (value: Value, key: Value): Value => this.#observe(value, key, apply(value, key)),
+    field: (value: Value, key: Atom): Value => this.#observe(value, key, field(value, key)),
+  };
+
+  /** `entryAt` describes the element of the sequence with an index from 0. */
+  add(file: string, sequence: Fcn, entryAt: (index: number) => LogEntry): Fcn {
+    const { firstTruncatedUse } = this;
+    markParts(sequence, new LogField(''), entryAt);
+    this.firstTruncatedUse = firstTruncatedUse;
     if (sequence.values.length === 0) this.emptyFiles.push(file);
-    else this.#logs.push({ sequence, entryAt });
+    else this.#files.set(sequence, entryAt);
     return sequence;
   }
 
   get isEmpty(): boolean {
-    return this.#logs.length === 0;
+    return this.#files.size === 0;
+  }
+
+  /** Whether the value is a sequence of entries. */
+  isLog(value: Value): value is Fcn {
+    if (!(value instanceof Fcn) || !value.domain.isSequence) return false;
+    return this.#files.has(value) || (value.values[0] instanceof Logged && !!value.values[0].entry);
+  }
+
+  /** Describes `log[index]`. */
+  entryAt(log: Fcn, index: number): LogEntry | undefined {
+    const value = log.values[index - 1];
+    if (value === undefined) return undefined;
+    return value instanceof Logged ? value.entry?.() : this.#files.get(log)?.(index - 1);
+  }
+
+  /** The first unread line of each file of which the spec has read only the first few lines. */
+  unreadLines(): LogEntry[] {
+    return [...this.#files].flatMap(([{ values }, entryAt]) => {
+      const isRead = values.map((each) => each instanceof Logged && each.isRead);
+      const count = isRead.indexOf(false);
+      const isPrefix = count > 1 && !isRead.includes(true, count);
+      return isPrefix && entryAt(count).line !== undefined ? [entryAt(count)] : [];
+    });
   }
 
   /** Most such numbers are timestamps that the spec never reads, and so cannot affect a verdict. */
@@ -57,88 +110,9 @@ export class Logs {
     });
   }
 
-  /**
-   * Returns the entry that `evaluate` reads most often, and of several the one it read last. A file
-   * of which it reads every entry is a table of data, in which a spec has no position.
-   */
-  mostRead(evaluate: () => void): LogEntry | undefined {
-    for (const log of this.#logs.slice(this.#watchedEntries.length)) this.#watch(log);
-    const counts = (this.#readCounts = new Map<LogEntry, number>());
-    try {
-      evaluate();
-    } finally {
-      this.#readCounts = undefined;
-    }
-    for (const entries of this.#watchedEntries)
-      if (entries.length >= tableEntriesMin && entries.every((entry) => counts.has(entry)))
-        for (const entry of entries) counts.delete(entry);
-    return [...counts].sort(([, a], [, b]) => a - b).at(-1)?.[0];
-  }
-
-  /** Undefined if `evaluate` reads no part of the corrupted entry. */
-  withCorrupted<T>(change: Corruption, evaluate: () => T): T | undefined {
-    const corruption = (this.#corruption = { ...change, isRead: false });
-    try {
-      const result = evaluate();
-      return corruption.isRead ? result : undefined;
-    } finally {
-      this.#corruption = undefined;
-    }
-  }
-
-  /** The entry after one that `mostRead` has returned. */
-  entryAfter(entry: LogEntry): LogEntry | undefined {
-    const entries = this.#watchedEntries.find((each) => each.includes(entry))!;
-    return entries[entries.indexOf(entry) + 1];
-  }
-
-  /** The value of an entry that `mostRead` has returned. */
-  contentOf(entry: LogEntry): Value {
-    const log = this.#watchedEntries.findIndex((each) => each.includes(entry));
-    return this.#logs[log]!.sequence.values[this.#watchedEntries[log]!.indexOf(entry)]!;
-  }
-
-  #partsAsRead(entry: LogEntry, parts: readonly Value[]): readonly Value[] {
-    const corruption = this.#corruption;
-    if (corruption?.entry !== entry) return parts;
-    corruption.isRead = true;
-    return parts.map((part, index) => {
-      if (index !== (corruption.field ?? index)) return part;
-      if (typeof part === 'number') return part ^ 0x5555;
-      if (typeof part === 'boolean') return !part;
-      return part instanceof Fcn ? part : corruption.word;
-    });
-  }
-
-  /**
-   * Instruments the values in place, because the spec may have copied them into other sequences,
-   * registers or variables. This happens only after the search, which it would slow down.
-   */
-  #watch({ sequence, entryAt }: Log): void {
-    const entries = sequence.values.map((_, index) => entryAt(index));
-    this.#watchedEntries.push(entries);
-    const count = (entry: LogEntry | undefined): void => {
-      if (entry) this.#readCounts?.set(entry, (this.#readCounts.get(entry) ?? 0) + 1);
-    };
-    const watchParts = (value: Value, entry: LogEntry): void => {
-      if (!(value instanceof Fcn)) return;
-      const { values } = value;
-      // The empty sequence is shared.
-      if (values.length === 0) return;
-      for (const part of values) watchParts(part, entry);
-      Object.defineProperty(value, 'values', {
-        get: () => (count(entry), this.#partsAsRead(entry, values)),
-      });
-    };
-    const items = sequence.values;
-    for (const [index, item] of items.entries()) watchParts(item, entries[index]!);
-    // A number or a string cannot be instrumented, but its place in the log can.
-    const watchedItems = new Proxy(items, {
-      get: (target, key) => {
-        if (typeof key === 'string') count(entries[Number(key)]);
-        return Reflect.get(target, key) as unknown;
-      },
-    });
-    Object.defineProperty(sequence, 'values', { value: watchedItems });
+  #observe(value: Value, key: Value, result: Value): Value {
+    if (value instanceof Logged) value.isRead = value.field.child(key).isSelected = true;
+    else if (this.onLookup && this.isLog(value)) this.onLookup(value, key as number);
+    return result;
   }
 }

@@ -54,6 +54,7 @@ export function toCheckRun(
     trace: result.trace.map(toReportStep),
     ...(tlc.falseConjunct && { falseConjunct: tlc.falseConjunct }),
     ...(tlc.rejection && { rejection: tlc.rejection }),
+    ...(tlc.log && { log: tlc.log }),
     lasso: tlc.lasso ?? null,
     back: lassoBackStep(result),
     // The violations after the first, which --continue finds.

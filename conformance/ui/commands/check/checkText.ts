@@ -1,4 +1,5 @@
 /** Formats the result of a check as text: the verdict, the counterexample and the coverage. */
+import { matchedText } from '../../../report/text/rejectionText.ts';
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { shorten } from '../../../base/text/shorten.ts';
@@ -172,6 +173,7 @@ function formatCounts(run: CheckRun): string {
     ...(mode === 'simulate' ? [] : [`depth ${formatInteger(depth)}`]),
   ];
   const parts = [
+    ...(run.log ? [matchedText(run.log)] : []),
     ...(hasNoCounts
       ? ['ended before TLC reported any progress']
       : run.search

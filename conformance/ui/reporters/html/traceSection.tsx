@@ -8,7 +8,7 @@ import { JsonData } from '../../../report/viewer/pageShell.tsx';
 import { ScheduleLanes } from '../../../report/viewer/scheduleLanes.tsx';
 import { afterInitialState } from '../../../report/viewer/diagramLayout.ts';
 import { stepTitle } from '../../../report/text/behaviourText.ts';
-import { falseConjunctLines, logRejectionLines } from '../../../report/text/conjunctText.ts';
+import { falseConjunctLines } from '../../../report/text/conjunctText.ts';
 import type { EntryTable } from '../../../report/views/entryTables.ts';
 import type { BehaviourView, StepView } from '../../../report/views/reportPage.ts';
 import { LassoNote } from '../../../report/viewer/stepper.tsx';
@@ -87,11 +87,7 @@ function article(behaviour: BehaviourView, id: string): VNode {
   const data: TraceData = { id, steps: steps.map(truncateStep), lasso };
   const [summary = '', ...rest] = truncateText(reason, valueMax).split('\n');
   const isInTitle = title.includes(summary.replace(/^[a-z]+: /, ''));
-  const { falseConjunct, rejection } = behaviour;
-  const causeLines = [
-    ...(falseConjunct ? falseConjunctLines(falseConjunct) : []),
-    ...(rejection ? logRejectionLines(rejection) : []),
-  ];
+  const causeLines = behaviour.falseConjunct ? falseConjunctLines(behaviour.falseConjunct) : [];
   return (
     <article class="behaviour" aria-label={title}>
       <h3>{title}</h3>

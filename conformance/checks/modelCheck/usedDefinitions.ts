@@ -11,13 +11,20 @@ export async function choosesAtRandom(context: CheckContext): Promise<boolean> {
   // Without the syntax tree, every mention has to count.
   const syntax = await loadSyntax(modelSource(context)).catch(() => undefined);
   if (syntax === undefined) return true;
-  const named = cfgText.split(/\W+/).map((word) => syntax.named(word));
-  const names = usedNames(syntax, [...named, ...syntax.assumptions]);
-  return names.some((name) => /Random(Element|Subset|SetOfSubsets)/.test(name));
+  return cfgUses(syntax, cfgText, /Random(Element|Subset|SetOfSubsets)/);
 }
 
-/** The names of all operators that these definitions use, directly or not. */
-function usedNames(syntax: SpecSyntax, roots: readonly (Definition | undefined)[]): string[] {
+export function cfgUses(syntax: SpecSyntax, cfgText: string, operator: RegExp): boolean {
+  const named = cfgText.split(/\W+/).map((word) => syntax.named(word));
+  const used = usedDefinitions(syntax, [...named, ...syntax.assumptions]);
+  return used.some(({ name }) => operator.test(name));
+}
+
+/** These definitions, and all that they use, directly or not. */
+export function usedDefinitions(
+  syntax: SpecSyntax,
+  roots: readonly (Definition | undefined)[],
+): Definition[] {
   const used = new Set(roots.filter((each) => each !== undefined));
   for (const { body, instance = body } of used) {
     const elements = instance === undefined ? [] : [instance];
@@ -27,5 +34,5 @@ function usedNames(syntax: SpecSyntax, roots: readonly (Definition | undefined)[
       for (const each of element.children) elements.push(each);
     }
   }
-  return [...used].map(({ name }) => name);
+  return [...used];
 }

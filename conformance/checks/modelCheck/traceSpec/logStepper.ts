@@ -1,0 +1,170 @@
+/** Experiments on Next, which show how a spec depends on its log. */
+import type { Functions, HostedModel, HostedPath } from '../../../tla/engine/entry/hosted.ts';
+import type { State } from '../../../tla/engine/entry/programs.ts';
+import { writeProbedStep } from '../../../tla/engine/entry/terms.ts';
+import type { ProbedCode, ProbeListener } from '../../../tla/engine/entry/terms.ts';
+import { Fcn, valueIfAny, type Value } from '../../../tla/engine/entry/values.ts';
+
+const silentListener = { enter: (): void => {}, leave: (): void => {}, fail: (): void => {} };
+const corruptionOffset = 0x5555;
+/** A larger function is not searched for a cursor. */
+const cursorsPerVariableMax = 16;
+
+type Position = Pick<HostedPath, 'state' | 'level'>;
+
+/** A spec's position in a log, such as `l` in `Log[l]`. */
+export interface Cursor {
+  /** The entries, as the spec has filtered and sorted them. */
+  readonly log: Fcn;
+  /** Undefined for TLCGet("level"). */
+  readonly variable: string | undefined;
+  /** Whether the cursor is only a part of its variable, as in `Log[s.line]`. */
+  readonly isNested?: boolean;
+  /** The index of the next entry to match, from 1. */
+  readonly indexAt: (position: Position) => number;
+}
+
+/** An integer that may be a cursor. */
+interface Counter extends Omit<Cursor, 'log'> {
+  readonly withValue: (value: number) => HostedPath;
+}
+
+/** A function, and an index into its values. */
+export type Part = readonly [Fcn, number];
+
+/** Starts with the initial state, and ends with the path itself. */
+export function prefixesOf(path: HostedPath): HostedPath[] {
+  const paths = [path];
+  for (let each = path.prefix(); each; each = each.prefix()) paths.push(each);
+  return paths.reverse();
+}
+
+function countersOf(path: HostedPath, variables: readonly string[]): Counter[] {
+  const inVariables = path.state.flatMap((value, v): Counter[] => {
+    const variable = variables[v];
+    const withValue = (to: Value): HostedPath => ({ ...path, state: path.state.with(v, to) });
+    if (!(value instanceof Fcn) || value.values.length > cursorsPerVariableMax)
+      return [{ variable, indexAt: ({ state }) => state[v] as number, withValue }];
+    return value.values.map((_, i) => ({
+      variable,
+      isNested: true,
+      indexAt: ({ state }) => (state[v] as Partial<Fcn>).values?.[i] as number,
+      withValue: (to) => withValue(new Fcn(value.domain, value.values.with(i, to))),
+    }));
+  });
+  return [
+    {
+      variable: undefined,
+      indexAt: ({ level }) => level,
+      withValue: (level) => ({ ...path, level }),
+    },
+    ...inVariables.filter(({ indexAt }) => typeof indexAt(path) === 'number'),
+  ];
+}
+
+export function scalarsOf([whole, index]: Part): Part[] {
+  const value = whole.values[index];
+  if (!(value instanceof Fcn)) return [[whole, index]];
+  return value.values.flatMap((_, i) => scalarsOf([value, i]));
+}
+
+/** A filtered log may be computed anew for each use. */
+const isSameLog = (a: Fcn, b: Fcn): boolean => a.values[0] === b.values[0];
+
+export class LogStepper {
+  readonly code: ProbedCode;
+  readonly #functions: Functions;
+  readonly #next: Value[] = [];
+
+  constructor(private readonly model: HostedModel) {
+    this.code = writeProbedStep(model.syntax, model.cfg);
+    this.#functions = model.instantiate(this.code, this.#next);
+  }
+
+  /** Undefined after an evaluation error. */
+  successors(path: HostedPath, listener: ProbeListener = silentListener): State[] | undefined {
+    const found: State[] = [];
+    const { setListener, listen, set, step } = this.#functions;
+    setListener!(listener);
+    listen!(() => found.push([...this.#next]));
+    set!(path.state);
+    const behaviour = (): State[] => prefixesOf(path).map(({ state }) => state);
+    this.model.host.presentStep(this.code.variables, path.level, behaviour);
+    return valueIfAny(() => (step!(), found));
+  }
+
+  /** The successors if these parts of a log had other values: larger numbers, or smaller for -1. */
+  corruptedSuccessors(path: HostedPath, parts: readonly Part[], sign = 1): State[] | undefined {
+    const scalars = parts.flatMap(scalarsOf);
+    const originals = scalars.map(([whole]) => [whole, whole.values] as const);
+    const corrupt = (value: Value): Value => {
+      if (typeof value === 'number') return (value + sign * corruptionOffset) | 0;
+      return typeof value === 'boolean' ? !value : this.model.host.intern('no such word');
+    };
+    for (const [whole, i] of scalars)
+      Object.assign(whole, { values: whole.values.with(i, corrupt(whole.values[i]!)) });
+    try {
+      return this.successors(path);
+    } finally {
+      for (const [whole, values] of originals) Object.assign(whole, { values });
+    }
+  }
+
+  /** How often Next evaluates `log[index]`. */
+  readCount(path: HostedPath, log: Fcn, index: number): number {
+    return this.#lookups(path).filter(([each, i]) => i === index && isSameLog(each, log)).length;
+  }
+
+  /** Finds the cursors of further logs that Next reads here, or that an initial state holds. */
+  findCursors(path: HostedPath, known: readonly Cursor[]): Cursor[] {
+    // The first run evaluates the constants, which may read the whole log.
+    this.successors(path);
+    const lookups = this.#lookups(path);
+    const cursors = [...known];
+    const isNew = (log: Fcn): boolean => !cursors.some((each) => isSameLog(each.log, log));
+    for (const log of new Set(lookups.map(([each]) => each))) {
+      const indexes = lookups.filter(([each]) => isSameLog(each, log)).map(([, index]) => index);
+      const cursor = isNew(log) && this.#cursorOf(path, log, indexes);
+      if (cursor) cursors.push(cursor);
+    }
+    for (const [v, log] of path.level === 1 ? path.state.entries() : []) {
+      if (!this.model.host.logs.isLog(log) || !isNew(log)) continue;
+      const indexAt = ({ state }: Position): number =>
+        log.values.length + 1 - ((state[v] as Partial<Fcn>).values?.length ?? NaN);
+      cursors.push({ log, variable: this.code.variables[v], indexAt });
+    }
+    return cursors.slice(known.length);
+  }
+
+  /**
+   * A counter is the cursor if changing it moves the reads to another entry. The last entry is tried
+   * first, which tells `Log[l + 1]` as the next event from `Log[l + 1]` as a look ahead.
+   */
+  #cursorOf(path: HostedPath, log: Fcn, indexes: readonly number[]): Cursor | undefined {
+    const last = log.values.length;
+    for (const distance of [last, 1])
+      for (const { indexAt, withValue, ...rest } of countersOf(path, this.code.variables))
+        for (const offset of [0, 1, 2, -1]) {
+          const from = indexAt(path) + offset;
+          if (!indexes.includes(from)) continue;
+          const to = Math.min(from + distance, last);
+          const reads = (at: number, index: number): number =>
+            this.readCount(withValue(at - offset), log, index);
+          const moves =
+            from === last
+              ? reads(last + 1, last) + reads(last - 2, last) === 0
+              : reads(to, to) > Math.min(reads(from, to), reads(to, from));
+          if (moves) return { ...rest, log, indexAt: (position) => indexAt(position) + offset };
+        }
+    return undefined;
+  }
+
+  #lookups(path: HostedPath): [log: Fcn, index: number][] {
+    const { logs } = this.model.host;
+    const lookups: [Fcn, number][] = [];
+    logs.onLookup = (log, index) => lookups.push([log, index]);
+    this.successors(path);
+    logs.onLookup = undefined;
+    return lookups;
+  }
+}
