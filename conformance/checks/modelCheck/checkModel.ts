@@ -41,7 +41,7 @@ import type {
 } from './checkTypes.ts';
 import type { PresentedLints } from './lint/presentLints.ts';
 import { modelFindings, subjectOf } from './modelFindings.ts';
-import { choosesAtRandom } from './usedDefinitions.ts';
+import { choosesAtRandom } from './randomChoice.ts';
 import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './modelInput.ts';
 import { gapOfOneModel, neverTakenActions } from './sharedGaps.ts';
 import {

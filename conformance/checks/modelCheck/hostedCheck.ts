@@ -38,7 +38,6 @@ import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
 import { progressReporter, toCoverage } from './engineSearch.ts';
 import { isBeyondEngine, withFalseConjuncts } from './falseConjunct.ts';
 import { LogFollower, NotALog } from './traceSpec/logFollower.ts';
-import { cfgUses } from './usedDefinitions.ts';
 import { dataFolders } from './tlcInputs.ts';
 import { engineAloneNote, rejectEmptySearch } from './warnings.ts';
 
@@ -126,6 +125,8 @@ async function search(
     const log = { ...follower.progress, endedBy: hostedSearch.endedBy };
     const conclude = (): Ending => concludeLog({ ...ending, log }, follower, model, program, text);
     ending = model.host.withoutEffects(() => withinBudget(budgetOf(options), conclude));
+    // The expected violation may be the one with which the spec signals the end of its log.
+    if (options.expectsViolation && ending.verdict === 'ok') throw new NotALog();
   } else if (ending.verdict === 'ok' && !simulation)
     for (const entry of model.host.logs.unreadLines())
       model.host.gaps.push(
@@ -137,15 +138,12 @@ async function search(
 
 function endingOfFailure({ kind, message, evidence }: SearchFailure): Ending {
   const { span, trace: states, ...details } = evidence;
-  const longestTraceNote =
-    kind === 'postcondition' && states.length > 0
-      ? ` A longest behaviour follows; it ends in step ${states.length}.`
-      : '';
+  const isLongest = kind === 'postcondition' && states.length > 0;
   return {
     ...details,
     verdict: verdictByFailureKind[kind] ?? 'violation',
     kind,
-    message: message + longestTraceNote,
+    message: isLongest ? `${message} A longest behaviour follows.` : message,
     ...(span && { location: { file: `${span.module}.tla`, line: span.line, column: span.column } }),
     states,
   };
@@ -268,7 +266,7 @@ export async function hostedCheck(
     checkCfg(cfg, await loadSyntax(source));
     model = await loadHostedModel(options, cfgText);
     const mayFollow = !isDesign && !options.output && !simulationOf(options);
-    const readsFile = mayFollow && cfgUses(model.syntax, cfgText, /JsonDeserialize$|CSVRead$/);
+    const readsFile = mayFollow && model.syntax.modules.some((name) => /^(Json|CSV)$/.test(name));
     const follower = readsFile ? new LogFollower(model) : undefined;
     outcome = await search(model, options, follower, onVisited, (steps) => {
       if (options.output === 'traces') behaviours.push(steps);

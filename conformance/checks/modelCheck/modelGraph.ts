@@ -74,6 +74,7 @@ export interface ModelCheckResult
       | 'depth'
       | 'seconds'
       | 'diagnostic'
+      | 'log'
     > {
   readonly next?: string;
   /** The failure and its counterexample, as text. */
@@ -215,6 +216,7 @@ function projectCheckArguments(
     ...(effort !== 'none' && { reach }),
     secondOpinion,
     comparesGraphs,
+    expectsViolation: expect.verdict === 'violation',
     engineTimeoutMs: engineTimeoutMs ?? (effort === 'complete' ? limits.timeoutMs : undefined),
     // `tiny` tunes the JVM for a short run.
     tlcDefaults: { tiny: (expect.generated ?? Infinity) < tinyModelStatesMax },
@@ -421,6 +423,7 @@ export function summarizeResult(result: ModelResult): ModelCheckResult {
     ...(kind !== null && { kind }),
     ...(property !== null && { property }),
     ...(failureView && { message: [behaviourText(failureView), ...engineNote].join('\n') }),
+    ...(result.tlc.log && { log: result.tlc.log }),
     ...(result.tlc.next && { next: result.tlc.next }),
     ...(result.tlc.diagnostic && { diagnostic: result.tlc.diagnostic }),
     ...(failureView && failureView.steps.length > 0 && { shown: failureView }),

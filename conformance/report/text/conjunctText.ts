@@ -15,10 +15,10 @@ export function witnessText({ witnesses = [] }: Pick<Conjunct, 'witnesses'>): st
   return list.length === 0 ? '' : ` for ${list.join(', ')}`;
 }
 
-/** Starts with the location. `lead` comes before the conjunct's text. */
-export function falseConjunctLines(conjunct: QuotedConjunct, lead = ''): string[] {
-  const { text, values = {}, outlier, definitions, assignments = [], cause } = conjunct;
-  const message = `${lead}${text} is false${witnessText(conjunct)}`;
+/** Starts with the location. */
+export function falseConjunctLines(conjunct: QuotedConjunct): string[] {
+  const { text, values = {}, outlier, definitions, assignments = [] } = conjunct;
+  const message = `${text} is false${witnessText(conjunct)}`;
   const details = detailLines({
     ...conjunct,
     severity: 'error',
@@ -33,9 +33,5 @@ export function falseConjunctLines(conjunct: QuotedConjunct, lead = ''): string[
       ),
     ],
   });
-  return [
-    escapeControlCharacters(`${locationPrefix(conjunct)}${message}`),
-    ...details,
-    ...(cause ? falseConjunctLines(cause, 'because ') : []),
-  ];
+  return [escapeControlCharacters(`${locationPrefix(conjunct)}${message}`), ...details];
 }

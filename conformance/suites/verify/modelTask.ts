@@ -223,7 +223,8 @@ function expectationMismatches(
   if (expect.property !== undefined && checkResult.property !== expect.property) {
     found.push(`models.json expects ${expect.property} to fail; ${checkResult.property} failed`);
   }
-  if (checkResult.verdict !== 'ok') return found;
+  // The search of a trace spec may end at the first match, so its counts say nothing.
+  if (checkResult.verdict !== 'ok' || checkResult.log) return found;
   for (const name of differingCounts(row, checkResult))
     found.push(
       `models.json expects ${name} ${expect[name]}; ${checker} finds ${checkResult[name]}`,

@@ -217,6 +217,20 @@ export class SpecSyntax {
     return this.visible.find((each) => each.name === name);
   }
 
+  /** These definitions, and all that they use, directly or not. */
+  usedBy(roots: readonly (Definition | undefined)[]): Definition[] {
+    const used = new Set(roots.filter((each) => each !== undefined));
+    for (const { body, instance = body } of used) {
+      const elements = instance === undefined ? [] : [instance];
+      for (const element of elements) {
+        const definition = this.definition(childText(element, 'UID'));
+        if (definition !== undefined) used.add(definition);
+        for (const each of element.children) elements.push(each);
+      }
+    }
+    return [...used];
+  }
+
   /** The module from which `module` has this operator through EXTENDS, or else `module` itself. */
   definingModule(module: string, name: string): string {
     return this.operatorIn(module, name)?.span.module ?? module;

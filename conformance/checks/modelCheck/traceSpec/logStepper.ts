@@ -3,7 +3,12 @@ import type { Functions, HostedModel, HostedPath } from '../../../tla/engine/ent
 import type { State } from '../../../tla/engine/entry/programs.ts';
 import { writeProbedStep } from '../../../tla/engine/entry/terms.ts';
 import type { ProbedCode, ProbeListener } from '../../../tla/engine/entry/terms.ts';
-import { Fcn, valueIfAny, type Value } from '../../../tla/engine/entry/values.ts';
+import { Fcn, RecentResults, valueIfAny, type Value } from '../../../tla/engine/entry/values.ts';
+
+/** A cached result of an operator would hide its reads, and survive a corruption. */
+class NoResults extends RecentResults {
+  override get(): undefined {}
+}
 
 const silentListener = { enter: (): void => {}, leave: (): void => {}, fail: (): void => {} };
 const corruptionOffset = 0x5555;
@@ -17,7 +22,7 @@ export interface Cursor {
   /** The entries, as the spec has filtered and sorted them. */
   readonly log: Fcn;
   /** Undefined for TLCGet("level"). */
-  readonly variable: string | undefined;
+  readonly variable?: string | undefined;
   /** Whether the cursor is only a part of its variable, as in `Log[s.line]`. */
   readonly isNested?: boolean;
   /** The index of the next entry to match, from 1. */
@@ -52,14 +57,9 @@ function countersOf(path: HostedPath, variables: readonly string[]): Counter[] {
       withValue: (to) => withValue(new Fcn(value.domain, value.values.with(i, to))),
     }));
   });
-  return [
-    {
-      variable: undefined,
-      indexAt: ({ level }) => level,
-      withValue: (level) => ({ ...path, level }),
-    },
-    ...inVariables.filter(({ indexAt }) => typeof indexAt(path) === 'number'),
-  ];
+  const withValue = (level: number): HostedPath => ({ ...path, level });
+  const counters: Counter[] = [{ indexAt: ({ level }) => level, withValue }, ...inVariables];
+  return counters.filter(({ indexAt }) => typeof indexAt(path) === 'number');
 }
 
 export function scalarsOf([whole, index]: Part): Part[] {
@@ -78,7 +78,8 @@ export class LogStepper {
 
   constructor(private readonly model: HostedModel) {
     this.code = writeProbedStep(model.syntax, model.cfg);
-    this.#functions = model.instantiate(this.code, this.#next);
+    const runtime = { ...model.host.logs.runtime, RecentResults: NoResults };
+    this.#functions = model.instantiate(this.code, this.#next, runtime);
   }
 
   /** Undefined after an evaluation error. */
@@ -124,6 +125,8 @@ export class LogStepper {
     const isNew = (log: Fcn): boolean => !cursors.some((each) => isSameLog(each.log, log));
     for (const log of new Set(lookups.map(([each]) => each))) {
       const indexes = lookups.filter(([each]) => isSameLog(each, log)).map(([, index]) => index);
+      // Beside a longer file, a single entry is a configuration.
+      if (log.values.length === 1 && lookups.some(([each]) => each.values.length > 1)) continue;
       const cursor = isNew(log) && this.#cursorOf(path, log, indexes);
       if (cursor) cursors.push(cursor);
     }
@@ -150,11 +153,11 @@ export class LogStepper {
           const to = Math.min(from + distance, last);
           const reads = (at: number, index: number): number =>
             this.readCount(withValue(at - offset), log, index);
-          const moves =
-            from === last
-              ? reads(last + 1, last) + reads(last - 2, last) === 0
-              : reads(to, to) > Math.min(reads(from, to), reads(to, from));
-          if (moves) return { ...rest, log, indexAt: (position) => indexAt(position) + offset };
+          // A scan of the whole log also reads that entry, but wherever the counter is.
+          const elsewhere =
+            from === last ? reads(-1, to) : Math.min(reads(from, to), reads(to, from));
+          if (reads(to, to) > Math.max(elsewhere, reads(to + 3, to)))
+            return { ...rest, log, indexAt: (position) => indexAt(position) + offset };
         }
     return undefined;
   }

@@ -29,6 +29,8 @@ const isCompared = (stepper: LogStepper, { steps }: Match, parts: readonly Part[
 function unselectedParts([whole, index]: Part): Part[] {
   const value = whole.values[index];
   if (!(value instanceof Logged)) return [];
+  // A record of which no field is selected is used as a whole.
+  if (!value.entry && ![...value.field.children.values()].some((f) => f.isSelected)) return [];
   return value.values.flatMap((_, i): Part[] => {
     const isSelected = value.domain.isSequence || fieldOf([value, i])!.isSelected;
     return isSelected ? unselectedParts([value, i]) : [[value, i]];

@@ -38,6 +38,7 @@ export {
 } from '../value/functions.ts';
 export { hashText, mix } from '../value/hash.ts';
 export { falseOnError, truth } from '../value/logic.ts';
+export { RecentResults } from '../value/recent.ts';
 export { elements, intersectOrSubtract, isIn, union } from '../value/sets.ts';
 export { atoi } from '../value/tlcModule.ts';
 export { FirstSeenOrder, type OrderRules } from '../value/tlcOrder.ts';

@@ -57,9 +57,9 @@ export class HostedModel {
   }
 
   /** Starts further code of this model. A search in it stores each state that it finds in `next`. */
-  instantiate(code: CompiledCode, next: Value[] = []): Functions {
-    return instantiateCode(code, { order: this.host.order, host: this.source.host, next })
-      .functions;
+  instantiate(code: CompiledCode, next: Value[] = [], overrides = {}): Functions {
+    const host = { ...this.source.host!, runtime: overrides };
+    return instantiateCode(code, { order: this.host.order, host, next }).functions;
   }
 
   /** Runs `evaluate` as the search would when it reaches the last of the states. */

@@ -76,6 +76,14 @@ Ends == [](turns < Len(Events) => [](TLCGet("queue") > 0 \/ turns = Len(Events))
 Lookup == Init /\ [][\E i \in DOMAIN Log : Log[i].n = n + 1 /\ Add(1)]_<<n, turns>>
 Lenient == Level <= Len(Log) /\ CASE Log[Level].op = "set" -> n' = Log[Level].n [] OTHER -> n' = n
 Forgetful == Level <= Len(Log) /\ IF Log[Level].op = "set" THEN n' = Log[Level].n ELSE Log[Level].op = "inc" /\ n' = n + 1
+NotDone == Level <= Len(Log)
+Nested == NotDone /\ n' = Log[Level].s.n
+Line == CHOOSE e \in {Log[turns + 1]} : TRUE
+Advance == turns < Len(Log) /\ turns' = turns + 1
+Guess == Init /\ [][Advance /\ Line.n = 1 /\ n' \in {2 * n, 2 * n + 1}]_<<n, turns>>
+Consume == n = 0 /\ turns = Log /\ [][turns # <<>> /\ n' = n + 1 /\ Head(turns).n = n' /\ turns' = Tail(turns)]_<<n, turns>>
+Jobs == Init /\ [][(Advance /\ n + Line.n < 4 /\ n' = n + Line.n) \/ (n > 0 /\ Add(-1))]_<<n, turns>>
+Cycle == Init /\ [][n' = Line.n /\ turns' = (turns + 1) % Len(Log)]_<<n, turns>>
 Short == Level < Len(Log)
 Bounded == n < atoi(IOEnv.MAX) /\ TLCGet("config").mode = "bfs"`;
 
@@ -136,10 +144,9 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
       lastMatched: { line: 3 },
       state: { n: '2' },
     });
-    expect(text).toContain('log:4: no step of the spec matches this event');
-    expect(text).toMatch(
-      /the guard n' = Log\[Level\]\.n is false\n.*\n.*\n.*\n {2}Log\[Level\]\.n = 7/,
-    );
+    expect(text).toContain('matched 2 of 4 lines');
+    expect(text).toContain(`log:4: {"n": 7} is not a step of the spec: n' = Log[Level].n is false`);
+    expect(text).toContain('Log[Level].n = 7');
     expect(text).not.toContain('initial state');
   });
 
@@ -180,7 +187,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   it('names the constraint that excludes the next state', async () => {
     const cfg = 'SPECIFICATION Indexed PROPERTY Ends CONSTRAINT Roomy CHECK_DEADLOCK FALSE';
     const { text } = await check(cfg, eventsOf(['put', 4], ['put', 0]));
-    expect(text).toMatch(/log, element 2: no step[^]*n \+ k < limit is false[^]*limit = 5/);
+    expect(text).toMatch(/element 2\b.*n \+ k < limit is false[^]*limit = 5/);
   });
 
   it('does not blame a log that matches for another violation', async () => {
@@ -199,23 +206,50 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   });
 
   it.each([
-    ['INVARIANT Stop POSTCONDITION True', [1, 9], ['ended the search before it matched log:2']],
-    ['INVARIANT Stop POSTCONDITION True', [1], []],
-    ['CHECK_DEADLOCK FALSE', [1, 2, 9, 0], ['no step of the spec matches log:3']],
-    ['CHECK_DEADLOCK FALSE', [1, 2, 0], []],
-    ['POSTCONDITION True', [1, 9], ['no step of the spec matches log:2']],
-    ['POSTCONDITION Accepted', [1, 1, 2], []],
-  ])('names the events that a pass with %s leaves unchecked in %j', async (cfg, log, warnings) => {
+    ['INVARIANT Stop', [1, 9], 4, 1],
+    ['INVARIANT Stop', [1], 0, 1],
+    ['CHECK_DEADLOCK FALSE', [9, 0], 1, 0],
+    ['CHECK_DEADLOCK FALSE', [9], 1, 0],
+    ['CHECK_DEADLOCK FALSE', [1, 2, 0], 0, 3],
+    ['INVARIANT NotDone', [1, 2, 0], 0, 3],
+    ['INVARIANT NotDone', [1, 2, 9], 1, 2],
+    ['INVARIANT NotDone Small', [1, 2], 1, 2],
+    ['POSTCONDITION True', [1, 9], 1, 1],
+    ['ACTION_CONSTRAINT Short', [1, 2, 0], 1, 2],
+  ])('passes with %s only if all of %j matches', async (cfg, log, exitCode, matched) => {
     expect(await check(`${followLogCfg} ${cfg}`, logOf(...log))).toMatchObject({
-      exitCode: 0,
-      warnings: warnings.map((text) => expect.stringContaining(text)),
+      exitCode,
+      log: { matched, lines: log.length },
+      warnings: [],
     });
   });
 
-  it('names the last line of a log if the spec stops before it', async () => {
-    const cfg = 'ACTION_CONSTRAINT Short Logged VIEW View POSTCONDITION True';
-    const { warnings } = await check(cfg, logOf(1, 2, 9));
-    expect(warnings).toEqual([expect.stringContaining('log:3')]);
+  it('searches depth-first, and takes the deadlock after the last line for a match', async () => {
+    const report = await check('SPECIFICATION Guess', logOf(...Array<number>(25).fill(1)));
+    expect(report).toMatchObject({ exitCode: 0, distinct: 51, log: { matched: 25 } });
+  });
+
+  it.each([
+    [[1, 2, 3], 0, undefined],
+    [[1, 2, 4], 1, 3],
+  ])('follows the log %j that a variable holds', async (log, exitCode, line) => {
+    const report = await check('SPECIFICATION Consume', logOf(...log));
+    expect([report.exitCode, report.rejection?.event.line]).toEqual([exitCode, line]);
+  });
+
+  it('lists the fields that it never reads, and no gap of a design', async () => {
+    const line = '{"at": 5, "s": {"n": 1, "m": 2}}\n';
+    const { gaps = [] } = await check('ACTION_CONSTRAINT Nested VIEW View', line.repeat(3));
+    const names = gaps.map(({ id, name }) => `${id}:${name}`).toSorted();
+    expect(names).toEqual(['unread-field:at', 'unread-field:s.m']);
+  });
+
+  it.each([
+    ['Jobs', 'deadlock'],
+    ['Cycle', null],
+  ])('checks %s, which only takes data from a file, as a design', async (name, kind) => {
+    const report = await check(`SPECIFICATION ${name} POSTCONDITION True`, logOf(1, 2, 1));
+    expect([report.kind, report.log]).toEqual([kind, undefined]);
   });
 
   it.each([
@@ -248,7 +282,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   });
 
   it.each([
-    ['INVARIANT Early', [0, 0], 1, 'invariant'],
+    ['INVARIANT Early', [0, 0, 0], 1, 'invariant'],
     ['INVARIANT Small', [1, 2], 1, 'invariant'],
     ['PROPERTY NeverResets', [1, 2, 0], 1, 'action-property'],
     ['PROPERTY Matched', [1, 2], 0, null],
@@ -256,7 +290,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['PROPERTY StaysUp', [0, 1, 2], 0, null],
     ['PROPERTY StaysUp', [1, 2, 0], 1, 'liveness'],
     ['PROPERTY Live', [1], 1, 'liveness'],
-    ['INVARIANT Stop Small', [1, 2], 0, null],
+    ['INVARIANT Stop Small', [1, 2], 4, 'rejected'],
     ['INVARIANT Runs', [1], 4, 'unsupported'],
     ['POSTCONDITION Small', [1], 2, 'config'],
     ['POSTCONDITION Misspelt', [1], 2, 'config'],
