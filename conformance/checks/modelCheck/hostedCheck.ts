@@ -171,11 +171,7 @@ function concludeLog(
   if (host.hasExited && host.stats.queue > 0) {
     const message = `The spec ended the search before it matched ${entryLocation(stuck.rejection.event)}.`;
     const next = 'Exit only after the last line, as in l > Len(Log) => TLCSet("exit", TRUE).';
-    return {
-      ...ending,
-      ...(!ending.kind && { verdict: 'unknown', kind: 'rejected', message }),
-      next,
-    };
+    return { kind, message, ...ending, verdict: ending.kind ? 'violation' : 'unknown', next };
   }
   const message = `The log is rejected: the spec ${matchedText(log)}.`;
   return { verdict: 'violation', kind, message, log, ...(property && { property }), ...stuck };

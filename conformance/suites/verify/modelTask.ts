@@ -10,6 +10,7 @@
  * - A part that did not run is reported as skipped.
  * - An empty state graph is a failure.
  */
+import { matchedText } from '../../report/text/rejectionText.ts';
 import { pathOfModule } from '../../tla/modules/specClosure.ts';
 import { basename, dirname, join, relative } from 'node:path';
 import { Cache } from '../../base/cache/cache.ts';
@@ -156,7 +157,7 @@ async function checkExhaustively(
       facts: checkResult,
       codeResults: codeRun?.result,
     }),
-    line: progressLine({ ...report, cached }, task.model),
+    line: progressLine({ ...report, cached }, task.model, checkResult.log),
   };
 }
 
@@ -463,11 +464,12 @@ function buildModelReport(
   };
 }
 
-function progressLine(report: ModelReport, { row }: Model): string {
+function progressLine(report: ModelReport, { row }: Model, log?: ModelCheckResult['log']): string {
   const { verdict, distinct, edges, replayed, histories, cached } = report;
   const isExpectedFailure = verdict === 'ok' && row.expect.verdict === 'violation';
   const parts = [
     `${isExpectedFailure ? 'violated as expected' : verdictWord(report)}, ${distinct} states`,
+    log ? matchedText(log) : '',
     edges > 0 ? `${replayed} of ${edges} edges` : '',
     histories > 0 ? `${histories} histories` : '',
     cached ? 'cached' : '',

@@ -217,14 +217,14 @@ export class SpecSyntax {
     return this.visible.find((each) => each.name === name);
   }
 
-  /** These definitions, and all that they use, directly or not. */
-  usedBy(roots: readonly (Definition | undefined)[]): Definition[] {
+  /** These definitions, and all that they use, directly or not, other than through `omitted`. */
+  usedBy(roots: readonly (Definition | undefined)[], omitted: Definition[] = []): Definition[] {
     const used = new Set(roots.filter((each) => each !== undefined));
     for (const { body, instance = body } of used) {
       const elements = instance === undefined ? [] : [instance];
       for (const element of elements) {
         const definition = this.definition(childText(element, 'UID'));
-        if (definition !== undefined) used.add(definition);
+        if (definition !== undefined && !omitted.includes(definition)) used.add(definition);
         for (const each of element.children) elements.push(each);
       }
     }

@@ -23,8 +23,6 @@ export interface Cursor {
   readonly log: Fcn;
   /** Undefined for TLCGet("level"). */
   readonly variable?: string | undefined;
-  /** Whether the cursor is only a part of its variable, as in `Log[s.line]`. */
-  readonly isNested?: boolean;
   /** The index of the next entry to match, from 1. */
   readonly indexAt: (position: Position) => number;
 }
@@ -52,7 +50,6 @@ function countersOf(path: HostedPath, variables: readonly string[]): Counter[] {
       return [{ variable, indexAt: ({ state }) => state[v] as number, withValue }];
     return value.values.map((_, i) => ({
       variable,
-      isNested: true,
       indexAt: ({ state }) => (state[v] as Partial<Fcn>).values?.[i] as number,
       withValue: (to) => withValue(new Fcn(value.domain, value.values.with(i, to))),
     }));

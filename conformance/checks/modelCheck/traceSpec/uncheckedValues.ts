@@ -3,7 +3,7 @@ import { groupBy } from '../../../base/collections/groupBy.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { entryLocation } from '../../../report/text/rejectionText.ts';
 import { Logged, type HostedPath, type LogField } from '../../../tla/engine/entry/hosted.ts';
-import { isSame } from '../../../tla/engine/entry/values.ts';
+import { isSame, type Fcn } from '../../../tla/engine/entry/values.ts';
 import type { LogEntry } from '../../../tla/value/conjunct.ts';
 import { scalarsOf, type LogStepper, type Part } from './logStepper.ts';
 
@@ -58,6 +58,13 @@ export function unreadFields(stepper: LogStepper, matches: readonly Match[]): Ga
     .map(([{ path: name }, entry]) =>
       gap('unread-field', `the spec never reads ${name} (${entryLocation(entry)})`, { name }),
     );
+}
+
+/** Finds entries that the cursor has passed unread. A spec may also compare all of them as wholes. */
+export function unreadEntries({ values }: Fcn): Gap[] {
+  const unread = values.flatMap((v) => (v instanceof Logged && !v.isRead && v.entry) || []);
+  if (unread.length === 0 || unread.length === values.length) return [];
+  return [gap('unread-field', `the spec reads no field of ${entryLocation(unread[0]!())}`)];
 }
 
 /** Finds an entry that the spec reads and then accepts whatever it says, as an OTHER arm does. */

@@ -77,6 +77,7 @@ Lookup == Init /\ [][\E i \in DOMAIN Log : Log[i].n = n + 1 /\ Add(1)]_<<n, turn
 Lenient == Level <= Len(Log) /\ CASE Log[Level].op = "set" -> n' = Log[Level].n [] OTHER -> n' = n
 Forgetful == Level <= Len(Log) /\ IF Log[Level].op = "set" THEN n' = Log[Level].n ELSE Log[Level].op = "inc" /\ n' = n + 1
 NotDone == Level <= Len(Log)
+LoggedSmall == Level = 1 \/ Log[Level - 1].n < 2
 Nested == NotDone /\ n' = Log[Level].s.n
 Line == CHOOSE e \in {Log[turns + 1]} : TRUE
 Advance == turns < Len(Log) /\ turns' = turns + 1
@@ -187,7 +188,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   it('names the constraint that excludes the next state', async () => {
     const cfg = 'SPECIFICATION Indexed PROPERTY Ends CONSTRAINT Roomy CHECK_DEADLOCK FALSE';
     const { text } = await check(cfg, eventsOf(['put', 4], ['put', 0]));
-    expect(text).toMatch(/element 2\b.*n \+ k < limit is false[^]*limit = 5/);
+    expect(text).toMatch(/element 2\b[^]*n \+ k < limit for limit = 5/);
   });
 
   it('does not blame a log that matches for another violation', async () => {
@@ -213,6 +214,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['CHECK_DEADLOCK FALSE', [1, 2, 0], 0, 3],
     ['INVARIANT NotDone', [1, 2, 0], 0, 3],
     ['INVARIANT NotDone', [1, 2, 9], 1, 2],
+    ['INVARIANT LoggedSmall', [1, 2], 1, 1],
     ['INVARIANT NotDone Small', [1, 2], 1, 2],
     ['POSTCONDITION True', [1, 9], 1, 1],
     ['ACTION_CONSTRAINT Short', [1, 2, 0], 1, 2],
