@@ -43,9 +43,9 @@ export function hasHeapFor(bytes: number): boolean {
 }
 
 /** Roughly how much heap it takes to parse and decode this JSON. Small values cost the most. */
-export function parsingBytes(text: string): number {
+export function parsingBytes(text: string, separator: RegExp = /[,[{]/g): number {
   let values = 1;
-  for (const separator = /[,[{]/g; separator.test(text);) values += 1;
+  while (separator.test(text)) values += 1;
   return 4 * text.length + 128 * values;
 }
 

@@ -34,8 +34,10 @@ export interface Operation {
   readonly token?: string;
   /** The log position the server returned. */
   readonly position?: number;
-  /** Set in the result of checking a file. It has the times as written if they were converted. */
-  readonly sourceLocation?: { file: string; line: number; invoke?: string; return?: string };
+  /** Set in the result of checking a file. It has fields as written if they were converted. */
+  readonly sourceLocation?: { file: string; line: number } & {
+    [Field in 'invoke' | 'return' | 'key' | 'value' | 'result']?: string;
+  };
 }
 
 export const operationFields: ReadonlySet<string> = new Set(

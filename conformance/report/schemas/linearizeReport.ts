@@ -5,7 +5,8 @@ import { conclusionFields } from './conclusion.ts';
 import { count, type FieldsOf } from './fields.ts';
 
 const verdict = z.enum(['ok', 'violation', 'unknown']);
-const time = z.string().exactOptional();
+const text = z.string().exactOptional();
+const spellings = { invoke: text, return: text, key: text, value: text, result: text };
 
 const operation = z.object({
   process: z.union([z.string(), z.number()]),
@@ -19,9 +20,7 @@ const operation = z.object({
   eventual: z.boolean().optional(),
   token: z.string().optional(),
   position: z.number().optional(),
-  sourceLocation: z
-    .object({ file: z.string(), line: count, invoke: time, return: time })
-    .optional(),
+  sourceLocation: z.object({ file: z.string(), line: count, ...spellings }).optional(),
 } satisfies FieldsOf<Operation>);
 
 const file = z.object({

@@ -24,10 +24,12 @@ export function withLocation(text: string, { sourceLocation: at }: Operation): s
 }
 
 /** Formats an operation without its process and times. */
-export function callText({ op, key, value, result, status }: Operation): string {
-  const name = key === null || key === undefined ? op : `${op} ${showValue(key)}`;
-  const valueText = value === null || value === undefined ? '' : ` ${showValue(value)}`;
-  const resultText = status === 'info' ? '' : ` = ${showValue(result)}`;
+export function callText(operation: Operation): string {
+  const { op, key, value, result, status, sourceLocation: at } = operation;
+  const name = (key ?? null) === null ? op : `${op} ${at?.key ?? showValue(key)}`;
+  const valueText =
+    value === null || value === undefined ? '' : ` ${at?.value ?? showValue(value)}`;
+  const resultText = status === 'info' ? '' : ` = ${at?.result ?? showValue(result)}`;
   const isResultEmpty =
     (result ?? null) === null && (valueText !== '' || counterOperations.has(op));
   const hidesResult = isResultEmpty || operationsWithoutResult.has(op) || status === 'fail';

@@ -43,8 +43,8 @@ const json = [
 ];
 const edn = [
   ...numbers,
-  ['7', '007', '"7"'],
-  [':a', '"a"', 'a', '\\a'],
+  ['7', '007', '7.0', '"7"'],
+  [':a', '#tag :a', '"a"', 'a', '\\a'],
   ['{1 2}', '{"1" 3 1 2}'],
   ['[##Inf 1]', '[##NaN 1]'],
 ];
@@ -193,6 +193,13 @@ it.each([
   ['ok', false, ['2,get,k,,3.20,5,6', '1,put,k,3.2,,1,2', '1,put,k,3.20,,3,4']],
   ['ok', false, ['1,put,1.1,a,,1,2', '1,put,1.10,b,,3,4', '2,get,1.1,,a,5,6']],
   ['ok', false, ['1,put,1,1.0,,1,2', '2,get,1,,1.0,3,4']],
+  [
+    'violation',
+    false,
+    ['1,put,k,3.2,,1,2', '1,put,k,3.20,,3,4', '2,get,k,,3.2,5,6', '2,put,j,[1],,7,8'],
+  ],
+  ['ok', true, ['1,put,k,3.2,,1,2', '1,put,k,3.20,,3,4', '2,cas,k,"[3.20,4]",true,5,6']],
+  ['ok', false, ['1.1,put,k,a,,1,4', '1.10,get,k,,a,2,5']],
   ['ok', true, ['1,put,k,1,,1,2', '2,get,k,,1.0,3,4']],
   ['ok', true, ['1,put,k,none,,1,2', '2,get,k,,,3,4']],
   ['ok', true, ['1,add,k,1,,1,2', '1,add,k,1.0,,3,4', '2,read,k,,2,5,6']],
@@ -223,6 +230,32 @@ it.each(['linearizable', 'sequential', 'causal'])(
     expect(result.gaps).toEqual([]);
   },
 );
+
+it('shows the numbers of a table as written', async () => {
+  const result = await check(
+    table('1,put,1.10,3.20,,1,2', '1,put,1.10,1e3,,3,4', '2,get,1.10,,3.20,5,6'),
+  );
+
+  expect(result.reason).toContain('get 1.10 = 3.20 by 2 [5,6] is stale: put 1.10 1e3');
+});
+
+it('matches the steps of a reply by key, in the order of each key', async () => {
+  const call = '{:type :invoke :f :txn :value [[:r :x nil] [:w :x 3] [:r :y nil]]}';
+  const reply = (steps: string) => read(`${call}\n{:type :ok :f :txn :value [${steps}]}`);
+
+  for (const steps of ['[:r :y 2] [:r :x 1] [:w :x 3]', '[:r :y 2] [:r :x 1]'])
+    expect((await reply(steps)).operations[0]!.result).toEqual([1, 2]);
+  for (const steps of ['[:w :x 3] [:r :x 1] [:r :y 2]', '[:r :x 1] [:w :x 3]', '7'])
+    await expect(reply(steps)).rejects.toThrow(':2: the reply');
+});
+
+it.each([
+  ['{"op":"get","key":1,"output":{"value":7,"found":false},"start":1,"end":2}', 'output.value'],
+  ['{"Input":{"Op":"get"},"Output":{"Value":7,"Found":false},"Call":1,"Return":2}', 'Output.Value'],
+  ['{:type :ok :f :write :value 007 :error {:a 1 "a" 2}}', 'earlier a'],
+])('reads %s and reports %s', async (text, name) => {
+  expect((await read(text)).gaps).toMatchObject([{ id: 'ignored-field', name }]);
+});
 
 it('names the file of each operation in a directory', async () => {
   const files = ['1,put,k,a,,1,2', '2,get,k,,,3,4'].map((row, at) => {

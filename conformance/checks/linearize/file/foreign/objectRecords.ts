@@ -32,7 +32,7 @@ export async function* readObjectRecords(
       }
     }
   }
-  edn.finish(reader.mergedSpellings);
+  edn.finish(reader);
   const truncatedLine = splitter.end();
   if (truncatedLine !== undefined) reader.facts.torn = truncatedLine;
   else if (splitter.unclosedLine !== undefined) reader.facts.unclosedAt = splitter.unclosedLine;
@@ -76,11 +76,8 @@ class HistorySelector {
 
   *recordsIn(record: unknown): Iterable<NestedRecord> {
     const { histories, history } = record as Fields;
-    const nestedHistories = Array.isArray(histories)
-      ? histories
-      : Array.isArray(history)
-        ? [record]
-        : [];
+    const single = Array.isArray(history) ? [record] : [];
+    const nestedHistories = Array.isArray(histories) ? histories : single;
     if (nestedHistories.length === 0) yield* unwrap(record);
     for (const each of nestedHistories) {
       this.#historyCount += 1;
@@ -100,7 +97,7 @@ class HistorySelector {
 
 function unwrap(record: unknown, outerInit?: unknown): readonly NestedRecord[] {
   if (Array.isArray(record)) return record.map((each) => ({ record: each, init: outerInit }));
-  const wrappedList = findWrappedList(record);
+  const wrappedList = isObject(record) ? findWrappedList(record) : undefined;
   if (wrappedList === undefined) return [{ record }];
   const init = initialValueOf(record as Fields) ?? outerInit;
   return wrappedList.map((each) => ({ record: each, init }));
@@ -110,18 +107,15 @@ function unwrap(record: unknown, outerInit?: unknown): readonly NestedRecord[] {
  * Returns the list of operations inside a wrapper object such as `{"history": [...]}`, if there is
  * one.
  */
-function findWrappedList(record: unknown): readonly unknown[] | undefined {
-  const objectLists = Object.values(record as object).filter((value): value is object[] => {
+function findWrappedList(record: object): readonly unknown[] | undefined {
+  const objectLists = Object.values(record).filter((value): value is object[] => {
     return Array.isArray(value) && value.length > 0 && value.every(isObject);
   });
   const lists =
     objectLists.length > 1
-      ? objectLists.filter(([first]) => looksLikeOperation(first as object))
+      ? objectLists.filter(([first]) => looksLikeOperation(first!))
       : objectLists;
-  const fields = Object.keys(record as object);
-  const isOperation = ['process', 'op', 'f', 'type', 'Input'].some((field) =>
-    fields.includes(field),
-  );
+  const isOperation = ['process', 'op', 'f', 'type', 'Input'].some((field) => field in record);
   return lists.length === 1 && !isOperation ? lists[0] : undefined;
 }
 

@@ -7,7 +7,12 @@
 import { noteRetained } from '../../../../base/limits/heapLimit.ts';
 import { isJson } from '../../../../base/text/exactJson.ts';
 import { findHeader } from '../detectFormat.ts';
-import { HistoryFileError, lineLengthMax, valueReturningOps } from '../lineReader.ts';
+import {
+  checkRecordFits,
+  HistoryFileError,
+  lineLengthMax,
+  valueReturningOps,
+} from '../lineReader.ts';
 import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
 import { canonicalOperation, recognizeFields, type Field } from './fieldNames.ts';
 import { Spellings } from './spellings.ts';
@@ -20,11 +25,13 @@ export async function* readTableRecords(
   let splitter: RowSplitter | undefined;
   let names: readonly string[] | undefined;
   const columnOf: Partial<Record<Field, number>> = {};
-  const [keys, values] = [new Spellings(), new Spellings()];
+  const [process, key, value] = [new Spellings(), new Spellings(), new Spellings()];
+  const spellings = { process, key, value, from: value, to: value, result: value };
+  const distinct: Set<string>[] = [];
   // The meaning of a spelling such as 3.20 depends on the whole file, so the rows from there on wait.
   const waiting: string[] = [];
   const parse = (cell: string): unknown => parseCell(cell, splitter!.delimiter);
-  const toRecord = (cells: string[], line: number, distinct: Set<string>[] = []): SourceRecord => {
+  const toRecord = (cells: string[], line: number): SourceRecord => {
     const record: Record<string, unknown> = {};
     names!.forEach((field, at) => {
       const cell = cells[at] ?? '';
@@ -40,6 +47,7 @@ export async function* readTableRecords(
       splitter = new RowSplitter(name, header.delimiter);
     }
     const cells = splitter.push(textLine);
+    for (const cell of cells ?? []) checkRecordFits(cell, name, splitter.line);
     if (cells === undefined || cells.every((cell) => cell.trim() === '')) continue;
     if (names === undefined) {
       names = cells.map((cell) => cell.trim());
@@ -66,8 +74,8 @@ export async function* readTableRecords(
     for (const field of dataFields) {
       const cell = cells[columnOf[field] ?? cells.length] ?? '';
       if ((cell === '' && field !== readField) || (isWrite && field === 'result')) continue;
-      const isWritten = field === 'key' || (isWrite && field !== 'from');
-      (field === 'key' ? keys : values).note(cell, isWritten);
+      const isWritten = field === 'key' || field === 'process' || (isWrite && field !== 'from');
+      spellings[field].note(cell, isWritten);
       mustWait ||= cell !== String(parse(cell) ?? '');
     }
     noteRetained(textLine.text.length);
@@ -75,16 +83,13 @@ export async function* readTableRecords(
     else yield toRecord(cells, line);
   }
   if (waiting.length === 0) return;
-  const [ofKeys, ofValues] = [keys, values].map((each) =>
-    each.resolve(parse, reader.mergedSpellings),
-  );
-  const distinct: Set<string>[] = [];
-  for (const field of dataFields)
-    distinct[columnOf[field] ?? -1] = field === 'key' ? ofKeys! : ofValues!;
-  for (const row of waiting) yield toRecord(...(JSON.parse(row) as [string[], number]), distinct);
+  for (const each of [process, key, value]) each.resolve(parse, reader.mergedSpellings);
+  for (const field of dataFields) distinct[columnOf[field] ?? -1] = spellings[field].distinct;
+  reader.files.at(-1)!.spellings = { key: key.unusual, value: value.unusual };
+  for (const row of waiting) yield toRecord(...(JSON.parse(row) as [string[], number]));
 }
 
-const dataFields = ['key', 'value', 'from', 'to', 'result'] as const;
+const dataFields = ['process', 'key', 'value', 'from', 'to', 'result'] as const;
 /** These store their value as it is, whereas `add` may calculate with it. */
 const storingOperations = ['put', 'write', 'cas', 'enqueue', 'push'];
 /** The limit on the cells and on the lines of a row, each of which takes more memory than its text. */

@@ -1,5 +1,5 @@
 /** Splits a stream of text chunks into numbered lines. */
-import { HistoryFileError, lineLengthMax } from '../lineReader.ts';
+import { checkRecordFits, HistoryFileError, lineLengthMax } from '../lineReader.ts';
 import type { TextSource } from './foreignHistory.ts';
 
 export interface TextLine {
@@ -17,6 +17,7 @@ export async function* textLines(source: TextSource, name: string): AsyncIterabl
     // Only the chunk is split, so that a long line is not scanned again for each of its chunks.
     for (const [at, piece] of chunk.split('\n').entries()) {
       if (at > 0) {
+        checkRecordFits(text, name, line);
         yield { text, line, lacksLineBreak: false };
         text = '';
         line += 1;
@@ -26,5 +27,6 @@ export async function* textLines(source: TextSource, name: string): AsyncIterabl
         throw new HistoryFileError(name, line, `the line is longer than ${lineLengthMax} bytes`);
     }
   }
+  checkRecordFits(text, name, line);
   yield { text, line, lacksLineBreak: true };
 }

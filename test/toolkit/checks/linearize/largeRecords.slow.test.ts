@@ -1,0 +1,25 @@
+// Tests that a well-formed record that would fill the heap is refused with its line.
+
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+
+const cli = join(import.meta.dirname, '../../../../dist/conformance/cli.js');
+const folder = mkdtempSync(join(tmpdir(), 'bisim-large-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+const list = `[${'[],'.repeat(2_000_000)}1]`;
+
+it.each([
+  ['JSON', `\n{"process":1,"op":"write","value":${list},"invoke":1,"return":2,"status":"ok"}`],
+  ['EDN', `\n{:type :ok :f :write :value ${list}}`],
+  ['CSV', `client,op,value,start,end\n1,write,"${list}",1,2`],
+])('refuses a record in %s', (name, text) => {
+  writeFileSync(join(folder, name), text);
+  const args = ['--max-old-space-size=48', cli, 'linearize', name];
+
+  const { stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
+
+  expect(stderr).toContain(`${name}:2: the record is too large for the heap`);
+});
