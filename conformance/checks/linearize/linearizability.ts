@@ -86,7 +86,7 @@ export interface HistoryResult extends Partial<Explanation> {
   readonly spent?: 'steps' | 'time' | 'memory';
   /** The name of the anomaly, for queues, sets and models other than linearizability. */
   readonly anomaly?: string;
-  /** The element of a queue or a set that the anomaly concerns. */
+  /** The element of a queue or a set that the anomaly concerns, or whose repeats cause `unknown`. */
   readonly element?: unknown;
   /** On `ok`, if requested: the operations that took effect, in a valid order. */
   readonly order?: readonly Operation[];
@@ -248,15 +248,14 @@ function undecidedResult(
     undecidedKeys.length === 1 ? '' : `, and ${undecidedKeys.length - 1} more keys`;
   const { key } = firstUndecided;
   const subject = key === null ? 'the history' : `key ${showValue(key)}`;
+  const repeat = outcome.repeated === undefined ? undefined : columns.table.value(outcome.repeated);
   const causeText =
-    outcome.repeated === undefined
-      ? ''
-      : `. The value ${showValue(columns.table.value(outcome.repeated))} is inserted more than once: ` +
-        'use distinct values, or give retries the same "token" if the system applies them only once';
+    repeat === undefined ? '' : `. The value ${showValue(repeat)} is inserted more than once`;
   const exhaustedLimit = outcome.spent as 'steps' | 'time' | 'memory';
   return {
     verdict: 'unknown',
     key,
+    ...(repeat !== undefined && { element: repeat }),
     spent: exhaustedLimit,
     undecided: undecidedKeys,
     reason:

@@ -58,7 +58,7 @@ const file = z.object({
     .optional(),
   /** The name of the anomaly, if the model classifies anomalies. */
   anomaly: z.string().optional(),
-  /** The element of a queue or a set that the anomaly concerns. */
+  /** The element of a queue or a set that the anomaly concerns, or whose repeats cause `unknown`. */
   element: z.unknown().optional(),
   notes: z.array(z.string()).optional(),
   /** For a linearizable history of registers: how well it would have exposed stale reads. */

@@ -1,5 +1,5 @@
 /**
- * Decides a set whose elements are inserted once, although an add may be retried. For example, in
+ * Decides a set, without a search for the elements that are inserted once. For example, in
  *
  *     add a [1,2]    contains a = false [3,4]    remove a [5,6]
  *
@@ -10,33 +10,86 @@
  * the whole set also tie elements together. If nothing is removed, they must form a chain under
  * inclusion that agrees with the order of the adds, and that decides the history too. With both
  * reads and removals, these conditions are only necessary, and the construction in setOrder.ts may
- * fail. The same holds if an element is ambiguous (setElements.ts).
+ * fail. An ambiguous element (setElements.ts) is searched on its own.
  */
 import type { Columns } from '../columns.ts';
 import { yieldMask, type Coroutine } from '../coroutine.ts';
 import type { Partition } from '../model.ts';
-import { sortedIndexes } from '../search/partition.ts';
+import { buildPartition, sortByTime, sortedIndexes } from '../search/partition.ts';
+import { Search } from '../search/search.ts';
+import { allOn } from '../search/switches.ts';
 import { noRow, phantom, repeatsMax, violation } from './decision.ts';
 import type { Decision, ElementViolation, Wording } from './decision.ts';
 import { didChange, groupByElement, insertionWitness, memberUntil } from './setElements.ts';
 import type { Element, Read, SetHistory } from './setElements.ts';
 import { linearizeSet } from './setOrder.ts';
 
-export function* decideSet(columns: Columns, partition: Partition): Coroutine<Decision> {
-  const history = yield* groupByElement(columns, partition);
+const elementStepsMax = 2000;
+
+export function* decideSet(columns: Columns, key: Partition, untilMs: number): Coroutine<Decision> {
+  const history = yield* groupByElement(columns, key);
   if (history === undefined) return { verdict: 'unknown' };
   let count = 0;
   for (const element of history.elements.values()) {
-    if ((count++ & yieldMask) === yieldMask) yield;
-    const { id, adds, removals, isAmbiguous } = element;
-    if (isAmbiguous && adds.length + removals.length > repeatsMax)
-      return { verdict: 'unknown', repeated: adds.length > 1 ? id : undefined };
-    const found = isAmbiguous ? undefined : checkElement(columns, element);
+    if ((count++ & yieldMask) === yieldMask || element.isAmbiguous) yield;
+    if (element.isAmbiguous && performance.now() > untilMs) continue;
+    const found = element.isAmbiguous
+      ? yield* searchElement(columns, element, history)
+      : checkElement(columns, element);
     if (found !== undefined) return found;
   }
   const found =
     (yield* findIncompleteRead(columns, history)) ?? (yield* findReordering(columns, history));
-  return found ?? (yield* linearizeSet(columns, partition, history));
+  return found ?? (yield* linearizeSet(columns, key, history));
+}
+
+/**
+ * Finds `changes` by searching the history's projection onto one element, in which a read is a
+ * `contains`. A violation there is one of the history. If the search gives up, the guesses remain.
+ */
+function* searchElement(
+  columns: Columns,
+  element: Element,
+  { reads }: SetHistory,
+): Coroutine<ElementViolation | undefined> {
+  const { invoke, end } = columns;
+  const writes = element.adds.concat(element.removals);
+  if (writes.length > repeatsMax) return undefined;
+  const seen = new Set(element.sightings);
+  const calls = new Set([...writes, ...seen, ...(element.misses ?? [])]);
+  // Reads before the first write say nothing, and those after the last call all say the same.
+  const from = Math.min(...writes.map((row) => invoke[row]!));
+  let last = from;
+  for (const row of calls) if (end[row]! < Infinity) last = Math.max(last, end[row]!);
+  const until = end[reads.find(({ row }) => invoke[row]! > last)?.row ?? noRow] ?? Infinity;
+  for (const { row } of reads) if (end[row]! >= from && invoke[row]! <= until) calls.add(row);
+  const projection = yield* buildPartition(columns, 0, sortByTime(Int32Array.from(calls), invoke));
+  const { rows } = projection;
+  const stateAfter = (row = noRow): number =>
+    Number(writes.includes(row) ? element.adds.includes(row) : seen.has(row));
+  // Effects 0 and 1 find that state, 2 and 3 set it, and 4 and 5 must change to it.
+  const kindOf = (row: number): number => (didChange(columns, row) ? 4 : 2);
+  const effect = rows.map((row) => stateAfter(row) + (writes.includes(row) ? kindOf(row) : 0));
+  const next = (state: number, id: number): number =>
+    [state, 2, 3, 5 - state].includes(id) ? id % 2 : -1;
+  const machine = { initial: 0, effect, pure: Uint8Array.of(1, 1, 0, 0, 0, 0), next, show: String };
+  const search = yield* Search.create(projection, machine, { ...allOn, hashedMemory: false }, 1);
+  const verdict = search.run(elementStepsMax);
+  const order = Array.from(search.best, (op) => rows[op]!);
+  if (verdict === 'ok') {
+    element.changes = order.filter((row, at) => stateAfter(row) !== stateAfter(order[at - 1]));
+    [element.add = element.add, element.remove = noRow] = element.changes;
+  }
+  if (verdict !== 'violation') return undefined;
+  for (const row of order) calls.delete(row);
+  const stuck = sortByTime(Int32Array.from(calls), end)[0]!;
+  if (element.adds.every((add) => invoke[add]! > end[stuck]!))
+    return phantom(element.id, stuck, element.add);
+  const absence = invoke[element.lastSeen]! > end[stuck]! ? 'stale' : 'lost';
+  const anomaly = writes.includes(stuck) ? 'duplicated' : seen.has(stuck) ? 'resurrected' : absence;
+  const evidence = ({ operation }: Wording): string =>
+    `no order of its adds and removals explains ${operation(stuck)}`;
+  return violation(anomaly, element.id, [...rows], evidence);
 }
 
 function checkElement(columns: Columns, element: Element): ElementViolation | undefined {
@@ -46,7 +99,7 @@ function checkElement(columns: Columns, element: Element): ElementViolation | un
     return phantom(id, firstSeen, add);
   if (add === noRow) return undefined;
   const changes = adds.length > 1 ? adds : removals;
-  const [first, second] = changes.filter((row) => didChange(columns, row));
+  const [first, second] = changes.length > 1 ? changes.filter((r) => didChange(columns, r)) : [];
   if (second !== undefined) {
     const [fact, verb] = changes === adds ? ['never removed', 'added'] : ['added once', 'removed'];
     const evidence = ({ operation }: Wording): string =>

@@ -14,8 +14,12 @@ export interface Element {
   /** All calls that may have inserted or removed it. Those of unknown outcome come last. */
   readonly adds: number[];
   readonly removals: number[];
-  /** Whether `add` and `remove` are only guesses, so that the element refutes nothing. */
+  /** The adds and removals that change it, alternately, if they were searched for. */
+  changes: readonly number[] | undefined;
+  /** Whether `add` and `remove` are only guesses, so that `changes` needs a search. */
   isAmbiguous: boolean;
+  /** The queries that show it present. They are kept only if it may be ambiguous. */
+  readonly sightings: number[];
   /** Of the operations that show it present, the first to return and the last to be called. */
   firstSeen: number;
   lastSeen: number;
@@ -43,6 +47,7 @@ export function* groupByElement(
   const elements = new Map<number, Element>();
   const elementOf = (id: number): Element => elements.get(id) ?? addElement(elements, id);
   const reads: Read[] = [];
+  const hits: number[] = [];
   for (let at = 0; at < rows.length; at += 1) {
     if ((at & yieldMask) === yieldMask) yield;
     const row = rows[at]!;
@@ -54,7 +59,6 @@ export function* groupByElement(
       const members = membersAt(columns, row)?.map(elementOf);
       if (members === undefined) return undefined;
       noteRetained(8 * members.length);
-      for (const member of members) noteSeen(columns, member, row);
       reads.push({ row, members });
       yield;
       continue;
@@ -62,7 +66,7 @@ export function* groupByElement(
     const element = elementOf(columns.value[row]!);
     const result = isUnknown ? null : resultAt(columns, row);
     if (isAdd && result !== false) noteAdd(columns, element, row);
-    else if (isAdd || (name === 'contains' && result === true)) noteSeen(columns, element, row);
+    else if (isAdd || (name === 'contains' && result === true)) hits.push(row);
     else if (result === false) (element.misses ??= []).push(row);
     else if (name !== 'remove') return undefined;
     else {
@@ -70,6 +74,8 @@ export function* groupByElement(
       if (result === true) noteSeen(columns, element, row);
     }
   }
+  for (const row of hits) noteSeen(columns, elementOf(columns.value[row]!), row);
+  for (const { row, members } of reads) for (const each of members) noteSeen(columns, each, row);
   for (const element of elements.values()) resolveRemovals(columns, element);
   return { elements, reads };
 }
@@ -82,7 +88,9 @@ function addElement(elements: Map<number, Element>, id: number): Element {
     remove: noRow,
     adds: [],
     removals: [],
+    changes: undefined,
     isAmbiguous: false,
+    sightings: [],
     firstSeen: noRow,
     lastSeen: noRow,
     misses: undefined,
@@ -109,6 +117,7 @@ export const didChange = (columns: Columns, row: number): boolean =>
   columns.status[row] !== INFO && resultAt(columns, row) === true;
 
 function noteSeen({ invoke, end }: Columns, element: Element, row: number): void {
+  if (element.adds.length + element.removals.length > 2) element.sightings.push(row);
   if (element.firstSeen === noRow || end[row]! < end[element.firstSeen]!) element.firstSeen = row;
   if (element.lastSeen === noRow || invoke[row]! > invoke[element.lastSeen]!)
     element.lastSeen = row;
@@ -123,9 +132,11 @@ function noteSeen({ invoke, end }: Columns, element: Element, row: number): void
 function resolveRemovals(columns: Columns, element: Element): void {
   const { invoke, end, status } = columns;
   const { adds, removals } = element;
-  element.isAmbiguous = adds.length > 1 && removals.length > 0;
+  if (removals.length === 0) return;
+  element.isAmbiguous = adds.length > 1;
   element.remove = removals.find((row) => didChange(columns, row)) ?? noRow;
-  for (const row of removals.filter((each) => !didChange(columns, each))) {
+  for (const row of removals) {
+    if (didChange(columns, row)) continue;
     const { add, remove } = element;
     const isUnknown = status[row] === INFO;
     const isSettled = remove !== noRow && (status[remove] === INFO || didChange(columns, remove));

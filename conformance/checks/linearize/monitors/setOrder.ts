@@ -14,7 +14,7 @@ import type { Columns } from '../columns.ts';
 import { slowYieldMask, type Coroutine } from '../coroutine.ts';
 import type { Partition } from '../model.ts';
 import { nameAt, noRow, resultAt, type Decision } from './decision.ts';
-import { didChange, insertionWitness, memberUntil } from './setElements.ts';
+import { insertionWitness, memberUntil } from './setElements.ts';
 import type { Element, Read, SetHistory } from './setElements.ts';
 
 export function* linearizeSet(
@@ -43,6 +43,8 @@ interface PendingRead {
 
 /** Bounds the recursion through reads that wait for one another. */
 const depthMax = 200;
+
+const changesOf = (each: Element): readonly number[] => each.changes ?? [each.add, each.remove];
 
 class Sweep {
   readonly order = new Set<number>();
@@ -74,8 +76,9 @@ class Sweep {
     else if (name === 'size' || name === 'empty') this.#sizes.add(row);
     else {
       const element = this.#elementAt(row);
-      if (row === element.remove || this.#mustChange(element, row)) return;
-      if (this.#expectsMember(row) === this.#members.has(element)) this.order.add(row);
+      if (changesOf(element).includes(row)) return;
+      const finds = name === 'contains' ? resultAt(this.#columns, row) : name !== 'remove';
+      if (finds === this.#members.has(element)) this.order.add(row);
       else pushTo(this.#waiting, element, row);
       return;
     }
@@ -92,34 +95,12 @@ class Sweep {
       return;
     }
     const element = this.#elementAt(row);
-    const expectsMember = this.#expectsMember(row);
-    if (!expectsMember || this.#members.has(element)) this.#remove(element);
-    if (expectsMember) this.#add(element);
-    this.order.add(row);
-  }
-
-  /** Whether the row reports a change, or seems needed for its element to leave and come back. */
-  #mustChange({ adds, remove, lastSeen }: Element, row: number): boolean {
-    const { invoke, end } = this.#columns;
-    const name = nameAt(this.#columns, row);
-    if (name === 'contains' || resultAt(this.#columns, row) === false) return false;
-    if (didChange(this.#columns, row)) return true;
-    if (name === 'remove') {
-      const left = adds.filter((add) => !this.order.has(add));
-      return left.length > 1 && left.some((add) => invoke[add]! <= end[row]!);
-    }
-    const isBack = remove !== noRow && lastSeen !== noRow && invoke[lastSeen]! > end[remove]!;
-    return isBack && invoke[remove]! <= end[row]!;
+    for (let left = changesOf(element).length; left > 0 && !this.order.has(row); left -= 1)
+      this.#change(element);
   }
 
   #elementAt(row: number): Element {
     return this.#history.elements.get(this.#columns.value[row]!)!;
-  }
-
-  /** Whether the operation's element is a member just after it. */
-  #expectsMember(row: number): boolean {
-    const name = nameAt(this.#columns, row);
-    return name === 'contains' ? resultAt(this.#columns, row) === true : name !== 'remove';
   }
 
   #startRead({ row, members }: Read): void {
@@ -129,38 +110,29 @@ class Sweep {
     this.#reads.sort((a, b) => a.members.size - b.members.size);
   }
 
-  /** Picks the most urgent of `rows` that has been called and is not placed yet. */
-  #nextChange(element: Element, rows: readonly number[]): number | undefined {
-    const { invoke, end } = this.#columns;
-    const free = rows.filter((row) => !this.order.has(row) && invoke[row]! <= this.#now);
-    if (free.length === 0 && element.adds.length > 1) this.repeated ??= element.id;
-    free.sort((a, b) => end[a]! - end[b]! || 0);
-    return free.find((row) => didChange(this.#columns, row)) ?? free[0];
-  }
-
-  #add(element: Element): void {
-    const row = this.#members.has(element) ? undefined : this.#nextChange(element, element.adds);
-    if (row === undefined) return;
+  /** Places the element's next change, after the reads that should precede it. */
+  #change(element: Element): void {
+    const row = changesOf(element).find((each) => !this.order.has(each)) ?? noRow;
+    if (row === noRow || this.#columns.invoke[row]! > this.#now) {
+      if (element.adds.length > 1) this.repeated ??= element.id;
+      return;
+    }
+    const wasMember = this.#members.has(element);
     this.#changing.add(element);
     for (const read of this.#reads) {
-      if (read.members.has(element)) continue;
-      if (!this.#canFollowRemoval(read, element) || this.#canGoNow(read)) this.#placeRead(read);
+      if (read.members.has(element) !== wasMember) continue;
+      if (wasMember || !this.#canFollowRemoval(read, element) || this.#canGoNow(read))
+        this.#placeRead(read);
     }
     this.#changing.delete(element);
     if (this.order.has(row)) return;
-    this.#members.add(element);
-    this.#placeChange(element, row);
-  }
-
-  #remove(element: Element): void {
-    const row = this.#nextChange(element, element.removals);
-    if (row === undefined) return;
-    this.#add(element);
-    this.#changing.add(element);
-    for (const read of this.#reads) if (read.members.has(element)) this.#placeRead(read);
-    this.#changing.delete(element);
-    if (!this.#members.delete(element)) return;
-    this.#placeChange(element, row);
+    if (!this.#members.delete(element)) this.#members.add(element);
+    this.order.add(row);
+    for (const query of this.#waiting.get(element) ?? []) this.order.add(query);
+    this.#waiting.delete(element);
+    for (const read of this.#reads)
+      read.distance += read.members.has(element) === wasMember ? 1 : -1;
+    this.#placeLegalQueries();
   }
 
   /**
@@ -212,24 +184,14 @@ class Sweep {
     if (read.isBeingPlaced || read.distance === 0 || this.#depth === depthMax) return;
     read.isBeingPlaced = true;
     this.#depth += 1;
-    for (const each of read.members) this.#add(each);
+    for (const each of read.members) if (!this.#members.has(each)) this.#change(each);
     for (const each of this.#members) {
       if (read.distance === 0) break;
-      if (!read.members.has(each)) this.#remove(each);
+      if (!read.members.has(each)) this.#change(each);
     }
     this.#depth -= 1;
     // A read that is still illegal is left out, which fails the replay.
     this.#reads = this.#reads.filter((each) => each !== read);
-  }
-
-  #placeChange(element: Element, row: number): void {
-    this.order.add(row);
-    for (const query of this.#waiting.get(element) ?? []) this.order.add(query);
-    this.#waiting.delete(element);
-    const isMember = this.#members.has(element);
-    for (const read of this.#reads)
-      read.distance += read.members.has(element) === isMember ? -1 : 1;
-    this.#placeLegalQueries();
   }
 
   #placeLegalQueries(): void {

@@ -64,7 +64,7 @@ describe(`generated histories (seed ${seedOfTier})`, () => {
         if (found.steps > 0 || (verdict === 'violation' && anomaly === undefined)) searches += 1;
       }
       expect(violations).toBeGreaterThan(runs / 10);
-      if (repeatPercent === 0)
+      if (repeatPercent === 0 || workload === 'elements')
         expect(searches).toBeLessThanOrEqual(workload === 'mixed' ? runs / 100 : 0);
       else expect(searches).toBeLessThanOrEqual(runs / (workload === 'queue' ? 100 : 10));
     },
@@ -169,6 +169,8 @@ describe('a violation names its element', () => {
     ['duplicated', 1, [add(1), read(1, 1)], [0, 1]],
     ['phantom', { id: 9 }, [add(1), read(1, { id: 9 })], [1]],
     ['resurrected', 1, [add(1), ['remove', 1], read(1)], [0, 1, 2]],
+    ['resurrected', 1, [add(1), add(1), ['remove', 1], read(1)], [0, 1, 2, 3]],
+    ['lost', 1, [add(1), ['remove', 1], add(1), read(), read()], [0, 1, 2, 3]],
     ['reordered', 2, [add(1), add(2), ['read', null, [2], [4, 20]]], [0, 2, 1]],
   ])('%s %j in %j', (anomaly, element, rows, involved) => {
     const found = check(rows);
@@ -225,14 +227,16 @@ describe('repeated values', () => {
   });
 
   it('names the value that leaves a history undecided, and no harmless one', () => {
-    const reasonWith = (...rows: Row[]): string | undefined => {
+    const resultWith = (...rows: Row[]) => {
       const overlapping = Array.from({ length: 9 }, (_, at): Row => ['enqueue', at, null, [0, 1]]);
       const history = operationsOf([...overlapping, enqueue(1), ...rows]);
-      return checkLinearizable(history, queue, { maxSteps: 1 }).reason;
+      return checkLinearizable(history, queue, { maxSteps: 1 });
     };
     const copies = Array.from({ length: 40 }, () => enqueue('x'));
-    expect(reasonWith(...copies, dequeue(null))).toMatch(/undecided.*value "x".*"token"/);
-    expect(reasonWith(['size', null, 3])).toMatch(/undecided.*placed$/);
+    const { reason, gaps } = resultWith(...copies, dequeue(null));
+    expect(reason).toMatch(/undecided.*value "x"/);
+    expect(gaps.find(({ id }) => id === 'unfinished')?.next).toContain('"token"');
+    expect(resultWith(['size', null, 3]).reason).toMatch(/undecided.*placed$/);
   });
 });
 
@@ -241,7 +245,6 @@ describe('the general search takes over', () => {
     ['an enqueued null', 'ok', [enqueue(null), enqueue(1), dequeue(null), dequeue(1)], {}],
     ['a wrong size', 'violation', [enqueue(1), ['size', null, 2]], {}],
     ['a wrong size of a set', 'violation', [add(1), ['empty', null, true]], {}],
-    ['a return without an add', 'violation', [add(1), add(1), ['remove', 1], read(1)], {}],
     ['initial elements', 'violation', [dequeue(null)], { init: [1] }],
     ['another step', 'violation', [enqueue(1), dequeue(1)], { step: () => undefined }],
   ])('for %s', (_name, verdict, rows, overrides) => {
