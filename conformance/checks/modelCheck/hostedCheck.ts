@@ -126,7 +126,8 @@ async function search(
     const conclude = (): Ending => concludeLog({ ...ending, log }, follower, model, program, text);
     ending = model.host.withoutEffects(() => withinBudget(budgetOf(options), conclude));
     // The expected violation may be the one with which the spec signals the end of its log.
-    if (options.expectsViolation && ending.verdict === 'ok') throw new NotALog();
+    const signalsEnd = model.cfg.invariants.some((name) => follower.isAboutProgress(name));
+    if (options.expectsViolation && (signalsEnd || ending.verdict === 'ok')) throw new NotALog();
   } else if (ending.verdict === 'ok' && !simulation)
     for (const entry of model.host.logs.unreadLines())
       model.host.gaps.push(

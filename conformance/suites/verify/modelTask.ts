@@ -222,7 +222,8 @@ function expectationMismatches(
   }
   const found: string[] = [];
   if (expect.property !== undefined && checkResult.property !== expect.property) {
-    found.push(`models.json expects ${expect.property} to fail; ${checkResult.property} failed`);
+    const failed = checkResult.property ?? `the check (${checkResult.kind})`;
+    found.push(`models.json expects ${expect.property} to fail; ${failed} failed`);
   }
   // The search of a trace spec may end at the first match, so its counts say nothing.
   if (checkResult.verdict !== 'ok' || checkResult.log) return found;
