@@ -51,7 +51,7 @@ const modelFields = ({ name, spec, cfg }: SkeletonPaths): string => `  name: ${q
 export function pureSkeleton(types: SpecTypes, paths: SkeletonPaths): string {
   const bindingType = bindingTypeName(types.module);
   return `${header(types)}
-import { defineBinding, defineRunningBinding, type Runtime } from 'bisim';
+import { defineBinding } from 'bisim';
 import type { ${bindingType}, State } from ${quoteString(paths.typesImport)};
 
 /** The state of your code. Replace this with your own type, and convert it in \`view\`. */
@@ -80,6 +80,7 @@ ${actionEntries(types, 'code')}  },
 export function runningSkeleton(types: SpecTypes, paths: SkeletonPaths): string {
   const bindingType = `Running${bindingTypeName(types.module)}`;
   return `${header(types)}
+import { defineRunningBinding, type Runtime } from 'bisim';
 import type { ${bindingType} } from ${quoteString(paths.typesImport)};
 
 /** What \`start\` creates for each path. Add the instance of your code. */
