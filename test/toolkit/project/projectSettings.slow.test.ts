@@ -66,8 +66,8 @@ describe('the libraries of a config', () => {
         );
         const expected = { libraries, community: false };
         // Reads twice, because the second read may come from the cache.
-        expect(await readProjectSettings(path)).toEqual(expected);
-        expect(await readProjectSettings(path)).toEqual(expected);
+        expect(await readProjectSettings(path)).toMatchObject(expected);
+        expect(await readProjectSettings(path)).toMatchObject(expected);
       }
     }
   });

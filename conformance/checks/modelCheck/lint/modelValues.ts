@@ -50,12 +50,14 @@ export function unreachableValues(model: SpecTerms, properties: readonly Propert
       term.kind === 'string' ? term.value : [],
     ),
   ]);
-  // A single value may be an option, or a null value of a refinement mapping.
-  const isSuspect = (term: Term, { isModel, text }: Atom): boolean =>
-    !(values.get(idOf(term)) instanceof Atom) ||
-    (isModel &&
-      text !== model.reader.syntax.definition(idOf(term))?.name &&
-      closestName(text, known) !== undefined);
+  const isSuspect = (term: Term, { isModel, text }: Atom): boolean => {
+    const isNearMiss = closestName(text, known) !== undefined;
+    // A set that has nothing in common with the state may only supply a quantifier's range.
+    if (!(values.get(idOf(term)) instanceof Atom))
+      return isNearMiss || atomsOf(term).some((each) => known.has(each.text));
+    // A single value may be an option, or a null value of a refinement mapping.
+    return isModel && isNearMiss && text !== model.reader.syntax.definition(idOf(term))?.name;
+  };
   const reported = new Set<string>();
   return properties.flatMap(({ name: property, terms }) =>
     terms.flatMap((term): Lint[] => {

@@ -46,7 +46,7 @@ async function run(
   }
 }
 
-it('keeps a failure if the nodes are stopped while it is being shrunk', async () => {
+it('publishes a failure although the nodes are stopped while it is being shrunk', async () => {
   const stop = new AbortController();
   let hasFailed = false;
   const explode = (): never => {
@@ -60,9 +60,12 @@ it('keeps a failure if the nodes are stopped while it is being shrunk', async ()
     stop.abort();
     throw new ModelUndecided('interrupted');
   };
-  const report = await fuzz(nodes, { signal: stop.signal }).finally(() => nodes.close());
+  let report: Awaited<ReturnType<typeof fuzz>> | undefined;
+  await fuzz(nodes, { signal: stop.signal, onFailure: (found) => (report = found) }).finally(() =>
+    nodes.close(),
+  );
   expect(report).toMatchObject({ verdict: 'violation', failure: { name: 'crash' } });
-  expect(fuzzText(report)).toContain('stopped before it could show the messages');
+  expect(fuzzText(report!)).toContain('stopped before it could show the messages');
 });
 
 it('announces a failure before it shrinks it', async () => {
