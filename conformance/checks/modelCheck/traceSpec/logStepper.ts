@@ -65,7 +65,7 @@ export function scalarsOf([whole, index]: Part): Part[] {
   return value.values.flatMap((_, i) => scalarsOf([value, i]));
 }
 
-/** A filtered log may be computed anew for each use. */
+/** A filtered log may be recomputed for each use. */
 const isSameLog = (a: Fcn, b: Fcn): boolean => a.values[0] === b.values[0];
 
 export class LogStepper {

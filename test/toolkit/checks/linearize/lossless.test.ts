@@ -249,6 +249,13 @@ it('matches the steps of a reply by key, in the order of each key', async () => 
     await expect(reply(steps)).rejects.toThrow(':2: the reply');
 });
 
+it('matches a numeric key that the reply spells as a string', async () => {
+  const history = await read(
+    '{:type :invoke :f :txn :value [[:r 1 nil]]}\n{:type :ok :f :txn :value [[:r "1" 5]]}',
+  );
+  expect(history.operations[0]!.result).toEqual([5]);
+});
+
 it.each([
   ['{"op":"get","key":1,"output":{"value":7,"found":false},"start":1,"end":2}', 'output.value'],
   ['{"Input":{"Op":"get"},"Output":{"Value":7,"Found":false},"Call":1,"Return":2}', 'Output.Value'],
