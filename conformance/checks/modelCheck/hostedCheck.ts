@@ -38,6 +38,7 @@ import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
 import { progressReporter, toCoverage } from './engineSearch.ts';
 import { isBeyondEngine, withFalseConjuncts } from './falseConjunct.ts';
 import { LogFollower, NotALog } from './traceSpec/logFollower.ts';
+import { LogStepper } from './traceSpec/logStepper.ts';
 import { dataFolders } from './tlcInputs.ts';
 import { engineAloneNote, rejectEmptySearch } from './warnings.ts';
 
@@ -90,8 +91,9 @@ async function search(
 ): Promise<Outcome> {
   const { timeoutMs, memoryMb, signal = new AbortController().signal } = options;
   const program = await model.program();
-  const { stats } = model.host;
-  const { checkDeadlock = true } = model.cfg;
+  const { host, cfg } = model;
+  const { stats } = host;
+  const { checkDeadlock = true } = cfg;
   const simulation = simulationOf(options);
   const report = progressReporter(options.onProgress, simulation ? 'simulation' : 'search');
   const onProgress = (): void => report(() => ({ ...stats, depth: stats.diameter }));
@@ -126,13 +128,14 @@ async function search(
     const conclude = (): Ending => concludeLog({ ...ending, log }, follower, model, program, text);
     ending = model.host.withoutEffects(() => withinBudget(budgetOf(options), conclude));
     // The expected violation may be the one with which the spec signals the end of its log.
-    const signalsEnd = model.cfg.invariants.some((name) => follower.isAboutProgress(name));
-    if (options.expectsViolation && (signalsEnd || ending.verdict === 'ok')) throw new NotALog();
-  } else if (ending.verdict === 'ok' && !simulation)
-    for (const entry of model.host.logs.unreadLines())
-      model.host.gaps.push(
-        gap('log-not-matched', `the spec reads nothing from ${entryLocation(entry)} on`),
-      );
+    const isRejected = ending.kind === 'rejected';
+    const maySignal = cfg.invariants.some((name) => isRejected || follower.isAboutProgress(name));
+    if (options.expectsViolation && (maySignal || ending.verdict === 'ok')) throw new NotALog();
+  } else if (ending.verdict === 'ok' && !simulation && !host.logs.isEmpty && stats.distinct > 1) {
+    const find = () => new LogStepper(model).stuckAt(hostedSearch.lastPaths(500));
+    const stuck = host.withoutEffects(() => withinBudget(budgetOf(options), find));
+    if (stuck) host.gaps.push(gap('log-not-matched', `no step matches ${entryLocation(stuck)}`));
+  }
   const { states, ...outcome } = ending;
   return { ...outcome, ...(states && { trace: await model.steps(program.variables, states) }) };
 }
@@ -230,7 +233,7 @@ function hostNotes({ files, logs, hasExited }: Host, options: ModelCheck): strin
     ...[...files.texts].flatMap(([path, text]) =>
       text ? [`read ${relativePath(path)} (lines: ${formatInteger(linesOf(text).length)})`] : [],
     ),
-    ...[...files.writtenPaths].map((path) => `wrote ${relativePath(path)}`),
+    ...[...files.written.keys()].map((path) => `wrote ${relativePath(path)}`),
     ...(logs.firstTruncated && !logs.firstTruncatedUse
       ? [`${truncationText(logs.firstTruncated)}, as in TLC; the spec uses no such number`]
       : []),
@@ -269,7 +272,10 @@ export async function hostedCheck(
       if (options.output === 'traces') behaviours.push(steps);
     });
   } catch (error) {
-    if (error instanceof NotALog) return hostedCheck(context, reason, { isDesign: true });
+    if (error instanceof NotALog) {
+      model!.host.files.discardWrites();
+      return hostedCheck(context, reason, { isDesign: true });
+    }
     outcome = outcomeFromError(error, options, reason);
   }
   const seconds = (performance.now() - startedAt) / 1_000;
@@ -304,8 +310,10 @@ export async function hostedCheck(
   });
   const notes = [engineAloneNote(reason), ...hostNotes(host, options)];
   if (tlc.log?.endedBy) notes.push(`${tlc.log.endedBy} is false only because the log has ended`);
-  if (tlc.log && tlc.verdict === 'ok' && tlc.queue > 0)
-    notes.push('one behaviour matches the log; the others were not all checked');
+  if (tlc.log && tlc.verdict === 'ok' && tlc.distinct > depth)
+    notes.push(`one behaviour matches the log; others may be ${tlc.queue ? 'unchecked' : 'stuck'}`);
+  if (!tlc.log && tlc.verdict === 'ok' && host.files.texts.size > 0)
+    notes.push('checked as a design: if a file is a log, a POSTCONDITION must require its end');
   // A property may read the registers of this search, which a new host would lack.
   const explained = options.explain === false ? tlc : await withFalseConjuncts(tlc, model);
   const hasOutput = explained.verdict === 'ok' && behaviours.length > 0;

@@ -4,6 +4,7 @@ import type { State } from '../../../tla/engine/entry/programs.ts';
 import { writeProbedStep } from '../../../tla/engine/entry/terms.ts';
 import type { ProbedCode, ProbeListener } from '../../../tla/engine/entry/terms.ts';
 import { Fcn, RecentResults, valueIfAny, type Value } from '../../../tla/engine/entry/values.ts';
+import type { LogEntry } from '../../../tla/value/conjunct.ts';
 
 /** A cached result of an operator would hide its reads, and survive a corruption. */
 class NoResults extends RecentResults {
@@ -15,16 +16,15 @@ const corruptionOffset = 0x5555;
 /** A larger function is not searched for a cursor. */
 const cursorsPerVariableMax = 16;
 
-type Position = Pick<HostedPath, 'state' | 'level'>;
-
 /** A spec's position in a log, such as `l` in `Log[l]`. */
 export interface Cursor {
   /** The entries, as the spec has filtered and sorted them. */
   readonly log: Fcn;
   /** Undefined for TLCGet("level"). */
   readonly variable?: string | undefined;
+  readonly isElement?: boolean;
   /** The index of the next entry to match, from 1. */
-  readonly indexAt: (position: Position) => number;
+  readonly indexAt: (position: HostedPath) => number;
 }
 
 /** An integer that may be a cursor. */
@@ -50,6 +50,7 @@ function countersOf(path: HostedPath, variables: readonly string[]): Counter[] {
       return [{ variable, indexAt: ({ state }) => state[v] as number, withValue }];
     return value.values.map((_, i) => ({
       variable,
+      isElement: true,
       indexAt: ({ state }) => (state[v] as Partial<Fcn>).values?.[i] as number,
       withValue: (to) => withValue(new Fcn(value.domain, value.values.with(i, to))),
     }));
@@ -113,6 +114,19 @@ export class LogStepper {
     return this.#lookups(path).filter(([each, i]) => i === index && isSameLog(each, log)).length;
   }
 
+  /** For a spec without a cursor: the line that these paths advance to, and never get past. */
+  stuckAt(paths: readonly HostedPath[]): LogEntry | undefined {
+    const entryAt = (path: HostedPath): LogEntry | undefined =>
+      this.#lookups(path).map(([log, index]) => this.model.host.logs.entryAt(log, index))[0];
+    const lines = paths.map((path) => this.successors(path) && entryAt(path)?.line);
+    const last = Math.max(...lines.map((line) => line ?? NaN));
+    const ends = paths.filter((_, i) => lines[i] === last);
+    const stays = (path: HostedPath): boolean =>
+      this.successors(path)!.every((state) => entryAt({ ...path, state })?.line === last);
+    const hasAdvanced = ends[0] && entryAt(prefixesOf(ends[0])[0]!)?.line !== last;
+    return hasAdvanced && ends.every(stays) ? entryAt(ends[0]!) : undefined;
+  }
+
   /** Finds the cursors of further logs that Next reads here, or that an initial state holds. */
   findCursors(path: HostedPath, known: readonly Cursor[]): Cursor[] {
     // The first run evaluates the constants, which may read the whole log.
@@ -122,14 +136,14 @@ export class LogStepper {
     const isNew = (log: Fcn): boolean => !cursors.some((each) => isSameLog(each.log, log));
     for (const log of new Set(lookups.map(([each]) => each))) {
       const indexes = lookups.filter(([each]) => isSameLog(each, log)).map(([, index]) => index);
-      // Beside a longer file, a single entry is a configuration.
-      if (log.values.length === 1 && lookups.some(([each]) => each.values.length > 1)) continue;
+      // Beside a longer file, a single entry is a configuration, unless each node has a cursor.
+      const isSingle = log.values.length === 1 && lookups.some(([each]) => each.values.length > 1);
       const cursor = isNew(log) && this.#cursorOf(path, log, indexes);
-      if (cursor) cursors.push(cursor);
+      if (cursor && (!isSingle || cursor.isElement)) cursors.push(cursor);
     }
     for (const [v, log] of path.level === 1 ? path.state.entries() : []) {
       if (!this.model.host.logs.isLog(log) || !isNew(log)) continue;
-      const indexAt = ({ state }: Position): number =>
+      const indexAt = ({ state }: HostedPath): number =>
         log.values.length + 1 - ((state[v] as Partial<Fcn>).values?.length ?? NaN);
       cursors.push({ log, variable: this.code.variables[v], indexAt });
     }

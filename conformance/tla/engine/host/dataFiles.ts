@@ -1,6 +1,6 @@
 // The files that a spec reads and writes. Each is read once, so it is constant during a search.
 
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { EvaluationError, UnsupportedError } from '../errors.ts';
 
@@ -27,7 +27,7 @@ export const badFile = {
  */
 function withFile<T>(verb: string, path: string, use: () => T): T {
   try {
-    if (statSync(path, { throwIfNoEntry: false })?.isFile() === false)
+    if (fs.statSync(path, { throwIfNoEntry: false })?.isFile() === false)
       throw new Error('not a regular file');
     return use();
   } catch (error) {
@@ -38,19 +38,20 @@ function withFile<T>(verb: string, path: string, use: () => T): T {
 export class DataFiles {
   /** The contents of the files read so far, by absolute path. Undefined for a missing file. */
   readonly texts = new Map<string, string | undefined>();
-  readonly writtenPaths = new Set<string>();
+  /** The size of each written file without the spec's output. */
+  readonly written = new Map<string, number>();
   readonly #lineCounts = new Map<string, number>();
 
   constructor(readonly access: FileAccess) {}
 
   #locate(name: string): string {
     const paths = this.access.folders.map((folder) => resolve(folder, name));
-    return paths.find((path) => existsSync(path)) ?? paths[0]!;
+    return paths.find((path) => fs.existsSync(path)) ?? paths[0]!;
   }
 
   #load(path: string): string | undefined {
-    if (!existsSync(path)) return undefined;
-    return withFile('read', path, () => readFileSync(path, 'utf8').replace(/^\uFEFF/, ''));
+    if (!fs.existsSync(path)) return undefined;
+    return withFile('read', path, () => fs.readFileSync(path, 'utf8').replace(/^\uFEFF/, ''));
   }
 
   read(name: string): string | undefined {
@@ -74,6 +75,11 @@ export class DataFiles {
     return count;
   }
 
+  /** A second search would append the same lines again. */
+  discardWrites(): void {
+    for (const [path, size] of this.written) fs.truncateSync(path, size);
+  }
+
   write(name: string, text: string, flag: 'w' | 'a'): void {
     if (!this.access.allowWrites)
       throw new WriteDenied(
@@ -84,10 +90,11 @@ export class DataFiles {
     if (this.texts.has(this.#locate(name)))
       throw new UnsupportedError(`how to write ${name} after the spec has read it`);
     withFile('write', path, () => {
-      mkdirSync(dirname(path), { recursive: true });
-      writeFileSync(path, text, { flag });
+      fs.mkdirSync(dirname(path), { recursive: true });
+      if (flag === 'w' || !fs.existsSync(path)) this.written.set(path, 0);
+      else if (!this.written.has(path)) this.written.set(path, fs.statSync(path).size);
+      fs.writeFileSync(path, text, { flag });
     });
-    this.writtenPaths.add(path);
     this.#lineCounts.clear();
   }
 }

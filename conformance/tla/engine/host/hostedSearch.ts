@@ -176,6 +176,7 @@ export class HostedSearch {
     const guide = this.#guide;
     const { invariants, steps, behaviour } = this.#program;
     let deadEnd: number | undefined;
+    let avoidsDeadlock = false;
     while (stats.queue > 0 && !this.#host.hasExited && this.endedBy === undefined) {
       const path = this.#dequeue();
       const wasActive = guide?.isActive;
@@ -187,8 +188,9 @@ export class HostedSearch {
       this.#expand();
       if (guide?.isAtEnd(path)) {
         const hasProperty = this.#hasTemporal || invariants.length + steps.length > 0;
-        const mayDeadlock = checkDeadlock && guide.hasSilentSteps;
-        if (stats.distinct === distinct && !hasProperty && !mayDeadlock) break;
+        avoidsDeadlock ||= guide.hasSilentSteps || stats.generated > generated;
+        if (stats.distinct === distinct && !hasProperty && !(checkDeadlock && avoidsDeadlock))
+          break;
       } else if (checkDeadlock && stats.generated === generated) {
         deadEnd ??= this.#currentIndex;
         if (!guide?.isActive) break;
@@ -196,8 +198,8 @@ export class HostedSearch {
       onProgress();
       yield;
     }
-    // Without silent steps, a dead end is only a wrong guess at what the log leaves open.
-    if (deadEnd !== undefined && (!guide?.isAtEnd() || guide.hasSilentSteps))
+    // If each step consumes an entry, a dead end is only a wrong guess at what the log leaves open.
+    if (deadEnd !== undefined && (!guide?.isAtEnd() || guide.hasSilentSteps || avoidsDeadlock))
       throw new SearchFailure('deadlock', 'Deadlock reached.', {
         trace: this.#pathToState(false, deadEnd),
       });
@@ -297,6 +299,10 @@ export class HostedSearch {
     const parent = this.#parents[index]!;
     const prefix = (): HostedPath | undefined => (parent < 0 ? undefined : this.#pathAt(parent));
     return { state, level: this.#levels[index]!, prefix };
+  }
+
+  lastPaths(count: number): HostedPath[] {
+    return this.#parents.slice(-count).map((_, i) => this.#pathAt(this.#parents.length - 1 - i));
   }
 
   #successorPath(): HostedPath {

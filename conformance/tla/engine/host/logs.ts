@@ -93,16 +93,6 @@ export class Logs {
     return value instanceof Logged ? value.entry?.() : this.#files.get(log)?.(index - 1);
   }
 
-  /** The first unread line of each file of which the spec has read only the first few lines. */
-  unreadLines(): LogEntry[] {
-    return [...this.#files].flatMap(([{ values }, entryAt]) => {
-      const isRead = values.map((each) => each instanceof Logged && each.isRead);
-      const count = isRead.indexOf(false);
-      const isPrefix = count > 1 && !isRead.includes(true, count);
-      return isPrefix && entryAt(count).line !== undefined ? [entryAt(count)] : [];
-    });
-  }
-
   /** Most such numbers are timestamps that the spec never reads, and so cannot affect a verdict. */
   watchTruncated({ values }: Fcn, index: number, number: TruncatedNumber): void {
     Object.defineProperty(values, index, {

@@ -85,6 +85,15 @@ Guess == Init /\ [][Advance /\ Line.n = 1 /\ n' \in {2 * n, 2 * n + 1}]_<<n, tur
 Consume == n = 0 /\ turns = Log /\ [][turns # <<>> /\ n' = n + 1 /\ Head(turns).n = n' /\ turns' = Tail(turns)]_<<n, turns>>
 Jobs == Init /\ [][(Advance /\ n + Line.n < 4 /\ n' = n + Line.n) \/ (n > 0 /\ Add(-1))]_<<n, turns>>
 Cycle == Init /\ [][n' = Line.n /\ turns' = (turns + 1) % Len(Log)]_<<n, turns>>
+Large == {i \in DOMAIN Log : Log[i].n > 1}
+NoLarge == \A i \in Large : Level <= i
+Size == Len(Log)
+Unfinished == Level <= Size
+History == n = 0 /\ turns = <<>> /\ [][Len(turns) < Size /\ Log[Len(turns) + 1].n = 1 /\ turns' = Append(turns, "x") /\ n' = n]_<<n, turns>>
+Leaky == Init /\ [][(Advance /\ Line.n = 1 /\ n < 2 /\ n' \in {n, n + 1}) \/ (turns = Size /\ Add(0))]_<<n, turns>>
+Of(p) == SelectSeq(Log, LAMBDA e : e.n % 2 = p)
+Nodes == n = 0 /\ turns = [p \in 0..1 |-> 1] /\ [][\E p \in 0..1 : turns[p] <= Len(Of(p)) /\ Of(p)[turns[p]].n = p /\ turns' = [turns EXCEPT ![p] = @ + 1] /\ n' = n]_<<n, turns>>
+Appends == CSVWrite("%1$s", <<turns>>, "turns.csv")
 Short == Level < Len(Log)
 Bounded == n < atoi(IOEnv.MAX) /\ TLCGet("config").mode = "bfs"`;
 
@@ -214,6 +223,8 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['CHECK_DEADLOCK FALSE', [1, 2, 0], 0, 3],
     ['INVARIANT NotDone', [1, 2, 0], 0, 3],
     ['INVARIANT NotDone', [1, 2, 9], 1, 2],
+    ['INVARIANT Unfinished', [1, 2], 0, 2],
+    ['INVARIANT NoLarge', [1, 2], 1, 1],
     ['INVARIANT LoggedSmall', [1, 2], 1, 1],
     ['INVARIANT NotDone Small', [1, 2], 1, 2],
     ['POSTCONDITION True', [1, 9], 1, 1],
@@ -237,6 +248,22 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   ])('follows the log %j that a variable holds', async (log, exitCode, line) => {
     const report = await check('SPECIFICATION Consume', logOf(...log));
     expect([report.exitCode, report.rejection?.event.line]).toEqual([exitCode, line]);
+  });
+
+  it.each([
+    ['History CHECK_DEADLOCK FALSE', [1, 1, 9], { warnings: ['no step matches log:3'] }],
+    ['History CHECK_DEADLOCK FALSE', [1, 1], { text: expect.stringContaining('as a design') }],
+    ['Leaky', [1, 1, 1], { kind: 'deadlock' }],
+    ['Nodes', [0, 3, 0], { exitCode: 1, log: { matched: 2, lines: 3 } }],
+  ])('does not pass %s silently on %j', async (cfg, log, expected) => {
+    expect(await check(`SPECIFICATION ${cfg}`, logOf(...log))).toMatchObject(expected);
+  });
+
+  it('appends each line once if it is searched again as a design', async () => {
+    writeFileSync(join(folder, 'turns.csv'), 'kept\n');
+    const cfg = 'SPECIFICATION Cycle INVARIANT Appends POSTCONDITION True';
+    await check(cfg, logOf(1, 2, 0), { allowWrites: true });
+    expect(readFileSync(join(folder, 'turns.csv'), 'utf8')).toBe('kept\n0\n1\n2\n');
   });
 
   it('lists the fields that it never reads, and no gap of a design', async () => {
@@ -284,7 +311,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   });
 
   it.each([
-    ['INVARIANT Early', [0, 0, 0], 1, 'invariant'],
+    ['INVARIANT Early', [0, 0], 1, 'invariant'],
     ['INVARIANT Small', [1, 2], 1, 'invariant'],
     ['PROPERTY NeverResets', [1, 2, 0], 1, 'action-property'],
     ['PROPERTY Matched', [1, 2], 0, null],
