@@ -284,7 +284,8 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   }
 
   noteGap(id: StoreGapId, text: string, accepted?: string): void {
-    this.storeUse?.gaps.set(id, { text, ...(accepted && { accepted }) });
+    this.storeUse?.gaps.set(id, text);
+    this.storeUse?.acceptances.set(id, accepted);
   }
 
   fail(error: unknown): void {

@@ -14,6 +14,8 @@ export interface Conduct {
   pendingTimerMs: number;
   /** The longest delay of a timer that fired. */
   firedTimerMs: number;
+  /** Ignored. Programs written for 0.3 may pass it. */
+  readonly endings?: Record<string, number>;
 }
 
 /** Delays within this factor of each other may be those of one timer with jitter. */
@@ -22,7 +24,8 @@ const jitterFactor = 2;
 export const emptyConduct = (): Conduct => ({ pendingTimerMs: 0, firedTimerMs: 0 });
 
 export function mergeConduct(parts: readonly Conduct[]): Conduct {
-  const longest = (key: keyof Conduct): number => Math.max(0, ...parts.map((part) => part[key]));
+  const longest = (key: 'pendingTimerMs' | 'firedTimerMs'): number =>
+    Math.max(0, ...parts.map((part) => part[key]));
   return { pendingTimerMs: longest('pendingTimerMs'), firedTimerMs: longest('firedTimerMs') };
 }
 

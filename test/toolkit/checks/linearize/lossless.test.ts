@@ -254,6 +254,7 @@ it('matches a numeric key that the reply spells as a string', async () => {
     '{:type :invoke :f :txn :value [[:r 1 nil]]}\n{:type :ok :f :txn :value [[:r "1" 5]]}',
   );
   expect(history.operations[0]!.result).toEqual([5]);
+  expect(history.gaps).toMatchObject([{ id: 'ignored-field', name: 'key of a response' }]);
 });
 
 it.each([
