@@ -582,11 +582,12 @@ it('refuses a misspelled level or guarantee', () => {
 });
 
 describe('a violation survives', () => {
-  // The repeated add makes this history need the search, and so an explanation.
+  // A model with its own step needs the search, and so an explanation.
+  const searchedSet: typeof set = { ...set, step: (...args) => set.step(...args) };
   const lostElement = calls(['add', 1], ['add', 2], ['add', 2], ['read', null, [1]]);
 
   it('an explanation that runs out of time', () => {
-    const result = checkLinearizable(lostElement, set, { limitMs: 0 });
+    const result = checkLinearizable(lostElement, searchedSet, { limitMs: 0 });
     expect([result.verdict, result.operationsInvolved]).toEqual(['violation', undefined]);
   });
 
@@ -594,7 +595,7 @@ describe('a violation survives', () => {
     const describeState = (): never => {
       throw new Error('boom');
     };
-    const result = checkLinearizable(lostElement, { ...set, describeState });
+    const result = checkLinearizable(lostElement, { ...searchedSet, describeState });
     expect([result.verdict, result.notes?.length]).toEqual(['violation', 1]);
   });
 
@@ -627,8 +628,8 @@ describe('bisim linearize', () => {
         null,
         { process: n, invoke: 0, return: 1 },
       ]),
-      // A repeated value needs the search.
-      ['enqueue', 0],
+      // A value that is repeated this often needs the search.
+      ...Array.from({ length: 33 }, (): Call => ['enqueue', 0]),
       ['dequeue', null, 'never'],
     );
     const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
