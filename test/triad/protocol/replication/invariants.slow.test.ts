@@ -29,7 +29,7 @@ const bounds: fc.Arbitrary<Bounds> = fc
   }));
 
 const seed = Number(process.env['SEED'] ?? (isLong ? Math.floor(Math.random() * 2 ** 31) : 1));
-const numRuns = isLong ? 10_000 : 3_000;
+const numRuns = isLong ? 10_000 : 6_000;
 
 const longRunBounds: Bounds = {
   replicas: 5,
