@@ -31,6 +31,20 @@ export interface ReportCase {
   readonly diagnostics?: readonly Diagnostic[];
 }
 
+/** What a check contributes to the end of its text, which report/text/outcomeText.ts writes. */
+export interface Ending {
+  /** What failed or, if nothing did, what was checked. It has no verdict of its own. */
+  readonly summary: string;
+  /** What the user should do, unless the gaps say so. */
+  readonly next?: string | undefined;
+  /** The command that reproduces the failure. */
+  readonly repeat?: string | undefined;
+  /** The lines with the commands that open the failures in the explorer. */
+  readonly explore?: string;
+  /** The claims and gaps to list, if the text already shows some of the report's. */
+  readonly listed?: Concluded;
+}
+
 export interface Outcome {
   readonly exitCode: number;
   /**
@@ -38,8 +52,10 @@ export interface Outcome {
    * reports list its claims and gaps, so no case or page repeats them.
    */
   readonly report: { readonly schema: string; readonly verdict: ReportVerdict } & Concluded;
-  /** The human-readable output, which ends with a newline. */
+  /** What the command found or produced. It is empty, or ends with a newline. */
   readonly text: string;
+  /** Absent if the command checks nothing. */
+  readonly ending?: Ending;
   readonly cases: readonly ReportCase[];
   /** The content of the HTML report. If it is absent, the report lists only the cases. */
   readonly page?: ReportPage;

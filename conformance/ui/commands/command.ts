@@ -49,6 +49,7 @@ const commandFlags = {
       'Output format: text (default), json, junit, github, html, editor or lcov. FORMAT=FILE writes a file',
     ),
   ),
+  verbose: toggle('Also print statistics, all that was established, and accepted gaps', false),
   debug: toggle('Print stack traces with errors', false),
 } as const;
 
@@ -105,7 +106,13 @@ export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable
 /** Runs one subcommand and sets the exit code. Never throws. */
 async function runCommand(
   commandName: string,
-  { json, debug, reporter = [], jarSha256 }: CommandFlags & { readonly jarSha256?: string },
+  {
+    json,
+    verbose,
+    debug,
+    reporter = [],
+    jarSha256,
+  }: CommandFlags & { readonly jarSha256?: string },
   startup: Startup | undefined,
   body: (context: CommandContext) => Promise<CommandOutcome>,
 ): Promise<void> {
@@ -129,7 +136,12 @@ async function runCommand(
     const outcome = await (commandsThatRunUserCode.has(commandName)
       ? withStdoutToStderr(run)
       : run());
-    process.exitCode = await printOutcome(await addExploreCommands(outcome), reporters, sinks());
+    process.exitCode = await printOutcome(
+      await addExploreCommands(outcome),
+      reporters,
+      sinks(),
+      verbose,
+    );
     if (outcome.keepRunning === undefined) return;
     await outcome.keepRunning();
     process.exitCode = exitCodes.interrupted;

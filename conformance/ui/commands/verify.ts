@@ -32,10 +32,6 @@ const flags = {
   shard,
   ...secondOpinionFlags,
   ...jarFlags,
-  verbose: toggle(
-    'List every model, generated ones too, instead of one row per spec directory',
-    false,
-  ),
 } as const;
 
 export type VerifyFlags = FlagsOf<typeof flags> & CommandFlags;

@@ -76,10 +76,11 @@ export async function printOutcome(
   outcome: Outcome,
   reporters: readonly Reporter[],
   { stdout, stderr, environment = {} }: Sinks,
+  verbose = false,
 ): Promise<number> {
   checkReporters(reporters);
   const stdoutKind = reporters.find(({ file }) => file === undefined)?.kind ?? 'text';
-  stdout.write(await render(outcome, stdoutKind, environment));
+  stdout.write(await render(outcome, stdoutKind, environment, verbose));
   const failures: EnvironmentError[] = [];
   const tryWrite = async (write: () => void | Promise<void>): Promise<void> => {
     try {
@@ -94,7 +95,7 @@ export async function printOutcome(
     if (file === undefined) continue;
     await tryWrite(async () => {
       const { writeReport } = await import('../../report/reportFile.ts');
-      writeReport(file, await render(outcome, kind, environment));
+      writeReport(file, await render(outcome, kind, environment, verbose));
     });
   }
   await tryWrite(() => reportToGithubActions(outcome, reporters, { stderr, environment }));
@@ -129,10 +130,13 @@ async function render(
   outcome: Outcome,
   kind: Reporter['kind'],
   environment: NonNullable<Sinks['environment']>,
+  verbose = false,
 ): Promise<string> {
   switch (kind) {
     case 'text':
-      return terminalText(outcome.text);
+      return terminalText(
+        (await import('../../report/text/outcomeText.ts')).outcomeText(outcome, verbose),
+      );
     case 'json':
       return `${terminalJson(outcome.report)}\n`;
     case 'junit':

@@ -56,8 +56,9 @@ export function withExploreCommands(outcome: Outcome, context: Context): Outcome
     return { ...view, ...(command && { explore: command }) };
   });
   const report = { ...outcome.report, ...(failures.length > 0 && { explore: failures }) };
-  const text = outcome.text + formatCommands([...failures, ...clusterFailures]);
-  return { ...outcome, report, text, page: { ...page, counterexamples } };
+  const explore = formatCommands([...failures, ...clusterFailures]);
+  const ending = outcome.ending && { ending: { ...outcome.ending, explore } };
+  return { ...outcome, report, ...ending, page: { ...page, counterexamples } };
 }
 
 function tryToStore(
@@ -121,7 +122,7 @@ function formatCommands(failures: readonly PrintedFailure[]): string {
     const qualifier = printed.length > 0 ? `${omittedCount} more` : 'without a writable cache';
     lines.push(`To explore ${qualifier}, add --reporter json=FILE, then run bisim explore FILE.`);
   }
-  return lines.length === 0 ? '' : `\n${lines.join('\n')}\n`;
+  return lines.join('\n');
 }
 
 /**
