@@ -10,7 +10,7 @@ import { concluded } from './evidence.ts';
 import { formatFileSummary, combineFileResults, type FileResult } from './linearizeFiles.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
-import { conclusionText } from '../../report/text/conclusionText.ts';
+import { counted } from '../../report/text/columns.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -97,10 +97,14 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   return {
     exitCode,
     report,
-    text:
-      results.map(formatResult).join('') +
-      conclusionText(report) +
-      (exitCode === 0 ? '' : `To repeat: ${commandForAllFiles}\n`),
+    text: results.map(formatResult).join(''),
+    ending: {
+      summary: `${counted(results.length, 'history', 'histories')}, ${counted(combined.operations, 'operation')}`,
+      ...(combined.verdict === 'violation' && {
+        next: 'Find out why the system returned these results.',
+      }),
+      ...(exitCode !== 0 && { repeat: commandForAllFiles }),
+    },
     cases: results.map((result) =>
       toReportCase(result, formatResult(result), repeatCommandFor([result.file])),
     ),

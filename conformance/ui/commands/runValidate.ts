@@ -10,7 +10,7 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { recordedBindingFiles } from '../../project/config/bindingFiles.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { specFiles } from '../../project/config/specFiles.ts';
-import { conclusionText } from '../../report/text/conclusionText.ts';
+import { counted } from '../../report/text/columns.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
 import type { ReportPage, BehaviourView } from '../../report/views/reportPage.ts';
@@ -147,7 +147,11 @@ function buildOutcome(outcome: ValidateOutcome, { binding, files }: ValidationTa
   return {
     exitCode: report.exitCode,
     report,
-    text: `${lines.join('\n')}\n${conclusionText(report)}${formatSummaryLine(report)}\n`,
+    text: `${lines.join('\n')}\n${formatSummaryLine(report)}\n`,
+    ending: {
+      summary: `${counted(report.traces.length, 'trace')} of ${report.spec}, ${counted(report.events, 'event')}`,
+      ...(report.exitCode === 1 && { next: 'Correct the program, its logging or the spec.' }),
+    },
     cases: outcome.traces.map((trace) => toReportCase(trace, name)),
     page: buildPage({ ...outcome, problems }, name, originOf(files)),
   };
