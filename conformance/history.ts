@@ -18,8 +18,8 @@ export type { Machine, Model, ResultUse } from './checks/linearize/model.ts';
 export { kv, kvModel, register, registerModel } from './checks/linearize/models/kv.ts';
 export { allOn } from './checks/linearize/search/switches.ts';
 export type { Switches } from './checks/linearize/search/switches.ts';
-export { operationText } from './checks/linearize/explain/operationText.ts';
-export type { LongestPrefix, Refused } from './checks/linearize/explain/explainViolation.ts';
+export { operationText } from './report/text/operationText.ts';
+export type { LongestPrefix, Refused } from './report/text/historyText.ts';
 export { toColumns, operationAt } from './checks/linearize/columns.ts';
 export type { Columns } from './checks/linearize/columns.ts';
 export { readHistory, readHistoryFile } from './checks/linearize/file/historyFile.ts';
@@ -34,8 +34,7 @@ export type {
   RecordedCall,
   RecorderOptions,
 } from './checks/linearize/file/recorder.ts';
-export { exitCodeOf, linearizeFiles } from './checks/linearize/linearizeFiles.ts';
-export { linearizeText } from './checks/linearize/explain/linearizeText.ts';
+export { exitCodeOf, linearizeFiles, linearizeText } from './checks/linearize/linearizeFiles.ts';
 export type {
   FileResult,
   LinearizeOptions,

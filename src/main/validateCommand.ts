@@ -38,7 +38,7 @@ export const validateCommand = buildCommand<ValidateFlags, [string], CommandCont
       'Validates the traces written by triad dev --record: every protocol step, read, condition ' +
       'and reply of each group, across failovers, transactions and splits. The report lists what ' +
       "was not checked. Requires Java. Each group's trace, translated to the spec's values, is " +
-      'saved next to the recordings. Exit codes: 0 accepted, 1 rejected, 2 unusable recordings, ' +
+      'saved next to the recordings. Exit codes: 0 ok, 1 failed, 2 unusable recordings, ' +
       '3 environment problem, 4 some group was not fully checked, 130 interrupted.',
   },
   parameters: {

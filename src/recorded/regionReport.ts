@@ -95,25 +95,30 @@ export function regionReport(
   };
 }
 
-export function regionReportText({ verdict, groups, checked, notChecked }: RegionReport): string {
+export function regionReportText(report: RegionReport): string {
+  const { verdict, exitCode, groups, checked, notChecked } = report;
   const section = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  - ${line}`), ''];
+  const words = { accepted: 'ok', rejected: 'failed', unknown: 'inconclusive', empty: 'empty' };
   const counts = (['accepted', 'rejected', 'unknown', 'empty'] as const).flatMap((name) => {
     const count = groups.filter((group) => group.verdict === name).length;
-    return count === 0 ? [] : `${count} ${name === 'unknown' ? 'not fully checked' : name}`;
+    return count === 0 ? [] : `${count} ${words[name]}`;
   });
   const rejected = groups.filter((group) => group.verdict === 'rejected');
-  const headline = { ok: 'OK', violation: 'VIOLATION', unknown: 'INCONCLUSIVE' }[verdict];
-  const advice = 'Record all nodes of a new region from their first start, on one machine.';
+  const headline = { 0: 'ok', 1: 'FAILED', 4: 'INCONCLUSIVE' }[exitCode] ?? 'ERROR';
+  const advice =
+    verdict === 'violation'
+      ? 'Report this as a bug in triad, with the recordings.'
+      : 'Record all nodes of a new region from their first start, on one machine. If time ran out, raise --timeout.';
   return [
     ...section(
-      'Rejected',
+      'Failed',
       rejected.map(({ group, reason }) => `group ${group}: ${reason}`),
     ),
     ...section('Checked', checked),
     ...section('Not checked', notChecked),
-    `${headline}: ${groups.length} group${groups.length === 1 ? '' : 's'}${counts.map((each) => `, ${each}`).join('')}.`,
-    ...(verdict === 'unknown' ? [advice] : []),
+    ...(verdict === 'ok' ? [] : [`next: ${advice}`, '']),
+    `${headline}: ${groups.length} group${groups.length === 1 ? '' : 's'}${counts.map((each) => `, ${each}`).join('')} (exit ${exitCode})`,
     '',
   ].join('\n');
 }

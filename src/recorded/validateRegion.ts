@@ -172,6 +172,7 @@ export async function validateRegion(
   });
   return {
     report: regionReport(groups, problems),
-    details: runs.map(({ output }) => output).join(''),
+    // The toolkit's last line has its own verdict and exit code, which may not be the region's.
+    details: runs.map(({ output }) => output.slice(0, output.lastIndexOf('\n\n') + 1)).join(''),
   };
 }

@@ -1,4 +1,5 @@
 import { closeSync, openSync, readSync } from 'node:fs';
+import { isFile } from './isFile.ts';
 
 /** Reads at most `bytesMax` bytes from the start of a file. */
 export function readHead(path: string, bytesMax: number): Buffer {
@@ -9,4 +10,19 @@ export function readHead(path: string, bytesMax: number): Buffer {
   } finally {
     closeSync(file);
   }
+}
+
+/** A line of a plain UTF-8 file, unless it lies beyond `bytesMax`. A pipe is never opened. */
+export function readLine(path: string, line: number, bytesMax = 2 ** 24): string | undefined {
+  if (!isFile(path)) return undefined;
+  const bytes = readHead(path, bytesMax);
+  let [start, end] = [0, -1];
+  for (let count = 0; count < line; count += 1) {
+    start = end + 1;
+    end = bytes.indexOf(0x0a, start);
+    if (end < 0) end = bytes.length;
+  }
+  const isGzipOrUtf16 = bytes[0] === 0x1f || bytes[0]! >= 0xfe;
+  if (end === bytesMax || isGzipOrUtf16) return undefined;
+  return bytes.toString('utf8', start, end).trimEnd() || undefined;
 }

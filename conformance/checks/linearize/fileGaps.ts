@@ -4,7 +4,8 @@ import { mixedClockGaps } from '../../project/recording/clockGaps.ts';
 import { mixedZonesText, precisionText } from '../../project/recording/times.ts';
 import { FAIL, INFO, OK, operationAt, type Columns } from './columns.ts';
 import { dependsOnRealTime, type Consistency } from './consistency.ts';
-import { Interner, showValue } from './interner.ts';
+import { Interner } from './interner.ts';
+import { showValue } from '../../base/text/showValue.ts';
 import type { Model } from './model.ts';
 import { toModelOperation } from './models/bigInts.ts';
 import { guardModel } from './models/guardedModel.ts';
@@ -116,7 +117,7 @@ function readerGaps({ repeatedCalls, unansweredLines = [] }: Columns): Gap[] {
     gaps.push(gap('merged-operations', text, { count: repeatedCalls }));
   }
   if (unansweredLines.length > 0) {
-    const text = `a call has no response although the history goes on, first in line ${unansweredLines[0]}`;
+    const text = `a call has no response although later events were recorded, first in line ${unansweredLines[0]}`;
     gaps.push(gap('missing-outcomes', text, { count: unansweredLines.length }));
   }
   return gaps;

@@ -2,11 +2,11 @@
  * Retains what the HTML report draws of the key-value history of one run: the timeline of a
  * violation, or a short excerpt of an accepted history.
  */
-import { showValue } from './interner.ts';
+import { showValue } from '../../base/text/showValue.ts';
 import { checkLinearizable, type CheckedHistory, type HistoryResult } from './linearizability.ts';
 import { kv } from './models/kv.ts';
 import type { Operation } from '../../project/binding/operation.ts';
-import { callText } from './explain/operationText.ts';
+import { callText } from '../../report/text/operationText.ts';
 import type { HistorySample, HistoryView } from '../../report/views/reportPage.ts';
 
 /** The checker's step limit per history. The histories are short, so it should never be reached. */

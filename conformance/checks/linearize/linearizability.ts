@@ -19,7 +19,7 @@ import { monitorOf } from './monitors/monitor.ts';
 import { describeElementViolation, prefixSearchRowsMax } from './explain/elementViolation.ts';
 import { explain, explainPrefix, briefViolation } from './explain/explainViolation.ts';
 import type { Explanation } from './explain/explainViolation.ts';
-import { showValue } from './interner.ts';
+import { showValue } from '../../base/text/showValue.ts';
 import { restartIfStale } from './models/fieldTracking.ts';
 import type { CompiledModel, Model } from './model.ts';
 import type { Operation } from '../../project/binding/operation.ts';

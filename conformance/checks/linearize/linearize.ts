@@ -7,26 +7,27 @@
 import { dirname, resolve } from 'node:path';
 import { consistencyNamed, isIsolationLevel } from './consistency.ts';
 import { concluded } from './evidence.ts';
-import { formatFileSummary, combineFileResults, type FileResult } from './linearizeFiles.ts';
+import { combineFileResults, linearizeText, type FileResult } from './linearizeFiles.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
+import { readLine } from '../../base/io/readHead.ts';
 import { counted } from '../../report/text/columns.ts';
+import { historyLines, historyNotes } from '../../report/text/historyText.ts';
+import { inputsSummary, inputsText, quotedLines } from '../../report/text/inputsText.ts';
+import type { CheckedInput, Place } from '../../report/text/inputsText.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
-import { checkFiles } from './checkFiles.ts';
-import { specArguments, specFlagsOf, type SpecFlags } from './specFlags.ts';
+import { durationMs } from './duration.ts';
+import { checkFiles, type FileFlags } from './checkFiles.ts';
+import { flagArguments, specFlagsOf, type SpecFlags } from './specFlags.ts';
 
-export interface LinearizeRequest extends SpecFlags {
+export interface LinearizeRequest extends SpecFlags, FileFlags {
+  /** At least one, as the command line requires. */
   readonly files: readonly string[];
-  readonly model?: string;
-  readonly init?: string;
-  readonly consistency: string;
   readonly limit?: string;
-  readonly recover: boolean;
-  /** Whether results include the order that was found. */
-  readonly order?: boolean;
+  readonly verbose?: boolean;
   /** The file for the timeline of the first failing history, or else of the first history. */
   readonly html?: string;
   /** Whether to render timelines, because a reporter shows them. */
@@ -35,54 +36,29 @@ export interface LinearizeRequest extends SpecFlags {
   readonly faults?: string;
   /** The number of threads for several files. Default: one per core. */
   readonly workers?: number;
-  readonly cwd: string;
   readonly signal: AbortSignal;
 }
 
 export async function linearize(request: LinearizeRequest): Promise<Outcome> {
-  const { files, model, init, consistency, recover, limit } = request;
-  if (files.length === 0) {
-    throw new UsageError(
-      'no-file',
-      'no history file was specified',
-      'bisim linearize history.jsonl',
-    );
-  }
+  const { files, model, consistency, limit, cwd } = request;
   const specFlags = specFlagsOf(request);
-  const repeatCommandFor = (paths: readonly string[]): string =>
-    repeatCommand({
-      files: paths,
-      specFlags,
-      consistency,
-      recover,
-      ...(limit && { limit }),
-      ...(model && { model }),
-      ...(init && { init }),
-    });
-  const limitOption = limit === undefined ? {} : { limitMs: await parseLimit(limit) };
-  const consistencyModel = await withUsageErrors(() => consistencyNamed(consistency));
+  const repeat = (paths: readonly string[]): string => repeatCommand(request, paths);
+  const limitMs = limit === undefined ? undefined : durationMs(limit);
+  await withUsageErrors(() => consistencyNamed(consistency));
   const needsTimeline = request.html !== undefined || request.rendersTimelines === true;
-  const timelineOption = needsTimeline ? { timeline: { bands: await loadBands(request) } } : {};
+  const faults = needsTimeline && request.faults !== undefined && resolve(cwd, request.faults);
+  const bands = faults ? (await import('./bands.ts')).readBands(faults) : [];
+  const timeline = needsTimeline ? { bands } : undefined;
   // A history is often a temporary file, and the project that checks it must stay strict.
-  const policy = await readGapPolicy(dirname(resolve(request.cwd, files[0]!)), request.cwd);
+  const policy = await readGapPolicy(dirname(resolve(cwd, files[0]!)), cwd);
   const checked = await withUsageErrors(() =>
-    checkFiles({
-      ...request,
-      ...limitOption,
-      ...timelineOption,
-      specFlags,
-      consistency: consistencyModel,
-      consistencyName: consistency,
-      repeat: repeatCommandFor,
-    }),
+    checkFiles({ ...request, limitMs, timeline, specFlags, repeat }),
   );
   const results = checked.map((result) => concluded(result, policy));
   const combined = combineFileResults(results, policy);
-  if (request.html !== undefined) await writeTimeline(resolve(request.cwd, request.html), results);
-  const { exitCode, strict } = conclude(
-    { ...combined, isInterrupted: request.signal.aborted },
-    policy,
-  );
+  if (request.html !== undefined) await writeTimeline(resolve(cwd, request.html), results);
+  const isInterrupted = request.signal.aborted;
+  const { exitCode, strict } = conclude({ ...combined, isInterrupted }, policy);
   const modelName =
     model ?? [...new Set(results.map((each) => each.model))].filter(Boolean).join(', ');
   const common = { schema: 'bisim.linearize.1', exitCode, model: modelName, consistency } as const;
@@ -90,24 +66,20 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const fileReports = fileResults.map(
     ({ timeline: _timeline, claims: _claims, gaps: _gaps, activity: _activity, ...rest }) => rest,
   );
-  const commandForAllFiles = repeatCommandFor(files);
-  const format = exitCode === 0 ? formatFileSummary : await loadFullFormatter();
-  const formatResult = (result: FileResult): string => format(withoutGapTexts(result));
-  const report = { ...common, ...summary, strict, files: fileReports, repeat: commandForAllFiles };
+  const report = { ...common, ...summary, strict, files: fileReports, repeat: repeat(files) };
+  const inputs = results.map((each) => toInput(withoutGapTexts(each), cwd));
+  const failed = results.filter(({ verdict }) => verdict === 'violation').map(({ file }) => file);
+  const scope = [modelName && `model ${modelName}`, counted(combined.operations, 'operation')];
+  const standard = `${levelsOf(results, consistency)}; ${scope.filter(Boolean).join(', ')}`;
   return {
     exitCode,
     report,
-    text: results.map(formatResult).join(''),
+    text: inputsText(inputs, exitCode, request.verbose),
     ending: {
-      summary: `${counted(results.length, 'history', 'histories')}, ${counted(combined.operations, 'operation')}`,
-      ...(combined.verdict === 'violation' && {
-        next: 'Find out why the system returned these results.',
-      }),
-      ...(exitCode !== 0 && { repeat: commandForAllFiles }),
+      summary: inputsSummary(inputs, exitCode, 'histories', standard),
+      ...(failed.length > 0 && { next: violationAdvice, repeat: repeat(failed) }),
     },
-    cases: results.map((result) =>
-      toReportCase(result, formatResult(result), repeatCommandFor([result.file])),
-    ),
+    cases: results.map((result) => toReportCase(result, repeat([result.file]))),
     page: {
       title: 'bisim linearize',
       verdict: combined.verdict,
@@ -116,10 +88,32 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
         ['model', modelName],
         ['operations', String(combined.operations)],
       ],
-      histories: results.map(({ file, verdict, reason, timeline = '' }) => {
-        return { title: file, verdict, timeline, ...(reason === undefined ? {} : { reason }) };
+      histories: results.map(({ file, verdict, reason, timeline: html = '' }) => {
+        return { title: file, verdict, timeline: html, ...(reason !== undefined && { reason }) };
       }),
     },
+  };
+}
+
+const violationAdvice =
+  'If these operations were recorded correctly, fix the system that returned their results.\n' +
+  '  If it promises less, name that with --consistency. --html FILE draws a timeline.';
+
+/** What was checked, which for transactions can differ from what was requested. */
+function levelsOf(results: readonly FileResult[], requested: string): string {
+  const checked = new Set(results.flatMap(({ claims }) => claims[0]?.name ?? []));
+  const names = requested === 'session' ? requested : [...checked].join(' or ');
+  return names === 'linearizable' ? 'linearizability' : `--consistency ${names}`;
+}
+
+function toInput(result: FileResult, cwd: string): CheckedInput {
+  const quote = (at: Place): string[] => quotedLines(readLine(resolve(cwd, at.file), at.line), at);
+  return {
+    name: result.file === '-' ? 'standard input' : result.file,
+    verdict: ({ ok: 'ok', violation: 'failed', unknown: 'inconclusive' } as const)[result.verdict],
+    size: counted(result.operations, 'operation'),
+    notes: historyNotes(result),
+    details: () => historyLines(result, quote),
   };
 }
 
@@ -128,12 +122,6 @@ function withoutGapTexts({ reason, notes = [], ...result }: FileResult): FileRes
   const isGap = (text: string): boolean => result.gaps.some((each) => each.text === text);
   const reasonField = reason === undefined || isGap(reason) ? {} : { reason };
   return { ...result, ...reasonField, notes: notes.filter((note) => !isGap(note)) };
-}
-
-async function loadBands({ faults, cwd }: LinearizeRequest) {
-  if (faults === undefined) return [];
-  const { readBands } = await import('./bands.ts');
-  return readBands(resolve(cwd, faults));
 }
 
 /** An unreadable history is a usage error. */
@@ -155,51 +143,21 @@ async function writeTimeline(path: string, results: readonly FileResult[]): Prom
   writeReport(path, selected?.timeline ?? '');
 }
 
-async function parseLimit(text: string): Promise<number> {
-  const { durationMs } = await import('./duration.ts');
-  return durationMs(text);
-}
-
-/**
- * The full formatter is loaded only if the check does not pass, so that a passing check starts
- * faster.
- */
-async function loadFullFormatter(): Promise<(result: FileResult) => string> {
-  const { linearizeText } = await import('./explain/linearizeText.ts');
-  return linearizeText;
-}
-
-function toReportCase(result: FileResult, text: string, repeat: string): ReportCase {
+function toReportCase(result: FileResult, repeat: string): ReportCase {
   const { file, verdict, seconds, reason } = result;
   const caseVerdict = verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'error';
-  const details = `${text}To repeat: ${repeat}\n`;
+  const details = `${linearizeText(withoutGapTexts(result))}repeat: ${repeat}\n`;
   const last = result.operationsInvolved?.at(-1) ?? result.longestPrefix?.refused[0]?.operation;
   const place = last?.sourceLocation ?? { file };
   const failureFields = reason === undefined ? {} : { message: reason, details, ...place };
   return { group: 'linearize', name: file, verdict: caseVerdict, seconds, ...failureFields };
 }
 
-interface RepeatOptions {
-  readonly files: readonly string[];
-  readonly model?: string;
-  readonly specFlags?: SpecFlags;
-  readonly init?: string;
-  readonly consistency: string;
-  readonly limit?: string;
-  readonly recover: boolean;
-}
-
 /** The shell command that repeats a check. */
-function repeatCommand(options: RepeatOptions): string {
-  const words = ['bisim', 'linearize', ...options.files.map(shellWord)];
-  if (options.model !== undefined && !isIsolationLevel(options.consistency)) {
-    words.push('--model', shellWord(options.model));
-  }
-  words.push(...specArguments(options.specFlags ?? {}).map(shellWord));
-  if (options.init !== undefined) words.push('--init', shellWord(options.init));
-  if (options.consistency !== 'linearizable')
-    words.push('--consistency', shellWord(options.consistency));
-  if (options.limit !== undefined) words.push('--limit', shellWord(options.limit));
-  if (options.recover) words.push('--recover');
-  return words.join(' ');
+function repeatCommand(options: LinearizeRequest, files: readonly string[]): string {
+  const { init, limit, recover } = options;
+  const model = isIsolationLevel(options.consistency) ? undefined : options.model;
+  const consistency = options.consistency === 'linearizable' ? undefined : options.consistency;
+  const flags = { model, ...specFlagsOf(options), init, consistency, limit, recover };
+  return ['bisim', 'linearize', ...files, ...flagArguments(flags)].map(shellWord).join(' ');
 }

@@ -30,8 +30,8 @@ const specFlagNames: readonly string[] = [
 ] satisfies (keyof SpecFlags)[];
 
 interface Request extends SpecFlags {
-  readonly model?: string;
-  readonly init?: string;
+  readonly model?: string | undefined;
+  readonly init?: string | undefined;
   readonly consistency: string;
 }
 
@@ -68,8 +68,8 @@ export function specFlagsOf(request: Request): SpecFlags {
 const flagName = (name: string): string => `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`;
 
 /** The flags as command-line arguments, not yet quoted. */
-export function specArguments(flags: SpecFlags): string[] {
-  return Object.entries(flags).flatMap(([name, value]) => {
+export function flagArguments(flags: object): string[] {
+  return Object.entries(flags).flatMap(([name, value = false]) => {
     if (typeof value === 'boolean') return value ? [flagName(name)] : [];
     return [value as string | string[]].flat().flatMap((each) => [flagName(name), each]);
   });

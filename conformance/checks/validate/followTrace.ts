@@ -20,7 +20,7 @@ import { createReader, LineSplitter } from '../../project/recording/readRecordin
 import { unreadArguments } from '../../project/recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../../project/recording/recording.ts';
 import { joinRemarks } from '../../project/recording/remarks.ts';
-import { formatInteger } from '../../report/text/columns.ts';
+import { counted } from '../../report/text/columns.ts';
 import { isLive, makeProgress, type ProgressOptions } from '../../report/text/progress.ts';
 import { detectSpecialEncoding } from '../../base/io/textEncoding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -46,7 +46,9 @@ const graceMs = 1000;
  */
 const sliceMs = 50;
 const shownNotesMax = 100;
-const withoutFollowAdvice = 'Validate the finished file without --follow.';
+
+const cannotFollow = (reason: string): UsageError =>
+  new UsageError('follow', reason, 'Validate the finished file without --follow.');
 
 /**
  * Validates a log while it is being written. `path` is `-` for standard input. Aborting the signal
@@ -59,11 +61,7 @@ export async function followTrace(
 ): Promise<ValidateOutcome> {
   // `lower` converts a program's own log files into recordings.
   if (target.binding?.lower !== undefined)
-    throw new UsageError(
-      'follow',
-      'a binding with `lower` needs complete files',
-      withoutFollowAdvice,
-    );
+    throw cannotFollow('a binding with `lower` needs complete files');
   const { from = process.cwd(), sequential } = options;
   const name = path === '-' ? 'stdin' : path;
   const openLog = createLogSource(path, from);
@@ -221,9 +219,7 @@ class Follower {
   #check(event: RecordedEvent): void {
     const { file, line } = event;
     if (this.#order.mustPrecede(event))
-      return this.#stop(
-        `${file}:${line}: this event ended before an earlier line began. ${withoutFollowAdvice}`,
-      );
+      return this.#stop(`${file}:${line}: this event ended before an earlier line began`);
     this.#order.add(event, this.#reader.isSequential);
     this.#unreadArguments ??= unreadArguments([event])[0];
     if (this.#validator.push(event)) {
@@ -249,7 +245,7 @@ class Follower {
     const recording = this.#phase === 'waiting' ? undefined : this.#reader.recording();
     const unread = this.#unreadArguments === undefined ? [] : [this.#unreadArguments];
     const unfinished = this.#mayHaveOtherOrder
-      ? `${this.#name}: events overlap in time, and only the order of the lines was tried. ${withoutFollowAdvice}`
+      ? `${this.#name}: events overlap in time, and only the order of the lines was tried`
       : this.#unfinishedReason;
     return this.#validator.outcome({
       ...joinRemarks([recording ?? this.#reader.remarks, ...unread]),
@@ -270,13 +266,9 @@ function requirePlainLines(head: Buffer, name: string, map: string | undefined):
     );
   const text = head.toString('utf8', 0, 4096);
   if (map === undefined && startsAsOtlp(text))
-    throw new UsageError(
-      'follow',
-      `${name} is OTLP, which can be followed only with --map`,
-      withoutFollowAdvice,
-    );
+    throw cannotFollow(`${name} is OTLP, which can be followed only with --map`);
   if (traceFormat(text, name, true) !== 'lines')
-    throw new UsageError('follow', `${name} is a trace of states, not a log`, withoutFollowAdvice);
+    throw cannotFollow(`${name} is a trace of states, not a log`);
 }
 
 const plainStatusIntervalMs = 5000;
@@ -302,7 +294,7 @@ export function createFollowProgress(
   progress.started(task);
   return {
     onAccepted(events) {
-      status = `${formatInteger(events)} ${events === 1 ? 'event' : 'events'} accepted (Ctrl-C stops)`;
+      status = `${counted(events, 'event')} matched so far (Ctrl-C stops)`;
       progress.detail(task, status);
       if (printedStatus === '') print();
     },

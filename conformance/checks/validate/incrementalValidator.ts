@@ -298,9 +298,11 @@ export class IncrementalValidator {
       ...this.#gaps,
     ]);
     const hasEnded = this.#isChecking && unfinished === undefined;
+    const next = 'For a verdict, validate the complete log without --follow.';
     const gaps = [
+      ...(unfinished === undefined ? [] : [gap('unfinished', unfinished, { name, next })]),
       ...doubtGaps(name, {
-        unfinished: [this.#undecidedReason, unfinished],
+        unfinished: [this.#undecidedReason],
         undecided: [...doubts, ...modelInconclusiveReasons(plan.model)],
         vacuous: hasEnded ? vacuityOf(name, events, this.#hasConstrainedSpec) : undefined,
       }),

@@ -8,13 +8,15 @@ import type {
   FalseGuard,
   NamedCall,
   Rejection,
-  validateReportSchema,
+  ValidateReport,
   VariableDiff,
 } from '../schemas/validateReport.ts';
-import type { Infer } from '../schemas/fields.ts';
 import { witnessText } from './conjunctText.ts';
+import type { Place } from './inputsText.ts';
 
-type Report = Infer<typeof validateReportSchema>;
+/** Returns the lines that show a place in the spec. */
+type Cite = (at: Place) => string[];
+const citeName: Cite = ({ file, line, column }) => [`${file}:${line}:${column}`];
 
 const valueCharsMax = 400;
 const callsMax = 12;
@@ -27,8 +29,11 @@ export const silentMaxLines = (silentMax: number | undefined): string[] =>
     ? []
     : [`silent steps: at most ${silentMax} per event, as stated by silentMax or --max-silent`];
 
+const valueLines = (values: NamedCall['args'] = {}): string[] =>
+  Object.entries(values).map(([name, value]) => `${name} = ${truncate(value)}`);
+
 function callText({ action, args }: NamedCall): string {
-  const argumentList = Object.entries(args).map(([name, value]) => `${name} = ${truncate(value)}`);
+  const argumentList = valueLines(args);
   return argumentList.length === 0 ? action : `${action}(${argumentList.join(', ')})`;
 }
 
@@ -38,29 +43,21 @@ function eventText({ actions, args }: EventLocation): string {
 }
 
 /** Summarizes a rejection in one line: its location and its cause. */
-export function rejectionLine({
-  event,
-  falseGuard,
-  differences,
-  tlc: tlcError,
-  property,
-}: Rejection): string {
+export function rejectionLine(rejection: Rejection): string {
+  const { event, falseGuard, differences, tlc: tlcError, property } = rejection;
   if (property !== undefined) {
     const { source, name, file, line } = property;
     const subject =
       event === undefined ? 'the initial state' : `${citation(event)}: ${eventText(event)}`;
     return `${subject} violates ${source} ${name} (${file}:${line})`;
   }
-  if (event === undefined) {
-    const names = differences.map(({ variable }) => variable).join(', ');
-    const differenceText = names === '' ? '' : `: the spec expects a different value of ${names}`;
+  const names = differences.map(({ variable }) => variable).join(', ');
+  const differenceText = names === '' ? '' : `: the spec expects a different value of ${names}`;
+  if (event === undefined)
     return `no initial state of the spec matches the start of this recording${differenceText}`;
-  }
   const subject = `${citation(event)}: ${eventText(event)} is not a step of the spec`;
   if (falseGuard !== undefined) return `${subject}: ${falseGuard.text} is false`;
-  if (differences.length > 0) {
-    return `${subject}: the spec expects a different value of ${differences.map(({ variable }) => variable).join(', ')}`;
-  }
+  if (differences.length > 0) return subject + differenceText;
   return tlcError === undefined
     ? `${subject} there`
     : `${subject}: TLC cannot compare the recorded values`;
@@ -83,103 +80,74 @@ function callLines(title: string, calls: readonly NamedCall[]): string[] {
 
 const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
 
-function conjunctLines(title: string, conjunct: Conjunct | undefined): string[] {
+function conjunctLines(title: string, conjunct: Conjunct | undefined, cite: Cite): string[] {
   if (conjunct === undefined) return [];
-  const { text, file, line, column, values = {} } = conjunct;
-  const valueLines = Object.entries(values).map(([name, value]) => `${name} = ${truncate(value)}`);
-  return [
-    `${title}: ${text}${witnessText(conjunct)}`,
-    ...indented([`${file}:${line}:${column}`, ...valueLines]),
-  ];
+  const details = [...cite(conjunct), ...valueLines(conjunct.values)];
+  return [`${title}: ${conjunct.text}${witnessText(conjunct)}`, ...indented(details)];
 }
 
-export function guardLines(guard: FalseGuard, kind = 'guard'): string[] {
+export function guardLines(guard: FalseGuard, kind = 'guard', cite = citeName): string[] {
   const { action, cause, nearest } = guard;
   const nearestLines = nearest
     ? [`nearest element: ${truncate(nearest.expected)}`, ...indented(nearest.parts.map(truncate))]
     : [];
   return [
-    ...conjunctLines(`false ${kind} of ${action}`, guard),
-    ...indented([...conjunctLines('because this is false', cause), ...nearestLines]),
+    ...conjunctLines(`false ${kind} of ${action}`, guard, cite),
+    ...indented([...conjunctLines('because this is false', cause, cite), ...nearestLines]),
   ];
 }
 
-function differenceLines({
-  variable,
-  recorded,
-  expected,
-  parts,
-  assignedBy,
-}: VariableDiff): string[] {
+function differenceLines(difference: VariableDiff, cite: Cite): string[] {
+  const { variable, recorded, expected, parts, assignedBy } = difference;
   const detail = parts.length > 0 && (parts[0] ?? '').startsWith(`${variable}:`) ? [] : parts;
   return [
     `${variable} differs`,
     `  recorded: ${truncate(recorded)}`,
     `  the spec: ${truncate(expected)}`,
     ...detail.map((part) => `  ${truncate(part)}`),
-    ...indented(conjunctLines('assigned by', assignedBy)),
+    ...indented(conjunctLines('assigned by', assignedBy, cite)),
   ];
 }
 
 /** `listsEnabled` is false if the enabled steps were not sought. */
-export function rejectionLines(rejection: Rejection, { listsEnabled = true } = {}): string[] {
-  const {
-    lastMatched,
-    state,
-    states,
-    enabled,
-    unlisted = [],
-    falseGuard,
-    fits: matchingSteps,
-    tlc: tlcError,
-    incomplete: incompleteReason,
-  } = rejection;
-  const lastMatchedLine =
-    lastMatched === undefined
-      ? 'last matched: nothing; it is the first event'
-      : `last matched: ${citation(lastMatched)} ${eventText(lastMatched)}`;
-  const stateCount = states > 1 ? ` (one of ${states} that the recording allows)` : '';
-  const stateHeading =
-    rejection.event === undefined
-      ? 'the nearest initial state of the spec:'
-      : `the spec's state there${stateCount}:`;
-  const { property } = rejection;
+export function rejectionLines(
+  rejection: Rejection,
+  { listsEnabled = true, cite = citeName } = {},
+): string[] {
+  const { event, lastMatched, state, states, property, falseGuard, incomplete, tlc } = rejection;
+  const stateLines = (heading: string): string[] =>
+    state === undefined ? [] : [heading, ...indented(valueLines(state))];
   if (property !== undefined) {
-    const values = Object.entries(state ?? {}).map(
-      ([name, value]) => `  ${name} = ${truncate(value)}`,
-    );
     const skipHint = `if ${property.name} only bounds the model, leave it out with --skip-property ${property.name}`;
     return [
       rejectionLine(rejection),
-      ...(values.length === 0
-        ? []
-        : [rejection.event ? 'the state before this event:' : 'that state:', ...values]),
+      ...(cite === citeName ? [] : cite(property)),
+      ...stateLines(event ? 'the state before this event:' : 'that state:'),
       ...(property.source === 'specification' ? [] : [skipHint]),
       ...silentMaxLines(rejection.silentMax),
     ];
   }
+  const last = lastMatched && `${citation(lastMatched)} ${eventText(lastMatched)}`;
+  const stateCount = states > 1 ? ` (one of ${states} that the recording allows)` : '';
+  const { enabled, unlisted = [] } = rejection;
+  const isListComplete = event && state && listsEnabled && !incomplete && unlisted.length === 0;
   return [
     rejectionLine(rejection),
-    ...(rejection.event === undefined ? [] : [lastMatchedLine]),
+    ...(event ? [`last matched: ${last ?? 'nothing; it is the first event'}`] : []),
     ...silentMaxLines(rejection.silentMax),
-    ...(state === undefined ? [] : [stateHeading]),
-    ...Object.entries(state ?? {}).map(([name, value]) => `  ${name} = ${truncate(value)}`),
-    ...(rejection.event !== undefined &&
-    state &&
-    listsEnabled &&
-    !incompleteReason &&
-    enabled.length + unlisted.length === 0
-      ? ['enabled there: nothing']
-      : []),
+    ...stateLines(
+      event ? `the spec's state there${stateCount}:` : 'the nearest initial state of the spec:',
+    ),
+    ...(isListComplete && enabled.length === 0 ? ['enabled there: nothing'] : []),
     ...callLines('enabled there', enabled),
     ...(unlisted.length === 0
       ? []
       : [`could not list all the enabled steps of ${unlisted.join(', ')}`]),
-    ...(falseGuard === undefined ? [] : guardLines(falseGuard)),
-    ...rejection.differences.flatMap(differenceLines),
-    ...callLines('nearest steps that would fit', matchingSteps),
-    ...(incompleteReason === undefined ? [] : [`the diagnosis is incomplete: ${incompleteReason}`]),
-    ...(tlcError === undefined ? [] : [`TLC: ${truncate(tlcError.replace(/\s+/g, ' '))}`]),
+    ...(falseGuard === undefined ? [] : guardLines(falseGuard, 'guard', cite)),
+    ...rejection.differences.flatMap((each) => differenceLines(each, cite)),
+    ...callLines('nearest steps that would fit', rejection.fits),
+    ...(incomplete === undefined ? [] : [`the diagnosis is incomplete: ${incomplete}`]),
+    ...(tlc === undefined ? [] : [`TLC: ${truncate(tlc.replace(/\s+/g, ' '))}`]),
   ];
 }
 
@@ -190,12 +158,8 @@ export const matchedText = ({ matched, lines }: LogProgress): string =>
   `matched ${matched} of ${lines} lines`;
 
 /** Formats the rejection by a trace spec as that of a recording, whose events are the log's entries. */
-export function logRejectionLines({
-  event,
-  lastMatched,
-  state,
-  falseGuards,
-}: LogRejection): string[] {
+export function logRejectionLines(rejection: LogRejection): string[] {
+  const { event, lastMatched, state, falseGuards } = rejection;
   const toEvent = ({ file, line, number, text }: LogEntry): EventLocation => {
     const part = line === undefined ? `element ${number}` : undefined;
     return { file, line: line ?? 1, part, actions: [truncate(text)], args: {} };
@@ -212,29 +176,21 @@ export function logRejectionLines({
   ].map(escapeControlCharacters);
 }
 
-/**
- * Formats a trace's result as a summary line, followed by its notes and the reason for any
- * rejection.
- */
-export function traceLines(
-  trace: Pick<
-    Report['traces'][number],
-    'name' | 'verdict' | 'events' | 'matched' | 'notes' | 'rejection'
-  >,
-): string[] {
-  const { name, verdict, events, matched, notes, rejection } = trace;
-  const totalText = events === 1 ? '1 event' : `${events} events`;
-  const count = verdict === 'accepted' ? totalText : `${matched} of ${totalText}`;
-  const reasonLines =
-    rejection === undefined ? [] : rejectionLines(rejection).map((line) => `  ${line}`);
-  return [
-    `${verdict} ${name}: ${count}`,
-    ...notes.map((note) => `  note: ${note}`),
-    ...reasonLines,
-  ];
+/** The likeliest causes of this kind of rejection. */
+export function rejectionAdvice({ property, event, differences, tlc }: Rejection): string {
+  if (property !== undefined)
+    return `Fix the program so that it keeps ${property.name}, or correct that formula if it is too strict.`;
+  if (event === undefined)
+    return 'Record from the start of the program, correct Init, or begin the log with a snapshot.';
+  if (tlc !== undefined) return 'Record values of the types that the spec uses.';
+  const otherwise =
+    differences.length > 0
+      ? 'records a wrong value, correct it'
+      : 'omits a step, record it or declare it silent';
+  return `If the program took the step at ${citation(event)}, fix the program, or the spec if it is too strict.\n  If the log ${otherwise}.`;
 }
 
-export function coverageLines(coverage: Report['coverage']): string[] {
+export function coverageLines(coverage: ValidateReport['coverage']): string[] {
   if (coverage === undefined) return [];
   const { actions, variables, arguments: args } = coverage;
   const matchedActions = actions.filter(({ matched }) => matched > 0);

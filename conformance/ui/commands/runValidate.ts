@@ -4,19 +4,25 @@
  *
  * Invariant: the exit code is 0 only if every trace was accepted and something was checked.
  */
-import { dirname, resolve } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
 import { Cache } from '../../base/cache/cache.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { recordedBindingFiles } from '../../project/config/bindingFiles.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { specFiles } from '../../project/config/specFiles.ts';
+import { isFile } from '../../base/io/isFile.ts';
+import { readHead, readLine } from '../../base/io/readHead.ts';
+import { specClosure } from '../../tla/modules/specClosure.ts';
+import { traceFormat } from '../../checks/validate/readTraces.ts';
+import { inputsSummary, inputsText, quotedLines } from '../../report/text/inputsText.ts';
+import type { CheckedInput, Place } from '../../report/text/inputsText.ts';
 import { counted } from '../../report/text/columns.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
 import type { ReportPage, BehaviourView } from '../../report/views/reportPage.ts';
-import type { ValidateReport } from '../../report/schemas/validateReport.ts';
+import type { Rejection, ValidateReport } from '../../report/schemas/validateReport.ts';
 import { createFollowProgress, followTrace } from '../../checks/validate/followTrace.ts';
-import { rejectionLine, rejectionLines, traceLines } from '../../report/text/rejectionText.ts';
+import { rejectionAdvice, rejectionLine, rejectionLines } from '../../report/text/rejectionText.ts';
 import { coverageLines } from '../../report/text/rejectionText.ts';
 import {
   validateTraces,
@@ -40,7 +46,7 @@ interface Context {
 export async function runValidate(
   path: string,
   files: readonly string[],
-  flags: ValidateFlags,
+  flags: ValidateFlags & { readonly verbose?: boolean },
   context: Context,
 ): Promise<Outcome> {
   const { signal, cwd, progress } = context;
@@ -64,14 +70,14 @@ export async function runValidate(
     ...(flags.cache && { cache: new Cache() }),
     onProgress: (text) => progress.write(`validating ${text}\n`),
   };
-  if (flags.follow === true || files.includes('-'))
-    return followLog(target, files, options, context);
+  const follow = flags.follow === true || files.includes('-');
+  const view = { ...flags, ...target, follow, cwd };
+  if (follow) return buildOutcome(await followLog(target, files, options, context), view);
   const outcome = await validateTraces(target, files, options);
   // If an interrupted validation has nothing to report, the command runner reports the interruption.
   if (outcome.verdict !== 'violation') signal.throwIfAborted();
-  if (!signal.aborted) return buildOutcome(outcome, target);
-  const { exitCode } = conclude({ ...outcome, isInterrupted: true });
-  return buildOutcome({ ...outcome, exitCode }, target);
+  const { exitCode } = signal.aborted ? conclude({ ...outcome, isInterrupted: true }) : outcome;
+  return buildOutcome({ ...outcome, exitCode }, view);
 }
 
 /** Validates a log as it grows. Ctrl-C is the usual way to stop, so it still produces a report. */
@@ -80,14 +86,14 @@ async function followLog(
   [log, ...others]: readonly string[],
   options: ValidateOptions,
   { progress: sink, environment = {} }: Context,
-): Promise<Outcome> {
+): Promise<ValidateOutcome> {
   if (log === undefined || others.length > 0) {
     const advice = 'Name one file, or - for standard input. To merge files, omit --follow.';
     throw new UsageError('follow', 'exactly one log can be followed', advice);
   }
   const progress = createFollowProgress(log === '-' ? 'stdin' : log, { sink, environment });
   try {
-    return buildOutcome(await followTrace(target, log, { ...options, ...progress }), target);
+    return await followTrace(target, log, { ...options, ...progress });
   } finally {
     progress.end();
   }
@@ -122,14 +128,16 @@ async function resolveTarget(
     throw new UsageError('silent', '--max-silent is for a spec without a binding', advice);
   }
   const extraLibraries = (library ?? []).map((folder) => resolve(cwd, folder));
-  const { files } = target;
-  return {
-    ...target,
-    files: { ...files, libraryPaths: [...extraLibraries, ...files.libraryPaths] },
-  };
+  const libraryPaths = [...extraLibraries, ...target.files.libraryPaths];
+  return { ...target, files: { ...target.files, libraryPaths } };
 }
 
-function buildOutcome(outcome: ValidateOutcome, { binding, files }: ValidationTarget): Outcome {
+type View = ValidationTarget & { cwd: string; follow: boolean; map?: string; verbose?: boolean };
+
+const inputVerdicts = { accepted: 'ok', rejected: 'failed', unknown: 'inconclusive' } as const;
+
+function buildOutcome(outcome: ValidateOutcome, view: View): Outcome {
+  const { binding, files, verbose } = view;
   const report = buildReport(outcome);
   const name = binding?.name ?? outcome.spec;
   // The notes and problems that are gaps are shown once, among the gaps.
@@ -137,20 +145,32 @@ function buildOutcome(outcome: ValidateOutcome, { binding, files }: ValidationTa
   const otherThanGaps = (texts: readonly string[]): string[] =>
     texts.filter((text) => !gapTexts.has(text));
   const problems = otherThanGaps(outcome.problems);
+  const { exitCode, traces, spec, cached } = report;
+  const inputs = traces.map(({ verdict, matched, events, rejection, ...trace }): CheckedInput => ({
+    name: trace.name,
+    verdict: inputVerdicts[verdict],
+    size: `${verdict === 'accepted' ? '' : `matched ${matched} of `}${counted(events, 'event')}`,
+    notes: otherThanGaps(trace.notes),
+    details: () => (rejection ? quotedRejectionLines(rejection, view) : []),
+  }));
+  const failure = traces.find(({ verdict }) => verdict === 'rejected')?.rejection;
   const lines = [
-    ...outcome.traces.flatMap((trace) =>
-      traceLines({ ...trace, notes: otherThanGaps(trace.notes) }),
-    ),
     ...problems.map((problem) => `problem: ${problem}`),
-    ...coverageLines(outcome.coverage),
+    ...(verbose || !failure ? coverageLines(outcome.coverage) : []),
+    ...(verbose ? statisticsLines(report) : []),
   ];
+  const standard = `the spec ${spec}; ${counted(report.events, 'event')}${cached ? ', cached' : ''}`;
+  // The text names the traces already.
+  const claims = outcome.claims.filter(({ kind, violation }) => kind !== 'trace' || violation);
   return {
-    exitCode: report.exitCode,
+    exitCode,
     report,
-    text: `${lines.join('\n')}\n${formatSummaryLine(report)}\n`,
+    text: inputsText(inputs, exitCode, verbose) + lines.map((line) => `${line}\n`).join(''),
     ending: {
-      summary: `${counted(report.traces.length, 'trace')} of ${report.spec}, ${counted(report.events, 'event')}`,
-      ...(report.exitCode === 1 && { next: 'Correct the program, its logging or the spec.' }),
+      summary: inputsSummary(inputs, exitCode, 'traces', standard),
+      next: failure && rejectionAdvice(failure),
+      ...(report.verdict === 'error' && { next: 'Report this as a bug, with the spec and logs.' }),
+      listed: { ...report, claims },
     },
     cases: outcome.traces.map((trace) => toReportCase(trace, name)),
     page: buildPage({ ...outcome, problems }, name, originOf(files)),
@@ -186,44 +206,45 @@ function buildReport(outcome: ValidateOutcome): ValidateReport {
   };
 }
 
-function formatSummaryLine({
-  traces,
-  matched,
-  events,
-  knownBad,
-  cached,
-  seconds,
-  tlc,
-}: ValidateReport): string {
-  const accepted = traces.filter(({ verdict }) => verdict === 'accepted').length;
+function quotedRejectionLines(rejection: Rejection, { files, cwd, follow, map }: View): string[] {
+  const { module, libraryPaths } = files;
+  const modules = isFile(module) ? specClosure(module, libraryPaths).files : [];
+  const cite = (at: Place): string[] => {
+    const path = modules.find((each) => basename(each) === at.file);
+    const location = `${path ? relative(cwd, path) : at.file}:${at.line}:${at.column}`;
+    return [location, ...quotedLines(path && readLine(path, at.line), at)];
+  };
+  const lines = rejectionLines(rejection, { cite });
+  const { event } = rejection;
+  // A followed log may have been rotated, and a line with parts holds other events too.
+  if (event === undefined || follow || event.part !== undefined) return lines;
+  const log = resolve(cwd, event.file);
+  const source = readLine(log, event.line);
+  // In a trace of states, `line` is the number of a step.
+  const isLog =
+    source && traceFormat(String(readHead(log, 4096)), log, map !== undefined) === 'lines';
+  return isLog ? lines.toSpliced(1, 0, ...quotedLines(source, event)) : lines;
+}
+
+function statisticsLines({ traces, knownBad, seconds, tlc }: ValidateReport): string[] {
   const engineCount = traces.filter(({ judgedBy }) => judgedBy === 'engine').length;
-  const checkers = [
-    ...(engineCount > 0 ? [`${engineCount} checked by the engine`] : []),
-    ...(tlc === '' ? [] : [`TLC ${tlc}, ${seconds.toFixed(1)} s`]),
-  ];
   return [
-    `${accepted} of ${traces.length} traces accepted`,
-    `${matched} of ${events} events`,
-    ...(knownBad.total === 0
-      ? []
-      : [`${knownBad.rejected} of ${knownBad.total} corrupted copies rejected`]),
-    ...(cached ? ['from the cache'] : checkers),
-  ].join(' · ');
+    `negative controls: ${knownBad.rejected} of ${knownBad.total} corrupted copies rejected`,
+    `checked by the engine: ${counted(engineCount, 'trace')}`,
+    ...(tlc === '' ? [] : [`TLC ${tlc}: ${seconds.toFixed(1)} s`]),
+  ];
 }
 
 const caseVerdicts = { accepted: 'passed', rejected: 'failed', unknown: 'skipped' } as const;
 
-function toReportCase(
-  { name, verdict, events, rejection }: ValidatedTrace,
-  group: string,
-): ReportCase {
-  const isEmpty = events === 0;
+function toReportCase(trace: ValidatedTrace, group: string): ReportCase {
+  const { name, verdict, events, rejection } = trace;
   const event = rejection?.event;
   return {
     group,
     name,
     verdict: caseVerdicts[verdict],
-    ...(isEmpty && { message: 'it holds no events: nothing was checked' }),
+    ...(events === 0 && { message: 'it holds no events: nothing was checked' }),
     ...(rejection !== undefined && {
       message: rejectionLine(rejection),
       details: rejectionLines(rejection).join('\n'),

@@ -4,7 +4,7 @@
 import type { CheckedHistory } from '../../checks/linearize/linearizability.ts';
 import type { Model } from '../../checks/linearize/model.ts';
 import { modelNamed, modelNames } from '../../checks/linearize/models/models.ts';
-import { involvedLines, prefixLines } from '../../checks/linearize/explain/prefixLines.ts';
+import { historyLines } from '../../report/text/historyText.ts';
 import { gapsText } from '../../report/text/conclusionText.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 
@@ -17,12 +17,8 @@ export function historyModelOf(modelOrName: string | Model): Model {
 }
 
 export function historyText(result: CheckedHistory): string {
-  const { verdict, operations, reason, longestPrefix } = result;
-  const outcome = verdict === 'unknown' ? 'could not be decided' : 'is not linearizable';
-  const lines = [`the history of ${operations} operations ${outcome}`];
-  if (verdict === 'unknown') return `${lines[0]}\n${gapsText(result).trimEnd()}`;
-  if (reason !== undefined) lines.push(reason);
-  for (const text of involvedLines(result)) lines.push(`  ${text}`);
-  if (longestPrefix !== undefined) lines.push(...prefixLines(longestPrefix));
-  return lines.join('\n');
+  const subject = `the history of ${result.operations} operations`;
+  return result.verdict === 'unknown'
+    ? `${subject} could not be decided\n${gapsText(result).trimEnd()}`
+    : [`${subject} is not linearizable`, ...historyLines(result)].join('\n');
 }

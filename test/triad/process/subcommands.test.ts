@@ -144,7 +144,8 @@ testOf(
   'accepts the steps that the region recorded',
   async () => {
     const output = await run('validate steps');
-    expect(output).toMatch(/^accepted .*group-1\.ndjson: \d+ events$/m);
+    expect(output).toMatch(/group-\d+\.ndjson: ok \([\d,]+ events\)$/m);
+    expect(output.match(/^.*\(exit \d+\)$/gm)).toEqual([expect.stringMatching(/^ok: \d+ group/)]);
     expect(output).toMatch(/^Not checked:$[^]*^ {2}- range reads/m);
   },
   hasJava,

@@ -1,6 +1,6 @@
 /** Reports the violation that a monitor has found in a queue or a set, by naming its element. */
 import { FAIL, locatedAt, type Columns } from '../columns.ts';
-import { showValue } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import type { HistoryResult } from '../linearizability.ts';
 import type { Model, Partition } from '../model.ts';
 import { nameAt, noRow, type ElementViolation } from '../monitors/decision.ts';

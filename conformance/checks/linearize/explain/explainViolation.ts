@@ -8,7 +8,7 @@
  * formatted by the model's `describe`.
  */
 import { FAIL, INFO, OK, locatedAt, operationAt, type Columns } from '../columns.ts';
-import { showValue } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import type { CompiledModel, Machine, Model, Partition } from '../model.ts';
 import { toModelOperation } from '../models/bigInts.ts';
 import { StaleMachineError } from '../models/fieldTracking.ts';
@@ -20,30 +20,9 @@ import { partitionIds } from '../search/partitionIds.ts';
 import { runUntil, yieldMask, type Coroutine } from '../coroutine.ts';
 import { CoreFinder, tailMax, checkRows, type ViolationCore } from './violationCore.ts';
 import { nextCandidates, findFrontier, frontierOf, type Frontier } from './frontier.ts';
-import { operationText } from './operationText.ts';
+import { operationText } from '../../../report/text/operationText.ts';
+import type { LongestPrefix, Refused } from '../../../report/text/historyText.ts';
 import { describeShortcutViolation, type Describe } from './shortcutViolation.ts';
-
-/** An operation that cannot extend the longest legal prefix, and the reason. */
-export interface Refused {
-  readonly operation: Operation;
-  /** The operation as formatted by the model's `describe`. */
-  readonly told?: string;
-  readonly why: string;
-}
-
-/** The longest legal order that was found for a history with a violation. */
-export interface LongestPrefix {
-  /** The operations of the prefix, in order; only the last ones if it is long. */
-  readonly operations: readonly Operation[];
-  /** The full length of the prefix. */
-  readonly placed: number;
-  /** The operations as formatted by the model's `describe`. */
-  readonly told?: readonly string[];
-  /** The state after the prefix. */
-  readonly state: string;
-  /** The operations that real time allows next, and why each cannot extend the prefix. */
-  readonly refused: readonly Refused[];
-}
 
 export interface Explanation {
   readonly key: unknown;

@@ -12,7 +12,8 @@
  */
 import { pushTo } from '../../../base/collections/groupBy.ts';
 import { INFO, type Columns } from '../columns.ts';
-import { sameValue, showValue, type Interner } from '../interner.ts';
+import { sameValue, type Interner } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import type {
   KnownEffects,
   Machine,

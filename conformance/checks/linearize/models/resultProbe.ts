@@ -4,7 +4,7 @@
  * One that tests `!result` for an unknown outcome accepts 0 and null in every state.
  */
 import { isObject } from '../../../base/collections/isObject.ts';
-import { showValue } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import type { Model, ResultUse, Shape } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import {

@@ -8,7 +8,8 @@
 import { operationAt, type Columns } from '../columns.ts';
 import { guardModel } from './guardedModel.ts';
 import { HeapLimit, noteRetained } from '../../../base/limits/heapLimit.ts';
-import { Interner, showValue } from '../interner.ts';
+import { Interner } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import type { CompiledModel, Machine, MachineOptions, Model, Partition } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { yieldMask, type Coroutine } from '../coroutine.ts';

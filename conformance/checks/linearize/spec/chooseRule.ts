@@ -5,7 +5,7 @@
  *
  * Invariant: a rule that is chosen here compares the result, so a choice cannot hide a wrong one.
  */
-import { showValue } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { fieldArgument, isField, usesField, type Rule } from './rules.ts';
 

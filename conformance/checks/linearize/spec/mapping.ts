@@ -6,7 +6,8 @@
  */
 import { canonicalOperation } from '../file/foreign/fieldNames.ts';
 import { valueReturningOps } from '../file/lineReader.ts';
-import { sameValue, showValue } from '../interner.ts';
+import { sameValue } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';

@@ -20,7 +20,8 @@ import {
   ValueIds,
   type Value,
 } from '../../../tla/engine/entry/values.ts';
-import { sameValue, showValue } from '../interner.ts';
+import { sameValue } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import { type Operation } from '../../../project/binding/operation.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';

@@ -1,6 +1,7 @@
 /** Converts a history and the result of its check into the data of a timeline. */
 import { operationAt, operationsOf, type Columns } from '../columns.ts';
-import { Interner, showValue } from '../interner.ts';
+import { Interner } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import type { HistoryResult } from '../linearizability.ts';
 import type { CompiledModel, Model, Partition } from '../model.ts';
 import { restartIfStale } from '../models/fieldTracking.ts';
@@ -17,7 +18,12 @@ import { partitionIds } from '../search/partitionIds.ts';
 import { allOn } from '../search/switches.ts';
 import { nowMs, type Coroutine } from '../coroutine.ts';
 import { nextCandidates, findFrontier } from '../explain/frontier.ts';
-import { callText, operationText, timesOf, withLocation } from '../explain/operationText.ts';
+import {
+  callText,
+  operationText,
+  timesOf,
+  withLocation,
+} from '../../../report/text/operationText.ts';
 import type { Describe } from '../explain/shortcutViolation.ts';
 import {
   outcomes,

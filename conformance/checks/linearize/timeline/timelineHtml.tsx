@@ -11,7 +11,7 @@ import type { Model } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { runSync } from '../coroutine.ts';
 import { describerFor } from '../explain/explainViolation.ts';
-import { prefixLines } from '../explain/prefixLines.ts';
+import { prefixLines } from '../../../report/text/historyText.ts';
 import type { Describe } from '../explain/shortcutViolation.ts';
 import type { Band, TimelineData } from '../../../report/timeline/data.ts';
 import { standaloneStyle, timelineStyle } from '../../../report/timeline/style.ts';

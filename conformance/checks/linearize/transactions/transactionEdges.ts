@@ -5,7 +5,8 @@
  * unordered, so this graph alone may miss an anomaly between them.
  */
 import { pushTo } from '../../../base/collections/groupBy.ts';
-import { Interner, sameValue, showValue } from '../interner.ts';
+import { Interner, sameValue } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import { OperationError, type Operation } from '../../../project/binding/operation.ts';
 import { printable } from '../../../base/text/printable.ts';

@@ -19,10 +19,10 @@ import {
 } from '../consistency.ts';
 import { runSync } from '../coroutine.ts';
 import { withFindings, type GapOptions, type HistoryFindings } from '../evidence.ts';
-import { showValue } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import { transactionUse } from '../models/transactionModel.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
-import { operationText } from '../explain/operationText.ts';
+import { operationText } from '../../../report/text/operationText.ts';
 import { AtomicVisibility, isAtomicVisibility } from './atomicVisibility.ts';
 import { findAnyOrder, findOrderNearRealTime, type OrderSearchInput } from './transactionOrder.ts';
 import { findForbiddenCycle, isSnapshot } from './isolation.ts';

@@ -8,7 +8,7 @@
 import { toColumnsYielding, FAIL, INFO, OK, locatedAt, type Columns } from '../columns.ts';
 import { modelAccounting, withFindings } from '../evidence.ts';
 import { withinMemory } from '../withinMemory.ts';
-import { showValue } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import {
   decideLinearizability,
   explainMsDefault,
@@ -24,8 +24,9 @@ import { linearizedRows } from '../search/findLinearization.ts';
 import { splitPartitions } from '../search/partition.ts';
 import { partitionIds } from '../search/partitionIds.ts';
 import { runSync, runYielding, type Coroutine } from '../coroutine.ts';
-import { explanationFailureNote, type LongestPrefix } from '../explain/explainViolation.ts';
-import { operationText } from '../explain/operationText.ts';
+import { explanationFailureNote } from '../explain/explainViolation.ts';
+import type { LongestPrefix } from '../../../report/text/historyText.ts';
+import { operationText } from '../../../report/text/operationText.ts';
 import { findInvalidEventualRead } from './eventualReads.ts';
 import {
   searchOperationsOf,

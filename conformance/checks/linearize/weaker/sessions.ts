@@ -19,11 +19,11 @@ import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { sessionGuarantees, type SessionGuarantee } from '../consistency.ts';
 import { runSync } from '../coroutine.ts';
 import { withFindings, type GapOptions } from '../evidence.ts';
-import { showValue } from '../interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import type { CheckedHistory, HistoryResult } from '../linearizability.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
 import { pathBetween } from '../transactions/transactionCycles.ts';
-import { operationText } from '../explain/operationText.ts';
+import { operationText } from '../../../report/text/operationText.ts';
 import { findViolatingPairs } from './violatingPairs.ts';
 import { SessionSearch, type KeyConstraints } from './sessionSearch.ts';
 import {

@@ -2,7 +2,7 @@
  * The first screen of the report of `bisim verify`: a table with a row per protocol, what was not
  * checked, and a history that the linearizability checker accepted.
  */
-import { showValue } from '../../../checks/linearize/interner.ts';
+import { showValue } from '../../../base/text/showValue.ts';
 import { kv } from '../../../checks/linearize/models/kv.ts';
 import { compactTimeline } from '../../../checks/linearize/timeline/timelineHtml.tsx';
 import { formatInteger } from '../../../report/text/columns.ts';

@@ -20,6 +20,7 @@ import {
   type Model,
   type Operation,
 } from '../../../../conformance/history.ts';
+import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import { linearize } from '../../../../conformance/checks/linearize/linearize.ts';
 import { calls, gapsOf, nothingCompared, timedOut, type Call } from './calls.ts';
 
@@ -612,11 +613,13 @@ describe('bisim linearize', () => {
     write(file, calls(['put', 1, false], ['get', null, 1]));
     write(join('strict', 'bisim.config.mjs'), 'export default { gaps: { strict: true } };');
     const request = { files: [file], consistency: 'linearizable', recover: false, cwd: folder };
-    const { exitCode, text } = await linearize({
+    const outcome = await linearize({
       ...request,
       signal: new AbortController().signal,
     });
-    expect([exitCode, text.split('is not compared').length]).toEqual([4, 2]);
+    expect([outcome.exitCode, outcomeText(outcome).split('is not compared').length]).toEqual([
+      4, 2,
+    ]);
   });
 
   it('is inconclusive if the search fills a small heap', () => {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { linearize } from '../../../../conformance/checks/linearize/linearize.ts';
+import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 
 const pages = ['history.md', 'reference/histories.md']
   .map((page) => readFileSync(new URL(`../../../../docs/bisim/${page}`, import.meta.url), 'utf8'))
@@ -72,7 +73,7 @@ describe('the pages on histories', () => {
     const html = 'run.html';
     const outcome = await linearize({ ...request, html, recover: false, cwd: folder, signal });
 
-    expect(outcome.text.replace(/, [\d.]+ s\)/, ')')).toBe(codeBlocks('text')[0]);
+    expect(outcomeText(outcome)).toBe(codeBlocks('text')[0]);
     expect(pages).toContain('bisim linearize run.jsonl --model kv --limit 10s --html run.html');
     expect(readFileSync(join(folder, html), 'utf8')).toContain('run.jsonl: violation');
   });

@@ -23,7 +23,7 @@ import {
 } from '../../../../conformance/history.ts';
 import { toColumnsYielding } from '../../../../conformance/checks/linearize/columns.ts';
 import { runSync } from '../../../../conformance/checks/linearize/coroutine.ts';
-import { linearizeText } from '../../../../conformance/checks/linearize/explain/linearizeText.ts';
+import { linearizeText } from '../../../../conformance/checks/linearize/linearizeFiles.ts';
 import { corrupt, generate, randomFrom } from './generator.ts';
 import { isLong } from '../../../tier.ts';
 
@@ -186,7 +186,7 @@ describe('a report', () => {
         { op: 'read', key: 1, result: null },
       ]),
     ];
-    const { exitCode, text } = await linearize({
+    const { exitCode, text, ending } = await linearize({
       files,
       spec,
       silent: ['Flush'],
@@ -199,7 +199,7 @@ describe('a report', () => {
     expect(text).toContain('actions: write=Put(key, value), read=Get(key, result)');
     expect(text).toContain('1 :> 5');
     expect(text).toContain('Get(1, Nil) requires r = store[k] (Objects.tla:13)');
-    expect(text).toMatch(/To repeat: .* --spec \S+ --silent Flush\n/);
+    expect(ending?.repeat).toMatch(/ --spec \S+ --silent Flush$/);
   });
 
   it.each<[string, Partial<Operation>[], SpecFlags, string]>([

@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { checkLinearizable, kv, timelineHtml } from '../../../../conformance/history.ts';
 import type { Model, Operation } from '../../../../conformance/history.ts';
 import { toColumns } from '../../../../conformance/checks/linearize/columns.ts';
-import { showValue } from '../../../../conformance/checks/linearize/interner.ts';
+import { showValue } from '../../../../conformance/base/text/showValue.ts';
 import { linearizeFile } from '../../../../conformance/checks/linearize/linearizeFiles.ts';
 import type { TimelineData } from '../../../../conformance/report/timeline/data.ts';
 import { layOut } from '../../../../conformance/report/timeline/layout.ts';

@@ -212,7 +212,21 @@ describe.skipIf(!hasJava)('following a log', () => {
     const command = ['validate', spec, 'server.log', '--map', 'map.ts'];
     const lines = fileOf('server.log');
     project.write({ 'server.log': lines, 'map.ts': fileOf('map.ts') });
-    expect((await run(command)).stdout).toContain('accepted server.log: 5 events');
+    expect((await run(command)).stdout).toContain('server.log: ok (5 events)');
+    project.write({
+      'strict/Lock.tla': readFileSync(join(project.root, spec), 'utf8'),
+      'strict/Lock.cfg': readFileSync(join(project.root, 'specs/Lock.cfg'), 'utf8'),
+      'strict/start.log': lines.slice(0, lines.indexOf('\n') + 1),
+      'strict/bisim.config.mjs': 'export default { gaps: { strict: true } };',
+    });
+    const strict = await run([
+      'validate',
+      'strict/Lock.tla',
+      'strict/start.log',
+      '--map',
+      'map.ts',
+    ]);
+    expect(strict.stdout).toMatch(/^\S+: checked [^]*\nINCONCLUSIVE: .*\(exit 4\)\n$/);
     project.write({ 'server.log': lines.replace('ann acquired', 'bob acquired') });
     const { exitCode, stdout } = await run([...command, '--follow']);
     expect(exitCode).toBe(1);

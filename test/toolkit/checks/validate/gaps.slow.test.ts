@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runValidate } from '../../../../conformance/ui/commands/runValidate.ts';
+import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
 import { validateReportSchema } from '../../../../conformance/report/schemas/validateReport.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
@@ -349,13 +350,8 @@ Next == Add
       progress: { write: () => true },
     };
     const files = run({ ...take, extra: 1 }, release);
-    const { text, report } = await runValidate(
-      'Held.tla',
-      files,
-      { cache: false, merge: false },
-      context,
-    );
-    expect(text.split('`extra`')).toHaveLength(2);
-    expect(validateReportSchema.parse(report).gaps).toHaveLength(1);
+    const outcome = await runValidate('Held.tla', files, { cache: false, merge: false }, context);
+    expect(outcomeText(outcome).split('`extra`')).toHaveLength(2);
+    expect(validateReportSchema.parse(outcome.report).gaps).toHaveLength(1);
   });
 });

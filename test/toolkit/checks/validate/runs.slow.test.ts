@@ -6,6 +6,7 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { change, createRecorder, modelValue } from '../../../../conformance/recorder.ts';
+import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import { validateReportSchema } from '../../../../conformance/report/schemas/validateReport.ts';
 import { runValidate } from '../../../../conformance/ui/commands/runValidate.ts';
 import type { ValidateFlags } from '../../../../conformance/ui/commands/validate.ts';
@@ -55,7 +56,11 @@ async function runValidateCommand(
   const { signal } = new AbortController();
   const context = { signal, cwd: recordings.folder, progress };
   const outcome = await runValidate(bindingPath, files, { ...flags, ...flagOverrides }, context);
-  return { ...outcome, report: validateReportSchema.parse(outcome.report) };
+  return {
+    ...outcome,
+    text: outcomeText(outcome),
+    report: validateReportSchema.parse(outcome.report),
+  };
 }
 
 describe.skipIf(!hasJava)('validation of whole runs', () => {
@@ -153,11 +158,15 @@ describe.skipIf(!hasJava)('validation of whole runs', () => {
     expect(lastMatched).toMatchObject({ file: 'early', line: 2 });
     expect(falseGuard).toMatchObject({ action: 'Choose', file: 'Voting.tla', line: 49 });
     expect(falseGuard!.text).toMatch(/^2 \* Cardinality\(.*\) > Cardinality\(Servers\)$/);
-    expect(text).toContain('rejected early: 1 of 2 events');
+    expect(text).toContain('early: failed (matched 1 of 2 events)');
+    expect(text).toContain('3 | {"clock":2,"action":"Choose"');
+    expect(text).not.toContain('Established');
     expect(text).toContain('[truncated-recording] early:4: skipped a truncated line');
     expect(text).toContain('last matched: early:2 Ask(b = 1)');
     expect(text).toContain('enabled there: Ask(b = 1), Ask(b = 2), Answer(s = s1, b = 1)');
-    expect(text).toMatch(/false guard of Choose: .*\n +Voting.tla:49:/);
+    expect(text).toMatch(
+      /false guard of Choose: .*\n +\S*Voting.tla:49:\d+\n +49 \| .*Cardinality/,
+    );
     expect(cases[1]).toMatchObject({ verdict: 'failed', file: 'early', line: 3 });
     expect(page!.counterexamples).toHaveLength(1);
   });

@@ -5,8 +5,10 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { linearize } from '../../../../conformance/checks/linearize/linearize.ts';
+import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import type { LinearizeRequest } from '../../../../conformance/checks/linearize/linearize.ts';
 import { checkLinearizable, checkLinearizableAsync, kv } from '../../../../conformance/history.ts';
 import type { Model, Operation, Switches } from '../../../../conformance/history.ts';
@@ -61,7 +63,28 @@ describe('bisim linearize', () => {
     expect(report).toMatchObject({ verdict: 'violation', operations: 2 });
     expect(report.reason).toContain('is stale');
     expect(report.operationsInvolved).toHaveLength(2);
-    expect(bad.text).toContain('To repeat: bisim linearize bad.jsonl --model kv');
+    expect(bad.ending?.repeat).toBe('bisim linearize bad.jsonl --model kv');
+  });
+
+  it('fits many passes on a screen, and shows and repeats a failure among them first', async () => {
+    const files = Array.from({ length: 30 }, (_, i) =>
+      writeFile(`h${i}`, toJsonLines(put, freshRead)),
+    );
+    expect(outcomeText(await run(files)).split('\n').length).toBeLessThanOrEqual(24);
+    expect((await run(files, { verbose: true })).text).toContain('h29: ok');
+    const { text, ending } = await run([...files, writeFile('late', toJsonLines(put, staleRead))]);
+    expect(text).toMatch(/^late: failed/);
+    expect(ending?.repeat).toBe('bisim linearize late --model kv');
+    expect(ending?.summary).toContain('1 of 31 histories violates linearizability');
+  });
+
+  it('quotes the lines of a plain file, but no bytes of a compressed one', async () => {
+    const history = `\r\n${toJsonLines(put, staleRead).trimEnd()}`;
+    writeFileSync(join(folder, 'packed.gz'), gzipSync(history, { level: 0 }));
+    expect((await run([writeFile('plain', history)])).text).toContain(
+      `3 | ${JSON.stringify(staleRead)}\n`,
+    );
+    expect((await run(['packed.gz'])).text).not.toContain(' | ');
   });
 
   it('writes the timeline of the first file that is not ok, with faults as bands', async () => {
@@ -118,7 +141,6 @@ describe('bisim linearize', () => {
     ['an unknown model', ['good.jsonl'], { model: 'tree' }, 'unknown model tree'],
     ['an unknown consistency model', ['good.jsonl'], { consistency: 'x' }, 'unknown consistency'],
     ['an invalid time limit', ['good.jsonl'], { limit: 'soon' }, 'not a valid duration'],
-    ['no file at all', [], {}, 'no history file was specified'],
     ['a missing model file', ['good.jsonl'], { model: './bad.ts' }, 'file not found'],
   ])('refuses %s, and suggests a next step', async (_what, files, overrides, message) => {
     const result = run(files, overrides);

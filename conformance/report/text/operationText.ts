@@ -1,7 +1,7 @@
 /** Formats operations for messages and reports. */
-import { showValue } from '../interner.ts';
-import type { Operation } from '../../../project/binding/operation.ts';
-import { printable } from '../../../base/text/printable.ts';
+import { showValue } from '../../base/text/showValue.ts';
+import type { Operation } from '../../project/binding/operation.ts';
+import { printable } from '../../base/text/printable.ts';
 
 /** Operations whose result is empty or ignored. */
 const operationsWithoutResult = new Set(['put', 'append', 'delete', 'write']);
