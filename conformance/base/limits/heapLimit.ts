@@ -42,11 +42,17 @@ export function hasHeapFor(bytes: number): boolean {
   return usedShare(bytes) < collectAbove;
 }
 
-/** Roughly how much heap it takes to parse and decode this JSON. Small values cost the most. */
-export function parsingBytes(text: string, separator: RegExp = /[,[{]/g): number {
-  let values = 1;
-  while (separator.test(text)) values += 1;
-  return 4 * text.length + 128 * values;
+/** Roughly how much heap it takes to parse this JSON, at these costs in bytes. */
+export function parsingBytes(text: string, { comma = /,/g, item = 12, list = 96 } = {}): number {
+  const count = (pattern: RegExp): number => {
+    let matches = 0;
+    while (pattern.test(text)) matches += 1;
+    return matches;
+  };
+  const lists = count(/[[{]/g);
+  // Small objects share their keys. A large one is a hash table.
+  const hashedKeys = Math.max(0, count(/":/g) - 16 * lists);
+  return text.length + item * count(comma) + list * lists + 128 * hashedKeys;
 }
 
 /** Undefined in a browser. Modules are loaded on demand, because a short check needs none. */

@@ -23,3 +23,14 @@ it.each([
 
   expect(stderr).toContain(`${name}:2: the record is too large for the heap`);
 });
+
+it.each([
+  ['a long string', `"${'x'.repeat(10_000_000)}"`],
+  ['many numbers', `[${'1,'.repeat(1_000_000)}1]`],
+])('checks a record with %s that fits', (name, value) => {
+  const line = `{"process":1,"op":"write","value":${value},"invoke":1,"return":2,"status":"ok"}\n`;
+  writeFileSync(join(folder, name), line);
+  const args = ['--max-old-space-size=64', cli, 'linearize', name];
+
+  expect(spawnSync(process.execPath, args, { cwd: folder }).status).toBe(0);
+});
