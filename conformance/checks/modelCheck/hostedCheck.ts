@@ -165,7 +165,8 @@ function concludeLog(
   const log = ending.log!;
   if (follower.isAtEnd()) {
     if (ending.verdict === 'ok') host.gaps.push(...follower.gaps());
-    return ending;
+    const next = 'Fix the deadlock, or set CHECK_DEADLOCK FALSE if one match of the log is enough.';
+    return ending.kind === 'deadlock' ? { ...ending, next } : ending;
   }
   const skipped = program.behaviour.temporal.find((name) => follower.isAboutProgress(name));
   const { kind = skipped ? 'liveness' : 'rejected', property = ending.kind ? undefined : skipped } =

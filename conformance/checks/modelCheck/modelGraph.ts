@@ -74,8 +74,8 @@ export interface ModelCheckResult
       | 'depth'
       | 'seconds'
       | 'diagnostic'
-      | 'log'
     > {
+  readonly log?: NonNullable<TlcResult['log']> & { readonly isComplete: boolean };
   readonly next?: string;
   /** The failure and its counterexample, as text. */
   readonly message?: string;
@@ -423,7 +423,7 @@ export function summarizeResult(result: ModelResult): ModelCheckResult {
     ...(kind !== null && { kind }),
     ...(property !== null && { property }),
     ...(failureView && { message: [behaviourText(failureView), ...engineNote].join('\n') }),
-    ...(result.tlc.log && { log: result.tlc.log }),
+    ...(result.tlc.log && { log: { ...result.tlc.log, isComplete: result.tlc.queue === 0 } }),
     ...(result.tlc.next && { next: result.tlc.next }),
     ...(result.tlc.diagnostic && { diagnostic: result.tlc.diagnostic }),
     ...(failureView && failureView.steps.length > 0 && { shown: failureView }),

@@ -8,8 +8,5 @@ export async function choosesAtRandom(context: CheckContext): Promise<boolean> {
   if (!unrepeatableOperator.includes('Random')) return false;
   // Without the syntax tree, every mention has to count.
   const syntax = await loadSyntax(modelSource(context)).catch(() => undefined);
-  if (syntax === undefined) return true;
-  const named = cfgText.split(/\W+/).map((word) => syntax.named(word));
-  const used = syntax.usedBy([...named, ...syntax.assumptions]);
-  return used.some(({ name }) => /Random(Element|Subset|SetOfSubsets)/.test(name));
+  return syntax?.cfgUses(cfgText, /Random(Element|Subset|SetOfSubsets)/) ?? true;
 }

@@ -225,8 +225,7 @@ function expectationMismatches(
     const failed = checkResult.property ?? `the check (${checkResult.kind})`;
     found.push(`models.json expects ${expect.property} to fail; ${failed} failed`);
   }
-  // The search of a trace spec may end at the first match, so its counts say nothing.
-  if (checkResult.verdict !== 'ok' || checkResult.log) return found;
+  if (checkResult.verdict !== 'ok') return found;
   for (const name of differingCounts(row, checkResult))
     found.push(
       `models.json expects ${name} ${expect[name]}; ${checker} finds ${checkResult[name]}`,
@@ -240,7 +239,10 @@ const differingCounts = (
   { expect }: Model['row'],
   facts: ModelCheckResult,
 ): (typeof countNames)[number][] =>
-  countNames.filter((name) => expect[name] !== undefined && expect[name] !== facts[name]);
+  countNames
+    // The search of a trace spec is depth-first, and may end at a match.
+    .filter((name) => !facts.log || (facts.log.isComplete && name !== 'depth'))
+    .filter((name) => expect[name] !== undefined && expect[name] !== facts[name]);
 
 /** The counts that have changed, provided that the model and its code have passed in full. */
 function countsToRecord(

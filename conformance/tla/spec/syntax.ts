@@ -231,6 +231,12 @@ export class SpecSyntax {
     return [...used];
   }
 
+  /** Whether the assumptions or the definitions that a cfg names use one of these operators. */
+  cfgUses(cfgText: string, operators: RegExp): boolean {
+    const named = cfgText.split(/\W+/).map((word) => this.named(word));
+    return this.usedBy([...named, ...this.assumptions]).some(({ name }) => operators.test(name));
+  }
+
   /** The module from which `module` has this operator through EXTENDS, or else `module` itself. */
   definingModule(module: string, name: string): string {
     return this.operatorIn(module, name)?.span.module ?? module;

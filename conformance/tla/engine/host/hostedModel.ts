@@ -30,7 +30,7 @@ const presentationLimits = { timeoutMs: 20_000, memoryMb: 1_024 };
 
 export class HostedModel {
   private constructor(
-    private readonly source: ModelSource,
+    readonly source: ModelSource,
     readonly syntax: SpecSyntax,
     readonly host: Host,
   ) {}

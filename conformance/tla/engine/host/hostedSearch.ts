@@ -4,6 +4,7 @@
 // single-worker TLC. It also generates the engine's random behaviours. With a `SearchGuide`, it is
 // depth-first in a log, and breadth-first only among the states at one entry.
 
+import { groupBy } from '../../../base/collections/groupBy.ts';
 import { Random } from '../../../base/runtime/random.ts';
 import type { Span } from '../../spec/syntax.ts';
 import type { SimulateMode } from '../../tlc/flags.ts';
@@ -80,16 +81,8 @@ export interface SimulatedStep {
 /** A step of a simulation can take less time than a yield, after which the clock is read. */
 const stepsPerYield = 8;
 
-/** The groups are in the order of their first steps. */
 function groupByAction(steps: readonly SimulatedStep[]): SimulatedStep[][] {
-  const groups: SimulatedStep[][] = [];
-  for (const step of steps) {
-    let i = groups.length - 1;
-    while (i >= 0 && groups[i]![0]!.action !== step.action) i--;
-    if (i < 0) groups.push([step]);
-    else groups[i]!.push(step);
-  }
-  return groups;
+  return [...groupBy(steps, ({ action }) => action).values()];
 }
 
 /** A behaviour. Its earlier states are read on demand, because it may be as long as a log. */
@@ -106,13 +99,14 @@ export interface HostedPath {
 export interface SearchGuide {
   /** False until the spec is seen to have a position in a log. */
   readonly isActive: boolean;
-  readonly hasSilentSteps: boolean;
+  /** Whether the search may end at a match, if no property is left to check. */
+  readonly mayStop: boolean;
   /** The number of entries that the path has matched. */
   rankOf(path: HostedPath): number;
   /** Whether the path has matched all entries. Default: the furthest path. */
   isAtEnd(path?: HostedPath): boolean;
-  /** Whether a property depends on no variable other than the position. */
-  isAboutProgress(property: string): boolean;
+  /** Whether a property depends on no variable other than the position, and `uses` that operator. */
+  isAboutProgress(property: string, uses?: string): boolean;
   onExpand(path: HostedPath): void;
   onStep(from: HostedPath, to: HostedPath, isNew: boolean): void;
 }
@@ -176,30 +170,32 @@ export class HostedSearch {
     const guide = this.#guide;
     const { invariants, steps, behaviour } = this.#program;
     let deadEnd: number | undefined;
-    let avoidsDeadlock = false;
-    while (stats.queue > 0 && !this.#host.hasExited && this.endedBy === undefined) {
+    let [isStuckEarly, stuttersAtEnd] = [false, false];
+    while (stats.queue > 0 && !this.#host.hasExited && !(this.endedBy && this.#hasTemporal)) {
       const path = this.#dequeue();
       const wasActive = guide?.isActive;
       guide?.onExpand(path);
-      // Such properties only ask whether the log matches, which one behaviour settles.
+      // A property that inspects the search only asks whether some behaviour matches the log.
       if (guide?.isActive && !wasActive)
-        this.#hasTemporal = !behaviour.temporal.every((name) => guide.isAboutProgress(name));
-      const { generated, distinct } = stats;
-      this.#expand();
-      if (guide?.isAtEnd(path)) {
-        const hasProperty = this.#hasTemporal || invariants.length + steps.length > 0;
-        avoidsDeadlock ||= guide.hasSilentSteps || stats.generated > generated;
-        if (stats.distinct === distinct && !hasProperty && !(checkDeadlock && avoidsDeadlock))
-          break;
-      } else if (checkDeadlock && stats.generated === generated) {
-        deadEnd ??= this.#currentIndex;
+        this.#hasTemporal = !behaviour.temporal.every((p) => guide.isAboutProgress(p, 'TLCGet'));
+      const { generated } = stats;
+      const isAtEnd = guide?.isAtEnd(path) === true;
+      // Next may be undefined where an invariant would have ended the search.
+      const successors = isAtEnd && this.endedBy ? [] : this.#expand();
+      if (checkDeadlock && stats.generated === generated && !isStuckEarly) {
+        [deadEnd, isStuckEarly] = [this.#currentIndex, !isAtEnd];
         if (!guide?.isActive) break;
       }
+      stuttersAtEnd ||= isAtEnd && successors.some(([to]) => to === this.#currentIndex);
+      const hasProperty = invariants.length + steps.length > (this.endedBy ? 1 : 0);
+      const isOpen = hasProperty || this.#hasTemporal || (checkDeadlock && deadEnd === undefined);
+      const mayStop = isAtEnd && guide.mayStop && !isOpen;
+      if (mayStop && !this.#firstFalse('postconditions', 'nothing')) break;
       onProgress();
       yield;
     }
-    // If each step consumes an entry, a dead end is only a wrong guess at what the log leaves open.
-    if (deadEnd !== undefined && (!guide?.isAtEnd() || guide.hasSilentSteps || avoidsDeadlock))
+    // A spec that stutters after its last entry does not mean to end in a deadlock.
+    if (deadEnd !== undefined && (isStuckEarly || stuttersAtEnd))
       throw new SearchFailure('deadlock', 'Deadlock reached.', {
         trace: this.#pathToState(false, deadEnd),
       });
@@ -445,13 +441,13 @@ export class HostedSearch {
     throw new SearchFailure(kind, message, { ...(name && { property: name }), span, trace });
   }
 
-  #expand(): void {
+  #expand(): [number, State][] {
     const isInitial = this.#currentIndex < 0;
     const found: [number, State][] = [];
     this.#forEachSuccessor((action) =>
       found.push([this.#visitSuccessor(action), this.#successorState]),
     );
-    if (!this.#hasTemporal || isInitial) return;
+    if (!this.#hasTemporal || isInitial) return found;
     const successors = found
       .filter(([to]) => to >= 0)
       .map(([to, state]): Successor => {
@@ -464,6 +460,7 @@ export class HostedSearch {
       this.#temporalCheck ??= new TemporalCheck(program, this.#memory);
       this.#temporalCheck.record(this.#currentIndex, this.#currentState, successors, program);
     });
+    return found;
   }
 
   /**

@@ -14,7 +14,7 @@ Next == NotDone /\ Log[l].n = l /\ l' = l + 1
 ====`;
 const cfg = 'INIT Init NEXT Next CHECK_DEADLOCK FALSE';
 const models = [
-  { model: 'Follow', mode: 'check', cfg: 'Follow.cfg' },
+  { model: 'Follow', mode: 'check', cfg: 'Follow.cfg', expect: { verdict: 'ok', distinct: 3 } },
   { model: 'Follow', mode: 'check', cfg: 'Negated.cfg', expect: { verdict: 'violation' } },
 ];
 
@@ -37,4 +37,8 @@ it.skipIf(!hasJava)('fails a trace spec once its log no longer matches', async (
 
   expect(await verdictsFor(2)).toEqual(['ok', 'ok']);
   expect(await verdictsFor(9)).toEqual(['violation', 'violation']);
+  project.write({
+    'specs/models.json': { models: [{ ...models[0], expect: { verdict: 'ok', distinct: 4 } }] },
+  });
+  expect(await verdictsFor(2)).toEqual(['violation']);
 });

@@ -93,6 +93,16 @@ History == n = 0 /\ turns = <<>> /\ [][Len(turns) < Size /\ Log[Len(turns) + 1].
 Leaky == Init /\ [][(Advance /\ Line.n = 1 /\ n < 2 /\ n' \in {n, n + 1}) \/ (turns = Size /\ Add(0))]_<<n, turns>>
 Of(p) == SelectSeq(Log, LAMBDA e : e.n % 2 = p)
 Nodes == n = 0 /\ turns = [p \in 0..1 |-> 1] /\ [][\E p \in 0..1 : turns[p] <= Len(Of(p)) /\ Of(p)[turns[p]].n = p /\ turns' = [turns EXCEPT ![p] = @ + 1] /\ n' = n]_<<n, turns>>
+Run == Advance /\ Line.n = 1 /\ n' \in {n, n + 1}
+Asserting == Init /\ [][Run /\ Assert(n < 2, "full")]_<<n, turns>>
+Dividing == Init /\ [][Run /\ 2 \div (2 - n) > 0]_<<n, turns>>
+Blocking == Init /\ [][n < 2 /\ Run]_<<n, turns>> /\ WF_turns(n < 2 /\ Run)
+Holding == Init /\ [][Run \/ (turns = Size /\ n = 0 /\ Add(0))]_<<n, turns>>
+Finishes == <>(turns = Size)
+Pending == turns < Size
+Copies == [i \in DOMAIN Log |-> [n |-> Log[i].n]]
+Copying == Init /\ [][Advance /\ Copies[turns + 1].n = 1 /\ n' = n]_<<n, turns>>
+LateAssert == Assert(turns < 2 \/ n < 2^turns - 1, "last branch")
 Appends == CSVWrite("%1$s", <<turns>>, "turns.csv")
 Short == Level < Len(Log)
 Bounded == n < atoi(IOEnv.MAX) /\ TLCGet("config").mode = "bfs"`;
@@ -239,7 +249,26 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
 
   it('searches depth-first, and takes the deadlock after the last line for a match', async () => {
     const report = await check('SPECIFICATION Guess', logOf(...Array<number>(25).fill(1)));
-    expect(report).toMatchObject({ exitCode: 0, distinct: 51, log: { matched: 25 } });
+    expect(report).toMatchObject({ exitCode: 0, log: { matched: 25 } });
+    expect(report.distinct).toBeLessThan(2 ** 15);
+  });
+
+  it.each([
+    ['Asserting CHECK_DEADLOCK FALSE', 3, 'assert'],
+    ['Dividing CHECK_DEADLOCK FALSE', 3, 'evaluation'],
+    ['Blocking', 3, 'deadlock'],
+    ['Holding', 3, 'deadlock'],
+    ['Blocking PROPERTY Finishes CHECK_DEADLOCK FALSE', 3, 'liveness'],
+    ['Guess INVARIANT Pending Small', 3, 'invariant'],
+    ['Guess CONSTRAINT LateAssert CHECK_DEADLOCK FALSE', 15, 'assert'],
+  ])('fails %s, although one behaviour gets through its jobs', async (cfg, jobs, kind) => {
+    const report = await check(`SPECIFICATION ${cfg}`, logOf(...Array<number>(jobs).fill(1)));
+    expect([report.kind, report.rejection]).toEqual([kind, undefined]);
+  });
+
+  it('is a design if it copies the entries', async () => {
+    const report = await check('SPECIFICATION Copying CHECK_DEADLOCK FALSE', logOf(1, 9));
+    expect([report.exitCode, report.log, report.warnings]).toEqual([0, undefined, []]);
   });
 
   it.each([
