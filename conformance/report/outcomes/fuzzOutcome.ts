@@ -2,7 +2,14 @@
 import type { StepText } from '../../tla/value/stepText.ts';
 import { formatSeconds } from '../text/columns.ts';
 import { concludeAgain } from '../../base/verdict/conclude.ts';
-import { eventsText, fuzzProblems, fuzzSummary, fuzzText, fuzzWork } from '../text/fuzzText.ts';
+import {
+  eventsText,
+  fuzzEnding,
+  fuzzProblems,
+  fuzzSummary,
+  fuzzText,
+  fuzzWork,
+} from '../text/fuzzText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import type { BehaviourView, ReportPage, StepView } from '../views/reportPage.ts';
 import type { FuzzFailure, FuzzReport } from '../schemas/fuzzReport.ts';
@@ -12,7 +19,7 @@ import { toStepViews } from '../views/stepView.ts';
 const caseVerdicts = { ok: 'passed', violation: 'failed', unknown: 'error' } as const;
 const stepsShownMax = 500;
 
-export function fuzzOutcome(report: FuzzReport, isInterrupted = false): Outcome {
+export function fuzzOutcome(report: FuzzReport, isInterrupted = false, verbose = false): Outcome {
   const { verdict, cluster, seconds, claims = [], gaps = [], strict } = report;
   const page: ReportPage = {
     title: `bisim fuzz: ${cluster}`,
@@ -26,7 +33,14 @@ export function fuzzOutcome(report: FuzzReport, isInterrupted = false): Outcome 
   };
   const cases = [fuzzCase(report)];
   const { exitCode } = concludeAgain({ claims, gaps, isInterrupted }, strict);
-  return { exitCode, report, text: fuzzText(report), cases, page };
+  return {
+    exitCode,
+    report,
+    text: fuzzText(report, verbose),
+    ending: fuzzEnding(report),
+    cases,
+    page,
+  };
 }
 
 export function fuzzCase(report: FuzzReport, name = report.cluster): ReportCase {

@@ -3,10 +3,34 @@
  * how to correct the binding. The advice is part of the failure's text, which every report shows.
  */
 import type { TypeMismatch, ValueType } from '../../tla/value/typeMismatch.ts';
+import type { ReplayFailure } from '../schemas/replayReport.ts';
 import type { FailureReport } from './failure.ts';
 
 const setRefines = "set `refines: true` in the binding (or in an adapter's greeting)";
 const sqlNumbers = 'SQL drivers return BIGINT, NUMERIC and COUNT(*) as strings';
+
+const nextSteps: Readonly<Record<string, string>> = {
+  init: "Make the code's initial states, as the binding's view shows them, those of the spec.",
+  threw: 'Correct the code or the binding where it threw.',
+  view: 'Correct how the binding converts between the states of the code and of the model.',
+  mutated: 'Correct the action, so that it leaves that state unchanged.',
+  unstable: 'Make the action depend only on its state and its arguments.',
+  'no-answer': 'Find out what the call waits for. If it is only slow, raise its time limit.',
+  model: 'Correct the spec, which violates its own cfg.',
+  liveness: 'Make the code take the step that ends this behaviour, or weaken the property.',
+  empty: 'Use a model or a trace with a step that the binding does not ignore.',
+};
+
+export function nextStepFor(failure: ReplayFailure | undefined, isSpecFree = false): string {
+  if (failure === undefined) return 'Correct the problem that is described above.';
+  const { kind, action = 'that step', schedule } = failure;
+  if (schedule !== undefined || isSpecFree)
+    return 'Correct the code, so that it also works when events occur in this order.';
+  return (
+    nextSteps[kind] ??
+    `Correct ${action} in the code or its binding or, if those are right, in the spec.`
+  );
+}
 
 export function adviceFor(failure: FailureReport): string[] {
   // After a refusal, the differences are the changes that the step should have made.

@@ -1,28 +1,46 @@
 /** Formats the report of a replay as text. */
 import type { ReplayFailure, ReplayReport } from '../schemas/replayReport.ts';
-import { formatColumns, formatInteger, formatSeconds } from '../text/columns.ts';
-import { conclusionText } from '../text/conclusionText.ts';
+import { counted, formatColumns, formatInteger, formatSeconds } from '../text/columns.ts';
+import type { Ending } from '../outcomes/outcome.ts';
 import { guidedLines } from '../text/guidedText.ts';
 import { scheduleCoverageLine } from '../text/scheduleText.ts';
 import { warningText } from '../text/tlcOutputText.ts';
+import { nextStepFor } from './advice.ts';
 import { groupByCause, type Cause } from './causes.ts';
 import { unnamedAction } from './failure.ts';
 
 const uncoveredPrintedMax = 10;
 
-/** Formats the JSON report as text. */
-export function formatReplayReport(report: ReplayReport): string {
+export function replayText(report: ReplayReport, verbose = false): string {
+  const { failures, failureCounts = [], guided, schedules, savedTest } = report;
   const lines = [
-    ...groupByCause(report.failures).flatMap((cause, i) => causeLines(cause, i + 1, report)),
-    ...footerLines(report),
-    ...actionLines(report),
-    ...uncoveredLines(report),
-    ...(report.guided === undefined ? [] : guidedLines(report.guided)),
-    ...(report.schedules === undefined ? [] : [scheduleCoverageLine(report.schedules)]),
+    ...groupByCause(failures).flatMap((cause, i) => causeLines(cause, i + 1, report)),
+    ...unlistedFailureLines(failures, failureCounts),
+    ...(savedTest === undefined ? [] : [`saved a regression test to ${savedTest}`]),
+    ...(verbose ? [...actionLines(report), ...uncoveredLines(report)] : []),
+    ...(guided === undefined ? [] : guidedLines(guided, verbose)),
+    ...(schedules === undefined ? [] : [scheduleCoverageLine(schedules)]),
     ...problemsOf(report),
+    ...(verbose && failures.length > 0 ? [`checked: ${workText(report)}`] : []),
   ];
-  const details = lines.map((line) => `${line}\n`).join('');
-  return `${details}${conclusionText(report)}${summaryLine(report)}\n${warningText(report.warnings, report.gaps)}`;
+  return [...lines, warningText(report.warnings, report.gaps)].join('\n');
+}
+
+export function replayEnding(report: ReplayReport): Ending {
+  const { binding, model, verdict, savedTest } = report;
+  const subject = report.specFree === true ? `${binding} without a spec` : `${binding} on ${model}`;
+  const [failure, ...others] = groupByCause(report.failures).map(({ first }) => first);
+  const problem = (failure?.summary ?? report.reason)?.split('\n')[0];
+  if (verdict !== 'violation') return { summary: `${subject}: ${problem ?? workText(report)}` };
+  const more = others.length === 0 ? '' : `, and ${counted(others.length, 'other failure')}`;
+  const canSave = failure?.steps !== undefined && failure.kind !== 'model' && !savedTest;
+  const saving =
+    '\n  To keep the failure, add --save-test FILE.test.ts (Vitest) or --save FOLDER (a trace).';
+  return {
+    summary: `${subject}: ${problem}${more}`,
+    next: nextStepFor(failure, report.specFree) + (canSave ? saving : ''),
+    repeat: failure?.repeat,
+  };
 }
 
 /** The reason for a violation that has no failure. That for any other verdict is a gap. */
@@ -37,7 +55,7 @@ export function problemsOf({ verdict, reason }: ReplayReport): string[] {
 function causeLines(
   { first: shortestFailure, failures }: Cause<ReplayFailure>,
   number: number,
-  { failureCounts = [] }: ReplayReport,
+  { failureCounts = [], failures: allFailures }: ReplayReport,
 ): string[] {
   const isSimilar = (failure: { kind: string; action?: string | undefined }): boolean =>
     failures.some(({ kind, action }) => kind === failure.kind && action === failure.action);
@@ -49,7 +67,11 @@ function causeLines(
   const otherSavedFailures = failures.filter(
     (each) => each !== shortestFailure && each.saved !== undefined,
   );
-  return failureLines(shortestFailure, title, otherSavedFailures.length);
+  // The ending has the command of the first cause, which often repeats the others too.
+  const { repeat } = shortestFailure;
+  const isRepeatedByEnding = repeat === groupByCause(allFailures)[0]!.first.repeat;
+  const lines = failureLines(shortestFailure, title, otherSavedFailures.length);
+  return [...lines, ...(isRepeatedByEnding ? [] : [`repeat: ${repeat}`]), ''];
 }
 
 function failureLines(failure: ReplayFailure, title: string, otherSavedCount: number): string[] {
@@ -65,22 +87,7 @@ function failureLines(failure: ReplayFailure, title: string, otherSavedCount: nu
     ...(savedPath === undefined
       ? []
       : [`saved to ${savedPath}${otherSavedCount > 0 ? `, with ${otherSavedCount} others` : ''}`]),
-    `again: ${failure.repeat}`,
-    '',
   ];
-}
-
-function footerLines({ failures, failureCounts = [], mode, savedTest }: ReplayReport): string[] {
-  const lines = unlistedFailureLines(failures, failureCounts);
-  const replayable = failures.filter(({ steps, kind }) => steps !== undefined && kind !== 'model');
-  if (savedTest !== undefined) lines.push(`saved a regression test to ${savedTest}`);
-  else if (replayable.length > 0)
-    lines.push(
-      'use --save-test FILE.test.ts to save the first failure as a Vitest regression test',
-    );
-  if (replayable.some(({ saved }) => saved === undefined) && mode !== 'trace')
-    lines.push('use --save FOLDER to save each failure as a replayable trace');
-  return lines.length === 0 ? [] : [...lines, ''];
 }
 
 /** Summarizes the failures that were only counted, for the actions that have no listed failure. */
@@ -123,7 +130,7 @@ function actionLines(report: ReplayReport): string[] {
   return [
     report.specFree === true
       ? 'sequential calls that returned'
-      : `${hasTraces(report) ? 'steps' : 'edges'} by action`,
+      : `${hasTraces(report) ? 'steps' : 'transitions'} by action`,
     ...formatColumns(rows, { rightAligned: [1, 2] }),
     '',
   ];
@@ -135,20 +142,18 @@ function uncoveredLines({ uncovered, edges, replayed, ignored }: ReplayReport): 
   const listed = uncovered.slice(0, uncoveredPrintedMax).join(', ');
   const ellipsis = uncovered.length > uncoveredPrintedMax ? ', …' : '';
   const ignoredNote = ignored > 0 ? `, ${formatInteger(ignored)} of them for ignored actions` : '';
-  const countPhrase =
-    untakenCount === 1 ? '1 edge was' : `${formatInteger(untakenCount)} edges were`;
+  const countPhrase = counted(untakenCount, 'transition was', 'transitions were');
   return [`${countPhrase} not taken${ignoredNote}: ${listed}${ellipsis}`, ''];
 }
 
-function summaryLine(report: ReplayReport): string {
-  const { verdict, binding, model, mode, edges, replayed, steps, cached } = report;
-  const coverageText =
-    mode === 'edges'
-      ? `${formatInteger(replayed)} of ${formatInteger(edges)} edges`
-      : `${pathsText(report)}, ${formatInteger(steps)} ${steps === 1 ? 'step' : 'steps'}` +
-        (edges > 0 ? `, ${formatInteger(replayed)} of ${formatInteger(edges)} edges` : '');
+/** What ran, and how much of the model it covers. */
+function workText(report: ReplayReport): string {
+  const { verdict, mode, edges, replayed, steps, cached, claims = [] } = report;
   const untaken = verdict === 'ok' && mode === 'simulation' ? neverTaken(report) : [];
   const remarks = [
+    mode === 'edges' ? '' : `${pathsText(report)}, ${counted(steps, 'step')}`,
+    edges === 0 ? '' : `${formatInteger(replayed)} of ${counted(edges, 'transition')}`,
+    verdict === 'ok' ? (claims.find(({ kind }) => kind === 'binding')?.scope ?? '') : '',
     untaken.length === 0 ? '' : `never took ${untaken.join(' or ')}`,
     report.refusalsSkipped === undefined ? '' : 'disabled actions not tried',
     report.shard === null ? '' : `shard ${report.shard}`,
@@ -158,20 +163,16 @@ function summaryLine(report: ReplayReport): string {
     report.source === 'recording' ? 'on the recorded graph' : '',
     cached ? 'cached' : `${formatSeconds(report.seconds)} s`,
   ];
-  const passText = report.specFree === true ? 'no race found' : 'conforms';
-  const successText = mode === 'guided' ? 'no mismatch found (not exhaustive)' : passText;
-  const verdictText =
-    verdict === 'ok' ? successText : verdict === 'violation' ? 'VIOLATION' : 'INCONCLUSIVE';
-  return `${verdictText}: ${binding} on ${model}: ${[coverageText, ...remarks.filter((part) => part !== '')].join(', ')}`;
+  return remarks.filter((part) => part !== '').join(', ');
 }
 
-/** For example, "3 tours, 120 walks". */
+/** For example, "3 paths, 120 walks". */
 function pathsText(report: ReplayReport): string {
   const { mode } = report;
   const pathNoun =
-    mode === 'tours' ? 'tour' : mode === 'walk' || mode === 'guided' ? 'walk' : 'trace';
+    mode === 'tours' ? 'path' : mode === 'walk' || mode === 'guided' ? 'walk' : 'trace';
   const { phases = [{ name: pathNoun, paths: report.paths }] } = report;
   return phases
-    .map(({ name, paths }) => `${formatInteger(paths)} ${name}${paths === 1 ? '' : 's'}`)
+    .map(({ name, paths }) => counted(paths, name === 'tour' ? 'path' : name))
     .join(', ');
 }

@@ -1,7 +1,7 @@
 /** Formats the report of `bisim fuzz` for the terminal. */
 import { shorten } from '../../base/text/shorten.ts';
 import { counted, formatInteger, formatSeconds } from './columns.ts';
-import { conclusionText } from './conclusionText.ts';
+import type { Ending } from '../outcomes/outcome.ts';
 import { falseConjunctLines } from './conjunctText.ts';
 import { entryTables, type EntryTable } from '../views/entryTables.ts';
 import { scheduleLines } from './scheduleText.ts';
@@ -47,6 +47,7 @@ function failureText(failure: FuzzFailure): string {
     ...inFlightLines(failure),
     ...(kind === 'progress' ? [] : explanation),
     ...notes,
+    ...(failure.saved === undefined ? [] : [`saved to ${failure.saved}`]),
   ].join('\n');
 }
 
@@ -109,10 +110,12 @@ const verdictTexts = {
   unknown: 'INCONCLUSIVE',
 };
 
-export function fuzzSummary(report: FuzzReport): string {
-  const { verdict, cluster, seconds, waivers } = report;
-  const waived = waivers.length === 0 ? '' : `, ${waivers.length} waived`;
-  return `${verdictTexts[verdict]}: ${cluster}: ${fuzzWork(report)}${waived}, ${formatSeconds(seconds)} s`;
+export const fuzzSummary = (report: FuzzReport): string =>
+  `${verdictTexts[report.verdict]}: ${report.cluster}: ${effortText(report)}`;
+
+function effortText(report: FuzzReport): string {
+  const waived = report.waivers.length === 0 ? '' : `, ${report.waivers.length} waived`;
+  return `${fuzzWork(report)}${waived}, ${formatSeconds(report.seconds)} s`;
 }
 
 /** The clusters in the report of `verify`. Their failures are listed among its problems. */
@@ -126,20 +129,23 @@ export function clusterTable(reports: readonly (FuzzReport & { name: string })[]
 /** Describes why the verdict is not ok. The list is empty if it is. */
 export function fuzzProblems({ failure, reason }: FuzzReport): string[] {
   if (failure === undefined) return reason === null ? [] : [reason];
-  const { saved, repeat } = failure;
-  const lines = [
-    failureText(failure),
-    saved === undefined
-      ? 'use --save FOLDER with bisim fuzz to keep this schedule'
-      : `saved to ${saved}`,
-    ...(repeat === undefined ? [] : [`again: ${repeat}`]),
-    `to look past this failure, use --waive ${failure.name}, or list it in waivers`,
-  ];
-  return [lines.join('\n')];
+  const repeat = failure.repeat === undefined ? '' : `\nrepeat: ${failure.repeat}`;
+  return [`${failureText(failure)}\nnext: ${nextStep(failure)}${repeat}`];
 }
 
-export function fuzzText(report: FuzzReport): string {
-  const failure = report.failure ? `${fuzzProblems(report).join('\n')}\n\n` : '';
-  const events = eventsText(report);
-  return `${failure}${events && `events: ${events}\n`}${conclusionText(report)}${fuzzSummary(report)}\n`;
+function nextStep({ name, saved }: FuzzFailure): string {
+  const saving = saved === undefined ? ' To keep it, use bisim fuzz --save FOLDER.' : '';
+  return `Correct the nodes' code for this schedule.${saving}\n  To look past this failure, use --waive ${name}, or list it in waivers.`;
+}
+
+export function fuzzText(report: FuzzReport, verbose = false): string {
+  const statistics = `search: ${fuzzWork(report)}\nevents: ${eventsText(report) || 'none'}\n`;
+  return `${report.failure ? `${failureText(report.failure)}\n` : ''}${verbose ? statistics : ''}`;
+}
+
+export function fuzzEnding(report: FuzzReport): Ending {
+  const { cluster, failure } = report;
+  if (failure === undefined) return { summary: `${cluster}: sampled ${effortText(report)}` };
+  const summary = `${cluster}: ${failure.summary.split('\n')[0]}`;
+  return { summary, next: nextStep(failure), repeat: failure.repeat };
 }

@@ -29,10 +29,11 @@ function gapLines(title: string, gaps: readonly string[][]): string[] {
   return [title, ...formatColumns(gaps.slice(0, gapsShownMax), {}), ...more, ''];
 }
 
-export function guidedLines(coverage: GuidedCoverage): string[] {
+export function guidedLines(coverage: GuidedCoverage, verbose: boolean): string[] {
   const { actions, guards, branches = [], depth, checked, endedBy } = coverage;
   // Walks stop at the first failure, so gaps in their coverage would be meaningless.
   if (endedBy === 'failure') return [];
+  if (!verbose) return [guidedSummary(coverage)];
   const rows = actions.map(({ action, taken, ignored }) => [
     action,
     formatInteger(taken),

@@ -1,7 +1,9 @@
 /** The text of a report of `bisim mutate`. */
 import type { MutantRow, MutateReport } from '../schemas/mutateReport.ts';
 import { counted, formatColumns } from './columns.ts';
-import { conclusionText, groupedBy } from './conclusionText.ts';
+import { groupedBy } from './conclusionText.ts';
+import type { Ending } from '../outcomes/outcome.ts';
+import { mutateGaps } from '../../base/verdict/gaps/mutate.ts';
 
 export const mutantVerdictText = ({ verdict, by: killedBy, accepted }: MutantRow): string =>
   verdict === 'killed' ? `killed by ${killedBy}` : accepted ? 'accepted' : verdict;
@@ -18,27 +20,35 @@ const sectionTitleByVerdict = {
   invalid: 'Not counted: cannot be parsed or evaluated',
 } as const;
 
-export function mutateText(report: MutateReport): string {
-  const { binding, model, possible, judged, killed, holes, equivalent, outside, mutants } = report;
-  const survivors = Object.entries({ equivalent, "outside the model's bounds": outside })
-    .filter(([, count]) => count > 0)
-    .map(([label, count]) => `; ${count} ${label}`);
-  const lines = [
-    `${binding} on ${model}: score ${scoreText(report.score)} (${killed} killed, ${counted(holes, 'hole')})`,
-    `${judged} of ${counted(possible, 'mutant')} in ${report.seconds.toFixed(1)} s${survivors.join('')}`,
-    ...killTable(mutants),
-  ];
-  for (const [verdict, title] of Object.entries(sectionTitleByVerdict)) {
+export function mutateText({ mutants, score, seconds }: MutateReport, verbose = false): string {
+  const lines = Object.entries(sectionTitleByVerdict).flatMap(([verdict, title]) => {
     const rows = mutants.filter((mutant) => mutant.verdict === verdict && !mutant.accepted);
-    if (rows.length === 0) continue;
-    lines.push('', title);
-    for (const mutant of rows) {
-      lines.push(`  ${mutant.id} (${mutant.inside}): ${mutant.reason}`);
-      lines.push(mutantDiffText(mutant).replace(/^/gm, '    '));
-    }
-  }
-  const conclusion = conclusionText(report);
-  return `${lines.join('\n')}\n${conclusion && `\n${conclusion}`}`;
+    if (rows.length === 0) return [];
+    if (!verbose && verdict !== 'hole' && verdict !== 'unknown')
+      return `${title} (${rows.length}; --verbose lists them)`;
+    const described = rows.flatMap((mutant) => [
+      `  ${mutant.id} (${mutant.inside}): ${mutant.reason}`,
+      mutantDiffText(mutant).replace(/^/gm, '    '),
+    ]);
+    return [title, ...described, ''];
+  });
+  const total = `score ${scoreText(score)} in ${seconds.toFixed(1)} s\n`;
+  return [...lines, ...(verbose ? killTable(mutants) : []), total].join('\n');
+}
+
+export function mutateEnding({
+  binding,
+  model,
+  possible,
+  judged,
+  killed,
+  holes,
+}: MutateReport): Ending {
+  const result = `${holes > 0 ? `${holes} undetected, ` : ''}${killed} killed`;
+  return {
+    summary: `${binding} on ${model}: ran ${judged} of ${counted(possible, 'mutant')}: ${result}`,
+    next: holes > 0 ? mutateGaps['surviving-mutant'].next : undefined,
+  };
 }
 
 /** Counts the verdicts of each mutation operator. */
@@ -51,5 +61,5 @@ function killTable(mutants: readonly MutantRow[]): string[] {
       .map((group) => `${mutantVerdictText(group[0]!)} ${group.length}`)
       .join(', '),
   ]);
-  return ['', ...formatColumns(rows)];
+  return formatColumns(rows);
 }

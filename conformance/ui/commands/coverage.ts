@@ -1,5 +1,5 @@
 /** Defines the flags and help of `bisim coverage`. */
-import { defineCommand } from './command.ts';
+import { type CommandFlags, defineCommand } from './command.ts';
 import {
   argumentList,
   bindingConfig,
@@ -35,7 +35,7 @@ const flags = {
   cache,
 } as const;
 
-export type CoverageFlags = FlagsOf<typeof flags>;
+export type CoverageFlags = FlagsOf<typeof flags> & Partial<CommandFlags>;
 
 export const coverageCommand = defineCommand({
   name: 'coverage',

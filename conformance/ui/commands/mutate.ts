@@ -1,6 +1,6 @@
 /** Defines the flags and help of `bisim mutate`. */
 import { defaultLimits } from '../../base/limits/limits.ts';
-import { defineCommand } from './command.ts';
+import { type CommandFlags, defineCommand } from './command.ts';
 import {
   argument,
   cache,
@@ -47,7 +47,7 @@ const flags = {
   ...jarFlags,
 } as const;
 
-export type MutateFlags = FlagsOf<typeof flags>;
+export type MutateFlags = FlagsOf<typeof flags> & Partial<CommandFlags>;
 
 export const mutateCommand = defineCommand({
   name: 'mutate',

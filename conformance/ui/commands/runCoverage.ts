@@ -7,19 +7,18 @@ import { bindingFiles } from '../../project/config/bindingFiles.ts';
 import type { CoverageReport, CoveredBinding } from '../../report/schemas/coverageReport.ts';
 import { formatColumns, formatInteger } from '../../report/text/columns.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
-import { conclusionText } from '../../report/text/conclusionText.ts';
+import { listOf } from '../../report/text/conclusionText.ts';
 import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
 import { failedInputGap, gap, mergeFindings, type Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
-import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
+import type { Ending, Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { makeProgress } from '../../report/text/progress.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { type BindingCoverage, coverBinding } from '../../suites/coverage/coverBinding.ts';
 import type { CommandEnvironment } from './command.ts';
 import type { CoverageFlags } from './coverage.ts';
 
-const listedGuardsMax = 40;
-const listedUncoveredMax = 40;
+const listedMax = 5;
 
 export async function runCoverage(
   paths: readonly string[],
@@ -70,11 +69,9 @@ export async function runCoverage(
   } finally {
     progress.end();
   }
-  return buildOutcome(results, policy, {
-    unchecked,
-    seconds: (performance.now() - startedAt) / 1000,
-    aborted: signal.aborted,
-  });
+  const seconds = (performance.now() - startedAt) / 1000;
+  const { verbose = false } = flags;
+  return buildOutcome(results, policy, { unchecked, seconds, aborted: signal.aborted, verbose });
 }
 
 function validateArguments(paths: readonly string[], { trace, config, mode }: CoverageFlags): void {
@@ -98,12 +95,9 @@ function validateArguments(paths: readonly string[], { trace, config, mode }: Co
 function buildOutcome(
   results: readonly BindingCoverage[],
   policy: GapPolicy,
-  {
-    seconds,
-    aborted,
-    unchecked,
-  }: { readonly seconds: number; readonly aborted: boolean; readonly unchecked: readonly Gap[] },
+  run: { seconds: number; aborted: boolean; verbose: boolean; unchecked: readonly Gap[] },
 ): Outcome {
+  const { seconds, aborted, verbose, unchecked } = run;
   const findings = mergeFindings([
     ...results.map((each) => each.findings),
     { claims: [], gaps: unchecked },
@@ -127,14 +121,15 @@ function buildOutcome(
   return {
     exitCode: conclude({ ...findings, isInterrupted: aborted }, policy).exitCode,
     report,
-    text: shown.map(formatCoverage).join('\n') + conclusionText(report),
+    text: shown.map((each) => formatCoverage(each, verbose)).join('\n'),
+    ending: endingOf(report),
     cases: results.map((result) => toReportCase(result, policy)),
     page: {
       title: 'Coverage of the spec',
       verdict: report.verdict,
       facts: bindings.map((result) => [
         result.binding,
-        `${result.reached} of ${result.edges} edges, ${result.statesReached} of ${result.states} states`,
+        `${result.reached} of ${result.edges} transitions, ${result.statesReached} of ${result.states} states`,
       ]),
       coverage: bindings.flatMap(({ binding: group, actions }) =>
         actions.map(({ action, edges, reached }) => ({ group, action, edges, reached })),
@@ -142,6 +137,17 @@ function buildOutcome(
       problems: shown.flatMap(({ problems }) => problems),
     },
   };
+}
+
+function endingOf({ bindings, claims = [] }: CoverageReport): Ending {
+  const failed = claims.find(({ violation }) => violation !== undefined);
+  const next =
+    'Correct that failure, which bisim replay or bisim validate explains; then measure again.';
+  if (failed) return { summary: `${failed.name}: ${failed.violation!.split('\n')[0]}`, next };
+  const total = (field: 'reached' | 'edges'): string =>
+    formatInteger(bindings.reduce((sum, each) => sum + each[field], 0));
+  const subject = bindings.length === 1 ? bindings[0]!.binding : `${bindings.length} bindings`;
+  return { summary: `${subject} covered ${total('reached')} of ${total('edges')} transitions` };
 }
 
 const reportVerdict = ({ verdict }: Pick<Conclusion, 'verdict'>): CoverageReport['verdict'] =>
@@ -167,39 +173,28 @@ function toReportCase({ covered, findings }: BindingCoverage, policy: GapPolicy)
  * the actions that were never taken, and a guard's `forbiddenIn` counts the visited states in which
  * it is false.
  */
-function formatCoverage(coverage: CoveredBinding): string {
-  const {
-    binding,
-    model,
-    from: sources,
-    states,
-    statesReached,
-    edges,
-    reached,
-    never: neverTaken,
-    problems,
-  } = coverage;
-  const actions = coverage.actions.map((row) => [
+function formatCoverage(coverage: CoveredBinding, verbose: boolean): string {
+  const { binding, model, from, states, statesReached, edges, reached, never, problems } = coverage;
+  const shown = coverage.actions.filter((row) => verbose || row.reached < Math.max(row.edges, 1));
+  const actions = shown.map((row) => [
     row.action,
-    `${formatInteger(row.reached)} of ${formatInteger(row.edges)} edges`,
+    `${formatInteger(row.reached)} of ${formatInteger(row.edges)} transitions`,
     row.recorded > 0 ? `${formatInteger(row.recorded)} recorded steps` : '',
     row.ignored ? 'ignored: not implemented by the code' : '',
   ]);
-  const unexercisedGuards = coverage.guards.filter(
-    ({ reached: takenCount, forbiddenIn }) => takenCount > 0 && forbiddenIn === 0,
+  const alwaysEnabled = coverage.guards.flatMap((guard) =>
+    guard.reached > 0 && guard.forbiddenIn === 0 ? guard.label : [],
   );
-  const rows = unexercisedGuards
-    .slice(0, listedGuardsMax)
-    .map(({ label }) => [label, 'never false in the visited states']);
+  const list = (names: readonly string[]): string => listOf(names, verbose ? Infinity : listedMax);
   return [
-    `${binding} on ${model}, by ${sources.join(', ')}`,
-    `${formatInteger(reached)} of ${formatInteger(edges)} edges, ${formatInteger(statesReached)} of ${formatInteger(states)} states`,
-    ...formatColumns(actions),
-    ...(rows.length === 0 ? [] : ['guards never exercised', ...formatColumns(rows)]),
-    ...(neverTaken.length === 0
-      ? []
-      : [`never: ${neverTaken.slice(0, listedUncoveredMax).join(', ')}`]),
     ...problems,
+    `${binding} on ${model}, by ${list(from)}`,
+    `${formatInteger(reached)} of ${formatInteger(edges)} transitions, ${formatInteger(statesReached)} of ${formatInteger(states)} states`,
+    ...formatColumns(actions),
+    ...(alwaysEnabled.length === 0
+      ? []
+      : [`never disabled in the visited states: ${list(alwaysEnabled)}`]),
+    ...(never.length === 0 ? [] : [`never taken: ${list(never)}`]),
     '',
   ].join('\n');
 }

@@ -19,7 +19,7 @@ import type { ReplayReport } from '../../report/schemas/replayReport.ts';
 import type { ReportPage } from '../../report/views/reportPage.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { relativeToCwd } from '../../checks/replay/replayReport.ts';
-import { formatReplayReport, problemsOf } from '../../report/replay/replayText.ts';
+import { problemsOf, replayEnding, replayText } from '../../report/replay/replayText.ts';
 import { groupByCause } from '../../report/replay/causes.ts';
 import { replayBinding } from '../../checks/replay/replayBinding.ts';
 import { failureView } from '../../report/replay/failureView.ts';
@@ -104,7 +104,8 @@ async function replayBoundModel(
     return {
       exitCode: replayed.exitCode,
       report,
-      text: formatReplayReport(report),
+      text: replayText(report, flags.verbose),
+      ending: replayEnding(report),
       cases: toReportCases(report, boundModel.path),
       page: buildPage(report, origin),
     };
@@ -122,7 +123,7 @@ function toReportCases(report: ReplayReport, path: string): ReportCase[] {
     name: `${report.model} ${report.mode} ${i + 1}: ${failure.kind}`,
     verdict: 'failed',
     message: failure.summary,
-    details: `${failure.text}\nagain: ${failure.repeat}`,
+    details: `${failure.text}\nrepeat: ${failure.repeat}`,
   }));
   const { verdict, seconds, reason } = report;
   const overallCase: ReportCase = {
@@ -150,7 +151,7 @@ function buildPage(report: ReplayReport, origin: FailureOrigin | undefined): Rep
       report.specFree === true
         ? ['spec', 'none']
         : report.guided === undefined
-          ? ['edges taken', `${replayed} of ${edges}`]
+          ? ['transitions taken', `${replayed} of ${edges}`]
           : ['coverage', guidedSummary(report.guided)],
       ['paths', String(paths)],
       ['steps', String(steps)],

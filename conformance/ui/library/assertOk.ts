@@ -2,12 +2,14 @@
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { ReplayOutcome } from '../../checks/replay/replayBinding.ts';
-import { formatReplayReport } from '../../report/replay/replayText.ts';
+import { replayEnding, replayText } from '../../report/replay/replayText.ts';
 import type { FuzzReport } from '../../report/schemas/fuzzReport.ts';
 import type { MutateReport } from '../../report/schemas/mutateReport.ts';
 import { gapsText } from '../../report/text/conclusionText.ts';
-import { fuzzText } from '../../report/text/fuzzText.ts';
-import { mutateText } from '../../report/text/mutateText.ts';
+import { fuzzEnding, fuzzText } from '../../report/text/fuzzText.ts';
+import { mutateEnding, mutateText } from '../../report/text/mutateText.ts';
+import { outcomeText } from '../../report/text/outcomeText.ts';
+import type { Ending } from '../../report/outcomes/outcome.ts';
 import { terminalText } from '../../report/text/terminalText.ts';
 
 type Report = ReplayOutcome['report'] | FuzzReport | MutateReport;
@@ -21,8 +23,12 @@ export function assertOk<Result extends ReplayOutcome | Report>(result: Result):
   const { report = result as Report, exitCode = exitCodes.ok } = Object(
     result,
   ) as Partial<ReplayOutcome>;
-  const [subject, text] = describe(report);
-  if (report.verdict !== 'ok') throw new ConformanceError(terminalText(text).trimEnd());
+  const [subject, text, ending] = describe(report);
+  if (report.verdict !== 'ok') {
+    const code = exitCodes[report.verdict === 'unknown' ? 'inconclusive' : report.verdict];
+    const message = outcomeText({ exitCode: code, report, text, ending, cases: [] }, true);
+    throw new ConformanceError(terminalText(message).trimEnd());
+  }
   // The report of a replay does not record an interruption that came after its last step.
   if (exitCode !== exitCodes.ok) throw new ConformanceError(`${subject} was interrupted`);
   const gaps = gapsText(report);
@@ -30,10 +36,13 @@ export function assertOk<Result extends ReplayOutcome | Report>(result: Result):
   return result;
 }
 
-function describe(report: Report | undefined): [subject: string, text: string] {
-  if (report?.schema === 'bisim.replay.1') return [report.binding, formatReplayReport(report)];
-  if (report?.schema === 'bisim.mutate.1') return [report.binding, mutateText(report)];
-  if (report?.schema === 'bisim.fuzz.1') return [report.cluster, fuzzText(report)];
+function describe(report: Report | undefined): [subject: string, text: string, ending: Ending] {
+  if (report?.schema === 'bisim.replay.1')
+    return [report.binding, replayText(report, true), replayEnding(report)];
+  if (report?.schema === 'bisim.mutate.1')
+    return [report.binding, mutateText(report, true), mutateEnding(report)];
+  if (report?.schema === 'bisim.fuzz.1')
+    return [report.cluster, fuzzText(report, true), fuzzEnding(report)];
   throw new TypeError(
     'assertOk needs the result of replayBinding, mutateBinding or fuzzCluster: await that call',
   );

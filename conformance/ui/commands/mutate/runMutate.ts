@@ -9,6 +9,7 @@ import { bindingFiles } from '../../../project/config/bindingFiles.ts';
 import {
   mutantDiffText,
   mutantVerdictText,
+  mutateEnding,
   mutateText,
   scoreText,
 } from '../../../report/text/mutateText.ts';
@@ -59,13 +60,16 @@ export async function runMutate(
       onWarning: (text) =>
         progress ? progress.note(`warning: ${text}`) : void sink.write(`warning: ${text}\n`),
     });
-    return buildOutcome(report, path);
+    return buildOutcome(report, path, flags);
   } finally {
     progress?.end();
   }
 }
 
-function buildOutcome(report: MutateReport, path: string): Outcome {
+function buildOutcome(report: MutateReport, path: string, flags: MutateFlags): Outcome {
+  const config = flags.config === undefined ? [] : ['--config', flags.config];
+  const repeatOf = (id: string): string =>
+    ['bisim', 'mutate', path, ...config, '--only', id].map(shellWord).join(' ');
   const cases = report.mutants.map((mutant): ReportCase => {
     const { id, file, line, verdict, reason, seconds } = mutant;
     const caseVerdict =
@@ -83,13 +87,16 @@ function buildOutcome(report: MutateReport, path: string): Outcome {
       message,
       file,
       line,
-      details: `${mutantDiffText(mutant)}\nagain: bisim mutate ${shellWord(path)} --only ${shellWord(id)}`,
+      details: `${mutantDiffText(mutant)}\nrepeat: ${repeatOf(id)}`,
     };
   });
   const { claims = [], gaps = [], strict } = report;
   const isInterrupted = report.verdict === 'interrupted';
   const { exitCode } = concludeAgain({ claims, gaps, isInterrupted }, strict);
-  return { exitCode, report, text: mutateText(report), cases, page: buildPage(report) };
+  const failed = cases.find(({ verdict }) => verdict === 'failed');
+  const ending = { ...mutateEnding(report), repeat: failed && repeatOf(failed.name) };
+  const text = mutateText(report, flags.verbose);
+  return { exitCode, report, text, ending, cases, page: buildPage(report) };
 }
 
 const pageVerdicts = {
