@@ -3,7 +3,7 @@
  * The failing path is run once more, with every call watched, so a passing replay pays nothing and
  * no binding that passes is refused.
  *
- * Invariant: each finding states something that the watched run did.
+ * Invariant: each finding states something that the replay or the watched run did.
  */
 import { isObject } from '../../base/collections/isObject.ts';
 import { BindingError } from '../../project/binding/binding.ts';
@@ -78,6 +78,12 @@ async function findMistake(
   const { graph, binding, options } = context;
   if (!hasSpec(binding) || adapterOf(binding) !== undefined || options.signal?.aborted) return;
   if (!reviewedKinds.has(failure.kind) || failure.overlap || graph.nodeCount === 0) return;
+  const hasStartedRight = graph.initial.length === 1 && taken?.includes(1) === true;
+  if (failure.kind === 'init' && isRunning(binding) && hasStartedRight)
+    return {
+      problem: 'another instance started in the right state',
+      fix: 'make `start` create or reset all state, including variables of a module and stored data',
+    };
   const calls: WatchedCall[] = [];
   const run = createCaseRunner({ ...context, binding: watchCalls(binding, calls) });
   const { action, failing = { start: graph.initial[0]!, edges: [] } } = failure;

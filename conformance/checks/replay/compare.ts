@@ -174,8 +174,7 @@ function describeDifferences(
   return {
     after: locator.formatView(row),
     differences: locator.differences(row, nearest ?? before),
-    comparedWith:
-      nearest === undefined ? 'the state before the step' : 'the nearest of its successors',
+    comparedWith: nearest === undefined ? 'the state before the step' : 'its closest result',
     // Other steps of the model that lead to exactly the state that the code reached.
     alike: [...new Set(labelsWithSameResult)],
   };

@@ -199,7 +199,10 @@ function actionGaps(
     }
     if (edges === undefined || taken === edges || !coversEdges) return [];
     const accepted = refines && { accepted: 'the binding has `refines`' };
-    return gap('untaken-edges', `${name}: ${taken} of ${edges} edges taken`, { name, ...accepted });
+    return gap('untaken-edges', `${name}: ${taken} of ${edges} transitions taken`, {
+      name,
+      ...accepted,
+    });
   });
 }
 
@@ -258,7 +261,7 @@ function uncheckedRefusals(
   if (!offers && binding?.isPure === false)
     return { reason: '--no-offers', accepted: 'requested with --no-offers' };
   if (binding?.isPure === true && mode === 'tours' && allPhases !== true)
-    return { reason: 'tours of pure code take only edges', accepted: 'requested with mode tours' };
+    return { reason: 'pure code only follows paths', accepted: 'requested with mode tours' };
   return refusalsSkipped === undefined ? undefined : { reason: refusalsSkipped };
 }
 

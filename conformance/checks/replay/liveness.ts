@@ -176,7 +176,7 @@ class LivenessCheck {
   #resultWithoutLasso(starts: readonly number[]): ShardResult {
     const isUntried = (edge: number): boolean => this.requested[edge] === 0;
     if (this.#reachedNodes(starts).some((node) => this.#refusedEdges(node).some(isUntried)))
-      return undecided('the tours could not try every step in the states that the code reaches');
+      return undecided('the paths could not try every step in the states that the code reaches');
     if (assumesMoreThanFairness(this.program))
       return undecided('the spec assumes more than WF and SF, which the code need not satisfy');
     return { ...emptyResult, liveness: { edges: this.driver.coverage.replayed } };

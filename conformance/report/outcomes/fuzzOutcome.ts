@@ -33,14 +33,8 @@ export function fuzzOutcome(report: FuzzReport, isInterrupted = false, verbose =
   };
   const cases = [fuzzCase(report)];
   const { exitCode } = concludeAgain({ claims, gaps, isInterrupted }, strict);
-  return {
-    exitCode,
-    report,
-    text: fuzzText(report, verbose),
-    ending: fuzzEnding(report),
-    cases,
-    page,
-  };
+  const text = fuzzText(report, verbose);
+  return { exitCode, report, text, ending: fuzzEnding(report), cases, page };
 }
 
 export function fuzzCase(report: FuzzReport, name = report.cluster): ReportCase {

@@ -7,6 +7,8 @@ import type { ReplayFailure } from '../schemas/replayReport.ts';
 import type { FailureReport } from './failure.ts';
 
 const setRefines = "set `refines: true` in the binding (or in an adapter's greeting)";
+const outsideState =
+  'the result depends on something outside the state, such as a variable of a module, the clock or a random number';
 const sqlNumbers = 'SQL drivers return BIGINT, NUMERIC and COUNT(*) as strings';
 
 const nextSteps: Readonly<Record<string, string>> = {
@@ -14,7 +16,7 @@ const nextSteps: Readonly<Record<string, string>> = {
   threw: 'Correct the code or the binding where it threw.',
   view: 'Correct how the binding converts between the states of the code and of the model.',
   mutated: 'Correct the action, so that it leaves that state unchanged.',
-  unstable: 'Make the action depend only on its state and its arguments.',
+  unstable: 'Keep all data in the state that the action is given, or use defineRunningBinding.',
   'no-answer': 'Find out what the call waits for. If it is only slow, raise its time limit.',
   model: 'Correct the spec, which violates its own cfg.',
   liveness: 'Make the code take the step that ends this behaviour, or weaken the property.',
@@ -33,6 +35,7 @@ export function nextStepFor(failure: ReplayFailure | undefined, isSpecFree = fal
 }
 
 export function adviceFor(failure: FailureReport): string[] {
+  if (failure.kind === 'unstable') return [outsideState];
   // After a refusal, the differences are the changes that the step should have made.
   const isRefusal = failure.kind === 'missing' && failure.after === undefined;
   const types = isRefusal ? undefined : failure.differences.find((each) => each.types)?.types;

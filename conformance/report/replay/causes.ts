@@ -3,6 +3,8 @@
  * `missing` step (only the model can take it) and as a `forbidden` step (only the code can). Each
  * failure belongs to exactly one group.
  */
+import { groupBy } from '../../base/collections/groupBy.ts';
+
 interface GroupableFailure {
   readonly kind: string;
   readonly summary: string;
@@ -23,18 +25,16 @@ function causeOf({ kind, summary, action }: GroupableFailure): string {
   return `${isStep ? 'step' : kind} ${action ?? ''}`;
 }
 
-const pathLengthOf = ({ path }: GroupableFailure): number => path?.length ?? 0;
+const shorter = <F extends GroupableFailure>(a: F, b: F): F =>
+  (b.path?.length ?? 0) < (a.path?.length ?? 0) ? b : a;
 
 export function groupByCause<F extends GroupableFailure>(failures: readonly F[]): Cause<F>[] {
-  const causes = new Map<string, F[]>();
-  for (const failure of failures) {
-    const key = causeOf(failure);
-    const group = causes.get(key);
-    if (group === undefined) causes.set(key, [failure]);
-    else group.push(failure);
-  }
+  // A nondeterministic action also takes wrong steps, which are only symptoms.
+  const unstable = failures.filter(({ kind }) => kind === 'unstable');
+  const isUnstable = ({ action }: F): boolean => unstable.some((each) => each.action === action);
+  const causes = groupBy(failures, (each) => (isUnstable(each) ? 'unstable' : causeOf(each)));
   return [...causes.values()].map((members) => ({
-    first: members.reduce((a, b) => (pathLengthOf(b) < pathLengthOf(a) ? b : a)),
+    first: (members.some(isUnstable) ? unstable : members).reduce(shorter),
     failures: members,
   }));
 }

@@ -1,6 +1,9 @@
 /** Formats a replay failure (a mismatch between code and model) as plain text. */
+import { shorten } from '../../base/text/shorten.ts';
+import { formatColumns } from '../text/columns.ts';
+import { listOf } from '../text/conclusionText.ts';
 import { scheduleLines } from '../text/scheduleText.ts';
-import type { PartDifference, VariableDifference } from '../../tla/value/rowDifference.ts';
+import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import { afterInitialState } from '../viewer/diagramLayout.ts';
 import { adviceFor } from './advice.ts';
 import type { Failure, FailureReport, FailureStep } from './failure.ts';
@@ -20,10 +23,7 @@ const faultHint =
   'if a call reports a fault in its result, throw that in the action, or declare it, as in `overlap: { refusals: [(result, afterFault) => afterFault && result?.status === 500] }`\n' +
   'if the store never fails in the middle of a call, set `overlap: { faults: 0 }` in the binding';
 
-function truncate(text: string, max = lineMax): string {
-  const line = text.replaceAll(/\s+/g, ' ');
-  return line.length <= max ? line : `${line.slice(0, max - 1)}…`;
-}
+const truncate = (text: string): string => shorten(text.replaceAll(/\s+/g, ' '), lineMax);
 
 function formatChange({ at, code, model }: PartDifference): string {
   // `at` is the path to the changed part, followed by " has" for an element of a set. In a step's
@@ -60,40 +60,25 @@ function pathLines(failure: FailureReport): string[] {
   return ['path:', '   1. initial state', ...start, ...steps];
 }
 
-/**
- * Formats the differences in two columns: each part's value in the code and in the model. `model`
- * describes which state of the model is shown.
- */
-function differenceTable(differences: readonly VariableDifference[], model: string): string[] {
+/** Formats the differences in two columns: each part's value in the code, and the expected one. */
+function differenceTable(failure: FailureReport): string[] {
+  const { differences, comparedWith = 'its state', isSelfCompared } = failure;
   const parts = differences.flatMap((each) => each.parts);
   if (parts.length === 0) return [];
   const rows = parts
     .slice(0, changesShownMax)
-    .map(({ at, code, model: modelValue }): string[] => [
-      truncate(at),
-      truncate(code ?? '(nothing)'),
-      truncate(modelValue ?? '(nothing)'),
-    ]);
+    .map(({ at, code = '(nothing)', model = '(nothing)' }) => [at, code, model].map(truncate));
   const more = parts.length > changesShownMax ? [`and ${parts.length - changesShownMax} more`] : [];
-  const head = ['', 'code', `model: ${model}`];
-  const widths = [0, 1].map((column) =>
-    Math.max(...[head, ...rows].map((row) => row[column]!.length)),
-  );
-  if (widths.some((width) => width > columnMax)) {
-    const stacked = rows.flatMap(([at, code, modelValue]) => [
-      at!,
-      `  code   ${code}`,
-      `  model  ${modelValue}`,
-    ]);
-    return [`code and model (${model}):`, ...stacked, ...more];
-  }
-  const lines = [head, ...rows].map((row) =>
-    row
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  );
-  return [...lines, ...more];
+  const other = isSelfCompared === true ? 'expected' : 'model';
+  const head = ['', 'code', `${other}: ${comparedWith}`];
+  if (rows.every(([at, code]) => Math.max(at!.length, code!.length) <= columnMax))
+    return [...formatColumns([head, ...rows], { indent: '' }), ...more];
+  const stacked = rows.flatMap(([at, code, model]) => [
+    at!,
+    `  ${'code'.padEnd(other.length)}  ${code}`,
+    `  ${other}  ${model}`,
+  ]);
+  return [`code and ${other} (${comparedWith}):`, ...stacked, ...more];
 }
 
 /**
@@ -101,8 +86,8 @@ function differenceTable(differences: readonly VariableDifference[], model: stri
  * is one.
  */
 function failingStepLines(failure: FailureReport): string[] {
-  const { action, args = [], choice, path, initial, differences, comparedWith } = failure;
-  const table = differenceTable(differences, comparedWith ?? 'its state');
+  const { action, args = [], choice, path, initial } = failure;
+  const table = differenceTable(failure);
   if (action === undefined) return table;
   const call =
     args.length === 0 ? action : `${action}(${args.map(({ value }) => value).join(', ')})`;
@@ -117,7 +102,7 @@ function failingStepLines(failure: FailureReport): string[] {
 
 /** The sequential part of the path, and then the calls with a lane each. */
 function overlapLines(failure: FailureReport): string[] {
-  const { overlap, schedule, path = [], differences, comparedWith = 'its state' } = failure;
+  const { overlap, schedule, path = [] } = failure;
   const { calls, orders = [] } = overlap!;
   const heading = failure.isSelfCompared === true ? 'in sequential runs:' : 'the model allows:';
   const mayBeDeclared = failure.kind === 'threw' || failure.hasWrongReply === true;
@@ -128,7 +113,7 @@ function overlapLines(failure: FailureReport): string[] {
     ...pathLines({ ...failure, path: sequential }),
     'schedule, with a lane per call:',
     ...scheduleLines(afterInitialState(schedule!), undefined, mark),
-    ...differenceTable(differences, comparedWith).map((line) => `       ${line}`),
+    ...differenceTable(failure).map((line) => `       ${line}`),
     ...(orders.length === 0 ? [] : [heading, ...orders.map((order) => `  ${order}`)]),
     ...(calls.length > 1 && mayBeDeclared ? [contentionHint] : []),
     ...(calls.length > 1 ? [overlapHint] : []),
@@ -158,14 +143,10 @@ function failureLines(failure: FailureReport): string[] {
   else lines.push(...overlapLines(failure));
   if (stepsWithSameResult !== undefined && stepsWithSameResult.length > 0)
     lines.push(`the model produces the same result for: ${stepsWithSameResult.join(', ')}`);
-  if (enabled !== undefined) {
-    const listed = enabled.slice(0, callsShownMax).join(', ');
-    const more =
-      enabled.length > callsShownMax ? ` and ${enabled.length - callsShownMax} more` : '';
-    lines.push(`the model allows there: ${enabled.length === 0 ? 'nothing' : listed + more}`);
-  }
+  if (enabled !== undefined)
+    lines.push(`the model allows there: ${listOf(enabled, callsShownMax) || 'nothing'}`);
   if (failure.refused !== undefined && failure.refused.length > 0)
-    lines.push(`the code refused there: ${failure.refused.slice(0, callsShownMax).join(', ')}`);
+    lines.push(`the code refused there: ${listOf(failure.refused, callsShownMax)}`);
   if (error !== undefined && !failure.summary.includes(error.message)) lines.push(error.message);
   if (error !== undefined) lines.push(...thrownAt(error.stack));
   return lines;

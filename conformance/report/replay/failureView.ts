@@ -65,13 +65,5 @@ function withDivergence(steps: readonly StepView[], failure: FailedReplay): Step
   const parts = differences.map((each) => each.parts).flat();
   const last = steps.at(-1);
   if (last === undefined || parts.length === 0) return [...steps];
-  const divergence = {
-    model: comparedWith,
-    parts: parts.map(({ at, code, model }) => ({
-      at,
-      ...(code !== undefined && { code }),
-      ...(model !== undefined && { model }),
-    })),
-  };
-  return [...steps.slice(0, -1), { ...last, apart: divergence }];
+  return steps.with(-1, { ...last, apart: { model: comparedWith, parts } });
 }

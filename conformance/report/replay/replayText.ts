@@ -1,27 +1,27 @@
 /** Formats the report of a replay as text. */
-import type { ReplayFailure, ReplayReport } from '../schemas/replayReport.ts';
+import type { ReplayReport } from '../schemas/replayReport.ts';
 import { counted, formatColumns, formatInteger, formatSeconds } from '../text/columns.ts';
 import type { Ending } from '../outcomes/outcome.ts';
-import { guidedLines } from '../text/guidedText.ts';
+import { actionRemark, guidedLines } from '../text/guidedText.ts';
 import { scheduleCoverageLine } from '../text/scheduleText.ts';
 import { warningText } from '../text/tlcOutputText.ts';
 import { nextStepFor } from './advice.ts';
-import { groupByCause, type Cause } from './causes.ts';
+import { groupByCause } from './causes.ts';
 import { unnamedAction } from './failure.ts';
 
 const uncoveredPrintedMax = 10;
 
 export function replayText(report: ReplayReport, verbose = false): string {
-  const { failures, failureCounts = [], guided, schedules, savedTest } = report;
+  const { verdict, guided, schedules, savedTest } = report;
   const lines = [
-    ...groupByCause(failures).flatMap((cause, i) => causeLines(cause, i + 1, report)),
-    ...unlistedFailureLines(failures, failureCounts),
+    ...causeLines(report),
+    ...unlistedFailureLines(report),
     ...(savedTest === undefined ? [] : [`saved a regression test to ${savedTest}`]),
     ...(verbose ? [...actionLines(report), ...uncoveredLines(report)] : []),
     ...(guided === undefined ? [] : guidedLines(guided, verbose)),
     ...(schedules === undefined ? [] : [scheduleCoverageLine(schedules)]),
     ...problemsOf(report),
-    ...(verbose && failures.length > 0 ? [`checked: ${workText(report)}`] : []),
+    ...(verbose && verdict !== 'ok' ? [`checked: ${workText(report)}`] : []),
   ];
   return [...lines, warningText(report.warnings, report.gaps)].join('\n');
 }
@@ -48,64 +48,39 @@ export function problemsOf({ verdict, reason }: ReplayReport): string[] {
   return verdict === 'violation' && reason !== null ? [reason] : [];
 }
 
-/**
- * Formats one failure of a cause in full; the JSON report has the others. A cause is a group of
- * failures that probably come from the same bug.
- */
-function causeLines(
-  { first: shortestFailure, failures }: Cause<ReplayFailure>,
-  number: number,
-  { failureCounts = [], failures: allFailures }: ReplayReport,
-): string[] {
-  const isSimilar = (failure: { kind: string; action?: string | undefined }): boolean =>
-    failures.some(({ kind, action }) => kind === failure.kind && action === failure.action);
-  const totalOfSameKind = failureCounts
-    .filter(isSimilar)
-    .reduce((sum, { count }) => sum + count, 0);
-  const count = Math.max(totalOfSameKind, failures.length);
-  const title = `failure ${number}${count > 1 ? `, the shortest of ${formatInteger(count)} similar failures` : ''}`;
-  const otherSavedFailures = failures.filter(
-    (each) => each !== shortestFailure && each.saved !== undefined,
-  );
-  // The ending has the command of the first cause, which often repeats the others too.
-  const { repeat } = shortestFailure;
-  const isRepeatedByEnding = repeat === groupByCause(allFailures)[0]!.first.repeat;
-  const lines = failureLines(shortestFailure, title, otherSavedFailures.length);
-  return [...lines, ...(isRepeatedByEnding ? [] : [`repeat: ${repeat}`]), ''];
+/** Formats one failure of each likely cause in full. The JSON report has the others. */
+function causeLines({ failures: all, failureCounts = [] }: ReplayReport): string[] {
+  return groupByCause(all).flatMap(({ first, failures }, i, causes) => {
+    const { text, steps = Infinity, foundSteps = 0, saved, repeat } = first;
+    const similar = failureCounts.filter(({ kind, action }) =>
+      failures.some((each) => each.kind === kind && each.action === action),
+    );
+    const count = Math.max(totalOf(similar), failures.length);
+    const savedCount = failures.filter((each) => each.saved !== undefined).length;
+    return [
+      causes.length > 1 ? `failure ${i + 1} of ${causes.length}\n${text}` : text,
+      ...(count > 1 ? [`this is the shortest of ${formatInteger(count)} similar failures`] : []),
+      ...(steps < foundSteps ? [`shrunk from ${foundSteps} actions to ${steps}`] : []),
+      ...(saved
+        ? [`saved to ${saved}${savedCount > 1 ? `, with ${savedCount - 1} others` : ''}`]
+        : []),
+      // The ending has the command of the first cause, which often repeats the others too.
+      repeat === causes[0]!.first.repeat ? '' : `repeat: ${repeat}\n`,
+    ];
+  });
 }
 
-function failureLines(failure: ReplayFailure, title: string, otherSavedCount: number): string[] {
-  const { steps, foundSteps: stepsBeforeShrinking, saved: savedPath } = failure;
-  const shrinkNote =
-    steps !== undefined && stepsBeforeShrinking !== undefined && steps < stepsBeforeShrinking
-      ? [`shrunk from ${stepsBeforeShrinking} actions to ${steps}`]
-      : [];
-  return [
-    title,
-    failure.text,
-    ...shrinkNote,
-    ...(savedPath === undefined
-      ? []
-      : [`saved to ${savedPath}${otherSavedCount > 0 ? `, with ${otherSavedCount} others` : ''}`]),
-  ];
-}
+const totalOf = (counts: readonly { count: number }[]): number =>
+  counts.reduce((sum, { count }) => sum + count, 0);
 
 /** Summarizes the failures that were only counted, for the actions that have no listed failure. */
-function unlistedFailureLines(
-  failures: ReplayReport['failures'],
-  counts: NonNullable<ReplayReport['failureCounts']>,
-): string[] {
+function unlistedFailureLines({ failures, failureCounts = [] }: ReplayReport): string[] {
   const listedActions = new Set(failures.map(({ action }) => action));
-  const unlistedCounts = counts.filter(({ action }) => !listedActions.has(action));
-  const count = unlistedCounts.reduce((sum, each) => sum + each.count, 0);
-  if (count === 0) return [];
-  const actionNames = [...new Set(unlistedCounts.flatMap(({ action }) => action ?? []))].join(', ');
-  return [
-    `and ${formatInteger(count)} more failures${actionNames === '' ? '' : ` of ${actionNames}`}`,
-  ];
+  const unlisted = failureCounts.filter(({ action }) => !listedActions.has(action));
+  if (unlisted.length === 0) return [];
+  const names = [...new Set(unlisted.flatMap(({ action }) => action ?? []))].join(', ');
+  return [`and ${counted(totalOf(unlisted), 'more failure')}${names && ` of ${names}`}`];
 }
-
-const hasTraces = ({ mode }: ReplayReport): boolean => mode === 'simulation' || mode === 'trace';
 
 /** The actions that the code never took. A step that names no action may be a step of any. */
 function neverTaken({ actions }: ReplayReport): string[] {
@@ -114,26 +89,18 @@ function neverTaken({ actions }: ReplayReport): string[] {
 }
 
 function actionLines(report: ReplayReport): string[] {
-  const { actions } = report;
+  const { actions, mode, specFree } = report;
   if (actions.length === 0) return [];
   const untaken = neverTaken(report);
   const rows = actions.map(({ action, edges, replayed, ignored }) => [
     action,
     formatInteger(replayed),
     `of ${formatInteger(edges)}`,
-    ignored
-      ? 'ignored: not implemented by the code'
-      : untaken.includes(action)
-        ? 'never taken'
-        : '',
+    actionRemark(ignored, untaken.includes(action)),
   ]);
-  return [
-    report.specFree === true
-      ? 'sequential calls that returned'
-      : `${hasTraces(report) ? 'steps' : 'transitions'} by action`,
-    ...formatColumns(rows, { rightAligned: [1, 2] }),
-    '',
-  ];
+  const unit = mode === 'simulation' || mode === 'trace' ? 'steps' : 'transitions';
+  const title = specFree === true ? 'sequential calls that returned' : `${unit} by action`;
+  return [title, ...formatColumns(rows, { rightAligned: [1, 2] }), ''];
 }
 
 function uncoveredLines({ uncovered, edges, replayed, ignored }: ReplayReport): string[] {

@@ -1,6 +1,6 @@
 /** Formats the report of `bisim fuzz` for the terminal. */
 import { shorten } from '../../base/text/shorten.ts';
-import { counted, formatInteger, formatSeconds } from './columns.ts';
+import { counted, formatColumns, formatInteger, formatSeconds } from './columns.ts';
 import type { Ending } from '../outcomes/outcome.ts';
 import { falseConjunctLines } from './conjunctText.ts';
 import { entryTables, type EntryTable } from '../views/entryTables.ts';
@@ -59,12 +59,9 @@ function entryTableLines({ title, indexes, rows, omittedCount }: EntryTable): st
       ...cells.map(({ text, isMarked }) => (isMarked ? `[${text}]` : ` ${text}`)),
     ]),
   ];
-  const widths = table[0]!.map((_, i) => Math.max(...table.map((row) => row[i]!.length)));
   return [
     `${title}, with the entries that differ in brackets:`,
-    ...table.map((row) =>
-      `  ${row.map((cell, i) => cell.padEnd(widths[i]!)).join('  ')}`.trimEnd(),
-    ),
+    ...formatColumns(table),
     ...(omittedCount > 0 ? [`  … ${formatInteger(omittedCount)} more indexes differ`] : []),
   ];
 }
@@ -95,20 +92,11 @@ export function eventsText({ eventCounts }: FuzzReport): string {
 }
 
 export function fuzzWork({ runs, events, states, seed, shard }: FuzzReport): string {
-  return [
-    `${formatInteger(runs)} ${runs === 1 ? 'run' : 'runs'}`,
-    `${formatInteger(events)} events`,
-    `${formatInteger(states)} abstract states`,
-    `seed ${seed}`,
-    ...(shard === null ? [] : [`shard ${shard}`]),
-  ].join(', ');
+  const work = [counted(runs, 'run'), counted(events, 'event'), counted(states, 'abstract state')];
+  return `${work.join(', ')}, seed ${seed}${shard === null ? '' : `, shard ${shard}`}`;
 }
 
-const verdictTexts = {
-  ok: 'no failure found (not exhaustive)',
-  violation: 'VIOLATION',
-  unknown: 'INCONCLUSIVE',
-};
+const verdictTexts = { ok: 'ok (not exhaustive)', violation: 'failed', unknown: 'inconclusive' };
 
 export const fuzzSummary = (report: FuzzReport): string =>
   `${verdictTexts[report.verdict]}: ${report.cluster}: ${effortText(report)}`;

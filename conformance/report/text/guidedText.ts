@@ -10,17 +10,17 @@ const gapsShownMax = 10;
 /** For example, "not exhaustive: 9,412 states, 27 of 28 actions, 101 of 120 guards both true and false". */
 export function guidedSummary({ states, actions, guards, branches = [] }: GuidedCoverage): string {
   const takenCount = actions.filter((each) => each.taken > 0).length;
-  const fullyCoveredCount = guards.filter(({ wasTrue, wasFalse }) => wasTrue && wasFalse).length;
-  return (
-    `not exhaustive: ${formatInteger(states)} states, ${takenCount} of ${actions.length} actions` +
-    (guards.length === 0
-      ? ''
-      : `, ${fullyCoveredCount} of ${guards.length} guards both true and false`) +
-    (branches.length === 0
-      ? ''
-      : `, ${branches.filter(({ taken }) => taken).length} of ${branches.length} branches`)
-  );
+  const bothCount = guards.filter(({ wasTrue, wasFalse }) => wasTrue && wasFalse).length;
+  const branchCount = branches.filter(({ taken }) => taken).length;
+  return [
+    `not exhaustive: ${formatInteger(states)} states, ${takenCount} of ${actions.length} actions`,
+    ...(guards.length === 0 ? [] : [`${bothCount} of ${guards.length} guards both true and false`]),
+    ...(branches.length === 0 ? [] : [`${branchCount} of ${branches.length} branches`]),
+  ].join(', ');
 }
+
+export const actionRemark = (isIgnored = false, isUntaken = false): string =>
+  isIgnored ? 'ignored: not implemented by the code' : isUntaken ? 'never taken' : '';
 
 function gapLines(title: string, gaps: readonly string[][]): string[] {
   if (gaps.length === 0) return [];
@@ -37,7 +37,7 @@ export function guidedLines(coverage: GuidedCoverage, verbose: boolean): string[
   const rows = actions.map(({ action, taken, ignored }) => [
     action,
     formatInteger(taken),
-    ignored ? 'ignored: not implemented by the code' : taken === 0 ? 'never taken' : '',
+    actionRemark(ignored, taken === 0),
   ]);
   const gaps = guards
     .filter(({ wasTrue, wasFalse }) => !(wasTrue && wasFalse))

@@ -1,7 +1,7 @@
 /** The text of a report of `bisim mutate`. */
 import type { MutantRow, MutateReport } from '../schemas/mutateReport.ts';
 import { counted, formatColumns } from './columns.ts';
-import { groupedBy } from './conclusionText.ts';
+import { groupedBy, listOf } from './conclusionText.ts';
 import type { Ending } from '../outcomes/outcome.ts';
 import { mutateGaps } from '../../base/verdict/gaps/mutate.ts';
 
@@ -24,8 +24,9 @@ export function mutateText({ mutants, score, seconds }: MutateReport, verbose = 
   const lines = Object.entries(sectionTitleByVerdict).flatMap(([verdict, title]) => {
     const rows = mutants.filter((mutant) => mutant.verdict === verdict && !mutant.accepted);
     if (rows.length === 0) return [];
+    const ids = rows.map(({ id }) => id);
     if (!verbose && verdict !== 'hole' && verdict !== 'unknown')
-      return `${title} (${rows.length}; --verbose lists them)`;
+      return `${title} (--verbose shows each)\n  ${listOf(ids, 2)}`;
     const described = rows.flatMap((mutant) => [
       `  ${mutant.id} (${mutant.inside}): ${mutant.reason}`,
       mutantDiffText(mutant).replace(/^/gm, '    '),
@@ -36,14 +37,8 @@ export function mutateText({ mutants, score, seconds }: MutateReport, verbose = 
   return [...lines, ...(verbose ? killTable(mutants) : []), total].join('\n');
 }
 
-export function mutateEnding({
-  binding,
-  model,
-  possible,
-  judged,
-  killed,
-  holes,
-}: MutateReport): Ending {
+export function mutateEnding(report: MutateReport): Ending {
+  const { binding, model, possible, judged, killed, holes } = report;
   const result = `${holes > 0 ? `${holes} undetected, ` : ''}${killed} killed`;
   return {
     summary: `${binding} on ${model}: ran ${judged} of ${counted(possible, 'mutant')}: ${result}`,

@@ -188,8 +188,8 @@ function formatCoverage(coverage: CoveredBinding, verbose: boolean): string {
   const list = (names: readonly string[]): string => listOf(names, verbose ? Infinity : listedMax);
   return [
     ...problems,
-    `${binding} on ${model}, by ${list(from)}`,
-    `${formatInteger(reached)} of ${formatInteger(edges)} transitions, ${formatInteger(statesReached)} of ${formatInteger(states)} states`,
+    `${binding} on ${model}: ${formatInteger(reached)} of ${formatInteger(edges)} transitions, ${formatInteger(statesReached)} of ${formatInteger(states)} states`,
+    ...(verbose ? [`measured by ${list(from)}`] : []),
     ...formatColumns(actions),
     ...(alwaysEnabled.length === 0
       ? []

@@ -252,7 +252,7 @@ export interface ReplayResult {
 }
 
 export const onlyIgnoredEdgesMessage =
-  'every edge belongs to an ignored action, or is reachable only through one';
+  'every transition belongs to an ignored action, or is reachable only through one';
 const uncoveredMax = 100;
 
 export function* replayEdges<S>(context: PureReplayContext<S>): Pausable<ReplayResult> {
@@ -268,7 +268,8 @@ function* explore<S>(context: PureReplayContext<S>): Pausable<Exploration> {
   };
   if (graph.nodeCount === 0) return reportEmpty('the graph has no states');
   if (graph.initial.length === 0) return reportEmpty('the graph has no initial states');
-  if (graph.edgeCount === 0 && !options.mayStandStill) return reportEmpty('the graph has no edges');
+  if (graph.edgeCount === 0 && !options.mayStandStill)
+    return reportEmpty('the graph has no transitions');
   const byPairs = binding.decode === undefined || options.pairs === true;
   const explored = yield* byPairs ? new PairReplay(context).run() : replayNodes(context);
   // A single shard may replay no edge, so the caller checks the merged results instead.

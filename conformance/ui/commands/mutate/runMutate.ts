@@ -16,19 +16,17 @@ import {
 import { concludeAgain } from '../../../base/verdict/conclude.ts';
 import type { MutateReport } from '../../../report/schemas/mutateReport.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
-import { makeProgress, type Progress, type ProgressSink } from '../../../report/text/progress.ts';
+import { makeProgress, type Progress } from '../../../report/text/progress.ts';
 import type { ReportPage } from '../../../report/views/reportPage.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
 import { mutateBinding } from '../../../suites/mutate/mutateBinding.ts';
-import type { CommandContext } from '../command.ts';
+import type { CommandEnvironment } from '../command.ts';
 import type { MutateFlags } from '../mutate.ts';
-
-type Context = Omit<CommandContext, 'progress'> & { readonly progress: ProgressSink };
 
 export async function runMutate(
   path: string,
   flags: MutateFlags,
-  { signal, cwd: workingDirectory, environment, progress: sink }: Context,
+  { signal, cwd: workingDirectory, environment, progress: sink }: CommandEnvironment,
 ): Promise<Outcome> {
   const { config, jar, max, only = [], seed, cache } = flags;
   const boundModel = await bindingFiles({
@@ -72,17 +70,12 @@ function buildOutcome(report: MutateReport, path: string, flags: MutateFlags): O
     ['bisim', 'mutate', path, ...config, '--only', id].map(shellWord).join(' ');
   const cases = report.mutants.map((mutant): ReportCase => {
     const { id, file, line, verdict, reason, seconds } = mutant;
-    const caseVerdict =
-      verdict === 'hole' && !mutant.accepted
-        ? 'failed'
-        : verdict === 'unknown'
-          ? 'error'
-          : 'passed';
+    const isHole = verdict === 'hole' && !mutant.accepted;
     const message = `${mutantVerdictText(mutant)}: ${reason}`;
     return {
       group: `mutants of ${report.binding}`,
       name: id,
-      verdict: caseVerdict,
+      verdict: isHole ? 'failed' : verdict === 'unknown' ? 'error' : 'passed',
       seconds,
       message,
       file,
