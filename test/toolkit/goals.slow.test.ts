@@ -204,7 +204,7 @@ describe.skipIf(!hasJava)('goals', () => {
     async (mode) => {
       const exec = `${shellWord(process.execPath)} adapter.mjs`;
       const { exitCode, stdout } = await run(
-        `replay Lift.tla --mode ${mode}`,
+        `replay Lift.tla --mode ${mode} --verbose`,
         reachable,
         '--exec',
         exec,

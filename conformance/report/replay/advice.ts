@@ -27,7 +27,7 @@ export function nextStepFor(failure: ReplayFailure | undefined, isSpecFree = fal
   if (failure === undefined) return 'Correct the problem that is described above.';
   const { kind, action = 'that step', schedule } = failure;
   if (schedule !== undefined || isSpecFree)
-    return 'Correct the code, so that it also works when events occur in this order.';
+    return 'Correct the code for this order of events, unless a hint above about the binding applies.';
   return (
     nextSteps[kind] ??
     `Correct ${action} in the code or its binding or, if those are right, in the spec.`

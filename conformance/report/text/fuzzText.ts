@@ -134,6 +134,7 @@ export function fuzzText(report: FuzzReport, verbose = false): string {
 export function fuzzEnding(report: FuzzReport): Ending {
   const { cluster, failure } = report;
   if (failure === undefined) return { summary: `${cluster}: sampled ${effortText(report)}` };
-  const summary = `${cluster}: ${failure.summary.split('\n')[0]}`;
-  return { summary, next: nextStep(failure), repeat: failure.repeat };
+  const { kind, name, summary, repeat } = failure;
+  const problem = kind === 'rule' ? `a run violates ${name}` : summary.split('\n')[0];
+  return { summary: `${cluster}: ${problem}`, next: nextStep(failure), repeat };
 }

@@ -25,7 +25,7 @@ export interface Progress {
   /** Marks a task as running. `detail` may then update its status any number of times. */
   started(task: string): void;
   detail(task: string, text: string): void;
-  finished(task: string, text: string, heading?: string): void;
+  finished(task: string, text?: string, heading?: string): void;
   /** Prints a permanent line, whether or not the output is a terminal. */
   note(text: string, heading?: string): void;
   end(): void;
@@ -67,7 +67,7 @@ export function makeProgress({ sink, environment, total }: ProgressOptions): Pro
     finished(task, text, heading) {
       running.delete(task);
       done += 1;
-      print(`${count()} ${task}: ${text}`, heading);
+      if (text !== undefined) print(`${count()} ${task}: ${text}`, heading);
     },
     note: print,
     end() {

@@ -36,12 +36,8 @@ export async function runCoverage(
   let unchecked: Gap[] = [];
   try {
     for (const path of paths) {
-      const boundModel = await bindingFiles({
-        timeout: flags.timeout,
-        path,
-        from,
-        ...(config !== undefined && { cfg: config }),
-      });
+      const cfg = config !== undefined && { cfg: config };
+      const boundModel = await bindingFiles({ path, from, timeout, ...cfg });
       progress.started(boundModel.binding.name);
       const result = await coverBinding(boundModel, {
         ...rest,
@@ -141,8 +137,7 @@ function buildOutcome(
 
 function endingOf({ bindings, claims = [] }: CoverageReport): Ending {
   const failed = claims.find(({ violation }) => violation !== undefined);
-  const next =
-    'Correct that failure, which bisim replay or bisim validate explains; then measure again.';
+  const next = 'Correct that failure first. bisim replay or bisim validate explains it.';
   if (failed) return { summary: `${failed.name}: ${failed.violation!.split('\n')[0]}`, next };
   const total = (field: 'reached' | 'edges'): string =>
     formatInteger(bindings.reduce((sum, each) => sum + each[field], 0));
@@ -187,7 +182,8 @@ function formatCoverage(coverage: CoveredBinding, verbose: boolean): string {
   );
   const list = (names: readonly string[]): string => listOf(names, verbose ? Infinity : listedMax);
   return [
-    ...problems,
+    ...(verbose ? problems : problems.slice(0, 1)),
+    ...(verbose || problems.length < 2 ? [] : [`and ${problems.length - 1} more (see --verbose)`]),
     `${binding} on ${model}: ${formatInteger(reached)} of ${formatInteger(edges)} transitions, ${formatInteger(statesReached)} of ${formatInteger(states)} states`,
     ...(verbose ? [`measured by ${list(from)}`] : []),
     ...formatColumns(actions),

@@ -1,7 +1,7 @@
-/** Plants the README's bug in the example of `bisim init`, and compares the output that it quotes. */
+/** Plants bugs in the example of `bisim init`, and compares the output with what the pages quote. */
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { projectExamples } from '../../../conformance/ui/commands/init/examples.ts';
 import { readTemplates } from '../../../conformance/ui/commands/init/templates.ts';
 import { runInProcess } from '../runInProcess.ts';
@@ -12,20 +12,49 @@ const repository = resolve(import.meta.dirname, '../../..');
 const toy = new ToyProject();
 afterAll(() => toy.remove());
 
-it.skipIf(!hasJava)('quotes the failure that replay prints (needs Java)', async () => {
+async function replayWith(name: string, correct: string, wrong: string): Promise<string> {
   const files = readTemplates(projectExamples.pure.files);
-  files['src/lock.ts'] = files['src/lock.ts']!.replace('lock.holder !== undefined || ', '');
+  files['src/lock.ts'] = files['src/lock.ts']!.replace(correct, wrong);
   files['package.json'] = '{"type":"module"}';
-  for (const [path, text] of Object.entries(files)) toy.write({ [`lock/${path}`]: text });
-  const project = { root: join(toy.root, 'lock'), temporary: toy.temporary, cache: toy.cache };
+  for (const [path, text] of Object.entries(files)) toy.write({ [`${name}/${path}`]: text });
+  const project = { root: join(toy.root, name), temporary: toy.temporary, cache: toy.cache };
   mkdirSync(join(project.root, 'node_modules'));
   symlinkSync(repository, join(project.root, 'node_modules/bisim'));
   const environment = { TLA2TOOLS_JAR: (await testJar()).path };
   const result = await runInProcess(project, ['replay', 'test/lockBinding.ts'], environment);
   expect(result.exitCode).toBe(1);
-  const readme = readFileSync(join(repository, 'README.md'), 'utf8');
-  const [, quoted] = /^```text test=.*\n([^]*?)^```/m.exec(readme)!;
-  for (const lines of quoted!.split('…\n')) expect(result.stdout).toContain(lines);
+  return result.stdout;
+}
+
+describe.skipIf(!hasJava)('a failure of replay (needs Java)', () => {
+  it.each([
+    ['README.md', 'lock.holder !== undefined || ', ''],
+    ['docs/bisim/ten-minutes.md', 'line: rest', 'line: lock.line'],
+  ])('is quoted in %s', async (page, correct, wrong) => {
+    const stdout = await replayWith(page, correct, wrong);
+    const text = readFileSync(join(repository, page), 'utf8');
+    const [, quoted] = /^```text test=\S*readme.*\n([^]*?)^```/m.exec(text)!;
+    for (const lines of quoted!.split('…\n')) expect(stdout).toContain(lines);
+  });
+
+  it.each([
+    [
+      'refusal',
+      'first === undefined',
+      '!first || rest.length > 0',
+      /Lock\.tla:39:1: .*\n +39 \| Grant ==/,
+    ],
+    ['exception', 'line: rest', 'line: rest.x.y', /lock\.ts:17:\d+\)\n +17 \| .*rest\.x\.y/],
+  ])('has the source line of the %s', async (name, correct, wrong, excerpt) => {
+    expect(await replayWith(name, correct, wrong)).toMatch(excerpt);
+  });
+
+  it('names state in a module as the one cause', async () => {
+    const wrong = '(line = [...line, client]) };\n}\nlet line = [];';
+    const stdout = await replayWith('module', '[...lock.line, client] };\n}', wrong);
+    expect(stdout).toMatch(/^unstable: Ask[^]*a variable of a module/);
+    expect(stdout).not.toContain('forbidden');
+  });
 });
 
 it('installs the version that is built', () => {

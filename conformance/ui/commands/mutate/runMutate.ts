@@ -26,15 +26,11 @@ import type { MutateFlags } from '../mutate.ts';
 export async function runMutate(
   path: string,
   flags: MutateFlags,
-  { signal, cwd: workingDirectory, environment, progress: sink }: CommandEnvironment,
+  { signal, cwd: from, environment, progress: sink }: CommandEnvironment,
 ): Promise<Outcome> {
-  const { config, jar, max, only = [], seed, cache } = flags;
-  const boundModel = await bindingFiles({
-    path,
-    from: workingDirectory,
-    timeout: flags.timeout,
-    ...(config !== undefined && { cfg: config }),
-  });
+  const { config, jar, max, only = [], seed, cache, timeout } = flags;
+  const cfg = config !== undefined && { cfg: config };
+  const boundModel = await bindingFiles({ path, from, timeout, ...cfg });
   let progress: Progress | undefined;
   // Without --spec or --code, both are mutated.
   const mutatesBoth = flags.spec === flags.code;
@@ -49,12 +45,14 @@ export async function runMutate(
       max,
       ...(jar !== undefined && { jar }),
       parallel: flags.parallel,
-      timeoutMs: flags.timeout * 1_000,
+      timeoutMs: timeout * 1_000,
       memoryMb: flags.memory,
       onTotal: (total) => (progress = makeProgress({ sink, environment, total })),
       onStart: (id) => progress?.started(id),
-      onDone: ({ id, verdict, by: killedBy }) =>
-        progress?.finished(id, killedBy === '' ? verdict : `killed by ${killedBy}`),
+      onDone: (row) => {
+        const isShown = flags.verbose === true || row.verdict === 'hole';
+        progress?.finished(row.id, isShown ? mutantVerdictText(row) : undefined);
+      },
       onWarning: (text) =>
         progress ? progress.note(`warning: ${text}`) : void sink.write(`warning: ${text}\n`),
     });
@@ -71,13 +69,12 @@ function buildOutcome(report: MutateReport, path: string, flags: MutateFlags): O
   const cases = report.mutants.map((mutant): ReportCase => {
     const { id, file, line, verdict, reason, seconds } = mutant;
     const isHole = verdict === 'hole' && !mutant.accepted;
-    const message = `${mutantVerdictText(mutant)}: ${reason}`;
     return {
       group: `mutants of ${report.binding}`,
       name: id,
       verdict: isHole ? 'failed' : verdict === 'unknown' ? 'error' : 'passed',
       seconds,
-      message,
+      message: `${mutantVerdictText(mutant)}: ${reason}`,
       file,
       line,
       details: `${mutantDiffText(mutant)}\nrepeat: ${repeatOf(id)}`,
@@ -87,7 +84,8 @@ function buildOutcome(report: MutateReport, path: string, flags: MutateFlags): O
   const isInterrupted = report.verdict === 'interrupted';
   const { exitCode } = concludeAgain({ claims, gaps, isInterrupted }, strict);
   const failed = cases.find(({ verdict }) => verdict === 'failed');
-  const ending = { ...mutateEnding(report), repeat: failed && repeatOf(failed.name) };
+  const listed = flags.verbose ? report : { gaps, strict };
+  const ending = { ...mutateEnding(report), listed, repeat: failed && repeatOf(failed.name) };
   const text = mutateText(report, flags.verbose);
   return { exitCode, report, text, ending, cases, page: buildPage(report) };
 }

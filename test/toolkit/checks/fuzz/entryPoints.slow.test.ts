@@ -47,6 +47,7 @@ describe('bisim fuzz', () => {
       'crash',
       '--save',
       'saved',
+      '--verbose',
       ...reporters,
     ]);
   });
@@ -65,7 +66,7 @@ describe('bisim fuzz', () => {
   });
 
   it('prints a command that runs the saved schedule, which the corrected cluster passes', async () => {
-    const again = await runInProcess(toy, printedCommand('again', found));
+    const again = await runInProcess(toy, [...printedCommand('repeat', found), '--verbose']);
     expect([again.exitCode, again.stdout]).toEqual([1, expect.stringContaining(': 1 run,')]);
     expect((await runInProcess(toy, ['fuzz', 'good.ts', '--trace', 'saved'])).exitCode).toBe(0);
   });
@@ -109,7 +110,7 @@ describe('bisim verify', () => {
       expect(text).toContain('an old bug (never applied)');
     expect(read('junit')).toMatch(/<testsuites [^>]*failures="1" errors="0"/);
     expect(printedCommand('explore', result)).toHaveLength(2);
-    const again = await runInProcess(toy, [...printedCommand('again', result), '--json']);
+    const again = await runInProcess(toy, [...printedCommand('repeat', result), '--json']);
     expect(fuzzReportSchema.parse(JSON.parse(again.stdout)).failure?.schedule).toEqual(
       report.clusters![2]!.failure!.schedule,
     );

@@ -1,6 +1,7 @@
 /** Each judge passes a correct cluster and finds a planted bug. */
 import { describe, expect, it, vi } from 'vitest';
 import { fuzzCluster } from '../../../../conformance/checks/fuzz/fuzzCluster.ts';
+import { gapsText } from '../../../../conformance/report/text/conclusionText.ts';
 import { fuzzText } from '../../../../conformance/report/text/fuzzText.ts';
 import { fuzzReportSchema } from '../../../../conformance/report/schemas/fuzzReport.ts';
 import { checkCluster } from '../../../../conformance/ui/vitest/checkCluster.ts';
@@ -178,7 +179,7 @@ describe.skipIf(!hasJava)('the rules', () => {
     const waived = await fuzzCluster({ cluster: primaryBackup('takesOldList') }, options);
     expect(waived.verdict, fuzzText(waived)).toBe('ok');
     expect(waived.checked).not.toContain('AppliedGrows');
-    expect(fuzzText(waived)).toMatch(/AppliedGrows: known \(failed in \d+ runs?\)/);
+    expect(gapsText(waived)).toMatch(/AppliedGrows: known \(failed in \d+ runs?\)/);
     const next = await fuzzCluster(
       { cluster: primaryBackup('takesOldList', 'staleRead') },
       options,

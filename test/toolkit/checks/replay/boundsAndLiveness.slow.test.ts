@@ -161,7 +161,7 @@ describe.skipIf(!hasJava)('liveness of code that refines its spec', { timeout: 1
   it('is reported as not checked after walks alone, unlike a safety property', async () => {
     const report = await replay('Job', code('s.step === 0'), { mode: 'walk' });
     expect(unchecked(report)).toEqual([
-      "not checked for the code: Finishes (the code took 3 of the model's 6 edges)",
+      "not checked for the code: Finishes (the code took 3 of the model's 6 transitions)",
     ]);
   });
 

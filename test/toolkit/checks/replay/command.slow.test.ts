@@ -192,7 +192,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
       if (kind === 'missing') expect(failure.differences.length).toBeGreaterThan(0);
       if (failure.kind === 'forbidden' && binding === 'test/lax.ts') {
         expect(failure.falseGuards).toEqual(['call[c] = "applied"']);
-        expect(failure.text).toMatch(/guard that is false there: .* \(Register\.tla, line \d+\)/);
+        expect(failure.text).toMatch(/Register\.tla:\d+:\d+: the guard that is false there/);
       }
       const { '#meta': meta } = JSON.parse(readFileSync(failure.saved!, 'utf8')) as {
         '#meta': { format: string };
@@ -270,12 +270,12 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     const { stdout, stderr, exitCode } = await runInProcess(project, ['replay', 'test/lossy.ts']);
     expect(exitCode).toBe(1);
     expect(stdout).toContain('the code\'s Apply("c1") reaches a state that the model\'s does not');
-    expect(stdout).toMatch(/^failure 1, the shortest of \d+ similar failures$/m);
+    expect(stdout).toMatch(/^this is the shortest of \d+ similar failures$/m);
     expect(stdout).not.toContain('failure 2');
     expect(stdout).toContain('the model allows there: ');
-    expect(stdout).toMatch(/again: bisim replay test\/lossy\.ts --config specs\/MCRegister\.cfg/);
-    expect(stdout).toMatch(/VIOLATION: register on MCRegister/);
-    expect(stderr).not.toContain('VIOLATION');
+    expect(stdout).toMatch(/repeat: bisim replay test\/lossy\.ts --config specs\/MCRegister\.cfg/);
+    expect(stdout).toMatch(/FAILED: register on MCRegister/);
+    expect(stderr).not.toContain('FAILED');
   });
 
   it('stops code whose promise never settles or that loops forever, and reports uncaught errors', async () => {

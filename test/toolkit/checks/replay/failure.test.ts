@@ -49,7 +49,7 @@ describe('a failure', () => {
              promised.a1 = 1
              votes.a1 gains 1
          4. Forget("a1")  <- code and model diverge
-                          code  model: the nearest of its successors
+                          code  model: its closest result
              promised.a1  0     1
       the model allows there: Propose(2), Vote("a2"), Forget("a1")"
     `);

@@ -108,7 +108,7 @@ describe('a failing case', () => {
     const { failures } = await replayInOneShard(losesVotes, 'edges');
     const forbidden = failures.find(({ failure }) => failure.kind === 'forbidden')!.failure;
     expect(forbidden.choice).toBe('[bal |-> 1, type |-> "propose"]');
-    expect(forbidden.comparedWith).toBe('the nearest of its successors');
+    expect(forbidden.comparedWith).toBe('its closest result');
     expect(forbidden.differences.map(({ variable }) => variable)).toEqual(['votes']);
   });
 });

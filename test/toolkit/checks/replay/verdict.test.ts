@@ -42,10 +42,10 @@ describe('the verdict of a replay', () => {
     expect(reason).toBe('self-test failed: the checker accepted a corrupted tour');
   });
 
-  it('is a violation if no known-bad case was run', () => {
+  it('is a violation if no negative control was run', () => {
     const { verdict, reason } = verdictOf({ ...passingShard, knownBad: [] });
     expect(verdict).toBe('violation');
-    expect(reason).toContain('no known-bad case');
+    expect(reason).toContain('no negative control');
   });
 
   it('is a violation if failures were counted but none was retained', () => {

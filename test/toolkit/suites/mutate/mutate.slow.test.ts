@@ -344,7 +344,12 @@ describe('mutants of code', () => {
 
   it('that never terminate are stopped and count as killed', async () => {
     // Without `i += 1` the loop never ends.
-    const { report, lines } = await mutate({ code: true, only: ['drop-statement'], timeout: 2 });
+    const { report, lines } = await mutate({
+      code: true,
+      only: ['drop-statement'],
+      timeout: 2,
+      verbose: true,
+    });
     const endless = report.mutants.filter(({ before }) => before === 'i += 1;');
     expect(endless.map(({ verdict, by }) => [verdict, by])).toEqual([['killed', 'limit']]);
     expect(lines.some((line) => line.includes('killed by limit'))).toBe(true);

@@ -74,7 +74,7 @@ const badInputs: [string, Record<string, string | object>, number, RegExp][] = [
       'specs/models.json': { models: [{ ...toyModel, expect: { verdict: 'ok' } }] },
     },
     1,
-    /no edges/,
+    /no transitions/,
   ],
   [
     'a model without replay whose Init is true in no state',

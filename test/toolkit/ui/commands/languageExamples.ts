@@ -107,7 +107,7 @@ export function testLockExamples(languages: readonly Language[]): void {
         if (language === 'go' || language === 'rust')
           execFileSync(program!, args, { cwd: project.root, env, input: '' });
         const passed = await runInProcess(project, replay, environment);
-        expect(passed.stdout + passed.stderr).toMatch(/conforms: .* (\d+) of \1 edges/);
+        expect(passed.stdout + passed.stderr).toMatch(/ok: .* (\d+) of \1 transitions/);
         const [file, find, replace] = bugs[language];
         const code = readFileSync(join(project.root, file), 'utf8');
         project.write({ [file]: code.replace(find, replace) });

@@ -79,7 +79,7 @@ describe.skipIf(!hasJava)('the page on PlusCal', () => {
       ]);
       expect(exit, `${out}\n${err}`).toBe(0);
       expect(out).toMatch(/Ask +\d+ +\d+\n +Enter +\d+ +\d+\n +Leave/);
-      expect(out).toContain('conforms: lock on Lock: 57 of 57 edges');
+      expect(out).toContain('ok: lock on Lock: 57 of 57 transitions');
       expect(out).toMatch(/violation \(invariant LineInv\)[^]*\d\. Enter\(self = "\w+"\)/);
       expect(out).toContain('the bug is found');
       expect(out).not.toContain('checksum');
@@ -267,7 +267,7 @@ export default defineRunningBinding<{ x: number }>({ ${commonFields}
       if (mode === 'walk' && !isLong) flags.push('--steps', '100');
       writeFileSync(join(folder, `${name}.ts`), binding);
       const ok = await bisim('replay', `${name}.ts`, ...flags);
-      expect([ok.exit, ok.out]).toEqual([0, expect.stringContaining('conforms: count')]);
+      expect([ok.exit, ok.out]).toEqual([0, expect.stringContaining('ok: count')]);
       writeFileSync(join(folder, `${name}.ts`), binding.replace('s.x < 3', 's.x < 2'));
       const stoppedEarly = await bisim('replay', `${name}.ts`, ...flags);
       expect([stoppedEarly.exit, stoppedEarly.err + stoppedEarly.out]).toEqual([

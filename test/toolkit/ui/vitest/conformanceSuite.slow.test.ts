@@ -147,7 +147,7 @@ conformanceSuite({ ...lock, init: () => { throw new Error('unwritten'); } });
     write('test/unstarted.test.ts', test);
     try {
       const { stdout } = await waitForExit(startVitest(['run', 'unstarted']));
-      expect(stdout).toMatch(/↓ .* Ask\(c\): 27 edges.*only 0 edges were reached/);
+      expect(stdout).toMatch(/↓ .* Ask\(c\): 27 edges.*only 0 transitions were reached/);
       expect(stdout).not.toMatch(/✓ .* edges/);
     } finally {
       rmSync(path('test/unstarted.test.ts'));

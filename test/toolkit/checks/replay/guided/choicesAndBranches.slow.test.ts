@@ -13,7 +13,7 @@ import {
   replayBinding,
   type ReplayBindingOptions,
 } from '../../../../../conformance/checks/replay/replayBinding.ts';
-import { formatReplayReport } from '../../../../../conformance/report/replay/replayText.ts';
+import { replayText } from '../../../../../conformance/report/replay/replayText.ts';
 import { replaySettings } from '../../../../../conformance/checks/replay/shards/shard.ts';
 import type { ReplayReport } from '../../../../../conformance/report/schemas/replayReport.ts';
 import { hasJava, testJar } from '../../../tlcPresent.ts';
@@ -107,7 +107,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
     const traces = [failure!.saved!];
     const again = await run(faulty, { traces });
     expect(again.failures).toMatchObject([{ kind: 'forbidden', action: 'Turn' }]);
-    expect(formatReplayReport(again)).toMatch(/^ +Reset +0 +of 0 +never taken$/m);
+    expect(replayText(again, true)).toMatch(/^ +Reset +0 +of 0 +never taken$/m);
   });
 
   it('do not blame timing for a failure that earlier refusals cause', async () => {
@@ -131,7 +131,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
       '15 THEN',
       '6 THEN',
     ]);
-    expect(formatReplayReport(report)).toMatch(
+    expect(replayText(report, true)).toMatch(
       /branches never taken\n.*Dial.tla:[^]*4 of 8 branches/,
     );
   });
@@ -142,7 +142,7 @@ describe.skipIf(!hasJava)('a simulation', () => {
     const options = { mode: 'simulate', num: 2, depth: 2, here: true } as const;
     const { report } = await replayBinding(await bind(dial(), 'specs/Override.cfg'), options);
     expect(report.refusalsSkipped).toContain('the engine cannot evaluate the spec');
-    expect(formatReplayReport(report)).toContain('disabled actions not tried');
+    expect(replayText(report, true)).toContain('disabled actions not tried');
   });
 
   it('is inconclusive if it is stopped before its first trace', async () => {

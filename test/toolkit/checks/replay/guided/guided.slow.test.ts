@@ -16,7 +16,7 @@ import {
   replayBinding,
   type ReplayBindingOptions,
 } from '../../../../../conformance/checks/replay/replayBinding.ts';
-import { formatReplayReport } from '../../../../../conformance/report/replay/replayText.ts';
+import { replayEnding, replayText } from '../../../../../conformance/report/replay/replayText.ts';
 import {
   type ReplayReport,
   replayReportSchema,
@@ -81,10 +81,9 @@ describe.skipIf(!hasJava).each([
     expect(report.guided!.guards.map(({ line }) => line)).toEqual([9, 15, 16]);
     // Known-bad cases are deliberately corrupted models that the walk must reject.
     expect(report.knownBad.map(({ rejected }) => rejected)).toEqual([true, true]);
-    const text = formatReplayReport(report);
+    const text = replayText(report);
     expect(text).toMatch(/not exhaustive: [\d,]+ states, 3 of 3 actions, 3 of 3 guards/);
-    expect(text).toMatch(/^no mismatch found \(not exhaustive\): mail on Mail/m);
-    expect(text).not.toContain('conforms');
+    expect(replayEnding(report).summary).toMatch(/^mail on Mail: .*, sampled/);
   });
 
   // Each case has a seeded bug, the kind of failure and the length of the shrunk path. The bugs

@@ -1,13 +1,16 @@
 // Quotes the line of the spec that a failing step contradicts. A forbidden step is passed to trace
 // validation as a run of a single event, so it gets the same diagnosis as in `bisim validate`: a
-// false guard, or an assignment. Any other step gets the definition of its action.
+// false guard, or an assignment. Any other step gets the definition of its action. An exception
+// gets the line of the code that threw it.
 
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { detailLines, excerptAt, locationPrefix } from '../../base/errors/diagnostic.ts';
+import { detailLines, excerptAt, type Excerpt } from '../../base/errors/diagnostic.ts';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import type { Run } from '../validate/graphTrace.ts';
+import { isProjectFile } from '../../base/userCode/codeClosure.ts';
+import { thrownAt } from '../../report/replay/failureText.ts';
 import { shownText } from '../../tla/modules/algorithmMap.ts';
 import { readModule } from '../../tla/modules/readModule.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
@@ -21,7 +24,7 @@ import type { Failure } from '../../report/replay/failure.ts';
 
 const explainedFailuresMax = 3;
 
-export async function withSpecLines(
+export async function withSourceLines(
   failures: readonly Failure[],
   { files, jar, cache }: NonNullable<ReplayRequest['spec']>,
   signal: AbortSignal,
@@ -29,13 +32,10 @@ export async function withSpecLines(
   const forbidden = failures
     .flatMap((failure) => runOf(failure).map((run) => ({ failure, run })))
     .slice(0, explainedFailuresMax);
-  if (!failures.some(isAboutStep) || signal.aborted) return failures;
+  if (!failures.some(isAboutStep) || signal.aborted) return failures.map(withThrowingLine);
   const options = { signal, cache: new Cache({ folder: cache }), ...(jar && { jar: { jar } }) };
-  const syntax = await loadSyntax({
-    ...options,
-    module: files.module,
-    libraryPaths: files.libraryPaths,
-  });
+  const { module, libraryPaths } = files;
+  const syntax = await loadSyntax({ ...options, module, libraryPaths });
   const runs = forbidden.map(({ run }) => run);
   const diagnoses = runs.length === 0 ? [] : await diagnoseRuns({ files }, runs, options);
   return failures.map((failure) => {
@@ -51,23 +51,33 @@ export async function withSpecLines(
     if (wrong?.assignedBy)
       return quoting(wrong.assignedBy, `the spec gives \`${wrong.variable}\` a different value`);
     const span = isAboutStep(failure) && syntax.named(action)?.span;
-    if (!span) return failure;
+    if (!span) return withThrowingLine(failure);
     return quoting({ ...spanLocation(span), text: action }, `the spec defines ${action} here`);
   });
 }
 
+function withThrowingLine(failure: Failure): Failure {
+  const [frame = ''] = thrownAt(failure.error?.stack);
+  const [, file, line, column] = /[ (](?:file:\/\/)?(\/.*):(\d+):(\d+)\)?$/.exec(frame) ?? [];
+  if (file === undefined || !existsSync(file) || !isProjectFile(file)) return failure;
+  const at = { line: Number(line), column: Number(column) };
+  // A stack frame counts a tab as one column.
+  const code = readFileSync(file, 'utf8').replaceAll('\t', ' ');
+  const lines = [frame, ...quoted(excerptAt(file, code, at))];
+  return { ...failure, text: failure.text.replace(frame, () => lines.join('\n')) };
+}
+
+const quoted = (at: Excerpt): string[] =>
+  detailLines({ ...at, values: [], severity: 'error', message: '' });
+
 const isAboutStep = ({ kind }: Failure): boolean => kind === 'forbidden' || kind === 'missing';
 
 function quote({ module, libraryPaths }: SpecFiles, part: Conjunct, message: string): string[] {
-  const path = [dirname(module), ...libraryPaths]
-    .map((each) => join(each, part.file))
-    .find(existsSync);
+  const folders = [dirname(module), ...libraryPaths];
+  const path = folders.map((folder) => join(folder, part.file)).find(existsSync);
   const range = { ...part, endColumn: part.column + part.text.length - 1 };
   const excerpt = path ? excerptAt(relative('', path), shownText(readModule(path)), range) : range;
-  return [
-    locationPrefix(excerpt) + message,
-    ...detailLines({ ...excerpt, values: [], severity: 'error', message }),
-  ];
+  return [`${excerpt.file}:${part.line}:${part.column}: ${message}`, ...quoted(excerpt)];
 }
 
 /** Converts a forbidden step into a run of one event. Any other failure gives none. */
