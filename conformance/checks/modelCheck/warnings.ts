@@ -213,25 +213,31 @@ export const lintText = (lint: Diagnostic): string =>
     ? findingText(lint)
     : withFix(findingText(lint), escapeControlCharacters(lint.fix));
 
-/**
- * Warns of constraints. For safety they are bounds like the constants. But a behaviour that violates
- * one is discarded, so it cannot violate a liveness property either.
- */
-function constraintWarnings(
-  { constraints, actionConstraints, properties }: Cfg,
-  bodies: DefinitionBodies,
-): Caveat[] {
+export function constraintText({
+  constraints,
+  actionConstraints,
+  properties,
+}: Cfg): string | undefined {
   const constraintNames = [
     ...constraints.map((name) => `CONSTRAINT ${name}`),
     ...actionConstraints.map((name) => `ACTION_CONSTRAINT ${name}`),
   ];
-  if (constraintNames.length === 0) return [];
+  if (constraintNames.length === 0) return undefined;
   const livenessCaveat =
     properties.length === 0
       ? ''
       : ', and behaviours that lead there were not checked against any PROPERTY';
-  const text = `wherever ${constraintNames.join(' or ')} is false, nothing beyond was checked${livenessCaveat}`;
-  const hasLiveness = properties
+  return `wherever ${constraintNames.join(' or ')} is false, nothing beyond was checked${livenessCaveat}`;
+}
+
+/**
+ * Warns of constraints. For safety they are bounds like the constants. But a behaviour that violates
+ * one is discarded, so it cannot violate a liveness property either.
+ */
+function constraintWarnings(cfg: Cfg, bodies: DefinitionBodies): Caveat[] {
+  const text = constraintText(cfg);
+  if (text === undefined) return [];
+  const hasLiveness = cfg.properties
     .flatMap((name) => [...reachableWords(name, bodies)])
     .some((name) => livenessSyntax.test(bodies.get(name) ?? ''));
   return [hasLiveness ? gap('constrained-liveness', text) : text];

@@ -1,8 +1,9 @@
 /**
- * Groups the checks of a `verify` report by protocol (a spec directory, or a cluster) and gives each
- * a verdict. The terminal and the HTML page share this, so that they cannot disagree.
+ * Groups the checks of a `verify` report by protocol (the spec directories with one title, or a
+ * cluster) and gives each a verdict. The terminal and the HTML page share this, so that they agree.
  */
 import { preventsPass } from '../../base/verdict/conclude.ts';
+import { groupedBy } from '../text/conclusionText.ts';
 import { counted } from '../text/columns.ts';
 import type { CombinationsReport } from '../schemas/combinationsReport.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
@@ -25,7 +26,7 @@ export interface Checks {
 }
 
 export interface ProtocolChecks {
-  /** The spec directory, or the name of the cluster. */
+  /** The first spec directory, or the name of the cluster. */
   readonly name: string;
   readonly checks: Checks;
   readonly verdict: string;
@@ -33,10 +34,14 @@ export interface ProtocolChecks {
 
 export function checksByDirectory(report: VerifyReport): ProtocolChecks[] {
   const all = allChecks(report);
-  return directoriesOf(all).map((name) => {
-    const checks = checksIn(all, name);
-    return { name, checks, verdict: verdictInRun(name, checks, report) };
+  return groupedBy(directoriesOf(all), (each) => titleOf(report, each)).map((directories) => {
+    const checks = checksIn(all, directories);
+    return { name: directories[0]!, checks, verdict: verdictInRun(directories, checks, report) };
   });
+}
+
+export function titleOf({ titles = {} }: VerifyReport, directory: string): string {
+  return Object.hasOwn(titles, directory) ? titles[directory]! : directory || '.';
 }
 
 export function checksByCluster(report: VerifyReport): ProtocolChecks[] {
@@ -46,11 +51,11 @@ export function checksByCluster(report: VerifyReport): ProtocolChecks[] {
       ...checksIn(all),
       clusters: all.clusters.filter((each) => each.name === name),
     };
-    return { name, checks, verdict: verdictInRun(name, checks, report) };
+    return { name, checks, verdict: verdictInRun([name], checks, report) };
   });
 }
 
-function allChecks(report: VerifyReport): Checks {
+export function allChecks(report: VerifyReport): Checks {
   const { models, proofs = [], combinations = [], harnesses = [], clusters = [] } = report;
   return { models, proofs, combinations, harnesses, clusters, mutants: report.mutants.list };
 }
@@ -62,25 +67,21 @@ function directoriesOf({ models, proofs, combinations, harnesses }: Checks): str
 }
 
 /** Qualifies the verdict of a protocol whose checks passed by what else the run found. */
-function verdictInRun(name: string, checks: Checks, report: VerifyReport): string {
+function verdictInRun(names: readonly string[], checks: Checks, report: VerifyReport): string {
   const { otherProblems = [], gaps = [], strict = false } = report;
-  if (otherProblems.some(({ room, isViolation }) => room === name && isViolation))
-    return 'violation';
-  const subjects = subjectsOf(name, checks);
+  const ownProblems = otherProblems.filter(
+    ({ room }) => room === undefined || names.includes(room),
+  );
+  if (ownProblems.some(({ isViolation }) => isViolation)) return 'violation';
+  const checkNames = listOf(checks).flatMap((check) => ('name' in check ? check.name : []));
+  const subjects = new Set<string | undefined>([...names, ...checkNames]);
   const isInconclusive = gaps.some((gap) => subjects.has(gap.subject) && preventsPass(gap, strict));
-  const isIncomplete =
-    report.verdict === 'interrupted' ||
-    otherProblems.some(({ room }) => room === undefined || room === name);
+  const isIncomplete = report.verdict === 'interrupted' || ownProblems.length > 0;
   return verdictOf(checks, { isInconclusive, isIncomplete });
 }
 
-/** The subjects of the claims and gaps that belong to a protocol. */
-export function subjectsOf(name: string, checks: Checks): Set<string | undefined> {
-  return new Set([name, ...listOf(checks).flatMap((check) => ('name' in check ? check.name : []))]);
-}
-
-function checksIn(all: Checks, directory?: string): Checks {
-  const isInside = ({ room }: { room: string }): boolean => room === directory;
+function checksIn(all: Checks, directories: readonly string[] = []): Checks {
+  const isInside = ({ room }: { room: string }): boolean => directories.includes(room);
   const [models, proofs] = [all.models.filter(isInside), all.proofs.filter(isInside)];
   const names = new Set([...models, ...proofs].map(({ name }) => name));
   return {
@@ -111,6 +112,10 @@ export const isSampled = ({ mode }: ModelReport): boolean =>
 export function verdictWord(check: { verdict: string; changedCounts?: unknown }): string {
   return check.verdict === 'violation' && check.changedCounts ? 'counts changed' : check.verdict;
 }
+
+/** The terminal's word for a verdict. */
+export const plainVerdict = (verdict: string): string =>
+  ({ violation: 'failed', unknown: 'inconclusive' })[verdict] ?? verdict;
 
 export const hasOnlyChangedCounts = ({ verdict, claims, models }: VerifyReport): boolean =>
   verdict === 'violation' &&

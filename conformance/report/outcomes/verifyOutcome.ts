@@ -8,7 +8,7 @@ import { fuzzCase } from './fuzzOutcome.ts';
 import { countsSummary, runsSummary } from '../text/harnessText.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
-import { formatVerifyReport, unusedAcceptanceText, type PageOptions } from '../text/verifyText.ts';
+import { unusedAcceptanceText, verifyText, type PageOptions } from '../text/verifyText.ts';
 import { failedObligations, proofCaseText, proofProblem } from '../text/proofText.ts';
 import { scheduleCaseText } from '../text/scheduleText.ts';
 import type { ReportAttachments } from '../views/reportPage.ts';
@@ -30,7 +30,7 @@ export function verifyOutcome(
   return {
     exitCode: report.exitCode,
     report,
-    text: formatVerifyReport(report, options),
+    ...verifyText(report, options),
     cases: casesOf(report),
     page: verifyPage(report, attachments),
   };

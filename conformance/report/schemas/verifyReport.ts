@@ -80,6 +80,8 @@ const modelReport = z.object({
   problems: z.array(z.string()),
   /** The warnings of TLC and SANY, including those of a cached run. */
   warnings: z.array(z.string()).optional(),
+  /** The one of `warnings` that only restates the constraints, which bound the model's claims. */
+  constraintNote: z.string().optional(),
   /**
    * The premises that never hold in this model, although `models` models check their property. One
    * that all of them list is also among the `warnings` of the first.
@@ -242,6 +244,8 @@ export const verifyReportSchema = z.object({
     node: z.string(),
   }),
   seed: count,
+  /** The elapsed time of each task, in the order in which they ended. Tasks run in parallel. */
+  tasks: z.array(z.object({ name: z.string(), seconds: z.number() })).optional(),
   seconds: z.number(),
 });
 

@@ -5,11 +5,12 @@
  * "deviation".
  */
 import { formatColumns, formatInteger } from './columns.ts';
+import { plainVerdict } from '../outcomes/protocolChecks.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
 
 export function runsSummary({ tours, counterexamples, seeds }: HarnessReport): string {
   const parts = [
-    tours.run > 0 && `${tours.followed} of ${tours.run} tours followed`,
+    tours.run > 0 && `${tours.followed} of ${tours.run} paths through the model followed`,
     counterexamples.run > 0 &&
       `${counterexamples.followed} of ${counterexamples.run} mutants' counterexamples followed`,
     seeds > 0 && `${seeds} ${seeds === 1 ? 'seed' : 'seeds'}`,
@@ -36,7 +37,7 @@ export function deviationText({
 export function harnessTable(reports: readonly HarnessReport[], verbose: boolean): string {
   if (reports.length === 0) return '';
   const rows = formatColumns(
-    reports.map((report) => [report.name, report.verdict, runsSummary(report)]),
+    reports.map((report) => [report.name, plainVerdict(report.verdict), runsSummary(report)]),
   );
   const lines = reports.flatMap(({ counts, deviations }, index) => {
     const details = [countsSummary(counts), ...deviations.map(deviationText)];

@@ -1,21 +1,12 @@
-/**
- * The text report that `bisim verify` prints: every failure in full, the work that was done, what
- * it established, and its gaps.
- */
-import { isOpen } from '../../base/verdict/conclude.ts';
+/** The text that `bisim verify` prints: its failures, what it checked, and what it left out. */
+import type { Ending } from '../outcomes/outcome.ts';
 import { counted, formatColumns, formatInteger, formatSeconds } from './columns.ts';
 import {
   combinationsDetails,
   combinationsSummary,
   combinationsWarnings,
 } from './combinationsText.ts';
-import {
-  claimLines,
-  establishedClaims,
-  establishedText,
-  gapsText,
-  groupedBy,
-} from './conclusionText.ts';
+import { groupedBy, listOf } from './conclusionText.ts';
 import { clusterTable } from './fuzzText.ts';
 import { reachedGoalsText } from './goalText.ts';
 import { guidedSummary } from './guidedText.ts';
@@ -24,22 +15,24 @@ import { sampleSummary } from './sampleText.ts';
 import { proofSummary } from './proofText.ts';
 import {
   cacheNoteOf,
-  checksByCluster,
+  isSampled,
   checksByDirectory,
   omittedChecksText,
-  scopeOf,
-  subjectsOf,
+  plainVerdict,
+  titleOf,
   unselectedChecks,
   verdictWord,
   hasOnlyChangedCounts,
 } from '../outcomes/protocolChecks.ts';
 import { scheduleFacts } from './scheduleText.ts';
-import type { MutantReport, OmittedTier, VerifyReport } from '../schemas/verifyReport.ts';
-import { otherThanGaps } from './tlcOutputText.ts';
+import type { ModelReport, MutantReport, VerifyReport } from '../schemas/verifyReport.ts';
+import { otherThanGaps, warningText } from './tlcOutputText.ts';
 import { guardLines } from './guardsText.ts';
-import { codeText } from './codeText.ts';
+import { failuresByCause, failuresText, type Failure } from './verifyFailures.ts';
 
-const namesMax = 12;
+const namesMax = 2;
+const modelRowsMax = 6;
+const slowestTasksMax = 5;
 
 export interface PageOptions {
   /** List every model, even in a project with several spec directories. */
@@ -48,31 +41,43 @@ export interface PageOptions {
   readonly htmlFile?: string | undefined;
 }
 
-export function formatVerifyReport(
+export function verifyText(
   report: VerifyReport,
   { verbose = false, htmlFile }: PageOptions = {},
-): string {
-  const directories = new Set(report.models.map(({ room }) => room));
+): { text: string; ending: Ending } {
+  const { models, harnesses = [], clusters = [], combinations = [] } = report;
+  const isLarge = new Set(models.map(({ room }) => room)).size > 1 || models.length > modelRowsMax;
   // An interrupted run omits its unfinished models, so it has no verdict on a whole spec directory.
-  const isSummary = !verbose && directories.size > 1 && report.verdict !== 'interrupted';
+  const isSummary = !verbose && isLarge && report.verdict !== 'interrupted';
+  const causes = failuresByCause(report);
+  const rows = [
+    ...(isSummary && causes.length === 0 ? summaryRows(report) : []),
+    ...(verbose || causes.length === 0 ? totalRows(report, verbose) : []),
+    ...(isSummary ? [] : modelRows(report)),
+    ...(verbose ? verboseRows(report) : []),
+    ...changedCountRows(report),
+    ...omittedRows(report, verbose),
+    ...(htmlFile === undefined ? [] : [['HTML report', htmlFile]]),
+  ];
   const parts = [
     heading(report),
-    problemList(report),
-    isSummary ? protocolTable(report) : modelTable(report),
-    harnessTable(report.harnesses ?? [], verbose),
-    clusterTable(report.clusters ?? []),
-    proofTable(report),
-    ...(verbose ? (report.combinations ?? []).map(combinationsDetails) : []),
-    totals(report, verbose).join('\n'),
-    (isSummary ? establishedByProtocol(report) : establishedText(report)).trimEnd(),
-    codeText(report.code, verbose ? Infinity : undefined).trimEnd(),
-    gapsText(withoutOmissions(report), verbose ? Infinity : undefined).trimEnd(),
-    omittedList(report),
+    verbose ? report.problems.join('\n\n') : failuresText(causes, report),
+    ...(isSummary
+      ? [protocolTable(report)]
+      : [
+          modelTable(report),
+          harnessTable(harnesses, verbose),
+          clusterTable(clusters),
+          proofTable(report),
+        ]),
+    ...(verbose ? combinations.map(combinationsDetails) : []),
+    formatColumns(rows, { indent: '' }).join('\n'),
     warningList(report),
-    htmlFile === undefined ? '' : `HTML report: ${htmlFile}`,
-    closingLine(report),
   ];
-  return `${parts.filter((part) => part !== '').join('\n\n')}\n`;
+  return {
+    text: `${parts.filter((part) => part !== '').join('\n\n')}\n`,
+    ending: endingOf(report, causes),
+  };
 }
 
 function heading({ environment, seed }: VerifyReport): string {
@@ -83,7 +88,9 @@ function heading({ environment, seed }: VerifyReport): string {
 
 function modelTable({ models }: VerifyReport): string {
   if (models.length === 0) return '';
-  const rows = [['model', 'states', 'depth', 'TLC s', 'edges', 'replayed', 'histories', 'verdict']];
+  const rows = [
+    ['Model', 'states', 'depth', 'TLC s', 'transitions', 'replayed', 'histories', 'verdict'],
+  ];
   for (const model of models) {
     const graph =
       model.edges === 0 ? ['', ''] : [formatInteger(model.edges), formatInteger(model.replayed)];
@@ -97,11 +104,11 @@ function modelTable({ models }: VerifyReport): string {
       verdictText(model),
     ]);
   }
-  return ['Models', ...formatColumns(rows, { rightAligned: [1, 2, 3, 4, 5, 6] })].join('\n');
+  return formatColumns(rows, { indent: '', rightAligned: [1, 2, 3, 4, 5, 6] }).join('\n');
 }
 
 /** The seconds of a cached check are those of an earlier run. */
-function checkTimeText(model: VerifyReport['models'][number]): string {
+function checkTimeText(model: ModelReport): string {
   if (model.source !== 'tlc') return '';
   return model.cached || model.modelCheckCached === true ? 'cached' : formatSeconds(model.seconds);
 }
@@ -116,148 +123,122 @@ function proofTable({ proofs = [] }: VerifyReport): string {
 
 // Formats a model's verdict. Replaying a graph that an earlier run saved (`recording`) does not
 // check the model, so that case is not reported as "ok".
-function verdictText(model: VerifyReport['models'][number]): string {
+function verdictText(model: ModelReport): string {
   const isRecorded = model.source === 'recording';
-  const word = isRecorded && model.verdict === 'ok' ? 'replayed, not checked' : verdictWord(model);
+  const word =
+    isRecorded && model.verdict === 'ok'
+      ? 'replayed, not checked'
+      : plainVerdict(verdictWord(model));
   const notes = [
-    isRecorded ? 'recorded graph' : model.mode === 'guided' || model.search ? 'sampled' : '',
+    isRecorded ? 'recorded graph' : isSampled(model) ? 'sampled' : '',
+    model.constraintNote ? 'bounded' : '',
     model.cached ? 'cached' : '',
   ];
   const suffix = notes.filter((note) => note !== '').join(', ');
   return suffix === '' ? word : `${word} (${suffix})`;
 }
 
-function percent(part: number, whole: number): string {
-  if (whole === 0) return '0 %';
-  const value = (100 * part) / whole;
-  return part < whole ? `${Math.min(value, 99.99).toFixed(2)} %` : '100 %';
-}
+type Row = readonly [label: string, text: string];
 
 /** A row is omitted if it would only say that nothing was done. */
-function totals(report: VerifyReport, verbose: boolean): string[] {
-  const {
-    models,
-    harnesses = [],
-    combinations = [],
-    edges,
-    edgesTotal,
-    mutants,
-    knownBad,
-  } = report;
-  const rowIf = (count: number, label: string, text: string): string[][] =>
-    count === 0 ? [] : [[label, text]];
-  const systemHistories = harnesses.reduce((sum, { histories = 0 }) => sum + histories, 0);
-  const histories = [
-    ...(systemHistories === 0 ? [] : [`${formatInteger(systemHistories)} of the whole system`]),
-    ...(report.histories === 0 ? [] : [`${formatInteger(report.histories)} of the bound code`]),
-  ];
-  const rows = [
+const rowIf = (count: number, label: string, text: string): Row[] =>
+  count === 0 ? [] : [[label, text]];
+
+const labelled = (label: string, lines: readonly string[]): Row[] =>
+  lines.map((line, index) => [index === 0 ? label : '', line]);
+
+/** Counts what the table of protocols does not show. */
+function summaryRows(report: VerifyReport): Row[] {
+  const { models, proofs = [], harnesses = [], clusters = [], claims = [] } = report;
+  const scopeText = (model: ModelReport): string => {
+    if (isSampled(model) && model.verdict === 'ok') return 'sampled';
+    if (!model.modelChecked) return 'not checked';
+    // A model that must fail establishes no property.
+    const claim = claims.find(({ kind, subject }) => kind === 'property' && subject === model.name);
+    if (claim === undefined) return 'violated as expected';
+    return claim.scope === 'exhaustive' ? 'checked in every state' : claim.scope;
+  };
+  const scopes = groupedBy(models, scopeText).map((all) => `${all.length} ${scopeText(all[0]!)}`);
+  const systems = [...harnesses, ...clusters].map(({ name }) => name);
+  return [
+    ['Models', scopes.join(', ')],
     ...rowIf(
-      edgesTotal,
-      'Edges',
-      `${formatInteger(edges)} of ${formatInteger(edgesTotal)} replayed (${percent(edges, edgesTotal)})${leastReplayed(report)}`,
-    ),
-    ...models.flatMap(({ name, verdict, changedCounts = {} }) => {
-      const counts = verdict === 'ok' ? Object.entries(changedCounts) : [];
-      const text = counts.map((each) => each.join(' ')).join(', ');
-      return rowIf(counts.length, 'Recorded', `${name}: models.json now expects ${text}`);
-    }),
-    ...(report.guards ? guardLines(report.guards, verbose) : []).map((line, i) => [
-      i === 0 ? 'Guards' : '',
-      line,
-    ]),
-    ...models.flatMap(({ name, guided }) =>
-      guided
-        ? [
-            [
-              'Guided walks',
-              `${name}: ${formatInteger(guided.steps)} steps, ${guidedSummary(guided)}`,
-            ],
-          ]
-        : [],
-    ),
-    ...models.flatMap(({ name, search }) =>
-      search ? [['Search', `${name}: ${sampleSummary(search)}`]] : [],
-    ),
-    // The goals of a model that passed are among what it established.
-    ...models.flatMap(({ name, goals, verdict }) => {
-      const reached = verdict === 'ok' ? '' : reachedGoalsText(goals);
-      return rowIf(reached.length, 'Goals reached', `${name}: ${reached}`);
-    }),
-    ...models.flatMap(({ name, schedules }) =>
-      scheduleFacts(schedules, 'Schedules').map(([label, text], i) =>
-        i === 0 ? [label, `${name}: ${text}`] : ['', `  ${text}`],
+      proofs.length,
+      'Proofs',
+      listOf(
+        proofs.map(({ name }) => name),
+        namesMax,
       ),
     ),
-    ...(combinations.length === 0 ? [] : [['Combinations', combinationsSummary(combinations)]]),
+    ...rowIf(systems.length, 'Whole system', `sampled runs of ${listOf(systems, namesMax)}`),
+  ];
+}
+
+function totalRows(report: VerifyReport, verbose: boolean): Row[] {
+  const { harnesses = [], combinations = [], edges, edgesTotal, mutants, guards } = report;
+  const ofSystem = harnesses.reduce((sum, { histories = 0 }) => sum + histories, 0);
+  const histories = report.histories + ofSystem;
+  const share = ofSystem === 0 ? '' : `, ${formatInteger(ofSystem)} of them from the whole system`;
+  const replayed = `${formatInteger(edges)} of ${formatInteger(edgesTotal)} replayed on the code`;
+  const killed = `${mutants.killed} of ${mutants.total} planted bugs detected`;
+  return [
+    ...rowIf(edgesTotal, 'Transitions', replayed + (verbose ? leastReplayed(report) : '')),
     ...rowIf(
-      report.behaviours,
-      'Behaviours',
-      `${formatInteger(report.behaviours)} run on the code`,
-    ),
-    ...rowIf(
-      histories.length,
+      histories,
       'Histories',
-      `${histories.join(' and ')} checked for linearizability`,
+      `${formatInteger(histories)} checked for linearizability${share}`,
     ),
-    ...rowIf(
-      mutants.total,
-      'Mutants',
-      `${mutants.killed} of ${mutants.total} killed${killsByKind(mutants.list)}`,
+    ...rowIf(mutants.total, 'Mutants', killed + killsByKind(mutants.list)),
+    ...labelled('Guards', guards ? guardLines(guards, verbose) : []),
+    ...labelled(
+      'Combinations',
+      combinations.length > 0 ? combinationsSummary(combinations).split('; ') : [],
     ),
-    ...breachRows(mutants.list),
     ...rowIf(
       report.models.filter(({ secondOpinion }) => secondOpinion?.status === 'off').length,
       'Checker',
       'TLC only, for the models that were not given to the engine',
     ),
-    ...rowIf(
-      knownBad.total,
-      'Known bad',
-      `${knownBad.rejected} of ${knownBad.total} cases rejected`,
-    ),
   ];
-  return formatColumns(rows, { indent: '' });
 }
 
-/** The names of goals are often phrases, and say less than those of properties. */
-const goalNamesMax = 3;
-
-/** Names each protocol's properties. The constants differ by model, so only --verbose has them. */
-function establishedByProtocol(report: VerifyReport): string {
-  const claims = establishedClaims(report).filter(({ kind }) =>
-    ['property', 'binding', 'rule', 'goal'].includes(kind),
-  );
-  const lines = [...checksByDirectory(report), ...checksByCluster(report)].flatMap(
-    ({ name, checks }) => {
-      const subjects = subjectsOf(name, checks);
-      const ofProtocol = claims.filter(({ subject }) => subjects.has(subject));
-      const own = [
-        ...claimLines(
-          ofProtocol.filter(({ kind }) => kind !== 'goal'),
-          namesMax,
-        ),
-        ...claimLines(
-          ofProtocol.filter(({ kind }) => kind === 'goal'),
-          goalNamesMax,
-        ),
-      ];
-      return own.length === 0
-        ? []
-        : [`  ${titleOf(name, report)}`, ...own.map((line) => `    ${line}`)];
-    },
-  );
-  const title = 'Established, each in some model (--verbose lists them with their constants)';
-  return lines.length === 0 ? '' : [title, ...lines].join('\n');
+function modelRows({ models }: VerifyReport): Row[] {
+  return models.flatMap(({ name, guided, search, goals, verdict, schedules }) => {
+    const row = (label: string, text = ''): Row[] => rowIf(text.length, label, `${name}: ${text}`);
+    return [
+      ...row(
+        'Guided walks',
+        guided && `${counted(guided.steps, 'step')}, ${guidedSummary(guided)}`,
+      ),
+      ...row('Search', search && sampleSummary(search)),
+      // The goals of a model that passed are among what it established.
+      ...row('Goals reached', verdict === 'ok' ? '' : reachedGoalsText(goals)),
+      ...scheduleFacts(schedules, 'Schedules').map(([label, text], i): Row =>
+        i === 0 ? [label, `${name}: ${text}`] : ['', `  ${text}`],
+      ),
+    ];
+  });
 }
 
-function titleOf(directory: string, { titles = {} }: VerifyReport): string {
-  return Object.hasOwn(titles, directory) ? titles[directory]! : directory || '.';
+function changedCountRows({ models }: VerifyReport): Row[] {
+  return models.flatMap(({ name, verdict, changedCounts = {} }) => {
+    const counts = verdict === 'ok' ? Object.entries(changedCounts) : [];
+    const text = counts.map((each) => each.join(' ')).join(', ');
+    return rowIf(counts.length, 'Recorded', `${name}: models.json now expects ${text}`);
+  });
 }
 
-/** The table "Not checked" shows these gaps. */
-function withoutOmissions({ gaps = [], ...report }: VerifyReport): VerifyReport {
-  return { ...report, gaps: gaps.filter(({ id }) => id !== 'other-tier' && id !== 'not-selected') };
+function verboseRows({ behaviours, mutants, knownBad, tasks = [] }: VerifyReport): Row[] {
+  const slowest = tasks
+    .toSorted((a, b) => b.seconds - a.seconds)
+    .map(({ name, seconds }) => `${name}: ${formatSeconds(seconds)} s`);
+  const { rejected, total } = knownBad;
+  return [
+    ...rowIf(behaviours, 'Behaviours', `${formatInteger(behaviours)} run on the code`),
+    ...breachRows(mutants.list),
+    ...rowIf(total, 'Negative controls', `${rejected} of ${total} rejected`),
+    ...labelled('Slowest tasks', slowest.slice(0, slowestTasksMax)),
+  ];
 }
 
 // Names the action with the fewest replayed edges, which is the weakest evidence in the report.
@@ -285,7 +266,7 @@ function killsByKind(list: readonly MutantReport[]): string {
  * A row that counts which parts of the spec the code mutants violate (`breaks`). Only `--tier long`
  * computes that.
  */
-function breachRows(list: readonly MutantReport[]): string[][] {
+function breachRows(list: readonly MutantReport[]): Row[] {
   const analysed = list.filter(({ breaks }) => breaks !== undefined);
   if (analysed.length === 0) return [];
   const [guards, effects, refusals] = (['guard', 'effect', 'refusal'] as const).map(
@@ -296,93 +277,119 @@ function breachRows(list: readonly MutantReport[]): string[][] {
   return [['Code mutants', `${identified} of ${analysed.length} explained: ${breakdown}`]];
 }
 
-function omittedList(report: VerifyReport): string {
-  const { omitted = [] } = report;
-  const unselected = groupedBy(unselectedChecks(report), ({ reason }) => reason);
-  const rows = [
-    ...unselected.map((group) => [group[0]!.reason, counted(group.length, 'check')]),
-    ...omitted.map((each, index) => omittedRow(each, index === 0 && unselected.length === 0)),
-  ];
-  return rows.length === 0 ? '' : ['Not checked', ...formatColumns(rows)].join('\n');
-}
-
-function omittedRow(omitted: OmittedTier, showsDirectories: boolean): string[] {
-  const { length } = omitted.directories;
-  const note =
-    showsDirectories && length > 0
-      ? ` (nothing was checked in ${counted(length, 'spec directory', 'spec directories')})`
-      : '';
-  return [omitted.command, omittedChecksText(omitted) + note];
+function omittedRows(report: VerifyReport, verbose: boolean): Row[] {
+  const unselected = groupedBy(unselectedChecks(report), ({ reason }) => reason).map(
+    (group) => `${counted(group.length, 'check')} ${group[0]!.reason}`,
+  );
+  const isAllCounted =
+    unselected.length > 0 && !report.skipped.some(({ cause }) => cause === 'tier');
+  const tiers = (isAllCounted ? [] : (report.omitted ?? [])).map((each, index) => {
+    const kinds = omittedChecksText(each).split(', ');
+    const checks =
+      verbose || kinds.length <= namesMax ? kinds : [...kinds.slice(0, namesMax), 'etc.'];
+    const { length } = index === 0 && unselected.length === 0 ? each.directories : [];
+    const note = ` (${counted(length, 'whole spec directory', 'whole spec directories')})`;
+    return `${each.command}: ${checks.join(', ')}${length === 0 ? '' : note}`;
+  });
+  return labelled('Not checked', [...unselected, ...tiers]);
 }
 
 export function unusedAcceptanceText(key: string): string {
   return `bisim.config.ts accepts the gap ${key}, which did not occur; remove it, unless another command or tier needs it`;
 }
 
+/** A constraint is shown as the scope of its model, like the constants, and so is no warning. */
 function warningList(report: VerifyReport): string {
-  const { models, combinations = [], unusedAcceptances = [] } = report;
-  const combinationEntries = combinations.map((each) => ({
-    ...each,
-    warnings: combinationsWarnings(each),
-  }));
-  const lines = [...models, ...combinationEntries].flatMap(({ name, warnings = [] }) =>
-    otherThanGaps(warnings, report.gaps).map(
-      (text) => `- ${name}: ${text.replaceAll('\n', '\n  ')}`,
+  const { models, combinations = [], unusedAcceptances = [], gaps } = report;
+  const entries = (
+    name: string,
+    warnings: readonly string[] = [],
+  ): { name: string; text: string }[] =>
+    otherThanGaps(warnings, gaps).map((text) => ({ name, text }));
+  const all = [
+    ...models.flatMap(({ name, warnings, constraintNote }) =>
+      entries(name, warnings).filter(({ text }) => text !== constraintNote),
     ),
-  );
-  lines.push(...unusedAcceptances.map((key) => `- ${unusedAcceptanceText(key)}`));
-  return lines.length === 0 ? '' : ['Warnings', ...lines].join('\n');
+    ...combinations.flatMap((each) => entries(each.name, combinationsWarnings(each))),
+  ];
+  const texts = groupedBy(all, ({ text }) => text).map((group) => {
+    const names = group.map(({ name }) => name);
+    return `${listOf(names, namesMax)}: ${group[0]!.text}`;
+  });
+  return warningText([...texts, ...unusedAcceptances.map(unusedAcceptanceText)]).trimEnd();
 }
 
-function problemList({ problems }: VerifyReport): string {
-  if (problems.length === 0) return '';
-  return ['Problems', ...problems.map((text) => `- ${text.replaceAll('\n', '\n  ')}`)].join('\n');
-}
-
-function closingLine(report: VerifyReport): string {
-  const words = {
-    ok: hasRunCode(report) ? 'conforms' : 'ok, without running any code,',
-    violation: hasOnlyChangedCounts(report) ? 'COUNTS CHANGED' : 'VIOLATION',
-    error: 'ERROR',
-    unknown: 'INCONCLUSIVE',
-    interrupted: 'INTERRUPTED',
+function endingOf(report: VerifyReport, causes: readonly Failure[][]): Ending {
+  const { verdict, gaps = [] } = report;
+  const first = causes[0]?.[0];
+  // The rows "Not checked" show these gaps.
+  const listed = {
+    ...report,
+    gaps: gaps.filter(({ id }) => id !== 'other-tier' && id !== 'not-selected'),
   };
-  const cached = report.cached ? ', all from the cache' : '';
-  const { tier = 'fast', omitted: [next] = [], gaps = [] } = report;
-  const openCount = gaps.filter(isOpen).length;
-  const line = [
-    `${words[report.verdict]} in ${formatSeconds(report.seconds)} s${cached} (exit ${report.exitCode})`,
-    ...(openCount === 0 ? [] : [`with ${counted(openCount, 'gap')}`]),
-    ...scopeOf(report),
-  ].join(', ');
-  const isPartialTier = tier === 'first' || tier === 'rest';
-  return isPartialTier && next !== undefined ? `${line}; to check the rest: ${next.command}` : line;
+  if (first === undefined || verdict === 'interrupted')
+    return { summary: scopeSummary(report), listed };
+  const names = causes.flat().map(({ name }) => name);
+  const hasOwn = (label: string): boolean => first.problems[0]!.includes(`\n${label}: `);
+  const outcome = hasOnlyChangedCounts(report)
+    ? 'no longer matches the counts in models.json'
+    : 'did not pass';
+  return {
+    summary: `${listOf(names, namesMax)} ${outcome}`,
+    listed,
+    next:
+      hasOwn('next') || verdict === 'unknown'
+        ? undefined
+        : (first.next ?? 'Correct the first failure above.'),
+    repeat: hasOwn('repeat') ? undefined : first.repeat,
+  };
 }
 
-function hasRunCode({ edges, behaviours, harnesses = [], clusters = [] }: VerifyReport): boolean {
-  return edges + behaviours + harnesses.length + clusters.length > 0;
+function scopeSummary(report: VerifyReport): string {
+  const { models, proofs = [], harnesses = [], clusters = [], tier, omitted: [rest] = [] } = report;
+  const systems = new Set([...harnesses, ...clusters].map(({ name }) => name)).size;
+  const counts = [
+    counted(models.filter(({ verdict }) => verdict !== 'skipped').length, 'model'),
+    counted(proofs.length, 'proof'),
+    counted(systems, 'whole system'),
+  ].filter((part) => !part.startsWith('0 '));
+  const isSelection = unselectedChecks(report).length > 0;
+  const isPartial = (tier === 'first' || tier === 'rest') && !isSelection;
+  return [
+    `${counts.join(', ') || 'ended'} in ${formatSeconds(report.seconds)} s`,
+    report.edges + report.behaviours + systems === 0 && 'no code was run',
+    report.cached && 'all from the cache',
+    report.shard ? `shard ${report.shard} only` : isSelection && 'selected checks only',
+    isPartial && rest && `${rest.command} checks more`,
+  ]
+    .filter(Boolean)
+    .join('; ');
 }
 
-/** A table with one row for each spec directory. */
+/** A table with one row for each protocol. */
 function protocolTable(report: VerifyReport): string {
-  const rows = [['Protocol', 'models', 'states', 'edges replayed', 'mutants killed', 'verdict']];
+  const rows = [
+    ['Protocol', 'models', 'states', 'transitions', 'histories', 'mutants killed', 'verdict'],
+  ];
   for (const { name: directory, checks, verdict } of checksByDirectory(report)) {
-    const { models, mutants } = checks;
+    const { models, harnesses, mutants } = checks;
+    const histories = [...models, ...harnesses].reduce((sum, it) => sum + (it.histories ?? 0), 0);
     const killed = mutants.filter((mutant) => mutant.verdict === 'killed');
     const total = (field: 'distinct' | 'edges' | 'replayed'): number =>
       models.reduce((sum, model) => sum + model[field], 0);
     const isCached =
       /^(ok|ok, sampled|replayed, not checked)$/.test(verdict) && cacheNoteOf(checks) === 'cached';
     rows.push([
-      titleOf(directory, report),
+      titleOf(report, directory),
       formatInteger(models.length),
       formatInteger(total('distinct')),
       fraction(total('replayed'), total('edges')),
+      fraction(histories, histories),
       fraction(killed.length, mutants.length),
-      isCached ? `${verdict} (cached)` : verdict,
+      isCached ? `${verdict} (cached)` : plainVerdict(verdict),
     ]);
   }
-  return formatColumns(rows, { indent: '', rightAligned: [1, 2, 3, 4] }).join('\n');
+  return formatColumns(rows, { indent: '', rightAligned: [1, 2, 3, 4, 5] }).join('\n');
 }
 
 function fraction(part: number, whole: number): string {

@@ -21,6 +21,7 @@ import {
   isSampled,
   omittedChecksText,
   scopeOf,
+  titleOf,
   unselectedChecks,
   type Checks,
   type ProtocolChecks,
@@ -65,17 +66,19 @@ function sum<T>(list: readonly T[], valueOf: (item: T) => number): number {
   return list.reduce((total, item) => total + valueOf(item), 0);
 }
 
-function titleOf({ titles = {} }: VerifyReport, directory: string): string | undefined {
-  return Object.hasOwn(titles, directory) ? titles[directory] : undefined;
+/** The titles of these spec directories, except those of which another directory was checked. */
+function uncheckedTitles(report: VerifyReport, directories: readonly string[]): string[] {
+  // With --only, the report does not name every directory that was left out.
+  if (unselectedChecks(report).length > 0) return [];
+  const titles = new Set(directories.map((each) => titleOf(report, each)));
+  for (const { name } of checksByDirectory(report)) titles.delete(titleOf(report, name));
+  return [...titles];
 }
 
 function leadOf(report: VerifyReport, protocols: readonly ProtocolView[]): string {
   const { verdict, omitted = [], knownBad } = report;
-  // With --only, the report does not name every directory that was left out.
-  const uncheckedCount =
-    unselectedChecks(report).length > 0
-      ? 0
-      : new Set(omitted.flatMap(({ directories }) => directories)).size;
+  const directories = omitted.flatMap((each) => each.directories);
+  const uncheckedCount = uncheckedTitles(report, directories).length;
   const total = protocols.length + uncheckedCount;
   const covered = `${uncheckedCount === 0 ? '' : `${protocols.length} of `}${total} protocols`;
   const failed = protocols.filter((each) => each.verdict === 'violation').map(({ title }) => title);
@@ -135,10 +138,8 @@ function tierOmission(
   earlier: readonly OmittedTier[],
 ): Omission {
   const { tier, command, directories } = omitted;
-  // The protocols that --only left out are not the tier's doing.
-  const titles = (unselectedChecks(report).length > 0 ? [] : directories)
-    .filter((directory) => !earlier.some((other) => other.directories.includes(directory)))
-    .map((directory) => titleOf(report, directory) ?? (directory || '.'));
+  const added = directories.filter((each) => !earlier.some((it) => it.directories.includes(each)));
+  const titles = uncheckedTitles(report, added);
   return {
     text: `The ${tier} tier: ${omittedChecksText(omitted)}.`,
     command,
@@ -160,9 +161,9 @@ function protocolsOf(report: VerifyReport, attachments: ReportAttachments): Prot
     const names = checks.models.map(({ name }) => name);
     const view = viewOf(protocol);
     // A directory such as `specs` says less than the names of its few models.
-    return title === undefined && names.length > 0 && names.length <= namesMax
+    return title === (directory || '.') && names.length > 0 && names.length <= namesMax
       ? { title: names.join(', '), note: directory, ...view }
-      : { title: title ?? (directory || '.'), ...view };
+      : { title, ...view };
   });
   const clusterViews = checksByCluster(report).map((cluster) => ({
     title: cluster.name,

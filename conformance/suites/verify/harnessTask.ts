@@ -3,6 +3,7 @@ import { runHarness } from '../harness/runHarness.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { runsSummary } from '../../report/text/harnessText.ts';
 import { Cache } from '../../base/cache/cache.ts';
+import { plainVerdict } from '../../report/outcomes/protocolChecks.ts';
 import { emptyResult, noAttachments, type HarnessTask, type TaskResult } from './task.ts';
 
 export async function runHarnessTask(
@@ -21,10 +22,10 @@ export async function runHarnessTask(
     return {
       ...emptyResult,
       skipped: [{ what: task.name, reason, cause: 'tier' }],
-      line: `skipped: ${reason}`,
+      line: 'skipped, none of its runs is among the selected checks',
     };
   }
-  const line = `${report.verdict}: ${runsSummary(report)}`;
+  const line = `${plainVerdict(report.verdict)}, ${runsSummary(report)}`;
   const pictures = { ...noAttachments, ...drawn };
   return { ...emptyResult, findings, harnesses: [report], knownBad, pictures, line };
 }

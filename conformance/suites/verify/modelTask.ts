@@ -54,7 +54,9 @@ import {
 import { conclude } from '../../base/verdict/conclude.ts';
 import { judgeWithCache } from '../mutate/judge/verdict.ts';
 import { guardsOfModel } from './idleGuards.ts';
-import { verdictWord } from '../../report/outcomes/protocolChecks.ts';
+import { constraintText } from '../../checks/modelCheck/warnings.ts';
+import { counted, formatInteger } from '../../report/text/columns.ts';
+import { plainVerdict, verdictWord } from '../../report/outcomes/protocolChecks.ts';
 import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {
@@ -406,7 +408,7 @@ interface ReportInputs {
 }
 
 function buildModelReport(
-  { name, specDirectory, row, module, closure, binding }: Model,
+  { name, specDirectory, row, module, cfg, closure, binding }: Model,
   { exploration, facts: checkResult, mismatchProblems, codeResults }: ReportInputs,
 ): ModelReport {
   const { replayed, histories } = codeResults ?? {};
@@ -416,6 +418,7 @@ function buildModelReport(
     ...(histories?.problems ?? []),
   ];
   const warnings = [...(checkResult.warnings ?? []), ...(replayed?.warnings ?? [])];
+  const constraintNote = warnings.find((each) => each === constraintText(readCfg(cfg)));
   const { falsePremises = [] } = exploration;
   const goals = codeResults ? (replayed ?? histories)?.goals : exploration.goals;
   const isInconclusive = replayed?.verdict === 'unknown' || histories?.verdict === 'unknown';
@@ -457,6 +460,7 @@ function buildModelReport(
     ...(falsePremises.length > 0 && { falsePremises: [...falsePremises] }),
     behaviours: histories?.paths ?? 0,
     histories: histories?.histories ?? 0,
+    ...(constraintNote && { constraintNote }),
     ...(falseConjunct && { falseConjunct }),
     ...(binding &&
       replayed?.verdict === 'violation' && {
@@ -469,12 +473,15 @@ function buildModelReport(
 
 function progressLine(report: ModelReport, { row }: Model, log?: ModelCheckResult['log']): string {
   const { verdict, distinct, edges, replayed, histories, cached } = report;
+  const share = replayed < edges ? `${formatInteger(replayed)} of ` : '';
   const isExpectedFailure = verdict === 'ok' && row.expect.verdict === 'violation';
   const parts = [
-    `${isExpectedFailure ? 'violated as expected' : verdictWord(report)}, ${distinct} states`,
+    isExpectedFailure ? 'violated as expected' : plainVerdict(verdictWord(report)),
+    distinct > 0 ? counted(distinct, 'state') + (report.constraintNote ? ' (bounded)' : '') : '',
+    row.mode === 'simulate' ? counted(report.behaviours, 'random behaviour') : '',
     log ? matchedText(log) : '',
-    edges > 0 ? `${replayed} of ${edges} edges` : '',
-    histories > 0 ? `${histories} histories` : '',
+    edges > 0 ? share + counted(edges, 'transition') : '',
+    histories > 0 ? counted(histories, 'history', 'histories') : '',
     cached ? 'cached' : '',
   ];
   return parts.filter((part) => part !== '').join(', ');
@@ -539,7 +546,7 @@ async function checkBySampling(
     sample: rest.sample,
   };
   const parts = [
-    verdict,
+    plainVerdict(verdict),
     search ? sampleSummary(search) : guided && guidedSummary(guided),
     cached && 'cached',
   ].filter(Boolean);

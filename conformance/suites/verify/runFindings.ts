@@ -8,8 +8,7 @@ import type { Project } from '../../project/config/project.ts';
 import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
 import type { TaskError } from '../../project/tasks/runContext.ts';
 import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
-import { fuzzProblems } from '../../report/text/fuzzText.ts';
-import { proofProblem } from '../../report/text/proofText.ts';
+import { checkFailures, mutantProblem } from '../../report/text/verifyFailures.ts';
 import type { Checks } from '../../report/outcomes/protocolChecks.ts';
 import type {
   ModelReport,
@@ -224,7 +223,7 @@ function hasTaskError({ id, file }: MutantReport, { results }: Run): boolean {
 function knownBadFindings({ results, models }: Run): Part[] {
   const cases = results.flatMap(({ knownBad }) => knownBad);
   if (cases.length === 0 && models.some(({ verdict }) => verdict === 'ok')) {
-    const text = 'no known-bad case was run, so nothing shows that the checks can fail';
+    const text = 'no negative control was run, so nothing shows that the checks can fail';
     return [{ claims: [], gaps: [gap('unchecked-control', text)] }];
   }
   // Whatever stopped a check, such as a full disk or a time limit, may have stopped such a case too.
@@ -232,7 +231,7 @@ function knownBadFindings({ results, models }: Run): Part[] {
     results.every(({ errors }) => errors.length === 0) &&
     models.every(({ verdict }) => verdict !== 'unknown');
   const accepted = ({ check, what }: KnownBadCase): Part => {
-    const text = `${check} did not reject a known-bad case: ${what}`;
+    const text = `${check} did not reject a negative control: ${what}`;
     return {
       ...(couldRun ? violated('control', what, check, text) : noFindings),
       problem: { text },
@@ -265,20 +264,11 @@ function nothingRanFindings(checks: readonly Check[]): Part[] {
 
 /** Describes the failures that the reports of checks and mutants have. */
 export function checkProblems(run: Run): string[] {
-  const { models, proofs, combinations, harnesses, clusters, mutants } = run;
   return [
-    ...[...models, ...combinations, ...harnesses].flatMap(({ name, problems }) =>
-      problems.map((text) => `${name}: ${text}`),
-    ),
-    ...clusters.flatMap((each) => fuzzProblems(each).map((text) => `${each.name}: ${text}`)),
-    ...proofs.filter(({ verdict }) => verdict !== 'ok').map(proofProblem),
-    ...mutants
+    ...checkFailures(run).flatMap(({ problems }) => problems),
+    ...run.mutants
       .filter(({ verdict }) => verdict === 'survived' || verdict === 'error')
       .filter((mutant) => !hasTaskError(mutant, run))
       .map(mutantProblem),
   ];
-}
-
-function mutantProblem({ id, title, file, model, verdict, reason }: MutantReport): string {
-  return `mutant ${id} (${title}; ${file}) ${verdict === 'error' ? 'could not be judged' : verdict} in ${model}: ${reason}`;
 }

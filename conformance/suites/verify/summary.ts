@@ -18,6 +18,7 @@ export interface SummaryInput extends Omit<Run, keyof Checks> {
   readonly environment: VerifyReport['environment'];
   readonly shard?: Shard | undefined;
   readonly policy?: GapPolicy | undefined;
+  readonly times?: VerifyReport['tasks'];
   readonly seconds: number;
 }
 
@@ -120,6 +121,7 @@ export function summarize(input: SummaryInput): VerifyReport {
       [...checks, ...mutants, ...sampledMutants].every((each) => 'cached' in each && each.cached),
     environment: input.environment,
     seed: project.seed,
+    ...(input.times && { tasks: input.times }),
     seconds: input.seconds,
   };
 }

@@ -15,6 +15,7 @@ import { environmentHash } from '../../project/config/environmentHash.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import { originOf } from '../../report/outcomes/failureOrigin.ts';
 import { betterSample } from '../../checks/linearize/historyView.ts';
+import { formatSeconds } from '../../report/text/columns.ts';
 import { makeProgress, type ProgressSink } from '../../report/text/progress.ts';
 import { confirmedCounterexamples } from '../../report/outcomes/proveOutcome.ts';
 import type { BehaviourView, ReportAttachments } from '../../report/views/reportPage.ts';
@@ -103,11 +104,9 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
     const report = summarize({
       project,
       titles,
-      results: completed.results,
-      skipped: completed.skipped,
+      ...completed,
       guards: await judgeGuards(project, completed.results, recordedGuards, context),
       tier: options.tier,
-      omitted: completed.omitted,
       environment: {
         java: java?.version ?? null,
         tlc: jar?.version ?? null,
@@ -213,6 +212,7 @@ interface CompletedTasks {
   readonly results: TaskResult[];
   readonly skipped: VerifyReport['skipped'];
   readonly omitted: OmittedTier[];
+  readonly times: VerifyReport['tasks'];
 }
 
 async function runAll(
@@ -229,10 +229,12 @@ async function runAll(
   const progress = makeProgress({ sink, environment, total: tasks.length });
   const pool = await openPool(context, Math.min(project.parallel, tasks.length || 1), signal);
   const results: TaskResult[] = [];
+  const times: VerifyReport['tasks'] = [];
   const runOne = async (task: Task): Promise<void> => {
     const directory = directoryOf(task);
     const heading = headingOf(task, titles);
     progress.started(task.name);
+    const startMs = performance.now();
     const result =
       resultIfModelFailed(task, results) ??
       // A task that fails still has a result, so that the others continue.
@@ -244,7 +246,9 @@ async function runAll(
         .then((done) => (context.record ? recordCounts(task, done, project) : done))
         .catch((error: unknown) => errorResult(task, error)));
     results.push({ ...result, directory });
-    progress.finished(task.name, result.line, heading);
+    const seconds = Math.round(performance.now() - startMs) / 1_000;
+    times.push({ name: task.name, seconds });
+    progress.finished(task.name, `${result.line} (${formatSeconds(seconds)} s)`, heading);
   };
   try {
     await schedule(tasks, project.parallel, runOne, signal);
@@ -252,7 +256,7 @@ async function runAll(
     progress.end();
     await pool.close();
   }
-  return { results, skipped, omitted };
+  return { results, skipped, omitted, times };
 }
 
 /** Only the main thread writes models.json, which the models of a directory share. */
