@@ -247,7 +247,7 @@ describe.skipIf(!hasJava)('goals', () => {
 
   it('verify reports the goals of guided walks', async () => {
     const { exitCode, stdout } = await run('verify', []);
-    expect(stdout).toMatch(/Goals reached +Lift: AtTop\n/);
+    expect(stdout).toMatch(/Goals reached in Lift +AtTop\n/);
     expect(stdout).toContain('the code did not reach the goal Jumps');
     expect(exitCode).toBe(4);
   });

@@ -41,6 +41,8 @@ export interface Ending {
   readonly repeat?: string | undefined;
   /** The lines with the commands that open the failures in the explorer. */
   readonly explore?: string;
+  /** The title of the only failure whose `explore` line is printed. */
+  readonly explored?: string | undefined;
   /** The claims and gaps to list, if the text already shows some of the report's. */
   readonly listed?: Concluded;
 }

@@ -26,7 +26,7 @@ export interface Checks {
 }
 
 export interface ProtocolChecks {
-  /** The first spec directory, or the name of the cluster. */
+  /** The first spec directory, or the name of the one check. */
   readonly name: string;
   readonly checks: Checks;
   readonly verdict: string;
@@ -34,7 +34,8 @@ export interface ProtocolChecks {
 
 export function checksByDirectory(report: VerifyReport): ProtocolChecks[] {
   const all = allChecks(report);
-  return groupedBy(directoriesOf(all), (each) => titleOf(report, each)).map((directories) => {
+  const rooms = new Set(checksOf(all).flatMap((check) => ('room' in check ? check.room : [])));
+  return groupedBy([...rooms], (each) => titleOf(report, each)).map((directories) => {
     const checks = checksIn(all, directories);
     return { name: directories[0]!, checks, verdict: verdictInRun(directories, checks, report) };
   });
@@ -44,13 +45,16 @@ export function titleOf({ titles = {} }: VerifyReport, directory: string): strin
   return Object.hasOwn(titles, directory) ? titles[directory]! : directory || '.';
 }
 
-export function checksByCluster(report: VerifyReport): ProtocolChecks[] {
+/** Each model with its mutants, each cluster with its shards, or each harness. */
+export function checksByName(
+  report: VerifyReport,
+  kind: 'models' | 'clusters' | 'harnesses',
+): ProtocolChecks[] {
   const all = allChecks(report);
-  return [...new Set(all.clusters.map(({ name }) => name))].map((name) => {
-    const checks = {
-      ...checksIn(all),
-      clusters: all.clusters.filter((each) => each.name === name),
-    };
+  return groupedBy<Check>(all[kind], ({ name }) => name).map((group) => {
+    const { name, verdict } = group[0]!;
+    const mutants = all.mutants.filter(({ model }) => model === name && verdict === 'ok');
+    const checks = { ...checksIn(all), [kind]: group, mutants };
     return { name, checks, verdict: verdictInRun([name], checks, report) };
   });
 }
@@ -60,12 +64,6 @@ export function allChecks(report: VerifyReport): Checks {
   return { models, proofs, combinations, harnesses, clusters, mutants: report.mutants.list };
 }
 
-function directoriesOf({ models, proofs, combinations, harnesses }: Checks): string[] {
-  return [
-    ...new Set([...models, ...proofs, ...combinations, ...harnesses].map(({ room }) => room)),
-  ];
-}
-
 /** Qualifies the verdict of a protocol whose checks passed by what else the run found. */
 function verdictInRun(names: readonly string[], checks: Checks, report: VerifyReport): string {
   const { otherProblems = [], gaps = [], strict = false } = report;
@@ -73,7 +71,7 @@ function verdictInRun(names: readonly string[], checks: Checks, report: VerifyRe
     ({ room }) => room === undefined || names.includes(room),
   );
   if (ownProblems.some(({ isViolation }) => isViolation)) return 'violation';
-  const checkNames = listOf(checks).flatMap((check) => ('name' in check ? check.name : []));
+  const checkNames = checksOf(checks).map(({ name }) => name);
   const subjects = new Set<string | undefined>([...names, ...checkNames]);
   const isInconclusive = gaps.some((gap) => subjects.has(gap.subject) && preventsPass(gap, strict));
   const isIncomplete = report.verdict === 'interrupted' || ownProblems.length > 0;
@@ -94,16 +92,14 @@ function checksIn(all: Checks, directories: readonly string[] = []): Checks {
   };
 }
 
-function listOf({
-  models,
-  proofs,
-  combinations,
-  harnesses,
-  clusters,
-  mutants,
-}: Checks): Checks[keyof Checks][number][] {
-  return [...models, ...proofs, ...combinations, ...harnesses, ...clusters, ...mutants];
+export type Check = Checks[Exclude<keyof Checks, 'mutants'>][number];
+
+export function checksOf(checks: Partial<Checks>): Check[] {
+  const { models = [], proofs = [], combinations = [], harnesses = [], clusters = [] } = checks;
+  return [...models, ...proofs, ...combinations, ...harnesses, ...clusters];
 }
+
+const listOf = (all: Checks): (Check | MutantReport)[] => [...checksOf(all), ...all.mutants];
 
 export const isSampled = ({ mode }: ModelReport): boolean =>
   mode === 'guided' || mode === 'simulate' || mode === 'search';

@@ -27,10 +27,15 @@ export function verifyOutcome(
   attachments: ReportAttachments,
   options: PageOptions = {},
 ): Outcome {
+  const { text, ending } = verifyText(report, options);
+  const repeated = attachments.counterexamples.find(
+    (it) => it.repeat && it.repeat === ending.repeat,
+  );
   return {
     exitCode: report.exitCode,
     report,
-    ...verifyText(report, options),
+    text,
+    ending: { ...ending, explored: options.verbose ? undefined : repeated?.title },
     cases: casesOf(report),
     page: verifyPage(report, attachments),
   };
@@ -52,8 +57,11 @@ function casesOf(report: VerifyReport): ReportCase[] {
   const cases = [
     ...models.map(modelCase),
     ...proofs.map(proofCase),
-    ...combinations.map(combinationsCase),
-    ...harnesses.map(harnessCase),
+    ...combinations.map((each) => ({
+      ...tieredCase(each, combinationsSummary([each])),
+      warnings: combinationsWarnings(each),
+    })),
+    ...harnesses.map((it) => tieredCase(it, `${runsSummary(it)}: ${countsSummary(it.counts)}`)),
     ...clusters.map((cluster) => fuzzCase(cluster, cluster.name)),
     ...mutants.list.map(mutantCase),
   ];
@@ -95,17 +103,17 @@ const modelVerdicts = {
 } as const;
 
 function modelCase(model: ModelReport): ReportCase {
-  const { name, room: specDirectory, problems, seconds: time, replaySeconds } = model;
+  const {
+    name,
+    room: specDirectory,
+    problems,
+    seconds: time,
+    replaySeconds,
+    warnings = [],
+  } = model;
   const verdict = modelVerdicts[model.verdict];
   const first = problems[0]?.split('\n')[0] ?? `the verdict is ${model.verdict}`;
-  const { warnings = [] } = model;
-  const base = {
-    group: specDirectory,
-    name,
-    verdict,
-    seconds: time + replaySeconds,
-    ...(warnings.length > 0 && { warnings }),
-  };
+  const base = { group: specDirectory, name, verdict, seconds: time + replaySeconds, warnings };
   if (verdict === 'passed')
     return { ...base, ...(model.schedules && scheduleCaseText(model.schedules)) };
   const details = [...problems, `repeat: ${verifyOnlyCommand(name)}`].join('\n');
@@ -130,31 +138,12 @@ function proofCase(proof: VerifiedProof): ReportCase {
   };
 }
 
-function harnessCase(report: HarnessReport): ReportCase {
-  const { name, room: specDirectory, verdict, problems, seconds: time } = report;
-  const base = { group: specDirectory, name, verdict: modelVerdicts[verdict], seconds: time };
-  if (verdict === 'ok')
-    return { ...base, message: `${runsSummary(report)}: ${countsSummary(report.counts)}` };
-  const details = [...problems, `repeat: ${verifyOnlyCommand(name)} --tier ${report.tier}`].join(
-    '\n',
-  );
-  return { ...base, message: details.split('\n')[0] ?? '', details };
-}
-
-function combinationsCase(report: CombinationsReport): ReportCase {
-  const { name, room: specDirectory, verdict, problems, seconds: time } = report;
-  const warnings = combinationsWarnings(report);
-  const base = {
-    group: specDirectory,
-    name,
-    verdict: modelVerdicts[verdict],
-    seconds: time,
-    warnings,
-  };
-  if (verdict === 'ok') return { ...base, message: combinationsSummary([report]) };
-  const details = [...problems, `repeat: ${verifyOnlyCommand(name)} --tier ${report.tier}`].join(
-    '\n',
-  );
+/** `summary` is the message of a check that passed. */
+function tieredCase(report: HarnessReport | CombinationsReport, summary: string): ReportCase {
+  const { name, room: group, verdict, problems, seconds, tier } = report;
+  const base = { group, name, verdict: modelVerdicts[verdict], seconds };
+  if (verdict === 'ok') return { ...base, message: summary };
+  const details = [...problems, `repeat: ${verifyOnlyCommand(name)} --tier ${tier}`].join('\n');
   return { ...base, message: details.split('\n')[0] ?? '', details };
 }
 

@@ -106,14 +106,6 @@ function effortText(report: FuzzReport): string {
   return `${fuzzWork(report)}${waived}, ${formatSeconds(report.seconds)} s`;
 }
 
-/** The clusters in the report of `verify`. Their failures are listed among its problems. */
-export function clusterTable(reports: readonly (FuzzReport & { name: string })[]): string {
-  const lines = reports.map(
-    (report) => `  ${report.name}: ${verdictTexts[report.verdict]}: ${fuzzWork(report)}`,
-  );
-  return lines.length === 0 ? '' : ['Clusters', ...lines].join('\n');
-}
-
 /** Describes why the verdict is not ok. The list is empty if it is. */
 export function fuzzProblems({ failure, reason }: FuzzReport): string[] {
   if (failure === undefined) return reason === null ? [] : [reason];

@@ -4,8 +4,7 @@
  * behaviour is "followed" if the system took all its steps; otherwise the first other step is its
  * "deviation".
  */
-import { formatColumns, formatInteger } from './columns.ts';
-import { plainVerdict } from '../outcomes/protocolChecks.ts';
+import { formatInteger } from './columns.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
 
 export function runsSummary({ tours, counterexamples, seeds }: HarnessReport): string {
@@ -32,16 +31,4 @@ export function deviationText({
 }: HarnessReport['deviations'][number]): string {
   // `step` counts actions, whereas reports number the initial state 1.
   return `${behaviour}, step ${step + 1} (${action}): ${reason}`;
-}
-
-export function harnessTable(reports: readonly HarnessReport[], verbose: boolean): string {
-  if (reports.length === 0) return '';
-  const rows = formatColumns(
-    reports.map((report) => [report.name, plainVerdict(report.verdict), runsSummary(report)]),
-  );
-  const lines = reports.flatMap(({ counts, deviations }, index) => {
-    const details = [countsSummary(counts), ...deviations.map(deviationText)];
-    return [rows[index]!, ...(verbose ? details.map((line) => `    ${line}`) : [])];
-  });
-  return ['Whole system', ...lines].join('\n');
 }

@@ -2,15 +2,16 @@
  * Words the failures of `bisim verify`. One bug usually fails several models, each on many paths, so
  * the terminal shows one counterexample for each violated action or property, and names the rest.
  */
+import type { Claim } from '../../base/verdict/findings.ts';
+import type { Ending } from '../outcomes/outcome.ts';
 import { allChecks, type Checks } from '../outcomes/protocolChecks.ts';
 import type { ModelReport, MutantReport, VerifyReport } from '../schemas/verifyReport.ts';
-import { counted } from './columns.ts';
 import { groupedBy, listOf } from './conclusionText.ts';
 import { fuzzProblems } from './fuzzText.ts';
 import { proofProblem } from './proofText.ts';
 import { verifyOnlyCommand } from './verifyOnly.ts';
 
-export interface Failure {
+interface Failure {
   readonly name: string;
   readonly problems: readonly string[];
   readonly next?: string | undefined;
@@ -27,10 +28,7 @@ export function checkFailures(checks: Checks): Failure[] {
     repeat: verifyOnlyCommand(name) + flags,
   });
   return [
-    ...checks.models.map((each) => ({
-      ...failure(each.name, each.problems),
-      next: adviceFor(each),
-    })),
+    ...checks.models.map((it) => ({ ...failure(it.name, it.problems), next: adviceFor(it) })),
     ...[...checks.combinations, ...checks.harnesses].map(({ name, problems, tier }) =>
       failure(name, problems, ` --tier ${tier}`),
     ),
@@ -42,8 +40,7 @@ export function checkFailures(checks: Checks): Failure[] {
 }
 
 function adviceFor({ failedBinding, falseConjunct }: ModelReport): string | undefined {
-  if (failedBinding)
-    return 'Make the code agree with the spec, or correct the spec or the binding.';
+  if (failedBinding) return 'Correct the code or its binding or, if those are right, the spec.';
   return falseConjunct && 'Correct the action that leads to the last state, or else the property.';
 }
 
@@ -51,42 +48,69 @@ export function mutantProblem({ id, title, file, model, verdict, reason }: Mutan
   return `mutant ${id} (${title}; ${file}) ${verdict === 'error' ? 'could not be judged' : verdict} in ${model}: ${reason}`;
 }
 
+const violatedBy = ({ claims = [] }: VerifyReport, { name }: Failure): Claim[] =>
+  claims.filter((each) => each.subject === name && each.violation && each.kind !== 'mutant');
+
 /** Groups the failures by what they violate. Each group starts with its shortest description. */
-export function failuresByCause(report: VerifyReport): Failure[][] {
-  const { claims = [], otherProblems = [], mutants } = report;
-  const mutantsWith = (wanted: MutantReport['verdict'], next?: string): Failure[] =>
-    mutants.list
-      .filter(({ verdict }) => verdict === wanted)
-      .map((each) => ({
-        name: `mutant ${each.id}`,
-        problems: [mutantProblem(each)],
-        next,
-        repeat: verifyOnlyCommand(each.model),
-      }));
+function failuresByCause(report: VerifyReport): Failure[][] {
+  const { otherProblems = [], mutants } = report;
+  const mutantsWith = (wanted: MutantReport['verdict'], next: string): Failure[] =>
+    mutants.list.flatMap((each) => {
+      const own = { name: `mutant ${each.id}`, next, repeat: verifyOnlyCommand(each.model) };
+      return each.verdict === wanted ? { ...own, problems: [mutantProblem(each)] } : [];
+    });
   const failures = [
     ...checkFailures(allChecks(report)),
     ...otherProblems.map(({ text }) => ({ name: text.split(': ', 1)[0]!, problems: [text] })),
     ...mutantsWith('survived', 'Extend the model or its properties until they detect this mutant.'),
   ];
-  const causeOf = ({ name, problems }: Failure): string => {
-    const violated = claims.filter(({ subject, violation }) => subject === name && violation);
-    const action = violated.find(({ kind }) => kind === 'action');
-    return action?.name ?? violated[0]?.violation ?? problems[0]!.replace(name, '');
-  };
   // A failed model leaves all its mutants without a verdict, which is no further failure.
-  return groupedBy(failures.length > 0 ? failures : mutantsWith('error'), causeOf).map((group) =>
+  if (failures.length === 0) failures.push(...mutantsWith('error', 'Correct it in mutants.json.'));
+  const causeOf = (failure: Failure): string => {
+    const violated = violatedBy(report, failure);
+    const actions = violated.flatMap(({ kind, name }) => (kind === 'action' ? name : [])).join();
+    return actions || (violated[0]?.violation ?? failure.problems[0]!.replace(failure.name, ''));
+  };
+  return groupedBy(failures, causeOf).map((group) =>
     group.toSorted((a, b) => a.problems[0]!.length - b.problems[0]!.length),
   );
 }
 
-export function failuresText(causes: readonly Failure[][], report: VerifyReport): string {
-  const texts = causes.map(([first, ...others], index) => {
-    const problem = first!.problems[0]!;
-    const names = others.map(({ name }) => name);
-    const likewise = names.length === 0 ? '' : `\nLikewise: ${listOf(names, namesMax)}`;
-    return (index < detailedMax ? problem : problem.split('\n', 1)[0]!) + likewise;
-  });
-  const isAbridged = report.problems.length > Math.min(causes.length, detailedMax);
-  const note = `--verbose shows all ${counted(report.problems.length, 'failure message')} in full.`;
-  return [...texts, ...(isAbridged ? [note] : [])].join('\n\n');
+/** The first counterexample and the short remarks of one check, and a line for all else. */
+function causeText([first, ...others]: readonly Failure[], report: VerifyReport): string {
+  const shown = first!.problems.filter((text, i) => i === 0 || text.split('\n').length <= 2);
+  const omitted = shown.length < first!.problems.length ? violatedBy(report, first!) : [];
+  for (const { violation = '' } of omitted)
+    if (!shown.some((text) => text.includes(violation))) shown.push(`Also: ${violation}`);
+  const names = others.map(({ name }) => name);
+  if (names.length > 0) shown.push(`Likewise: ${listOf(names, namesMax)}`);
+  return shown.join('\n');
+}
+
+/** A problem may have its own lines of advice, which belong in the ending. */
+const adviceLine = /\n(next|repeat): (.*(?:\n .*)*)/g;
+
+/** Returns undefined if nothing failed. */
+export function describeFailures(report: VerifyReport): (Ending & { text: string }) | undefined {
+  const causes = failuresByCause(report);
+  const [first, ...others] = causes.flat();
+  if (first === undefined) return undefined;
+  const headline = (failure: Failure): string => {
+    const [claim] = violatedBy(report, failure);
+    return claim ? `${failure.name}: ${claim.violation}` : failure.problems[0]!.split('\n', 1)[0]!;
+  };
+  const [lead = '', ...texts] = causes.map((group, index) =>
+    index < detailedMax ? causeText(group, report) : group.map(headline).join('\n'),
+  );
+  const own = new Map([...lead.matchAll(adviceLine)].map(([, label, text]) => [label, text]));
+  if (report.problems.some((problem) => ![lead, ...texts].some((text) => text.includes(problem))))
+    texts.push('--verbose shows every failure in full, and any mutants that could not be judged.');
+  // The gaps of an inconclusive run say what to do.
+  const advice = report.verdict === 'unknown' ? undefined : 'Correct the first failure above.';
+  return {
+    text: [lead.replaceAll(adviceLine, ''), ...texts].join('\n\n'),
+    summary: headline(first) + (others.length === 0 ? '' : `; ${others.length} more did not pass`),
+    next: own.get('next') ?? first.next ?? advice,
+    repeat: own.get('repeat') ?? first.repeat,
+  };
 }

@@ -7,30 +7,28 @@ import {
   combinationsWarnings,
 } from './combinationsText.ts';
 import { groupedBy, listOf } from './conclusionText.ts';
-import { clusterTable } from './fuzzText.ts';
-import { reachedGoalsText } from './goalText.ts';
-import { guidedSummary } from './guidedText.ts';
-import { harnessTable } from './harnessText.ts';
-import { sampleSummary } from './sampleText.ts';
-import { proofSummary } from './proofText.ts';
+import { fuzzWork } from './fuzzText.ts';
+import { countsSummary, deviationText, runsSummary } from './harnessText.ts';
 import {
+  allChecks,
   cacheNoteOf,
-  isSampled,
   checksByDirectory,
+  checksByName,
+  isSampled,
   omittedChecksText,
   plainVerdict,
   titleOf,
   unselectedChecks,
-  verdictWord,
-  hasOnlyChangedCounts,
 } from '../outcomes/protocolChecks.ts';
-import { scheduleFacts } from './scheduleText.ts';
 import type { ModelReport, MutantReport, VerifyReport } from '../schemas/verifyReport.ts';
+import type { Fact } from '../views/reportPage.ts';
+import { protocolFacts, sum } from '../views/verifyPage.ts';
 import { otherThanGaps, warningText } from './tlcOutputText.ts';
 import { guardLines } from './guardsText.ts';
-import { failuresByCause, failuresText, type Failure } from './verifyFailures.ts';
+import { describeFailures } from './verifyFailures.ts';
 
 const namesMax = 2;
+const omittedKindsMax = 3;
 const modelRowsMax = 6;
 const slowestTasksMax = 5;
 
@@ -45,15 +43,13 @@ export function verifyText(
   report: VerifyReport,
   { verbose = false, htmlFile }: PageOptions = {},
 ): { text: string; ending: Ending } {
-  const { models, harnesses = [], clusters = [], combinations = [] } = report;
+  const { models, combinations = [], gaps = [] } = report;
   const isLarge = new Set(models.map(({ room }) => room)).size > 1 || models.length > modelRowsMax;
-  // An interrupted run omits its unfinished models, so it has no verdict on a whole spec directory.
-  const isSummary = !verbose && isLarge && report.verdict !== 'interrupted';
-  const causes = failuresByCause(report);
+  const isSummary = isLarge && !verbose;
+  const failures = describeFailures(report);
   const rows = [
-    ...(isSummary && causes.length === 0 ? summaryRows(report) : []),
-    ...(verbose || causes.length === 0 ? totalRows(report, verbose) : []),
-    ...(isSummary ? [] : modelRows(report)),
+    ...(isSummary && !failures ? summaryRows(report) : []),
+    ...(verbose || !failures ? totalRows(report, verbose) : []),
     ...(verbose ? verboseRows(report) : []),
     ...changedCountRows(report),
     ...omittedRows(report, verbose),
@@ -61,22 +57,18 @@ export function verifyText(
   ];
   const parts = [
     heading(report),
-    verbose ? report.problems.join('\n\n') : failuresText(causes, report),
-    ...(isSummary
-      ? [protocolTable(report)]
-      : [
-          modelTable(report),
-          harnessTable(harnesses, verbose),
-          clusterTable(clusters),
-          proofTable(report),
-        ]),
+    verbose ? report.problems.join('\n\n') : failures?.text,
+    models.length > 0 && table(report, isSummary, verbose),
+    !isSummary && formatColumns(checkRows(report, verbose), { indent: '' }).join('\n'),
     ...(verbose ? combinations.map(combinationsDetails) : []),
     formatColumns(rows, { indent: '' }).join('\n'),
     warningList(report),
   ];
+  // The rows "Not checked" show the other gaps.
+  const listedGaps = gaps.filter(({ id }) => id !== 'other-tier' && id !== 'not-selected');
   return {
-    text: `${parts.filter((part) => part !== '').join('\n\n')}\n`,
-    ending: endingOf(report, causes),
+    text: `${parts.filter(Boolean).join('\n\n')}\n`,
+    ending: { summary: scopeSummary(report), ...failures, listed: { ...report, gaps: listedGaps } },
   };
 }
 
@@ -86,25 +78,38 @@ function heading({ environment, seed }: VerifyReport): string {
   return `bisim verify: ${tlc}, ${java}, Node ${environment.node}, seed ${seed}`;
 }
 
-function modelTable({ models }: VerifyReport): string {
-  if (models.length === 0) return '';
-  const rows = [
-    ['Model', 'states', 'depth', 'TLC s', 'transitions', 'replayed', 'histories', 'verdict'],
-  ];
-  for (const model of models) {
-    const graph =
-      model.edges === 0 ? ['', ''] : [formatInteger(model.edges), formatInteger(model.replayed)];
-    rows.push([
-      model.name,
-      model.distinct === 0 ? '' : formatInteger(model.distinct),
-      model.depth === 0 ? '' : formatInteger(model.depth),
-      checkTimeText(model),
-      ...graph,
-      model.histories === 0 ? '' : formatInteger(model.histories),
-      verdictText(model),
-    ]);
-  }
-  return formatColumns(rows, { indent: '', rightAligned: [1, 2, 3, 4, 5, 6] }).join('\n');
+/** Has a row for each protocol in a summary, and otherwise for each model. */
+function table(report: VerifyReport, isSummary: boolean, verbose: boolean): string {
+  const lead = isSummary ? ['Protocol', 'models'] : ['Model'];
+  if (verbose) lead.push('depth', 'TLC s');
+  const header = [...lead, 'states', 'transitions', 'histories', 'mutants killed', 'verdict'];
+  const groups = isSummary ? checksByDirectory(report) : checksByName(report, 'models');
+  const rows = groups.map(({ name, checks, verdict }) => {
+    const { models, harnesses, mutants } = checks;
+    const total = (key: 'distinct' | 'depth' | 'edges' | 'replayed'): number =>
+      sum(models, (model) => model[key]);
+    const notes = [
+      !isSummary && models[0]!.source === 'recording' && 'recorded graph',
+      !isSummary && models[0]!.constraintNote && 'bounded',
+      cacheNoteOf(checks) === 'cached' && 'cached',
+    ].filter(Boolean);
+    return [
+      ...(isSummary ? [titleOf(report, name), fraction(models.length)] : [name]),
+      ...(verbose ? [fraction(total('depth')), checkTimeText(models[0]!)] : []),
+      fraction(total('distinct')),
+      fraction(total('replayed'), total('edges')),
+      fraction(sum([...models, ...harnesses], ({ histories = 0 }) => histories)),
+      fraction(mutants.filter((each) => each.verdict === 'killed').length, mutants.length),
+      plainVerdict(verdict) + (notes.length === 0 ? '' : ` (${notes.join(', ')})`),
+    ];
+  });
+  const rightAligned = [...header.keys()].slice(1, -1);
+  return formatColumns([header, ...rows], { indent: '', rightAligned }).join('\n');
+}
+
+function fraction(part: number, whole = part): string {
+  if (whole === 0) return '-';
+  return formatInteger(part) + (part === whole ? '' : ` of ${formatInteger(whole)}`);
 }
 
 /** The seconds of a cached check are those of an earlier run. */
@@ -113,42 +118,15 @@ function checkTimeText(model: ModelReport): string {
   return model.cached || model.modelCheckCached === true ? 'cached' : formatSeconds(model.seconds);
 }
 
-function proofTable({ proofs = [] }: VerifyReport): string {
-  const rows = proofs.map((proof) => [
-    proof.name,
-    proofSummary(proof) + (proof.cached ? ' (cached)' : ''),
-  ]);
-  return rows.length === 0 ? '' : ['Proofs', ...formatColumns(rows)].join('\n');
-}
-
-// Formats a model's verdict. Replaying a graph that an earlier run saved (`recording`) does not
-// check the model, so that case is not reported as "ok".
-function verdictText(model: ModelReport): string {
-  const isRecorded = model.source === 'recording';
-  const word =
-    isRecorded && model.verdict === 'ok'
-      ? 'replayed, not checked'
-      : plainVerdict(verdictWord(model));
-  const notes = [
-    isRecorded ? 'recorded graph' : isSampled(model) ? 'sampled' : '',
-    model.constraintNote ? 'bounded' : '',
-    model.cached ? 'cached' : '',
-  ];
-  const suffix = notes.filter((note) => note !== '').join(', ');
-  return suffix === '' ? word : `${word} (${suffix})`;
-}
-
-type Row = readonly [label: string, text: string];
-
 /** A row is omitted if it would only say that nothing was done. */
-const rowIf = (count: number, label: string, text: string): Row[] =>
+const rowIf = (count: number, label: string, text: string): Fact[] =>
   count === 0 ? [] : [[label, text]];
 
-const labelled = (label: string, lines: readonly string[]): Row[] =>
+const labelled = (label: string, lines: readonly string[]): Fact[] =>
   lines.map((line, index) => [index === 0 ? label : '', line]);
 
 /** Counts what the table of protocols does not show. */
-function summaryRows(report: VerifyReport): Row[] {
+function summaryRows(report: VerifyReport): Fact[] {
   const { models, proofs = [], harnesses = [], clusters = [], claims = [] } = report;
   const scopeText = (model: ModelReport): string => {
     if (isSampled(model) && model.verdict === 'ok') return 'sampled';
@@ -162,65 +140,48 @@ function summaryRows(report: VerifyReport): Row[] {
   const systems = [...harnesses, ...clusters].map(({ name }) => name);
   return [
     ['Models', scopes.join(', ')],
-    ...rowIf(
-      proofs.length,
-      'Proofs',
-      listOf(
-        proofs.map(({ name }) => name),
-        namesMax,
-      ),
-    ),
+    ...rowIf(proofs.length, 'Proofs', `${proofs.length}; --verbose states what each one assumes`),
     ...rowIf(systems.length, 'Whole system', `sampled runs of ${listOf(systems, namesMax)}`),
   ];
 }
 
-function totalRows(report: VerifyReport, verbose: boolean): Row[] {
+function totalRows(report: VerifyReport, verbose: boolean): Fact[] {
   const { harnesses = [], combinations = [], edges, edgesTotal, mutants, guards } = report;
-  const ofSystem = harnesses.reduce((sum, { histories = 0 }) => sum + histories, 0);
+  const ofSystem = sum(harnesses, ({ histories = 0 }) => histories);
   const histories = report.histories + ofSystem;
   const share = ofSystem === 0 ? '' : `, ${formatInteger(ofSystem)} of them from the whole system`;
   const replayed = `${formatInteger(edges)} of ${formatInteger(edgesTotal)} replayed on the code`;
   const killed = `${mutants.killed} of ${mutants.total} planted bugs detected`;
+  const generated = combinations.length > 0 ? combinationsSummary(combinations).split('; ') : [];
+  const byTlc = report.models.filter(({ secondOpinion }) => secondOpinion?.status === 'off');
   return [
     ...rowIf(edgesTotal, 'Transitions', replayed + (verbose ? leastReplayed(report) : '')),
-    ...rowIf(
-      histories,
-      'Histories',
-      `${formatInteger(histories)} checked for linearizability${share}`,
-    ),
+    ...rowIf(histories, 'Histories', `${fraction(histories)} checked for linearizability${share}`),
     ...rowIf(mutants.total, 'Mutants', killed + killsByKind(mutants.list)),
     ...labelled('Guards', guards ? guardLines(guards, verbose) : []),
-    ...labelled(
-      'Combinations',
-      combinations.length > 0 ? combinationsSummary(combinations).split('; ') : [],
-    ),
-    ...rowIf(
-      report.models.filter(({ secondOpinion }) => secondOpinion?.status === 'off').length,
-      'Checker',
-      'TLC only, for the models that were not given to the engine',
+    ...labelled('Combinations', generated),
+    ...rowIf(byTlc.length, 'Checker', 'TLC only, for the models that were not given to the engine'),
+  ];
+}
+
+/** What the table of models does not show. */
+function checkRows(report: VerifyReport, verbose: boolean): Fact[] {
+  const checks = allChecks(report);
+  const systems = [...checksByName(report, 'clusters'), ...checksByName(report, 'harnesses')];
+  const verdicts = new Map(systems.map(({ name, verdict }) => [name, plainVerdict(verdict)]));
+  return [
+    ...protocolFacts({ ...checks, clusters: [] }),
+    ...checks.clusters.map((it): Fact => [it.name, `${verdicts.get(it.name)}: ${fuzzWork(it)}`]),
+    ...checks.harnesses.flatMap((each) =>
+      labelled(each.name, [
+        `${verdicts.get(each.name)}: ${runsSummary(each)}`,
+        ...(verbose ? [countsSummary(each.counts), ...each.deviations.map(deviationText)] : []),
+      ]),
     ),
   ];
 }
 
-function modelRows({ models }: VerifyReport): Row[] {
-  return models.flatMap(({ name, guided, search, goals, verdict, schedules }) => {
-    const row = (label: string, text = ''): Row[] => rowIf(text.length, label, `${name}: ${text}`);
-    return [
-      ...row(
-        'Guided walks',
-        guided && `${counted(guided.steps, 'step')}, ${guidedSummary(guided)}`,
-      ),
-      ...row('Search', search && sampleSummary(search)),
-      // The goals of a model that passed are among what it established.
-      ...row('Goals reached', verdict === 'ok' ? '' : reachedGoalsText(goals)),
-      ...scheduleFacts(schedules, 'Schedules').map(([label, text], i): Row =>
-        i === 0 ? [label, `${name}: ${text}`] : ['', `  ${text}`],
-      ),
-    ];
-  });
-}
-
-function changedCountRows({ models }: VerifyReport): Row[] {
+function changedCountRows({ models }: VerifyReport): Fact[] {
   return models.flatMap(({ name, verdict, changedCounts = {} }) => {
     const counts = verdict === 'ok' ? Object.entries(changedCounts) : [];
     const text = counts.map((each) => each.join(' ')).join(', ');
@@ -228,7 +189,7 @@ function changedCountRows({ models }: VerifyReport): Row[] {
   });
 }
 
-function verboseRows({ behaviours, mutants, knownBad, tasks = [] }: VerifyReport): Row[] {
+function verboseRows({ behaviours, mutants, knownBad, tasks = [] }: VerifyReport): Fact[] {
   const slowest = tasks
     .toSorted((a, b) => b.seconds - a.seconds)
     .map(({ name, seconds }) => `${name}: ${formatSeconds(seconds)} s`);
@@ -266,7 +227,7 @@ function killsByKind(list: readonly MutantReport[]): string {
  * A row that counts which parts of the spec the code mutants violate (`breaks`). Only `--tier long`
  * computes that.
  */
-function breachRows(list: readonly MutantReport[]): Row[] {
+function breachRows(list: readonly MutantReport[]): Fact[] {
   const analysed = list.filter(({ breaks }) => breaks !== undefined);
   if (analysed.length === 0) return [];
   const [guards, effects, refusals] = (['guard', 'effect', 'refusal'] as const).map(
@@ -277,16 +238,13 @@ function breachRows(list: readonly MutantReport[]): Row[] {
   return [['Code mutants', `${identified} of ${analysed.length} explained: ${breakdown}`]];
 }
 
-function omittedRows(report: VerifyReport, verbose: boolean): Row[] {
+function omittedRows(report: VerifyReport, verbose: boolean): Fact[] {
   const unselected = groupedBy(unselectedChecks(report), ({ reason }) => reason).map(
     (group) => `${counted(group.length, 'check')} ${group[0]!.reason}`,
   );
-  const isAllCounted =
-    unselected.length > 0 && !report.skipped.some(({ cause }) => cause === 'tier');
-  const tiers = (isAllCounted ? [] : (report.omitted ?? [])).map((each, index) => {
-    const kinds = omittedChecksText(each).split(', ');
-    const checks =
-      verbose || kinds.length <= namesMax ? kinds : [...kinds.slice(0, namesMax), 'etc.'];
+  const tiers = (report.omitted ?? []).map((each, index) => {
+    const checks = omittedChecksText(each).split(', ');
+    if (!verbose && checks.length > omittedKindsMax) checks.splice(omittedKindsMax, Infinity, '…');
     const { length } = index === 0 && unselected.length === 0 ? each.directories : [];
     const note = ` (${counted(length, 'whole spec directory', 'whole spec directories')})`;
     return `${each.command}: ${checks.join(', ')}${length === 0 ? '' : note}`;
@@ -301,48 +259,16 @@ export function unusedAcceptanceText(key: string): string {
 /** A constraint is shown as the scope of its model, like the constants, and so is no warning. */
 function warningList(report: VerifyReport): string {
   const { models, combinations = [], unusedAcceptances = [], gaps } = report;
-  const entries = (
-    name: string,
-    warnings: readonly string[] = [],
-  ): { name: string; text: string }[] =>
-    otherThanGaps(warnings, gaps).map((text) => ({ name, text }));
-  const all = [
-    ...models.flatMap(({ name, warnings, constraintNote }) =>
-      entries(name, warnings).filter(({ text }) => text !== constraintNote),
-    ),
-    ...combinations.flatMap((each) => entries(each.name, combinationsWarnings(each))),
-  ];
+  const generated = combinations.map((it) => ({ ...it, warnings: combinationsWarnings(it) }));
+  const scopes = new Set(models.map(({ constraintNote }) => constraintNote));
+  const all = [...models, ...generated].flatMap(({ name, warnings = [] }) =>
+    otherThanGaps(warnings, gaps).flatMap((text) => (scopes.has(text) ? [] : { name, text })),
+  );
   const texts = groupedBy(all, ({ text }) => text).map((group) => {
     const names = group.map(({ name }) => name);
     return `${listOf(names, namesMax)}: ${group[0]!.text}`;
   });
   return warningText([...texts, ...unusedAcceptances.map(unusedAcceptanceText)]).trimEnd();
-}
-
-function endingOf(report: VerifyReport, causes: readonly Failure[][]): Ending {
-  const { verdict, gaps = [] } = report;
-  const first = causes[0]?.[0];
-  // The rows "Not checked" show these gaps.
-  const listed = {
-    ...report,
-    gaps: gaps.filter(({ id }) => id !== 'other-tier' && id !== 'not-selected'),
-  };
-  if (first === undefined || verdict === 'interrupted')
-    return { summary: scopeSummary(report), listed };
-  const names = causes.flat().map(({ name }) => name);
-  const hasOwn = (label: string): boolean => first.problems[0]!.includes(`\n${label}: `);
-  const outcome = hasOnlyChangedCounts(report)
-    ? 'no longer matches the counts in models.json'
-    : 'did not pass';
-  return {
-    summary: `${listOf(names, namesMax)} ${outcome}`,
-    listed,
-    next:
-      hasOwn('next') || verdict === 'unknown'
-        ? undefined
-        : (first.next ?? 'Correct the first failure above.'),
-    repeat: hasOwn('repeat') ? undefined : first.repeat,
-  };
 }
 
 function scopeSummary(report: VerifyReport): string {
@@ -355,46 +281,14 @@ function scopeSummary(report: VerifyReport): string {
   ].filter((part) => !part.startsWith('0 '));
   const isSelection = unselectedChecks(report).length > 0;
   const isPartial = (tier === 'first' || tier === 'rest') && !isSelection;
-  return [
-    `${counts.join(', ') || 'ended'} in ${formatSeconds(report.seconds)} s`,
+  const caveat = report.verdict === 'ok' ? '' : 'an incomplete check of ';
+  const parts = [
+    `${caveat}${counts.join(', ') || 'the project'} in ${formatSeconds(report.seconds)} s`,
     report.edges + report.behaviours + systems === 0 && 'no code was run',
+    models.some(({ source }) => source === 'recording') && 'on recorded graphs, without TLC',
     report.cached && 'all from the cache',
     report.shard ? `shard ${report.shard} only` : isSelection && 'selected checks only',
     isPartial && rest && `${rest.command} checks more`,
-  ]
-    .filter(Boolean)
-    .join('; ');
-}
-
-/** A table with one row for each protocol. */
-function protocolTable(report: VerifyReport): string {
-  const rows = [
-    ['Protocol', 'models', 'states', 'transitions', 'histories', 'mutants killed', 'verdict'],
   ];
-  for (const { name: directory, checks, verdict } of checksByDirectory(report)) {
-    const { models, harnesses, mutants } = checks;
-    const histories = [...models, ...harnesses].reduce((sum, it) => sum + (it.histories ?? 0), 0);
-    const killed = mutants.filter((mutant) => mutant.verdict === 'killed');
-    const total = (field: 'distinct' | 'edges' | 'replayed'): number =>
-      models.reduce((sum, model) => sum + model[field], 0);
-    const isCached =
-      /^(ok|ok, sampled|replayed, not checked)$/.test(verdict) && cacheNoteOf(checks) === 'cached';
-    rows.push([
-      titleOf(report, directory),
-      formatInteger(models.length),
-      formatInteger(total('distinct')),
-      fraction(total('replayed'), total('edges')),
-      fraction(histories, histories),
-      fraction(killed.length, mutants.length),
-      isCached ? `${verdict} (cached)` : plainVerdict(verdict),
-    ]);
-  }
-  return formatColumns(rows, { indent: '', rightAligned: [1, 2, 3, 4, 5] }).join('\n');
-}
-
-function fraction(part: number, whole: number): string {
-  if (whole === 0) return '-';
-  return part === whole
-    ? formatInteger(whole)
-    : `${formatInteger(part)} of ${formatInteger(whole)}`;
+  return parts.filter(Boolean).join('; ');
 }

@@ -14,7 +14,7 @@ import { sampleSummary } from '../text/sampleText.ts';
 import { proofSummary, solverText } from '../text/proofText.ts';
 import {
   cacheNoteOf,
-  checksByCluster,
+  checksByName,
   checksByDirectory,
   hasOnlyChangedCounts,
   verdictWord,
@@ -62,7 +62,7 @@ export function verifyPage(report: VerifyReport, attachments: ReportAttachments)
   };
 }
 
-function sum<T>(list: readonly T[], valueOf: (item: T) => number): number {
+export function sum<T>(list: readonly T[], valueOf: (item: T) => number): number {
   return list.reduce((total, item) => total + valueOf(item), 0);
 }
 
@@ -165,7 +165,7 @@ function protocolsOf(report: VerifyReport, attachments: ReportAttachments): Prot
       ? { title: names.join(', '), note: directory, ...view }
       : { title, ...view };
   });
-  const clusterViews = checksByCluster(report).map((cluster) => ({
+  const clusterViews = checksByName(report, 'clusters').map((cluster) => ({
     title: cluster.name,
     note: 'cluster',
     ...viewOf(cluster),
@@ -264,15 +264,15 @@ function sampledFigures({ models, harnesses, combinations, clusters }: Checks): 
     }));
 }
 
-function protocolFacts({ models, proofs, clusters }: Checks): Fact[] {
+export function protocolFacts({ models, proofs, clusters }: Checks): Fact[] {
   return [
     ...models.flatMap(({ name, guided, search, goals, schedules }): Fact[] => [
-      [`Guided walks of ${name}`, guided ? guidedSummary(guided) : ''],
+      [`Guided walks of ${name}`, guided ? `${guided.steps} steps, ${guidedSummary(guided)}` : ''],
       [`Search of ${name}`, search ? sampleSummary(search) : ''],
       [`Goals reached in ${name}`, reachedGoalsText(goals)],
       ...scheduleFacts(schedules, `Schedules of ${name}`),
     ]),
-    ...proofs.map((proof): Fact => [proof.name, proofSummary(proof)]),
+    ...proofs.map((it): Fact => [it.name, proofSummary(it) + (it.cached ? ' (cached)' : '')]),
     ...clusters.flatMap((cluster): Fact[] => [
       ['Fuzzing (not exhaustive)', fuzzWork(cluster)],
       ['Events', eventsText(cluster)],

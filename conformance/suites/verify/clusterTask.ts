@@ -7,7 +7,6 @@ import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { fuzzCounterexamples } from '../../report/outcomes/fuzzOutcome.ts';
 import { fuzzWork } from '../../report/text/fuzzText.ts';
 import { withSubject } from '../../base/verdict/findings.ts';
-import { plainVerdict } from '../../report/outcomes/protocolChecks.ts';
 import { emptyResult, noAttachments, type ClusterTask, type TaskResult } from './task.ts';
 
 export async function runClusterTask(
@@ -40,6 +39,6 @@ export async function runClusterTask(
     code,
     clusters: [{ name, ...fields }],
     pictures: { ...noAttachments, counterexamples: fuzzCounterexamples(report) },
-    line: `${plainVerdict(report.verdict)}, ${fuzzWork(report)}`,
+    line: fuzzWork(report),
   };
 }

@@ -3,7 +3,6 @@ import { runHarness } from '../harness/runHarness.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { runsSummary } from '../../report/text/harnessText.ts';
 import { Cache } from '../../base/cache/cache.ts';
-import { plainVerdict } from '../../report/outcomes/protocolChecks.ts';
 import { emptyResult, noAttachments, type HarnessTask, type TaskResult } from './task.ts';
 
 export async function runHarnessTask(
@@ -25,7 +24,7 @@ export async function runHarnessTask(
       line: 'skipped, none of its runs is among the selected checks',
     };
   }
-  const line = `${plainVerdict(report.verdict)}, ${runsSummary(report)}`;
+  const line = runsSummary(report);
   const pictures = { ...noAttachments, ...drawn };
   return { ...emptyResult, findings, harnesses: [report], knownBad, pictures, line };
 }

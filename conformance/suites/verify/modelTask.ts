@@ -56,7 +56,6 @@ import { judgeWithCache } from '../mutate/judge/verdict.ts';
 import { guardsOfModel } from './idleGuards.ts';
 import { constraintText } from '../../checks/modelCheck/warnings.ts';
 import { counted, formatInteger } from '../../report/text/columns.ts';
-import { plainVerdict, verdictWord } from '../../report/outcomes/protocolChecks.ts';
 import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {
@@ -184,12 +183,7 @@ async function exploreForExpectation(
 
 function skippedModelResult({ name, specDirectory, row }: Model, reason: string): TaskResult {
   const report = { ...emptyReport({ name, specDirectory, row }), verdict: 'skipped' as const };
-  return {
-    ...emptyResult,
-    models: [report],
-    skipped: [{ what: name, reason }],
-    line: `skipped: ${reason}`,
-  };
+  return { ...emptyResult, models: [report], skipped: [{ what: name, reason }], line: reason };
 }
 
 function skippedModelChecks({ name, row: { reach = [] } }: Model): TaskResult['skipped'] {
@@ -472,11 +466,12 @@ function buildModelReport(
 }
 
 function progressLine(report: ModelReport, { row }: Model, log?: ModelCheckResult['log']): string {
-  const { verdict, distinct, edges, replayed, histories, cached } = report;
+  const { verdict, distinct, edges, replayed, histories, search, guided, cached } = report;
   const share = replayed < edges ? `${formatInteger(replayed)} of ` : '';
   const isExpectedFailure = verdict === 'ok' && row.expect.verdict === 'violation';
   const parts = [
-    isExpectedFailure ? 'violated as expected' : plainVerdict(verdictWord(report)),
+    isExpectedFailure ? 'violated as expected' : '',
+    search ? sampleSummary(search) : guided ? guidedSummary(guided) : '',
     distinct > 0 ? counted(distinct, 'state') + (report.constraintNote ? ' (bounded)' : '') : '',
     row.mode === 'simulate' ? counted(report.behaviours, 'random behaviour') : '',
     log ? matchedText(log) : '',
@@ -545,12 +540,6 @@ async function checkBySampling(
     histories: rest.timelines,
     sample: rest.sample,
   };
-  const parts = [
-    plainVerdict(verdict),
-    search ? sampleSummary(search) : guided && guidedSummary(guided),
-    cached && 'cached',
-  ].filter(Boolean);
-  const line = isByEngine || search ? parts.join(', ') : progressLine(report, model);
   return {
     ...emptyResult,
     findings: withSubject(mergeFindings(codeFindings(result)), model.name),
@@ -558,6 +547,6 @@ async function checkBySampling(
     models: [report],
     knownBad,
     pictures: attachments,
-    line,
+    line: progressLine(report, model),
   };
 }

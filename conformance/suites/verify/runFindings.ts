@@ -9,7 +9,7 @@ import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
 import type { TaskError } from '../../project/tasks/runContext.ts';
 import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
 import { checkFailures, mutantProblem } from '../../report/text/verifyFailures.ts';
-import type { Checks } from '../../report/outcomes/protocolChecks.ts';
+import { checksOf, type Check, type Checks } from '../../report/outcomes/protocolChecks.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -41,11 +41,6 @@ export interface Run extends Checks {
 }
 
 type RunSoFar = Pick<Run, 'project' | 'results' | 'tier'>;
-export type Check = Checks[Exclude<keyof Checks, 'mutants'>][number];
-
-export function checksOf({ models, proofs, combinations, harnesses, clusters }: Checks): Check[] {
-  return [...models, ...proofs, ...combinations, ...harnesses, ...clusters];
-}
 
 /** Findings, with the text of a failure that no check's report has. */
 interface Part extends Findings {
@@ -130,10 +125,10 @@ function violated(kind: Claim['kind'], name: string, subject: string, text: stri
  * Each check is a claim of its own: whatever its report says, it passes only if its findings do,
  * and the evidence of other checks cannot make up for that.
  */
-function taskFindings(result: TaskResult): Findings {
-  const { models, proofs = [], combinations = [], harnesses = [], clusters = [], errors } = result;
+export function taskFindings(result: TaskResult): Findings {
+  const { models, errors } = result;
   const findings = withoutUnreachedActions(result.findings ?? noFindings, models);
-  const [check] = [...models, ...proofs, ...combinations, ...harnesses, ...clusters];
+  const [check] = checksOf(result);
   if (check === undefined || check.verdict === 'skipped' || errors.length > 0) return findings;
   const { name, verdict } = check;
   const own = conclude(findings);

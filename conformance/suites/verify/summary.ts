@@ -1,5 +1,5 @@
 /** Combines the results of all tasks into the `verify` report, and concludes from their findings. */
-import { type Checks } from '../../report/outcomes/protocolChecks.ts';
+import { checksOf, type Check, type Checks } from '../../report/outcomes/protocolChecks.ts';
 import { isWarningOf } from '../../report/text/tlcOutputText.ts';
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import { applyControlVerdicts } from '../mutate/judge/verdict.ts';
@@ -9,7 +9,7 @@ import type { ModelReport, OmittedTier, VerifyReport } from '../../report/schema
 import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
-import { checkProblems, checksOf, judgeRun, type Check, type Run } from './runFindings.ts';
+import { checkProblems, judgeRun, type Run } from './runFindings.ts';
 
 export interface SummaryInput extends Omit<Run, keyof Checks> {
   /** Keyed by spec directory. */
@@ -25,30 +25,13 @@ export interface SummaryInput extends Omit<Run, keyof Checks> {
 export function summarize(input: SummaryInput): VerifyReport {
   const { project, results, tier, shard, policy = {} } = input;
   const sharedGaps = gapsOfAllModels(results.flatMap((result) => result.sharedGaps ?? []));
-  const models = sortByNames(
-    results.flatMap((result) => result.models),
-    project.models.map(({ name }) => name),
-  )
+  const models = inOrderOf(project.models, results, (result) => result.models)
     .map((model) => withPremiseWarnings(model, sharedGaps))
     .map((model) => (input.complete ? model : withNeverEnabledWarnings(model)));
-  const proofs = sortByNames(
-    results.flatMap((result) => result.proofs ?? []),
-    project.proofs.map(({ name }) => name),
-  );
-  const combinations = sortByNames(
-    results.flatMap((result) => result.combinations ?? []),
-    project.combinations.map(({ name }) => name),
-  );
-  const harnesses = sortByNames(
-    results.flatMap((result) => result.harnesses ?? []),
-    project.harnesses.map(({ name }) => name),
-  );
-  const clusters = sortByNames(
-    results
-      .flatMap((result) => result.clusters ?? [])
-      .sort((a, b) => parseInt(a.shard ?? '1', 10) - parseInt(b.shard ?? '1', 10)),
-    project.clusters.map(({ name }) => name),
-  );
+  const proofs = inOrderOf(project.proofs, results, (result) => result.proofs);
+  const combinations = inOrderOf(project.combinations, results, (result) => result.combinations);
+  const harnesses = inOrderOf(project.harnesses, results, (result) => result.harnesses);
+  const clusters = inOrderOf(project.clusters, results, (result) => result.clusters);
   const allMutants = results.flatMap((result) => result.mutants);
   const proofMutants = proofs.flatMap(({ name }) =>
     allMutants.filter(({ model }) => model === name),
@@ -130,8 +113,16 @@ function sum<T>(list: readonly T[], valueOf: (item: T) => number): number {
   return list.reduce((total, item) => total + valueOf(item), 0);
 }
 
-function sortByNames<T extends Check>(checks: readonly T[], names: readonly string[]): T[] {
-  return [...checks].sort((a, b) => names.indexOf(a.name) - names.indexOf(b.name));
+/** Collects one kind of check in the order of its declarations, and then of its shards. */
+function inOrderOf<T extends Check & { shard?: string | null | undefined }>(
+  declared: readonly { name: string }[],
+  results: Run['results'],
+  select: (result: Run['results'][number]) => readonly T[] | undefined,
+): T[] {
+  const place = ({ name }: T): number => declared.findIndex((each) => each.name === name);
+  const shard = (check: T): number => parseInt(check.shard ?? '1', 10);
+  const checks = results.flatMap((result) => select(result) ?? []);
+  return checks.sort((a, b) => place(a) - place(b) || shard(a) - shard(b));
 }
 
 /** For programs that read `warnings`: repeats the gaps of premises that held in no model. */

@@ -13,13 +13,15 @@ import type { RunContext } from '../../project/tasks/runContext.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { environmentHash } from '../../project/config/environmentHash.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
+import { checksOf, plainVerdict, verdictWord } from '../../report/outcomes/protocolChecks.ts';
 import { originOf } from '../../report/outcomes/failureOrigin.ts';
 import { betterSample } from '../../checks/linearize/historyView.ts';
 import { formatSeconds } from '../../report/text/columns.ts';
 import { makeProgress, type ProgressSink } from '../../report/text/progress.ts';
 import { confirmedCounterexamples } from '../../report/outcomes/proveOutcome.ts';
 import type { BehaviourView, ReportAttachments } from '../../report/views/reportPage.ts';
-import type { OmittedTier, VerifyReport } from '../../report/schemas/verifyReport.ts';
+import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
@@ -29,9 +31,9 @@ import { keepParser } from '../../tla/tlc/resident/residentParser.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { plan } from './plan.ts';
 import { openPool } from './pool.ts';
-import { judgeRunCode } from './runFindings.ts';
+import { judgeRunCode, taskFindings } from './runFindings.ts';
 import { schedule } from './schedule.ts';
-import { summarize } from './summary.ts';
+import { summarize, type SummaryInput } from './summary.ts';
 import {
   directoryOf,
   emptyResult,
@@ -208,19 +210,12 @@ function makeContext(project: Project, inputs: ContextInputs): RunContext {
   };
 }
 
-interface CompletedTasks {
-  readonly results: TaskResult[];
-  readonly skipped: VerifyReport['skipped'];
-  readonly omitted: OmittedTier[];
-  readonly times: VerifyReport['tasks'];
-}
-
 async function runAll(
   project: Project,
   titles: ReadonlyMap<string, string>,
   context: RunContext,
   options: VerifyOptions,
-): Promise<CompletedTasks> {
+): Promise<Pick<SummaryInput, 'results' | 'skipped' | 'omitted' | 'times'>> {
   const { tasks, skipped, omitted } = plan(project, {
     ...options,
     java: context.tlc !== undefined,
@@ -248,7 +243,8 @@ async function runAll(
     results.push({ ...result, directory });
     const seconds = Math.round(performance.now() - startMs) / 1_000;
     times.push({ name: task.name, seconds });
-    progress.finished(task.name, `${result.line} (${formatSeconds(seconds)} s)`, heading);
+    const line = progressLine(result, options.gaps ?? project.gaps);
+    progress.finished(task.name, `${line} (${formatSeconds(seconds)} s)`, heading);
   };
   try {
     await schedule(tasks, project.parallel, runOne, signal);
@@ -257,6 +253,13 @@ async function runAll(
     await pool.close();
   }
   return { results, skipped, omitted, times };
+}
+
+/** A check that found no failure is still inconclusive if the policy rejects one of its gaps. */
+function progressLine(result: TaskResult, policy: GapPolicy | undefined): string {
+  const [own = ''] = checksOf(result).map(verdictWord);
+  const verdict = own === 'ok' ? conclude(taskFindings(result), policy).verdict : own;
+  return [plainVerdict(verdict), result.line].filter((part) => part !== '').join(', ');
 }
 
 /** Only the main thread writes models.json, which the models of a directory share. */

@@ -1,18 +1,20 @@
 /**
  * Tests the summary table of `bisim verify` for a project with several spec directories (`room` in
- * a model's report). A row has the directory's title, the numbers of models, states, replayed edges
- * and killed mutants, and the verdict.
+ * a model's report). A row has the directory's title, the numbers of models, states, replayed edges,
+ * histories and killed mutants, and the verdict.
  */
 import { expect, it } from 'vitest';
 import { modelRow } from '../../../conformance/project/config/manifests.ts';
-import { formatVerifyReport } from '../../../conformance/report/text/verifyText.ts';
+import { formatVerifyReport } from './verifyTerminal.ts';
 import type {
   ModelReport,
   MutantReport,
   VerifyReport,
 } from '../../../conformance/report/schemas/verifyReport.ts';
+import { verifyPage } from '../../../conformance/report/views/verifyPage.ts';
+import { gap } from '../../../conformance/base/verdict/findings.ts';
 import { skipGaps } from '../../../conformance/suites/verify/projectFindings.ts';
-import { emptyReport } from '../../../conformance/suites/verify/task.ts';
+import { emptyReport, noAttachments } from '../../../conformance/suites/verify/task.ts';
 
 function passingModel(name: string, directory: string): ModelReport {
   const row = modelRow.parse({ model: name, cfg: `${name}.cfg`, mode: 'check' });
@@ -59,8 +61,8 @@ function rowCells(text: string, firstCell: string): string[] | undefined {
 
 it('sums the models of each directory in one row', () => {
   const text = formatVerifyReport(sampleReport());
-  expect(rowCells(text, 'Locking')).toEqual(['Locking', '2', '1,200', '20', '1', 'ok']);
-  expect(rowCells(text, 'specs/queue')).toEqual(['specs/queue', '1', '600', '10', '-', 'ok']);
+  expect(rowCells(text, 'Locking')).toEqual(['Locking', '2', '1,200', '20', '-', '1', 'ok']);
+  expect(rowCells(text, 'specs/queue')).toEqual(['specs/queue', '1', '600', '10', '-', '-', 'ok']);
   expect(text).not.toContain('LockOne');
 });
 
@@ -75,30 +77,22 @@ it('shows no seconds for a cached model check, even if the code ran again', () =
       formatVerifyReport(sampleReport({ seconds: 7, ...overrides }), { verbose: true }),
       'LockTwo',
     );
-  expect(cellsOf({})).toEqual(['LockTwo', '600', '7.0', '10', '10', 'ok']);
-  expect(cellsOf({ modelCheckCached: true })).toEqual([
-    'LockTwo',
-    '600',
-    'cached',
-    '10',
-    '10',
-    'ok',
-  ]);
+  expect(cellsOf({})).toEqual(['LockTwo', '-', '7.0', '600', '10', '-', '1', 'ok']);
+  expect(cellsOf({ modelCheckCached: true })?.[2]).toBe('cached');
 });
 
-it('lists only the finished models of an interrupted run', () => {
+it('calls no protocol of an interrupted run ok', () => {
   const text = formatVerifyReport({ ...sampleReport(), verdict: 'interrupted' });
-  expect(rowCells(text, 'Locking')).toBeUndefined();
-  expect(text).toContain('LockOne');
+  expect(rowCells(text, 'Locking')?.at(-1)).toBe('incomplete');
 });
 
 it.each([
-  [{ verdict: 'violation', replayed: 3 }, 'killed', ['13 of 20', '1', 'violation']],
-  [{ verdict: 'unknown' }, 'killed', ['20', '1', 'unknown']],
-  [{ verdict: 'skipped' }, 'killed', ['20', '1', 'ok (1 skipped)']],
-  [{ source: 'recording' }, 'killed', ['20', '1', 'replayed, not checked']],
-  [{}, 'survived', ['20', '0 of 1', 'violation']],
-  [{}, 'error', ['20', '0 of 1', 'error']],
+  [{ verdict: 'violation', replayed: 3 }, 'killed', ['13 of 20', '-', '1', 'failed']],
+  [{ verdict: 'unknown' }, 'killed', ['20', '-', '1', 'inconclusive']],
+  [{ verdict: 'skipped' }, 'killed', ['20', '-', '1', 'ok (1 skipped)']],
+  [{ source: 'recording' }, 'killed', ['20', '-', '1', 'replayed, not checked']],
+  [{}, 'survived', ['20', '-', '0 of 1', 'failed']],
+  [{}, 'error', ['20', '-', '0 of 1', 'error']],
 ] as const)(
   'shows the worst verdict of model %j and mutant "%s"',
   (modelOverrides, mutant, expected) => {
@@ -124,7 +118,7 @@ it('shows a failed harness in the row of its protocol', () => {
     seconds: 1,
   };
   const text = formatVerifyReport({ ...sampleReport(), harnesses: [harness] });
-  expect(rowCells(text, 'Locking')?.at(-1)).toBe('violation');
+  expect(rowCells(text, 'Locking')?.at(-1)).toBe('failed');
   expect(rowCells(text, 'specs/queue')?.at(-1)).toBe('ok');
 });
 
@@ -151,15 +145,84 @@ it('counts the checks of other tiers once, and still lists other skipped checks'
       omitted,
     ),
   });
-  expect(text).toMatch(
-    /\[skipped-check\] .*no solver\n.*\n\nNot checked\n {2}bisim verify {2}1 model\n/,
-  );
+  expect(text).toMatch(/Not checked +bisim verify: 1 model\n[^]*\[skipped-check\] .*no solver\n/);
   expect(text).not.toContain('other-tier');
 });
 
 it('names the HTML report only if one was requested', () => {
   expect(formatVerifyReport(sampleReport(), { htmlFile: 'out.html' })).toContain(
-    'HTML report: out.html\n',
+    'HTML report  out.html\n',
   );
   expect(formatVerifyReport(sampleReport())).not.toContain('HTML');
+});
+
+it('gives directories with one title one row and their worst verdict, on the page too', () => {
+  const report = {
+    ...sampleReport(),
+    titles: { 'specs/lock': 'Both', 'specs/queue': 'Both' },
+    otherProblems: [{ text: 'an action is unreached', room: 'specs/queue', isViolation: true }],
+  };
+  expect(rowCells(formatVerifyReport(report), 'Both')?.join(' ')).toBe(
+    'Both 3 1,800 30 - 1 failed',
+  );
+  expect(verifyPage(report, noAttachments).overview?.protocols).toMatchObject([
+    { title: 'Both', verdict: 'violation' },
+  ]);
+});
+
+it('shows a constraint as the scope of its model, and still prints other warnings', () => {
+  const report = sampleReport({ warnings: ['cut off', 'odd'], constraintNote: 'cut off' });
+  const text = formatVerifyReport(report, { verbose: true });
+  expect(rowCells(text, 'LockTwo')?.at(-1)).toBe('ok (bounded)');
+  expect(text.match(/^warning: .*/gm)).toEqual(['warning: LockTwo: odd']);
+});
+
+it('does not call a model ok if one of its gaps prevents a pass', () => {
+  const gaps = [gap('no-property', 'it checks nothing', { subject: 'Queue' })];
+  const text = formatVerifyReport({ ...sampleReport(), gaps, strict: true }, { verbose: true });
+  expect(rowCells(text, 'Queue')?.at(-1)).toBe('inconclusive');
+});
+
+it('names the slowest tasks with --verbose', () => {
+  const tasks = [1, 9].map((seconds) => ({ name: `Task${seconds}`, seconds }));
+  expect(formatVerifyReport({ ...sampleReport(), tasks }, { verbose: true })).toMatch(
+    /Slowest tasks +Task9: 9.0 s\n +Task1: 1.0 s/,
+  );
+});
+
+it('shows the shortest counterexample of each failed action, and names the other models', () => {
+  const failures = [
+    ['LockOne', 'Take', 'a longer path'],
+    ['LockTwo', 'Take', 'a path'],
+    ['Queue', 'Push', 'its own path'],
+  ] as const;
+  const report: VerifyReport = {
+    ...sampleReport({}, 'error'),
+    verdict: 'violation',
+    exitCode: 1,
+    models: failures.map(([name, action, path]) => ({
+      ...passingModel(name, 'specs'),
+      verdict: 'violation',
+      problems: [`${action} differs\n${path}\nnext: Correct ${action}.`],
+    })),
+    claims: failures.map(([subject, name]) => ({
+      kind: 'action',
+      name,
+      subject,
+      evidence: 1,
+      scope: 'exhaustive',
+      violation: `${name} differs`,
+    })),
+  };
+  const text = formatVerifyReport(report);
+  expect(text).toContain(
+    'LockTwo: Take differs\na path\nLikewise: LockOne\n\nQueue: Push differs\nits own path',
+  );
+  expect(text).not.toMatch(/a longer path|could not be judged in/);
+  expect(text.trimEnd().split('\n').slice(-4)).toEqual([
+    'next: Correct Take.',
+    'repeat: bisim verify --only LockTwo',
+    '',
+    'FAILED: LockTwo: Take differs; 2 more did not pass (exit 1)',
+  ]);
 });

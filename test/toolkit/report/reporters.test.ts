@@ -7,7 +7,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { githubAnnotations, githubSummary } from '../../../conformance/ui/reporters/github.ts';
 import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts';
 import { formatJunit } from '../../../conformance/ui/reporters/junit.ts';
-import { formatVerifyReport } from '../../../conformance/report/text/verifyText.ts';
+import { formatVerifyReport } from './verifyTerminal.ts';
 import { parseReporter, printOutcome } from '../../../conformance/ui/reporters/reporters.ts';
 import type { Reporter, Sinks } from '../../../conformance/ui/reporters/reporters.ts';
 import type { VerifyReport } from '../../../conformance/report/schemas/verifyReport.ts';
@@ -155,7 +155,7 @@ describe('warnings about a model that passed', () => {
       skipped: [],
       problems: [],
     } as unknown as VerifyReport;
-    expect(formatVerifyReport(report)).toContain(`Warnings\n- A: ${warnings[0]}\n`);
+    expect(formatVerifyReport(report)).toContain(`warning: A: ${warnings[0]}\n`);
   });
 });
 

@@ -56,7 +56,8 @@ export function withExploreCommands(outcome: Outcome, context: Context): Outcome
     return { ...view, ...(command && { explore: command }) };
   });
   const report = { ...outcome.report, ...(failures.length > 0 && { explore: failures }) };
-  const explore = formatCommands([...failures, ...clusterFailures]);
+  const chosen = failures.find(({ title }) => title === outcome.ending?.explored);
+  const explore = formatCommands(chosen ? [chosen] : [...failures, ...clusterFailures]);
   const ending = outcome.ending && { ending: { ...outcome.ending, explore } };
   return { ...outcome, report, ...ending, page: { ...page, counterexamples } };
 }

@@ -204,7 +204,7 @@ describe.skipIf(!hasJava)('generated models', () => {
     ]);
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(
-      /^Combinations +3 pairs and 4 triples in no listed model; 4 generated: 4 complete$/m,
+      /^Combinations +3 pairs and 4 triples in no listed model\n +4 generated: 4 complete$/m,
     );
     expect(stdout).toMatch(/complete +3 +2 +Servers = \{s1, s2\}/);
   });

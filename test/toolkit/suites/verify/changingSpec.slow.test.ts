@@ -6,7 +6,7 @@ import {
   verifyReportSchema,
   type VerifyReport,
 } from '../../../../conformance/report/schemas/verifyReport.ts';
-import { formatVerifyReport } from '../../../../conformance/report/text/verifyText.ts';
+import { formatVerifyReport } from '../../report/verifyTerminal.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { toyFiles, toyModel, ToyProject } from '../../toyProject.ts';
@@ -52,13 +52,15 @@ it.skipIf(!hasJava)('follows a change of guards from the spec to the record', as
   const manifest = read('specs/models.json');
   const failed = await verify('--record');
   expect(failed.problems.join()).toContain('Differs(c) (Register.tla, line 10)');
-  expect(formatVerifyReport(failed)).toContain('VIOLATION');
+  expect(formatVerifyReport(failed)).toContain('FAILED: ');
   expect(read('specs/models.json')).toBe(manifest);
 
   edit('src/register.ts', "=== 'idle'", '$& && s.value !== c');
   const changed = await verify('--checker', 'engine');
   expect(changed).toMatchObject({ exitCode: 1, verdict: 'violation' });
-  expect(formatVerifyReport(changed)).toMatch(/next: .*--record[^]*COUNTS CHANGED/);
+  expect(formatVerifyReport(changed)).toMatch(
+    /counts changed[^]*next: .*--record[^]*FAILED: .*models.json expects/,
+  );
   expect(formatVerifyReport(changed)).not.toMatch(/violation/i);
 
   const recorded = await verify('--record');

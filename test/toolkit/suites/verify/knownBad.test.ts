@@ -59,7 +59,7 @@ describe('verify', () => {
   it('fails if a known-bad case was accepted or none was run', () => {
     expect(exitCodeAndProblems([staleReadCase, { ...staleReadCase, rejected: false }])).toEqual([
       1,
-      'history did not reject a known-bad case: a stale read',
+      'history did not reject a negative control: a stale read',
     ]);
     expect(exitCodeAndProblems([])).toEqual([4, 'unchecked-control']);
   });
@@ -75,7 +75,7 @@ describe.skipIf(!hasJava)('known-bad cases that are interrupted', () => {
     const context = { temporary, cache: temporary, limits, tlc } as RunContext;
     const tools = { signal: AbortSignal.abort(), detail: vi.fn(), warn: vi.fn() };
 
-    const result = await runTask({ kind: 'known-bad', name: 'known-bad cases' }, context, tools);
+    const result = await runTask({ kind: 'known-bad', name: 'negative controls' }, context, tools);
 
     expect(result).toMatchObject({ knownBad: [], errors: [], line: 'interrupted' });
   });

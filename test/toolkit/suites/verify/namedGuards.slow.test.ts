@@ -2,7 +2,7 @@
  * Tests that `bisim verify --tier long` reports which guard of the spec a code mutant violates.
  */
 import { expect, it, onTestFinished } from 'vitest';
-import { formatVerifyReport } from '../../../../conformance/report/text/verifyText.ts';
+import { formatVerifyReport } from '../../report/verifyTerminal.ts';
 import { verifyInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { assertBuildIsFresh, oneThread, toyFiles, ToyProject } from '../../toyProject.ts';
@@ -21,7 +21,7 @@ it.skipIf(!hasJava)('names the action and the guard of a code mutant', async () 
   const { report: fastTierReport } = await verifyInProcess(project, [], environment);
   const { reason } = fastTierReport.mutants.list[0]!;
   expect(reason).toContain('Answer');
-  expect(formatVerifyReport(fastTierReport)).not.toContain('named');
+  expect(formatVerifyReport(fastTierReport, { verbose: true })).not.toContain('named');
   // The second run must not reuse the cached result of the first.
   const { report } = await verifyInProcess(project, ['--tier', 'long'], environment);
   // The guard at that location is `call[c] = "applied"`.
@@ -29,7 +29,7 @@ it.skipIf(!hasJava)('names the action and the guard of a code mutant', async () 
     reason: `${reason}: a guard of Answer is false (Register.tla:11:14)`,
     breaks: { action: 'Answer', what: 'guard', location: { file: 'Register.tla', line: 11 } },
   });
-  expect(formatVerifyReport(report)).toMatch(
+  expect(formatVerifyReport(report, { verbose: true })).toMatch(
     /Code mutants +1 of 1 explained: 1 by a false guard, 0 by/,
   );
 });

@@ -1,6 +1,6 @@
 /**
  * Tests the order of the tasks of `bisim verify`, and which spec mutants are sampled for
- * confirmation by TLC. No task is actually run. The task 'known-bad cases' checks that faulty
+ * confirmation by TLC. No task is actually run. The task 'negative controls' checks that faulty
  * inputs are rejected.
  */
 import { describe, expect, it } from 'vitest';
@@ -61,7 +61,7 @@ describe('the tasks of verify', () => {
       'spec mutants of Small',
       'Starves in Live',
       'code mutants of Large',
-      'known-bad cases',
+      'negative controls',
     ]);
   });
 
@@ -85,7 +85,7 @@ describe('the tasks of verify', () => {
       'code mutants of Small',
       'Large',
       'spec mutants of Large',
-      'known-bad cases',
+      'negative controls',
     ]);
   });
 

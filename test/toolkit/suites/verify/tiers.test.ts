@@ -5,7 +5,7 @@ import { modelRow } from '../../../../conformance/project/config/manifests.ts';
 import type { Model, Mutant, Project } from '../../../../conformance/project/config/project.ts';
 import type { Tier, TierSelection } from '../../../../conformance/base/limits/tiers.ts';
 import type { VerifyReport } from '../../../../conformance/report/schemas/verifyReport.ts';
-import { formatVerifyReport } from '../../../../conformance/report/text/verifyText.ts';
+import { formatVerifyReport } from '../../report/verifyTerminal.ts';
 import { gap } from '../../../../conformance/base/verdict/findings.ts';
 import { plan, type PlanOptions } from '../../../../conformance/suites/verify/plan.ts';
 import { summarize } from '../../../../conformance/suites/verify/summary.ts';
@@ -50,7 +50,7 @@ const project = {
 const namesOf = (options: Omit<PlanOptions, 'java'>, of = project): string[] =>
   plan(of, { ...options, java: true })
     .tasks.map(({ task }) => task.name)
-    .filter((name) => name !== 'known-bad cases')
+    .filter((name) => name !== 'negative controls')
     .sort();
 
 describe('the plan', () => {
@@ -194,13 +194,13 @@ describe('the report', () => {
       ],
     });
     const text = formatVerifyReport(report);
-    expect(text).toMatch(/Not checked\n {2}make verify +2 models, 1 mutant, 1 set of generated/);
-    expect(text).toMatch(/\(exit 0\), first tier only; to check the rest: make verify\n$/);
+    expect(text).toMatch(/Not checked +make verify: 2 models, 1 mutant, 1 set of generated/);
+    expect(text).toMatch(/; make verify checks more.* \(exit 0\)\n$/);
   });
 
   it('of the rest says that it left out the first tier', () => {
     expect(formatVerifyReport(reportOf('rest'))).toMatch(
-      /without the first tier; to check the rest: bisim verify --tier first\n$/,
+      /; bisim verify --tier first checks more.* \(exit 0\)\n$/,
     );
   });
 
@@ -235,7 +235,7 @@ describe('shards', () => {
   const namesIn = (shard?: Shard): string[] =>
     plan(project, { tier: 'long', java: true, shard })
       .tasks.map(({ task }) => task.name)
-      .filter((name) => name !== 'known-bad cases');
+      .filter((name) => name !== 'negative controls');
 
   it.each([2, 3])('run each task of the tier in exactly one of %i', (count) => {
     const parts = Array.from({ length: count }, (_, index) => namesIn({ index, count }));

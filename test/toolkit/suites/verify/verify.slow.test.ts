@@ -64,6 +64,8 @@ describe('a project that conforms', () => {
     expect(report.skipped).toEqual([]);
     expect(leftoverFiles(project)).toEqual([]);
     expect(stderr).not.toContain('\u001b');
+    expect(stderr).toMatch(/MCRegister: ok, 22 states, .* \([\d.]+ s\)\n/);
+    expect(report.tasks).toContainEqual({ name: 'MCRegister', seconds: expect.any(Number) });
   });
 
   it('is reported from the cache if nothing changed, and marked as cached', async () => {
@@ -72,7 +74,7 @@ describe('a project that conforms', () => {
     expect(report.models[0]?.modelCheckCached).toBe(true);
     const { stdout } = await runInProcess(project, ['verify'], { TLA2TOOLS_JAR: jar });
     expect(stdout).toMatch(/MCRegister .* ok \(cached\)/);
-    expect(stdout).toMatch(/conforms in .* all from the cache \(exit 0\)/);
+    expect(stdout).toMatch(/ok: 1 model in .* all from the cache \(exit 0\)/);
   });
 
   it('is checked again with --no-cache', async () => {

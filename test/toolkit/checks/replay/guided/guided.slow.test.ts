@@ -204,8 +204,8 @@ describe.skipIf(!hasJava)('guided walks', () => {
 
   it('run in verify, without counting the model as model-checked', async () => {
     const passed = await runInProcess(project, ['verify']);
-    expect(passed.stdout).toMatch(/Mail .* ok \(sampled\)/);
-    expect(passed.stdout).toMatch(/Guided walks +Mail: 300 steps, not exhaustive/);
+    expect(passed.stdout).toMatch(/Mail .* ok, sampled/);
+    expect(passed.stdout).toMatch(/Guided walks of Mail +300 steps, not exhaustive/);
     expect(passed.exitCode).toBe(0);
     project.write({ 'test/mail.ts': bindingFile("runningMail('stalls')") });
     project.write({
