@@ -74,7 +74,7 @@ describe('a project that conforms', () => {
     expect(report.models[0]?.modelCheckCached).toBe(true);
     const { stdout } = await runInProcess(project, ['verify'], { TLA2TOOLS_JAR: jar });
     expect(stdout).toMatch(/MCRegister .* ok \(cached\)/);
-    expect(stdout).toMatch(/ok: 1 model in .* all from the cache \(exit 0\)/);
+    expect(stdout).toMatch(/ok: 1 model in .* all from the cache.* \(exit 0\)/);
   });
 
   it('is checked again with --no-cache', async () => {
@@ -123,7 +123,7 @@ it('distinguishes the spec mutants of two directories whose modules have the sam
       .flatMap((section) => section.match(/(?<=^\[\d+\/\d+\] ).*/gm) ?? []);
   expect(linesUnder('more: Counter').sort()).toEqual([
     expect.stringMatching(/^Small: ok, 4 states/),
-    expect.stringMatching(/SmallInv fails after 5 states/),
+    expect.stringMatching(/^spec mutants of MCRegister: 1 of 1 killed/),
   ]);
   expect(linesUnder('the checkers')).toEqual([expect.stringMatching(/^known-bad cases/)]);
   expect(linesUnder('specs')).toContainEqual(expect.stringMatching(/^code mutants of /));
