@@ -1,6 +1,6 @@
 /**
  * Words the failures of `bisim verify`. One bug usually fails several models, each on many paths, so
- * the terminal shows one counterexample for each violated action or property, and names the rest.
+ * the terminal shows one counterexample, and a line for each other violated action or property.
  */
 import type { Claim } from '../../base/verdict/findings.ts';
 import type { Ending } from '../outcomes/outcome.ts';
@@ -18,7 +18,8 @@ interface Failure {
   readonly repeat?: string;
 }
 
-const detailedMax = 3;
+/** A failure with more lines is shown in full only if it is the first such. */
+const briefLinesMax = 12;
 const namesMax = 5;
 
 export function checkFailures(checks: Checks): Failure[] {
@@ -51,7 +52,7 @@ export function mutantProblem({ id, title, file, model, verdict, reason }: Mutan
 const violatedBy = ({ claims = [] }: VerifyReport, { name }: Failure): Claim[] =>
   claims.filter((each) => each.subject === name && each.violation && each.kind !== 'mutant');
 
-/** Groups the failures by what they violate. Each group starts with its shortest description. */
+/** Groups the failures by what they violate. The most informative ones come first. */
 function failuresByCause(report: VerifyReport): Failure[][] {
   const { otherProblems = [], mutants } = report;
   const mutantsWith = (wanted: MutantReport['verdict'], next: string): Failure[] =>
@@ -71,19 +72,18 @@ function failuresByCause(report: VerifyReport): Failure[][] {
     const actions = violated.flatMap(({ kind, name }) => (kind === 'action' ? name : [])).join();
     return actions || (violated[0]?.violation ?? failure.problems[0]!.replace(failure.name, ''));
   };
-  return groupedBy(failures, causeOf).map((group) =>
-    group.toSorted((a, b) => a.problems[0]!.length - b.problems[0]!.length),
-  );
+  // Only a failure that is located in the spec or the code has advice.
+  const rank = (it: Failure): number => (violatedBy(report, it).length === 0 ? 2 : it.next ? 0 : 1);
+  failures.sort((a, b) => rank(a) - rank(b) || a.problems[0]!.length - b.problems[0]!.length);
+  return groupedBy(failures, causeOf);
 }
 
 /** The first counterexample and the short remarks of one check, and a line for all else. */
-function causeText([first, ...others]: readonly Failure[], report: VerifyReport): string {
-  const shown = first!.problems.filter((text, i) => i === 0 || text.split('\n').length <= 2);
-  const omitted = shown.length < first!.problems.length ? violatedBy(report, first!) : [];
+function detailText(failure: Failure, report: VerifyReport): string {
+  const shown = failure.problems.filter((text, i) => i === 0 || text.split('\n').length <= 2);
+  const omitted = shown.length < failure.problems.length ? violatedBy(report, failure) : [];
   for (const { violation = '' } of omitted)
     if (!shown.some((text) => text.includes(violation))) shown.push(`Also: ${violation}`);
-  const names = others.map(({ name }) => name);
-  if (names.length > 0) shown.push(`Likewise: ${listOf(names, namesMax)}`);
   return shown.join('\n');
 }
 
@@ -99,9 +99,12 @@ export function describeFailures(report: VerifyReport): (Ending & { text: string
     const [claim] = violatedBy(report, failure);
     return claim ? `${failure.name}: ${claim.violation}` : failure.problems[0]!.split('\n', 1)[0]!;
   };
-  const [lead = '', ...texts] = causes.map((group, index) =>
-    index < detailedMax ? causeText(group, report) : group.map(headline).join('\n'),
-  );
+  const long = causes.filter(([each]) => each!.problems[0]!.split('\n').length > briefLinesMax);
+  const [lead = '', ...texts] = causes.map((group) => {
+    const text = long.indexOf(group) > 0 ? headline(group[0]!) : detailText(group[0]!, report);
+    const names = group.slice(1).map(({ name }) => name);
+    return names.length === 0 ? text : `${text}\nLikewise: ${listOf(names, namesMax)}`;
+  });
   const own = new Map([...lead.matchAll(adviceLine)].map(([, label, text]) => [label, text]));
   if (report.problems.some((problem) => ![lead, ...texts].some((text) => text.includes(problem))))
     texts.push('--verbose shows every failure in full, and any mutants that could not be judged.');

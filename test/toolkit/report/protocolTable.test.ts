@@ -190,11 +190,13 @@ it('names the slowest tasks with --verbose', () => {
   );
 });
 
-it('shows the shortest counterexample of each failed action, and names the other models', () => {
+it('shows each failed action once, with at most one long counterexample', () => {
   const failures = [
     ['LockOne', 'Take', 'a longer path'],
     ['LockTwo', 'Take', 'a path'],
     ['Queue', 'Push', 'its own path'],
+    ['Long', 'Pop', 'step\n'.repeat(20)],
+    ['Longer', 'Peek', 'a longer path\n'.repeat(20)],
   ] as const;
   const report: VerifyReport = {
     ...sampleReport({}, 'error'),
@@ -218,11 +220,12 @@ it('shows the shortest counterexample of each failed action, and names the other
   expect(text).toContain(
     'LockTwo: Take differs\na path\nLikewise: LockOne\n\nQueue: Push differs\nits own path',
   );
+  expect(text).toMatch(/Long: Pop differs\nstep\n[^]*Longer: Peek differs\n/);
   expect(text).not.toMatch(/a longer path|could not be judged in/);
   expect(text.trimEnd().split('\n').slice(-4)).toEqual([
     'next: Correct Take.',
     'repeat: bisim verify --only LockTwo',
     '',
-    'FAILED: LockTwo: Take differs; 2 more did not pass (exit 1)',
+    'FAILED: LockTwo: Take differs; 4 more did not pass (exit 1)',
   ]);
 });
