@@ -43,9 +43,6 @@ export function argumentTexts({ values }: Pick<StateGraph, 'values'>, label: Edg
   return label.args.map((value) => values.format(values.intern(value)));
 }
 
-export const neverEnabledMessage = (action: string, scope = 'this model'): string =>
-  `${action}: never enabled in ${scope}, so its code was not tested`;
-
 /** Returns an array indexed by label, with 1 if the label's action is ignored. */
 export function ignoredLabels({ labels }: StateGraph, ignored: readonly string[] = []): Uint8Array {
   return Uint8Array.from(labels, ({ action }) => Number(ignored.includes(action)));

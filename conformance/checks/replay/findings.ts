@@ -8,7 +8,7 @@ import { scheduleBoundsText } from '../../report/text/scheduleText.ts';
 import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, Findings, Gap, Scope } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
-import { neverEnabledMessage } from './coverage.ts';
+import { neverEnabledMessage } from '../../report/text/tlcOutputText.ts';
 import { unnamedAction } from '../../report/replay/failure.ts';
 import { capabilitiesOf, type CodeBinding } from './driver.ts';
 import { unreachedGoalAdvice } from './goals.ts';

@@ -23,7 +23,7 @@ import {
 import type { ModelReport, MutantReport, VerifyReport } from '../schemas/verifyReport.ts';
 import type { Fact } from '../views/reportPage.ts';
 import { protocolFacts, sum } from '../views/verifyPage.ts';
-import { otherThanGaps, warningText } from './tlcOutputText.ts';
+import { neverEnabledMessage, otherThanGaps, warningText } from './tlcOutputText.ts';
 import { guardLines } from './guardsText.ts';
 import { describeFailures } from './verifyFailures.ts';
 
@@ -62,7 +62,7 @@ export function verifyText(
     !isSummary && formatColumns(checkRows(report, verbose), { indent: '' }).join('\n'),
     ...(verbose ? combinations.map(combinationsDetails) : []),
     formatColumns(rows, { indent: '' }).join('\n'),
-    warningList(report),
+    warningList(report, verbose),
   ];
   // The rows "Not checked" show the other gaps.
   const listedGaps = gaps.filter(({ id }) => id !== 'other-tier' && id !== 'not-selected');
@@ -169,8 +169,10 @@ function checkRows(report: VerifyReport, verbose: boolean): Fact[] {
   const checks = allChecks(report);
   const systems = [...checksByName(report, 'clusters'), ...checksByName(report, 'harnesses')];
   const verdicts = new Map(systems.map(({ name, verdict }) => [name, plainVerdict(verdict)]));
+  // The goals of a model that passed are among what it established.
+  const models = checks.models.map((it) => (it.verdict === 'ok' ? { ...it, goals: [] } : it));
   return [
-    ...protocolFacts({ ...checks, clusters: [] }),
+    ...protocolFacts({ ...checks, models, clusters: [] }),
     ...checks.clusters.map((it): Fact => [it.name, `${verdicts.get(it.name)}: ${fuzzWork(it)}`]),
     ...checks.harnesses.flatMap((each) =>
       labelled(each.name, [
@@ -257,10 +259,13 @@ export function unusedAcceptanceText(key: string): string {
 }
 
 /** A constraint is shown as the scope of its model, like the constants, and so is no warning. */
-function warningList(report: VerifyReport): string {
+function warningList(report: VerifyReport, verbose: boolean): string {
   const { models, combinations = [], unusedAcceptances = [], gaps } = report;
   const generated = combinations.map((it) => ({ ...it, warnings: combinationsWarnings(it) }));
   const scopes = new Set(models.map(({ constraintNote }) => constraintNote));
+  // An action that none of the selected models enables is among the gaps.
+  const actions = verbose ? [] : models.flatMap((model) => model.actions);
+  for (const { action } of actions) scopes.add(neverEnabledMessage(action));
   const all = [...models, ...generated].flatMap(({ name, warnings = [] }) =>
     otherThanGaps(warnings, gaps).flatMap((text) => (scopes.has(text) ? [] : { name, text })),
   );

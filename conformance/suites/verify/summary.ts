@@ -1,9 +1,8 @@
 /** Combines the results of all tasks into the `verify` report, and concludes from their findings. */
 import { checksOf, type Check, type Checks } from '../../report/outcomes/protocolChecks.ts';
-import { isWarningOf } from '../../report/text/tlcOutputText.ts';
+import { isWarningOf, neverEnabledMessage } from '../../report/text/tlcOutputText.ts';
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import { applyControlVerdicts } from '../mutate/judge/verdict.ts';
-import { neverEnabledMessage } from '../../checks/replay/coverage.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { ModelReport, OmittedTier, VerifyReport } from '../../report/schemas/verifyReport.ts';
 import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';

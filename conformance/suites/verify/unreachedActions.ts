@@ -4,7 +4,7 @@
  */
 import { basename } from 'node:path';
 import type { Model, Project } from '../../project/config/project.ts';
-import { neverEnabledMessage } from '../../checks/replay/coverage.ts';
+import { neverEnabledMessage } from '../../report/text/tlcOutputText.ts';
 import type { ModelReport } from '../../report/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 

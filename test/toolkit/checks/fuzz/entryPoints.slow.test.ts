@@ -94,7 +94,7 @@ describe('bisim verify', () => {
   });
 
   it('fuzzes the clusters of its tier, in shards, and says how to repeat a failure', async () => {
-    const result = await runInProcess(toy, ['verify', ...reporters], environment);
+    const result = await runInProcess(toy, ['verify', '--verbose', ...reporters], environment);
     expect(result.exitCode, result.stdout + result.stderr).toBe(1);
     const report = verifyReportSchema.parse(JSON.parse(read('json')));
     expect(report.clusters).toMatchObject([
