@@ -108,11 +108,12 @@ export function describeFailures(report: VerifyReport): (Ending & { text: string
   const own = new Map([...lead.matchAll(adviceLine)].map(([, label, text]) => [label, text]));
   if (report.problems.some((problem) => ![lead, ...texts].some((text) => text.includes(problem))))
     texts.push('--verbose shows every failure in full, and any mutants that could not be judged.');
+  const more = others.length === 0 ? '' : `; ${others.length} more did not pass`;
   // The gaps of an inconclusive run say what to do.
   const advice = report.verdict === 'unknown' ? undefined : 'Correct the first failure above.';
   return {
     text: [lead.replaceAll(adviceLine, ''), ...texts].join('\n\n'),
-    summary: headline(first) + (others.length === 0 ? '' : `; ${others.length} more did not pass`),
+    summary: headline(first).replace(/[.:]$/, '') + more,
     next: own.get('next') ?? first.next ?? advice,
     repeat: own.get('repeat') ?? first.repeat,
   };
