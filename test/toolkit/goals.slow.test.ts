@@ -149,7 +149,7 @@ describe.skipIf(!hasJava)('goals', () => {
   it('check is inconclusive if a goal is unreachable, even after a cached pass', async () => {
     await run('check Lift.tla', ['AtTop']);
     const { exitCode, stdout } = await run('check Lift.tla', ['AtTop', 'Jumps']);
-    expect(stdout).toMatch(/unknown \(goal\)[^]*did not reach the goal Jumps[^]*next: /);
+    expect(stdout).toMatch(/inconclusive \(goal\)[^]*did not reach the goal Jumps[^]*next: /);
     expect(exitCode).toBe(4);
   });
 

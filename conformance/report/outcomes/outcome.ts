@@ -36,9 +36,9 @@ export interface Ending {
   /** What failed or, if nothing did, what was checked. It has no verdict of its own. */
   readonly summary: string;
   /** What the user should do, unless the gaps say so. */
-  readonly next?: string | undefined;
+  readonly next?: string | readonly string[] | undefined;
   /** The command that reproduces the failure. */
-  readonly repeat?: string | undefined;
+  readonly repeat?: string | readonly string[] | undefined;
   /** The lines with the commands that open the failures in the explorer. */
   readonly explore?: string;
   /** The title of the only failure whose `explore` line is printed. */
@@ -56,6 +56,8 @@ export interface Outcome {
   readonly report: { readonly schema: string; readonly verdict: ReportVerdict } & Concluded;
   /** What the command found or produced. It is empty, or ends with a newline. */
   readonly text: string;
+  /** Data for another program. If present, even if empty, the text goes to stderr instead. */
+  readonly stdout?: string;
   /** Absent if the command checks nothing. */
   readonly ending?: Ending;
   readonly cases: readonly ReportCase[];

@@ -13,11 +13,13 @@ import {
   openObligationsText,
   problemText,
   proofCaseText,
+  proofEnding,
   proofText,
   scopeText,
   separationAdvice,
   toCounterexampleView,
   solverText,
+  type SourceAt,
 } from '../text/proofText.ts';
 import type { BehaviourView } from '../views/reportPage.ts';
 import type { ObligationReport, ProofReport, ProveReport } from '../schemas/proveReport.ts';
@@ -98,6 +100,7 @@ export function confirmedCounterexamples(
 
 interface ProveOutcomeOptions extends Pick<ProofContext, 'sourceGaps'> {
   readonly origin?: FailureOrigin;
+  readonly sourceAt?: SourceAt;
   readonly policy?: GapPolicy;
   /** Whether the user named the properties. */
   readonly hasPropertyFlag?: boolean;
@@ -106,7 +109,7 @@ interface ProveOutcomeOptions extends Pick<ProofContext, 'sourceGaps'> {
 export function proveOutcome(
   files: { readonly spec: string; readonly cfg: string },
   proof: ProofReport,
-  { origin, policy, hasPropertyFlag, sourceGaps }: ProveOutcomeOptions = {},
+  { origin, policy, hasPropertyFlag, sourceGaps, sourceAt }: ProveOutcomeOptions = {},
 ): Outcome {
   const module = basename(files.spec, '.tla');
   const findings = proofFindings(proof, {
@@ -130,7 +133,8 @@ export function proveOutcome(
   return {
     exitCode: report.exitCode,
     report,
-    text: proofText(report),
+    text: proofText(report, sourceAt),
+    ending: proofEnding(report),
     cases: proofCases(module, name, proof),
     page: {
       title: `bisim prove ${module}`,
@@ -144,7 +148,7 @@ export function proveOutcome(
       ],
       problems: [
         ...proof.problems.map(problemText),
-        ...undecided.map(failureText),
+        ...undecided.map((each) => failureText(each)),
         ...[openObligationsText(proof)].filter(Boolean),
         ...separationAdvice(proof),
       ],

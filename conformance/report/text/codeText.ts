@@ -6,13 +6,15 @@ export function branchCount(blocks: CodeCoverage['blocks']): string {
   return `${branches.filter(({ ran }) => ran).length} of ${branches.length} branches ran`;
 }
 
-/** The result is empty, or ends with a newline. */
+/** The result is empty, or ends with a newline. If it lists nothing, it is one line of counts. */
 export function codeText(code: CodeCoverage | undefined, listedMax = 3): string {
   if (code === undefined) return '';
   const { blocks, unmeasured } = code;
   const list = (title: string, items: readonly string[]): string => {
+    if (items.length === 0) return '';
+    if (listedMax === 0) return `; ${title}: ${items.length}`;
     const more = items.length > listedMax ? ` and ${items.length - listedMax} more` : '';
-    return items.length === 0 ? '' : `  ${title}: ${items.slice(0, listedMax).join(', ')}${more}\n`;
+    return `\n  ${title}: ${items.slice(0, listedMax).join(', ')}${more}`;
   };
   const excused = unrunBranches(code).flatMap(({ file, line, excuse }) =>
     excuse ? `${file}:${line} (${excuse})` : [],
@@ -23,6 +25,6 @@ export function codeText(code: CodeCoverage | undefined, listedMax = 3): string 
   const glue = Object.keys(code.files).filter((file) => code.files[file] === 'glue');
   const reasons = unmeasured.map(({ file, reason }) => file ?? reason);
   if (blocks.length === 0)
-    return `Code: not measured (${reasons.join('; ') || 'only glue and packages were loaded'})\n`;
-  return `Code: ${branchCount(blocks)}\n${list('excused', excused)}${list('never called', uncalled)}${list('left out as glue', glue)}${list('not measured', reasons)}`;
+    return `Code: not measured (${reasons.join('; ') || 'only test code and packages were loaded'})\n`;
+  return `Code: ${branchCount(blocks)}${list('excused', excused)}${list('never called', uncalled)}${list('test files left out', glue)}${list('not measured', reasons)}\n`;
 }

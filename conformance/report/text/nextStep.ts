@@ -32,3 +32,16 @@ export function nextStep(kind: string, message = ''): string {
     : undefined;
   return advice ?? adviceByKind[kind] ?? 'Correct the expression that could not be evaluated.';
 }
+
+/** Returns advice for a violation whose diagnostic has no fix. */
+export function violationAdvice(kind: string | null): string {
+  const adviceByKind: Record<string, string> = {
+    liveness: 'Add fairness for the action that should end this loop, or correct its guard.',
+    assume: 'Correct the constants in the cfg, or the ASSUME.',
+    empty: 'Check Init, the guards of Next, the constants, and any log that the spec reads.',
+    rejected: 'Correct the program that wrote the log, or the spec if it should allow that step.',
+    postcondition: 'Correct the spec, the input that it reads, or the POSTCONDITION.',
+  };
+  const general = 'Correct the first step above that the spec should forbid, or else the property.';
+  return adviceByKind[kind ?? ''] ?? general;
+}

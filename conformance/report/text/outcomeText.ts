@@ -8,9 +8,10 @@
  */
 import { isOpen } from '../../base/verdict/conclude.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
-import type { Ending, Outcome } from '../outcomes/outcome.ts';
+import type { Outcome } from '../outcomes/outcome.ts';
 import { counted } from './columns.ts';
 import { briefConclusionText, conclusionText } from './conclusionText.ts';
+import { terminalText } from './terminalText.ts';
 
 const verdictWords: Readonly<Record<number, string>> = {
   [exitCodes.ok]: 'ok',
@@ -23,26 +24,36 @@ export function verdictWordOf(exitCode: number): string {
   return verdictWords[exitCode] ?? 'ERROR';
 }
 
-export function lastLine(exitCode: number, summary: string): string {
-  return `${verdictWordOf(exitCode)}: ${summary.replaceAll(/\s*\n\s*/g, ' ')} (exit ${exitCode})\n`;
+export interface LineStyle {
+  readonly hasColour?: boolean;
+  /** The process keeps running, so the line names no exit code. */
+  readonly isWatching?: boolean;
 }
 
-export function outcomeText(outcome: Outcome, verbose = false): string {
-  const { text, ending } = outcome;
-  return ending === undefined ? text : paragraphs([text, endingText(outcome, ending, verbose)]);
+/** The ANSI codes of green and yellow. Every other verdict is red. */
+const colours: Record<number, number> = { [exitCodes.ok]: 32, [exitCodes.inconclusive]: 33 };
+
+export function lastLine(exitCode: number, summary: string, style: LineStyle = {}): string {
+  const word = verdictWordOf(exitCode);
+  const verdict = style.hasColour ? `\u001b[1;${colours[exitCode] ?? 31}m${word}\u001b[0m` : word;
+  const exit = style.isWatching ? '' : ` (exit ${exitCode})`;
+  return `${verdict}: ${terminalText(summary.replaceAll(/\s*\n\s*/g, ' '))}${exit}\n`;
 }
 
-function endingText({ report, exitCode }: Outcome, ending: Ending, verbose: boolean): string {
+export function outcomeText(outcome: Outcome, verbose = false, style?: LineStyle): string {
+  const { text, ending, report, exitCode } = outcome;
+  if (ending === undefined) return terminalText(text);
   const { summary, listed = report, next, repeat, explore = '' } = ending;
-  const labelled = (label: string, text: string | undefined): string =>
-    text === undefined ? '' : `${label}: ${text}\n`;
-  const openCount = report.gaps?.filter(isOpen).length ?? 0;
+  const labelled = (label: string, texts: typeof next = []): string[] =>
+    [texts].flat().map((each) => `${label}: ${each}`);
+  const openCount = listed.gaps?.filter(isOpen).length ?? 0;
   const gaps = openCount === 0 ? '' : `; ${counted(openCount, 'open gap')}`;
-  return paragraphs([
-    verbose ? conclusionText(listed) : briefConclusionText(listed),
-    labelled('next', next) + labelled('repeat', repeat) + explore,
-    lastLine(exitCode, summary + gaps),
-  ]);
+  const body = [
+    text,
+    verbose ? conclusionText(listed) : briefConclusionText(listed, exitCode === exitCodes.ok),
+    [...labelled('next', next), ...labelled('repeat', repeat), explore].join('\n'),
+  ];
+  return paragraphs([...body.map(terminalText), lastLine(exitCode, summary + gaps, style)]);
 }
 
 function paragraphs(texts: readonly string[]): string {

@@ -31,14 +31,17 @@ export interface Progress {
   end(): void;
 }
 
-const clearLine = '\r\u001b[2K';
+export const clearLine = '\r\u001b[2K';
 
 export const isLive = ({ sink, environment }: Omit<ProgressOptions, 'total'>): boolean =>
   sink.isTTY === true && !environment['CI'] && environment['TERM'] !== 'dumb';
 
+export const usesColour = (output: Omit<ProgressOptions, 'total'>): boolean =>
+  isLive(output) && output.environment['NO_COLOR'] === undefined;
+
 export function makeProgress({ sink, environment, total }: ProgressOptions): Progress {
   const isLiveLine = isLive({ sink, environment });
-  const usesColour = isLiveLine && environment['NO_COLOR'] === undefined;
+  const isDimmed = usesColour({ sink, environment });
   const running = new Map<string, string>();
   let done = 0;
   let lastHeading: string | undefined;
@@ -47,7 +50,7 @@ export function makeProgress({ sink, environment, total }: ProgressOptions): Pro
     if (!isLiveLine) return;
     const tasks = [...running].map(([task, text]) => (text === '' ? task : `${task} ${text}`));
     const line = terminalText(`${count()} ${tasks.join(' · ')}`).slice(0, (sink.columns ?? 80) - 1);
-    sink.write(`${clearLine}${usesColour ? `\u001b[2m${line}\u001b[22m` : line}`);
+    sink.write(`${clearLine}${isDimmed ? `\u001b[2m${line}\u001b[22m` : line}`);
   };
   const print = (text: string, heading = lastHeading): void => {
     const lines = heading === lastHeading ? text : `${heading}\n${text}`;

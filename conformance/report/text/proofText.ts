@@ -5,8 +5,8 @@
 import type { NamedArgument } from '../../tla/value/stepText.ts';
 import { behaviourText } from './behaviourText.ts';
 import { counted, formatColumns, formatInteger, formatSeconds } from './columns.ts';
-import { conclusionText } from './conclusionText.ts';
-import type { ReportCase } from '../outcomes/outcome.ts';
+import { detailLines, type Diagnostic } from '../../base/errors/diagnostic.ts';
+import type { Ending, ReportCase } from '../outcomes/outcome.ts';
 import { fixedValue, vacuityGaps } from '../outcomes/proofFindings.ts';
 import type { BehaviourView } from '../views/reportPage.ts';
 import type {
@@ -75,9 +75,11 @@ function importTexts({ imports = [] }: ProofReport): string[] {
   });
 }
 
+const statusWord = (status: string): string => (status === 'undecided' ? 'inconclusive' : status);
+
 /** The result in one line. */
 export function proofSummary(proof: ProofReport): string {
-  if (proof.result !== 'proved') return proof.result;
+  if (proof.result !== 'proved') return statusWord(proof.result);
   const imported = proof.imports ? `; imported ${importTexts(proof).join(', ')}` : '';
   return `proved ${scopeText(proof)}`.trimEnd() + imported;
 }
@@ -93,7 +95,7 @@ export function obligationCounts({ obligations }: ProofReport): string {
     obligations.filter(({ status }) => status === wanted).length;
   const others = ['refuted', 'undecided', 'skipped']
     .filter((status) => count(status) > 0)
-    .map((status) => `${formatInteger(count(status))} ${status}`);
+    .map((status) => `${formatInteger(count(status))} ${statusWord(status)}`);
   return [
     `${formatInteger(count('proved'))} of ${formatInteger(obligations.length)} proved`,
     ...others,
@@ -133,14 +135,17 @@ function suspectLines({ suspects }: ObligationReport): string[] {
 function failureLine(obligation: ObligationReport): string {
   const { location, status, reason } = obligation;
   const text =
-    status === 'refuted' ? reason : `undecided whether ${obligationTitle(obligation)}: ${reason}`;
+    status === 'refuted'
+      ? reason
+      : `inconclusive whether ${obligationTitle(obligation)}: ${reason}`;
   return [`${locationText(location)}: ${text}`, ...suspectLines(obligation)].join('\n');
 }
 
-export function failureText(obligation: ObligationReport): string {
+export function failureText(obligation: ObligationReport, sourceAt?: SourceAt): string {
   const { counterexample } = obligation;
   if (counterexample === undefined) return failureLine(obligation);
-  const text = behaviourText(toCounterexampleView(counterexample));
+  const source = counterexample.culprit && sourceAt?.(counterexample.culprit.location);
+  const text = behaviourText(toCounterexampleView(counterexample, source));
   return counterexample.confirmed ? text : `${failureLine(obligation)}\n${text}`;
 }
 
@@ -175,15 +180,17 @@ export function openObligationsText({ obligations, problems }: ProofReport): str
   return [...begun, ...others].join('\n');
 }
 
+export type SourceAt = (location: SourceLocation) => Diagnostic | undefined;
+
 /** Everything that prevents the proof, as paragraphs. */
-export function failureParagraphs(proof: ProofReport): string[] {
+export function failureParagraphs(proof: ProofReport, sourceAt?: SourceAt): string[] {
   const failed = failedObligations(proof);
   const shownInFull = failed
     .filter(({ counterexample }) => counterexample)
     .slice(0, maxCounterexamples);
   const others = failed.filter((each) => !shownInFull.includes(each)).map(failureLine);
   return [
-    ...shownInFull.map(failureText),
+    ...shownInFull.map((each) => failureText(each, sourceAt)),
     others.join('\n'),
     openObligationsText(proof),
     ...proof.problems.map(problemText),
@@ -193,7 +200,7 @@ export function failureParagraphs(proof: ProofReport): string[] {
 const separationOutcomes: Readonly<Record<ProofReport['result'], string>> = {
   proved: 'The proof then succeeds.',
   refuted: 'The proof then still fails, for another reason.',
-  undecided: 'The proof is then undecided.',
+  undecided: 'The proof is then inconclusive.',
 };
 
 /** Names the ASSUME that keeps apart the constants that overlap in a counterexample. */
@@ -224,26 +231,29 @@ export function nextSteps(proof: ProofReport): string[] {
   return solverChosenConstants === '' ? [] : [restrictionAdvice];
 }
 
-function suggestionHint({ obligations }: ProofReport): string {
+function counterexampleAdvice({ obligations, suggestion }: ProofReport): string[] {
   const reachabilities = obligations.flatMap(({ counterexample }) =>
     counterexample?.confirmed ? [counterexample.reachability] : [],
   );
-  return reachabilities.length === 0 || reachabilities.includes('reachable')
-    ? ''
-    : 'next: Pass --suggest to search for the missing lemmas.';
+  if (reachabilities.length === 0 || suggestion?.definitions.length) return [];
+  if (reachabilities.includes('reachable')) return ['Correct the spec, or else the invariant.'];
+  return [`Add the missing lemmas${suggestion ? '' : ', or pass --suggest to search for them'}.`];
 }
 
-function closingLine(report: ProveReport): string {
-  const { result, invariants, properties, cached, exitCode } = report;
-  const ending = `in ${formatSeconds(report.seconds)} s${cached ? ', cached' : ''} (exit ${exitCode})`;
-  if (result !== 'proved') return `${result.toUpperCase()} ${ending}`;
+export function proofEnding(report: ProveReport): Ending {
+  const { invariants, properties, cached } = report;
+  const invariant = invariants.join(' /\\ ');
+  if (report.verdict !== 'ok') {
+    const refuted = report.obligations.find(({ status }) => status === 'refuted');
+    const summary = refuted?.counterexample?.title ?? `the proof of ${invariant} is incomplete`;
+    return { summary, next: [...nextSteps(report), ...counterexampleAdvice(report)] };
+  }
   const implied = properties.length === 0 ? '' : ` and implies ${properties.join(', ')}`;
-  const statement = `${invariants.join(' /\\ ')} is inductive${implied} ${scopeText(report)}`;
-  const verdict = report.verdict === 'ok' ? 'proved' : 'INCONCLUSIVE because of its gaps,';
-  return `${statement.trimEnd()}\n${verdict} ${ending}`;
+  const statement = `${invariant} is inductive${implied} ${scopeText(report)}`.trimEnd();
+  return { summary: `proved that ${statement}${cached ? ', cached' : ''}` };
 }
 
-export function proofText(report: ProveReport): string {
+export function proofText(report: ProveReport, sourceAt?: SourceAt): string {
   const { constants, lemmas, obligations, notes, instance, result, otherInstances = [] } = report;
   const { intermediateLemmas } = report;
   // Invariants and properties that were not proved are gaps.
@@ -273,15 +283,10 @@ export function proofText(report: ProveReport): string {
     lines.map((line, index) => [index === 0 ? label : '', line]),
   );
   const paragraphs = [
-    `bisim prove: ${report.spec} with ${report.cfg}, ${solverText(report)}`,
+    `bisim prove: ${report.spec} with ${report.cfg}, ${solverText(report)}, ${formatSeconds(report.seconds)} s`,
     formatColumns(rows, { indent: '' }).join('\n'),
-    ...failureParagraphs(report),
-    nextSteps(report)
-      .map((text) => `next: ${text}`)
-      .join('\n'),
-    report.suggestion ? suggestionText(report.suggestion) : suggestionHint(report),
-    conclusionText(report).trimEnd(),
-    closingLine(report),
+    ...failureParagraphs(report, sourceAt),
+    report.suggestion && suggestionText(report.suggestion),
   ];
   return `${paragraphs.filter(Boolean).join('\n\n')}\n`;
 }
@@ -296,22 +301,26 @@ const formatAssignments = (values: readonly NamedArgument[]): string =>
   values.map(({ name, value }) => `${name} = ${value}`).join(', ');
 
 /** Describes the innermost false conjunct, or the expression that has no value. */
-function culpritLine(culprit: NonNullable<ProofCounterexample['culprit']>): string {
+function culpritLine(culprit: NonNullable<ProofCounterexample['culprit']>, path?: string): string {
   const { text, location, bindings, undefinedReason } = culprit;
   const fault = undefinedReason === undefined ? 'is false' : `has no value: ${undefinedReason}`;
   const bindingsText = bindings.length === 0 ? '' : ` for ${formatAssignments(bindings)}`;
-  return `${text || 'an expression'} ${fault}${bindingsText} (${location.file}:${location.line}:${location.column})`;
+  return `${text || 'an expression'} ${fault}${bindingsText} (${path ?? location.file}:${location.line}:${location.column})`;
 }
 
 /** Converts a failed proof obligation to a behaviour, for the text and HTML reports. */
-export function toCounterexampleView(counterexample: ProofCounterexample): BehaviourView {
+export function toCounterexampleView(
+  counterexample: ProofCounterexample,
+  source?: Diagnostic,
+): BehaviourView {
   const { title, culprit, unconfirmedReason, reachability } = counterexample;
   const constants = Object.entries(counterexample.constants)
     .filter(([name, value]) => name !== value)
     .map(([name, value]) => ({ name, value }));
   const lines = [
     unconfirmedReason !== undefined && `not confirmed by the engine: ${unconfirmedReason}`,
-    culprit !== undefined && culpritLine(culprit),
+    culprit !== undefined && culpritLine(culprit, source?.file),
+    ...(source ? detailLines(source) : []),
     constants.length > 0 && `Constants: ${formatAssignments(constants)}`,
     counterexample.confirmed &&
       counterexample.steps.length > 0 &&

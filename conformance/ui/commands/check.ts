@@ -2,7 +2,7 @@
 import { fstatSync } from 'node:fs';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { defaultLimits } from '../../base/limits/limits.ts';
-import { defineCommand } from './command.ts';
+import { defineCommand, type CommandFlags } from './command.ts';
 import {
   choice,
   integer,
@@ -130,7 +130,7 @@ const flags = {
   ),
 } as const;
 
-export type CheckFlags = Omit<FlagsOf<typeof flags>, 'watch'>;
+export type CheckFlags = Omit<FlagsOf<typeof flags> & Partial<CommandFlags>, 'watch'>;
 
 /** Whether both are one terminal, pipe or file. */
 function isStderrStdout(): boolean {
@@ -162,7 +162,7 @@ export const checkCommand = defineCommand({
       if (flagValues.json || (flagValues.reporter ?? []).some(({ kind }) => kind !== 'text'))
         throw new UsageError('flags', '--watch prints text only', 'Remove --json and --reporter.');
       const print = (output: string): void => void process.stdout.write(output);
-      return runWatch(spec, flagValues, { ...context, print });
+      return runWatch(spec, flagValues, { ...context, print, isTTY: process.stdout.isTTY });
     };
   },
 });

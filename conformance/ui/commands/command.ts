@@ -13,7 +13,6 @@ import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
 import type { Reporter, Sinks } from '../reporters/reporters.ts';
 import { checkReporters, parseReporter, printOutcome } from '../reporters/reporters.ts';
-import { terminalText } from '../../report/text/terminalText.ts';
 import { parsed, repeatable, toggle, type argument, type argumentList } from './options.ts';
 import type { FlagsOf } from './options.ts';
 import { onTerminationSignal } from '../../base/io/signals.ts';
@@ -52,6 +51,9 @@ const commandFlags = {
   verbose: toggle('Also print statistics, all that was established, and accepted gaps', false),
   debug: toggle('Print stack traces with errors', false),
 } as const;
+
+/** These have no claims or gaps, and so no --verbose. */
+const utilities = new Set(['doctor', 'explore', 'fetch', 'init', 'schema', 'types', 'worker']);
 
 /** The flags that every subcommand has. */
 export type CommandFlags = FlagsOf<typeof commandFlags>;
@@ -97,7 +99,9 @@ export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable
       );
     };
   };
-  const parameters = { positional, flags: { ...commandFlags, ...flags } };
+  const { verbose: _, ...utilityFlags } = commandFlags;
+  const shared = utilities.has(name) ? utilityFlags : commandFlags;
+  const parameters = { positional, flags: { ...shared, ...flags } };
   // The cast is needed because Stricli derives the table's type from the parsed flags, the reverse
   // of `FlagsOf`.
   return buildCommand({ docs: { brief, fullDescription }, parameters, loader } as never);
@@ -106,16 +110,11 @@ export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable
 /** Runs one subcommand and sets the exit code. Never throws. */
 async function runCommand(
   commandName: string,
-  {
-    json,
-    verbose,
-    debug,
-    reporter = [],
-    jarSha256,
-  }: CommandFlags & { readonly jarSha256?: string },
+  flags: CommandFlags & { readonly jarSha256?: string },
   startup: Startup | undefined,
   body: (context: CommandContext) => Promise<CommandOutcome>,
 ): Promise<void> {
+  const { json, debug, reporter = [], jarSha256 } = flags;
   const abortController = new AbortController();
   const { signal } = abortController;
   const removeSignalHandlers = onTerminationSignal(() => abortController.abort());
@@ -136,12 +135,8 @@ async function runCommand(
     const outcome = await (commandsThatRunUserCode.has(commandName)
       ? withStdoutToStderr(run)
       : run());
-    process.exitCode = await printOutcome(
-      await addExploreCommands(outcome),
-      reporters,
-      sinks(),
-      verbose,
-    );
+    const explorable = await addExploreCommands(outcome);
+    process.exitCode = await printOutcome(explorable, reporters, sinks(), flags);
     if (outcome.keepRunning === undefined) return;
     await outcome.keepRunning();
     process.exitCode = exitCodes.interrupted;
@@ -191,6 +186,8 @@ function sinks(): Sinks {
   return { stdout, stderr, environment };
 }
 
+const interruption = { exit: 'interrupted', message: 'interrupted', next: 'Run again.' } as const;
+
 async function reportFailure(
   commandName: string,
   error: unknown,
@@ -198,39 +195,11 @@ async function reportFailure(
 ): Promise<number> {
   // Loaded late, so that a quick subcommand costs little more than starting Node.
   const { taskError } = await import('../../project/tasks/taskError.ts');
-  const { formatError } = await import('../../report/text/formatError.ts');
-  const failure = taskError(commandName, error);
-  const { aborted } = options.signal;
-  const exitCode = aborted ? exitCodes.interrupted : exitCodes[failure.exit];
-  const message = aborted ? 'interrupted' : failure.message;
-  const text = aborted ? 'interrupted\n' : formatError(failure, options.debug);
-  process.stderr.write(terminalText(text));
-  const { next, diagnostic } = failure;
-  const diagnosed = diagnostic && !aborted ? { diagnostics: [diagnostic] } : {};
-  const verdict = aborted ? 'interrupted' : 'error';
-  const report = {
-    schema: 'bisim.error.1',
-    // Reports call a subcommand a verb.
-    verb: commandName,
-    verdict,
-    exitCode,
-    message,
-    next,
-    ...diagnosed,
-  } as const;
-  const cases = [
-    {
-      group: commandName,
-      name: commandName,
-      verdict: 'error',
-      message,
-      details: text,
-      ...diagnosed,
-    },
-  ] as const;
-  const nonTextReporters = options.reporters.filter(({ kind }) => kind !== 'text');
-  // The text went to stderr. Every other reporter must still write its document.
-  const outcome = { exitCode, report, text: '', cases };
-  await printOutcome(outcome, nonTextReporters, sinks()).catch(() => {});
-  return exitCode;
+  const { errorOutcome } = await import('../../report/outcomes/errorOutcome.ts');
+  const failure = options.signal.aborted ? interruption : taskError(commandName, error);
+  const outcome = errorOutcome({ ...failure, what: commandName }, options.debug);
+  // The reporters themselves may be what is wrong.
+  return printOutcome(outcome, options.reporters, sinks()).catch(() =>
+    printOutcome(outcome, [], sinks()),
+  );
 }

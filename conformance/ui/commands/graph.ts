@@ -1,5 +1,5 @@
 /** Defines the flags and help of `bisim graph`. */
-import { defineCommand } from './command.ts';
+import { defineCommand, type CommandFlags } from './command.ts';
 import { specArgument, specConfig, text, tlcFlags, toggle, type FlagsOf } from './options.ts';
 
 const flags = {
@@ -13,7 +13,7 @@ const flags = {
   cache: toggle('Reuse the cached graph when the inputs are unchanged', true),
 } as const;
 
-export type GraphFlags = FlagsOf<typeof flags>;
+export type GraphFlags = FlagsOf<typeof flags> & Partial<CommandFlags>;
 
 export const graphCommand = defineCommand({
   name: 'graph',

@@ -89,7 +89,7 @@ export const proveCommand = defineCommand({
   fullDescription:
     'Proves that the invariant holds initially, that every action preserves it, and that it ' +
     'implies the properties. The cfg’s constants are tried first, then all values that the ' +
-    'spec’s assumptions allow. The result is proved (exit 0), refuted (1) or undecided (4). ' +
+    'spec’s assumptions allow. The result is ok (exit 0), failed (1) or inconclusive (4). ' +
     'Needs the z3-solver package, or --solver.',
   positional: specArgument,
   flags,

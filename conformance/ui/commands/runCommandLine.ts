@@ -1,7 +1,4 @@
-/**
- * Parses and runs one command line. Exit codes: 0 conforms, 1 violation, 2 usage, 3 environment,
- * 4 inconclusive, 130 interrupted.
- */
+/** Parses and runs one command line. */
 import {
   ArgumentScannerError,
   buildApplication,
@@ -17,13 +14,13 @@ import {
 } from '@stricli/core';
 import { markBindingsAsIdle } from '../../base/runtime/storeScopes.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
+import { lastLine } from '../../report/text/outcomeText.ts';
+import { usesColour } from '../../report/text/progress.ts';
 import type { CliContext, Startup } from './command.ts';
 import { subcommandsFor } from './subcommands.ts';
 
-const helpAdvice = 'Run bisim --help or bisim COMMAND --help for usage.';
-
 /** Messages for a command line that cannot be parsed. Each gives the next step, and none a stack trace. */
-const commandText: ApplicationText = {
+const commandText = (helpAdvice: string): ApplicationText => ({
   ...text_en,
   noCommandRegisteredForInput: (input) =>
     formatUsageError(
@@ -46,7 +43,7 @@ const commandText: ApplicationText = {
     formatUsageError(`cannot load this subcommand: ${messageOf(exception)}`, 'Reinstall bisim.'),
   exceptionWhileRunningCommand: (exception) => formatUsageError(messageOf(exception), helpAdvice),
   commandErrorResult: (error) => formatUsageError(messageOf(error), helpAdvice),
-};
+});
 
 function formatUsageError(message: string, advice: string): string {
   return `bisim: ${message}\nnext: ${advice}`;
@@ -89,9 +86,12 @@ const helpFlag: NonNullable<StricliIntegration<CommandContext>['flag']> = {
 
 export async function runCommandLine(args: readonly string[], startup?: Startup): Promise<void> {
   markBindingsAsIdle();
+  const [name = ''] = args;
+  const routes = await subcommandsFor(name);
+  const command = Object.hasOwn(routes, name) ? `bisim ${name}` : 'bisim';
   const application = buildApplication<CliContext>(
     buildRouteMap({
-      routes: await subcommandsFor(args[0]),
+      routes,
       docs: { brief: 'Bisim checks code against TLA+ specifications. Start with bisim init' },
     }),
     {
@@ -101,7 +101,7 @@ export async function runCommandLine(args: readonly string[], startup?: Startup)
         caseStyle: 'convert-camel-to-kebab',
         disableAnsiColor: process.env['NO_COLOR'] !== undefined,
       },
-      localization: { text: commandText },
+      localization: { text: commandText(`Run ${command} --help for usage.`) },
     },
     {
       help: { flag: { ...helpFlag, aliases: ['h'], defaultForRouteMap: true } },
@@ -118,6 +118,8 @@ export async function runCommandLine(args: readonly string[], startup?: Startup)
     stdout.write(await listCompletions(application, args.slice(1)));
   } else await run(application, [...args], { process: stricliProcess, startup });
   // Stricli uses negative exit codes for an unknown command or flag. Report those as usage errors.
-  const isUsageError = typeof stricliProcess.exitCode === 'number' && stricliProcess.exitCode !== 0;
-  if (isUsageError) process.exitCode = exitCodes.usage;
+  if (!stricliProcess.exitCode) return;
+  process.exitCode = exitCodes.usage;
+  const hasColour = usesColour({ sink: stderr, environment: env });
+  stderr.write(`\n${lastLine(exitCodes.usage, `${command} did not start`, { hasColour })}`);
 }

@@ -6,12 +6,15 @@
  * Invariants:
  * - At most one reporter writes to stdout.
  * - A file that cannot be written does not stop the other reporters.
+ * - The text is written last, so that it has the final exit code and nothing follows it.
  */
 import { resolve } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
-import type { EnvironmentError } from '../../base/errors/environmentError.ts';
+import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
+import { outcomeText } from '../../report/text/outcomeText.ts';
+import { usesColour, type ProgressSink as Sink } from '../../report/text/progress.ts';
 import { terminalJson, terminalText } from '../../report/text/terminalText.ts';
 
 const reporterKinds = ['text', 'json', 'junit', 'github', 'html', 'editor', 'lcov'] as const;
@@ -61,10 +64,6 @@ export function checkReporters(reporters: readonly Reporter[]): void {
   );
 }
 
-interface Sink {
-  write(text: string): unknown;
-}
-
 export interface Sinks {
   readonly stdout: Sink;
   readonly stderr?: Sink;
@@ -76,32 +75,39 @@ export async function printOutcome(
   outcome: Outcome,
   reporters: readonly Reporter[],
   { stdout, stderr, environment = {} }: Sinks,
-  verbose = false,
+  { verbose = false, isWatching = false } = {},
 ): Promise<number> {
   checkReporters(reporters);
-  const stdoutKind = reporters.find(({ file }) => file === undefined)?.kind ?? 'text';
-  stdout.write(await render(outcome, stdoutKind, environment, verbose));
-  const failures: EnvironmentError[] = [];
-  const tryWrite = async (write: () => void | Promise<void>): Promise<void> => {
-    try {
-      await write();
-    } catch (error) {
-      const environmentError = await import('../../base/errors/environmentError.ts');
-      if (!(error instanceof environmentError.EnvironmentError)) throw error;
-      failures.push(error);
-    }
+  let final = outcome;
+  const textFor = (sink?: Sink): string => {
+    const hasColour = sink !== undefined && usesColour({ sink, environment });
+    return outcomeText(final, verbose, { hasColour, isWatching });
   };
-  for (const { kind, file } of reporters) {
-    if (file === undefined) continue;
-    await tryWrite(async () => {
-      const { writeReport } = await import('../../report/reportFile.ts');
-      writeReport(file, await render(outcome, kind, environment, verbose));
-    });
+  const onWriteError = (error: unknown): void => {
+    if (!(error instanceof EnvironmentError)) throw error;
+    stderr?.write(terminalText(`bisim: ${error.message}\nnext: ${error.next}\n`));
+    if (outcome.exitCode !== exitCodes.ok) return;
+    const summary = 'the run found no failure, but a report could not be written';
+    const ending = outcome.ending && { ending: { ...outcome.ending, summary, next: error.next } };
+    final = { ...outcome, ...ending, exitCode: exitCodes.environment };
+  };
+  const data = outcome.stdout && terminalText(outcome.stdout);
+  const save = async ({ kind, file }: Reporter): Promise<void> => {
+    if (file === undefined) return;
+    const content = kind === 'text' ? data || textFor() : await render(outcome, kind, environment);
+    (await import('../../report/reportFile.ts')).writeReport(file, content);
+  };
+  try {
+    for (const each of reporters) if (each.kind !== 'text') await save(each).catch(onWriteError);
+    await reportToGithubActions(outcome, reporters, { stderr, environment }).catch(onWriteError);
+    for (const each of reporters) if (each.kind === 'text') await save(each).catch(onWriteError);
+  } finally {
+    const kind = reporters.find(({ file }) => file === undefined)?.kind ?? 'text';
+    if (kind === 'text') stdout.write(data ?? textFor(stdout));
+    else stdout.write(await render(outcome, kind, environment));
+    if (data !== undefined) stderr?.write(textFor(stderr));
   }
-  await tryWrite(() => reportToGithubActions(outcome, reporters, { stderr, environment }));
-  for (const { message, next } of failures) stderr?.write(`bisim: ${message}\nnext: ${next}\n`);
-  const passed = outcome.exitCode === exitCodes.ok;
-  return failures.length > 0 && passed ? exitCodes.environment : outcome.exitCode;
+  return final.exitCode;
 }
 
 /**
@@ -110,10 +116,7 @@ export async function printOutcome(
 async function reportToGithubActions(
   outcome: Outcome,
   reporters: readonly Reporter[],
-  {
-    stderr,
-    environment,
-  }: { stderr: Sink | undefined; environment: NonNullable<Sinks['environment']> },
+  { stderr, environment = {} }: Omit<Sinks, 'stdout'>,
 ): Promise<void> {
   const isRequested = reporters.some(({ kind }) => kind === 'github');
   const inActions = environment['GITHUB_ACTIONS'] === 'true';
@@ -128,15 +131,10 @@ async function reportToGithubActions(
 // Each reporter is loaded on demand, because most runs only print text.
 async function render(
   outcome: Outcome,
-  kind: Reporter['kind'],
+  kind: Exclude<Reporter['kind'], 'text'>,
   environment: NonNullable<Sinks['environment']>,
-  verbose = false,
 ): Promise<string> {
   switch (kind) {
-    case 'text':
-      return terminalText(
-        (await import('../../report/text/outcomeText.ts')).outcomeText(outcome, verbose),
-      );
     case 'json':
       return `${terminalJson(outcome.report)}\n`;
     case 'junit':

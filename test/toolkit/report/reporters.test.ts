@@ -210,6 +210,29 @@ describe('reporters', () => {
     expect(await printOutcome(fullOutcome(), [{ kind: 'json', file }], sinks)).toBe(1);
   });
 
+  it('give a text file the final exit code, whatever the order of the reporters', async () => {
+    writeFileSync(pathTo('plain'), '');
+    const passed = { ...fullOutcome(), exitCode: 0, ending: { summary: '1 model' } };
+    const reporters = [
+      { kind: 'text', file: pathTo('out.txt') },
+      { kind: 'json', file: pathTo('plain/below') },
+    ] as const;
+    await printOutcome(passed, reporters, { stdout: { write: () => true, isTTY: true } });
+    expect(readFileSync(pathTo('out.txt'), 'utf8')).toMatch(/\nERROR: .* \(exit 3\)\n$/);
+  });
+
+  it.each([
+    [true, {}, '\u001b[1;31mFAILED\u001b[0m'],
+    [true, { NO_COLOR: '1' }, 'FAILED'],
+    [false, {}, 'FAILED'],
+  ])('colour only the verdict (terminal: %s, %j)', async (isTTY, environment, verdict) => {
+    let text = '';
+    const stdout = { isTTY, write: (piece: string) => (text += piece) };
+    const outcome = { ...fullOutcome(), ending: { summary: 'a\n\u001b[2K' } };
+    await printOutcome(outcome, [], { stdout, environment });
+    expect(text.split('\n').at(-2)).toBe(`${verdict}: a \\u001b[2K (exit 1)`);
+  });
+
   it('annotate on stderr under GitHub Actions, so that stdout stays the same', async () => {
     const summary = pathTo('summary.md');
     const environment = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary };

@@ -66,6 +66,17 @@ export class SpecTexts {
     return [...found];
   }
 
+  /** Points at the definition of a name, if the user's modules have exactly one. */
+  definitionOf(name: string): Diagnostic | undefined {
+    const root = this.module(this.root);
+    const places = (root ? this.withImports(root) : []).flatMap((module) =>
+      module.tokens
+        .filter((token) => token.text === name && module.headAt(token))
+        .map((token) => module.error(token, `${name} is defined here`)),
+    );
+    return places.length === 1 ? { ...places[0]!, severity: 'note' } : undefined;
+  }
+
   /** Adds the source line to a `SpecError` that has only a location. */
   withSourceLine(error: unknown): unknown {
     if (!(error instanceof SpecError) || error.diagnostic.source !== undefined) return error;

@@ -104,24 +104,16 @@ export interface ChecksProgress {
   end(): void;
 }
 
-export function createChecksProgress(
-  options: ProgressOptions & { now?: () => number },
-): ChecksProgress {
+type Options = ProgressOptions & { readonly now?: () => number };
+
+export function createChecksProgress(options: Options): ChecksProgress {
   const progress = makeProgress(options);
-  const isLiveLine = isLive(options);
-  const now = options.now ?? ((): number => performance.now());
-  return {
-    start: (name) => trackRun(progress, name, isLiveLine, now),
-    end: () => progress.end(),
-  };
+  return { start: (name) => trackRun(progress, name, options), end: () => progress.end() };
 }
 
-function trackRun(
-  progress: Progress,
-  name: string,
-  isLiveLine: boolean,
-  now: () => number,
-): RunProgress {
+function trackRun(progress: Progress, name: string, options: Options): RunProgress {
+  const isLiveLine = isLive(options);
+  const now = options.now ?? ((): number => performance.now());
   const startedAt = now();
   let samples: Sample[] = [];
   let total: number | undefined;

@@ -7,14 +7,14 @@ import type {
   SearchOutcome,
 } from '../../../checks/modelCheck/checkTypes.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
-import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
+import { counted, formatInteger, formatSeconds } from '../../../report/text/columns.ts';
 import { withRepeat } from '../../../report/text/sampleText.ts';
 import type { TlcTraceStep } from '../../../tla/tlc/result.ts';
 import type { CheckRun } from '../../../report/schemas/checkReport.ts';
 import { failedInputGap, type Gap } from '../../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../../base/verdict/gapPolicy.ts';
 import type { ChecksProgress } from './checkProgress.ts';
-import { provisionalSections } from './checkText.ts';
+import { provisionalSections, statusOf } from './checkText.ts';
 import { concludeModel } from './oneModel.ts';
 
 export interface RunSettings {
@@ -22,6 +22,7 @@ export interface RunSettings {
   readonly mode: CheckRun['mode'];
   /** Whether the report includes per-expression coverage, which is large. */
   readonly expressions: boolean;
+  readonly verbose?: boolean | undefined;
   readonly policy?: GapPolicy;
   /** The flags of the command that repeats a search within a budget. */
   readonly keptFlags?: readonly string[];
@@ -133,8 +134,7 @@ function announcement({ tlc, notes = [] }: SearchOutcome): string {
     kind === 'deadlock'
       ? 'a deadlock'
       : `${property || (kind === 'assume' ? 'an ASSUME' : 'an assertion')} violated`;
-  const states = trace.length === 1 ? '1 state' : `${trace.length} states`;
-  return `the engine finds ${finding} after ${states}; TLC follows`;
+  return `the engine finds ${finding} after ${counted(trace.length, 'state')}; TLC follows`;
 }
 
 export interface CompletedCheck {
@@ -170,6 +170,7 @@ export async function runChecks(
   const completed: CompletedCheck[] = [];
   const errors: unknown[] = [];
   const unchecked: Gap[] = [];
+  const { verbose } = settings;
   let nextIndex = 0;
   const runWorker = async (): Promise<void> => {
     for (let index = nextIndex++; index < checks.length; index = nextIndex++) {
@@ -180,7 +181,7 @@ export async function runChecks(
         print ? print(`${options.files.name}: ${text}\n`) : progress.note(text);
       let shown: string[] = [];
       const onProvisional = (result: ModelResult): void => {
-        shown = provisionalSections(toCheckRun(result, options, settings), result);
+        shown = provisionalSections(toCheckRun(result, options, settings), result, verbose);
         if (shown.length > 0) show(['provisional report of the engine', ...shown, ''].join('\n'));
       };
       let status = 'error';
@@ -194,12 +195,9 @@ export async function runChecks(
           },
           ...(isWhole && { onProvisional }),
         });
-        completed[index] = {
-          result,
-          run: toCheckRun(result, options, settings),
-          ...(isShared && { shown }),
-        };
-        status = result.verdict;
+        const run = toCheckRun(result, options, settings);
+        completed[index] = { result, run, ...(isShared && { shown }) };
+        status = statusOf(run);
       } catch (error) {
         errors.push(error);
         const { files, signal } = options;

@@ -4,9 +4,9 @@ import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { shorten } from '../../../base/text/shorten.ts';
 import { behaviourText } from '../../../report/text/behaviourText.ts';
-import { conclusionText, gapsText } from '../../../report/text/conclusionText.ts';
+import { gapsText } from '../../../report/text/conclusionText.ts';
 import { reachedGoalsLines } from '../../../report/text/goalText.ts';
-import { nextStep } from '../../../report/text/nextStep.ts';
+import { nextStep, violationAdvice } from '../../../report/text/nextStep.ts';
 import { otherThanGaps, printedText } from '../../../report/text/tlcOutputText.ts';
 import { formatColumns, formatInteger, formatSeconds } from '../../../report/text/columns.ts';
 import type { CheckRun } from '../../../report/schemas/checkReport.ts';
@@ -16,15 +16,14 @@ import { secondOpinionText } from '../../../report/text/secondOpinionText.ts';
 import { profileLines } from '../../../report/text/unfinishedText.ts';
 import { isSearchedWithout, symmetryText } from '../../../report/text/symmetryText.ts';
 import { toBehaviourView } from '../../../report/views/behaviourView.ts';
-import type { ModelInput } from '../../../checks/modelCheck/modelInput.ts';
-import { escapeControlCharacters } from '../../../base/errors/diagnostic.ts';
-import { readModule } from '../../../tla/modules/readModule.ts';
 import { missingModuleHint } from '../../../tla/tlc/missingModule.ts';
 import { isUntranslated } from '../../../tla/modules/pluscal.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
 import type { ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
-import { shownText } from '../../../tla/modules/algorithmMap.ts';
+import type { Ending } from '../../../report/outcomes/outcome.ts';
+import { verdictWordOf } from '../../../report/text/outcomeText.ts';
+import { failureText, modelEnding, textsOf } from './oneModel.ts';
 
 const expressionsMax = 400;
 /**
@@ -37,14 +36,16 @@ const sourceLengthMax = 60;
 const isUnconfirmed = ({ secondOpinion }: CheckRun): boolean =>
   secondOpinion?.status === 'unconfirmed';
 
+export const statusOf = ({ exitCode }: CheckRun): string => verdictWordOf(exitCode).toLowerCase();
+
 /** A search that did not pass says why, and what to do next, instead of listing gaps. */
 const listedGapsOf = ({ gaps = [] }: CheckRun, { tlc }: ModelResult): Gap[] =>
   tlc.verdict === 'ok' ? gaps : [];
 
 /** The sections of the engine's report, which establishes nothing until TLC has confirmed it. */
-export function provisionalSections(run: CheckRun, result: ModelResult): string[] {
+export function provisionalSections(run: CheckRun, result: ModelResult, verbose = false): string[] {
   const gaps = gapsText({ ...run, gaps: listedGapsOf(run, result) }).trimEnd();
-  return [...detailSections(run, result), ...(gaps ? [`\n${gaps}`] : [])];
+  return [...detailSections(run, result, verbose), ...(gaps ? [`\n${gaps}`] : [])];
 }
 
 /** `shown` has the sections of a provisional report that the reader has just seen. */
@@ -52,17 +53,40 @@ export function checkText(
   run: CheckRun,
   result: ModelResult,
   shown: readonly string[] = [],
+  verbose = false,
 ): string {
-  const details = detailSections(run, result);
+  const details = detailSections(run, result, verbose);
   const unseen = details.filter((section) => !shown.includes(section));
   const reference =
     unseen.length < details.length
       ? ['  unchanged details are in the provisional report above']
       : [];
-  const lines = [...summaryLines(run, result), ...reference, ...unseen];
-  // The gaps are repeated, because they qualify what is established.
-  const conclusion = result.tlc.verdict === 'ok' ? conclusionText(run) : '';
-  return `${lines.join('\n')}\n${conclusion && `\n${conclusion}`}`;
+  return `${[...summaryLines(run, result), ...reference, ...unseen].join('\n')}\n`;
+}
+
+/** `unchecked` has a gap for each cfg whose check did not complete. */
+export function checkEnding(
+  checks: readonly { readonly run: CheckRun; readonly result: ModelResult }[],
+  report: CheckRun,
+  unchecked: readonly Gap[],
+): Ending {
+  const runs = checks.map(({ run }) => run);
+  const { result: worst } = checks.find(({ run }) => run.cfg === report.cfg)!;
+  const subject = runs.length === 1 ? report.cfg : `${runs.length} models`;
+  const scopes = [...new Set(report.claims?.map(({ scope }) => scope))].join(' or ');
+  const cached = runs.every((run) => run.cached) ? ', cached' : '';
+  const passed = `no violation in ${subject} (${scopes} search${cached}); no code was run`;
+  const searched = checks.flatMap(({ run, result }) => (result.verdict === 'ok' ? run : []));
+  const claims = searched.flatMap((run) => run.claims ?? []);
+  const gaps = [...unchecked, ...searched.flatMap((run) => run.gaps ?? [])];
+  const listed = { claims, gaps, strict: report.strict };
+  const next = checks
+    .filter(({ result }) => result.tlc.verdict !== 'ok')
+    .map(({ run, result }) => (runs.length > 1 ? `${run.cfg}: ` : '') + formatAdvice(run, result));
+  if (report.mode === 'check' && isStopped(worst.tlc) && !isUnconfirmed(report))
+    next.push('To search a model of any size for deep bugs instead, use --budget SECONDS.');
+  const repeat = runs.flatMap(({ search }) => search?.repeat ?? []);
+  return { ...modelEnding(report, worst, passed), next, repeat, listed };
 }
 
 function summaryLines(run: CheckRun, result: ModelResult): string[] {
@@ -72,19 +96,18 @@ function summaryLines(run: CheckRun, result: ModelResult): string[] {
   if (run.secondOpinion && !isTlcOnly && !isUnconfirmed(run))
     lines.push(`  ${secondOpinionText(run.secondOpinion)}`);
   else if (run.foundBy) lines.push('  found by the engine; TLC confirms its trace');
-  const { shrunkFrom = 0, repeat } = run.search ?? {};
+  const { shrunkFrom = 0 } = run.search ?? {};
   if (shrunkFrom > run.trace.length)
     lines.push(
       `  shrunk from ${shrunkFrom} states to ${run.trace.length}; a shorter trace may exist`,
     );
-  if (repeat) lines.push(`  repeat: ${repeat}`);
   // Any other result of the test is among the notes.
   if (run.symmetry?.status === 'holds') lines.push(`  ${symmetryText(run.symmetry).join()}`);
   lines.push(...reachedGoalsLines(run.goals).map((line) => `  ${line}`));
   return lines;
 }
 
-function detailSections(run: CheckRun, result: ModelResult): string[] {
+function detailSections(run: CheckRun, result: ModelResult, verbose: boolean): string[] {
   const { tlc, parameterNames } = result;
   const listedGaps = listedGapsOf(run, result);
   const sections: string[] = [];
@@ -92,7 +115,7 @@ function detailSections(run: CheckRun, result: ModelResult): string[] {
     if (lines.length > 0) sections.push(lines.join('\n'));
   };
   if (run.kind === 'goal') add('', run.message ?? '');
-  else if (tlc.verdict !== 'ok') add('', behaviourText(toBehaviourView(tlc, { parameterNames })));
+  else if (tlc.verdict !== 'ok') add('', failureText(run.spec, result));
   for (const [index, each] of tlc.further.entries()) {
     const { property, message, trace } = each;
     const violation = { verdict: 'violation', ...each } as const;
@@ -101,9 +124,9 @@ function detailSections(run: CheckRun, result: ModelResult): string[] {
     add('', index < furtherCounterexamplesMax ? fullText : summary);
   }
   if (run.prints?.length) add('', printedText(run.prints).trimEnd());
-  add(...coverageLines(run), ...expressionLines(run, result.model));
+  add(...coverageLines(run, verbose), ...expressionLines(run, result));
   const evaluated = run.search ? evaluationRows(run.search) : [];
-  if (evaluated.length > 0 && run.trace.length === 0)
+  if (verbose && evaluated.length > 0 && run.trace.length === 0)
     add('', ...formatColumns([['property', 'evaluations'], ...evaluated], { rightAligned: [1] }));
   if (run.profile) add(...profileLines(run.profile, run.distinct));
   const [firstSavedPath] = run.saved ?? [];
@@ -112,10 +135,6 @@ function detailSections(run: CheckRun, result: ModelResult): string[] {
     add(
       `  on your code: bisim replay BINDING --config ${shellWord(run.cfg)} --trace ${shellWord(firstSavedPath)}`,
     );
-  if (tlc.verdict === 'error' || tlc.verdict === 'unknown' || tlc.diagnostic?.fix)
-    add('', `next: ${escapeControlCharacters(formatAdvice(run, result))}`);
-  if (run.mode === 'check' && isStopped(tlc) && !isUnconfirmed(run))
-    add('      To search a model of any size for deep bugs instead, use --budget SECONDS.');
   for (const warning of otherThanGaps(run.warnings, listedGaps)) add(`warning: ${warning}`);
   for (const note of otherThanGaps(run.notes, listedGaps)) add(`note: ${note}`);
   return sections;
@@ -125,14 +144,13 @@ function detailSections(run: CheckRun, result: ModelResult): string[] {
  * Returns advice on what to do next. For limits it names this command's flags, because the config's
  * settings do not apply here.
  */
-function formatAdvice(
-  run: CheckRun,
-  { model, tlc, lints, next: knownAdvice }: ModelResult,
-): string {
+function formatAdvice(run: CheckRun, result: ModelResult): string {
+  const { model, tlc, lints, next: knownAdvice } = result;
   const { kind, message, spec, profile } = run;
+  if (tlc.verdict === 'violation' && !tlc.diagnostic?.fix) return violationAdvice(kind);
   if (kind === 'parse' && tlc.diagnostic?.fix !== undefined) return tlc.diagnostic.fix;
   if (kind === 'deadlock' && lints.length > 0 && tlc.diagnostic?.file === undefined)
-    return `Start with the warning below, which may be the cause. ${knownAdvice}`;
+    return `Start with the warning above, which may be the cause. ${knownAdvice}`;
   const moduleHint = missingModuleHint(message ?? '');
   if (moduleHint !== undefined) return moduleHint;
   if (isUntranslated(readFileSync(model.files.module, 'utf8'))) {
@@ -153,13 +171,14 @@ function formatAdvice(
     : `${retry}, or make the model smaller.`;
 }
 
-function headline({ cfg, verdict, kind, property, symmetry, search }: CheckRun): string {
+function headline(run: CheckRun): string {
+  const { cfg, verdict, kind, property, symmetry, search } = run;
   const reduction =
     symmetry && `${isSearchedWithout(symmetry) ? 'without' : 'under'} SYMMETRY ${symmetry.name}`;
-  const detail = [kind, property, reduction, search && verdict === 'ok' && 'sampled']
-    .filter(Boolean)
-    .join(' ');
-  return `${cfg}: ${verdict}${detail === '' ? '' : ` (${detail})`}`;
+  const scope = search && verdict === 'ok' && 'sampled';
+  const words = [kind !== 'interrupted' && kind, property, reduction, scope];
+  const detail = words.filter(Boolean).join(' ');
+  return `${cfg}: ${statusOf(run)}${detail === '' ? '' : ` (${detail})`}`;
 }
 
 function formatCounts(run: CheckRun): string {
@@ -197,7 +216,7 @@ function countsOriginLines(run: CheckRun): string[] {
   return mode === 'check' && !isUnconfirmed(run) ? [age, advice] : [age];
 }
 
-function coverageLines(run: CheckRun): string[] {
+function coverageLines(run: CheckRun, verbose: boolean): string[] {
   const { verdict, kind, actions, neverTaken, mode } = run;
   if (actions.length === 0) {
     const hasSteps = (verdict === 'ok' || kind === 'gap') && run.generated > run.initial;
@@ -222,23 +241,21 @@ function coverageLines(run: CheckRun): string[] {
   // After a pass, these actions are among the gaps.
   const isListed = neverTaken.length > 0 && verdict !== 'ok' && kind !== 'gap';
   const neverTakenLines = isListed ? [`${heading}: ${neverTaken.join(', ')}`] : [];
-  return ['', ...table, ...neverTakenLines];
+  const showsTable = verbose || run.expressions.length > 0 || run.profile !== undefined;
+  return [...(showsTable ? ['', ...table] : []), ...neverTakenLines];
 }
 
 /**
  * Formats per-expression coverage. Expressions that were never evaluated are also listed
  * separately, since users look for those.
  */
-function expressionLines({ expressions }: CheckRun, model: ModelInput): string[] {
+function expressionLines({ expressions, spec }: CheckRun, result: ModelResult): string[] {
   if (expressions.length === 0) return [];
-  const source = sourceLines(model);
+  const texts = textsOf(spec, result);
   const row = ({ location, count }: CheckRun['expressions'][number], indent = ''): string[] => {
     const { file, line, column } = location;
-    const text =
-      source(file)
-        [line - 1]?.slice(column - 1)
-        .trim() ?? '';
-    const excerpt = shorten(text, sourceLengthMax);
+    const source = texts.module(file)?.error(location, '').source ?? '';
+    const excerpt = shorten(source.slice(column - 1).trim(), sourceLengthMax);
     return [`${indent}${file}:${line}:${column}`, formatInteger(count), excerpt];
   };
   const neverEvaluated = expressions.filter(({ count }) => count === 0);
@@ -255,20 +272,4 @@ function expressionLines({ expressions }: CheckRun, model: ModelInput): string[]
     ...table(shown.map((each) => row(each, '  '.repeat(each.depth)))),
     ...(omittedCount > 0 ? [`  and ${formatInteger(omittedCount)} more (--json has them)`] : []),
   ];
-}
-
-/**
- * Returns a cached lookup of source lines by file name, as TLC reports it. TLC's standard modules
- * have no lines.
- */
-function sourceLines({ closure }: ModelInput): (file: string) => readonly string[] {
-  const linesByFile = new Map<string, readonly string[]>();
-  return (file) => {
-    const cachedLines = linesByFile.get(file);
-    if (cachedLines !== undefined) return cachedLines;
-    const path = closure.find((each) => basename(each) === file);
-    const lines = path === undefined ? [] : shownText(readModule(path)).split('\n');
-    linesByFile.set(file, lines);
-    return lines;
-  };
 }

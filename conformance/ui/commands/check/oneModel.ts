@@ -1,8 +1,9 @@
 /**
  * Helpers for the subcommands that check a model: they turn flags into options, and results into
- * report cases.
+ * report cases and endings.
  */
 import { totalmem } from 'node:os';
+import { basename } from 'node:path';
 import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
 import type { ModelCheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
@@ -10,12 +11,15 @@ import { otherThanGaps } from '../../../report/text/tlcOutputText.ts';
 import { conclude, type Conclusion } from '../../../base/verdict/conclude.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../../base/verdict/gapPolicy.ts';
-import type { ReportCase } from '../../../report/outcomes/outcome.ts';
+import type { Ending, ReportCase } from '../../../report/outcomes/outcome.ts';
 import type { BehaviourView } from '../../../report/views/reportPage.ts';
 import { toBehaviourView } from '../../../report/views/behaviourView.ts';
 import { defaultLimits } from '../../../base/limits/limits.ts';
-import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
+import { formatDiagnostic, type Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { pathOfModule } from '../../../tla/modules/specClosure.ts';
+import { behaviourText } from '../../../report/text/behaviourText.ts';
+import { nextStep, violationAdvice } from '../../../report/text/nextStep.ts';
+import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import type { TlcKind, TlcVerdict } from '../../../tla/tlc/result.ts';
 import type { CommandEnvironment } from '../command.ts';
 import type { GraphFlags } from '../graph.ts';
@@ -101,12 +105,43 @@ export function reportCase(report: ReportSummary, details: string): ReportCase {
 }
 
 /** Locates a failure, which may be in a module that the spec extends. */
-export function errorLocation(
-  spec: string,
-  { tlc, model }: ModelResult,
-): Pick<ReportCase, 'file' | 'line'> {
+export function errorLocation(spec: string, result: ModelResult): Partial<ReportCase> {
+  const { tlc } = result;
   const location = tlc.falseConjunct ?? tlc.rejection?.falseGuards[0] ?? tlc.location;
-  const closure = { module: model.files.module, files: model.closure };
-  const file = location && pathOfModule(location.file, spec, closure);
+  const file = location && pathOf(location.file, spec, result);
   return location && file ? { file, line: location.line } : { file: spec };
+}
+
+const pathOf = (file: string, spec: string, { model }: ModelResult): string | undefined =>
+  pathOfModule(basename(file), spec, { module: model.files.module, files: model.closure });
+
+export const textsOf = (spec: string, result: ModelResult): SpecTexts =>
+  new SpecTexts(result.model.files, (path) => pathOf(path, spec, result) ?? path);
+
+/** Quotes the false part of the property or, if that is unknown, the property's definition. */
+export function failureText(spec: string, result: ModelResult): string {
+  const view = counterexampleOf(result);
+  if (view.falseConjunct) {
+    const file = pathOf(view.falseConjunct.file, spec, result) ?? view.falseConjunct.file;
+    return behaviourText({ ...view, falseConjunct: { ...view.falseConjunct, file } });
+  }
+  const { property, model } = result;
+  const isOverridden = model.cfg.constants.some(({ name }) => name === property);
+  const place = property && !isOverridden && textsOf(spec, result).definitionOf(property);
+  const reason = place ? `${view.reason}\n${formatDiagnostic(place)}` : view.reason;
+  return behaviourText({ ...view, reason });
+}
+
+/** `passed` is the summary of a pass. A search that failed has its reason in the text, not in gaps. */
+export function modelEnding(report: ReportSummary, result: ModelResult, passed: string): Ending {
+  const { cfg, verdict, kind, message } = report;
+  if (verdict === 'ok') return { summary: passed };
+  if (kind === 'gap') return { summary: `the check of ${cfg} is incomplete` };
+  const { diagnostic } = result.tlc;
+  const { title } = counterexampleOf(result);
+  // A failure that has no title of its own is titled with its kind.
+  const reason = title === kind ? (message?.split(/\.?\n|\.(?: |$)/, 1)[0] ?? kind) : title;
+  const advice = verdict === 'violation' ? violationAdvice(kind) : nextStep(kind!, message ?? '');
+  const next = diagnostic?.fix ?? result.next ?? advice;
+  return { summary: `${cfg}: ${reason}`, next, listed: {} };
 }

@@ -13,7 +13,6 @@ import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { translatePlusCal, type TranslatedSpec } from '../../../project/config/translatePlusCal.ts';
 import { behaviourText } from '../../../report/text/behaviourText.ts';
 import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
-import { gapText } from '../../../report/text/conclusionText.ts';
 import { originOf } from '../../../report/outcomes/failureOrigin.ts';
 import { fixLine } from '../../../report/text/formatError.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
@@ -44,7 +43,7 @@ import {
   type CompletedCheck,
   type ProvisionalOutput,
 } from './checkRun.ts';
-import { checkText } from './checkText.ts';
+import { checkEnding, checkText } from './checkText.ts';
 import {
   counterexampleOf,
   defaultMemoryMb,
@@ -90,24 +89,20 @@ export async function runCheck(
     originalFiles: files[index]!,
   }));
   const mode = budget ? 'search' : modeName(flags);
-  const expressions = flags.coverage === true;
-  const progress = createChecksProgress({
-    sink: context.progress,
-    environment: context.environment,
-    total: options.length,
-  });
+  const { coverage: expressions = false, verbose, save } = flags;
+  const { progress: sink, environment, cwd } = context;
+  const progress = createChecksProgress({ sink, environment, total: options.length });
   try {
-    const settings = { cwd: context.cwd, mode, expressions, policy, keptFlags: keptFlags(flags) };
+    const settings = { cwd, mode, expressions, verbose, policy, keptFlags: keptFlags(flags) };
     const { completed: checks, unchecked } = await runChecks(options, settings, {
       concurrency,
       progress,
       provisional,
     });
     const isCopy = flags.translate === true && !flags.writeTranslation;
-    const { save } = flags;
     return buildCheckOutcome(
       spec,
-      save === undefined ? checks : await saveCounterexamples(checks, { save, cwd: context.cwd }),
+      save === undefined ? checks : await saveCounterexamples(checks, { save, cwd }),
       // Omit the files, so that the report does not offer `bisim explore`, which cannot open a
       // translation that exists only in a temporary copy.
       isCopy ? [] : files.filter(({ name }) => !unchecked.some(({ subject }) => subject === name)),
@@ -116,6 +111,7 @@ export async function runCheck(
         gaps: unchecked,
         isInterrupted: unchecked.length > 0 && context.signal.aborted,
       },
+      verbose,
     );
   } finally {
     await translated.remove();
@@ -247,6 +243,7 @@ export function buildCheckOutcome(
   files: readonly SpecFiles[] = [],
   /** The findings about the cfgs whose check did not complete. */
   unchecked: Findings = { claims: [], gaps: [] },
+  verbose = false,
 ): Outcome {
   const { run } = mostSevereCheck(checks);
   // The gaps of each run already have the project's reasons for accepting them.
@@ -266,9 +263,8 @@ export function buildCheckOutcome(
   return {
     exitCode,
     report,
-    text:
-      checks.map((each) => checkText(each.run, each.result, each.shown)).join('\n') +
-      unchecked.gaps.map((each) => `\n${gapText(each)}\n`).join(''),
+    text: checks.map((each) => checkText(each.run, each.result, each.shown, verbose)).join('\n'),
+    ending: checkEnding(checks, report, unchecked.gaps),
     cases: checks.map((each) => toReportCase(spec, each)),
     page: buildPage(checks, run.verdict, files),
   };

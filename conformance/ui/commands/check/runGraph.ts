@@ -8,9 +8,7 @@ import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { graphSummary, type GraphSummary } from '../../../tla/graph/graphSummary.ts';
 import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
-import { behaviourText } from '../../../report/text/behaviourText.ts';
 import { formatColumns, formatInteger, formatSeconds } from '../../../report/text/columns.ts';
-import { conclusionText } from '../../../report/text/conclusionText.ts';
 import { fixLine } from '../../../report/text/formatError.ts';
 import { toGraphView } from '../../../report/views/graphView.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
@@ -26,6 +24,8 @@ import {
   checkWithFlags,
   concludeModel,
   counterexampleOf,
+  failureText,
+  modelEnding,
   resolveModelFiles,
   reportCase,
 } from './oneModel.ts';
@@ -42,30 +42,24 @@ export async function runGraph(
   const policy = await readGapPolicy(dirname(files.module), dirname(files.cfg));
   const progress = createChecksProgress({ sink: context.progress, environment, total: 1 });
   const run = progress.start(files.name);
-  let result: ModelResult | undefined;
-  try {
-    result = await checkWithFlags(files, flags, context, {
-      output: 'graph',
-      onProgress: (tlcProgress) => run.report(tlcProgress),
-      ...(flags.cache && { cache: new Cache() }),
-    });
-  } finally {
-    run.end(result?.verdict ?? 'error');
+  const result = await checkWithFlags(files, flags, context, {
+    output: 'graph',
+    onProgress: (tlcProgress) => run.report(tlcProgress),
+    ...(flags.cache && { cache: new Cache() }),
+  }).finally(() => {
+    run.end('search ended');
     progress.end();
-  }
+  });
   const graph = result.graph();
   const out = flags.out === undefined ? null : resolve(cwd, flags.out);
   if (out !== null && graph) await writeGraphFile(out, graph, result.key);
-  return buildOutcome(graph?.edgeCount === 0 ? withoutEdges(result) : result, graph, files, {
-    cwd,
-    out,
-    policy,
-  });
+  const judged = graph?.edgeCount === 0 ? withoutEdges(result) : result;
+  return buildOutcome(judged, graph, files, { cwd, out, policy }, flags.verbose);
 }
 
 /** A graph without edges fails, because it cannot test anything. */
 function withoutEdges(result: ModelResult): ModelResult {
-  const message = 'The graph has no edge: nothing ever happens.';
+  const message = 'The graph has no transition: nothing ever happens.';
   const failure = { verdict: 'violation', kind: 'empty' } as const;
   const tlc = { ...result.tlc, ...failure, message };
   const findings = failureFindings(tlc, result.findings.claims, result.model.cfg);
@@ -77,6 +71,7 @@ function buildOutcome(
   graph: StateGraph | undefined,
   files: SpecFiles,
   { cwd, out, policy }: { cwd: string; out: string | null; policy: GapPolicy },
+  verbose = false,
 ): Outcome {
   const { tlc, warnings } = result;
   const boundedLeaves = Boolean(result.boundedLeaves);
@@ -99,15 +94,17 @@ function buildOutcome(
     seconds: tlc.seconds,
   };
   const resultText = summary
-    ? summaryText(report, summary)
-    : `${report.cfg}: ${verdict}\n${behaviourText(counterexampleOf(result))}\n${fixLine(tlc.diagnostic)}`;
+    ? summaryText(report, summary, verbose)
+    : `${failureText(report.spec, result)}\n`;
   const opinion = result.secondOpinion ? `${secondOpinionText(result.secondOpinion)}\n` : '';
-  const text = `${resultText}${opinion}${printedText(tlc.prints)}${warningText(warnings, report.gaps)}${result.verdict === 'ok' ? conclusionText(report) : ''}`;
+  const text = `${resultText}${opinion}${printedText(tlc.prints)}${warningText(warnings, report.gaps)}`;
+  const details = text + fixLine(tlc.diagnostic);
   return {
     exitCode,
     report,
     text,
-    cases: [reportCase({ ...report, diagnostics: tlc.diagnostic && [tlc.diagnostic] }, text)],
+    ending: modelEnding(report, result, `built the state graph of ${report.cfg}; no code was run`),
+    cases: [reportCase({ ...report, diagnostics: tlc.diagnostic && [tlc.diagnostic] }, details)],
     page: {
       title: `graph ${report.spec}`,
       verdict,
@@ -118,19 +115,18 @@ function buildOutcome(
   };
 }
 
-function summaryText(report: GraphReport, summary: GraphSummary): string {
+function summaryText(report: GraphReport, summary: GraphSummary, verbose: boolean): string {
   // Under an ACTION_CONSTRAINT (`boundedLeaves`), a state without edges may not be a deadlock.
   const leafLabel = report.summary?.boundedLeaves ? 'leaves or deadlocks' : 'deadlocks';
   const formatDegree = ({ min, mean, max }: GraphSummary['out']): string =>
     `${min} to ${max}, mean ${mean}`;
   const rows = summary.actions.map(({ action, edges }) => [action, formatInteger(edges)]);
   return [
-    `${report.cfg}: ${formatInteger(summary.states)} states, ${formatInteger(summary.edges)} edges, depth ${summary.depth}`,
+    `${report.cfg}: ${formatInteger(summary.states)} states, ${formatInteger(summary.edges)} transitions, depth ${summary.depth}`,
     `  ${summary.initial} initial, ${formatInteger(summary.deadlocks)} ${leafLabel}, ${formatInteger(summary.loops)} loops`,
     `  out-degree ${formatDegree(summary.out)}; in-degree ${formatDegree(summary.in)}`,
     `  ${formatSeconds(report.seconds)} s${report.cached ? ' when it ran (cached)' : ''}`,
-    '',
-    ...formatColumns([['action', 'edges'], ...rows], { rightAligned: [1] }),
+    ...(verbose ? formatColumns([['action', 'transitions'], ...rows], { rightAligned: [1] }) : []),
     ...(report.message === null ? [] : ['', report.message]),
     ...(report.out === null ? [] : ['', `written: ${report.out}`]),
     '',

@@ -11,8 +11,7 @@ import { writeNdjsonTrace } from '../../../tla/graph/traces/ndjsonTrace.ts';
 import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
-import { behaviourText } from '../../../report/text/behaviourText.ts';
-import { conclusionText, gapsText } from '../../../report/text/conclusionText.ts';
+import { counted } from '../../../report/text/columns.ts';
 import { originOf } from '../../../report/outcomes/failureOrigin.ts';
 import { fixLine } from '../../../report/text/formatError.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
@@ -29,6 +28,8 @@ import {
   concludeModel,
   counterexampleOf,
   errorLocation,
+  failureText,
+  modelEnding,
   resolveModelFiles,
   reportCase,
 } from './oneModel.ts';
@@ -38,7 +39,7 @@ export async function runSimulate(
   flags: SimulateFlags,
   context: CommandEnvironment,
 ): Promise<Outcome> {
-  const { cwd, progress } = context;
+  const { cwd } = context;
   const { config, num, depth, seed } = flags;
   const files = await resolveModelFiles(spec, config, flags, cwd);
   const policy = await readGapPolicy(dirname(files.module), dirname(files.cfg));
@@ -48,14 +49,7 @@ export async function runSimulate(
     cache: new Cache({ warn: () => undefined }),
   });
   const written = await writeTraceFiles(result, files, flags, cwd);
-  const outcome = buildOutcome(result, files, flags, { cwd, written, policy });
-  const { report } = outcome;
-  const gaps = result.verdict === 'ok' && flags.out === undefined ? gapsText(report) : '';
-  // Write to stderr, because the behaviours themselves may be on stdout.
-  progress.write(
-    `${printedText(result.tlc.prints)}${warningText(result.warnings, report.gaps)}${gaps}`,
-  );
-  return outcome;
+  return buildOutcome(result, files, flags, { cwd, written, policy });
 }
 
 async function writeTraceFiles(
@@ -92,7 +86,7 @@ function buildOutcome(
   flags: SimulateFlags,
   { cwd, written, policy }: { cwd: string; written: readonly string[]; policy: GapPolicy },
 ): Outcome {
-  const { tlc, traces, property } = result;
+  const { tlc, traces, property, parameterNames } = result;
   const { exitCode, ...conclusion } = concludeModel(result, policy);
   const report: SimulateReport = {
     schema: 'bisim.simulate.1',
@@ -117,15 +111,19 @@ function buildOutcome(
     report.traces.push(
       result.trace.map(({ args = [], ...step }) => ({ ...step, args: [...args] })),
     );
-  const text = formatResult(result, report, flags);
+  const failure = result.verdict === 'ok' ? '' : `${failureText(report.spec, result)}\n`;
+  const saved = written.length > 0 ? `written: ${flags.out}\n` : '';
+  const passed = `sampled ${counted(traces.length, 'behaviour')} of ${report.cfg} (${counted(report.states, 'state')}, seed ${flags.seed}); no code was run`;
+  const toLines = (trace: Trace): string => writeNdjsonTrace(trace, { parameterNames });
+  const place = tlc.falseConjunct && errorLocation(report.spec, result);
   return {
     exitCode,
     report,
-    text,
+    text: failure + printedText(tlc.prints) + warningText(result.warnings, report.gaps) + saved,
+    ...(failure === '' && flags.out === undefined && { stdout: traces.map(toLines).join('') }),
+    ending: modelEnding(report, result, passed),
     ...(tlc.trace && { page: counterexamplePage(result, files, report) }),
-    cases: [
-      { ...reportCase(report, text), ...(tlc.falseConjunct && errorLocation(report.spec, result)) },
-    ],
+    cases: [{ ...reportCase(report, failure + fixLine(tlc.diagnostic)), ...place }],
   };
 }
 
@@ -143,21 +141,6 @@ function counterexamplePage(
     ],
     counterexamples: [{ ...counterexampleOf(result), origin: originOf(files) }],
   };
-}
-
-function formatResult(result: ModelResult, report: SimulateReport, { out }: SimulateFlags): string {
-  if (result.verdict !== 'ok') {
-    const failureText =
-      report.kind === 'empty' ? (report.message ?? '') : behaviourText(counterexampleOf(result));
-    return `${report.cfg}: ${report.verdict}\n${failureText}\n${fixLine(result.tlc.diagnostic)}`;
-  }
-  if (out === undefined) {
-    return result.traces
-      .map((trace) => writeNdjsonTrace(trace, { parameterNames: result.parameterNames }))
-      .join('');
-  }
-  const { behaviours, states, seed } = report;
-  return `${behaviours} behaviours of ${states} states (seed ${seed}) in ${out}\n${conclusionText(report)}`;
 }
 
 function toReportSteps(trace: Trace): SimulateReport['traces'][number] {

@@ -9,7 +9,8 @@ import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { taskError } from '../../../project/tasks/taskError.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
-import { formatError } from '../../../report/text/formatError.ts';
+import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
+import { printOutcome } from '../../reporters/reporters.ts';
 import { terminalText } from '../../../report/text/terminalText.ts';
 import { hashParts } from '../../../base/cache/contentHash.ts';
 import { specClosure } from '../../../tla/modules/specClosure.ts';
@@ -24,6 +25,7 @@ import { resolveModelFiles } from './oneModel.ts';
 
 interface WatchContext extends CommandEnvironment {
   readonly print: (text: string) => void;
+  readonly isTTY?: boolean;
 }
 
 /** Runs until the context's signal is aborted. */
@@ -52,11 +54,7 @@ async function checkOnEachChange(
     const isFirstCheck = change === undefined;
     change = await watchForChange(findFiles, context.signal, change);
     const signal = AbortSignal.any([context.signal, change.signal]);
-    try {
-      await checkOnce(spec, flags, { ...context, signal });
-    } catch (error) {
-      if (!signal.aborted) context.print(formatError(taskError('check', error), false));
-    }
+    await checkOnce(spec, flags, { ...context, signal });
     if (!signal.aborted) context.print('watching for changes; press Ctrl-C to stop\n\n');
     if (isFirstCheck && !signal.aborted) await startParser(findFiles, flags, context.signal);
     await change.settled;
@@ -101,17 +99,18 @@ const resolveAllFiles = (
   Promise.all((flags.config ?? [undefined]).map((cfg) => resolveModelFiles(spec, cfg, flags, cwd)));
 
 async function checkOnce(spec: string, flags: CheckFlags, context: WatchContext): Promise<void> {
-  const { signal, print } = context;
-  const outcome = await runCheck(spec, flags, context, {
-    isWhole: true,
-    isShared: true,
-    print: (text) => {
-      if (!signal.aborted) print(terminalText(text));
-    },
-  });
-  const { text } = withExploreCommands(outcome, context);
-  signal.throwIfAborted();
-  print(`\nResult:\n${text}`);
+  const { signal, environment, isTTY } = context;
+  const write = (text: string): void => {
+    if (!signal.aborted) context.print(text);
+  };
+  const print = (text: string): void => write(terminalText(text));
+  const outcome = await runCheck(spec, flags, context, { isWhole: true, isShared: true, print })
+    .then((checked) => withExploreCommands(checked, context))
+    .catch((error: unknown) => errorOutcome(taskError('check', error), flags.debug));
+  if (signal.aborted) return;
+  write('\nResult:\n');
+  const sinks = { stdout: { write, isTTY }, stderr: { write, isTTY }, environment };
+  await printOutcome(outcome, flags.reporter ?? [], sinks, { ...flags, isWatching: true });
 }
 
 /**

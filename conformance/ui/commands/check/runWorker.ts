@@ -78,7 +78,7 @@ export async function runWorker(
 function buildOutcome(report: WorkerReport): Outcome {
   const { verdict, host, port, seconds } = report;
   const message = {
-    ok: 'the search is done',
+    ok: 'the search is done; bisim check has its verdict',
     unknown: 'the time limit was reached',
     interrupted: 'interrupted',
     error: `the worker failed: ${report.message}`,
@@ -90,7 +90,9 @@ function buildOutcome(report: WorkerReport): Outcome {
     seconds,
     message,
   };
-  return { exitCode: exitCodeByVerdict[verdict], report, text: `${message}\n`, cases: [result] };
+  const next = `Make sure that bisim check --distributed runs on ${host}:${port}, and run again.`;
+  const ending = { summary: message, ...(verdict !== 'ok' && { next }) };
+  return { exitCode: exitCodeByVerdict[verdict], report, text: '', ending, cases: [result] };
 }
 
 const exitCodeByVerdict = {

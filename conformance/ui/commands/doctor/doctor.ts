@@ -61,6 +61,7 @@ export async function doctor(options: DoctorOptions): Promise<Outcome> {
   const canRunTlc = machine.some(({ name, state }) => name === 'TLC' && state === 'ok');
   const releaseParser = keepParser();
   const project = await projectFindings({ ...options, canRunTlc }).finally(releaseParser);
+  options.signal.throwIfAborted();
   return buildOutcome([...machine, ...project]);
 }
 
@@ -94,9 +95,11 @@ function buildOutcome(findings: readonly Finding[]): Outcome {
     `${labelByState[state].padEnd(8)}${name.padEnd(nameWidth + 2)}${found.replaceAll('\n', `\n${' '.repeat(nameWidth + 10)}`)}`,
     ...(next === undefined ? [] : [`${' '.repeat(nameWidth + 10)}${next}`]),
   ]);
-  const summary = exitCode === exitCodes.ok ? 'nothing is missing' : 'see the lines in capitals';
-  const text = `${lines.join('\n')}\n\n${summary} (exit ${exitCode})\n`;
-  return { exitCode, report, text, cases: findings.map(toReportCase) };
+  const text = `${lines.join('\n')}\n`;
+  const next = 'Correct what the lines in capitals report, and run bisim doctor again.';
+  const ending =
+    verdict === 'ok' ? { summary: 'nothing is missing' } : { summary: 'not ready', next };
+  return { exitCode, report, text, ending, cases: findings.map(toReportCase) };
 }
 
 function toReportCase({ name, state, found, next }: Finding): ReportCase {

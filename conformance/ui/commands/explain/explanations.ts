@@ -75,15 +75,15 @@ function explain(commandName: ReportingCommand, report: object): Explanation {
 }
 
 const verdictDescriptions: Readonly<Record<string, string>> = {
-  ok: 'it conforms',
-  violation: 'it does not conform',
-  error: 'it could not be checked: the input is invalid',
-  unknown: 'it is inconclusive: a limit was reached',
-  skipped: 'it was skipped',
-  interrupted: 'it was interrupted',
+  ok: 'the run was ok',
+  violation: 'the run failed',
+  error: 'the run ended with an error',
+  unknown: 'the run was inconclusive',
+  skipped: 'the run was skipped',
+  interrupted: 'the run was interrupted',
 };
 
-const describeVerdict = (verdict: string): string => verdictDescriptions[verdict] ?? verdict;
+export const describeVerdict = (verdict: string): string => verdictDescriptions[verdict] ?? verdict;
 
 const fixesOf = ({ diagnostics = [] }: Pick<CheckRun, 'diagnostics'>): string[] =>
   diagnostics.flatMap(({ fix }) => fix ?? []);
@@ -103,7 +103,7 @@ function explainCheck(report: CheckReport): Explanation {
     return [first, ...furtherFindings];
   });
   const states = runs.reduce((sum, { distinct }) => sum + distinct, 0);
-  const searchSummary = `${states} states in ${runs.length} ${runs.length === 1 ? 'model' : 'models'}`;
+  const searchSummary = `${states} states in ${counted(runs.length, 'model')}`;
   // Only an exhaustive search shows that an action is never taken.
   const neverTakenAdvice = runs
     .filter(({ exhaustive }) => exhaustive)
@@ -150,7 +150,7 @@ function explainReplay(report: ReplayReport): Explanation {
   const missedFaults = knownBad.filter(({ rejected }) => !rejected);
   const coverageSummary = report.guided
     ? guidedSummary(report.guided)
-    : `${replayed} of ${edges} edges`;
+    : `${replayed} of ${edges} transitions`;
   const summary = `${describeVerdict(verdict)}: ${binding} against ${model}, ${coverageSummary}`;
   const reason = report.reason === null || failures.length > 0 ? [] : [report.reason];
   const next = missedFaults.map(
@@ -164,7 +164,7 @@ function explainValidate(report: ValidateReport): Explanation {
   const { verdict, traces, matched, events, spec, cfg } = report;
   const failed = traces.filter((trace) => trace.verdict !== 'accepted');
   const findings = failed.map((trace) => ({
-    title: `${trace.name} is ${trace.verdict}`,
+    title: `${trace.name} ${trace.verdict === 'rejected' ? 'failed' : 'is inconclusive'}`,
     text: [
       `${trace.matched} of ${trace.events} events are steps of the spec`,
       ...trace.notes,
@@ -179,7 +179,7 @@ function explainValidate(report: ValidateReport): Explanation {
 function explainLinearize(report: LinearizeReport): Explanation {
   const failed = report.files.filter(({ verdict }) => verdict !== 'ok');
   const findings = failed.map((each) => ({
-    title: `${each.file} is ${each.verdict === 'unknown' ? 'undecided' : 'wrong'}`,
+    title: `${each.file} ${each.verdict === 'unknown' ? 'is inconclusive' : 'failed'}`,
     text: [
       each.reason ?? 'no reason was given',
       ...(each.operationsInvolved ?? []).map((operation) => `  ${JSON.stringify(operation)}`),
@@ -235,14 +235,14 @@ function explainVerify(report: VerifyReport): Explanation {
     ({ what: description, reason }) => `Skipped: ${description} (${reason}).`,
   );
   const { length } = report.models;
-  const summary = `${describeVerdict(report.verdict)} (${length} models, ${report.edges} edges replayed)`;
+  const summary = `${describeVerdict(report.verdict)} (${length} models, ${report.edges} transitions replayed)`;
   return { summary, findings: [...modelFindings, ...mutantFindings, ...otherFindings], next };
 }
 
 function explainError({ verb: commandName, message, next, exitCode }: ErrorReport): Explanation {
   const finding = { title: `${commandName} failed to run`, text: message, repeat: null };
   const cause = exitCode === 3 ? 'a prerequisite is missing' : 'the input is invalid';
-  const summary = exitCode === 130 ? 'it was interrupted' : `nothing was checked: ${cause}`;
+  const summary = exitCode === 130 ? 'the run was interrupted' : `nothing was checked: ${cause}`;
   return { summary, findings: [finding], next: next === undefined ? [] : [next] };
 }
 
@@ -310,11 +310,5 @@ function repeatCommand(
 ): string {
   // A path that begins with a dash would be parsed as a flag.
   const safeSubject = subject?.startsWith('-') === true ? `./${subject}` : subject;
-  const words = [
-    'bisim',
-    commandName,
-    ...(safeSubject === undefined ? [] : [safeSubject]),
-    ...rest,
-  ];
-  return words.map(shellWord).join(' ');
+  return ['bisim', commandName, safeSubject ?? [], rest].flat().map(shellWord).join(' ');
 }

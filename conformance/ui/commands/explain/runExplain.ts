@@ -2,6 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { requireFile } from '../../../project/config/specFiles.ts';
+import { isOpen } from '../../../base/verdict/conclude.ts';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import type { Outcome, ReportVerdict } from '../../../report/outcomes/outcome.ts';
 import {
@@ -12,7 +13,7 @@ import {
 import type { ExplainReport } from '../../../report/schemas/explainReport.ts';
 import { decodeText, readDecompressed } from '../../../base/io/textEncoding.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import { explainSavedReport } from './explanations.ts';
+import { describeVerdict, explainSavedReport } from './explanations.ts';
 
 export async function runExplain(path: string, { cwd }: { cwd: string }): Promise<Outcome> {
   const { commandName, report } = await readResult(path, cwd);
@@ -30,28 +31,25 @@ export async function runExplain(path: string, { cwd }: { cwd: string }): Promis
     name: title,
     verdict: verdict === 'violation' ? ('failed' as const) : ('error' as const),
     message: text.split('\n', 1)[0] ?? '',
-    details: repeatCommand === null ? text : `${text}\nagain: ${repeatCommand}`,
+    details: repeatCommand === null ? text : `${text}\nrepeat: ${repeatCommand}`,
   }));
-  return {
-    exitCode: exitCodes.ok,
-    report: explanation,
-    text: formatExplanation(explanation),
-    cases,
+  const { gaps = [], strict } = report as Partial<Outcome['report']>;
+  const lacksAdvice = verdict !== 'ok' && explained.next.length === 0 && !gaps.some(isOpen);
+  const ending = {
+    summary: `explained the saved run of ${explainedCommand}; ${describeVerdict(verdict)}`,
+    next: lacksAdvice ? 'Correct what is reported above, and repeat that run.' : explained.next,
+    listed: { gaps, strict },
   };
+  const text = formatExplanation(explanation);
+  return { exitCode: exitCodes.ok, report: explanation, text, ending, cases };
 }
 
-function formatExplanation({
-  of: commandName,
-  summary,
-  findings,
-  next: advice,
-}: ExplainReport): string {
+function formatExplanation({ of: commandName, summary, findings }: ExplainReport): string {
   const parts = findings.map(({ title, text, repeat: repeatCommand }) => {
     const head = text.startsWith(title) ? text : `${title}\n${text}`;
-    return repeatCommand === null ? head : `${head}\nagain: ${repeatCommand}`;
+    return repeatCommand === null ? head : `${head}\nrepeat: ${repeatCommand}`;
   });
-  const nextLines = advice.length === 0 ? [] : [advice.map((each) => `next: ${each}`).join('\n')];
-  return `${[`${commandName}: ${summary}`, ...parts, ...nextLines].join('\n\n')}\n`;
+  return `${[`${commandName}: ${summary}`, ...parts].join('\n\n')}\n`;
 }
 
 const bytesMax = 128 << 20;

@@ -238,5 +238,5 @@ export const programHelp: ProgramHelp = {
       },
     },
   },
-  footer: 'Exit: 0 ok, 1 violation, 2 input, 3 environment, 4 inconclusive, 130 interrupted',
+  footer: 'Exit: 0 ok, 1 failed, 2 input, 3 environment, 4 inconclusive, 130 interrupted',
 };

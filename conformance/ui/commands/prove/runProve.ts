@@ -18,11 +18,12 @@ import { proveWithStoredHints } from '../../../checks/prove/storedHints.ts';
 import { suggest } from '../../../checks/prove/suggest/suggest.ts';
 import { originOf } from '../../../report/outcomes/failureOrigin.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
-import { isLive } from '../../../report/text/progress.ts';
+import { clearLine, isLive } from '../../../report/text/progress.ts';
 import { proveOutcome } from '../../../report/outcomes/proveOutcome.ts';
 import { withDeadline } from '../../../base/limits/deadline.ts';
 import { defaultLimits } from '../../../base/limits/limits.ts';
 import type { Translation } from '../../../tla/smt/translation.ts';
+import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import { Cache } from '../../../base/cache/cache.ts';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
@@ -127,6 +128,7 @@ export async function runProve(
       return proveOutcome(files, proof.report, {
         origin: originOf({ module, cfg, libraryPaths }),
         policy,
+        sourceAt: (place) => new SpecTexts(input.source).module(place.file)?.error(place, ''),
         sourceGaps: [...sourceGaps, ...specGaps(request, proof.report)],
         hasPropertyFlag: flags.property !== undefined,
       });
@@ -136,8 +138,6 @@ export async function runProve(
     }
   });
 }
-
-const clearLine = '\r\u001b[2K';
 
 interface ProveProgress {
   readonly update: (progress: ProofProgress) => void;

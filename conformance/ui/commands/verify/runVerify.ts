@@ -2,11 +2,8 @@
  * Implements `bisim verify`. With --json it prints one object in the verify report's schema, even
  * if nothing could be run.
  */
-import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
-import type { ProgressSink } from '../../../report/text/progress.ts';
-import { formatError } from '../../../report/text/formatError.ts';
-import { terminalText } from '../../../report/text/terminalText.ts';
+import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
 import { verifyOutcome } from '../../../report/outcomes/verifyOutcome.ts';
 import type { VerifyReport } from '../../../report/schemas/verifyReport.ts';
 import type { TaskError } from '../../../project/tasks/runContext.ts';
@@ -25,7 +22,7 @@ export async function runVerify(flags: VerifyFlags, context: CommandContext): Pr
     return verifyOutcome(report, attachments, { verbose: flags.verbose, htmlFile });
   } catch (error) {
     if (context.signal.aborted) throw error;
-    return failedOutcome(taskError('verify', error), flags.debug, context.progress);
+    return failedOutcome(taskError('verify', error), flags.debug);
   }
 }
 
@@ -59,20 +56,14 @@ function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult>
   });
 }
 
-/**
- * Builds the outcome of a run that could not be completed. The error goes to stderr, and the text
- * on stdout is empty.
- */
-function failedOutcome(failure: TaskError, debug: boolean, progress: ProgressSink): Outcome {
-  const text = formatError(failure, debug);
-  progress.write(terminalText(text));
-  const { message } = failure;
-  const exitCode = exitCodes[failure.exit];
+/** The outcome of a run that could not be completed, with a report in the schema of `verify`. */
+function failedOutcome(failure: TaskError, debug: boolean): Outcome {
+  const outcome = errorOutcome(failure, debug);
   const diagnosed = failure.diagnostic && { diagnostics: [failure.diagnostic] };
   const report: VerifyReport = {
     schema: 'bisim.verify.1',
     verdict: 'error',
-    exitCode,
+    exitCode: outcome.exitCode,
     models: [],
     edges: 0,
     edgesTotal: 0,
@@ -81,22 +72,12 @@ function failedOutcome(failure: TaskError, debug: boolean, progress: ProgressSin
     mutants: { killed: 0, total: 0, list: [] },
     knownBad: { rejected: 0, total: 0 },
     skipped: [],
-    problems: [message],
+    problems: [failure.message],
     ...diagnosed,
     cached: false,
     environment: { java: null, tlc: null, node: process.versions.node },
     seed: 0,
     seconds: 0,
   };
-  const cases = [
-    {
-      group: 'verify',
-      name: 'verify',
-      verdict: 'error',
-      message,
-      details: text,
-      ...diagnosed,
-    },
-  ] as const;
-  return { exitCode, report, text: '', cases };
+  return { ...outcome, report };
 }

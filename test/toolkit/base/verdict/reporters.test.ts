@@ -1,6 +1,7 @@
 /** Every reporter shows the same claims and gaps, and shows users' text as text. */
 import { describe, expect, it } from 'vitest';
 import {
+  briefConclusionText,
   conclusionText,
   establishedOf,
 } from '../../../../conformance/report/text/conclusionText.ts';
@@ -96,5 +97,20 @@ describe('text in a terminal or a CI log', () => {
   it('is otherwise unchanged', () => {
     const text = 'P1:: x\n\tstd::vec::Vec é ## heading\n';
     expect(terminalText(text)).toBe(text);
+  });
+});
+
+describe('the brief conclusion', () => {
+  it('counts the accepted gaps of a large run in one line', () => {
+    const claims = 'abcdefgh'.split('').map((subject) => ({ ...claim, subject }));
+    const gaps = claims.map(({ subject }) => gap('hidden-variable', 'x is hidden', { subject }));
+    expect(briefConclusionText(conclude({ claims, gaps }))).toBe(
+      '8 accepted gaps (see --verbose): hidden-variable\n',
+    );
+  });
+
+  it.each(['no-spec', 'generated-values'] as const)('says what %s leaves out', (id) => {
+    const report = conclude({ claims: [claim], gaps: [gap(id, 'ids were not compared')] });
+    expect(briefConclusionText(report)).toContain('ids were not compared');
   });
 });

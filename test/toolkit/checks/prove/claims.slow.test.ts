@@ -4,6 +4,7 @@
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { loadInput } from '../../../../conformance/checks/prove/loadInput.ts';
+import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import { separatingAssumptions } from '../../../../conformance/checks/prove/overlaps.ts';
 import { prove, type Proof } from '../../../../conformance/checks/prove/prove.ts';
 import type { ProofRequest } from '../../../../conformance/checks/prove/request.ts';
@@ -107,13 +108,15 @@ describe.skipIf(!hasJava)('constants that no ASSUME separates', () => {
     const { report } = await proveGoal('Both', ['A', 'B']);
     const assume = report.separation?.assumptions ?? [];
     expect(assume.toSorted()).toEqual([tla`A \cap B = {}`, tla`Nil \notin A`]);
-    expect(proveOutcome(files, report).text).toContain(
+    expect(outcomeText(proveOutcome(files, report))).toContain(
       `add \`ASSUME ${assume.join(' /\\ ')}\` to the spec, or pass that formula to --assume ("assume" in models.json). The proof then succeeds.`,
     );
 
     const outcome = proveOutcome(files, (await proveGoal('Both', ['A', 'B'], { assume })).report);
     expect(proveReportSchema.parse(outcome.report)).toMatchObject({ exitCode: 0, assumed: assume });
-    expect(outcome.text).toContain(` fixed, assuming that ${assume.join(', and that ')}\nproved`);
+    expect(outcomeText(outcome)).toContain(
+      ` fixed, assuming that ${assume.join(', and that ')} (exit 0)`,
+    );
     for (const text of [formatJunit(outcome), githubSummary(outcome)])
       expect(text).toMatch(/for any A, B that ASSUME allows.*assuming that.*notin A/);
   });

@@ -4,6 +4,7 @@
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { loadInput } from '../../../../conformance/checks/prove/loadInput.ts';
+import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import { prove } from '../../../../conformance/checks/prove/prove.ts';
 import type { ProofRequest } from '../../../../conformance/checks/prove/request.ts';
 import type { ProofTools } from '../../../../conformance/checks/prove/run.ts';
@@ -39,10 +40,11 @@ async function outcomeOf(
   // arbitrary (`any`).
   const defaults = { invariants: ['Inv'], properties: ['Bounded'], scope: { fixed: [] } };
   const proof = await prove({ ...input, ...defaults, ...request }, { solver, cache, ...tools });
-  const { report, cases, exitCode, text } = proveOutcome(files, proof.report);
+  const outcome = proveOutcome(files, proof.report);
+  const { report, cases, exitCode } = outcome;
   expect(proveReportSchema.parse(report)).toEqual(report);
   expect(cases.every(({ verdict }) => verdict === 'passed')).toBe(exitCode === 0);
-  return { report: report as ProveReport, text };
+  return { report: report as ProveReport, text: outcomeText(outcome, true) };
 }
 
 const proveAndReport = async (...args: Parameters<typeof outcomeOf>): Promise<string> =>
@@ -58,7 +60,7 @@ describe.skipIf(!hasJava)('a successful proof', () => {
       bucketCfg({ extraEntries: 'CONSTRAINT Small PROPERTY Drains' }),
     );
     expect(text).toContain(
-      'Inv is inductive and implies Bounded for any Capacity, Clients that ASSUME allows\nproved',
+      'ok: proved that Inv is inductive and implies Bounded for any Capacity, Clients that ASSUME allows',
     );
     expect(text).toMatch(/Not used +CONSTRAINT Small[^]*\[unproved-property\] .*PROPERTY Drains/);
     expect(await proveAndReport({})).toContain('cached (exit 0)');

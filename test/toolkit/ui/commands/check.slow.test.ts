@@ -161,7 +161,7 @@ describe.skipIf(!hasJava)('bisim graph', () => {
     expect([exitCode, stdout]).toEqual([
       0,
       expect.stringMatching(
-        /\d+ states, \d+ edges[^]*code cannot be checked against it: .*quotient/,
+        /\d+ states, \d+ transitions[^]*code cannot be checked against it: .*quotient/,
       ),
     ]);
   });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { runExplain } from '../../../../conformance/ui/commands/explain/runExplain.ts';
+import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import { runSchema } from '../../../../conformance/ui/commands/explain/runSchema.ts';
 import type { CheckRun } from '../../../../conformance/report/schemas/checkReport.ts';
 import { explainReportSchema } from '../../../../conformance/report/schemas/explainReport.ts';
@@ -20,10 +21,11 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 async function explain(result: unknown): Promise<string> {
   const text = typeof result === 'string' ? result : JSON.stringify(result);
   writeFileSync(join(folder, 'result.json'), text);
-  const { exitCode, report, text: explanation } = await runExplain('result.json', { cwd: folder });
+  const outcome = await runExplain('result.json', { cwd: folder });
+  const { exitCode, report } = outcome;
   expect(exitCode).toBe(0);
   explainReportSchema.parse(JSON.parse(JSON.stringify(report)));
-  return explanation;
+  return outcomeText(outcome);
 }
 
 async function refusalMessage(result: unknown): Promise<string> {
@@ -69,7 +71,7 @@ const violatingRun: CheckRun = {
 describe('bisim explain', () => {
   it('describes a counterexample: each step, its changes, and how to reproduce it', async () => {
     expect(await explain({ ...violatingRun, schema: 'bisim.check.1' })).toMatchInlineSnapshot(`
-      "check: it does not conform (12 states in 1 model)
+      "check: the run failed (12 states in 1 model)
 
       SeenOnceInv in Inbox.cfg
       SeenOnceInv does not hold: Invariant SeenOnceInv is violated.
@@ -78,7 +80,11 @@ describe('bisim explain', () => {
             seen = 0
        2. Send(c1)
             msgs gains [type |-> "m"]
-      again: bisim check 'my specs/Inbox.tla' --config Inbox.cfg
+      repeat: bisim check 'my specs/Inbox.tla' --config Inbox.cfg
+
+      next: Correct what is reported above, and repeat that run.
+
+      ok: explained the saved run of check; the run failed (exit 0)
       "
     `);
   });
@@ -100,9 +106,9 @@ describe('bisim explain', () => {
       ],
       knownBad: [{ check: 'edges', what: 'a lost update', rejected: false }],
     });
-    expect(text).toMatch(/replay: it does not conform: test\/b\.ts against M\.cfg, 4 of 9 edges/);
+    expect(text).toMatch(/replay: the run failed: test\/b\.ts against M\.cfg, 4 of 9 transitions/);
     expect(text).toMatch(
-      /missing: the code refuses Accept[^]*path \(2 steps\)[^]*again: bisim replay/,
+      /missing: the code refuses Accept[^]*path \(2 steps\)[^]*repeat: bisim replay/,
     );
     expect(text).toMatch(/next: The check edges missed an injected fault: a lost update\./);
   });
@@ -133,7 +139,7 @@ describe('bisim explain', () => {
     expect(text).toContain('enabled there: Abort(rm = "r2")');
     expect(text).toContain('false guard of Commit: x = 1\n  T.tla:3:5');
     expect(text).toContain('x differs\n  recorded: 1\n  the spec: 2');
-    expect(text).toContain('again: bisim validate BINDING a.ndjson --config T.cfg');
+    expect(text).toContain('repeat: bisim validate BINDING a.ndjson --config T.cfg');
   });
 
   it('describes the missing prerequisite of a command that could not run', async () => {
@@ -151,8 +157,8 @@ describe('bisim explain', () => {
       verdict: 'ok',
       trace: [],
     });
-    expect(text).toMatch(/^check: it conforms \(12 states in 1 model\)/);
-    expect(text).not.toContain('again:');
+    expect(text).toMatch(/^check: the run was ok \(12 states in 1 model\)/);
+    expect(text).not.toContain('repeat:');
     const exhaustiveRun = { ...violatingRun, verdict: 'ok', trace: [], exhaustive: true };
     expect(await explain({ ...exhaustiveRun, schema: 'bisim.check.1' })).toContain(
       'next: Lose is never taken in Inbox.cfg',

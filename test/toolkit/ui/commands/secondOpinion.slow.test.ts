@@ -4,6 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { runCheck } from '../../../../conformance/ui/commands/check/runCheck.ts';
+import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import type { CheckFlags } from '../../../../conformance/ui/commands/check.ts';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
@@ -57,12 +58,12 @@ async function check(cfg: string, flags: Partial<CheckFlags> = {}) {
   await writeModel();
   await writeFile(join(folder, 'Model.cfg'), cfg);
   const context = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
-  const { report, text } = await runCheck(
+  const outcome = await runCheck(
     'Model.tla',
     { continue: false, allowOverrides: false, cache: false, ...flags },
     context,
   );
-  return { ...checkReportSchema.parse(report), text };
+  return { ...checkReportSchema.parse(outcome.report), text: outcomeText(outcome) };
 }
 
 const modelOptions = async (cfg: string) => ({

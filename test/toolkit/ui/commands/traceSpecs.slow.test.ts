@@ -6,6 +6,7 @@ import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runCheck } from '../../../../conformance/ui/commands/check/runCheck.ts';
+import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import type { CheckFlags } from '../../../../conformance/ui/commands/check.ts';
 import { withTlcInputs } from '../../../../conformance/checks/modelCheck/tlcInputs.ts';
 import { checkReportSchema } from '../../../../conformance/report/schemas/checkReport.ts';
@@ -118,12 +119,12 @@ async function check(cfg: string, log: string | undefined, flags: Partial<CheckF
   writeFileSync(join(folder, 'log'), log ?? '');
   const environment = { SECRET: 'hunter2', MAX: '1', ...(log !== undefined && { LOG: 'log' }) };
   const { signal } = new AbortController();
-  const { report, text } = await runCheck(
+  const outcome = await runCheck(
     'Follow.tla',
     { continue: false, allowOverrides: false, cache: true, ...flags },
     { signal, cwd: folder, environment, progress: { write: () => true } },
   );
-  return { ...checkReportSchema.parse(report), text };
+  return { ...checkReportSchema.parse(outcome.report), text: outcomeText(outcome) };
 }
 
 describe.skipIf(!hasStableTlc)('a trace spec', () => {

@@ -60,7 +60,7 @@ describe.skipIf(!hasJava)('check --watch', () => {
     const output = new OutputCollector();
     const progress = { write: () => true };
     const context = { signal, cwd: folder, environment: {}, progress, print: output.print };
-    const watching = runWatch('Counter.tla', flags, context);
+    const watching = runWatch('Counter.tla', { ...flags, verbose: true }, context);
     const first = await output.waitFor(/watching for changes/);
     expect(first).toMatch(
       /no violation in 6 distinct[^]*new states[^]*\nResult:\nCounter.cfg: ok[^]*Established/,
@@ -68,12 +68,13 @@ describe.skipIf(!hasJava)('check --watch', () => {
     await writeFile(module, (await readFile(module, 'utf8')).replace('n < 7', 'n < 5'));
     const second = await output.waitFor(/watching for changes/);
     expect(second).toMatch(
-      /the engine finds SmallInv violated[^]*Step\(\w+ = 2\)[^]*Result:\n.*violation \(invariant SmallInv\)/,
+      /the engine finds SmallInv violated[^]*Step\(\w+ = 2\)[^]*Result:\n.*failed \(invariant SmallInv\)/,
     );
     expect([first.match(/new states|Established/g), second.match(/initial state/g)]).toEqual([
       ['new states', 'Established'],
       ['initial state'],
     ]);
+    expect(second).toContain('\nFAILED: Counter.cfg: SmallInv does not hold\nwatching');
     expect(first + second).not.toContain('disagree');
     controller.abort();
     await expect(watching).rejects.toThrow(/abort/i);
@@ -88,7 +89,7 @@ describe.skipIf(!hasJava)('check --watch', () => {
     const progress = { write: () => true };
     const { signal } = controller;
     const context = { signal, cwd: folder, environment: {}, progress, print: output.print };
-    const watching = runWatch('Twice.tla', { ...flags, liveness: 'off' }, context);
+    const watching = runWatch('Twice.tla', { ...flags, liveness: 'off', verbose: true }, context);
     const text = await output.waitFor(/watching for changes/);
     expect(text).toMatch(/no violation in 2 distinct[^]*Twice +8 [^]*Twice.cfg: ok\n.*9 generated/);
     expect(text).not.toContain('disagree');

@@ -12,6 +12,7 @@ import {
   storeFailure,
   withExploreCommands,
 } from '../../../../conformance/ui/explore/results/exploreCommands.ts';
+import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import { openTargets } from '../../../../conformance/ui/explore/results/openTargets.ts';
 import { packSteps, unpackSteps } from '../../../../conformance/ui/explore/results/savedSteps.ts';
 import type { FailureOrigin } from '../../../../conformance/report/outcomes/failureOrigin.ts';
@@ -60,10 +61,12 @@ function failedOutcome(
   }));
   const verdict = 'violation';
   const page = { title: '', verdict, facts: [], counterexamples } as const;
-  return withExploreCommands(
-    { exitCode: 1, report: { schema: 'bisim.check.1', verdict }, text: '', cases: [], page },
+  const report = { schema: 'bisim.check.1', verdict } as const;
+  const outcome = withExploreCommands(
+    { exitCode: 1, report, text: '', ending: { summary: '' }, cases: [], page },
     { cwd, environment: { BISIM_CACHE: cache } },
   );
+  return { ...outcome, text: outcomeText(outcome) };
 }
 
 describe('saving failures', () => {
