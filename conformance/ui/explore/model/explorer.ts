@@ -431,8 +431,8 @@ export class Explorer implements ExplorerApi {
       node.importedProblem,
       (await this.isUnreproduced(node.id)) ? await this.#unreproducedText(node) : undefined,
       // A first state with a label is not meant to be an initial state, so it is not reported for
-      // violating Init.
-      node.label && !node.parent ? undefined : node.step.problem,
+      // violating Init. A diagnosis of the code says the same as the step's problem, more exactly.
+      (node.label && !node.parent) || comparison?.diagnosis ? undefined : node.step.problem,
       ...this.#evaluateProperties(node).map(({ name, result }) => {
         if ('error' in result) return `${name} cannot be evaluated: ${result.error}.`;
         const isNewViolation =
@@ -444,8 +444,10 @@ export class Explorer implements ExplorerApi {
       comparison?.differences &&
         `The code differs from the model at ${comparison.differences.parts[0]!.at.replace(/ has$/, '')}.`,
     ];
-    const [first, ...others] = [...new Set(problems)].filter((each) => each !== undefined);
-    return others.reduce((text, each) => `${text.replace(/\.?$/, '.')} ${each}`, first!);
+    const [first, ...others] = problems.filter(
+      (each, i) => each && !problems.slice(0, i).some((earlier) => earlier?.includes(each)),
+    );
+    return others.reduce<string>((text, each) => `${text.replace(/\.?$/, '.')} ${each}`, first!);
   }
 
   async #toPathSteps(nodes: readonly TreeNode[]): Promise<PathStep[]> {

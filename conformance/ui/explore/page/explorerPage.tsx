@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { repeats } from '../../../report/viewer/traceList.tsx';
 import type { ExplorerApi } from '../api.ts';
 import { ActionsPanel } from './actionsPanel.tsx';
 import { fragmentOf, Navigation, type NavigationState } from './navigation.ts';
@@ -89,8 +90,9 @@ export function Banner({ title, text }: { readonly title: string; readonly text:
   );
 }
 
-function Description({ text }: { readonly text: string }): VNode {
-  const [summary, ...rest] = text.trim().split('\n');
+/** `problem` is what the state panel says about the current step. */
+function Description({ text, problem }: Readonly<Record<'text' | 'problem', string>>): VNode {
+  const [summary = '', ...rest] = text.trim().split('\n');
   if (rest.length === 0)
     return (
       <p class="banner muted" tabIndex={0}>
@@ -99,7 +101,7 @@ function Description({ text }: { readonly text: string }): VNode {
     );
   return (
     <details class="banner">
-      <summary>{summary}</summary>
+      <summary>{repeats(problem, summary) ? 'The saved failure in full' : summary}</summary>
       <pre>{rest.join('\n')}</pre>
     </details>
   );
@@ -121,6 +123,7 @@ export function ExplorerPage({ api }: { readonly api: ExplorerApi }): VNode {
   );
   const index = snapshot?.branch.route.scenario ?? -1;
   const { description = '', schedule } = snapshot?.overview.scenarios[index] ?? {};
+  const { problem = '' } = snapshot?.branch.steps[snapshot.current] ?? {};
   return (
     <div class="explorer">
       <div class="busy" hidden={!isBusy} />
@@ -140,7 +143,7 @@ export function ExplorerPage({ api }: { readonly api: ExplorerApi }): VNode {
       {error !== undefined && <Banner title="The request failed." text={error} />}
       {description && (
         <aside aria-label="Description">
-          <Description text={description} />
+          <Description text={description} problem={problem} />
         </aside>
       )}
       {schedule && (

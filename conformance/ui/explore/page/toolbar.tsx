@@ -65,7 +65,7 @@ export function Toolbar({ navigation, snapshot }: PanelProps): VNode {
       <Stepper current={current} first={-1} count={branch.steps.length} onMove={navigation.move} />
       <div class="tools">
         {overview.isOffline && <span class="badge">offline</span>}
-        {overview.scenarios.length > 0 && (
+        {overview.scenarios.some((_, index) => index !== branch.route.scenario) && (
           <select
             aria-label="Scenario"
             value={branch.route.scenario ?? ''}

@@ -12,6 +12,7 @@ import { falseConjunctLines } from '../../../report/text/conjunctText.ts';
 import type { EntryTable } from '../../../report/views/entryTables.ts';
 import type { BehaviourView, StepView } from '../../../report/views/reportPage.ts';
 import { LassoNote } from '../../../report/viewer/stepper.tsx';
+import { repeats } from '../../../report/viewer/traceList.tsx';
 import { StaticTrace, type TraceData } from '../../../report/viewer/traceViewer.tsx';
 import { Markup, truncateText } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
@@ -75,23 +76,14 @@ function entryTable({ title, indexes, rows, omittedCount }: EntryTable): VNode {
 }
 
 function article(behaviour: BehaviourView, id: string): VNode {
-  const {
-    title,
-    reason,
-    steps,
-    lasso,
-    back: loopStep,
-    repeat: repeatCommand,
-    explore: exploreCommand,
-  } = behaviour;
+  const { title, reason, steps, lasso, back: loopStep, repeat, explore } = behaviour;
   const data: TraceData = { id, steps: steps.map(truncateStep), lasso };
   const [summary = '', ...rest] = truncateText(reason, valueMax).split('\n');
-  const isInTitle = title.includes(summary.replace(/^[a-z]+: /, ''));
   const causeLines = behaviour.falseConjunct ? falseConjunctLines(behaviour.falseConjunct) : [];
   return (
     <article class="behaviour" aria-label={title}>
       <h3>{title}</h3>
-      {!isInTitle && <p class="reason">{summary}</p>}
+      {!repeats(title, summary) && <p class="reason">{summary}</p>}
       {rest.length > 0 && (
         <details class="more">
           <summary>In full</summary>
@@ -123,15 +115,13 @@ function article(behaviour: BehaviourView, id: string): VNode {
         lasso={lasso}
         loopAction={loopStep?.action && truncateText(stepTitle(loopStep), valueMax)}
       />
-      {repeatCommand !== undefined && (
-        <p class="repeat">
-          Repeat: <code>{repeatCommand}</code>
-        </p>
-      )}
-      {exploreCommand !== undefined && (
-        <p class="repeat">
-          Explore: <code>{exploreCommand}</code>
-        </p>
+      {Object.entries({ repeat, explore }).map(
+        ([label, command]) =>
+          command && (
+            <p class="repeat">
+              {label}: <code>{command}</code>
+            </p>
+          ),
       )}
     </article>
   );

@@ -116,6 +116,10 @@ describe.skipIf(!hasJava || executablePath === undefined)(
       await page.goto(url);
       for (const [name, text] of Object.entries(panelTexts))
         expect(await page.getByRole('region', { name, exact: true }).innerText()).toContain(text);
+      if (codeLevel !== undefined) {
+        const text = await page.locator('body').innerText();
+        expect(text.split(panelTexts['State']!).length - 1, text).toBe(1);
+      }
       expect(problems).toEqual([]);
 
       const { steps } = await api.scenario({ index: 0 });
