@@ -63,6 +63,7 @@ async function run(options: SimulationOptions): Promise<HarnessRun> {
     deviation,
     counts,
     history: isKeyValue ? clientHistory : undefined,
+    timeUnit: 'simulated microseconds',
   };
 }
 

@@ -47,6 +47,8 @@ export interface HarnessRun {
    * are linearizable, and the HTML report draws them.
    */
   readonly history?: readonly Operation[] | undefined;
+  /** The unit of the times in `history`, such as `milliseconds`, for the axis of its timeline. */
+  readonly timeUnit?: string | undefined;
 }
 
 /**

@@ -41,7 +41,7 @@ export function Chart(props: ChartProps): VNode {
       <div class="tl-axis" style={{ height: px(axisLineCount * lineHeight + 4) }}>
         <span>client</span>
         <div style={{ width: px(view.width) }}>
-          <small>time in {analysis.data.timeUnit ?? 'the history’s own unit'} →</small>
+          <small>time{analysis.data.timeUnit && ` in ${analysis.data.timeUnit}`} →</small>
           {visibleTicks(layout, view).map(({ x, text }) => (
             <span style={{ left: px(x), top: px(lineHeight + 2) }}>{text}</span>
           ))}

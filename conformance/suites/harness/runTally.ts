@@ -94,7 +94,8 @@ export class RunTally {
     await this.#addHistory(`${title} (seed ${seed})`, run);
   }
 
-  async #addHistory(title: string, { history = [], historyResult }: CheckedRun): Promise<void> {
+  async #addHistory(title: string, run: CheckedRun): Promise<void> {
+    const { history = [], historyResult, timeUnit } = run;
     if (historyResult === undefined) return;
     this.#historyCount += 1;
     this.#evidence.add(historyResult);
@@ -102,9 +103,9 @@ export class RunTally {
       this.addGap(id, text, { name, count });
     const { verdict, reason = '' } = historyResult;
     const source = `${this.#harness.name}, ${title}`;
-    if (verdict === 'ok') this.#sample = sampleHistory(this.#sample, history, source);
+    if (verdict === 'ok') this.#sample = sampleHistory(this.#sample, history, source, timeUnit);
     else if (verdict === 'violation')
-      this.#timelines.push(await violationView(source, history, historyResult));
+      this.#timelines.push(await violationView(source, history, historyResult, timeUnit));
     else this.addGap('undecided', `${title}: its history could not be decided: ${reason}`);
   }
 

@@ -89,6 +89,7 @@ const runSchema = z.strictObject({
   deviation: z.strictObject({ step: count, reason: z.string() }).optional(),
   counts: z.record(z.string(), z.number()),
   skipped: z.record(z.string(), count).optional(),
+  timeUnit: z.string().optional(),
   history: z
     .array(
       z.looseObject({

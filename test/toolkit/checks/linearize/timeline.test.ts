@@ -190,22 +190,22 @@ describe('timeline page', () => {
 
   const date = (second: number): string => `2026-01-05T10:00:0${second}Z`;
   it.each([
-    ['the history’s own unit', [put]],
-    ['seconds', [{ ...put, invoke: date(0), return: date(1) }]],
+    ['time', [put]],
+    ['time in seconds', [{ ...put, invoke: date(0), return: date(1) }]],
     [
-      'line numbers',
+      'time in line numbers',
       [
         { type: 'invoke', process: 0, op: 'put', key: 'k', value: 1 },
         { type: 'ok', process: 0 },
       ],
     ],
-  ])('labels the time axis of a file in %s', async (unit, lines) => {
+  ])('labels the time axis of a file "%s"', async (label, lines) => {
     const folder = mkdtempSync(join(tmpdir(), 'bisim-timeline-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const file = join(folder, 'history.jsonl');
     writeFileSync(file, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
     const { timeline } = await linearizeFile(file, { timeline: {} });
-    expect(timeline).toContain(`<small>time in ${unit} →</small>`);
+    expect(timeline).toContain(`<small>${label} →</small>`);
   });
 
   it('labels the time axis with the unit that the caller gives, escaped', () => {

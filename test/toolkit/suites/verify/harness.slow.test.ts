@@ -98,12 +98,13 @@ describe.skipIf(!hasJava)('a harness', () => {
         { process: 'ann', op: 'put', key: 'k', value: 'new', invoke: 0, return: 2, status: 'ok' },
         { process: 'bob', op: 'get', key: 'k', result: 'new', invoke: 1, return: 3, status: 'ok' },
         { process: 'ann', op: '${op}', key: 'k', result: ${result}, invoke: 4, return: 5, status: 'ok' },
-      ] }),`;
+      ], timeUnit: 'ticks' }),`;
     const args = ['--only', 'whole', '--reporter', 'html=report.html'];
     const readPage = (): string => readFileSync(join(project.root, 'report.html'), 'utf8');
 
     const passed = await verify(runReading("'new'"), args);
     expect(passed.report.harnesses).toMatchObject([{ verdict: 'ok', histories: 3 }]);
+    expect(readPage()).toContain('time in ticks');
     expect(readPage()).toMatch(/A linearizable client history[^]*from whole, run 1 /);
 
     const ignored = await verify(runReading('false', 'delete'), args);
