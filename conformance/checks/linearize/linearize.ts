@@ -82,7 +82,6 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
     cases: results.map((result) => toReportCase(result, repeat([result.file]))),
     page: {
       title: 'bisim linearize',
-      verdict: combined.verdict,
       facts: [
         ['consistency', consistency],
         ['model', modelName],

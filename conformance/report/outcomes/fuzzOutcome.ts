@@ -20,10 +20,9 @@ const caseVerdicts = { ok: 'passed', violation: 'failed', unknown: 'error' } as 
 const stepsShownMax = 500;
 
 export function fuzzOutcome(report: FuzzReport, isInterrupted = false, verbose = false): Outcome {
-  const { verdict, cluster, seconds, claims = [], gaps = [], strict } = report;
+  const { cluster, seconds, claims = [], gaps = [], strict } = report;
   const page: ReportPage = {
     title: `bisim fuzz: ${cluster}`,
-    verdict,
     facts: [
       ['Search (not exhaustive)', fuzzWork(report)],
       ['Events', eventsText(report) || 'none'],

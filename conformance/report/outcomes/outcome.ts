@@ -14,6 +14,8 @@ export interface ReportCase {
   readonly group: string;
   readonly name: string;
   readonly verdict: 'passed' | 'failed' | 'error' | 'skipped';
+  /** The case is an error only because another case did not pass. */
+  readonly isBlocked?: boolean;
   readonly seconds?: number;
   /** A one-line summary. */
   readonly message?: string;

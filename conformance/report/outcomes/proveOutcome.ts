@@ -138,10 +138,8 @@ export function proveOutcome(
     cases: proofCases(module, name, proof),
     page: {
       title: `bisim prove ${module}`,
-      verdict: report.verdict,
       facts: [
-        ['Result', proof.result],
-        ['Scope', scopeText(proof) || '–'],
+        ['Scope', scopeText(proof)],
         ['Obligations', obligationCounts(proof)],
         ['Solver', solverText(proof)],
         ['Seconds', formatSeconds(proof.seconds)],

@@ -63,7 +63,7 @@ function casesOf(report: VerifyReport): ReportCase[] {
     })),
     ...harnesses.map((it) => tieredCase(it, `${runsSummary(it)}: ${countsSummary(it.counts)}`)),
     ...clusters.map((cluster) => fuzzCase(cluster, cluster.name)),
-    ...mutants.list.map(mutantCase),
+    ...mutants.list.map((each) => mutantCase(each, [...models, ...proofs])),
   ];
   return [
     ...cases.map((each) => withoutGapWarnings(each, report)),
@@ -154,15 +154,8 @@ const mutantVerdicts = {
   skipped: 'skipped',
 } as const;
 
-function mutantCase({
-  id,
-  title,
-  file,
-  model,
-  verdict,
-  reason,
-  seconds: time,
-}: MutantReport): ReportCase {
+function mutantCase(mutant: MutantReport, checks: (ModelReport | VerifiedProof)[]): ReportCase {
+  const { id, title, file, model, verdict, reason, seconds: time } = mutant;
   const base = {
     group: `mutants of ${model}`,
     name: `${id}: ${title} (${file})`,
@@ -174,6 +167,7 @@ function mutantCase({
     ...base,
     message: `${verdict}: ${reason}`,
     details: `repeat: ${verifyOnlyCommand(model)}`,
+    isBlocked: checks.some((each) => each.name === model && each.verdict !== 'ok'),
     // A mutant that was not judged says nothing about its file.
     ...(verdict === 'survived' && { file }),
   };

@@ -12,14 +12,20 @@ import type { FuzzReport } from '../schemas/fuzzReport.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
 import type { ProofReport } from '../schemas/proveReport.ts';
 import type { ScheduleReport } from '../schemas/schedule.ts';
+import type { FalseGuard } from '../schemas/validateReport.ts';
 import type { FailureOrigin } from '../outcomes/failureOrigin.ts';
 
 export type Fact = readonly [label: string, value: string];
 
+export interface Status {
+  readonly kind: ReportVerdict;
+  /** The kind, or a more exact text such as "ok, sampled". */
+  readonly verdict: string;
+}
+
 export interface ReportPage extends PageSections {
   readonly title: string;
-  readonly verdict: ReportVerdict | 'counts changed';
-  /** Shown in the page's header. */
+  /** Shown in the page's header, except for those without a value. */
   readonly facts: readonly Fact[];
   /** If present, the page itself has only failures, and all other sections belong to a protocol. */
   readonly overview?: Overview;
@@ -44,28 +50,26 @@ export interface Omission {
 }
 
 /** A row of the overview, and its collapsed details. */
-export interface ProtocolView {
+export interface ProtocolView extends Status {
   readonly title: string;
   readonly note?: string;
-  readonly verdict: string;
   readonly cacheNote: string | undefined;
   /** The cells of the row. A column that is empty in every row is omitted. */
-  readonly figures: Readonly<
-    Record<
-      | 'models'
-      | 'states'
-      | 'checkers'
-      | 'replayed'
-      | 'schedules'
-      | 'proofs'
-      | 'sampled'
-      | 'mutants',
-      readonly Figure[]
-    >
-  >;
+  readonly figures: Readonly<Record<keyof typeof figureTitles, readonly Figure[]>>;
   readonly facts: readonly Fact[];
   readonly sections: PageSections;
 }
+
+export const figureTitles = {
+  models: 'Models',
+  states: 'States',
+  checkers: 'Safety checked by',
+  replayed: 'Transitions run on code',
+  schedules: 'Schedules of calls',
+  proofs: 'Proofs',
+  sampled: 'Runs and histories',
+  mutants: 'Mutants killed',
+};
 
 export interface Figure {
   readonly value: string;
@@ -99,16 +103,15 @@ export interface ProofView extends ProofReport {
   readonly name: string;
 }
 
-export interface ModelRow {
+export interface ModelRow extends Status {
   readonly name: string;
-  readonly verdict: string;
   /** How the model was searched, and by which checkers. */
   readonly search?: string;
   /** The number of distinct states. */
   readonly distinct: number;
   readonly depth: number;
-  readonly edges: number;
-  readonly replayed: number;
+  readonly edges?: number;
+  readonly replayed?: number;
   readonly histories?: number;
   readonly seconds: number;
 }
@@ -196,6 +199,8 @@ export interface BehaviourView {
   readonly steps: readonly StepView[];
   /** The innermost false part of the violated property, in the last step. */
   readonly falseConjunct?: QuotedConjunct;
+  /** The guard that forbids the last event of a recorded trace. */
+  readonly falseGuard?: FalseGuard | undefined;
   /** For a cluster: the entries on which its nodes differ in the last step. */
   readonly entryTables?: readonly EntryTable[];
   /** Why a trace spec cannot follow its log beyond these steps. */
@@ -225,7 +230,7 @@ export interface BehaviourView {
 
 export interface HistoryView {
   readonly title: string;
-  readonly verdict: string;
+  readonly verdict: ReportVerdict;
   readonly reason?: string;
   /** A page from `timelineHtml`, whose content the report embeds; empty if there is none. */
   readonly timeline: string;

@@ -20,6 +20,7 @@ import {
   verdictWord,
   isSampled,
   omittedChecksText,
+  onlyReplayed,
   scopeOf,
   titleOf,
   unselectedChecks,
@@ -36,6 +37,7 @@ import type {
   ReportAttachments,
   ReportPage,
 } from './reportPage.ts';
+import { failuresByCause } from '../text/verifyFailures.ts';
 import { scheduleFacts } from '../text/scheduleText.ts';
 import type { ModelReport, OmittedTier, VerifyReport } from '../schemas/verifyReport.ts';
 
@@ -44,19 +46,17 @@ const namesMax = 3;
 
 export function verifyPage(report: VerifyReport, attachments: ReportAttachments): ReportPage {
   const protocols = protocolsOf(report, attachments);
-  const notChecked = omissionsOf(report);
   return {
     title: 'bisim verify',
-    verdict: hasOnlyChangedCounts(report) ? 'counts changed' : report.verdict,
     facts: factsOf(report),
-    problems: report.problems,
+    problems: failuresByCause(report).map((group) => group.flatMap((it) => it.problems).join('\n')),
     counterexamples: attachments.counterexamples.filter(({ expectedBy }) => !expectedBy),
     histories: attachments.histories,
     overview: {
-      scope: scopeOf(report),
+      scope: [...(hasOnlyChangedCounts(report) ? ['counts changed'] : []), ...scopeOf(report)],
       lead: leadOf(report, protocols),
       protocols,
-      notChecked,
+      notChecked: omissionsOf(report),
       sample: attachments.sample,
     },
   };
@@ -81,16 +81,16 @@ function leadOf(report: VerifyReport, protocols: readonly ProtocolView[]): strin
   const uncheckedCount = uncheckedTitles(report, directories).length;
   const total = protocols.length + uncheckedCount;
   const covered = `${uncheckedCount === 0 ? '' : `${protocols.length} of `}${total} protocols`;
-  const failed = protocols.filter((each) => each.verdict === 'violation').map(({ title }) => title);
+  const failed = protocols.filter((each) => each.kind === 'violation').map(({ title }) => title);
   const where = failed.length <= namesMax ? failed.join('; ') : `${failed.length} protocols`;
   const outcome = {
-    ok: `Every check that ran passed${total > 1 ? `, in ${covered}` : ''}.`,
+    ok: `Every check that ran is ok${total > 1 ? `, in ${covered}` : ''}.`,
     violation: `A check failed${where && ` in ${where}`}.`,
     error: 'Some checks could not run, so this is not a pass.',
     unknown: 'Some checks were inconclusive, so this is not a pass.',
     interrupted: 'The run was interrupted. Only the checks that had finished are listed.',
   }[verdict];
-  const controls = `As a control, the checks rejected ${knownBad.rejected} of ${counted(knownBad.total, 'known-bad case')}.`;
+  const controls = `The checks detected ${knownBad.rejected} of ${counted(knownBad.total, 'negative control')} (deliberate faults).`;
   return [
     outcome,
     ...(knownBad.total === 0 ? [] : [controls]),
@@ -99,15 +99,14 @@ function leadOf(report: VerifyReport, protocols: readonly ProtocolView[]): strin
 }
 
 function factsOf({ environment, proofs = [], seed, seconds }: VerifyReport): Fact[] {
-  const facts: (readonly [string, string | null | undefined])[] = [
-    ['TLC', environment.tlc],
-    ['Solver', proofs[0] && solverText(proofs[0])],
-    ['Java', environment.java],
+  return [
+    ['TLC', environment.tlc ?? ''],
+    ['Solver', proofs[0] ? solverText(proofs[0]) : ''],
+    ['Java', environment.java ?? ''],
     ['Node', environment.node],
     ['Seed', String(seed)],
     ['Seconds', formatSeconds(seconds)],
   ];
-  return facts.flatMap(([label, value]) => (value ? [[label, value] as const] : []));
 }
 
 function omissionsOf(report: VerifyReport): Omission[] {
@@ -148,7 +147,8 @@ function tierOmission(
 }
 
 function protocolsOf(report: VerifyReport, attachments: ReportAttachments): ProtocolView[] {
-  const viewOf = ({ checks, verdict }: ProtocolChecks): Omit<ProtocolView, 'title'> => ({
+  const viewOf = ({ checks, kind, verdict }: ProtocolChecks): Omit<ProtocolView, 'title'> => ({
+    kind,
     verdict,
     cacheNote: cacheNoteOf(checks),
     figures: figuresOf(checks, attachments),
@@ -295,11 +295,11 @@ function searchText(model: ModelReport, attachments: ReportAttachments): string 
 
 function modelRow(model: ModelReport, attachments: ReportAttachments): ModelRow {
   const { source, verdict, cached } = model;
-  // Replaying a graph that an earlier run saved does not check the model.
-  const passed = source === 'recording' ? 'replayed, not checked' : 'ok';
   return {
     ...model,
-    verdict: verdict !== 'ok' ? verdictWord(model) : isSampled(model) ? 'ok, sampled' : passed,
+    kind: verdict,
+    verdict: verdict === 'ok' && isSampled(model) ? 'ok, sampled' : verdictWord(model),
+    ...(verdict === 'ok' && source === 'recording' && onlyReplayed),
     search: searchText(model, attachments) + (cached || model.modelCheckCached ? ' (cached)' : ''),
   };
 }

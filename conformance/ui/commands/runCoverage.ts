@@ -122,7 +122,6 @@ function buildOutcome(
     cases: results.map((result) => toReportCase(result, policy)),
     page: {
       title: 'Coverage of the spec',
-      verdict: report.verdict,
       facts: bindings.map((result) => [
         result.binding,
         `${result.reached} of ${result.edges} transitions, ${result.statesReached} of ${result.states} states`,

@@ -141,10 +141,9 @@ function toReportCases(report: ReplayReport, path: string): ReportCase[] {
 }
 
 function buildPage(report: ReplayReport, origin: FailureOrigin | undefined): ReportPage {
-  const { binding, model, mode, verdict, paths, steps, edges, replayed, seed } = report;
+  const { binding, model, mode, paths, steps, edges, replayed, seed } = report;
   return {
     title: `Replay of ${binding}`,
-    verdict,
     facts: [
       ['model', model],
       ['mode', mode],

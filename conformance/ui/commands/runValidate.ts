@@ -19,7 +19,7 @@ import type { CheckedInput, Place } from '../../report/text/inputsText.ts';
 import { counted } from '../../report/text/columns.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
-import type { ReportPage, BehaviourView } from '../../report/views/reportPage.ts';
+import type { ReportPage, BehaviourView, StepView } from '../../report/views/reportPage.ts';
 import type { Rejection, ValidateReport } from '../../report/schemas/validateReport.ts';
 import { createFollowProgress, followTrace } from '../../checks/validate/followTrace.ts';
 import { rejectionAdvice, rejectionLine, rejectionLines } from '../../report/text/rejectionText.ts';
@@ -254,15 +254,15 @@ function toReportCase(trace: ValidatedTrace, group: string): ReportCase {
 }
 
 function buildPage(outcome: ValidateOutcome, name: string, model: FailureOrigin): ReportPage {
-  const { verdict, spec, cfg, traces, knownBad, problems, tlc } = outcome;
+  const { spec, cfg, traces, knownBad, problems, tlc } = outcome;
+  const { rejected, total } = knownBad;
   const accepted = traces.filter((trace) => trace.verdict === 'accepted').length;
   return {
-    title: `Recorded runs of ${name} against ${spec}`,
-    verdict,
+    title: `bisim validate ${name === spec ? spec : `${name} (${spec})`}`,
     facts: [
       ['Model', cfg],
-      ['Traces accepted', `${accepted} of ${traces.length}`],
-      ['Corrupted copies rejected', `${knownBad.rejected} of ${knownBad.total}`],
+      ['Traces that match the spec', `${accepted} of ${traces.length}`],
+      ['Negative controls detected', total === 0 ? '' : `${rejected} of ${total}`],
       ['TLC', tlc],
     ],
     counterexamples: traces.flatMap((trace) => rejectionCounterexample(trace, model)),
@@ -275,22 +275,23 @@ function buildPage(outcome: ValidateOutcome, name: string, model: FailureOrigin)
  * that event with its recorded values.
  */
 function rejectionCounterexample(
-  { name, rejection, run }: ValidatedTrace,
+  { name, rejection, run, matched }: ValidatedTrace,
   model: FailureOrigin,
 ): BehaviourView[] {
   if (rejection === undefined) return [];
-  const { event, lastMatched, state, differences } = rejection;
-  const toArgumentList = (
-    args: Readonly<Record<string, string>>,
-  ): { name: string; value: string }[] =>
-    Object.entries(args).map(([key, value]) => ({ name: key, value }));
-  const stepsBefore =
-    state === undefined ? [] : [{ ...describeEvent(lastMatched), state, changed: [] }];
+  const { event, lastMatched, state, differences, falseGuard } = rejection;
+  // Events count from 1, after the initial state.
+  const callOf = (recorded: typeof event, number: number): Omit<StepView, 'state' | 'changed'> => ({
+    number,
+    ...(recorded ? { action: recorded.actions.join(' then ') } : { label: 'Initial state' }),
+    args: Object.entries(recorded?.args ?? {}).map(([key, value]) => ({ name: key, value })),
+  });
+  const before = state && event ? [{ ...callOf(lastMatched, matched), state, changed: [] }] : [];
   const recordedValues = Object.fromEntries(
     differences.map((each) => [each.variable, each.recorded]),
   );
   const rejectedStep = {
-    ...describeEvent(event),
+    ...callOf(event, event ? matched + 1 : 0),
     state: { ...state, ...recordedValues },
     changed: Object.keys(recordedValues),
   };
@@ -298,16 +299,6 @@ function rejectionCounterexample(
   // `isUnconstrained` lets the explorer follow the run beyond the cfg's constraints.
   const origin = { ...model, constants: run?.constants, isUnconstrained: true };
   const modelSteps = rejectedSteps(rejection, run);
-  return [{ title: name, reason, steps: [...stepsBefore, rejectedStep], origin, modelSteps }];
-
-  function describeEvent(recordedEvent: typeof event): {
-    action?: string;
-    args: ReturnType<typeof toArgumentList>;
-  } {
-    if (recordedEvent === undefined) return { args: [] };
-    return {
-      action: recordedEvent.actions.join(' then '),
-      args: toArgumentList(recordedEvent.args),
-    };
-  }
+  const steps = [...before, rejectedStep];
+  return [{ title: name, reason, falseGuard, steps, origin, modelSteps }];
 }

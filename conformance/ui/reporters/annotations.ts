@@ -1,6 +1,7 @@
-/** Lists the problems of an outcome with their places, for GitHub and for editors. */
+/** Lists the problems of an outcome with their places, for GitHub, editors and the HTML report. */
 import { detailLines, type Diagnostic, type Excerpt } from '../../base/errors/diagnostic.ts';
 import { preventsPass } from '../../base/verdict/conclude.ts';
+import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { gapAdvice, gapSentence, type Concluded } from '../../report/text/conclusionText.ts';
 
@@ -15,32 +16,48 @@ export interface Annotation {
 
 const skippedListedMax = 10;
 
-export function annotationsOf({ cases, report }: Outcome): Annotation[] {
+export type ShownCase = Omit<ReportCase, 'verdict'> & {
+  verdict: ReportCase['verdict'] | 'unknown';
+};
+
+/** Cases have JUnit's verdicts, in which an inconclusive or a blocked check is an error too. */
+export function shownCases({ cases, exitCode }: Outcome): ShownCase[] {
+  const error = exitCode === exitCodes.inconclusive ? 'unknown' : 'error';
+  return cases.map((each) =>
+    each.verdict === 'error' ? { ...each, verdict: each.isBlocked ? 'skipped' : error } : each,
+  );
+}
+
+export const pageOf = ({ page, report }: Outcome): NonNullable<Outcome['page']> =>
+  page ?? { title: `bisim ${report.schema.split('.')[1]}`, facts: [] };
+
+export function annotationsOf(outcome: Outcome): Annotation[] {
+  const cases = shownCases(outcome);
   return [
     ...cases.filter(isFailure).map(failureAnnotation),
     ...skippedAnnotations(cases),
-    ...gapAnnotations(report),
+    ...gapAnnotations(outcome.report),
     ...cases.flatMap(warningAnnotations),
     ...cases.flatMap(diagnosticAnnotations),
   ];
 }
 
-export function isFailure({ verdict }: ReportCase): boolean {
-  return verdict === 'failed' || verdict === 'error';
+export function isFailure({ verdict }: ShownCase): boolean {
+  return verdict !== 'passed' && verdict !== 'skipped';
 }
 
-export const titleOf = ({ group, name }: ReportCase): string =>
+export const titleOf = ({ group, name }: ShownCase): string =>
   group === name ? name : `${group}: ${name}`;
 
 /** The diagnostic that locates the failure of a case, and so needs no annotation of its own. */
-function failureDiagnostic(reportCase: ReportCase): Diagnostic | undefined {
+function failureDiagnostic(reportCase: ShownCase): Diagnostic | undefined {
   if (!isFailure(reportCase)) return undefined;
   return reportCase.diagnostics?.find(
     ({ severity, file }) => severity === 'error' && file !== undefined,
   );
 }
 
-function failureAnnotation(reportCase: ReportCase): Annotation {
+function failureAnnotation(reportCase: ShownCase): Annotation {
   const title = titleOf(reportCase);
   const text = withDetails(reportCase.message ?? '', reportCase.details) || title;
   return { severity: 'error', title, text, place: failureDiagnostic(reportCase) ?? reportCase };
@@ -53,7 +70,7 @@ function withDetails(message: string, details = ''): string {
   return [message, details].filter((part) => part !== '').join('\n');
 }
 
-function skippedAnnotations(cases: readonly ReportCase[]): Annotation[] {
+function skippedAnnotations(cases: readonly ShownCase[]): Annotation[] {
   const skipped = cases.filter(({ verdict }) => verdict === 'skipped');
   if (skipped.length === 0) return [];
   const list = skipped.slice(0, skippedListedMax).map(({ name, message }) => `${name}: ${message}`);
@@ -75,7 +92,7 @@ function gapAnnotations({ gaps = [], strict = false }: Concluded): Annotation[] 
 }
 
 /** Reports and recorded graphs store warnings as text. One about a place in a spec starts with it. */
-function warningAnnotations(reportCase: ReportCase): Annotation[] {
+function warningAnnotations(reportCase: ShownCase): Annotation[] {
   return (reportCase.warnings ?? []).map((text) => {
     const [, file, line, column] = /^(.+?\.tla):(\d+):(\d+): /.exec(text) ?? [];
     const place = file ? { file, line: Number(line), column: Number(column) } : reportCase;
@@ -83,7 +100,7 @@ function warningAnnotations(reportCase: ReportCase): Annotation[] {
   });
 }
 
-function diagnosticAnnotations(reportCase: ReportCase): Annotation[] {
+function diagnosticAnnotations(reportCase: ShownCase): Annotation[] {
   const failure = failureDiagnostic(reportCase);
   return (reportCase.diagnostics ?? [])
     .filter((each) => each !== failure && each.file !== undefined)

@@ -9,16 +9,17 @@
  */
 import { escapeControlCharacters, locationPrefix } from '../../base/errors/diagnostic.ts';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
+import { verdictWordOf } from '../../report/text/outcomeText.ts';
 import { terminalText } from '../../report/text/terminalText.ts';
 import { annotationsOf, type Annotation } from './annotations.ts';
 
 export function editorProblems(outcome: Outcome): string {
-  const verdict = `${outcome.report.verdict} (exit ${outcome.exitCode})`;
+  const verdict = `${verdictWordOf(outcome.exitCode)} (exit ${outcome.exitCode})`;
   return terminalText([...annotationsOf(outcome).flatMap(problemLines), verdict, ''].join('\n'));
 }
 
 /** A message may start with its own place and severity, as in `Lock.tla:4:2: error: `. */
-const ownPrefix = /^(.+?\.(tla|cfg):\d+:\d+: )?(error: )?/;
+const ownPrefix = /^(.+?\.(tla|cfg):\d+:\d+: )?((error|warning|note): )?/;
 
 function problemLines({ severity, title, text, place }: Annotation): string[] {
   // An editor shows only the summary, so one that ends in a colon takes the next line along.
@@ -26,7 +27,7 @@ function problemLines({ severity, title, text, place }: Annotation): string[] {
   const { file, line = 1, column = 1 } = place;
   const heading =
     file === undefined
-      ? `${severity}: ${summary}`
+      ? `${severity}: ${summary.replace(ownPrefix, '$1')}`
       : `${locationPrefix({ file, line, column })}${severity}: ${summary.replace(ownPrefix, '')}`;
   return [
     escapeControlCharacters(heading).replaceAll('\n', ' '),

@@ -6,6 +6,7 @@
  * another, or break out of its place in the summary.
  */
 import { isAbsolute, relative, resolve, sep } from 'node:path';
+import { groupBy } from '../../base/collections/groupBy.ts';
 import { findGitRoot } from '../../base/io/gitRoot.ts';
 import {
   establishedOf,
@@ -14,10 +15,13 @@ import {
   gapSentence,
   type Concluded,
 } from '../../report/text/conclusionText.ts';
-import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
+import type { Outcome } from '../../report/outcomes/outcome.ts';
+import { plainVerdict } from '../../report/outcomes/protocolChecks.ts';
+import { verdictWordOf } from '../../report/text/outcomeText.ts';
 import { withoutControlCharacters } from '../../report/text/terminalText.ts';
-import type { Overview, ProtocolView } from '../../report/views/reportPage.ts';
-import { annotationsOf, isFailure, titleOf, type Annotation } from './annotations.ts';
+import { figureTitles, type Overview, type ProtocolView } from '../../report/views/reportPage.ts';
+import { annotationsOf, isFailure, pageOf, shownCases, titleOf } from './annotations.ts';
+import type { Annotation, ShownCase } from './annotations.ts';
 
 /** Returns one workflow command per line. GitHub shows one without a file on the job itself. */
 export function githubAnnotations(outcome: Outcome, workspace?: Workspace): string {
@@ -68,18 +72,21 @@ function escapeProperty(text: string): string {
 }
 
 /** Markdown for $GITHUB_STEP_SUMMARY. */
-export function githubSummary({ report, cases, page }: Outcome): string {
-  const count = (wanted: ReportCase['verdict']): number =>
-    cases.filter(({ verdict }) => verdict === wanted).length;
+export function githubSummary(outcome: Outcome): string {
+  const { report, exitCode, ending } = outcome;
+  const { title, facts, overview } = pageOf(outcome);
+  const cases = shownCases(outcome);
   const failed = cases.filter(isFailure);
-  const command = report.schema.split('.')[1] ?? '';
-  const verdict = [report.verdict, ...(page?.overview?.scope ?? [])].join(', ');
+  const groups = groupBy(cases, (it) =>
+    it.verdict === 'passed' ? 'ok' : plainVerdict(it.verdict),
+  );
+  const counts = [...groups].map(([word, { length }]) => `${length} ${word}`).join(', ');
+  const verdict = [verdictWordOf(exitCode), ...(overview?.scope ?? [])].join(', ');
   const lines = [
-    `### ${escapeMarkdown(page?.title ?? `bisim ${command}`)}: ${escapeMarkdown(verdict)}`,
-    '',
-    `${count('passed')} passed, ${failed.length} failed, ${count('skipped')} skipped`,
-    ...factTable(page?.facts ?? []),
-    ...(page?.overview ? overviewLines(page.overview) : []),
+    `### ${escapeMarkdown(title)}: ${escapeMarkdown(verdict)}`,
+    ...(ending ? ['', escapeMarkdown(ending.summary.slice(0, bulletLengthMax))] : []),
+    ...factTable([['Checks', counts], ...facts]),
+    ...(overview ? overviewLines(overview) : []),
     ...cases.flatMap(warningLines),
     ...failed.slice(0, failuresInSummaryMax).flatMap(failureLines),
   ];
@@ -107,16 +114,7 @@ function bulletList(title: string, items: readonly string[]): string[] {
   return ['', `**${title}**`, '', ...listed, ...more];
 }
 
-const figureLabels: Readonly<Record<keyof ProtocolView['figures'], string>> = {
-  models: 'Models searched exhaustively',
-  states: 'States',
-  checkers: 'Safety checked by',
-  replayed: 'Edges replayed',
-  schedules: 'Schedules',
-  proofs: 'Proofs',
-  sampled: 'Sampled',
-  mutants: 'Mutants killed',
-};
+const figureLabels = { ...figureTitles, models: 'Exhaustive models', sampled: 'Sampled' };
 
 /** Says what the run covered and what it left out, as the first screen of the HTML report does. */
 function overviewLines({ lead, protocols, notChecked }: Overview): string[] {
@@ -130,20 +128,20 @@ function overviewLines({ lead, protocols, notChecked }: Overview): string[] {
 }
 
 function protocolLines({ title, verdict, figures, facts }: ProtocolView): string[] {
-  const rows = Object.entries(figureLabels).flatMap(([key, label]) => {
+  const rows = Object.entries(figureLabels).map(([key, label]) => {
     const texts = figures[key as keyof typeof figures].map(({ value, note = '' }) =>
       `${value} ${note}`.trim(),
     );
-    return texts.length === 0 ? [] : [[label, texts.join(', ')] as const];
+    return [label, texts.join(', ')] as const;
   });
   return [
     '',
-    `**${escapeMarkdown(title)}**: ${escapeMarkdown(verdict)}`,
+    `**${escapeMarkdown(title)}**: ${escapeMarkdown(plainVerdict(verdict))}`,
     ...factTable([...rows, ...facts]),
   ];
 }
 
-function warningLines(reportCase: ReportCase): string[] {
+function warningLines(reportCase: ShownCase): string[] {
   return (reportCase.warnings ?? []).flatMap((text) => [
     '',
     `${escapeMarkdown(titleOf(reportCase))}: warning: ${escapeMarkdown(text)}`,
@@ -151,28 +149,20 @@ function warningLines(reportCase: ReportCase): string[] {
 }
 
 function factTable(facts: readonly (readonly [string, string])[]): string[] {
-  if (facts.length === 0) return [];
-  const rows = facts.map(
-    ([label, value]) => `| ${escapeMarkdown(label)} | ${escapeMarkdown(value)} |`,
-  );
-  return ['', '| | |', '| --- | --- |', ...rows];
+  const rows = facts
+    .filter(([, value]) => value !== '')
+    .map(([label, value]) => `| ${escapeMarkdown(label)} | ${escapeMarkdown(value)} |`);
+  return rows.length === 0 ? [] : ['', '| | |', '| --- | --- |', ...rows];
 }
 
-function failureLines(reportCase: ReportCase): string[] {
+function failureLines(reportCase: ShownCase): string[] {
   const { message = '', details = '' } = reportCase;
   const body = details.slice(0, detailsLengthMax);
   const truncationNote =
     details.length > body.length ? ['(truncated: see the report for the full text)'] : [];
   const title = escapeMarkdown(titleOf(reportCase));
-  const text = body === '' ? [] : codeBlock(body);
-  return [
-    '',
-    `#### ${title}`,
-    '',
-    escapeMarkdown(message),
-    ...(text.length ? ['', ...text] : []),
-    ...truncationNote,
-  ];
+  const text = body === '' ? [] : ['', ...codeBlock(body)];
+  return ['', `#### ${title}`, '', escapeMarkdown(message), ...text, ...truncationNote];
 }
 
 // Wraps text in a code fence that is longer than any run of backticks in it, so it cannot end

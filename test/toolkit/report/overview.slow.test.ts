@@ -124,20 +124,23 @@ describe('a row of the overview', () => {
   it.each([
     [
       { harnesses: [harness({ verdict: 'violation' })], problems: ['nodes: lost'] },
-      ['violation', 'ok'],
+      ['failed', 'ok'],
     ],
-    [{ proofs: [proof({ verdict: 'unknown' })], problems: ['LockProof: slow'] }, ['unknown', 'ok']],
     [
-      { list: [mutant('M1', 'Queue', 'survived')], problems: ['mutant M1 (x)'] },
-      ['ok', 'violation'],
+      { proofs: [proof({ verdict: 'unknown' })], problems: ['LockProof: slow'] },
+      ['inconclusive', 'ok'],
     ],
+    [{ list: [mutant('M1', 'Queue', 'survived')], problems: ['mutant M1 (x)'] }, ['ok', 'failed']],
     [
       { otherProblems: [{ text: 'no Pop', room: 'specs/queue', isViolation: true }] },
-      ['ok', 'violation'],
+      ['ok', 'failed'],
     ],
     [{ otherProblems: [{ text: 'the worker crashed' }] }, ['incomplete', 'incomplete']],
     [{ otherProblems: [{ text: 'no spec', room: 'specs/lock' }] }, ['incomplete', 'ok']],
-    [{ strict: true, gaps: [gap('no-property', 'none', { subject: 'Queue' })] }, ['ok', 'unknown']],
+    [
+      { strict: true, gaps: [gap('no-property', 'none', { subject: 'Queue' })] },
+      ['ok', 'inconclusive'],
+    ],
     [{ verdict: 'interrupted' as const }, ['incomplete', 'incomplete']],
   ])('is not ok if a problem may concern it (%#)', async (changes, verdicts) => {
     const models = [model('Lock'), model('Queue', { room: 'specs/queue' })];
@@ -159,13 +162,13 @@ describe('the first screen', () => {
       skipped: [{ what: 'MCWal', reason: `fast tier: ${command}`, cause: 'tier' }],
     });
     const text = textOf(await firstScreen(outcome));
-    expect(text).toMatch(/first tier only.*Every check that ran passed, in 1 of 2 protocols\./);
+    expect(text).toMatch(/first tier only.*Every check that ran is ok, in 1 of 2 protocols\./);
     expect(text).toMatch(
       /Not checked The fast tier: 25 models, 39 mutants, 1 proof\. Run npm run verify:all ?Not checked at all: Write-ahead log\. The long tier: 25 models, 39 mutants\. Run npm run long$/,
     );
     // The summary of a GitHub job must not imply more either.
     expect(githubSummary(outcome)).toMatch(
-      /^### bisim verify: ok, first tier only\n[^]*Not checked.*The fast tier[^]*\| Edges replayed \|/,
+      /^### bisim verify: ok, first tier only\n[^]*Not checked.*The fast tier[^]*\| Transitions run on code \|/,
     );
   });
 
@@ -205,8 +208,14 @@ describe('the first screen', () => {
       {
         verdict: 'violation',
         titles: { 'specs/lock': 'Locking' },
-        models: [model('Lock', { verdict: 'violation' }), model('Old', unreplayed)],
-        problems: ['Lock: Safe does not hold\nthe trace as text', 'nodes: lost\nthe only details'],
+        models: [
+          model('Lock', {
+            verdict: 'violation',
+            problems: ['Safe does not hold\nthe trace as text'],
+          }),
+          model('Old', unreplayed),
+        ],
+        harnesses: [harness({ verdict: 'violation', problems: ['lost\nthe only details'] })],
       },
       { counterexamples: [expected, failure] },
     );

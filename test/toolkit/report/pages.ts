@@ -73,7 +73,7 @@ export function inconsistentCommit(suffix = ''): BehaviourView {
 }
 
 /** A history in which a read does not see the preceding write. */
-function staleRead(suffix: string): { timeline: string; reason: string; verdict: string } {
+function staleRead(suffix: string): { timeline: string; reason: string; verdict: 'violation' } {
   const key = `k${suffix}`;
   const common = { key, status: 'ok' } as const;
   const history: Operation[] = [
@@ -106,11 +106,11 @@ export function fullPage(suffix = ''): ReportPage {
   const label = `Write(c1)${suffix}`;
   return {
     title: `bisim verify${suffix}`,
-    verdict: 'violation',
     facts: [[`TLC${suffix}`, `2.18${suffix}`]],
     models: [
       {
         name: `MCRegister${suffix}`,
+        kind: 'ok',
         verdict: `ok${suffix}`,
         distinct: 3,
         depth: 3,

@@ -43,7 +43,7 @@ it('makes no problem of text that a failure quotes, or of one without a place', 
   expect(problemsIn(output, verifyTask)).toEqual([
     { place: 'a b.ts:1', severity: 'error', message: 'real' },
   ]);
-  expect(output).toMatch(/\nviolation \(exit 1\)\n$/);
+  expect(output).toMatch(/\nFAILED \(exit 1\)\n$/);
 });
 
 describe.skipIf(!hasJava)('in the example of init (needs Java)', () => {

@@ -3,6 +3,7 @@
  * scripts.
  */
 import { renderToString } from 'preact-render-to-string';
+import { plainVerdict } from '../../../report/outcomes/protocolChecks.ts';
 import { browserScript } from '../../../report/viewer/browserScript.ts';
 import { JsonData, pageShell } from '../../../report/viewer/pageShell.tsx';
 import { toColumns } from '../columns.ts';
@@ -49,7 +50,7 @@ export function timelinePage(
   { verdict, reason, longestPrefix }: HistoryResult,
   { title, command }: TimelineOptions,
 ): string {
-  const heading = `${title}: ${verdict}`;
+  const heading = `${title}: ${plainVerdict(verdict)}`;
   const body = (
     <>
       <header>

@@ -266,7 +266,7 @@ export function buildCheckOutcome(
     text: checks.map((each) => checkText(each.run, each.result, each.shown, verbose)).join('\n'),
     ending: checkEnding(checks, report, unchecked.gaps),
     cases: checks.map((each) => toReportCase(spec, each)),
-    page: buildPage(checks, run.verdict, files),
+    page: buildPage(checks, files),
   };
 }
 
@@ -283,18 +283,13 @@ function toReportCase(spec: string, { run, result }: CompletedCheck): ReportCase
 const furtherCounterexamples = ({ tlc, parameterNames }: ModelResult): BehaviourView[] =>
   tlc.further.map((each) => toBehaviourView({ verdict: 'violation', ...each }, { parameterNames }));
 
-function buildPage(
-  checks: readonly CompletedCheck[],
-  verdict: CheckReport['verdict'],
-  files: readonly SpecFiles[],
-): ReportPage {
+function buildPage(checks: readonly CompletedCheck[], files: readonly SpecFiles[]): ReportPage {
   const models = checks.map(({ run }) => ({
     name: run.cfg,
+    kind: run.verdict,
     verdict: run.verdict,
     distinct: run.distinct,
     depth: run.depth,
-    edges: 0,
-    replayed: 0,
     seconds: run.seconds,
   }));
   const counterexamples = checks.flatMap(({ run, result }, i) => {
@@ -308,7 +303,6 @@ function buildPage(
   });
   return {
     title: `check ${checks[0]?.run.spec ?? ''}`,
-    verdict,
     facts: pageFacts(checks),
     models,
     counterexamples,
@@ -330,9 +324,7 @@ function pageFacts(checks: readonly CompletedCheck[]): ReportPage['facts'] {
       .filter(({ run }) => run.decidedBy === 'engine')
       .map(({ run }): [string, string] => [`${run.cfg} checked by`, 'the engine alone']),
     ...checks.flatMap(({ run }): [string, string][] =>
-      run.secondOpinion
-        ? [[`Second opinion on ${run.cfg}`, secondOpinionText(run.secondOpinion)]]
-        : [],
+      run.secondOpinion ? [[`The engine on ${run.cfg}`, secondOpinionText(run.secondOpinion)]] : [],
     ),
     ...checks.flatMap(({ run }) =>
       symmetryText(run.symmetry).map((text): [string, string] => [`Symmetry of ${run.cfg}`, text]),

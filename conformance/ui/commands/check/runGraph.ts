@@ -77,7 +77,6 @@ function buildOutcome(
   const boundedLeaves = Boolean(result.boundedLeaves);
   const summary = graph ? graphSummary(graph) : undefined;
   const { exitCode, ...conclusion } = concludeModel(result, policy);
-  const { verdict } = conclusion;
   const report: GraphReport = {
     schema: 'bisim.graph.1',
     ...conclusion,
@@ -107,7 +106,6 @@ function buildOutcome(
     cases: [reportCase({ ...report, diagnostics: tlc.diagnostic && [tlc.diagnostic] }, details)],
     page: {
       title: `graph ${report.spec}`,
-      verdict,
       facts: [],
       ...(graph ? { graphs: [toGraphView(files.name, graph)] } : {}),
       ...(graph ? {} : { counterexamples: [counterexampleOf(result)] }),

@@ -130,11 +130,10 @@ function buildOutcome(
 function counterexamplePage(
   result: ModelResult,
   files: SpecFiles,
-  { spec, cfg, seed, verdict }: SimulateReport,
+  { spec, cfg, seed }: SimulateReport,
 ): ReportPage {
   return {
     title: `simulate ${spec}`,
-    verdict,
     facts: [
       ['Model', cfg],
       ['Seed', String(seed)],

@@ -100,10 +100,9 @@ const pageVerdicts = {
 } as const;
 
 function buildPage(report: MutateReport): ReportPage {
-  const { binding, model, verdict, killed, holes, score } = report;
+  const { binding, model, killed, holes, score } = report;
   return {
     title: `Mutants of ${binding}`,
-    verdict,
     facts: [
       ['Model', model],
       ['Score', scoreText(score)],

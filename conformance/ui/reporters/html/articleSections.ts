@@ -26,31 +26,29 @@ import type { HarnessReport } from '../../../report/schemas/harnessReport.ts';
 import type { ObligationReport } from '../../../report/schemas/proveReport.ts';
 import { Markup, markup, noMarkup, truncateText } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
-import { badge, table } from './tables.ts';
+import { badge, factList, table } from './tables.ts';
 
 /**
  * The symbol for each status of a proof obligation, worst first. A cell with several obligations
  * shows the first symbol that applies.
  */
-const statusSymbols = [
-  { label: 'refuted', symbol: '✗', tone: 'bad' },
-  { label: 'undecided', symbol: '?', tone: 'warn' },
-  { label: 'skipped', symbol: '–', tone: 'dull' },
-  { label: 'proved', symbol: '✓', tone: 'good' },
-  { label: 'proved without the solver', symbol: '·', tone: 'good' },
-] as const;
-
-function labelOf({ status, queries }: ObligationReport): string {
-  return queries === 0 ? 'proved without the solver' : status;
-}
+const statusSymbols = {
+  refuted: { label: 'refuted', symbol: '✗', tone: 'bad' },
+  undecided: { label: 'inconclusive', symbol: '?', tone: 'warn' },
+  skipped: { label: 'skipped', symbol: '–', tone: 'dull' },
+  proved: { label: 'proved', symbol: '✓', tone: 'good' },
+  simplified: { label: 'proved without the solver', symbol: '·', tone: 'good' },
+};
 
 function obligationCell(obligations: readonly ObligationReport[]): Markup {
-  const statusSymbol = statusSymbols.find(({ label }) =>
-    obligations.some((each) => labelOf(each) === label),
+  const symbols = obligations.map(
+    ({ status, queries }) =>
+      statusSymbols[status === 'proved' && queries === 0 ? 'simplified' : status],
   );
-  if (statusSymbol === undefined) return markup`<td></td>`;
-  const title = obligations.map((each) => `${obligationTitle(each)}: ${labelOf(each)}`).join('\n');
-  return markup`<td class="${statusSymbol.tone}" title="${title}" aria-label="${statusSymbol.label}">${statusSymbol.symbol}</td>`;
+  const worst = Object.values(statusSymbols).find((each) => symbols.includes(each));
+  if (worst === undefined) return markup`<td></td>`;
+  const titles = obligations.map((each, i) => `${obligationTitle(each)}: ${symbols[i]!.label}`);
+  return markup`<td class="${worst.tone}" title="${titles.join('\n')}" aria-label="${worst.label}">${worst.symbol}</td>`;
 }
 
 function obligationGrid({ obligations, lemmas, properties, satisfiability }: ProofView): Markup {
@@ -76,7 +74,7 @@ function obligationGrid({ obligations, lemmas, properties, satisfiability }: Pro
       answer === 'sat' ? noMarkup : markup` <span class="badge warn">${finding}</span>`;
     return markup`<tr><th scope="row" class="code">${row}${warning}</th>${cells}</tr>\n`;
   });
-  const legend = statusSymbols.map(
+  const legend = Object.values(statusSymbols).map(
     ({ label, symbol, tone }) =>
       markup`<span><span class="badge ${tone}">${symbol}</span> ${label}</span>`,
   );
@@ -90,12 +88,12 @@ function proofArticle(proof: ProofView): Markup {
     ...(proof.assumed ?? []).map((text) => ['Assumed', text] as const),
     ...proof.unused.map((entry) => ['Not used', entry] as const),
     ...proof.notes.map((note) => ['Note', note] as const),
-  ].map(([label, text]) => markup`<div><dt>${label}</dt><dd>${truncateText(text, 400)}</dd></div>`);
+  ];
   const suggestion = proof.suggestion
     ? markup`<pre class="scroll">${suggestionText(proof.suggestion)}</pre>`
     : noMarkup;
   return markup`<article><h3>${proof.name} ${badge(proof.result)} <span class="muted">${obligationCounts(proof)}</span></h3>
-<dl class="facts">${facts}</dl>${proof.obligations.length === 0 ? noMarkup : obligationGrid(proof)}${suggestion}</article>\n`;
+${factList(facts)}${proof.obligations.length === 0 ? noMarkup : obligationGrid(proof)}${suggestion}</article>\n`;
 }
 
 /** Shows each proof as a grid, with a row per action and a column per lemma or property. */
@@ -179,10 +177,7 @@ export function historySection(histories: readonly HistoryView[]): Section {
     (a, b) => Number(a.verdict === 'ok') - Number(b.verdict === 'ok'),
   );
   const pieces = failuresFirst.map(({ title, verdict, reason, timeline }) => {
-    const reasonMarkup =
-      reason === undefined
-        ? noMarkup
-        : markup`<p class="reason">${truncateText(reason, 4_000)}</p>`;
+    const reasonMarkup = reason && markup`<p class="reason">${truncateText(reason, 4_000)}</p>`;
     return markup`<article class="history"><h3>${title} ${badge(verdict)}</h3>${reasonMarkup}
 ${timeline === '' ? noMarkup : embed(timeline)}</article>
 `;

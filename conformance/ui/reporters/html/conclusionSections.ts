@@ -18,7 +18,11 @@ const textMax = 4_000;
 /** A longer list starts collapsed, unless it explains why the run did not pass. */
 const expandedRowsMax = 12;
 
-export function establishedSections(report: Concluded): Section[] {
+export function conclusionSections(report: Concluded): Section[] {
+  return [...gapSections(report), ...establishedSections(report), ...codeSections(report)];
+}
+
+function establishedSections(report: Concluded): Section[] {
   const pieces = establishedOf(report).map(({ subject, bounds = '', lines }) => {
     const claims = lines.map((line) => markup`<div>${truncateText(line, textMax)}</div>`);
     return markup`<tr><th scope="row">${subject}</th><td>${claims}</td><td class="why">${truncateText(bounds, textMax)}</td></tr>
@@ -38,7 +42,7 @@ export function establishedSections(report: Concluded): Section[] {
   ];
 }
 
-export function gapSections({ gaps = [], strict = false }: Concluded): Section[] {
+function gapSections({ gaps = [], strict = false }: Concluded): Section[] {
   if (gaps.length === 0) return [];
   const isSettled = gaps.every(({ accepted }) => accepted !== undefined);
   return [
@@ -54,7 +58,7 @@ export function gapSections({ gaps = [], strict = false }: Concluded): Section[]
   ];
 }
 
-export function codeSections({ code }: Concluded): Section[] {
+function codeSections({ code }: Concluded): Section[] {
   if (code === undefined) return [];
   const pieces = groupedBy(code.blocks, ({ file }) => file).map((blocks) => {
     const uncalled = blocks.filter(({ ran, parent }) => !ran && !parent);
@@ -73,7 +77,7 @@ export function codeSections({ code }: Concluded): Section[] {
 function gapRow(gap: Gap, strict: boolean): Markup {
   const unaccepted = gap.isNote ? 'note' : 'open';
   const settlement = gap.accepted === undefined ? unaccepted : 'accepted';
-  return markup`<tr><th scope="row" class="code">${gap.id}</th><td>${badge(preventsPass(gap, strict) ? 'inconclusive' : settlement)}</td>
+  return markup`<tr><th scope="row" class="code">${gap.id}</th><td>${preventsPass(gap, strict) ? badge('unknown') : badge('skipped', settlement)}</td>
 <td><div class="lines">${truncateText(gapSentence(gap), textMax)}</div><div class="muted">${truncateText(gapAdvice(gap), textMax)}</div></td></tr>
 `;
 }

@@ -23,7 +23,7 @@ export async function graphSection(graphs: readonly GraphView[], scope: string):
 async function graphArticle(graph: GraphView, id: string): Promise<Markup> {
   const { name, states, edges, actions, nodes = [] } = graph;
   const isDrawable = nodes.length > 0 && nodes.length <= drawnStatesMax;
-  const sizeText = `${formatInteger(states)} states, ${formatInteger(edges)} edges`;
+  const sizeText = `${formatInteger(states)} states, ${formatInteger(edges)} transitions`;
   const body = isDrawable ? await drawingPanel(graph) : summaryTables(graph);
   const actionButtons = isDrawable
     ? actions.map(
@@ -70,7 +70,7 @@ function summaryTables({ actions, edges, degrees = [] }: GraphView): Markup {
     degreeRows.length === 0
       ? noMarkup
       : markup`<div class="scroll"><table class="plainbars"><thead><tr><th>Steps from a state</th><th>States</th><th></th></tr></thead><tbody>${degreeRows}</tbody></table></div>`;
-  return markup`<div class="groups"><div class="scroll"><table class="plainbars"><thead><tr><th>Action</th><th>Edges</th><th></th></tr></thead><tbody>${rows}</tbody></table></div>${histogram}</div>`;
+  return markup`<div class="groups"><div class="scroll"><table class="plainbars"><thead><tr><th>Action</th><th>Transitions</th><th></th></tr></thead><tbody>${rows}</tbody></table></div>${histogram}</div>`;
 }
 
 const labelledArrowsMax = 90;

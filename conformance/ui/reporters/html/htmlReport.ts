@@ -10,6 +10,9 @@
  */
 import { h } from 'preact';
 import { renderToString } from 'preact-render-to-string';
+import { exitCodes } from '../../../base/verdict/exitCodes.ts';
+import { verdictWordOf } from '../../../report/text/outcomeText.ts';
+import { pageOf, shownCases } from '../annotations.ts';
 import { browserScript } from '../../../report/viewer/browserScript.ts';
 import { InlineScript, scriptHash } from '../../../report/viewer/pageShell.tsx';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
@@ -20,9 +23,9 @@ import {
   historySection,
   proofSection,
 } from './articleSections.ts';
-import { codeSections, establishedSections, gapSections } from './conclusionSections.ts';
+import { conclusionSections } from './conclusionSections.ts';
 import { graphSection } from './graphSection.ts';
-import { Markup, markup, noMarkup } from '../../../report/viewer/markup.ts';
+import { Markup, markup, noMarkup, truncateText } from '../../../report/viewer/markup.ts';
 import { omissionSection, protocolId, protocolTable, sampleFigure } from './overview.ts';
 import { pageScript } from './pageScript.ts';
 import { pageStyle } from './pageStyle.ts';
@@ -74,14 +77,13 @@ interface Layout {
 }
 
 export async function htmlReport(outcome: Outcome, bytesMax = reportBytesMax): Promise<string> {
-  const page = outcome.page ?? defaultPage(outcome);
+  const page = pageOf(outcome);
   const { sections, body } = await (page.overview
     ? overviewLayout(page, page.overview, outcome)
     : flatLayout(page, outcome));
-  const emptyDocument = renderDocument(
-    page,
-    body(() => noMarkup),
-  );
+  const documentWith = (render: (section: Section) => Markup): Markup =>
+    renderDocument(page, verdictWordOf(outcome.exitCode), body(render));
+  const emptyDocument = documentWith(() => noMarkup);
   let bytesLeft = bytesMax - emptyDocument.bytes - sectionBytesMin * sections.length;
   const html = new Map<Section, Markup>();
   const rank = ({ id, scope }: Section): number =>
@@ -91,17 +93,13 @@ export async function htmlReport(outcome: Outcome, bytesMax = reportBytesMax): P
     bytesLeft -= fitted.bytes;
     html.set(section, fitted.html);
   }
-  return renderDocument(
-    page,
-    body((section) => html.get(section)!),
-  ).text;
+  return documentWith((section) => html.get(section)!).text;
 }
 
-/** The default page for a command that provides none. It only lists the cases. */
-function defaultPage({ report, cases }: Outcome): ReportPage {
-  const command = report.schema.split('.')[1] ?? '';
-  const facts = [['Checks', String(cases.length)]] as const;
-  return { title: `bisim ${command}`, verdict: report.verdict, facts };
+function heading({ title }: ReportPage, { exitCode }: Outcome): Markup {
+  const isOpen = exitCode === exitCodes.inconclusive || exitCode === exitCodes.interrupted;
+  const kind = exitCode === exitCodes.ok ? 'ok' : isOpen ? 'unknown' : 'failed';
+  return markup`<h1>${title}</h1>${badge(kind, verdictWordOf(exitCode))}`;
 }
 
 function optionalSection<T>(
@@ -122,7 +120,6 @@ function warningSections(cases: Outcome['cases']): Section[] {
   return optionalSection(texts, warningSection);
 }
 
-/** Traces precede the problems, because one failed model makes a problem of each of its mutants. */
 function failureSections({ problems, counterexamples = [], histories }: PageSections): Section[] {
   const traceTitles = counterexamples.map(({ title }) => title);
   return [
@@ -154,19 +151,18 @@ function navigation(sections: readonly Pick<Section, 'id' | 'title' | 'count'>[]
   return markup`<nav aria-label="Sections"><ul>${links}</ul></nav>`;
 }
 
-async function flatLayout(page: ReportPage, { cases, report }: Outcome): Promise<Layout> {
+async function flatLayout(page: ReportPage, outcome: Outcome): Promise<Layout> {
+  const { cases, report, ending } = outcome;
   const sections = [
     ...failureSections(page),
-    ...establishedSections(report),
-    ...gapSections(report),
-    ...codeSections(report),
+    ...conclusionSections(report),
     ...warningSections(cases),
     ...(await resultSections(page)),
-    ...optionalSection(cases, caseSection),
+    ...optionalSection(shownCases(outcome), caseSection),
   ];
   const body: Layout['body'] = (render) =>
-    markup`<header><div><div class="head"><h1>${page.title}</h1>${badge(page.verdict)}</div>
-${factList(page.facts)}</div></header>
+    markup`<header><div><div class="head">${heading(page, outcome)}</div>
+${ending && markup`<p class="lead">${truncateText(ending.summary, 600)}</p>`}${factList(page.facts)}</div></header>
 ${navigation(sections)}
 <main>
 ${sections.map(render)}</main>`;
@@ -176,15 +172,12 @@ ${sections.map(render)}</main>`;
 async function overviewLayout(
   page: ReportPage,
   { scope, lead, protocols, notChecked, sample }: Overview,
-  { cases, report }: Outcome,
+  outcome: Outcome,
 ): Promise<Layout> {
+  const { cases, report } = outcome;
   const failures = failureSections(page);
   const notes = [...optionalSection(notChecked, omissionSection), ...warningSections(cases)];
-  const conclusion = [
-    ...establishedSections(report),
-    ...gapSections(report),
-    ...codeSections(report),
-  ];
+  const conclusion = conclusionSections(report);
   const details: Section[][] = [];
   for (const [index, { sections: parts }] of protocols.entries()) {
     const id = protocolId(index);
@@ -198,7 +191,7 @@ async function overviewLayout(
     details.push(sections.map((each, i) => ({ ...each, scope: id, isCollapsed: i > 0 })));
   }
   const otherCases = optionalSection(
-    cases.filter(({ verdict }) => verdict !== 'passed'),
+    shownCases(outcome).filter(({ verdict }) => verdict !== 'passed'),
     (list) => ({
       ...caseSection(list),
       title: list.every(({ verdict }) => verdict === 'skipped')
@@ -214,12 +207,12 @@ async function overviewLayout(
   const body: Layout['body'] = (render) => {
     // The id is inside the element, because browsers then open it to follow a link, without a script.
     const protocolDetails = protocols.map(
-      ({ title, verdict, facts }, index) =>
-        markup`<details class="protocol"${protocols.length === 1 ? markup` open` : noMarkup}><summary>${title} ${badge(verdict)}</summary><div id="${protocolId(index)}">
+      ({ title, kind, verdict, facts }, index) =>
+        markup`<details class="protocol"${protocols.length === 1 ? markup` open` : noMarkup}><summary>${title} ${badge(kind, verdict)}</summary><div id="${protocolId(index)}">
 ${factList(facts)}${details[index]!.map(render)}</div></details>
 `,
     );
-    return markup`<header class="brief"><div><div class="head"><h1>${page.title}</h1>${badge(page.verdict)}${scopeBadges}${factList(page.facts)}</div>
+    return markup`<header class="brief"><div><div class="head">${heading(page, outcome)}${scopeBadges}${factList(page.facts)}</div>
 <p class="lead">${lead}</p></div></header>
 ${navigation([...failures, overviewLink, ...conclusion])}
 <main>
@@ -246,8 +239,8 @@ function contentSecurityPolicy(scripts: readonly string[]): string {
   ].join('; ');
 }
 
-function renderDocument(page: ReportPage, body: Markup): Markup {
-  const { title, verdict, histories = [], overview } = page;
+function renderDocument(page: ReportPage, verdict: string, body: Markup): Markup {
+  const { title, histories = [], overview } = page;
   const parts = [page, ...(overview?.protocols ?? []).map(({ sections }) => sections)];
   const scripts = [pageScript];
   if (parts.some(({ counterexamples = [] }) => counterexamples.length > 0))

@@ -7,11 +7,12 @@ import { kv } from '../../../checks/linearize/models/kv.ts';
 import { compactTimeline } from '../../../checks/linearize/timeline/timelineHtml.tsx';
 import { formatInteger } from '../../../report/text/columns.ts';
 import { checkRunHistory, sampleLabel } from '../../../checks/linearize/historyView.ts';
-import type {
-  Figure,
-  HistorySample,
-  Omission,
-  ProtocolView,
+import {
+  figureTitles,
+  type Figure,
+  type HistorySample,
+  type Omission,
+  type ProtocolView,
 } from '../../../report/views/reportPage.ts';
 import { Markup, markup, noMarkup, truncateText } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
@@ -22,24 +23,18 @@ type Column = keyof ProtocolView['figures'];
 interface ColumnGroup {
   readonly title: string;
   readonly meaning: string;
-  readonly columns: readonly (readonly [column: Column, title: string])[];
+  readonly columns: readonly Column[];
 }
 
 const columnGroups: readonly ColumnGroup[] = [
   {
     title: 'Exhaustive',
     meaning: 'within the bounds of each TLA+ model',
-    columns: [
-      ['models', 'Models'],
-      ['states', 'States'],
-      ['checkers', 'Safety checked by'],
-      ['replayed', 'Transitions run on code'],
-      ['schedules', 'Schedules of calls'],
-    ],
+    columns: ['models', 'states', 'checkers', 'replayed', 'schedules'],
   },
-  { title: 'Proved', meaning: '', columns: [['proofs', 'Proofs']] },
-  { title: 'Sampled', meaning: 'not exhaustive', columns: [['sampled', 'Runs and histories']] },
-  { title: 'Seeded bugs', meaning: '', columns: [['mutants', 'Mutants killed']] },
+  { title: 'Proved', meaning: '', columns: ['proofs'] },
+  { title: 'Sampled', meaning: 'not exhaustive', columns: ['sampled'] },
+  { title: 'Seeded bugs', meaning: '', columns: ['mutants'] },
 ];
 
 const textMax = 600;
@@ -54,23 +49,23 @@ function figureMarkup({ value, note, isShort }: Figure, index: number): Markup {
 }
 
 function protocolRow(protocol: ProtocolView, id: string, groups: readonly ColumnGroup[]): Markup {
-  const { title, note, verdict, cacheNote, figures } = protocol;
+  const { title, note, kind, verdict, cacheNote, figures } = protocol;
   const cells = groups.flatMap(({ title: group, columns }) =>
     columns.map(
-      ([column, name], index) =>
-        markup`<td class="${column}-cell${index === 0 ? ' starts' : ''}" data-label="${group}: ${name.toLowerCase()}">${figures[column].map(figureMarkup)}</td>`,
+      (column, index) =>
+        markup`<td class="${column}-cell${index === 0 ? ' starts' : ''}" data-label="${group}: ${figureTitles[column].toLowerCase()}">${figures[column].map(figureMarkup)}</td>`,
     ),
   );
   const muted = (text: string | undefined): Markup =>
     text ? markup` <span class="muted">${truncateText(text, textMax)}</span>` : noMarkup;
   return markup`<tr><th scope="row"><a href="#${id}">${title}</a>${muted(note)}</th>
-<td class="verdict-cell">${badge(verdict)}${muted(cacheNote)}</td>${cells}</tr>
+<td class="verdict-cell">${badge(kind, verdict)}${muted(cacheNote)}</td>${cells}</tr>
 `;
 }
 
 export function protocolTable(protocols: readonly ProtocolView[]): Markup {
   if (protocols.length === 0) return noMarkup;
-  const isUsed = ([column]: ColumnGroup['columns'][number]): boolean =>
+  const isUsed = (column: Column): boolean =>
     protocols.some(({ figures }) => figures[column].length > 0);
   const groups = columnGroups
     .map((group) => ({ ...group, columns: group.columns.filter(isUsed) }))
@@ -81,8 +76,8 @@ export function protocolTable(protocols: readonly ProtocolView[]): Markup {
   );
   const columnHeads = groups.flatMap(({ columns }) =>
     columns.map(
-      ([column, title], index) =>
-        markup`<th scope="col" class="${column}-cell${index === 0 ? ' starts' : ''}">${title}</th>`,
+      (column, index) =>
+        markup`<th scope="col" class="${column}-cell${index === 0 ? ' starts' : ''}">${figureTitles[column]}</th>`,
     ),
   );
   const rows = protocols.map((protocol, index) => protocolRow(protocol, protocolId(index), groups));

@@ -4,29 +4,31 @@
  */
 import { groupBy } from '../../../base/collections/groupBy.ts';
 import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
-import type { ReportCase } from '../../../report/outcomes/outcome.ts';
+import { plainVerdict } from '../../../report/outcomes/protocolChecks.ts';
 import type { CoverageRow, Fact, ModelRow, MutantView } from '../../../report/views/reportPage.ts';
 import { markup, noMarkup, truncateText, type Markup } from '../../../report/viewer/markup.ts';
+import type { ShownCase } from '../annotations.ts';
 import type { Section } from './section.ts';
 
 const messageMax = 20_000;
 /** The number of problems that start expanded. The others show their first line until opened. */
 const expandedProblemsMax = 3;
 
-/** Renders a verdict as a coloured badge. An unrecognized verdict is grey. */
-export function badge(verdict: string): Markup {
-  return markup`<span class="badge ${tone(verdict)}">${verdict}</span>`;
-}
+/** The verdicts and statuses of the JSON reports, by colour. */
+const kindsByTone = {
+  good: ['ok', 'passed', 'killed', 'proved'],
+  bad: ['violation', 'failed', 'error', 'survived', 'refuted'],
+  warn: ['unknown', 'undecided', 'interrupted'],
+  dull: ['skipped', 'equivalent', 'complete', 'partial', 'invalid', 'not-searched'],
+} as const;
 
-function tone(verdict: string): string {
-  const [word = ''] = verdict.split(/[ ,(]/);
-  if (['ok', 'passed', 'killed', 'conforms', 'linearizable', 'proved'].includes(word))
-    return 'good';
-  if (['violation', 'failed', 'survived', 'error', 'rejected', 'refuted', 'counts'].includes(word))
-    return 'bad';
-  return ['unknown', 'interrupted', 'incomplete', 'inconclusive', 'undecided'].includes(word)
-    ? 'warn'
-    : 'dull';
+type Kind = (typeof kindsByTone)[keyof typeof kindsByTone][number];
+
+const words: Partial<Record<Kind, string>> = { passed: 'ok', undecided: 'inconclusive' };
+
+export function badge(kind: Kind, text = words[kind] ?? kind): Markup {
+  const [tone] = Object.entries(kindsByTone).find(([, kinds]) => kinds.some((it) => it === kind))!;
+  return markup`<span class="badge ${tone}">${plainVerdict(text)}</span>`;
 }
 
 export function table(head: readonly string[], rows: readonly Markup[], className = ''): Markup {
@@ -36,8 +38,8 @@ ${rows}</tbody></table></div>`;
 }
 
 export function factList(facts: readonly Fact[]): Markup {
-  const items = facts.map(
-    ([label, value]) => markup`<div><dt>${label}</dt><dd>${truncateText(value, 400)}</dd></div>`,
+  const items = facts.flatMap(([label, value]) =>
+    value === '' ? [] : markup`<div><dt>${label}</dt><dd>${truncateText(value, 400)}</dd></div>`,
   );
   return items.length === 0 ? noMarkup : markup`<dl class="facts">${items}</dl>`;
 }
@@ -45,7 +47,7 @@ export function factList(facts: readonly Fact[]): Markup {
 const modelCounts = [
   ['States', 'distinct'],
   ['Depth', 'depth'],
-  ['Edges', 'edges'],
+  ['Transitions', 'edges'],
   ['Replayed', 'replayed'],
   ['Histories', 'histories'],
 ] as const;
@@ -60,20 +62,14 @@ export function modelSection(models: readonly ModelRow[]): Section {
     const cells = counts.map(
       ([, field]) => markup`<td class="n">${row[field] ? formatInteger(row[field]) : '–'}</td>`,
     );
-    return markup`<tr><th scope="row">${row.name}</th><td>${badge(row.verdict)}</td>${search}
+    return markup`<tr><th scope="row">${row.name}</th><td>${badge(row.kind, row.verdict)}</td>${search}
 ${cells}<td class="n">${formatSeconds(row.seconds)}</td></tr>
 `;
   });
   const frame = (rows: readonly Markup[]): Markup =>
     table(head, rows, hasSearch ? 'models searches' : 'models');
-  return {
-    id: 'models',
-    title: 'Models',
-    count: models.length,
-    pieces,
-    frame,
-    pluralNoun: 'models',
-  };
+  const count = models.length;
+  return { id: 'models', title: 'Models', count, pieces, frame, pluralNoun: 'models' };
 }
 
 /**
@@ -91,7 +87,7 @@ export function coverageSection(rows: readonly CoverageRow[]): Section {
     const reached = list.filter((row) => row.reached > 0).length;
     const lines = list.map(coverageRow);
     return markup`<div class="group"><h3>${group} <span class="muted">${reached} of ${list.length} actions reached</span></h3>
-${table(['Action', 'Reached', 'Edges', 'Share'], lines, 'coverage')}</div>
+${table(['Action', 'Reached', 'Transitions', 'Share'], lines, 'coverage')}</div>
 `;
   });
   const frame = (parts: readonly Markup[]): Markup => markup`<div class="groups">${parts}</div>`;
@@ -110,9 +106,7 @@ function coverageRow({ action, edges, reached }: CoverageRow): Markup {
 export function mutantSection(mutants: readonly MutantView[]): Section {
   const head = ['Mutant', 'Verdict', 'What it does', 'Caught by', 'Why'];
   const worstFirst = ['survived', 'error', 'skipped', 'equivalent', 'killed'];
-  const sorted = [...mutants].sort(
-    (a, b) => worstFirst.indexOf(a.verdict) - worstFirst.indexOf(b.verdict),
-  );
+  const sorted = worstFirst.flatMap((wanted) => mutants.filter((it) => it.verdict === wanted));
   const pieces = sorted.map(
     (
       row,
@@ -174,8 +168,8 @@ function textSection(
   return { id, title, count: texts.length, pieces, frame, pluralNoun: id };
 }
 
-export function caseSection(cases: readonly ReportCase[]): Section {
-  const order = ['failed', 'error', 'skipped', 'passed'];
+export function caseSection(cases: readonly ShownCase[]): Section {
+  const order = ['failed', 'error', 'unknown', 'skipped', 'passed'];
   const sorted = [...mergeSkippedCases(cases)].sort(
     (a, b) => order.indexOf(a.verdict) - order.indexOf(b.verdict),
   );
@@ -202,14 +196,8 @@ ${hasMessages ? messageCell : noMarkup}${hasSeconds ? secondsCell : noMarkup}</t
   ];
   const frame = (rows: readonly Markup[]): Markup =>
     table(head, rows, hasSeconds ? 'cases timed' : 'cases');
-  return {
-    id: 'checks',
-    title: 'Checks',
-    count: cases.length,
-    pieces,
-    frame,
-    pluralNoun: 'checks',
-  };
+  const count = cases.length;
+  return { id: 'checks', title: 'Checks', count, pieces, frame, pluralNoun: 'checks' };
 }
 
 const mergedCasesMin = 4;
@@ -218,10 +206,10 @@ const mergedCasesMin = 4;
  * Merges the cases that were skipped for the same reason into one row. Otherwise a hundred
  * unselected models would bury the few that ran.
  */
-function mergeSkippedCases(cases: readonly ReportCase[]): ReportCase[] {
+function mergeSkippedCases(cases: readonly ShownCase[]): ShownCase[] {
   const skipped = cases.filter(({ verdict }) => verdict === 'skipped');
   const byReason = groupBy(skipped, ({ message }) => message ?? '');
-  const rows = [...byReason].flatMap(([message, list]): ReportCase[] => {
+  const rows = [...byReason].flatMap(([message, list]): ShownCase[] => {
     if (list.length < mergedCasesMin) return list;
     const details = list.map(({ name }) => name).join('\n');
     const name = `${formatInteger(list.length)} checks`;

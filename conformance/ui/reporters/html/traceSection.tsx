@@ -9,6 +9,7 @@ import { ScheduleLanes } from '../../../report/viewer/scheduleLanes.tsx';
 import { afterInitialState } from '../../../report/viewer/diagramLayout.ts';
 import { stepTitle } from '../../../report/text/behaviourText.ts';
 import { falseConjunctLines } from '../../../report/text/conjunctText.ts';
+import { guardLines } from '../../../report/text/rejectionText.ts';
 import type { EntryTable } from '../../../report/views/entryTables.ts';
 import type { BehaviourView, StepView } from '../../../report/views/reportPage.ts';
 import { LassoNote } from '../../../report/viewer/stepper.tsx';
@@ -75,25 +76,35 @@ function entryTable({ title, indexes, rows, omittedCount }: EntryTable): VNode {
   );
 }
 
+/** A diagnostic in a compiler's format: a line that starts with a place, and its indented excerpt. */
+const diagnostic = /^\S.*?:\d+:\d+: .*(\n .*)+/m;
+
+/** The part of the spec that the last step contradicts, which is never collapsed. */
+function causeOf({ falseConjunct, falseGuard, rejection }: BehaviourView, text: string): string[] {
+  const conjunct = falseConjunct ?? rejection?.falseGuards[0];
+  if (conjunct) return falseConjunctLines(conjunct);
+  return falseGuard ? guardLines(falseGuard) : (diagnostic.exec(text)?.slice(0, 1) ?? []);
+}
+
 function article(behaviour: BehaviourView, id: string): VNode {
   const { title, reason, steps, lasso, back: loopStep, repeat, explore } = behaviour;
   const data: TraceData = { id, steps: steps.map(truncateStep), lasso };
   const [summary = '', ...rest] = truncateText(reason, valueMax).split('\n');
-  const causeLines = behaviour.falseConjunct ? falseConjunctLines(behaviour.falseConjunct) : [];
+  const causeLines = causeOf(behaviour, rest.join('\n'));
   return (
     <article class="behaviour" aria-label={title}>
       <h3>{title}</h3>
       {!repeats(title, summary) && <p class="reason">{summary}</p>}
+      {causeLines.length > 0 && (
+        <pre class="cause" tabIndex={0}>
+          {causeLines.join('\n')}
+        </pre>
+      )}
       {rest.length > 0 && (
         <details class="more">
           <summary>In full</summary>
           <pre>{rest.join('\n')}</pre>
         </details>
-      )}
-      {causeLines.length > 0 && (
-        <pre class="cause" tabIndex={0}>
-          {causeLines.join('\n')}
-        </pre>
       )}
       {behaviour.entryTables?.map(entryTable)}
       {behaviour.schedule && (

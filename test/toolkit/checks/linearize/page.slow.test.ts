@@ -75,6 +75,6 @@ describe('the pages on histories', () => {
 
     expect(outcomeText(outcome)).toBe(codeBlocks('text')[0]);
     expect(pages).toContain('bisim linearize run.jsonl --model kv --limit 10s --html run.html');
-    expect(readFileSync(join(folder, html), 'utf8')).toContain('run.jsonl: violation');
+    expect(readFileSync(join(folder, html), 'utf8')).toContain('run.jsonl: failed');
   });
 });

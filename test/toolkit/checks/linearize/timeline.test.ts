@@ -230,7 +230,7 @@ describe('timeline page', () => {
       };
     });
     const [failed, passed] = historySection(results).pieces;
-    expect(failed?.text).toMatch(/violation[^]*application\/json/);
+    expect(failed?.text).toMatch(/failed[^]*application\/json/);
     expect(passed?.text).toMatch(/tl-bar[^]*This timeline is static/);
     expect(passed?.bytes).toBeLessThan(10_000);
   });

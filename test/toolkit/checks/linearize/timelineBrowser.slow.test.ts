@@ -138,9 +138,9 @@ describe.skipIf(executablePath === undefined)(
       const text = '</script></main><img src=x><!--"&lt;';
       const hostile = [{ ...staleReadHistory[4]!, process: text, key: text, result: text }];
       const histories = [pageOf(hostile, text), pageOf(staleReadHistory)].map((timeline) => {
-        return { title: 'run', verdict: 'violation', timeline };
+        return { title: 'run', verdict: 'violation' as const, timeline };
       });
-      const report = { title: 'report', verdict: 'violation', facts: [], histories } as const;
+      const report = { title: 'report', facts: [], histories } as const;
       await open(await htmlReport({ ...fullOutcome(), page: report }));
       await page.getByText('Offending only').last().click();
       expect(await page.locator('.tl-clients div').allTextContents()).toEqual([

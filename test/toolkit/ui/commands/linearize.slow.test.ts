@@ -91,7 +91,7 @@ describe('bisim linearize', () => {
     writeFile('faults.jsonl', toJsonLines({ from: 1, to: 3, label: 'partition of 2' }));
     await run(['good.jsonl', 'bad.jsonl'], { html: 'out.html', faults: 'faults.jsonl' });
     const page = readFileSync(join(folder, 'out.html'), 'utf8');
-    expect(page).toContain('bad.jsonl: violation');
+    expect(page).toContain('bad.jsonl: failed');
     expect(page).toContain('partition of 2');
     expect(page).toContain('bisim linearize bad.jsonl');
   });

@@ -22,6 +22,8 @@ interface FailureCase {
   readonly panelTexts: Readonly<Record<string, string>>;
   /** The code's `level` after the last step, if the page shows one. */
   readonly codeLevel?: string;
+  /** What the HTML report of the command contains. */
+  readonly report?: RegExp;
 }
 
 const lowInvariantViolation = { levels: [0, 1, 2], panelTexts: { Invariants: 'Low is FALSE' } };
@@ -29,6 +31,7 @@ const partialDrainFailure = {
   levels: [0, 1, 2, 0],
   codeLevel: '1',
   panelTexts: { State: 'Drain reaches a state' },
+  report: /<pre class="cause"[^<]*Tank\.tla:8:[^<]*Drain ==/,
 };
 
 const cases: readonly FailureCase[] = [
@@ -50,11 +53,13 @@ const cases: readonly FailureCase[] = [
     levels: [0, 1, 2, 2],
     codeLevel: '3',
     panelTexts: { State: 'the code can do Fill' },
+    report: /<pre class="cause"[^<]*Tank\.tla:7:[^<]*level \+ n/,
   },
   {
     command: 'validate specs/Tank.tla run.ndjson',
     levels: [0, 1, 2, 3, 4],
     panelTexts: { State: 'level + n <= Max' },
+    report: /<h1>bisim validate Tank<.*class="cause"[^<]*level \+ n.*"number">3<.*"number">4</s,
   },
   {
     command: 'prove specs/Tank.tla --invariant Inv',
@@ -100,12 +105,13 @@ describe.skipIf(!hasJava || executablePath === undefined)(
       return words;
     }
 
-    it.each(cases)('$command', async ({ command, levels, panelTexts, codeLevel }) => {
+    it.each(cases)('$command', async ({ command, levels, panelTexts, codeLevel, report }) => {
       const { positionals, values } = parseArgs({
         args: await printedExploreArgs(command),
         options: { exec: { type: 'string' } },
         allowPositionals: true,
       });
+      if (report) expect(readFileSync(join(project.root, 'out.html'), 'utf8')).toMatch(report);
       const { url, api, close } = await startExplorer(positionals, {
         ...values,
         cwd: project.root,
