@@ -135,7 +135,7 @@ async function compare(op: OperationName, targets: readonly Target[], folder: st
 }
 
 async function run(): Promise<void> {
-  execFileSync(process.execPath, ['node_modules/typescript7/bin/tsc', '-b', 'src'], { cwd });
+  execFileSync(process.execPath, ['scripts/build.js', 'src'], { cwd });
   const folder = mkdtempSync(join(tmpdir(), 'triad-bench-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   const targets: Target[] = [];

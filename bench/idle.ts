@@ -29,7 +29,7 @@ const repository = resolve(import.meta.dirname, '..');
 const groups = Number(values.groups);
 const seconds = Number(values.seconds);
 
-execFileSync(process.execPath, [join(repository, 'node_modules/typescript7/bin/tsc'), '-b', 'src']);
+execFileSync(process.execPath, [join(repository, 'scripts/build.js'), 'src']);
 const importBuilt = (name: string): Promise<unknown> =>
   import(join(repository, 'dist/src/services', `${name}.js`));
 const { startDevRegion } = (await importBuilt('local/devRegion')) as typeof DevRegionModule;

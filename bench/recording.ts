@@ -143,9 +143,7 @@ function countRecordedEvents(folder: string): number {
   return files.reduce((sum, file) => sum + file.filter((byte) => byte === 10).length - 1, 0);
 }
 
-execFileSync(process.execPath, [
-  ...[resolve(dist, '../node_modules/typescript7/bin/tsc'), '-b', 'src', 'conformance'],
-]);
+execFileSync(process.execPath, [resolve(dist, '../scripts/build.js'), 'src']);
 const folder = mkdtempSync(join(dist, 'recording-'));
 const records = mkdtempSync(join(tmpdir(), 'triad-recording-'));
 try {

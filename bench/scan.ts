@@ -111,7 +111,7 @@ async function scan(target: Target, call: Call): Promise<void> {
 }
 
 const cwd = resolve(import.meta.dirname, '..');
-execFileSync(process.execPath, ['node_modules/typescript7/bin/tsc', '-b', 'src'], { cwd });
+execFileSync(process.execPath, ['scripts/build.js', 'src'], { cwd });
 const folder = mkdtempSync(join(tmpdir(), 'triad-bench-'));
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 const target = await startTriad({

@@ -125,8 +125,7 @@ async function run(folder: string): Promise<void> {
   await compare(reads, flags.warm / 4);
 }
 
-const tsc = 'node_modules/typescript7/bin/tsc';
-execFileSync(process.execPath, [tsc, '-b', 'src'], { cwd: repository, stdio: 'inherit' });
+execFileSync(process.execPath, ['scripts/build.js', 'src'], { cwd: repository, stdio: 'inherit' });
 const interrupted = new Promise<void>((done) => {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => done());
 });

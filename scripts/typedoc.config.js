@@ -51,7 +51,7 @@ export default {
   useHTMLAnchors: true,
   parametersFormat: 'table',
   interfacePropertiesFormat: 'table',
-  // The build has already type-checked these declarations.
+  // `npm run lint` type-checks the sources of these declarations.
   skipErrorChecking: true,
   validation: { notExported: false },
   logLevel: 'Warn',

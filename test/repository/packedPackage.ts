@@ -46,7 +46,7 @@ export function run(
 /** Writes the tarball to `folder`, and returns its path. */
 export function packRepository(folder: string): string {
   assertBuildIsFresh();
-  execFileSync(process.execPath, ['scripts/bundle.js'], { cwd: repository });
+  execFileSync(process.execPath, ['scripts/build.js', '--package'], { cwd: repository });
   const packed = execFileSync(
     'npm',
     ['pack', '--ignore-scripts', '--json', '--pack-destination', folder],

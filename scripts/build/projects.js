@@ -1,0 +1,54 @@
+/** The TypeScript projects, each named by its folder. All paths are relative to the working directory. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path/posix';
+
+/** @param {string} project */
+export function configOf(project) {
+  const text = readFileSync(join(project, 'tsconfig.json'), 'utf8');
+  return JSON.parse(text.replace(/^\s*\/\/.*/gm, ''));
+}
+
+/**
+ * These projects and all that they refer to, each after its references.
+ * @param {string[]} projects
+ * @returns {string[]}
+ */
+export function withReferences(projects) {
+  const ordered = new Set();
+  const visit = (project) => {
+    if (ordered.has(project)) return;
+    for (const { path } of configOf(project).references ?? []) visit(join(project, path));
+    ordered.add(project);
+  };
+  projects.forEach(visit);
+  return [...ordered];
+}
+
+/**
+ * The projects that a command line names, with their references. The default is all of them.
+ * @param {string[]} args Folders, or the tsconfig.json files in them.
+ */
+export function selectProjects(args) {
+  const named = args.map((arg) => {
+    const file = join(arg.replaceAll('\\', '/').replace(/tsconfig\.json$/, ''), 'tsconfig.json');
+    if (existsSync(file)) return dirname(file);
+    console.error(`${arg} is not a project. Choose from: ${selectProjects([]).join(', ')}`);
+    return process.exit(2);
+  });
+  return withReferences(named.length === 0 ? ['.'] : named).filter((project) => project !== '.');
+}
+
+/**
+ * Runs the compiler, which prints its own errors.
+ * @param {string[]} args
+ * @returns {Promise<boolean>} Whether it succeeded.
+ */
+export async function runCompiler(args) {
+  // With Go's default, garbage collection takes about a third of the compiler's time.
+  const env = { GOGC: '400', GOMEMLIMIT: '2GiB', ...process.env };
+  const command = ['node_modules/typescript7/bin/tsc', ...args];
+  const [code] = await once(spawn(process.execPath, command, { env, stdio: 'inherit' }), 'exit');
+  return code === 0;
+}

@@ -1,0 +1,137 @@
+/** Runs the build's scripts on a repository of two small projects. The tests share it, in order. */
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+
+const repository = join(import.meta.dirname, '../..');
+const root = mkdtempSync(join(tmpdir(), 'bisim-build-'));
+const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+
+function write(path: string, content: string | object): void {
+  mkdirSync(dirname(join(root, path)), { recursive: true });
+  writeFileSync(join(root, path), typeof content === 'string' ? content : JSON.stringify(content));
+}
+
+const run = (script: string, ...args: string[]) =>
+  execa(process.execPath, [`scripts/${script}.js`, ...args], { cwd: root });
+const steps = (): string[] => read('steps').split('\n').slice(0, -1);
+
+/** Builds, and returns the steps that ran. */
+async function build(...args: string[]): Promise<string[]> {
+  write('steps', '');
+  await run('build', ...args);
+  return steps();
+}
+
+const logStep = (name: string): string =>
+  `process.getBuiltinModule('fs').appendFileSync('steps', '${name}\\n')`;
+
+const bundleConfig = (project: string, folder: string): string => `[{
+  input: 'dist/${project}/index.js',
+  output: { dir: 'dist/${folder}' },
+  plugins: [{ buildStart: () => ${logStep(folder)} }],
+}]`;
+
+const allSteps = ['compile', 'bundle', 'bundle-triad', 'list'];
+
+beforeAll(() => {
+  cpSync(join(repository, 'scripts'), join(root, 'scripts'), { recursive: true });
+  write('scripts/packageFiles.js', logStep('list'));
+  write(
+    'scripts/rolldown.config.js',
+    `export const toolkitBundles = ${bundleConfig('conformance', 'bundle')};
+     export const triadBundles = ${bundleConfig('src', 'bundle-triad')};`,
+  );
+  const compiler = 'node_modules/typescript7/bin/tsc';
+  write(compiler, `${logStep('compile')}; import(${JSON.stringify(join(repository, compiler))});`);
+  for (const path of ['node_modules/proper-lockfile', 'node_modules/rolldown'])
+    symlinkSync(join(repository, path), join(root, path));
+  write('package.json', { type: 'module' });
+  write('tsconfig.json', { files: [], references: [{ path: 'conformance' }, { path: 'src' }] });
+  for (const project of ['conformance', 'src']) {
+    const outDir = `../dist/${project}`;
+    const tsBuildInfoFile = `${outDir}/.tsbuildinfo`;
+    write(`${project}/tsconfig.json`, {
+      compilerOptions: { composite: true, lib: ['ES5'], outDir, tsBuildInfoFile },
+    });
+    write(`${project}/index.ts`, 'export const value = 1;');
+  }
+});
+afterAll(() => rmSync(root, { recursive: true }));
+
+it('runs each step once for two concurrent builds', async () => {
+  await Promise.all([run('build', '--package'), run('build', '--package')]);
+  expect(steps()).toEqual(allSteps);
+});
+
+it('repeats only the steps that an edit affects', async () => {
+  write('src/index.ts', 'export const value = 2;');
+  expect(await build('conformance')).toEqual([]);
+  expect(await build('--package')).toEqual(['compile', 'bundle-triad', 'list']);
+  expect(read('dist/bundle-triad/index.js')).toContain('value = 2');
+});
+
+it('compiles an edit that is older than the build', async () => {
+  write('src/index.ts', 'export const value = 3;');
+  utimesSync(join(root, 'src/index.ts'), 1, 1);
+  await build();
+  expect(read('dist/src/index.js')).toContain('value = 3');
+});
+
+it('compiles an added source, and removes the output of a deleted one', async () => {
+  write('src/added.ts', 'export {};');
+  await build();
+  expect(existsSync(join(root, 'dist/src/added.js'))).toBe(true);
+  rmSync(join(root, 'src/added.ts'));
+  await build();
+  expect(existsSync(join(root, 'dist/src/added.js'))).toBe(false);
+});
+
+it('replaces output that is missing or half written', async () => {
+  write('dist/src/index.js', 'export const');
+  rmSync(join(root, 'dist/bundle/index.js'));
+  expect(await build()).toEqual(['compile', 'bundle']);
+  expect(read('dist/src/index.js')).toContain('value = 3');
+});
+
+it.each(['package-lock.json', 'scripts/added.js', 'node_modules/.package-lock.json'])(
+  'repeats every step after a change of %s',
+  async (path) => {
+    write(path, { packages: { added: { version: '1' } } });
+    expect(await build('--package')).toEqual(allSteps);
+  },
+);
+
+it('fails again after a failed build', async () => {
+  write('src/index.ts', 'export const value = ;');
+  await expect(build()).rejects.toThrow('TS1109');
+  await expect(build()).rejects.toThrow('TS1109');
+});
+
+it('leaves a type error to the check, which leaves the build fresh', async () => {
+  const compiledMs = (): number => statSync(join(root, 'dist/src/.tsbuildinfo')).mtimeMs;
+  write('src/index.ts', 'export const value: string = 4;');
+  await build('--package');
+  const before = compiledMs();
+  await expect(run('checkTypes', 'src')).rejects.toThrow('TS2322');
+  await expect(run('checkTypes', 'src')).rejects.toThrow('TS2322');
+  expect(await build('--package')).toEqual([]);
+  expect(compiledMs()).toBe(before);
+});
+
+it('refuses an unknown project', async () => {
+  await expect(build('scr')).rejects.toThrow('Choose from: conformance, src');
+});
