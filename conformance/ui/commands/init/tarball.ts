@@ -50,7 +50,8 @@ function rejectStaleBundles(root: string): void {
   const modifiedMs = (path: string): number | undefined =>
     statSync(join(root, 'dist', path), { throwIfNoEntry: false })?.mtimeMs;
   const compiledMs = modifiedMs('conformance/.tsbuildinfo') ?? 0;
-  if ((modifiedMs('bundle/index.js') ?? Infinity) >= compiledMs) return;
+  // `npm run build` renews the toolkit's bundle, but not triad's or the lists, which are written last.
+  if ((modifiedMs('.npmignore') ?? modifiedMs('bundle/index.js') ?? Infinity) >= compiledMs) return;
   throw new UsageError(
     'no-package',
     `${root} cannot be packed: its bundles are older than its build`,
