@@ -15,6 +15,7 @@ import type {
   VerifiedProof,
   VerifyReport,
 } from '../schemas/verifyReport.ts';
+import type { Status } from '../views/reportPage.ts';
 
 export interface Checks {
   readonly models: readonly ModelReport[];
@@ -25,11 +26,10 @@ export interface Checks {
   readonly mutants: readonly MutantReport[];
 }
 
-export interface ProtocolChecks {
+export interface ProtocolChecks extends Status {
   /** The first spec directory, or the name of the one check. */
   readonly name: string;
   readonly checks: Checks;
-  readonly verdict: string;
 }
 
 export function checksByDirectory(report: VerifyReport): ProtocolChecks[] {
@@ -37,7 +37,7 @@ export function checksByDirectory(report: VerifyReport): ProtocolChecks[] {
   const rooms = new Set(checksOf(all).flatMap((check) => ('room' in check ? check.room : [])));
   return groupedBy([...rooms], (each) => titleOf(report, each)).map((directories) => {
     const checks = checksIn(all, directories);
-    return { name: directories[0]!, checks, verdict: verdictInRun(directories, checks, report) };
+    return { name: directories[0]!, checks, ...verdictInRun(directories, checks, report) };
   });
 }
 
@@ -55,7 +55,7 @@ export function checksByName(
     const { name, verdict } = group[0]!;
     const mutants = all.mutants.filter(({ model }) => model === name && verdict === 'ok');
     const checks = { ...checksIn(all), [kind]: group, mutants };
-    return { name, checks, verdict: verdictInRun([name], checks, report) };
+    return { name, checks, ...verdictInRun([name], checks, report) };
   });
 }
 
@@ -65,12 +65,12 @@ export function allChecks(report: VerifyReport): Checks {
 }
 
 /** Qualifies the verdict of a protocol whose checks passed by what else the run found. */
-function verdictInRun(names: readonly string[], checks: Checks, report: VerifyReport): string {
+function verdictInRun(names: readonly string[], checks: Checks, report: VerifyReport): Status {
   const { otherProblems = [], gaps = [], strict = false } = report;
   const ownProblems = otherProblems.filter(
     ({ room }) => room === undefined || names.includes(room),
   );
-  if (ownProblems.some(({ isViolation }) => isViolation)) return 'violation';
+  if (ownProblems.some(({ isViolation }) => isViolation)) return status('violation');
   const checkNames = checksOf(checks).map(({ name }) => name);
   const subjects = new Set<string | undefined>([...names, ...checkNames]);
   const isInconclusive = gaps.some((gap) => subjects.has(gap.subject) && preventsPass(gap, strict));
@@ -122,23 +122,27 @@ export const hasOnlyChangedCounts = ({ verdict, claims, models }: VerifyReport):
       (kind === 'property' && models.some((each) => each.name === subject && each.changedCounts)),
   );
 
+const status = (kind: Status['kind'], verdict: string = kind): Status => ({ kind, verdict });
+/** Replaying a graph that an earlier run saved does not check the model. */
+export const onlyReplayed = status('skipped', 'replayed, not checked');
+
 /** The worst verdict wins, so that a summary never hides a failed or skipped check. */
 function verdictOf(
   checks: Checks,
   { isInconclusive, isIncomplete }: { isInconclusive: boolean; isIncomplete: boolean },
-): string {
+): Status {
   const verdicts = listOf(checks).map(verdictWord);
-  if (verdicts.includes('violation') || verdicts.includes('survived')) return 'violation';
-  if (verdicts.includes('counts changed')) return 'counts changed';
-  if (verdicts.includes('error')) return 'error';
-  if (verdicts.includes('unknown') || isInconclusive) return 'unknown';
+  if (verdicts.includes('violation') || verdicts.includes('survived')) return status('violation');
+  if (verdicts.includes('counts changed')) return status('violation', 'counts changed');
+  if (verdicts.includes('error')) return status('error');
+  if (verdicts.includes('unknown') || isInconclusive) return status('unknown');
   const skippedCount = verdicts.filter((verdict) => verdict === 'skipped').length;
-  if (skippedCount === verdicts.length) return 'skipped';
-  if (isIncomplete) return 'incomplete';
-  if (checks.models.some(({ source }) => source === 'recording')) return 'replayed, not checked';
+  if (skippedCount === verdicts.length) return status('skipped');
+  if (isIncomplete) return status('unknown', 'incomplete');
+  if (checks.models.some(({ source }) => source === 'recording')) return onlyReplayed;
   const isOnlySampled = checks.models.every(isSampled) && checks.proofs.length === 0;
   const word = isOnlySampled ? 'ok, sampled' : 'ok';
-  return skippedCount === 0 ? word : `${word} (${skippedCount} skipped)`;
+  return status('ok', skippedCount === 0 ? word : `${word} (${skippedCount} skipped)`);
 }
 
 export function cacheNoteOf(checks: Checks): string | undefined {

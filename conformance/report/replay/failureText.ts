@@ -1,7 +1,7 @@
 /** Formats a replay failure (a mismatch between code and model) as plain text. */
 import { shorten } from '../../base/text/shorten.ts';
 import { formatColumns } from '../text/columns.ts';
-import { listOf } from '../text/conclusionText.ts';
+import { listOf } from '../text/columns.ts';
 import { scheduleLines } from '../text/scheduleText.ts';
 import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import { afterInitialState } from '../viewer/diagramLayout.ts';

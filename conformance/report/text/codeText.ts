@@ -26,5 +26,5 @@ export function codeText(code: CodeCoverage | undefined, listedMax = 3): string 
   const reasons = unmeasured.map(({ file, reason }) => file ?? reason);
   if (blocks.length === 0)
     return `Code: not measured (${reasons.join('; ') || 'only test code and packages were loaded'})\n`;
-  return `Code: ${branchCount(blocks)}${list('excused', excused)}${list('never called', uncalled)}${list('test files left out', glue)}${list('not measured', reasons)}\n`;
+  return `Code: ${branchCount(blocks)}${list('excused', excused)}${list('never called', uncalled)}${list('test files', glue)}${list('not measured', reasons)}\n`;
 }

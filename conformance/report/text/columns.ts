@@ -39,3 +39,9 @@ export function formatColumns(
 export function counted(count: number, one: string, many = `${one}s`): string {
   return `${formatInteger(count)} ${count === 1 ? one : many}`;
 }
+
+export function listOf(names: readonly string[], max: number): string {
+  const distinct = [...new Set(names)];
+  const more = distinct.length > max ? ` and ${formatInteger(distinct.length - max)} more` : '';
+  return `${distinct.slice(0, max).join(', ')}${more}`;
+}

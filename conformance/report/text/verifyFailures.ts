@@ -53,7 +53,7 @@ const violatedBy = ({ claims = [] }: VerifyReport, { name }: Failure): Claim[] =
   claims.filter((each) => each.subject === name && each.violation && each.kind !== 'mutant');
 
 /** Groups the failures by what they violate. The most informative ones come first. */
-function failuresByCause(report: VerifyReport): Failure[][] {
+export function failuresByCause(report: VerifyReport): Failure[][] {
   const { otherProblems = [], mutants } = report;
   const mutantsWith = (wanted: MutantReport['verdict'], next: string): Failure[] =>
     mutants.list.flatMap((each) => {
