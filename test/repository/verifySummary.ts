@@ -1,6 +1,6 @@
 /**
  * `verifySummary.ts REPORT` fails unless the summary that `npm run verify` printed for this JSON
- * report fits one screen, has a row for each of the three protocols, and has no warning.
+ * report fits one screen, has the three rows that README.md quotes, and has no warning.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -10,7 +10,8 @@ import { formatVerifyReport } from '../toolkit/report/verifyTerminal.ts';
 const report = JSON.parse(readFileSync(process.argv[2]!, 'utf8')) as VerifyReport;
 const text = formatVerifyReport(report, { htmlFile: 'reports/verify.html' });
 const lines = text.trimEnd().split('\n');
-const [, ...rows] = text.split('\n\n')[1]!.split('\n');
+const table = text.split('\n\n')[1]!;
+const [, ...rows] = table.split('\n');
 
 assert.ok(lines.length <= 24, `The summary has more than 24 lines:\n${text}`);
 for (const line of lines) assert.ok(line.length <= 100, `More than 100 columns:\n${line}`);
@@ -18,6 +19,8 @@ assert.deepEqual(
   rows.map((row) => row.split('  ')[0]),
   ['Paxos with log replicas', 'Leader failover', 'Admission control'],
 );
+const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
+assert.ok(readme.includes(table), `Update the table in README.md to:\n${table}`);
 assert.match(text, /checked for linearizability/);
 assert.doesNotMatch(text, /warning/i);
 process.stdout.write('The summary of verify fits one screen, and has no warning.\n');

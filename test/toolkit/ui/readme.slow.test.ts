@@ -27,12 +27,9 @@ async function replayWith(name: string, correct: string, wrong: string): Promise
 }
 
 describe.skipIf(!hasJava)('a failure of replay (needs Java)', () => {
-  it.each([
-    ['README.md', 'lock.holder !== undefined || ', ''],
-    ['docs/bisim/ten-minutes.md', 'line: rest', 'line: lock.line'],
-  ])('is quoted in %s', async (page, correct, wrong) => {
-    const stdout = await replayWith(page, correct, wrong);
-    const text = readFileSync(join(repository, page), 'utf8');
+  it('is quoted in the tutorial', async () => {
+    const stdout = await replayWith('tutorial', 'line: rest', 'line: lock.line');
+    const text = readFileSync(join(repository, 'docs/bisim/ten-minutes.md'), 'utf8');
     const [, quoted] = /^```text test=\S*readme.*\n([^]*?)^```/m.exec(text)!;
     for (const lines of quoted!.split('…\n')) expect(stdout).toContain(lines);
   });

@@ -1,0 +1,67 @@
+/** Follows "Break a guard of Paxos" of README.md, in a copy of the repository. */
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { executablePath, launchChromium } from '../toolkit/report/chromium.ts';
+import { hasJava, testJar } from '../toolkit/tlcPresent.ts';
+
+const repository = resolve(import.meta.dirname, '../..');
+const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
+const section = read('README.md').split('\n## Break a guard of Paxos\n')[1]!;
+const [guard, verifyCommand, quoted, exploreCommand] = [
+  ...section.matchAll(/^```.+\n([^]*?)^```/gm),
+].map(([, block]) => block!) as [string, string, string, string];
+
+const copy = mkdtempSync(join(tmpdir(), 'bisim-walkthrough-'));
+afterAll(() => rmSync(copy, { recursive: true, force: true }));
+
+/** Skips the build with which the npm script starts, because the copy shares `dist`. */
+function bisim(command: string, jar: string) {
+  const { scripts } = JSON.parse(read('package.json')) as { scripts: { verify: string } };
+  const args = command
+    .replace('npm run verify --', scripts.verify.split('cli.js ')[1]!)
+    .replace('npx bisim ', '');
+  return execa(process.execPath, ['dist/conformance/cli.js', ...args.trim().split(' ')], {
+    cwd: copy,
+    env: { TLA2TOOLS_JAR: jar },
+    reject: false,
+  });
+}
+
+describe.skipIf(!hasJava)('the walkthrough (needs Java)', { timeout: 300_000 }, () => {
+  it('prints the quoted failure once the guard is deleted', async () => {
+    for (const path of ['src', 'specs', 'test/triad', 'bisim.config.ts', 'package.json'])
+      cpSync(join(repository, path), join(copy, path), { recursive: true });
+    for (const path of ['conformance', 'dist', 'node_modules', 'test/simulation'])
+      symlinkSync(join(repository, path), join(copy, path));
+    const file = /^```ts from=(.+)/m.exec(section)![1]!;
+    writeFileSync(join(copy, file), read(file).replace(guard, ''));
+
+    const { exitCode, stdout, stderr } = await bisim(verifyCommand, (await testJar()).path);
+    expect(exitCode, stdout + stderr).toBe(1);
+    for (const lines of quoted.split('…\n')) expect(`${stdout}\n`).toContain(lines);
+  });
+
+  it.skipIf(!executablePath)('opens that failure in the explorer (needs Chromium)', async () => {
+    const explorer = bisim(exploreCommand, (await testJar()).path);
+    onTestFinished(() => void explorer.kill());
+    const url = await new Promise<string>((found, failed) => {
+      explorer.stdout.on('data', (chunk) => {
+        const address = /http:\S+/.exec(String(chunk));
+        if (address) found(address[0]);
+      });
+      void explorer.then(({ stderr }) => failed(new Error(stderr)));
+    });
+    const browser = await launchChromium();
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    await page.goto(url);
+    await expect
+      .poll(() => page.locator('body').innerText(), { timeout: 60_000 })
+      .toContain('the code can do Commit("r2")');
+    explorer.kill('SIGINT');
+    expect((await explorer).exitCode).toBe(130);
+  });
+});
