@@ -66,7 +66,7 @@ export function checkReporters(reporters: readonly Reporter[]): void {
 
 export interface Sinks {
   readonly stdout: Sink;
-  readonly stderr?: Sink;
+  readonly stderr?: Sink | undefined;
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 

@@ -76,16 +76,18 @@ export function checkEnding(
   const scopes = [...new Set(report.claims?.map(({ scope }) => scope))].join(' or ');
   const cached = runs.every((run) => run.cached) ? ', cached' : '';
   const passed = `no violation in ${subject} (${scopes} search${cached}); no code was run`;
-  const searched = checks.flatMap(({ run, result }) => (result.verdict === 'ok' ? run : []));
-  const claims = searched.flatMap((run) => run.claims ?? []);
-  const gaps = [...unchecked, ...searched.flatMap((run) => run.gaps ?? [])];
-  const listed = { claims, gaps, strict: report.strict };
+  // A failed search establishes nothing, but its claims make each gap name its model.
+  const claims = checks.flatMap(({ run: { claims: all = [] }, result }) =>
+    result.verdict === 'ok' ? all : all.map((claim) => ({ ...claim, evidence: 0 })),
+  );
+  const gaps = [...unchecked, ...checks.flatMap(({ run, result }) => listedGapsOf(run, result))];
   const next = checks
     .filter(({ result }) => result.tlc.verdict !== 'ok')
     .map(({ run, result }) => (runs.length > 1 ? `${run.cfg}: ` : '') + formatAdvice(run, result));
   if (report.mode === 'check' && isStopped(worst.tlc) && !isUnconfirmed(report))
     next.push('To search a model of any size for deep bugs instead, use --budget SECONDS.');
   const repeat = runs.flatMap(({ search }) => search?.repeat ?? []);
+  const listed = { ...report, claims, gaps };
   return { ...modelEnding(report, worst, passed), next, repeat, listed };
 }
 
@@ -129,12 +131,11 @@ function detailSections(run: CheckRun, result: ModelResult, verbose: boolean): s
   if (verbose && evaluated.length > 0 && run.trace.length === 0)
     add('', ...formatColumns([['property', 'evaluations'], ...evaluated], { rightAligned: [1] }));
   if (run.profile) add(...profileLines(run.profile, run.distinct));
-  const [firstSavedPath] = run.saved ?? [];
-  if (firstSavedPath !== undefined) add('', ...(run.saved ?? []).map((path) => `saved: ${path}`));
-  if (firstSavedPath !== undefined)
-    add(
-      `  on your code: bisim replay BINDING --config ${shellWord(run.cfg)} --trace ${shellWord(firstSavedPath)}`,
-    );
+  if (run.saved?.[0] !== undefined) {
+    const flags = `--config ${shellWord(run.cfg)} --trace ${shellWord(run.saved[0])}`;
+    add('', ...run.saved.map((path) => `saved: ${path}`));
+    add(`  on your code: bisim replay BINDING ${flags}`);
+  }
   for (const warning of otherThanGaps(run.warnings, listedGaps)) add(`warning: ${warning}`);
   for (const note of otherThanGaps(run.notes, listedGaps)) add(`note: ${note}`);
   return sections;

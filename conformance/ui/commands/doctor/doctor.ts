@@ -98,7 +98,7 @@ function buildOutcome(findings: readonly Finding[]): Outcome {
   const text = `${lines.join('\n')}\n`;
   const next = 'Correct what the lines in capitals report, and run bisim doctor again.';
   const ending =
-    verdict === 'ok' ? { summary: 'nothing is missing' } : { summary: 'not ready', next };
+    verdict === 'ok' ? { summary: 'nothing is missing' } : { summary: 'found a problem', next };
   return { exitCode, report, text, ending, cases: findings.map(toReportCase) };
 }
 

@@ -64,7 +64,7 @@ it('names the model of each abbreviated gap, and shows how to accept every open 
       gap('unrecorded-variable', `${name} is hidden`, { name, subject }),
     ),
   );
-  const text = conclusionText(conclude({ claims: [claim], gaps }, { strict: true }));
+  const text = briefConclusionText(conclude({ claims: [claim], gaps }, { strict: true }));
   expect(text).toContain('likewise held in Timed');
   expect(text).toMatch(/"unrecorded-variable:due": .*"unrecorded-variable:held": /);
 });

@@ -69,7 +69,7 @@ describe.skipIf(!hasJava)('a successful proof', () => {
   it('names a constant that had to keep its cfg value, and is inconclusive if that constant must be arbitrary', async () => {
     const invariants = ['Inv', 'FewServed'];
     expect(await proveAndReport({ invariants })).toMatch(
-      /Clients +fixed: \{a, b\} .*Bucket.tla:18:.*IsFiniteSet\(Clients\)[^]*for any Capacity that ASSUME allows, with Clients fixed\nproved/,
+      /Clients +fixed: \{a, b\} .*Bucket.tla:18:.*IsFiniteSet\(Clients\)[^]*\nok: proved .*for any Capacity that ASSUME allows, with Clients fixed;/,
     );
     expect(await proveAndReport({ invariants, scope: { any: ['Clients'] } })).toContain('(exit 4)');
   });

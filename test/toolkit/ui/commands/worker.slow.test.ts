@@ -18,8 +18,11 @@ describe.skipIf(!hasJava)('a worker of a distributed TLC search', () => {
     const { port } = server.address() as AddressInfo;
     const context = { signal: new AbortController().signal, progress: { write: () => true } };
     const flags = { port, workers: 1, memory: 256, timeout: 60 };
-    const { exitCode, text } = await runWorker('127.0.0.1', flags, context);
+    const { exitCode, ending } = await runWorker('127.0.0.1', flags, context);
     server.close();
-    expect([exitCode, text]).toEqual([3, expect.stringContaining('the worker failed: ')]);
+    expect([exitCode, ending?.summary]).toEqual([
+      3,
+      expect.stringContaining('the worker failed: '),
+    ]);
   }, 90_000);
 });
