@@ -12,7 +12,7 @@ import {
   toggle,
   type FlagsOf,
 } from './options.ts';
-import { delayOptimization } from './v8Tuning.ts';
+import { delayOptimization, tuneForWorkers } from './v8Tuning.ts';
 
 const flags = {
   cache,
@@ -47,6 +47,7 @@ export const verifyCommand = defineCommand({
   load: async () => {
     const { runVerify } = await import('./verify/runVerify.ts');
     delayOptimization();
+    tuneForWorkers();
     return runVerify;
   },
 });
