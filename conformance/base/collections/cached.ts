@@ -1,5 +1,9 @@
-/** Remembers every result of `compute`, so use it only for a bounded number of keys. */
-export function cached<K, V>(compute: (key: K) => V): (key: K) => V {
+/** Remembers the results of `compute`. Beyond `keysMax` keys, it forgets the oldest. */
+export function cached<K, V>(compute: (key: K) => V, keysMax = Infinity): (key: K) => V {
   const values = new Map<K, V>();
-  return (key) => (values.has(key) ? values : values.set(key, compute(key))).get(key)!;
+  return (key) => {
+    if (!values.has(key)) values.set(key, compute(key));
+    if (values.size > keysMax) values.delete(values.keys().next().value!);
+    return values.get(key)!;
+  };
 }

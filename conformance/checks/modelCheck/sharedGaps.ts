@@ -3,12 +3,14 @@
  * action that is never taken, or a premise that never holds, is therefore a gap only if that is so
  * in all of them. The check of one model lists it as accepted, and `verify` decides.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { specClosure } from '../../tla/modules/specClosure.ts';
-import { withoutComments } from '../../tla/modules/specText.ts';
+import { cachedByText, withoutComments } from '../../tla/modules/specText.ts';
+import { cached } from '../../base/collections/cached.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { readCfg } from '../../tla/spec/cfg.ts';
+import { decodeText } from '../../base/io/textEncoding.ts';
+import { parseCfg } from '../../tla/spec/cfg.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { terminatingName } from '../../tla/spec/terminating.ts';
 import type { TlcCoverage } from '../../tla/tlc/result.ts';
@@ -89,6 +91,8 @@ async function share(
   }
 }
 
+const parseListedCfg = cachedByText(parseCfg);
+
 /** `found.name` is the property that has the premise. */
 export const sharedPremise = (
   found: Gap,
@@ -96,7 +100,7 @@ export const sharedPremise = (
   context: CheckContext,
 ): Promise<SharedGap> =>
   share(found, place, context, ({ cfg }) => {
-    const { invariants, properties } = readCfg(cfg);
+    const { invariants, properties } = parseListedCfg(decodeText(readFileSync(cfg)));
     return [...invariants, ...properties].includes(found.name ?? '');
   });
 
@@ -109,11 +113,8 @@ export function neverTakenActions(
   const neverTaken = coverage.filter(
     ({ action, initial }) => !initial && !taken.has(action) && action !== terminatingName,
   );
-  const closures = new Map<string, readonly string[]>();
   const { libraryPaths } = context.original.files;
-  const filesOf = (root: string): readonly string[] =>
-    closures.get(root) ??
-    closures.set(root, specClosure(root, libraryPaths, withoutComments).files).get(root)!;
+  const filesOf = cached((root: string) => specClosure(root, libraryPaths, withoutComments).files);
   const shared = [...new Map(neverTaken.map((row) => [row.action, row]))].map(
     ([name, { module, idleGroup: group }]) =>
       share(

@@ -7,6 +7,7 @@
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { cachedByText } from './specText.ts';
 
 /** A module together with every module that it extends or instantiates, transitively. */
 export interface SpecClosure {
@@ -14,6 +15,8 @@ export interface SpecClosure {
   /** Sorted absolute paths of .tla files. */
   readonly files: readonly string[];
 }
+
+const wordsOf = cachedByText((text) => new Set(text.match(/\w+/g)));
 
 /** `textToScan` selects the part of a module's text to scan for imports. Default: all of it. */
 export function specClosure(
@@ -37,7 +40,7 @@ export function specClosure(
   for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
     if (files.has(path)) continue;
     files.add(path);
-    for (const [word] of textToScan(readFileSync(path, 'utf8')).matchAll(/\w+/g)) {
+    for (const word of wordsOf(textToScan(readFileSync(path, 'utf8')))) {
       const importedPath = pathsByModule.get(word);
       // The name may belong to a folder or to a dangling symbolic link.
       const isFile = importedPath && statSync(importedPath, { throwIfNoEntry: false })?.isFile();

@@ -2,7 +2,14 @@
  * Reduces a TLA+ module to the text that the parser reads: without comments, blank lines or the
  * text before the module header.
  */
+import { cached } from '../../base/collections/cached.ts';
 import { createTokenizer } from './tokenizer.ts';
+
+const cachedTextsMax = 128;
+
+/** Remembers an analysis of a file's text, since the models of a project share most of their files. */
+export const cachedByText = <T>(analyse: (text: string) => T): ((text: string) => T) =>
+  cached(analyse, cachedTextsMax);
 
 /** A text may start inside a comment, so an unmatched `*)` counts as one. */
 const tokenize = createTokenizer(/\*\)/);

@@ -2,6 +2,7 @@
 // and CHOOSE returns the first match. The order is: the cfg's values, SANY's predefined names,
 // every token in parse order, and then string literals in the order of semantic analysis.
 
+import { cachedByText } from '../../modules/specText.ts';
 import { cfgTokens } from '../cfgTokens.ts';
 import { isModuleStart, moduleTokens } from './moduleTokens.ts';
 import { predefinedRolling, predefinedStable } from './predefined.ts';
@@ -27,7 +28,7 @@ const isLiteral = (token: string): boolean => token.startsWith('"');
 const unquote = (literal: string): string =>
   literal.slice(1, -1).replace(/\\(.)/g, (_, char: string) => escapes[char] ?? char);
 
-function readModule(text: string): Module {
+const readModule = cachedByText((text): Module => {
   const tokens = moduleTokens(text);
   const nestedModules = new Set(tokens.filter((_, i) => isModuleStart(tokens[i - 1] ?? '')));
   const extended: string[] = [];
@@ -39,7 +40,7 @@ function readModule(text: string): Module {
   const instanced = tokens.filter((_, i) => tokens[i - 1] === 'INSTANCE');
   const isFile = (name: string): boolean => /^\w+$/.test(name) && !nestedModules.has(name);
   return { tokens, extended: extended.filter(isFile), instanced: instanced.filter(isFile) };
-}
+});
 
 function depthFirst(modules: Modules, root: string, order: 'pre' | 'post'): readonly Module[] {
   const seen = new Set<string>();
