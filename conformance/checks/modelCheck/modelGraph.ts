@@ -140,6 +140,8 @@ export interface ModelGraph extends Pick<
  * Below this many generated states, Java's optimizing compiler costs TLC more time than it saves.
  */
 const tinyModelStatesMax = 150_000;
+/** The same for the steps of a simulation, each of which generates many states. */
+const tinySimulationStepsMax = 5_000;
 const progressIntervalMs = 200;
 
 /**
@@ -319,7 +321,12 @@ export async function modelBehaviours(
   readonly cached: boolean;
 }> {
   const outputOptions = { mode: { simulate }, output: 'traces', forReplay: true } as const;
-  const result = await checkModel(files, { ...toCheckOptions(options), ...outputOptions });
+  const tuning = { tlcDefaults: { tiny: simulate.num * simulate.depth < tinySimulationStepsMax } };
+  const result = await checkModel(files, {
+    ...toCheckOptions(options),
+    ...outputOptions,
+    ...tuning,
+  });
   const checkResult = summarizeResult(result);
   if (result.verdict === 'ok')
     return {

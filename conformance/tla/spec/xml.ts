@@ -169,7 +169,8 @@ function closeElement(stack: OpenElement[], name: string): void {
   const parent = stack.at(-1);
   if (!element || !parent || element.name !== name)
     throw new XmlError(`</${name}> has no matching start tag`);
-  parent.children.push(element);
+  // The copy drops the array's spare capacity, which adds up in a large tree.
+  parent.children.push({ name, children: element.children.slice(), text: element.text });
 }
 
 /** The first child with this name. */

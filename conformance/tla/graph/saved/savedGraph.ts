@@ -40,8 +40,9 @@ interface SavedGraphHeader extends SavedGraphCounts {
 /** Serializes a state graph to Bisim's binary format. */
 export function encodeGraph(graph: StateGraph, options: EncodeOptions = {}): Uint8Array {
   const prefersSmallFile = options.effort !== 'fast';
-  // The number is how many states the writer samples to choose its predictors.
-  const streams = joinStreams(writeStreams(graph, prefersSmallFile ? 2000 : 300));
+  // The writer chooses its predictors from a sample of states. Good ones save little in a small graph.
+  const sampleSize = prefersSmallFile ? 2000 : Math.min(300, Math.ceil(graph.nodeCount / 100));
+  const streams = joinStreams(writeStreams(graph, sampleSize));
   const body = brotliCompressSync(streams, {
     params: {
       [constants.BROTLI_PARAM_QUALITY]: prefersSmallFile ? 11 : 5,
