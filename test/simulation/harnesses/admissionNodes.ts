@@ -3,7 +3,8 @@
  * Each seed overloads a table on whole endpoints and nodes for seconds, and runs their admission
  * code alone under longer, generated traffic.
  */
-import { defineHarness, type HarnessRun } from 'bisim';
+// A value import would load the whole toolkit a second time, from outside its bundle.
+import type { Harness, HarnessRun } from 'bisim';
 import { overloadTable } from '../capacity.ts';
 import { changeTerms, nodeLoads } from '../capacityTerms.ts';
 import { generateTraffic, sendTraffic } from '../capacityTraffic.ts';
@@ -62,7 +63,7 @@ const goals = [
   'grants at a changed rate',
 ];
 
-export const harness = defineHarness({
+export const harness: Harness = {
   run: runSeed,
   // Known-bad cases: with throttling switched off, the run must fail.
   controls: {
@@ -74,4 +75,4 @@ export const harness = defineHarness({
   // The sixth seed repeats the first load, so that `--tier rest` reaches every goal too.
   fast: { tours: 0, seeds: 6 },
   long: { tours: 0, seeds: 200 },
-});
+};

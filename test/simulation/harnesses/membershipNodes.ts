@@ -3,13 +3,14 @@
  * faults. `controls` are known-bad cases, which must fail, and `required` names the counters that
  * must be above zero.
  */
-import { defineHarness } from 'bisim';
+// A value import would load the whole toolkit a second time, from outside its bundle.
+import type { Harness } from 'bisim';
 
 /** Loading the store takes seconds, which the first tier saves, since it makes none of these runs. */
 const loadRuns = () => import('../harnessRuns.ts');
 const control = 'a leader that commits without a quorum';
 
-export const harness = defineHarness({
+export const harness: Harness = {
   follow: async (behaviour, seed) => (await loadRuns()).followThenFaults(behaviour, seed),
   // The runs have the same checks as those of replicationNodes, which has a control for each.
   controls: { [control]: async () => (await loadRuns()).controls[control]() },
@@ -21,4 +22,4 @@ export const harness = defineHarness({
   first: { tours: 0, seeds: 0 },
   fast: { tours: 1, seeds: 0 },
   long: { tours: 40, seeds: 0 },
-});
+};
