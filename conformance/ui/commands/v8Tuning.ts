@@ -20,7 +20,7 @@ export function delayOptimization(): void {
     '--ticks-before-optimization=24',
     '--bytecode-size-allowance-per-tick=20',
     '--max-bytecode-size-for-early-opt=0',
-    '--max-inlined-bytecode-size-cumulative=100',
+    '--max-inlined-bytecode-size-cumulative=300',
   );
 }
 
