@@ -53,7 +53,7 @@ async function run(options: SimulationOptions): Promise<HarnessRun> {
     process: String(operation.process).replace(/\.\d+$/, ''),
   }));
   const failure = result.failure ?? coverageFailure;
-  const lines = failure && [failure, result.context, `again: ${reproductionCommand(options)}`];
+  const lines = failure && [failure, result.context, `repeat: ${reproductionCommand(options)}`];
   return {
     failure: lines && lines.filter(Boolean).join('\n'),
     skipped: {

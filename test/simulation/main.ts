@@ -240,7 +240,7 @@ async function reportFailure(failed: SimulationResult, original: SimulationOptio
   const { seed } = failed;
   total.failed.push(seed);
   printFailure(`seed ${seed}: ${failed.failure}\n${failed.context ?? ''}`.trimEnd());
-  if (isSweep && shrinkMs === 0) return printFailure(`  again: ${reproductionCommand(original)}`);
+  if (isSweep && shrinkMs === 0) return printFailure(`  repeat: ${reproductionCommand(original)}`);
   // A disaster seed has at most two disasters and no other faults, so there is nothing to shrink.
   const skipsShrinking = only !== undefined || flags.disasters;
   const { options } = skipsShrinking
@@ -260,7 +260,7 @@ async function reportFailure(failed: SimulationResult, original: SimulationOptio
   const path = `${reportDirectory}/storm-${seed}.html`;
   const title = `seed ${seed}: ${failure}`;
   writeFileSync(path, diagramHtml({ title, command, transits, logLines, failedUs }));
-  printFailure(`  again: ${command}\n  diagram: ${path}`);
+  printFailure(`  repeat: ${command}\n  diagram: ${path}`);
 }
 
 delayOptimization();

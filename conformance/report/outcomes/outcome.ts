@@ -26,6 +26,8 @@ export interface ReportCase {
   readonly line?: number;
   /** The warnings of TLC or SANY, regardless of the verdict. */
   readonly warnings?: readonly string[];
+  /** The warning about a deliberate bound. Only JUnit lists it, since the claims have that scope. */
+  readonly constraintNote?: string | undefined;
   /**
    * Each becomes an annotation at its own place, so its `file` is relative to the working directory.
    * The first error with a file locates the failure of the case, instead of `file` and `line`.

@@ -8,6 +8,7 @@ import { fuzzCase } from './fuzzOutcome.ts';
 import { countsSummary, runsSummary } from '../text/harnessText.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
+import { allChecks } from './protocolChecks.ts';
 import { unusedAcceptanceText, verifyText, type PageOptions } from '../text/verifyText.ts';
 import { failedObligations, proofCaseText, proofProblem } from '../text/proofText.ts';
 import { scheduleCaseText } from '../text/scheduleText.ts';
@@ -42,18 +43,8 @@ export function verifyOutcome(
 }
 
 function casesOf(report: VerifyReport): ReportCase[] {
-  const {
-    models,
-    proofs = [],
-    combinations = [],
-    harnesses = [],
-    clusters = [],
-    mutants,
-    knownBad,
-    otherProblems = [],
-    skipped,
-    unusedAcceptances = [],
-  } = report;
+  const { models, proofs, combinations, harnesses, clusters, mutants } = allChecks(report);
+  const { knownBad, otherProblems = [], skipped, unusedAcceptances = [] } = report;
   const cases = [
     ...models.map(modelCase),
     ...proofs.map(proofCase),
@@ -63,10 +54,10 @@ function casesOf(report: VerifyReport): ReportCase[] {
     })),
     ...harnesses.map((it) => tieredCase(it, `${runsSummary(it)}: ${countsSummary(it.counts)}`)),
     ...clusters.map((cluster) => fuzzCase(cluster, cluster.name)),
-    ...mutants.list.map((each) => mutantCase(each, [...models, ...proofs])),
+    ...mutants.map((each) => mutantCase(each, [...models, ...proofs])),
   ];
   return [
-    ...cases.map((each) => withoutGapWarnings(each, report)),
+    ...cases.map((it) => ({ ...it, warnings: otherThanGaps(it.warnings ?? [], report.gaps) })),
     ...(knownBad.total === 0 ? [] : [knownBadReportCase(knownBad)]),
     ...otherProblems.map(({ text, diagnostic }): ReportCase => {
       const [message = ''] = text.split('\n');
@@ -86,14 +77,6 @@ function casesOf(report: VerifyReport): ReportCase[] {
   ];
 }
 
-function withoutGapWarnings(
-  { warnings = [], ...rest }: ReportCase,
-  report: VerifyReport,
-): ReportCase {
-  const remaining = otherThanGaps(warnings, report.gaps);
-  return remaining.length === 0 ? rest : { ...rest, warnings: remaining };
-}
-
 const modelVerdicts = {
   ok: 'passed',
   violation: 'failed',
@@ -103,21 +86,14 @@ const modelVerdicts = {
 } as const;
 
 function modelCase(model: ModelReport): ReportCase {
-  const {
-    name,
-    room: specDirectory,
-    problems,
-    seconds: time,
-    replaySeconds,
-    warnings = [],
-  } = model;
+  const { name, room: group, problems, seconds, replaySeconds, warnings = [] } = model;
+  const { constraintNote, falseConjunct, failedBinding } = model;
   const verdict = modelVerdicts[model.verdict];
   const first = problems[0]?.split('\n')[0] ?? `the verdict is ${model.verdict}`;
-  const base = { group: specDirectory, name, verdict, seconds: time + replaySeconds, warnings };
+  const base = { group, name, verdict, seconds: seconds + replaySeconds, warnings, constraintNote };
   if (verdict === 'passed')
     return { ...base, ...(model.schedules && scheduleCaseText(model.schedules)) };
   const details = [...problems, `repeat: ${verifyOnlyCommand(name)}`].join('\n');
-  const { falseConjunct, failedBinding } = model;
   const location = falseConjunct
     ? { file: falseConjunct.file, line: falseConjunct.line }
     : failedBinding !== undefined && { file: failedBinding };

@@ -1,6 +1,7 @@
 /** Formats the report of a replay as text. */
 import type { ReplayReport } from '../schemas/replayReport.ts';
 import { counted, formatColumns, formatInteger, formatSeconds } from '../text/columns.ts';
+import { caveatFor } from '../text/conclusionText.ts';
 import type { Ending } from '../outcomes/outcome.ts';
 import { actionRemark, guidedLines } from '../text/guidedText.ts';
 import { scheduleCoverageLine } from '../text/scheduleText.ts';
@@ -31,7 +32,8 @@ export function replayEnding(report: ReplayReport): Ending {
   const subject = report.specFree === true ? `${binding} without a spec` : `${binding} on ${model}`;
   const [failure, ...others] = groupByCause(report.failures).map(({ first }) => first);
   const problem = (failure?.summary ?? report.reason)?.split('\n')[0];
-  if (verdict !== 'violation') return { summary: `${subject}: ${problem ?? workText(report)}` };
+  if (verdict !== 'violation')
+    return { summary: `${caveatFor(report)}${subject}: ${problem ?? workText(report)}` };
   const more = others.length === 0 ? '' : `, and ${counted(others.length, 'other failure')}`;
   const canSave = failure?.steps !== undefined && failure.kind !== 'model' && !savedTest;
   const saving =

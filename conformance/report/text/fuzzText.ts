@@ -1,6 +1,7 @@
 /** Formats the report of `bisim fuzz` for the terminal. */
 import { shorten } from '../../base/text/shorten.ts';
 import { counted, formatColumns, formatInteger, formatSeconds } from './columns.ts';
+import { caveatFor } from './conclusionText.ts';
 import type { Ending } from '../outcomes/outcome.ts';
 import { falseConjunctLines } from './conjunctText.ts';
 import { entryTables, type EntryTable } from '../views/entryTables.ts';
@@ -125,7 +126,7 @@ export function fuzzText(report: FuzzReport, verbose = false): string {
 
 export function fuzzEnding(report: FuzzReport): Ending {
   const { cluster, failure } = report;
-  if (failure === undefined) return { summary: `${cluster}: sampled ${effortText(report)}` };
+  if (!failure) return { summary: `${caveatFor(report)}${cluster}: sampled ${effortText(report)}` };
   const { kind, name, summary, repeat } = failure;
   const problem = kind === 'rule' ? `a run violates ${name}` : summary.split('\n')[0];
   return { summary: `${cluster}: ${problem}`, next: nextStep(failure), repeat };

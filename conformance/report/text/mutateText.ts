@@ -1,7 +1,7 @@
 /** The text of a report of `bisim mutate`. */
 import type { MutantRow, MutateReport } from '../schemas/mutateReport.ts';
 import { counted, formatColumns } from './columns.ts';
-import { groupedBy, listOf } from './conclusionText.ts';
+import { caveatFor, groupedBy, listOf } from './conclusionText.ts';
 import type { Ending } from '../outcomes/outcome.ts';
 import { mutateGaps } from '../../base/verdict/gaps/mutate.ts';
 
@@ -41,7 +41,7 @@ export function mutateEnding(report: MutateReport): Ending {
   const { binding, model, possible, judged, killed, holes } = report;
   const result = `${holes > 0 ? `${holes} undetected, ` : ''}${killed} killed`;
   return {
-    summary: `${binding} on ${model}: ran ${judged} of ${counted(possible, 'mutant')}: ${result}`,
+    summary: `${caveatFor(report)}${binding} on ${model}: ran ${judged} of ${counted(possible, 'mutant')}: ${result}`,
     next: holes > 0 ? mutateGaps['surviving-mutant'].next : undefined,
   };
 }

@@ -19,6 +19,8 @@ export interface ProgressOptions {
   readonly sink: ProgressSink;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly total: number;
+  /** Without a live line, names the running tasks after each period of silence. */
+  readonly hasHeartbeat?: boolean;
 }
 
 export interface Progress {
@@ -31,6 +33,7 @@ export interface Progress {
   end(): void;
 }
 
+const heartbeatMs = 30_000;
 export const clearLine = '\r\u001b[2K';
 
 export const isLive = ({ sink, environment }: Omit<ProgressOptions, 'total'>): boolean =>
@@ -39,25 +42,29 @@ export const isLive = ({ sink, environment }: Omit<ProgressOptions, 'total'>): b
 export const usesColour = (output: Omit<ProgressOptions, 'total'>): boolean =>
   isLive(output) && output.environment['NO_COLOR'] === undefined;
 
-export function makeProgress({ sink, environment, total }: ProgressOptions): Progress {
-  const isLiveLine = isLive({ sink, environment });
-  const isDimmed = usesColour({ sink, environment });
+export function makeProgress(options: ProgressOptions): Progress {
+  const { sink, total, hasHeartbeat } = options;
+  const isLiveLine = isLive(options);
+  const isDimmed = usesColour(options);
   const running = new Map<string, string>();
   let done = 0;
   let lastHeading: string | undefined;
   const count = (): string => `[${formatInteger(done)}/${formatInteger(total)}]`;
+  const tasks = (): string => [...running].map((each) => each.join(' ').trimEnd()).join(' · ');
   const draw = (): void => {
     if (!isLiveLine) return;
-    const tasks = [...running].map(([task, text]) => (text === '' ? task : `${task} ${text}`));
-    const line = terminalText(`${count()} ${tasks.join(' · ')}`).slice(0, (sink.columns ?? 80) - 1);
+    const line = terminalText(`${count()} ${tasks()}`).slice(0, (sink.columns ?? 80) - 1);
     sink.write(`${clearLine}${isDimmed ? `\u001b[2m${line}\u001b[22m` : line}`);
   };
   const print = (text: string, heading = lastHeading): void => {
     const lines = heading === lastHeading ? text : `${heading}\n${text}`;
     lastHeading = heading;
     sink.write(`${isLiveLine ? clearLine : ''}${terminalText(lines)}\n`);
+    timer?.refresh();
     draw();
   };
+  const beat = (): void => print(`still running: ${tasks()}`);
+  const timer = hasHeartbeat && !isLiveLine ? setInterval(beat, heartbeatMs).unref() : undefined;
   return {
     started(task) {
       running.set(task, '');
@@ -74,6 +81,7 @@ export function makeProgress({ sink, environment, total }: ProgressOptions): Pro
     },
     note: print,
     end() {
+      clearInterval(timer);
       running.clear();
       if (isLiveLine) sink.write(clearLine);
     },

@@ -89,6 +89,8 @@ function detailText(failure: Failure, report: VerifyReport): string {
 
 /** A problem may have its own lines of advice, which belong in the ending. */
 const adviceLine = /\n(next|repeat): (.*(?:\n .*)*)/g;
+/** A mutant's task and its error may both name it. JUnit has that text as the name of a case. */
+const repeatedName = /(?<=^mutant )(.+?: )\1/gm;
 
 /** Returns undefined if nothing failed. */
 export function describeFailures(report: VerifyReport): (Ending & { text: string }) | undefined {
@@ -112,8 +114,8 @@ export function describeFailures(report: VerifyReport): (Ending & { text: string
   // The gaps of an inconclusive run say what to do.
   const advice = report.verdict === 'unknown' ? undefined : 'Correct the first failure above.';
   return {
-    text: [lead.replaceAll(adviceLine, ''), ...texts].join('\n\n'),
-    summary: headline(first).replace(/[.:]$/, '') + more,
+    text: [lead.replaceAll(adviceLine, ''), ...texts].join('\n\n').replace(repeatedName, '$1'),
+    summary: headline(first).replace(repeatedName, '$1').replace(/[.:]$/, '') + more,
     next: own.get('next') ?? first.next ?? advice,
     repeat: own.get('repeat') ?? first.repeat,
   };

@@ -6,7 +6,7 @@ import {
   combinationsSummary,
   combinationsWarnings,
 } from './combinationsText.ts';
-import { groupedBy, listOf } from './conclusionText.ts';
+import { caveatFor, groupedBy, listOf } from './conclusionText.ts';
 import { fuzzWork } from './fuzzText.ts';
 import { countsSummary, deviationText, runsSummary } from './harnessText.ts';
 import {
@@ -251,7 +251,11 @@ function omittedRows(report: VerifyReport, verbose: boolean): Fact[] {
     const note = ` (${counted(length, 'whole spec directory', 'whole spec directories')})`;
     return `${each.command}: ${checks.join(', ')}${length === 0 ? '' : note}`;
   });
-  return labelled('Not checked', [...unselected, ...tiers]);
+  const actions = (report.gaps ?? [])
+    .filter(({ id, accepted }) => id === 'unchecked-action' && accepted !== undefined)
+    .flatMap((gap) => (report.models.some(({ room }) => room === gap.subject) ? gap.name! : []));
+  const unreached = `actions that these models never enable: ${listOf(actions, namesMax)}`;
+  return labelled('Not checked', [...unselected, ...(actions[0] ? [unreached] : []), ...tiers]);
 }
 
 export function unusedAcceptanceText(key: string): string {
@@ -286,9 +290,8 @@ function scopeSummary(report: VerifyReport): string {
   ].filter((part) => !part.startsWith('0 '));
   const isSelection = unselectedChecks(report).length > 0;
   const isPartial = (tier === 'first' || tier === 'rest') && !isSelection;
-  const caveat = report.verdict === 'ok' ? '' : 'an incomplete check of ';
   const parts = [
-    `${caveat}${counts.join(', ') || 'the project'} in ${formatSeconds(report.seconds)} s`,
+    `${caveatFor(report)}${counts.join(', ') || 'the project'} in ${formatSeconds(report.seconds)} s`,
     report.edges + report.behaviours + systems === 0 && 'no code was run',
     models.some(({ source }) => source === 'recording') && 'on recorded graphs, without TLC',
     report.cached && 'all from the cache',

@@ -140,7 +140,7 @@ function tierOmission(
   const added = directories.filter((each) => !earlier.some((it) => it.directories.includes(each)));
   const titles = uncheckedTitles(report, added);
   return {
-    text: `The ${tier} tier: ${omittedChecksText(omitted)}.`,
+    text: `Only with --tier ${tier}: ${omittedChecksText(omitted)}.`,
     command,
     ...(titles.length > 0 && { note: `Not checked at all: ${titles.join(', ')}.` }),
   };

@@ -226,7 +226,8 @@ function knownBadFindings({ results, models }: Run): Part[] {
     results.every(({ errors }) => errors.length === 0) &&
     models.every(({ verdict }) => verdict !== 'unknown');
   const accepted = ({ check, what }: KnownBadCase): Part => {
-    const text = `${check} did not reject a negative control: ${what}`;
+    // This text is also the name of a JUnit case, which must not change.
+    const text = `${check} did not reject a known-bad case: ${what}`;
     return {
       ...(couldRun ? violated('control', what, check, text) : noFindings),
       problem: { text },

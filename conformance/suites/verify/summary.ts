@@ -5,6 +5,7 @@ import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import { applyControlVerdicts } from '../mutate/judge/verdict.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { ModelReport, OmittedTier, VerifyReport } from '../../report/schemas/verifyReport.ts';
+import { sum } from '../../report/views/verifyPage.ts';
 import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
@@ -106,10 +107,6 @@ export function summarize(input: SummaryInput): VerifyReport {
     ...(input.times && { tasks: input.times }),
     seconds: input.seconds,
   };
-}
-
-function sum<T>(list: readonly T[], valueOf: (item: T) => number): number {
-  return list.reduce((total, item) => total + valueOf(item), 0);
 }
 
 /** Collects one kind of check in the order of its declarations, and then of its shards. */

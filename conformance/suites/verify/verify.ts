@@ -221,7 +221,7 @@ async function runAll(
     java: context.tlc !== undefined,
   });
   const { progress: sink, environment, signal } = options;
-  const progress = makeProgress({ sink, environment, total: tasks.length });
+  const progress = makeProgress({ sink, environment, total: tasks.length, hasHeartbeat: true });
   const pool = await openPool(context, Math.min(project.parallel, tasks.length || 1), signal);
   const results: TaskResult[] = [];
   const times: VerifyReport['tasks'] = [];
@@ -275,7 +275,7 @@ function headingOf(task: Task, titles: ReadonlyMap<string, string>): string | un
   if (titles.size === 0) return undefined;
   const directory = directoryOf(task);
   if (directory === undefined)
-    return task.kind === 'cluster' ? 'Checking clusters' : 'Checking the checkers';
+    return task.kind === 'cluster' ? 'Checking clusters' : 'Checking that Bisim detects errors';
   const title = titles.get(directory);
   return `Checking ${directory || '.'}${title === undefined ? '' : `: ${title}`}`;
 }

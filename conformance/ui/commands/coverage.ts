@@ -27,7 +27,7 @@ const flags = {
     text('FILE', 'Measure this recording, ITF or NDJSON trace instead of a replay'),
   ),
   steps: integer(1, 1e9, 'Total number of steps across all random walks (default: 10000)'),
-  seed: withDefault('1', seed('Random seed for tours and walks')),
+  seed: withDefault('1', seed('Random seed for paths and walks')),
   parallel: withDefault('1', integer(1, 256, 'Number of worker threads that replay in parallel')),
   timeout: timeoutFlag(),
   memory: memoryFlag(),

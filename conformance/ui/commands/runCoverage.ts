@@ -7,7 +7,7 @@ import { bindingFiles } from '../../project/config/bindingFiles.ts';
 import type { CoverageReport, CoveredBinding } from '../../report/schemas/coverageReport.ts';
 import { formatColumns, formatInteger } from '../../report/text/columns.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
-import { listOf } from '../../report/text/conclusionText.ts';
+import { caveatFor, listOf } from '../../report/text/conclusionText.ts';
 import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
 import { failedInputGap, gap, mergeFindings, type Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
@@ -134,14 +134,15 @@ function buildOutcome(
   };
 }
 
-function endingOf({ bindings, claims = [] }: CoverageReport): Ending {
+function endingOf({ verdict, bindings, claims = [] }: CoverageReport): Ending {
   const failed = claims.find(({ violation }) => violation !== undefined);
   const next = 'Correct that failure first. bisim replay or bisim validate explains it.';
   if (failed) return { summary: `${failed.name}: ${failed.violation!.split('\n')[0]}`, next };
   const total = (field: 'reached' | 'edges'): string =>
     formatInteger(bindings.reduce((sum, each) => sum + each[field], 0));
   const subject = bindings.length === 1 ? bindings[0]!.binding : `${bindings.length} bindings`;
-  return { summary: `${subject} covered ${total('reached')} of ${total('edges')} transitions` };
+  const share = `${total('reached')} of ${total('edges')} transitions`;
+  return { summary: `${caveatFor({ verdict })}${subject} covered ${share}` };
 }
 
 const reportVerdict = ({ verdict }: Pick<Conclusion, 'verdict'>): CoverageReport['verdict'] =>

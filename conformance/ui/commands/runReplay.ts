@@ -16,7 +16,7 @@ import { makeProgress } from '../../report/text/progress.ts';
 import { scheduleCaseText, scheduleFacts } from '../../report/text/scheduleText.ts';
 import { otherThanGaps } from '../../report/text/tlcOutputText.ts';
 import type { ReplayReport } from '../../report/schemas/replayReport.ts';
-import type { ReportPage } from '../../report/views/reportPage.ts';
+import type { Fact, ReportPage } from '../../report/views/reportPage.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { relativeToCwd } from '../../checks/replay/replayReport.ts';
 import { problemsOf, replayEnding, replayText } from '../../report/replay/replayText.ts';
@@ -156,10 +156,7 @@ function buildPage(report: ReplayReport, origin: FailureOrigin | undefined): Rep
       ['steps', String(steps)],
       ['seed', String(seed)],
       ...scheduleFacts(report.schedules, 'schedules'),
-      ...otherThanGaps(report.warnings ?? [], report.gaps).map((text): [string, string] => [
-        'warning',
-        text,
-      ]),
+      ...otherThanGaps(report.warnings ?? [], report.gaps).map((text): Fact => ['warning', text]),
     ],
     coverage: report.actions.map(({ action, ...row }) => ({
       group: model,

@@ -23,9 +23,11 @@ export type ShownCase = Omit<ReportCase, 'verdict'> & {
 /** Cases have JUnit's verdicts, in which an inconclusive or a blocked check is an error too. */
 export function shownCases({ cases, exitCode }: Outcome): ShownCase[] {
   const error = exitCode === exitCodes.inconclusive ? 'unknown' : 'error';
-  return cases.map((each) =>
-    each.verdict === 'error' ? { ...each, verdict: each.isBlocked ? 'skipped' : error } : each,
-  );
+  return cases.map(({ verdict, warnings = [], ...each }) => ({
+    ...each,
+    verdict: verdict !== 'error' ? verdict : each.isBlocked ? 'skipped' : error,
+    warnings: warnings.filter((text) => text !== each.constraintNote),
+  }));
 }
 
 export const pageOf = ({ page, report }: Outcome): NonNullable<Outcome['page']> =>
@@ -60,7 +62,10 @@ function failureDiagnostic(reportCase: ShownCase): Diagnostic | undefined {
 function failureAnnotation(reportCase: ShownCase): Annotation {
   const title = titleOf(reportCase);
   const text = withDetails(reportCase.message ?? '', reportCase.details) || title;
-  return { severity: 'error', title, text, place: failureDiagnostic(reportCase) ?? reportCase };
+  // A failed replay has no line of its own, but cites and quotes the spec below its summary.
+  const cited = reportCase.line ? null : /^.*\n(.*)\n +\d+ \| /.exec(reportCase.details ?? '');
+  const place = failureDiagnostic(reportCase) ?? placeIn(cited?.[1]) ?? reportCase;
+  return { severity: 'error', title, text, place };
 }
 
 /** Details usually start with the message, which is then not repeated. */
@@ -91,13 +96,16 @@ function gapAnnotations({ gaps = [], strict = false }: Concluded): Annotation[] 
     }));
 }
 
-/** Reports and recorded graphs store warnings as text. One about a place in a spec starts with it. */
+/** Reports store warnings and failures as text. A line about a place in a spec starts with it. */
+function placeIn(text = ''): Excerpt | undefined {
+  const [, file, line, column] = /^(\S.*?\.tla):(\d+):(\d+): /.exec(text) ?? [];
+  return file ? { file, line: Number(line), column: Number(column) } : undefined;
+}
+
 function warningAnnotations(reportCase: ShownCase): Annotation[] {
-  return (reportCase.warnings ?? []).map((text) => {
-    const [, file, line, column] = /^(.+?\.tla):(\d+):(\d+): /.exec(text) ?? [];
-    const place = file ? { file, line: Number(line), column: Number(column) } : reportCase;
-    return { severity: 'warning', title: titleOf(reportCase), text, place };
-  });
+  const base = { severity: 'warning', title: titleOf(reportCase) } as const;
+  const { warnings = [] } = reportCase;
+  return warnings.map((text) => ({ ...base, text, place: placeIn(text) ?? reportCase }));
 }
 
 function diagnosticAnnotations(reportCase: ShownCase): Annotation[] {

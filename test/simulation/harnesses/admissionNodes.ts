@@ -38,7 +38,7 @@ export async function runSeed(seed: number): Promise<HarnessRun> {
     tables.push(await sendTraffic(generateTraffic(random, i), random));
   const failure = [overload, ...nodes, ...tables].find((run) => run.failure !== undefined)?.failure;
   return {
-    failure: failure && `${failure}\nagain: node dist/test/simulation/capacityMain.js ${seed}`,
+    failure: failure && `${failure}\nrepeat: node dist/test/simulation/capacityMain.js ${seed}`,
     counts: {
       ...overload.counts,
       'new terms': nodes.reduce((sum, run) => sum + run.terms, 0),

@@ -164,11 +164,11 @@ describe('the first screen', () => {
     const text = textOf(await firstScreen(outcome));
     expect(text).toMatch(/first tier only.*Every check that ran is ok, in 1 of 2 protocols\./);
     expect(text).toMatch(
-      /Not checked The fast tier: 25 models, 39 mutants, 1 proof\. Run npm run verify:all ?Not checked at all: Write-ahead log\. The long tier: 25 models, 39 mutants\. Run npm run long$/,
+      /Not checked Only with --tier fast: 25 models, 39 mutants, 1 proof\. Run npm run verify:all ?Not checked at all: Write-ahead log\. Only with --tier long: 25 models, 39 mutants\. Run npm run long$/,
     );
     // The summary of a GitHub job must not imply more either.
     expect(githubSummary(outcome)).toMatch(
-      /^### bisim verify: ok, first tier only\n[^]*Not checked.*The fast tier[^]*\| Transitions run on code \|/,
+      /^### bisim verify: ok, first tier only\n[^]*Not checked.*Only with --tier fast[^]*\| Transitions run on code \|/,
     );
   });
 

@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { makeProgress } from '../../../conformance/report/text/progress.ts';
 
 it.each([false, true])(
@@ -19,3 +19,15 @@ it.each([false, true])(
     expect(screen).toBe('A\n[1/3] a1: ok\nB\nwarning: slow\n[2/3] b1: ok\nA\n[3/3] a2: ok\n');
   },
 );
+
+it('names the running tasks in a log that would otherwise stay silent', () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const write = vi.fn<(text: string) => void>();
+  const progress = makeProgress({ sink: { write }, environment: {}, total: 1, hasHeartbeat: true });
+  progress.started('Large');
+  vi.advanceTimersByTime(30_000);
+  progress.end();
+  vi.advanceTimersByTime(60_000);
+  expect(write.mock.calls).toEqual([['still running: Large\n']]);
+});

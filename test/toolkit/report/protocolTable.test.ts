@@ -12,6 +12,8 @@ import type {
   VerifyReport,
 } from '../../../conformance/report/schemas/verifyReport.ts';
 import { verifyPage } from '../../../conformance/report/views/verifyPage.ts';
+import { verifyOutcome } from '../../../conformance/report/outcomes/verifyOutcome.ts';
+import { annotationsOf } from '../../../conformance/ui/reporters/annotations.ts';
 import { gap } from '../../../conformance/base/verdict/findings.ts';
 import { skipGaps } from '../../../conformance/suites/verify/projectFindings.ts';
 import { emptyReport, noAttachments } from '../../../conformance/suites/verify/task.ts';
@@ -228,4 +230,19 @@ it('shows each failed action once, with at most one long counterexample', () => 
     '',
     'FAILED: LockTwo: Take differs; 4 more did not pass (exit 1)',
   ]);
+});
+
+it('annotates warnings, but not a constraint', () => {
+  const report = sampleReport({ warnings: ['cut off', 'odd'], constraintNote: 'cut off' });
+  const annotations = annotationsOf(verifyOutcome(report, noAttachments));
+  expect(annotations.filter(({ severity }) => severity === 'warning')).toMatchObject([
+    { text: 'odd' },
+  ]);
+});
+
+it('names the actions that are left to unselected models', () => {
+  const report = sampleReport();
+  const fields = { subject: report.models[0]!.room, name: 'Expire', accepted: 'not selected' };
+  const text = formatVerifyReport({ ...report, gaps: [gap('unchecked-action', '', fields)] });
+  expect(text).toContain('actions that these models never enable: Expire');
 });

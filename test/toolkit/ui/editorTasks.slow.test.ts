@@ -86,11 +86,11 @@ describe.skipIf(!hasJava)('in the example of init (needs Java)', () => {
     ]);
   });
 
-  it('shows a failed replay at the binding', async () => {
+  it('shows a failed replay at the false guard', async () => {
     const guard = 'lock.holder !== undefined || ';
     const { problems } = await problemsAfterEdit(verifyTask, 'src/lock.ts', guard, '');
     expect(problems[0]).toEqual({
-      place: 'test/lockBinding.ts:1',
+      place: expect.stringMatching(/specs\/Lock\.tla:\d\d$/),
       severity: 'error',
       message: expect.stringContaining('the code can do Grant here'),
     });

@@ -36,7 +36,7 @@ export async function runExplain(path: string, { cwd }: { cwd: string }): Promis
   const { gaps = [], strict } = report as Partial<Outcome['report']>;
   const lacksAdvice = verdict !== 'ok' && explained.next.length === 0 && !gaps.some(isOpen);
   const ending = {
-    summary: `explained the saved run of ${explainedCommand}; ${describeVerdict(verdict)}`,
+    summary: `this only explains a saved report of ${explainedCommand}, in which ${describeVerdict(verdict)}`,
     next: lacksAdvice ? 'Correct what is reported above, and repeat that run.' : explained.next,
     listed: { gaps, strict },
   };
@@ -54,6 +54,7 @@ function formatExplanation({ of: commandName, summary, findings }: ExplainReport
 
 const bytesMax = 128 << 20;
 const stdinDescriptor = 0;
+const traceAdvice = 'Replay a trace: bisim replay BINDING --trace FILE.';
 const defaultAdvice = 'Pass the saved JSON output of a subcommand: bisim check SPEC --json > FILE.';
 
 interface ReadResult {
@@ -70,14 +71,9 @@ async function readResult(path: string, cwd: string): Promise<ReadResult> {
   const json = parse(readText(path, cwd), name);
   const schemaName = schemaNameOf(json);
   const [, commandName = '', version] = /^bisim\.([a-z]+)\.(\d+)$/.exec(schemaName ?? '') ?? [];
-  if (schemaName === undefined) {
-    const advice = isTrace(json) ? 'Replay a trace: bisim replay BINDING --trace FILE.' : undefined;
-    return rejectInput(
-      name,
-      isTrace(json) ? 'a trace, not the result of a subcommand' : 'not a bisim result',
-      advice,
-    );
-  }
+  if (schemaName === undefined && isTrace(json))
+    return rejectInput(name, 'a trace, not the result of a subcommand', traceAdvice);
+  if (schemaName === undefined) return rejectInput(name, 'not a bisim result');
   if (!isReportingCommand(commandName))
     return rejectInput(
       name,

@@ -126,7 +126,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
           ]),
       ...(row.mode === 'guided'
         ? [
-            'With SYMMETRY or VIEW in the cfg, the code is checked by guided walks, not on every edge.',
+            'With SYMMETRY or VIEW in the cfg, the code is checked by guided walks, not on every transition.',
           ]
         : []),
       ...types.unknown.map((each) => `type not inferred, using TlaValue: ${each}`),

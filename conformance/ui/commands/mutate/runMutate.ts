@@ -47,7 +47,8 @@ export async function runMutate(
       parallel: flags.parallel,
       timeoutMs: timeout * 1_000,
       memoryMb: flags.memory,
-      onTotal: (total) => (progress = makeProgress({ sink, environment, total })),
+      onTotal: (total) =>
+        (progress = makeProgress({ sink, environment, total, hasHeartbeat: true })),
       onStart: (id) => progress?.started(id),
       onDone: (row) => {
         const isShown = flags.verbose === true || row.verdict === 'hole';

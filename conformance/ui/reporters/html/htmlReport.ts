@@ -110,9 +110,9 @@ function optionalSection<T>(
 }
 
 /** A warning that several checks share is listed once. */
-function warningSections(cases: Outcome['cases']): Section[] {
+function warningSections(outcome: Outcome): Section[] {
   const namesByText = new Map<string, Set<string>>();
-  for (const { name, warnings = [] } of cases) {
+  for (const { name, warnings = [] } of shownCases(outcome)) {
     for (const text of warnings)
       namesByText.set(text, (namesByText.get(text) ?? new Set()).add(name));
   }
@@ -152,11 +152,11 @@ function navigation(sections: readonly Pick<Section, 'id' | 'title' | 'count'>[]
 }
 
 async function flatLayout(page: ReportPage, outcome: Outcome): Promise<Layout> {
-  const { cases, report, ending } = outcome;
+  const { report, ending } = outcome;
   const sections = [
     ...failureSections(page),
     ...conclusionSections(report),
-    ...warningSections(cases),
+    ...warningSections(outcome),
     ...(await resultSections(page)),
     ...optionalSection(shownCases(outcome), caseSection),
   ];
@@ -174,10 +174,9 @@ async function overviewLayout(
   { scope, lead, protocols, notChecked, sample }: Overview,
   outcome: Outcome,
 ): Promise<Layout> {
-  const { cases, report } = outcome;
   const failures = failureSections(page);
-  const notes = [...optionalSection(notChecked, omissionSection), ...warningSections(cases)];
-  const conclusion = conclusionSections(report);
+  const notes = [...optionalSection(notChecked, omissionSection), ...warningSections(outcome)];
+  const conclusion = conclusionSections(outcome.report);
   const details: Section[][] = [];
   for (const [index, { sections: parts }] of protocols.entries()) {
     const id = protocolId(index);

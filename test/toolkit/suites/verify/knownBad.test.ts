@@ -59,7 +59,7 @@ describe('verify', () => {
   it('fails if a known-bad case was accepted or none was run', () => {
     expect(exitCodeAndProblems([staleReadCase, { ...staleReadCase, rejected: false }])).toEqual([
       1,
-      'history did not reject a negative control: a stale read',
+      'history did not reject a known-bad case: a stale read',
     ]);
     expect(exitCodeAndProblems([])).toEqual([4, 'unchecked-control']);
   });

@@ -125,7 +125,9 @@ it('distinguishes the spec mutants of two directories whose modules have the sam
     expect.stringMatching(/^Small: ok, 4 states/),
     expect.stringMatching(/^spec mutants of MCRegister: 1 of 1 killed/),
   ]);
-  expect(linesUnder('the checkers')).toEqual([expect.stringMatching(/^negative controls/)]);
+  expect(linesUnder('that Bisim detects errors')).toEqual([
+    expect.stringMatching(/^negative controls/),
+  ]);
   expect(linesUnder('specs')).toContainEqual(expect.stringMatching(/^code mutants of /));
   const mutantRows = report.mutants.list.map(({ id, reason, judgedBy = '' }) => [
     id,

@@ -84,7 +84,7 @@ describe('bisim explain', () => {
 
       next: Correct what is reported above, and repeat that run.
 
-      ok: explained the saved run of check; the run failed (exit 0)
+      ok: this only explains a saved report of check, in which the run failed (exit 0)
       "
     `);
   });
