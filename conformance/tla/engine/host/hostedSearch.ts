@@ -171,7 +171,7 @@ export class HostedSearch {
     const { invariants, steps, behaviour } = this.#program;
     let deadEnd: number | undefined;
     let [isStuckEarly, stuttersAtEnd] = [false, false];
-    while (stats.queue > 0 && !this.#host.hasExited && !(this.endedBy && this.#hasTemporal)) {
+    while (stats.queue > 0 && !this.#host.hasExited) {
       const path = this.#dequeue();
       const wasActive = guide?.isActive;
       guide?.onExpand(path);
@@ -180,8 +180,8 @@ export class HostedSearch {
         this.#hasTemporal = !behaviour.temporal.every((p) => guide.isAboutProgress(p, 'TLCGet'));
       const { generated } = stats;
       const isAtEnd = guide?.isAtEnd(path) === true;
-      // Next may be undefined where an invariant would have ended the search.
-      const successors = isAtEnd && this.endedBy ? [] : this.#expand();
+      // Next may be undefined where an invariant would have ended the search, but liveness needs it.
+      const successors = isAtEnd && this.endedBy && !this.#hasTemporal ? [] : this.#expand();
       if (checkDeadlock && stats.generated === generated && !isStuckEarly) {
         [deadEnd, isStuckEarly] = [this.#currentIndex, !isAtEnd];
         if (!guide?.isActive) break;

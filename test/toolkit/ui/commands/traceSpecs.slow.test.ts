@@ -99,6 +99,8 @@ Asserting == Init /\ [][Run /\ Assert(n < 2, "full")]_<<n, turns>>
 Dividing == Init /\ [][Run /\ 2 \div (2 - n) > 0]_<<n, turns>>
 Blocking == Init /\ [][n < 2 /\ Run]_<<n, turns>> /\ WF_turns(n < 2 /\ Run)
 Holding == Init /\ [][Run \/ (turns = Size /\ n = 0 /\ Add(0))]_<<n, turns>>
+Fair == Init /\ [][Run]_<<n, turns>> /\ WF_turns(Run)
+Grows == <>(n > 0)
 Finishes == <>(turns = Size)
 Pending == turns < Size
 Copies == [i \in DOMAIN Log |-> [n |-> Log[i].n]]
@@ -261,6 +263,8 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['Holding', 3, 'deadlock'],
     ['Blocking PROPERTY Finishes CHECK_DEADLOCK FALSE', 3, 'liveness'],
     ['Guess INVARIANT Pending Small', 3, 'invariant'],
+    ['Guess INVARIANT Pending Small PROPERTY Finishes', 3, 'invariant'],
+    ['Fair INVARIANT Pending PROPERTY Grows', 3, 'liveness'],
     ['Guess CONSTRAINT LateAssert CHECK_DEADLOCK FALSE', 15, 'assert'],
   ])('fails %s, although one behaviour gets through its jobs', async (cfg, jobs, kind) => {
     const report = await check(`SPECIFICATION ${cfg}`, logOf(...Array<number>(jobs).fill(1)));
