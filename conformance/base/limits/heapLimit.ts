@@ -49,7 +49,7 @@ export function parsingBytes(text: string, { comma = /,/g, item = 12, list = 96 
     while (pattern.test(text)) matches += 1;
     return matches;
   };
-  const lists = count(/[[{]/g);
+  const lists = count(/[[({]|(?<=\{)\}/g); // An empty object has spare slots, so it counts twice.
   // Small objects share their keys. A large one is a hash table.
   const hashedKeys = Math.max(0, count(/":/g) - 16 * lists);
   return text.length + item * count(comma) + list * lists + 128 * hashedKeys;

@@ -14,6 +14,8 @@ const list = `[${'[],'.repeat(2_000_000)}1]`;
 it.each([
   ['JSON', `\n{"process":1,"op":"write","value":${list},"invoke":1,"return":2,"status":"ok"}`],
   ['EDN', `\n{:type :ok :f :write :value ${list}}`],
+  ['EDN lists', `\n{:type :ok :f :write :value [${'(1) '.repeat(600_000)}]}`],
+  ['JSON objects', `\n{"process":1,"op":"write","value":[${'{},'.repeat(430_000)}1]}`],
   ['CSV', `client,op,value,start,end\n1,write,"${list}",1,2`],
 ])('refuses a record in %s', (name, text) => {
   writeFileSync(join(folder, name), text);
