@@ -31,10 +31,10 @@ const outputsOf = (project) =>
     outputSuffix.test(path),
   );
 
-/** For speed, maps and declarations count by name alone: the compiler rewrites its state with them. */
+/** For speed, source maps count by name alone: the compiler rewrites its state with them. */
 function outputDigest(project) {
   const paths = outputsOf(project);
-  const code = paths.filter((path) => path.endsWith('.js'));
+  const code = paths.filter((path) => !path.endsWith('.map'));
   return digest([paths, snapshot([buildInfoOf(project), ...code])]);
 }
 
@@ -71,7 +71,7 @@ export async function compile(selected) {
   const projects = selected.filter(hasOutput);
   const byProject = (valueOf) => Object.fromEntries(projects.map((each) => [each, valueOf(each)]));
   const toolchain = toolchainDigest();
-  const sources = byProject((project) => snapshot(sourcesOf(project)));
+  const sources = byProject((project) => snapshot(sourcesOf(project), { withCtime: true }));
   const sourceDigests = byProject((project) => digest(sources[project]));
   const before = byProject(readRecord);
   const now = byProject((project) => ({

@@ -2,7 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path/posix';
+import { dirname, join, relative } from 'node:path/posix';
+import { onExit } from 'signal-exit';
 
 /** @param {string} project */
 export function configOf(project) {
@@ -33,7 +34,7 @@ export function withReferences(projects) {
 export function selectProjects(args) {
   const named = args.map((arg) => {
     const file = join(arg.replaceAll('\\', '/').replace(/tsconfig\.json$/, ''), 'tsconfig.json');
-    if (existsSync(file)) return dirname(file);
+    if (existsSync(file)) return dirname(relative('.', file));
     console.error(`${arg} is not a project. Choose from: ${selectProjects([]).join(', ')}`);
     return process.exit(2);
   });
@@ -49,6 +50,12 @@ export async function runCompiler(args) {
   // With Go's default, garbage collection takes about a third of the compiler's time.
   const env = { GOGC: '400', GOMEMLIMIT: '2GiB', ...process.env };
   const command = ['node_modules/typescript7/bin/tsc', ...args];
-  const [code] = await once(spawn(process.execPath, command, { env, stdio: 'inherit' }), 'exit');
+  // The native compiler outlives its launcher, even after Ctrl-C, and would write into the next build.
+  const detached = process.platform !== 'win32';
+  const launcher = spawn(process.execPath, command, { env, stdio: 'inherit', detached });
+  const removeHandler = onExit(() => {
+    if (detached) process.kill(-launcher.pid, 'SIGKILL');
+  });
+  const [code] = await once(launcher, 'exit').finally(removeHandler);
   return code === 0;
 }

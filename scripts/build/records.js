@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import lockfile from 'proper-lockfile';
 
-/** @typedef {Record<string, { size: number, mtimeMs: number }>} Snapshot */
+/** @typedef {Record<string, { size: number, mtimeMs: number, ctimeMs?: number }>} Snapshot */
 
 export const recordsFolder = 'dist/.build';
 
@@ -37,14 +37,18 @@ export function filesUnder(folder, skips = () => false) {
 }
 
 /**
+ * Only ctime reveals an edit that keeps the size and mtime. It does not suit outputs, because npm
+ * changes their modes.
  * @param {string[]} paths
  * @returns {Snapshot}
  */
-export function snapshot(paths) {
+export function snapshot(paths, { withCtime = false } = {}) {
   const files = {};
   for (const path of paths) {
     const stats = statSync(path, { throwIfNoEntry: false });
-    if (stats !== undefined) files[path] = { size: stats.size, mtimeMs: stats.mtimeMs };
+    if (stats === undefined) continue;
+    const { size, mtimeMs, ctimeMs } = stats;
+    files[path] = { size, mtimeMs, ...(withCtime && { ctimeMs }) };
   }
   return files;
 }
@@ -93,5 +97,9 @@ export async function runUnlessFresh({ name, inputs, outputs, run }) {
 export function lockBuild() {
   mkdirSync(recordsFolder, { recursive: true });
   const retries = { retries: 6000, factor: 1, minTimeout: 100 };
-  return lockfile.lock(recordsFolder, { stale: 30_000, update: 2000, retries });
+  const notice = 'Waiting for another build. The lock of a killed build expires after 30 seconds.';
+  const timer = setTimeout(() => console.error(notice), 5000);
+  return lockfile
+    .lock(recordsFolder, { stale: 30_000, update: 2000, retries })
+    .finally(() => clearTimeout(timer));
 }

@@ -5,6 +5,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  realpathSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -57,8 +58,8 @@ beforeAll(() => {
   );
   const compiler = 'node_modules/typescript7/bin/tsc';
   write(compiler, `${logStep('compile')}; import(${JSON.stringify(join(repository, compiler))});`);
-  for (const path of ['node_modules/proper-lockfile', 'node_modules/rolldown'])
-    symlinkSync(join(repository, path), join(root, path));
+  for (const name of ['proper-lockfile', 'rolldown', 'signal-exit'])
+    symlinkSync(join(repository, 'node_modules', name), join(root, 'node_modules', name));
   write('package.json', { type: 'module' });
   write('tsconfig.json', { files: [], references: [{ path: 'conformance' }, { path: 'src' }] });
   for (const project of ['conformance', 'src']) {
@@ -84,11 +85,19 @@ it('repeats only the steps that an edit affects', async () => {
   expect(read('dist/bundle-triad/index.js')).toContain('value = 2');
 });
 
-it('compiles an edit that is older than the build', async () => {
-  write('src/index.ts', 'export const value = 3;');
-  utimesSync(join(root, 'src/index.ts'), 1, 1);
-  await build();
-  expect(read('dist/src/index.js')).toContain('value = 3');
+it('compiles an edit that is older than the build, even with the same size and time', async () => {
+  for (const value of [9, 3]) {
+    write('src/index.ts', `export const value = ${value};`);
+    utimesSync(join(root, 'src/index.ts'), 1, 1);
+    await build();
+    expect(read('dist/src/index.js')).toContain(`value = ${value}`);
+  }
+});
+
+it('replaces an edited declaration, in a project named by its absolute path', async () => {
+  write('dist/src/index.d.ts', 'export declare const value: any;');
+  await build(realpathSync(join(root, 'src')));
+  expect(read('dist/src/index.d.ts')).toContain('value = 3');
 });
 
 it('compiles an added source, and removes the output of a deleted one', async () => {
@@ -130,6 +139,17 @@ it('leaves a type error to the check, which leaves the build fresh', async () =>
   await expect(run('checkTypes', 'src')).rejects.toThrow('TS2322');
   expect(await build('--package')).toEqual([]);
   expect(compiledMs()).toBe(before);
+});
+
+it('ends the compiler when it is interrupted', async () => {
+  write(
+    'node_modules/typescript7/bin/tsc',
+    `process.kill(process.ppid, 'SIGINT'); setTimeout(() => ${logStep('survived')}, 20_000);`,
+  );
+  write('src/index.ts', 'export const value = 5;');
+  await expect(build()).rejects.toThrow('scripts/build.js');
+  expect(steps()).toEqual([]);
+  expect(existsSync(join(root, 'dist/.build.lock'))).toBe(false);
 });
 
 it('refuses an unknown project', async () => {
