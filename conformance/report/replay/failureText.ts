@@ -81,19 +81,20 @@ function differenceTable(failure: FailureReport): string[] {
   return [`code and ${other} (${comparedWith}):`, ...stacked, ...more];
 }
 
+const failingCall = ({ action = '', args = [] }: FailureReport): string =>
+  args.length === 0 ? action : `${action}(${args.map(({ value }) => value).join(', ')})`;
+
 /**
  * Formats the step at which code and model diverge, numbered as the last step of the path if there
  * is one.
  */
 function failingStepLines(failure: FailureReport): string[] {
-  const { action, args = [], choice, path, initial } = failure;
+  const { action, choice, path, initial } = failure;
   const table = differenceTable(failure);
   if (action === undefined) return table;
-  const call =
-    args.length === 0 ? action : `${action}(${args.map(({ value }) => value).join(', ')})`;
   const followsPath = path !== undefined && initial !== undefined;
   const number = followsPath ? `  ${String(path.length + 2).padStart(2)}. ` : 'step: ';
-  const description = `${truncate(call)}${choice === undefined ? '' : `  with ${truncate(choice)}`}`;
+  const description = `${truncate(failingCall(failure))}${choice === undefined ? '' : `  with ${truncate(choice)}`}`;
   return [
     `${number}${description}  <- code and model diverge`,
     ...table.map((line) => `       ${line}`),
@@ -136,7 +137,11 @@ export function emptyFailure(reason: string): Failure {
 }
 
 function failureLines(failure: FailureReport): string[] {
-  const { alike: stepsWithSameResult, enabled, error } = failure;
+  const { alike: stepsWithSameResult, error } = failure;
+  const forbidden = failure.kind === 'forbidden' && failingCall(failure);
+  const enabled = failure.enabled?.map((it) =>
+    it === forbidden ? `${it} with another result` : it,
+  );
   const lines = [`${failure.kind}: ${failure.summary}`];
   if (failure.overlap === undefined)
     lines.push(...pathLines(failure), ...failingStepLines(failure));

@@ -115,7 +115,7 @@ export function fuzzProblems({ failure, reason }: FuzzReport): string[] {
 }
 
 function nextStep({ name, saved }: FuzzFailure): string {
-  const saving = saved === undefined ? ' To keep it, use bisim fuzz --save FOLDER.' : '';
+  const saving = saved === undefined ? ' To save the failure, use bisim fuzz --save FOLDER.' : '';
   return `Correct the nodes' code for this schedule.${saving}\n  To look past this failure, use --waive ${name}, or list it in waivers.`;
 }
 

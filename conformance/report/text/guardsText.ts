@@ -18,10 +18,11 @@ export function guardLines({ total, idle, unmeasured }: GuardsReport, verbose: b
   const shown = verbose
     ? others
     : others.filter(({ status }) => status === 'unrecorded').slice(0, guardsShownMax);
-  const hint = shown.length < others.length ? '; --verbose lists the others' : '';
+  const hint = shown.length < others.length ? ' (see --verbose)' : '';
+  const needed = `${total - idle.length} of ${total} needed to forbid a step in a replayed model`;
   return [
-    ...(total === 0 ? [] : [`${total - idle.length} of ${total} decide a replayed step${hint}`]),
-    ...shown.map((guard) => `decides none: ${idleGuardText(guard)}`),
+    ...(total === 0 ? [] : [needed + hint]),
+    ...shown.map((guard) => `forbids no step: ${idleGuardText(guard)}`),
     ...(idle.some(({ status }) => status === 'unrecorded')
       ? [
           'the code may lack these; check that, and run verify --record so that any new one is a gap',

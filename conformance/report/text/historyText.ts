@@ -60,8 +60,9 @@ export function historyLines(found: Findings, quote?: (at: Place) => string[]): 
   if (longestPrefix !== undefined) lines.push(...prefixLines(longestPrefix));
   if (plantedReads === undefined) return lines;
   const { planted, exposed, undecided } = plantedReads;
+  const test = `sensitivity: of ${planted} stale reads planted in copies of this history`;
   const rest = undecided === 0 ? '' : ` (${undecided} inconclusive)`;
-  return [...lines, `it would have exposed ${exposed} of ${planted} planted stale reads${rest}`];
+  return [...lines, `${test}, the check caught ${exposed}${rest}`];
 }
 
 export function historyNotes({ plantedReads, notes = [] }: Findings): readonly string[] {

@@ -42,6 +42,6 @@ export function violationAdvice(kind: string | null): string {
     rejected: 'Correct the program that wrote the log, or the spec if it should allow that step.',
     postcondition: 'Correct the spec, the input that it reads, or the POSTCONDITION.',
   };
-  const general = 'Correct the first step above that the spec should forbid, or else the property.';
+  const general = 'Correct the action that goes wrong in this trace, or else the property.';
   return adviceByKind[kind ?? ''] ?? general;
 }

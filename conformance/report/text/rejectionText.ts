@@ -177,7 +177,8 @@ export function logRejectionLines(rejection: LogRejection): string[] {
 }
 
 /** The likeliest causes of this kind of rejection. */
-export function rejectionAdvice({ property, event, differences, tlc }: Rejection): string {
+export function rejectionAdvice(rejection: Rejection, skipsLines: boolean): string {
+  const { property, event, differences, tlc } = rejection;
   if (property !== undefined)
     return `Fix the program so that it keeps ${property.name}, or correct that formula if it is too strict.`;
   if (event === undefined)
@@ -187,7 +188,8 @@ export function rejectionAdvice({ property, event, differences, tlc }: Rejection
     differences.length > 0
       ? 'records a wrong value, correct it'
       : 'omits a step, record it or declare it silent';
-  return `If the program took the step at ${citation(event)}, fix the program, or the spec if it is too strict.\n  If the log ${otherwise}.`;
+  const mapping = skipsLines ? ' If the mapping skips a step, map it.' : '';
+  return `If the program took the step at ${citation(event)}, fix the program, or the spec if it is too strict.\n  If the log ${otherwise}.${mapping}`;
 }
 
 export function coverageLines(coverage: ValidateReport['coverage']): string[] {

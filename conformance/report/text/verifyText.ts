@@ -297,6 +297,8 @@ function scopeSummary(report: VerifyReport): string {
     report.cached && 'all from the cache',
     report.shard ? `shard ${report.shard} only` : isSelection && 'selected checks only',
     isPartial && rest && `${rest.command} checks more`,
-  ];
-  return parts.filter(Boolean).join('; ');
+  ].filter(Boolean);
+  if (parts.length === 1 && report.edges > 0)
+    parts.push(`${counted(report.edges, 'transition')} replayed on the code`);
+  return parts.join('; ');
 }

@@ -176,7 +176,7 @@ export function applyExitStatus(
 ): TlcOutput {
   const { end, stderr } = run;
   if (end === 'timeout') {
-    const message = `TLC ran longer than ${options.timeoutMs / 1000} s and was stopped.`;
+    const message = `The search was stopped at its time limit of ${options.timeoutMs / 1000} s. Starting and stopping TLC takes extra time.`;
     // A TLC that stopped itself has judged liveness and the postcondition on part of the graph.
     const { property: _, trace: _trace, lasso: _lasso, back: _back, ...counts } = output;
     const isDoubtful = output.kind === 'liveness' || output.kind === 'postcondition';

@@ -154,6 +154,9 @@ function buildOutcome(outcome: ValidateOutcome, view: View): Outcome {
     details: () => (rejection ? quotedRejectionLines(rejection, view) : []),
   }));
   const failure = traces.find(({ verdict }) => verdict === 'rejected')?.rejection;
+  const skipsLines = outcome.gaps.some(({ id }) =>
+    ['skipped-lines', 'unmapped-lines'].includes(id),
+  );
   const lines = [
     ...problems.map((problem) => `problem: ${problem}`),
     ...(verbose || !failure ? coverageLines(outcome.coverage) : []),
@@ -168,7 +171,7 @@ function buildOutcome(outcome: ValidateOutcome, view: View): Outcome {
     text: inputsText(inputs, exitCode, verbose) + lines.map((line) => `${line}\n`).join(''),
     ending: {
       summary: inputsSummary(inputs, exitCode, 'traces', standard),
-      next: failure && rejectionAdvice(failure),
+      next: failure && rejectionAdvice(failure, skipsLines),
       ...(report.verdict === 'error' && { next: 'Report this as a bug, with the spec and logs.' }),
       listed: { ...report, claims },
     },

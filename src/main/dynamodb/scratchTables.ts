@@ -64,8 +64,7 @@ function attachSession(host: StoreHost, api: ScratchApi, settings: Settings): Se
   host.attach(session);
   if (ignore.length > 0) host.noteGap('ignored-data', `not compared: ${ignore.join(', ')}`);
   const untried = `not tried: ${[...without, ...neverTried].join('; ')}`;
-  // The terminal shows only the reason of an accepted gap.
-  host.noteGap('store-choices-off', untried, untried);
+  host.noteGap('store-choices-off', untried, 'outside the search');
   return session;
 }
 

@@ -27,7 +27,9 @@ export function locateViolation(
   const namedIn = (values: RuleCause['operands']): string[] =>
     allNodes.filter((node) => values.flatMap(namesIn).includes(node));
   const quantified = namedIn(witnesses.map(({ value }) => value));
-  const named = quantified.length > 0 ? quantified : namedIn(operands);
+  // An operand with every node, such as the set that a rule ranges over, singles out none.
+  const subsets = operands.filter((value) => namedIn([value]).length < allNodes.length);
+  const named = quantified.length > 0 ? quantified : namedIn(subsets);
   const others = named.filter((node) => node !== actor);
   const place = [
     'It fails',

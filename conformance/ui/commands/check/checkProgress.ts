@@ -26,20 +26,19 @@ const sampleGapSecondsMin = 0.25;
 
 /**
  * Estimates the remaining time from the latest rate: of new states if their `total` is known, and
- * otherwise that at which the queue shrank.
+ * otherwise that at which the queue shrank. The result is empty if there is no such rate.
  */
 export function formatEstimate(samples: readonly Sample[], total?: number): string {
   const last = samples.at(-1);
   const previous = samples.at(-2);
-  if (last === undefined || previous === undefined) return 'no estimate yet';
-  if (last.phase !== 'search') return 'no estimate';
+  if (last === undefined || previous === undefined || last.phase !== 'search') return '';
   const timeFor = (remaining: number, done: number): string =>
     `about ${formatElapsed((remaining / done) * (last.at - previous.at))} left`;
   if (total !== undefined && last.distinct < total && last.distinct > previous.distinct)
     return timeFor(total - last.distinct, last.distinct - previous.distinct);
   // An empty queue does not mean that the search is nearly done: a narrow search can continue like
   // that indefinitely.
-  if (last.queue === 0) return 'no estimate';
+  if (last.queue === 0) return '';
   if (last.queue >= previous.queue) return 'no estimate (the queue grows)';
   return timeFor(last.queue, previous.queue - last.queue);
 }
@@ -75,10 +74,10 @@ export function progressText(samples: readonly Sample[], elapsed: number, total?
           `depth ${formatInteger(last.depth)}`,
           `${formatInteger(last.distinct)}${share} distinct`,
           ...formatSpeed(samples),
-          `${formatInteger(last.queue)} on the queue`,
+          last.queue > 0 && `${formatInteger(last.queue)} on the queue`,
           last.phase === 'liveness' ? 'checking liveness' : formatEstimate(samples, total),
         ];
-  return [last.checker ?? 'TLC', ...parts, elapsedText].join(', ');
+  return [last.checker ?? 'TLC', ...parts, elapsedText].filter(Boolean).join(', ');
 }
 
 /** Returns the new sample, after an earlier one of the same search if there is a suitable one. */

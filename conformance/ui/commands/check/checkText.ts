@@ -48,6 +48,10 @@ export function provisionalSections(run: CheckRun, result: ModelResult, verbose 
   return [...detailSections(run, result, verbose), ...(gaps ? [`\n${gaps}`] : [])];
 }
 
+/** TLC and the engine list the variables of a state, which are indented, in different orders. */
+const sortStates = (section: string): string =>
+  section.replace(/(?:\n {6}.*)+/g, (state) => state.split('\n').sort().join('\n'));
+
 /** `shown` has the sections of a provisional report that the reader has just seen. */
 export function checkText(
   run: CheckRun,
@@ -56,7 +60,7 @@ export function checkText(
   verbose = false,
 ): string {
   const details = detailSections(run, result, verbose);
-  const unseen = details.filter((section) => !shown.includes(section));
+  const unseen = details.filter((section) => !shown.map(sortStates).includes(sortStates(section)));
   const reference =
     unseen.length < details.length
       ? ['  unchanged details are in the provisional report above']

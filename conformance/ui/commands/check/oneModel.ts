@@ -143,5 +143,6 @@ export function modelEnding(report: ReportSummary, result: ModelResult, passed: 
   const reason = title === kind ? (message?.split(/\.?\n|\.(?: |$)/, 1)[0] ?? kind) : title;
   const advice = verdict === 'violation' ? violationAdvice(kind) : nextStep(kind!, message ?? '');
   const next = diagnostic?.fix ?? result.next ?? advice;
-  return { summary: `${cfg}: ${reason}`, next, listed: {} };
+  const file = (verdict === 'error' && diagnostic?.file) || cfg;
+  return { summary: `${file}: ${reason}`, next, listed: {} };
 }

@@ -121,7 +121,7 @@ function summaryText(report: GraphReport, summary: GraphSummary, verbose: boolea
   const rows = summary.actions.map(({ action, edges }) => [action, formatInteger(edges)]);
   return [
     `${report.cfg}: ${formatInteger(summary.states)} states, ${formatInteger(summary.edges)} transitions, depth ${summary.depth}`,
-    `  ${summary.initial} initial, ${formatInteger(summary.deadlocks)} ${leafLabel}, ${formatInteger(summary.loops)} loops`,
+    `  ${summary.initial} initial, ${formatInteger(summary.deadlocks)} ${leafLabel}, ${formatInteger(summary.loops)} transitions that change nothing`,
     `  out-degree ${formatDegree(summary.out)}; in-degree ${formatDegree(summary.in)}`,
     `  ${formatSeconds(report.seconds)} s${report.cached ? ' when it ran (cached)' : ''}`,
     ...(verbose ? formatColumns([['action', 'transitions'], ...rows], { rightAligned: [1] }) : []),

@@ -109,6 +109,19 @@ describe('the brief conclusion', () => {
     );
   });
 
+  it('names as many accepted gaps as fit a line, after the open ones', () => {
+    const ids = [
+      'histories-not-checked',
+      'skipped-by-harness',
+      'tour-not-followed',
+      'unrun-code',
+    ] as const;
+    const gaps = [...ids.map((id) => gap(id, id, { accepted: 'safe' })), gap('ignored-field', 'x')];
+    expect(briefConclusionText({ gaps })).toMatch(
+      /^Gaps\n.*\n4 accepted gaps .*: histories-not-checked, skipped-by-harness and 2 more\n$/s,
+    );
+  });
+
   it.each(['no-spec', 'generated-values'] as const)('says what %s leaves out', (id) => {
     const report = conclude({ claims: [claim], gaps: [gap(id, 'ids were not compared')] });
     expect(briefConclusionText(report)).toContain('ids were not compared');

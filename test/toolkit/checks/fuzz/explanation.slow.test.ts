@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Cluster } from '../../../../conformance/checks/fuzz/cluster.ts';
 import { fuzzCluster } from '../../../../conformance/checks/fuzz/fuzzCluster.ts';
 import { locateViolation } from '../../../../conformance/checks/fuzz/judge/locateViolation.ts';
-import type { Rules } from '../../../../conformance/checks/fuzz/rules.ts';
+import type { RuleCause, Rules } from '../../../../conformance/checks/fuzz/rules.ts';
 import { fuzzOutcome } from '../../../../conformance/report/outcomes/fuzzOutcome.ts';
 import {
   fuzzReportSchema,
@@ -12,10 +12,16 @@ import {
 import { fuzzText } from '../../../../conformance/report/text/fuzzText.ts';
 import { terminalJson, terminalLines } from '../../../../conformance/report/text/terminalText.ts';
 import { entryTables } from '../../../../conformance/report/views/entryTables.ts';
+import { setOf, string } from '../../../../conformance/tla/engine/entry/values.ts';
 import { htmlReport } from '../../../../conformance/ui/reporters/html/htmlReport.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 import { entries, load, nodes, restart, violationsOf, type Step } from './scriptedRuns.ts';
+
+it('blames no node for being in the set of all nodes', () => {
+  const cause = { operands: [setOf(nodes.map((node) => string(node)))] } as unknown as RuleCause;
+  expect(locateViolation('', cause, 'c', nodes).nodes).toEqual(['c']);
+});
 
 describe.skipIf(!hasJava)('a violation of a shipped rule', { timeout: 60_000 }, () => {
   let rules: Rules;

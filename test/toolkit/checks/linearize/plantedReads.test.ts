@@ -57,7 +57,9 @@ describe('planted stale reads', () => {
         cwd: folder,
         signal: new AbortController().signal,
       });
-      expect(text).toContain('exposed 0 of 20 planted stale reads\n');
+      expect(text).toContain(
+        'of 20 stale reads planted in copies of this history, the check caught 0\n',
+      );
       expect(report).toMatchObject({
         verdict: 'ok',
         gaps: [],

@@ -51,7 +51,7 @@ describe('a failure', () => {
          4. Forget("a1")  <- code and model diverge
                           code  model: its closest result
              promised.a1  0     1
-      the model allows there: Propose(2), Vote("a2"), Forget("a1")"
+      the model allows there: Propose(2), Vote("a2"), Forget("a1") with another result"
     `);
   });
 

@@ -37,12 +37,12 @@ const sample = (at: number, queue: number, overrides: Partial<Sample> = {}): Sam
 
 describe('the time estimate', () => {
   it.each([
-    [[], 'no estimate yet'],
-    [[sample(60, 100)], 'no estimate yet'],
+    [[], ''],
+    [[sample(60, 100)], ''],
     [[sample(60, 100), sample(120, 150)], 'no estimate (the queue grows)'],
     [[sample(60, 100), sample(120, 100)], 'no estimate (the queue grows)'],
     [[sample(60, 400), sample(120, 300)], 'about 3 min left'],
-    [[sample(60, 400), sample(120, 0)], 'no estimate'],
+    [[sample(60, 400), sample(120, 0)], ''],
   ])('of %j is: %s', (samples, text) => {
     expect(formatEstimate(samples)).toBe(text);
   });
