@@ -3,8 +3,7 @@
  * have an order that respects real time and that the model allows. An `unknown` verdict is never a
  * pass.
  */
-import { operationAt, toColumnsYielding } from './columns.ts';
-import type { Columns } from './columns.ts';
+import { operationAt, toColumnsYielding, type Columns } from './columns.ts';
 import type { PartitionDecision } from './search/decidePartition.ts';
 import { decideHistory, type HistoryDecision, type Outcome } from './search/decideHistory.ts';
 import {
@@ -26,10 +25,8 @@ import type { Operation } from '../../project/binding/operation.ts';
 import { partitionIds } from './search/partitionIds.ts';
 import { linearizedRows } from './search/findLinearization.ts';
 import { compileMachine, withoutPartitions } from './models/stepMachine.ts';
-import { allOn } from './search/switches.ts';
-import type { Switches } from './search/switches.ts';
-import { runSync, runYielding } from './coroutine.ts';
-import type { Coroutine } from './coroutine.ts';
+import { allOn, type Switches } from './search/switches.ts';
+import { runSync, runYielding, type Coroutine } from './coroutine.ts';
 import { compileModel } from './models/compileModel.ts';
 
 /** The result of a check. `unknown` means that it was inconclusive and is not a pass. */

@@ -1,6 +1,7 @@
 // Matches traces against a stored state graph. This needs no Java, and follows the same rules as
 // matching by evaluating the spec. A silent action is one that may happen without being recorded.
 
+import { formatDisjunctCall } from '../../tla/spec/actions.ts';
 import { isSame, textOf } from '../../tla/engine/entry/values.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import type { NamedTrace } from '../../tla/graph/traces/traceFile.ts';
@@ -146,7 +147,7 @@ export class GraphMatch {
     const states = event === undefined ? this.system.initial() : this.result.states;
     const transitions = states.flatMap((state) => this.system.transitions(state));
     const allowedCalls = new Set(
-      transitions.map(({ action, args }) => callText(action, [...args.values()].map(textOf))),
+      transitions.map((call) => formatDisjunctCall(call, [...call.args.values()].map(textOf))),
     );
     const moreSuffix =
       allowedCalls.size > listedCallsMax ? ` and ${allowedCalls.size - listedCallsMax} more` : '';
@@ -194,9 +195,6 @@ export class GraphMatch {
     const args = [...(event?.args[0] ?? [])].map(
       ([name, value]) => `${name} = ${textOf(this.system.valueOf(value))}`,
     );
-    return event?.actions[0] === undefined ? 'a step' : callText(event.actions[0], args);
+    return event?.actions[0] ? formatDisjunctCall({ action: event.actions[0] }, args) : 'a step';
   }
 }
-
-const callText = (action: string, args: readonly string[]): string =>
-  args.length === 0 ? action : `${action}(${args.join(', ')})`;

@@ -6,8 +6,7 @@
 import type { NamedTrace } from '../../tla/graph/traces/traceFile.ts';
 import { noteRetained } from '../../base/limits/heapLimit.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import type { TlaValue } from '../../tla/value/value.ts';
-import { isModelValue } from '../../tla/value/value.ts';
+import { isModelValue, type TlaValue } from '../../tla/value/value.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { integerMax } from './decodeValue.ts';
 import { encodeValue, type JsonValue } from './encodeValue.ts';

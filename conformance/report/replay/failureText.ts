@@ -1,7 +1,6 @@
 /** Formats a replay failure (a mismatch between code and model) as plain text. */
 import { shorten } from '../../base/text/shorten.ts';
-import { formatColumns } from '../text/columns.ts';
-import { listOf } from '../text/columns.ts';
+import { formatColumns, listOf } from '../text/columns.ts';
 import { scheduleLines } from '../text/scheduleText.ts';
 import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import { afterInitialState } from '../viewer/diagramLayout.ts';
@@ -84,10 +83,7 @@ function differenceTable(failure: FailureReport): string[] {
 const failingCall = ({ action = '', args = [] }: FailureReport): string =>
   args.length === 0 ? action : `${action}(${args.map(({ value }) => value).join(', ')})`;
 
-/**
- * Formats the step at which code and model diverge, numbered as the last step of the path if there
- * is one.
- */
+/** Formats the step at which code and model diverge, numbered as the last step of any path. */
 function failingStepLines(failure: FailureReport): string[] {
   const { action, choice, path, initial } = failure;
   const table = differenceTable(failure);

@@ -1,6 +1,7 @@
 /** Formats the guards that decide no step of the replayed models. */
 import type { GuardsReport } from '../schemas/verifyReport.ts';
-import { groupedBy, listOf } from './conclusionText.ts';
+import { listOf } from './columns.ts';
+import { groupedBy } from './conclusionText.ts';
 
 const guardsShownMax = 10;
 const modelsShownMax = 3;

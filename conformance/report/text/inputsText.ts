@@ -1,8 +1,7 @@
 /** The terminal output of the commands that give each of their inputs a verdict. */
 import { detailLines, expandTabs } from '../../base/errors/diagnostic.ts';
 import { printable } from '../../base/text/printable.ts';
-import { counted } from './columns.ts';
-import { listOf } from './conclusionText.ts';
+import { counted, listOf } from './columns.ts';
 
 /** A trace or a history. */
 export interface CheckedInput {

@@ -1,7 +1,7 @@
 /** The text of a report of `bisim mutate`. */
 import type { MutantRow, MutateReport } from '../schemas/mutateReport.ts';
-import { counted, formatColumns } from './columns.ts';
-import { caveatFor, groupedBy, listOf } from './conclusionText.ts';
+import { counted, formatColumns, listOf } from './columns.ts';
+import { caveatFor, groupedBy } from './conclusionText.ts';
 import type { Ending } from '../outcomes/outcome.ts';
 import { mutateGaps } from '../../base/verdict/gaps/mutate.ts';
 

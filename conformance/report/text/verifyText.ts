@@ -1,12 +1,12 @@
 /** The text that `bisim verify` prints: its failures, what it checked, and what it left out. */
 import type { Ending } from '../outcomes/outcome.ts';
-import { counted, formatColumns, formatInteger, formatSeconds } from './columns.ts';
+import { counted, formatColumns, formatInteger, formatSeconds, listOf } from './columns.ts';
 import {
   combinationsDetails,
   combinationsSummary,
   combinationsWarnings,
 } from './combinationsText.ts';
-import { caveatFor, groupedBy, listOf } from './conclusionText.ts';
+import { caveatFor, groupedBy } from './conclusionText.ts';
 import { fuzzWork } from './fuzzText.ts';
 import { countsSummary, deviationText, runsSummary } from './harnessText.ts';
 import {

@@ -1,4 +1,5 @@
 /** Adds up the runs of one harness into its report and its findings. */
+import { formatDisjunctCall } from '../../tla/spec/actions.ts';
 import type { HarnessRun, ModelBehaviour } from '../../project/binding/harness.ts';
 import { CombinedEvidence, recordingGaps } from '../../checks/linearize/evidence.ts';
 import type { DeclaredHarness } from '../../project/config/project.ts';
@@ -73,9 +74,7 @@ export class RunTally {
 
   async addRun({ kind, title, behaviour, seed }: PlannedRun, run: CheckedRun): Promise<void> {
     const { failure, deviation, counts, skipped = {} } = run;
-    const steps = (behaviour?.steps ?? []).map(({ action, args }) =>
-      args.length === 0 ? action : `${action}(${args.join(', ')})`,
-    );
+    const steps = (behaviour?.steps ?? []).map((step) => formatDisjunctCall(step, step.args));
     this.#runs[kind].run += 1;
     if (deviation === undefined) this.#runs[kind].followed += 1;
     else {

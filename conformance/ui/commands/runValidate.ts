@@ -154,9 +154,7 @@ function buildOutcome(outcome: ValidateOutcome, view: View): Outcome {
     details: () => (rejection ? quotedRejectionLines(rejection, view) : []),
   }));
   const failure = traces.find(({ verdict }) => verdict === 'rejected')?.rejection;
-  const skipsLines = outcome.gaps.some(({ id }) =>
-    ['skipped-lines', 'unmapped-lines'].includes(id),
-  );
+  const skipsLines = outcome.gaps.some(({ id }) => id === 'skipped-lines');
   const lines = [
     ...problems.map((problem) => `problem: ${problem}`),
     ...(verbose || !failure ? coverageLines(outcome.coverage) : []),

@@ -29,8 +29,7 @@ export function locateViolation(
   const quantified = namedIn(witnesses.map(({ value }) => value));
   // An operand with every node, such as the set that a rule ranges over, singles out none.
   const subsets = operands.filter((value) => namedIn([value]).length < allNodes.length);
-  const named = quantified.length > 0 ? quantified : namedIn(subsets);
-  const others = named.filter((node) => node !== actor);
+  const others = (quantified.length > 0 ? quantified : namedIn(subsets)).filter((n) => n !== actor);
   const place = [
     'It fails',
     ...(position ? [`at ${position.name} ${Number(position.value)}`] : []),

@@ -4,6 +4,7 @@
  * values. An inferred rule must use all recorded fields, since dropping one could hide a violation;
  * only an explicit rule may ignore a field.
  */
+import { formatDisjunctCall } from '../../../tla/spec/actions.ts';
 import { canonicalOperation } from '../file/foreign/fieldNames.ts';
 import { valueReturningOps } from '../file/lineReader.ts';
 import { sameValue } from '../interner.ts';
@@ -297,9 +298,7 @@ function assignArguments(
 }
 
 function actionList({ actions }: Signature): string {
-  const texts = [...actions].map(([name, params]) =>
-    params.length === 0 ? name : `${name}(${params.join(', ')})`,
-  );
+  const texts = [...actions].map(([action, params]) => formatDisjunctCall({ action }, params));
   return `The actions of the spec are: ${texts.join(', ') || 'none with a name'}.`;
 }
 

@@ -15,9 +15,8 @@ import {
 } from '../../../project/binding/contract.ts';
 import { thrownKind } from './seal.ts';
 import { EdgeCoverage, ignoredLabels } from '../coverage.ts';
-import { errorOf, FailureLog } from '../failure.ts';
+import { errorOf, FailureLog, withAttemptedStep } from '../failure.ts';
 import type { Failure, FailureReport } from '../../../report/replay/failure.ts';
-import { withAttemptedStep } from '../failure.ts';
 import { extraInitialState, missingInitialState } from '../../../report/replay/failure.ts';
 import { ActionInvoker, BindingCallError } from '../actionInvoker.ts';
 import type { ParameterNames } from '../../../tla/spec/parameterNames.ts';

@@ -7,8 +7,7 @@ import { createReadStream, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Columns } from '../../columns.ts';
 import { readHistoryFile, readInto } from '../historyFile.ts';
-import { LineReader } from '../lineReader.ts';
-import type { ReadOptions } from '../lineReader.ts';
+import { LineReader, type ReadOptions } from '../lineReader.ts';
 import { HistoryError } from '../../../../base/errors/historyError.ts';
 
 export async function readFolder(

@@ -5,11 +5,9 @@
  * original line.
  */
 import { isUtf8 } from 'node:buffer';
-import type { Format } from '../detectFormat.ts';
-import { isNativeRecord } from '../detectFormat.ts';
+import { isNativeRecord, type Format } from '../detectFormat.ts';
 import { checkSingleHistory } from '../historyFile.ts';
-import { HistoryFileError, lacksLocation } from '../lineReader.ts';
-import type { LineReader } from '../lineReader.ts';
+import { HistoryFileError, lacksLocation, type LineReader } from '../lineReader.ts';
 import { HistoryError } from '../../../../base/errors/historyError.ts';
 import type { Adapter, Fields } from './adapter.ts';
 import { recognizeFields } from './fieldNames.ts';
