@@ -6,14 +6,15 @@
 // - Afterwards, `readModule` returns the text from which the results under this key were derived,
 //   apart from its comments.
 
-import { access, readdir, readFile, stat } from 'node:fs/promises';
-import { dirname, extname, join, resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { access } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
 import { cacheKey } from '../../base/cache/cache.ts';
 import { isHashUnchangedAsync } from '../../base/cache/contentHash.ts';
 import { hasChecksum } from '../modules/pluscal.ts';
 import { hashToolkitSources, specReaders } from '../../base/installation/toolkitHash.ts';
 import { jarFor } from '../tlc/jar.ts';
-import { specBytesMax } from '../tlc/stage.ts';
+import { stagedNames } from '../tlc/stage.ts';
 import type { SpecSource } from './loadSpec.ts';
 import { SpecError } from './specError.ts';
 import { positionedText } from '../modules/significantText.ts';
@@ -50,13 +51,8 @@ export async function contentKey(source: SpecSource): Promise<string> {
     (await jarFor(source)).sha256,
   ];
   for (const folder of [dirname(source.module), ...(source.libraryPaths ?? [])]) {
-    const names = (await readdir(resolve(folder))).filter((name) => extname(name) === '.tla');
-    for (const name of names.sort()) {
-      // Folders and oversized files are never copied for SANY, so they cannot affect the result.
-      const stats = await stat(join(folder, name)).catch(() => undefined);
-      if (!stats?.isFile() || stats.size > specBytesMax) continue;
-      parts.push(name, positionedText(await readFile(join(folder, name), 'utf8')));
-    }
+    for (const name of stagedNames(resolve(folder), ['.tla']).sort())
+      parts.push(name, positionedText(readFileSync(join(folder, name), 'utf8')));
   }
   if (parts.some(hasChecksum))
     await (await import('../tlc/currentTranslation.ts')).refreshTranslations(source);

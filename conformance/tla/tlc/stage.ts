@@ -4,8 +4,8 @@
 // and is removed afterwards.
 
 import { randomUUID } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { copyFile, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { copyFileSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import { newTranslationOf } from '../modules/readModule.ts';
@@ -38,16 +38,21 @@ export const specBytesMax = 16 * 1024 * 1024;
 const specExtensions = ['.tla', '.cfg'];
 const codeExtensions = ['.class', '.jar'];
 
-async function copySpecs(from: string, to: string, extensions: readonly string[]): Promise<void> {
-  for (const { name } of await readdir(from, { withFileTypes: true })) {
-    const extension = extname(name);
-    if (!extensions.includes(extension)) continue;
+/** Lists the files to copy. Asynchronous calls would cost several times as much as the work. */
+export function stagedNames(folder: string, extensions: readonly string[]): string[] {
+  return readdirSync(folder).filter((name) => {
+    const [path, extension] = [join(folder, name), extname(name)];
     // Follow symbolic links, which may point to a folder or to nothing.
-    const stats = await stat(join(from, name)).catch(() => undefined);
-    if (!stats?.isFile()) continue;
-    if (specExtensions.includes(extension) && stats.size > specBytesMax) continue;
+    if (!extensions.includes(extension) || !existsSync(path)) return false;
+    const stats = statSync(path, { throwIfNoEntry: false });
+    return stats?.isFile() && (stats.size <= specBytesMax || !specExtensions.includes(extension));
+  });
+}
+
+async function copySpecs(from: string, to: string, extensions: readonly string[]): Promise<void> {
+  for (const name of stagedNames(from, extensions)) {
     const translated = newTranslationOf(join(from, name));
-    if (translated === undefined) await copyFile(join(from, name), join(to, name));
+    if (translated === undefined) copyFileSync(join(from, name), join(to, name));
     else await writeFile(join(to, name), translated);
   }
 }
