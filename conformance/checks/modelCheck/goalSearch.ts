@@ -22,7 +22,7 @@ export async function searchGoals(
   const { postcondition: _postcondition, ...cfg } = parseCfg(spec.cfgText);
   const cfgText = formatCfg({ ...cfg, invariants: [], properties: [] });
   try {
-    await exploreYielding(await loadProgram({ ...spec.source, cfgText }), {
+    await exploreYielding(await loadProgram({ ...spec.source, cfgText, isSingleUse: true }), {
       timeoutMs,
       memoryMb,
       signal,

@@ -117,7 +117,7 @@ export interface ProgramWithSource {
  * implement. The last argument replaces definitions of the spec, as in a mutant.
  */
 export async function readProgram(
-  source: ModelSource,
+  source: ModelSource & Pick<WriteOptions, 'omitsNext'>,
   syntax: SpecSyntax,
   replacements?: DefinitionReplacements,
 ): Promise<ProgramWithSource> {
@@ -135,6 +135,7 @@ export async function readProgram(
       inTlcOrder: source.inTlcOrder === true,
       replacements,
       tracksPosition,
+      omitsNext: source.omitsNext === true,
       actions: source.actions,
       reportsGuards: source.reportsGuards,
       requirements: source.requirements,

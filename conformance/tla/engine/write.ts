@@ -344,7 +344,7 @@ export interface WriteOptions {
   readonly tracksPosition: boolean;
   /** The actions that `Program.act` runs. */
   readonly actions: readonly Action[] | undefined;
-  /** Omits the search of Next as a whole, because an earlier program of the same model has it. */
+  /** Omits the search of Next as a whole, for a program that never runs it. */
   readonly omitsNext?: boolean;
   /** Instruments the actions so that they report each conjunct, with its operands. */
   readonly probes?: Probes | undefined;
