@@ -23,7 +23,7 @@ export interface ValidateRegionOptions {
 
 export interface RegionValidation {
   readonly report: RegionReport;
-  /** The toolkit's own output, with the full diagnosis of each rejected trace. */
+  /** The toolkit's gaps, and its full diagnosis of each rejected trace. */
   readonly details: string;
 }
 
@@ -48,7 +48,7 @@ async function translateFolder(folder: string): Promise<LoweredGroup[]> {
 
 const inconclusiveExitCode = 4;
 
-interface ToolkitRun extends Pick<ValidateOutcome, 'traces' | 'problems'> {
+interface ToolkitRun extends Pick<ValidateOutcome, 'traces' | 'problems' | 'gaps'> {
   readonly exitCode: number | null;
   readonly output: string;
 }
@@ -82,10 +82,12 @@ async function runToolkit(
       throw new ValidatorUnavailable(stderr.trim() || stdout.trim());
     const reportJson = await readFile(json, 'utf8').catch(() => '{}');
     const failure = `the validator failed: ${stderr.trim() || `exit ${exitCode ?? child.signalCode}`}`;
-    const { traces = [], problems = [failure] } = JSON.parse(
-      reportJson,
-    ) as Partial<ValidateOutcome>;
-    return { exitCode, traces, problems, output: stdout };
+    const {
+      traces = [],
+      problems = [failure],
+      gaps = [],
+    } = JSON.parse(reportJson) as Partial<ValidateOutcome>;
+    return { exitCode, traces, problems, gaps, output: stdout };
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
@@ -149,6 +151,17 @@ function groupReport(lowered: LoweredGroup, run: ToolkitRun | undefined): GroupR
   return { ...common, verdict: 'unknown', reason };
 }
 
+/** Leaves out the toolkit's verdict, which follows the policy of a surrounding project. */
+function detailsOf({ traces, problems, gaps = [], output }: ToolkitRun): string {
+  if (problems.length > 0 || traces.some(({ verdict }) => verdict !== 'accepted'))
+    return output.slice(0, output.lastIndexOf('\n\n') + 1);
+  const lines = [...new Set(gaps.map(({ id }) => id))].map((id) => {
+    const names = gaps.flatMap((gap) => (gap.id === id ? (gap.name ?? gap.text) : []));
+    return `  [${id}] ${[...new Set(names)].join(', ')}\n`;
+  });
+  return lines.length === 0 ? '' : `Gaps\n${lines.join('')}`;
+}
+
 export async function validateRegion(
   folder: string,
   options: ValidateRegionOptions,
@@ -172,7 +185,6 @@ export async function validateRegion(
   });
   return {
     report: regionReport(groups, problems),
-    // The toolkit's last line has its own verdict and exit code, which may not be the region's.
-    details: runs.map(({ output }) => output.slice(0, output.lastIndexOf('\n\n') + 1)).join(''),
+    details: runs.map(detailsOf).join(''),
   };
 }

@@ -144,7 +144,9 @@ testOf(
   'accepts the steps that the region recorded',
   async () => {
     const output = await run('validate steps');
-    expect(output).toMatch(/group-\d+\.ndjson: ok \([\d,]+ events\)$/m);
+    expect(output).toMatch(/^ {2}\[unchecked-action\] .*Reconfigure/m);
+    expect(output).toMatch(/^ok: \d+ groups, [1-9]\d* ok/m);
+    expect(output).not.toContain('strict');
     expect(output.match(/^.*\(exit \d+\)$/gm)).toEqual([expect.stringMatching(/^ok: \d+ group/)]);
     expect(output).toMatch(/^Not checked:$[^]*^ {2}- range reads/m);
   },
