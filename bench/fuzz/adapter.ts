@@ -35,7 +35,14 @@ function perform(request: NodeRequest): unknown {
 
 function replyTo(request: Request): object {
   if (request.op === 'hello')
-    return { version: 1, nodes: names, rules: 'raft', timers: ['heartbeat'], write: true };
+    return {
+      version: 1,
+      nodes: names,
+      rules: 'raft',
+      tolerates: 0,
+      timers: ['heartbeat'],
+      write: true,
+    };
   [sent, answers] = [[], []];
   if (request.op === 'reset') {
     messages = [];
