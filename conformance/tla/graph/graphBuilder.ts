@@ -74,7 +74,7 @@ export class GraphBuilder {
     if (edges.edgeTarget.length === 0 && !allowNoEdges) {
       throw new GraphError(
         'no-edges',
-        'the graph has no edges: nothing would be tested',
+        'the graph has no transitions: nothing would be tested',
         'check Next and the constraints of the cfg: no action is ever enabled, or the constraints exclude every step',
       );
     }

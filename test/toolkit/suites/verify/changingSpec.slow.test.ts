@@ -51,7 +51,9 @@ it.skipIf(!hasJava)('follows a change of guards from the spec to the record', as
   edit('specs/Register.tla', 'Apply(c) ==', '$& Differs(c) /\\');
   const manifest = read('specs/models.json');
   const failed = await verify('--record');
-  expect(failed.problems.join()).toContain('Differs(c) (Register.tla, line 10)');
+  expect(failed.problems.join()).toContain(
+    'Register.tla:10:14: the guard that is false there: Differs(c)',
+  );
   expect(formatVerifyReport(failed)).toContain('FAILED: ');
   expect(read('specs/models.json')).toBe(manifest);
 

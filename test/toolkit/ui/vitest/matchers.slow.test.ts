@@ -108,7 +108,7 @@ describe.skipIf(!hasJava)('toConform', () => {
     });
     const message = await failureMessageOf(expect(missingStep).toConform({ model, mode: 'tours' }));
     expect(message).toMatch(
-      /^missing: the model can do ReadVote here, .*\npath:[^]*2\. Prepare\("rm2"\)/,
+      /^missing: the model can do ReadVote here, .*\n.*TwoPhase\.tla:52:(.*\n){3}path:[^]*2\. Prepare\("rm2"\)/,
     );
     await expect(missingStep).not.toConform({ model });
   });
