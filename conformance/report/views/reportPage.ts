@@ -230,7 +230,7 @@ export interface BehaviourView {
 
 export interface HistoryView {
   readonly title: string;
-  readonly verdict: ReportVerdict;
+  readonly verdict: string;
   readonly reason?: string;
   /** A page from `timelineHtml`, whose content the report embeds; empty if there is none. */
   readonly timeline: string;

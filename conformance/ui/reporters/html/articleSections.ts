@@ -178,7 +178,7 @@ export function historySection(histories: readonly HistoryView[]): Section {
   );
   const pieces = failuresFirst.map(({ title, verdict, reason, timeline }) => {
     const reasonMarkup = reason && markup`<p class="reason">${truncateText(reason, 4_000)}</p>`;
-    return markup`<article class="history"><h3>${title} ${badge(verdict)}</h3>${reasonMarkup}
+    return markup`<article class="history"><h3>${title} ${badge(verdict === 'ok' || verdict === 'violation' ? verdict : 'unknown', verdict)}</h3>${reasonMarkup}
 ${timeline === '' ? noMarkup : embed(timeline)}</article>
 `;
   });
