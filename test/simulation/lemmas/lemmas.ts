@@ -135,10 +135,13 @@ export const commitLemmas: Lemmas = {
     return `commits ${committed} slots of ${ballotName(ballot)}, but a quorum has synced only ${synced}`;
   },
 
-  CommitIndexInv(proof, { state: { epoch, opened, commit, logBallot } }) {
+  CommitIndexInv(proof, { replica, state: { epoch, opened, commit, log, logBallot } }) {
     if (epoch === 0 || commit <= opened) return undefined;
+    // A member that lost its log may copy dropped slots before it joins a ballot: see Copy in GroupStorage.tla.
+    const isRecopied = replica.isDamaged && !hasOwner(logBallot) && commit <= log.base;
     for (const { ballot, committed } of proof.ballotsOf(epoch))
-      if (commit <= committed && compareBallots(ballot, logBallot) <= 0) return undefined;
+      if (commit <= committed && (isRecopied || compareBallots(ballot, logBallot) <= 0))
+        return undefined;
     return `has committed ${commit} slots, which no leader up to ${ballotName(logBallot)} has`;
   },
 
