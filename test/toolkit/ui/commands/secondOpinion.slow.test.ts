@@ -248,6 +248,16 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
     });
   });
 
+  it('is not assumed if TLC gives a seeded bug the name of an inner definition', async () => {
+    const text = `VARIABLE n\nInit == n = 0\nNext == n' = 1\nInner == [][n' = n]_n\nOuter == Inner`;
+    const module = await writeModule('Aliased', text);
+    const model = { ...(await modelOptions('INIT Init NEXT Next PROPERTY Outer')), module };
+    const modules = asModule(module, await readFile(module, 'utf8'));
+    const tlc = await checkWithTlc({ ...model, modules });
+    expect(tlc.property).toBe('Inner');
+    expect(seededVerdict(tlc, 'Outer').verdict).toBe('killed');
+  });
+
   it('fails verify, and stops the engine from deciding the seeded bugs (mutants) of that model', async () => {
     const [mutant] = toyFiles['specs/mutants.json'];
     const toy = new ToyProject({
