@@ -248,8 +248,11 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
     });
   });
 
-  it('is not assumed if TLC gives a seeded bug the name of an inner definition', async () => {
-    const text = `VARIABLE n\nInit == n = 0\nNext == n' = 1\nInner == [][n' = n]_n\nOuter == Inner`;
+  it.each([
+    ["[][n' = n]_n", 'Inner'],
+    ['n = 0', '[]Inner'],
+  ])('is not assumed if TLC names the inner definition %s of a property', async (inner, outer) => {
+    const text = `VARIABLE n\nInit == n = 0\nNext == n' = 1\nInner == ${inner}\nOuter == ${outer}`;
     const module = await writeModule('Aliased', text);
     const model = { ...(await modelOptions('INIT Init NEXT Next PROPERTY Outer')), module };
     const modules = asModule(module, await readFile(module, 'utf8'));
