@@ -6,7 +6,7 @@
  * Invariants:
  * - At most one reporter writes to stdout.
  * - A file that cannot be written does not stop the other reporters.
- * - The text is written last, so that it has the final exit code and nothing follows it.
+ * - Formats that end with the exit code are written last, so that they have the final one.
  */
 import { resolve } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -70,6 +70,8 @@ export interface Sinks {
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 
+const endsWithExitCode = ({ kind }: Reporter): boolean => kind === 'text' || kind === 'editor';
+
 /** Returns the outcome's exit code, or 3 if the run passed but a file could not be written. */
 export async function printOutcome(
   outcome: Outcome,
@@ -92,19 +94,21 @@ export async function printOutcome(
     final = { ...outcome, ...ending, exitCode: exitCodes.environment };
   };
   const data = outcome.stdout && terminalText(outcome.stdout);
+  const format = (kind: Exclude<Reporter['kind'], 'text'>): Promise<string> =>
+    render(kind === 'editor' ? final : outcome, kind, environment);
   const save = async ({ kind, file }: Reporter): Promise<void> => {
     if (file === undefined) return;
-    const content = kind === 'text' ? data || textFor() : await render(outcome, kind, environment);
+    const content = kind === 'text' ? data || textFor() : await format(kind);
     (await import('../../report/reportFile.ts')).writeReport(file, content);
   };
   try {
-    for (const each of reporters) if (each.kind !== 'text') await save(each).catch(onWriteError);
+    for (const each of reporters) if (!endsWithExitCode(each)) await save(each).catch(onWriteError);
     await reportToGithubActions(outcome, reporters, { stderr, environment }).catch(onWriteError);
-    for (const each of reporters) if (each.kind === 'text') await save(each).catch(onWriteError);
+    for (const each of reporters) if (endsWithExitCode(each)) await save(each).catch(onWriteError);
   } finally {
     const kind = reporters.find(({ file }) => file === undefined)?.kind ?? 'text';
     if (kind === 'text') stdout.write(data ?? textFor(stdout));
-    else stdout.write(await render(outcome, kind, environment));
+    else stdout.write(await format(kind));
     if (data !== undefined) stderr?.write(textFor(stderr));
   }
   return final.exitCode;

@@ -210,14 +210,20 @@ describe('reporters', () => {
     expect(await printOutcome(fullOutcome(), [{ kind: 'json', file }], sinks)).toBe(1);
   });
 
-  it('give a text file the final exit code, whatever the order of the reporters', async () => {
+  it('give text and editors the final exit code, whatever the order of the reporters', async () => {
     writeFileSync(pathTo('plain'), '');
     const passed = { ...fullOutcome(), exitCode: 0, ending: { summary: '1 model' } };
     const reporters = [
       { kind: 'text', file: pathTo('out.txt') },
+      { kind: 'editor', file: pathTo('editor.txt') },
+      { kind: 'editor' },
       { kind: 'json', file: pathTo('plain/below') },
     ] as const;
-    await printOutcome(passed, reporters, { stdout: { write: () => true, isTTY: true } });
+    let printed = '';
+    const stdout = { write: (text: string) => (printed += text), isTTY: true };
+    await printOutcome(passed, reporters, { stdout });
+    expect(printed).toMatch(/\nERROR \(exit 3\)\n$/);
+    expect(readFileSync(pathTo('editor.txt'), 'utf8')).toBe(printed);
     expect(readFileSync(pathTo('out.txt'), 'utf8')).toMatch(/\nERROR: .* \(exit 3\)\n$/);
   });
 
