@@ -79,6 +79,13 @@ const dropOneSlot = (): void => change('a', { log: states['a']!.log.truncate(1) 
 const grantInSecondEpoch = (): void =>
   change('a', { grants: [{ ballot: { ...a1, epoch: 2 }, untilMs: 10 }] });
 
+/** c, which has joined no ballot, copies `commit` slots, of which `dropped` come as a snapshot. */
+function copyToThird({ commit = 1, dropped = commit, isDamaged = true }): void {
+  for (const id of members) sync(id, 1);
+  monitor.proof.replica('c').isDamaged = isDamaged;
+  restart('c', { commit, log: logOf(...[noop, x].slice(0, commit)).truncate(dropped) });
+}
+
 const violations: [lemma: string, ...steps: (() => unknown)[]][] = [
   ['OneMembershipInv', () => restart('b', { opened: 1 })],
   ['EnteredInv', enterSecondEpoch, () => sync('a'), () => restart('a', { epoch: 1, opened: 0 })],
@@ -101,6 +108,9 @@ const violations: [lemma: string, ...steps: (() => unknown)[]][] = [
     () => change('a', { commit: 3 }),
   ],
   ['CommitIndexInv', () => change('b', { commit: 2 })],
+  ['CommitIndexInv', () => copyToThird({ isDamaged: false })],
+  ['CommitIndexInv', () => copyToThird({ dropped: 0 })],
+  ['CommitIndexInv', () => copyToThird({ commit: 2 })],
   ['KeptRangeInv', () => sync('b', 1), () => restart('b', {})],
   ['GrantInv', () => restart('b', { grants: [] })],
   ['GrantInv', () => monitor.observe(states['b']!, { rate: 1.1, lagMs: 0 })],
@@ -120,6 +130,11 @@ it.each(violations)('reports a violation of %s', (lemma, ...steps) => {
 it('lets a new leader commit at once after a handover', () => {
   change('a', { phase: 'follower' });
   commitInSecondBallot();
+  expect(monitor.check(nowMs)).toBeUndefined();
+});
+
+it('lets a member that lost its log copy committed slots that the others have dropped', () => {
+  copyToThird({});
   expect(monitor.check(nowMs)).toBeUndefined();
 });
 
