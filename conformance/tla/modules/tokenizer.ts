@@ -32,7 +32,7 @@ export function createTokenizer(lexemes: RegExp): Tokenizer {
       let kind: TextToken['kind'] = start.startsWith('\\*') ? 'comment' : 'lexeme';
       if (start === '(*') {
         kind = 'comment';
-        pattern.lastIndex = commentEnd(text, offset + 2);
+        pattern.lastIndex = commentEnd(text, offset + 2) ?? text.length;
       } else if (start === '"') {
         kind = 'stray';
         if (offset >= unclosedUntil) {
@@ -54,13 +54,13 @@ function stringStop(text: string, from: number): number {
   return at;
 }
 
-/** Inside a block comment, only the delimiters of nested comments are significant. */
-function commentEnd(text: string, from: number): number {
+/** The end of the possibly nested comment whose body starts at `from`, if it is terminated. */
+export function commentEnd(text: string, from: number): number | undefined {
   const delimiter = /\(\*|\*\)/g;
   delimiter.lastIndex = from;
   for (let depth = 1; depth > 0;) {
     const match = delimiter.exec(text);
-    if (match === null) return text.length;
+    if (match === null) return undefined;
     depth += match[0] === '(*' ? 1 : -1;
   }
   return delimiter.lastIndex;

@@ -7,6 +7,7 @@
 
 import { excerptAt } from '../../base/errors/diagnostic.ts';
 import { diagnosedError, type UsageError } from '../../base/errors/usageError.ts';
+import { commentEnd } from '../modules/tokenizer.ts';
 
 export interface CfgToken {
   readonly text: string;
@@ -60,20 +61,6 @@ function firstWordToken(word: string): string {
   return /^\d+/.exec(word)?.[0] ?? '_';
 }
 
-/**
- * The end of the possibly nested comment that starts at `from`. Undefined if it is unterminated.
- */
-function commentEnd(text: string, from: number): number | undefined {
-  const delimiter = /\(\*|\*\)/g;
-  delimiter.lastIndex = from;
-  let depth = 0;
-  for (let found = delimiter.exec(text); found !== null; found = delimiter.exec(text)) {
-    depth += found[0] === '(*' ? 1 : -1;
-    if (depth === 0) return delimiter.lastIndex;
-  }
-  return undefined;
-}
-
 class Lexer {
   constructor(
     private readonly text: string,
@@ -98,7 +85,7 @@ class Lexer {
       return { kind: 'comment', text: comment, from };
     }
     if (text.startsWith('(*', from)) {
-      const end = commentEnd(text, from);
+      const end = commentEnd(text, from + 2);
       if (end === undefined)
         throw this.lexicalError(from, 'an unterminated comment', 'Close it with *).');
       return { kind: 'comment', text: text.slice(from, end), from };

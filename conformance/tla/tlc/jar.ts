@@ -7,9 +7,10 @@
 // - Two processes never write the cache at the same time.
 
 import { randomUUID } from 'node:crypto';
-import { copyFile, rm, stat } from 'node:fs/promises';
+import { copyFile, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { isFile } from '../../base/io/isFile.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { writeAtomically } from '../../base/io/writeAtomically.ts';
 import { checksumError, download, sha256OfFile } from './download.ts';
@@ -88,14 +89,6 @@ const manualDownloadHint = [
 export const pinOf = (sha256: string): JarPin | undefined =>
   pins.find((pin) => pin.sha256 === sha256);
 
-async function isFile(path: string): Promise<boolean> {
-  try {
-    return (await stat(path)).isFile();
-  } catch {
-    return false;
-  }
-}
-
 /**
  * Verifies a jar that the user named. It must be a known jar or match the hash that the user
  * states. There is no fallback to another jar.
@@ -106,7 +99,7 @@ async function verifyUserJar(
   options: JarOptions,
 ): Promise<Jar> {
   const absolutePath = resolve(path);
-  if (!(await isFile(absolutePath))) {
+  if (!isFile(absolutePath)) {
     const sourceName = source === 'option' ? '--jar' : 'TLA2TOOLS_JAR';
     throw new EnvironmentError(
       'no-jar',
@@ -166,7 +159,7 @@ const cachedJarPath = (folder: string, pin: JarPin): string =>
 async function findCachedJar(folder: string, notes: string[]): Promise<Jar | undefined> {
   for (const pin of pins) {
     const path = cachedJarPath(folder, pin);
-    if (!(await isFile(path))) continue;
+    if (!isFile(path)) continue;
     const sha256 = await sha256OfFile(path);
     if (sha256 === pin.sha256) {
       return jarFromPin(pin, { path, source: 'cache', notes: [...notes] });

@@ -2,7 +2,7 @@
 
 import { writtenOperator, type Operator, type Term } from '../../../tla/engine/entry/terms.ts';
 import type { Named } from '../../../tla/smt/translation.ts';
-import type { Span } from '../../../tla/spec/syntax.ts';
+import { spanKey } from '../../modelCheck/lint/modelTerms.ts';
 import { calleeOf } from './evaluator.ts';
 
 export const isNot = (name: string): boolean => name === '\\lnot' || name === '\\neg';
@@ -57,9 +57,6 @@ export function actionsOf(
     return wrapEach(actionsOf(term.args[0]!, name, callers), (body) => ({ ...term, args: [body] }));
   return [{ name, term }];
 }
-
-const spanKey = ({ module, line, column, endLine, endColumn }: Span): string =>
-  [module, line, column, endLine, endColumn].join();
 
 /**
  * Drops the disjuncts (of an action) or conjuncts (of a lemma) that do not lead to `target`. A step

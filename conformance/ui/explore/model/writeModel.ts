@@ -1,6 +1,7 @@
 // Compiles a spec under a cfg into the JavaScript functions that the explorer calls. A unit is one
 // compilation: the whole model, or expressions that a user adds later.
 
+import { withinInstances } from '../../../checks/modelCheck/lint/modelTerms.ts';
 import { actionSteps } from '../../../tla/engine/entry/programs.ts';
 import {
   Probes,
@@ -53,9 +54,6 @@ export interface ModelParts {
   readonly definitions: readonly Definition[];
   readonly text: TextAt;
 }
-
-const withinInstances = ({ term, instances }: Subformula): Term =>
-  instances.reduceRight((body, instance): Term => ({ ...instance, body }), term);
 
 class UnitWriter {
   readonly reader: TermReader;
