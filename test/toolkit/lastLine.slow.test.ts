@@ -65,6 +65,7 @@ const project = new ToyProject({
   'dial/Dial.tla': spec,
   'dial/Dial.cfg': cfg('INVARIANT TypeOK'),
   'dial/Low.cfg': cfg('INVARIANT Low'),
+  'dial/Primed.cfg': cfg('INVARIANT Raise'),
   'dial/Live.cfg': cfg('PROPERTY Overflows'),
   // These have gaps: an ignored conjunct, and an action that is never enabled.
   'dial/Narrow.cfg': cfg('INVARIANT TypeOK').replace('Spec', 'Narrow'),
@@ -94,9 +95,16 @@ export const reset = (s, top) => (s.level === top ? { level: 0, raises: 0 } : un
   'test/bad.js': binding('bad'),
   'test/stuck.js': binding('good', 9),
   'bad.config.ts': config('bad', false),
+  'throwing.config.ts': config('throwing', false).replace('.js', '.ts'),
   'idle.js': cluster('0'),
   'diverged.js': cluster('name'),
   'interrupting.js': cluster("(globalThis.sent ??= process.kill(process.pid, 'SIGINT'), 0)"),
+  // The loader hoists the import, and so moves the code to a later line.
+  'src/throwing.ts': `export const reset = (): void => {};
+export const raise = (): never => { throw new Error(sep); };
+import { sep } from 'node:path';`,
+  'test/throwing.ts': binding('throwing').replace('throwing.js', 'throwing.ts'),
+  'throwing.ts': `import { raise } from './src/throwing.ts';\n${cluster('raise()')}`,
   'good.ndjson': log('Raise', 'Raise', 'Reset'),
   'bad.ndjson': log('Raise', 'Reset'),
   'short.ndjson': log('Raise', 'Raise'),
@@ -251,6 +259,19 @@ describe.skipIf(!hasJava)('the last line', () => {
     ['check', 'dial/Dial.tla --json --reporter junit', 'would both print on stdout'],
   ])('follows the usage error in %s %s', async (command, args, message) => {
     expect(await runTo(2, command, args)).toContain(message);
+  });
+
+  it('of the engine names the mistake in a primed invariant', async () => {
+    const args = 'dial/Dial.tla --config dial/Primed.cfg --checker engine';
+    expect(await runTo(4, 'check', args)).toMatch(/next: Remove Raise.*\n\n.*about one state/);
+  });
+
+  it.each([
+    ['replay', 'test/throwing.ts'],
+    ['fuzz', 'throwing.ts'],
+    ['verify', '--checker engine --config throwing.config.ts'],
+  ])('of %s follows the line of the code that threw', async (command, args) => {
+    expect(await runTo(1, command, args)).toMatch(/throwing.ts:2\)\n +2 \| export const raise/);
   });
 
   it.each([

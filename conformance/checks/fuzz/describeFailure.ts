@@ -1,5 +1,6 @@
 /** Shrinks a failed run of a cluster, and describes it for the report. */
 import { Shrinker } from '../replay/shrink.ts';
+import { withThrowingLine } from '../replay/sourceLines.ts';
 import type { FuzzFailure } from '../../report/schemas/fuzzReport.ts';
 import type { Decision } from '../../base/runtime/scheduler.ts';
 import { ClusterRun, type RunSetup } from './clusterRun.ts';
@@ -153,7 +154,7 @@ export async function describeRun(
     summary,
     ...(explain && locateViolation(summary, explain(), actor, setup.nodes.description.nodes)),
     notes,
-    ...(details && { details }),
+    ...(details && { details: withThrowingLine(details) }),
     schedule: {
       seed,
       decisions: steps.map(({ decision }) => decision),

@@ -243,7 +243,7 @@ export class LocalNodes implements Nodes {
 }
 
 const toolkitFrame =
-  /^\s+at .*([\\/]conformance[\\/](checks[\\/]fuzz|base[\\/]runtime)[\\/]|dist[\\/]bundle[\\/]|node:)/;
+  /^\s+at .*([\\/]conformance[\\/](checks[\\/]fuzz|base[\\/]runtime)[\\/]|dist[\\/]bundle[\\/]|[\\/]piscina[\\/]|node:)/;
 
 function stackOfNode(error: unknown): string {
   const { message, stack = message } = errorOf(error);

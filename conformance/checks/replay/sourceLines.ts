@@ -4,13 +4,16 @@
 // gets the line of the code that threw it.
 
 import { existsSync, readFileSync } from 'node:fs';
+import { SourceMap, type SourceOrigin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { detailLines, excerptAt, type Excerpt } from '../../base/errors/diagnostic.ts';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import type { Run } from '../validate/graphTrace.ts';
 import { isProjectFile } from '../../base/userCode/codeClosure.ts';
-import { thrownAt } from '../../report/replay/failureText.ts';
+import { readSourceMap } from '../../base/userCode/sourceMap.ts';
+import { transpiledByFile } from '../../base/userCode/transpile.ts';
 import { shownText } from '../../tla/modules/algorithmMap.ts';
 import { readModule } from '../../tla/modules/readModule.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
@@ -32,7 +35,7 @@ export async function withSourceLines(
   const forbidden = failures
     .flatMap((failure) => runOf(failure).map((run) => ({ failure, run })))
     .slice(0, explainedFailuresMax);
-  if (!failures.some(isAboutStep) || signal.aborted) return failures.map(withThrowingLine);
+  if (!failures.some(isAboutStep) || signal.aborted) return failures;
   const options = { signal, cache: new Cache({ folder: cache }), ...(jar && { jar: { jar } }) };
   const { module, libraryPaths } = files;
   const syntax = await loadSyntax({ ...options, module, libraryPaths });
@@ -51,20 +54,36 @@ export async function withSourceLines(
     if (wrong?.assignedBy)
       return quoting(wrong.assignedBy, `the spec gives \`${wrong.variable}\` a different value`);
     const span = isAboutStep(failure) && syntax.named(action)?.span;
-    if (!span) return withThrowingLine(failure);
+    if (!span) return failure;
     return quoting({ ...spanLocation(span), text: action }, `the spec defines ${action} here`);
   });
 }
 
-function withThrowingLine(failure: Failure): Failure {
-  const [frame = ''] = thrownAt(failure.error?.stack);
-  const [, file, line, column] = /[ (](?:file:\/\/)?(\/.*):(\d+):(\d+)\)?$/.exec(frame) ?? [];
-  if (file === undefined || !existsSync(file) || !isProjectFile(file)) return failure;
-  const at = { line: Number(line), column: Number(column) };
-  // A stack frame counts a tab as one column.
-  const code = readFileSync(file, 'utf8').replaceAll('\t', ' ');
-  const lines = [frame, ...quoted(excerptAt(file, code, at))];
-  return { ...failure, text: failure.text.replace(frame, () => lines.join('\n')) };
+const frames = /^((?: +at|thrown by) (?:.*? \()??)((?:file:\/\/)?\/.*):(\d+):(\d+)(?=\)?$)(.*)/gm;
+
+/** Corrects the stack frames of the code that this thread has loaded, and quotes the first. */
+export function withThrowingLine(text: string): string {
+  let count = 0;
+  return text.replace(frames, (frame, head: string, url: string, row, offset, tail: string) => {
+    try {
+      const file = url.startsWith('file:') ? fileURLToPath(url) : url;
+      const line = sourceLineOf(url, Number(row), Number(offset));
+      if (line === undefined || !isProjectFile(file)) return frame;
+      const [source] = quoted(excerptAt(file, readFileSync(file, 'utf8'), { line, column: 1 }));
+      return `${head}${file}:${line}${tail}${count++ === 0 && source ? `\n${source}` : ''}`;
+    } catch {
+      // An adapter may name a file that cannot be read here.
+      return frame;
+    }
+  });
+}
+
+/** The loader may move code to later lines. Its wrapper shifts the first, which needs no map. */
+function sourceLineOf(path: string, line: number, column: number): number | undefined {
+  const map = readSourceMap(path, transpiledByFile.get(path) ?? '');
+  if (map === undefined) return /\.[cm]?js$/.test(path) ? line : undefined;
+  if (line === 1) return line;
+  return (new SourceMap(map.payload).findOrigin(line, column) as SourceOrigin).lineNumber;
 }
 
 const quoted = (at: Excerpt): string[] =>

@@ -38,7 +38,7 @@ function failureText(failure: FuzzFailure): string {
   const explanation = details === undefined ? [] : [details];
   return [
     `${kind}: ${summary}`,
-    ...(kind === 'progress' ? explanation : []),
+    ...(kind === 'progress' || kind === 'crash' ? explanation : []),
     ...(falseConjunct ? falseConjunctLines(falseConjunct) : []),
     `schedule (${counted(events, 'event')}, shrunk from ${foundEvents})${healing}, with a lane per node:`,
     ...eventLines(failure),
@@ -46,7 +46,7 @@ function failureText(failure: FuzzFailure): string {
     ...Object.entries(views).map(([node, view]) => `  ${node}: ${shorten(view, viewLengthMax)}`),
     ...entryTables(failure).flatMap(entryTableLines),
     ...inFlightLines(failure),
-    ...(kind === 'progress' ? [] : explanation),
+    ...(kind === 'progress' || kind === 'crash' ? [] : explanation),
     ...notes,
     ...(failure.saved === undefined ? [] : [`saved to ${failure.saved}`]),
   ].join('\n');
