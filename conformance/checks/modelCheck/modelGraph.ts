@@ -287,7 +287,7 @@ function caveatsOf(opinion: SecondOpinion): string[] {
   if (opinion.status !== 'agreed')
     return [`the model was checked by ${secondOpinionText(opinion)}`];
   return opinion.compared === 'counts'
-    ? ['TLC confirmed the numbers of states and steps in the engine’s graph, but not each edge']
+    ? ['TLC confirmed the numbers of states and steps in the engine’s graph, but not each step']
     : [];
 }
 

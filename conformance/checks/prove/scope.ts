@@ -69,7 +69,7 @@ export class Scopes {
       const scope = await this.get(open);
       const isExcluded =
         withoutCounting && !(scope instanceof Untranslatable) && scope.translation.countsOpenSets;
-      return isExcluded ? new Untranslatable('counting it for any size is undecided') : scope;
+      return isExcluded ? new Untranslatable('counting it for any size is inconclusive') : scope;
     };
     const { cfg, scope: requested } = this.#request;
     const { openable } = this;

@@ -261,7 +261,7 @@ function uncheckedRefusals(
   if (!offers && binding?.isPure === false)
     return { reason: '--no-offers', accepted: 'requested with --no-offers' };
   if (binding?.isPure === true && mode === 'tours' && allPhases !== true)
-    return { reason: 'pure code only follows paths', accepted: 'requested with mode tours' };
+    return { reason: 'pure code only follows paths', accepted: 'requested with --mode tours' };
   return refusalsSkipped === undefined ? undefined : { reason: refusalsSkipped };
 }
 

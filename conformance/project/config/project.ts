@@ -362,7 +362,7 @@ function withExec(model: Model, exec: string): Model {
   throw new UsageError(
     'exec-mode',
     `${model.name} asks for ${tours ? 'tours' : search?.paths ? 'paths' : `the mode ${mode}`}, which needs a TypeScript binding`,
-    'With exec, leave out tours and paths in models.json. Set mode to check and replay to true or, for a large model, set mode to guided.',
+    'With exec, leave out `tours` and `paths` in models.json. Set mode to check and replay to true or, for a large model, set mode to guided.',
   );
 }
 
@@ -438,7 +438,7 @@ function resolveMutant(
   const model = findModel(row.killedBy);
   if (row.tier !== undefined) {
     const message = `${relative(root, manifestPath)}: ${row.id} runs in the tier of its model ${model.name}`;
-    throw new UsageError('bad-table', message, 'Remove tier, which is for the mutants of proofs.');
+    throw new UsageError('bad-table', message, 'Remove `tier`, which is for mutants of proofs.');
   }
   if (model.row.mode === 'guided' || model.row.mode === 'search') {
     const message = `${relative(root, manifestPath)}: ${row.id} cannot be killed by ${model.name}, which is only sampled`;

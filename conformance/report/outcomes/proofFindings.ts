@@ -110,7 +110,7 @@ function scopeGaps({ constants, otherInstances = [] }: ProofReport, accepted: st
       .join(', ');
     if (result === 'proved') return [];
     return result === 'undecided'
-      ? gap('undecided-instance', `the search for a counterexample is undecided for ${instance}`)
+      ? gap('undecided-instance', `the counterexample search is inconclusive for ${instance}`)
       : gap('not-inductive-elsewhere', `there is a counterexample to induction for ${instance}`);
   });
   return [...fixed, ...others];

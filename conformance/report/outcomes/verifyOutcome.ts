@@ -62,7 +62,9 @@ function casesOf(report: VerifyReport): ReportCase[] {
     ...otherProblems.map(({ text, diagnostic }): ReportCase => {
       const [message = ''] = text.split('\n');
       const place = diagnostic && { diagnostics: [diagnostic] };
-      return { group: 'verify', name: message, verdict: 'error', message, details: text, ...place };
+      // CI servers track a case by its name, which therefore keeps the former term.
+      const name = message.replace('reject a negative control', 'reject a known-bad case');
+      return { group: 'verify', name, verdict: 'error', message, details: text, ...place };
     }),
     // A check that could not run is a gap, and reporters list those themselves.
     ...skipped
@@ -150,7 +152,7 @@ function mutantCase(mutant: MutantReport, checks: (ModelReport | VerifiedProof)[
 }
 
 function knownBadReportCase({ rejected, total }: VerifyReport['knownBad']): ReportCase {
-  const message = `${rejected} of ${total} known-bad cases rejected`;
+  const message = `${rejected} of ${total} negative controls rejected`;
   const verdict = rejected === total ? 'passed' : 'failed';
   return { group: 'verify', name: 'known-bad cases', verdict, message };
 }

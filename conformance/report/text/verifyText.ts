@@ -259,7 +259,7 @@ function omittedRows(report: VerifyReport, verbose: boolean): Fact[] {
 }
 
 export function unusedAcceptanceText(key: string): string {
-  return `bisim.config.ts accepts the gap ${key}, which did not occur; remove it, unless another command or tier needs it`;
+  return `bisim.config.ts accepts the gap ${key}, which did not occur; remove it, unless another command or --tier needs it`;
 }
 
 /** A constraint is shown as the scope of its model, like the constants, and so is no warning. */

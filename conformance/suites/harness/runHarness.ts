@@ -90,7 +90,7 @@ export async function runHarness(
     if (tours > 0 && request.models.length === 0)
       tally.addGap(
         'no-tours',
-        `no model of ${request.harness.specDirectory} is replayed, so no tour was run`,
+        `no model of ${request.harness.specDirectory} is replayed, so no path through a model was run`,
       );
     for await (const plannedRun of plannedRuns(slots, tours, runContext, tally)) {
       const { behaviour, title, seed } = plannedRun;
@@ -178,7 +178,7 @@ async function* plannedRuns(
     if (checkResult?.verdict !== 'ok' || graph === undefined) {
       tally.addGap(
         'missing-behaviour',
-        `${model.name} has no tours, because the model does not pass`,
+        `${model.name} has no paths to follow, because the model does not pass`,
       );
       continue;
     }

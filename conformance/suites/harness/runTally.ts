@@ -112,7 +112,7 @@ export class RunTally {
     const rejected = failure !== undefined;
     const what = `${this.#harness.name} with ${name}`;
     this.#knownBad.push({ check: 'harness', what, rejected });
-    const violation = rejected ? undefined : `harness did not reject a known-bad case: ${what}`;
+    const violation = rejected ? undefined : `harness did not reject a negative control: ${what}`;
     this.#claims.push({ ...this.#claim('control', name, 1), ...(violation && { violation }) });
   }
 
@@ -130,7 +130,7 @@ export class RunTally {
         this.addGap('unreached-goal', `no run covered ${name}, which is required`, { name, next });
     }
     const { run, followed } = this.#runs.tours;
-    const summary = `the system followed ${followed} of ${run} tours`;
+    const summary = `the system followed ${followed} of ${run} paths through the model`;
     if (followed < followedMin * run) {
       const deviations = this.#tourDeviations.slice(0, deviationsShownMax).map(deviationText);
       const text = [`${summary}, and followedMin is ${followedMin}`, ...deviations].join('\n');

@@ -129,7 +129,7 @@ function bindingFindings(
     return { claims: [], gaps: [gap('unchecked-binding', text, { subject, name, ...advice })] };
   }
   const isLongOnly = tier !== 'long' && users.every(({ row }) => row.tier === 'long');
-  const text = `the ${kind} ${name} was not run: all of its models are in the long tier`;
+  const text = `the ${kind} ${name} was not run: all of its models need --tier long`;
   if (isLongOnly)
     return { claims: [], gaps: [gap('binding-in-long-tier', text, { subject, name })] };
   const binding = users[0]?.binding;
@@ -158,7 +158,7 @@ export function skipGaps(skipped: VerifyReport['skipped'], omitted: readonly Omi
       }),
     ),
     ...omitted.map((each) =>
-      gap('other-tier', `the ${each.tier} tier did not run: ${omittedChecksText(each)}`, {
+      gap('other-tier', `--tier ${each.tier} did not run: ${omittedChecksText(each)}`, {
         name: each.tier,
         next: `Run ${each.command}.`,
         accepted: `it is left to ${each.command}`,

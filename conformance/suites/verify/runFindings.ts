@@ -203,7 +203,7 @@ function unsampledFindings(run: Run): Findings {
   const { sampledMutants, models, clusters, harnesses } = run.project;
   if (!sampledMutants) return noFindings;
   const others = models.filter((model) => (model.exec ?? model.binding) && !judgesSample(model));
-  const accepted = 'only replays, tours and guided walks of a binding can run mutants';
+  const accepted = 'only `replay`, `tours` and guided walks of a binding can run mutants';
   const gaps = [...others, ...clusters, ...harnesses]
     .filter(({ name }) => checksOf(run).some((check) => check.name === name))
     .map(({ name }) => gap('unsampled-code', 'no mutant was sampled', { subject: name, accepted }));
@@ -226,8 +226,7 @@ function knownBadFindings({ results, models }: Run): Part[] {
     results.every(({ errors }) => errors.length === 0) &&
     models.every(({ verdict }) => verdict !== 'unknown');
   const accepted = ({ check, what }: KnownBadCase): Part => {
-    // This text is also the name of a JUnit case, which must not change.
-    const text = `${check} did not reject a known-bad case: ${what}`;
+    const text = `${check} did not reject a negative control: ${what}`;
     return {
       ...(couldRun ? violated('control', what, check, text) : noFindings),
       problem: { text },

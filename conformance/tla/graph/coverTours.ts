@@ -131,8 +131,8 @@ function buildSubpathGraph(
   if (edgeCount > subpathsMax) {
     throw new GraphError(
       'too-large',
-      `the graph has ${edgeCount} paths of that many edges`,
-      'use edge coverage, cover shorter paths with --in-row, or use a smaller model',
+      `the graph has ${edgeCount} paths of that many transitions`,
+      'cover single transitions, cover shorter paths with --in-row, or use a smaller model',
     );
   }
   const edgeTarget = new Int32Array(edgeCount);

@@ -144,7 +144,7 @@ function checkMaxLength(graph: StateGraph, tree: PathTree, maxLength: number): v
     if (graph.edgeOffset[node] === graph.edgeOffset[node + 1]) continue;
     throw new GraphError(
       'unreachable',
-      `tours of at most ${maxLength} edges cannot take the edges of states at depth ${tree.depth[node]}`,
+      `paths of at most ${maxLength} steps cannot take the transitions of states at depth ${tree.depth[node]}`,
       `give a maxLength above the depth of the graph`,
     );
   }

@@ -83,7 +83,7 @@ function validateArguments(paths: readonly string[], { trace, config, mode }: Co
     throw new UsageError('one-binding', '--trace and --config require a single binding', advice);
   }
   if (mode === 'simulate' || mode === 'simulation' || mode === 'trace') {
-    const advice = 'Use edges, tours or walk, or pass trace files with --trace.';
+    const advice = 'Use --mode edges, tours or walk, or pass trace files with --trace.';
     throw new UsageError('mode', `coverage is not measured by --mode ${mode}`, advice);
   }
 }

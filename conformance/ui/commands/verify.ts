@@ -40,7 +40,7 @@ export const verifyCommand = defineCommand({
   name: 'verify',
   brief: 'Run the checks that bisim.config.ts configures',
   fullDescription:
-    'Checks each model of the selected tier with Bisim’s own engine and TLC, and replays it against ' +
+    'Checks each model that --tier selects with Bisim’s own engine and TLC, and replays it against ' +
     'the code that is bound to it. It also runs the project’s proofs, combinations, harnesses, ' +
     'clusters and seeded mutants.',
   flags,

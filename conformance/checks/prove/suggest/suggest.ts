@@ -67,7 +67,7 @@ function failureReasonOf(report: ProofReport): string {
   if (failedObligation?.counterexample?.confirmed === true)
     return failedObligation.counterexample.title;
   const undecidedText =
-    failedObligation && `it is undecided whether ${obligationTitle(failedObligation)}`;
+    failedObligation && `the solver could not decide whether ${obligationTitle(failedObligation)}`;
   return report.problems[0]?.message ?? undecidedText ?? 'the solver could not decide';
 }
 

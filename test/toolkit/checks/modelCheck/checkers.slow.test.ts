@@ -117,8 +117,8 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
       return facts?.warnings?.join() ?? '';
     };
     const { signal } = new AbortController();
-    expect(await warningsAt(60)).toContain('but not each edge');
-    expect(await warningsAt(3)).not.toContain('but not each edge');
+    expect(await warningsAt(60)).toContain('but not each step');
+    expect(await warningsAt(3)).not.toContain('but not each step');
   });
 
   it('disagree if the actions of a graph lack a step of Next', async () => {

@@ -94,7 +94,7 @@ Inv == links \subseteq Node \X Node /\ Cardinality(links) <= Cardinality(Node) *
       prove({ ...request, scope, mayFixCountedSets: true }, { solver, cache });
     const { verdict, scope, report } = await proveFor({ fixed: [] });
     expect([verdict, scope?.open]).toEqual(['proved', ['Limit']]);
-    expect(report.constants[0]?.reason).toBe('counting it for any size is undecided');
+    expect(report.constants[0]?.reason).toBe('counting it for any size is inconclusive');
     expect(report.otherInstances).toHaveLength(7);
     expect((await proveFor({ any: ['Node'] })).verdict).toBe('undecided');
   });

@@ -167,7 +167,7 @@ describe.skipIf(!hasJava)('a harness', () => {
     [
       'too few tours are followed',
       "follow: async () => ({ deviation: { step: 1, reason: 'stuck' }, counts: { steps: 1 } }),",
-      /followed 0 of 1 tours.*\n.*step 2 \(Invoke\(.*\): stuck/,
+      /followed 0 of 1 paths.*\n.*step 2 \(Invoke\(.*\): stuck/,
     ],
     [
       'no operation of its histories completes',
@@ -214,7 +214,7 @@ describe.skipIf(!hasJava)('a harness', () => {
     project.write({ 'specs/Register.tla': toyFiles['specs/Register.tla'] });
     expect(report.verdict).toBe('unknown');
     expect(report.problems).toEqual([
-      'whole: MCRegister has no tours, because the model does not pass',
+      'whole: MCRegister has no paths to follow, because the model does not pass',
     ]);
   });
 

@@ -1,11 +1,12 @@
 /**
- * Tests the known-bad cases, or known-bad cases: deliberately faulty inputs that prove that a
+ * Tests the negative controls, or known-bad cases: deliberately faulty inputs that prove that a
  * checker can fail. A run must fail if a known-bad case is accepted, or if none was run.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { verifyOutcome } from '../../../../conformance/report/outcomes/verifyOutcome.ts';
 import type { RunContext } from '../../../../conformance/project/tasks/runContext.ts';
 import { runTask } from '../../../../conformance/suites/verify/runTask.ts';
 import {
@@ -34,7 +35,7 @@ const project = {
 };
 const environment = { node: '20', java: '17', tlc: '2.18', jar: null, jarSource: null };
 
-function exitCodeAndProblems(knownBad: TaskResult['knownBad']) {
+function reportWith(knownBad: TaskResult['knownBad']) {
   const findings = passingFindings('M');
   const results = [{ ...emptyResult, models: [emptyReport(model)], findings, knownBad }];
   const flags = { skipped: [], omitted: [], complete: true, interrupted: false, seconds: 1 };
@@ -45,7 +46,11 @@ function exitCodeAndProblems(knownBad: TaskResult['knownBad']) {
     environment,
     ...flags,
   } as unknown as SummaryInput;
-  const { exitCode, problems, gaps = [] } = summarize(input);
+  return summarize(input);
+}
+
+function exitCodeAndProblems(knownBad: TaskResult['knownBad']) {
+  const { exitCode, problems, gaps = [] } = reportWith(knownBad);
   return [exitCode, [...problems, ...gaps.map(({ id }) => id)].join()];
 }
 
@@ -59,9 +64,22 @@ describe('verify', () => {
   it('fails if a known-bad case was accepted or none was run', () => {
     expect(exitCodeAndProblems([staleReadCase, { ...staleReadCase, rejected: false }])).toEqual([
       1,
-      'history did not reject a known-bad case: a stale read',
+      'history did not reject a negative control: a stale read',
     ]);
     expect(exitCodeAndProblems([])).toEqual([4, 'unchecked-control']);
+  });
+
+  it('says "known-bad case" only in the name of the JUnit case', () => {
+    const report = reportWith([{ ...staleReadCase, rejected: false }]);
+    const { text, ending, cases } = verifyOutcome(report, {
+      graphs: [],
+      counterexamples: [],
+      histories: [],
+    });
+    expect(text + ending!.summary).not.toContain('known-bad');
+    expect(cases.map(({ name }) => name)).toContain(
+      'history did not reject a known-bad case: a stale read',
+    );
   });
 });
 

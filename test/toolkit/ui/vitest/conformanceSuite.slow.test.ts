@@ -169,7 +169,7 @@ conformanceSuite({ ...lock, name: 'more' }, { ...options, histories: 'kv', trace
       const { stdout, stderr } = await waitForExit(startVitest(['run', 'guided']));
       expect(stdout).toMatch(/✓ .* lock .* guided walks find no mismatch \(not exhaustive\)/);
       expect(stderr).toMatch(/missing: the model .* Grant here.*\n.*Lock\.tla:39:(.*\n){3}.*path:/);
-      expect(stdout).toMatch(/× .* more .* histories are linearizable.*\n.*needs planned tours/);
+      expect(stdout).toMatch(/× .* more .* histories are linearizable.*\n.*known in advance/);
       expect(stdout).toMatch(/× .* more .* trace absent.itf.json/);
       expect(stdout).toMatch(/Tests +3 failed \| 6 passed \| 2 skipped/);
     } finally {
