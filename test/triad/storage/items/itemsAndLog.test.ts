@@ -45,6 +45,34 @@ describe('the item store and the log', () => {
     expect([await itemsOvertakeLog(true), await itemsOvertakeLog(false)]).toEqual([false, true]);
   });
 
+  it.each([
+    ['succeeds', 20],
+    ['fails', 'the log is full'],
+  ])('share one commit among all waiting callers, if it %s', async (outcome, expected) => {
+    let commits = 0;
+    const applyNext = (): void => {
+      const slot = store.applied(1) + 1;
+      store.apply(1, { first: slot, last: slot, writes: [write('a', `${slot}`)] });
+    };
+    // Like a busy node, this one has a new write by the end of every commit.
+    const waitForLog = (): Promise<void> => {
+      commits += 1;
+      if (commits > 1 && outcome === 'fails') return Promise.reject(new Error('the log is full'));
+      applyNext();
+      return Promise.resolve();
+    };
+    const store = await ItemStore.open(await memoryEngine(), { ...options, waitForLog });
+    const results = Array.from({ length: 19 }, () => {
+      applyNext();
+      return store.commit().then(
+        () => store.durable(1),
+        ({ message }: Error) => message,
+      );
+    });
+    expect(await Promise.all(results)).toEqual([1, ...Array.from({ length: 18 }, () => expected)]);
+    expect(commits).toBe(2);
+  });
+
   it('keep uncommitted items readable in memory when the log accepts no more writes', async () => {
     const failingLogOptions = { waitForLog: () => Promise.reject(new Error('the log is full')) };
     const store = await ItemStore.open(await memoryEngine(), { ...options, ...failingLogOptions });
