@@ -145,6 +145,7 @@ export class PeerLogTracker {
   #sequence = 0;
   #reportedPosition = -1;
   #hasUnsavedChanges = false;
+  #isSaveQueued = false;
   #lastSave: Promise<void> = Promise.resolve();
 
   private constructor(options: PeerLogTrackerOptions, lastKnown: Map<string, PeerRecord>) {
@@ -284,13 +285,18 @@ export class PeerLogTracker {
     this.#hasUnsavedChanges = true;
   }
 
+  /** At most one save waits, so that a slow disk builds up no queue. */
   #save(): void {
-    if (!this.#hasUnsavedChanges) return;
-    this.#hasUnsavedChanges = false;
+    if (!this.#hasUnsavedChanges || this.#isSaveQueued) return;
+    this.#isSaveQueued = true;
     const { disk } = this.#options;
-    const bytes = sealJson(peerLogsFileKind, [...this.#peerRecords]);
     this.#lastSave = this.#lastSave
-      .then(() => replaceFile(disk, peerLogsFileName, bytes))
+      .then(() => {
+        this.#isSaveQueued = false;
+        this.#hasUnsavedChanges = false;
+        const bytes = sealJson(peerLogsFileKind, [...this.#peerRecords]);
+        return replaceFile(disk, peerLogsFileName, bytes);
+      })
       .then(() => disk.syncFolder())
       // Ignore the error: if the disk rejects writes, the node's log reports that.
       .catch(() => undefined);

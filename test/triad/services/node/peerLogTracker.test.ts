@@ -3,7 +3,7 @@
  * node stop. Each node reports the ID of its log (`log`), its position in that log, and how many
  * times it has started (`starts`).
  */
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { PeerLogTracker } from '../../../../src/services/node/disk/peerLogTracker.ts';
 import type { NodePosition } from '../../../../src/services/node/disk/peerLogTracker.ts';
 import type { GroupMessage } from '../../../../src/services/replica/messageCodec.ts';
@@ -80,6 +80,23 @@ describe('the tracker of peer log positions', () => {
       cluster.stoppedNodes[0],
       cluster.running.get('n2')?.shouldDeliver('n1', 1, anyMessage),
     ]).toEqual(['n1', false]);
+  });
+
+  it('writes the changes of all waiting callers at once', async () => {
+    await cluster.stop('n1');
+    await cluster.stop('n3');
+    const syncFolder = vi.spyOn(cluster.disks.get('n2')!, 'syncFolder');
+    await Promise.all(['n1', 'n3'].map((id) => cluster.running.get('n2')!.markLost([id])));
+    expect(syncFolder).toHaveBeenCalledTimes(1);
+    cluster.setPosition('n2', 60, 2);
+    // n2 is not closed first, because that would save again.
+    await cluster.start('n2');
+    for (const id of ['n1', 'n3']) {
+      cluster.setPosition(id, 60, 2);
+      await cluster.start(id);
+      expect(cluster.running.get('n2')?.shouldDeliver(id, 1, anyMessage)).toBe(false);
+      await cluster.stop(id);
+    }
   });
 
   it('accepts a node that restarts at or beyond its last position', async () => {
