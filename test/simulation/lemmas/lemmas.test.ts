@@ -80,7 +80,7 @@ const grantInSecondEpoch = (): void =>
   change('a', { grants: [{ ballot: { ...a1, epoch: 2 }, untilMs: 10 }] });
 
 /** c, which has joined no ballot, copies `commit` slots, of which `dropped` come as a snapshot. */
-function copyToThird({ commit = 1, dropped = commit, isDamaged = true }): void {
+function copyToThird({ commit = 1, dropped = 1, isDamaged = true }): void {
   for (const id of members) sync(id, 1);
   monitor.proof.replica('c').isDamaged = isDamaged;
   restart('c', { commit, log: logOf(...[noop, x].slice(0, commit)).truncate(dropped) });
@@ -110,7 +110,7 @@ const violations: [lemma: string, ...steps: (() => unknown)[]][] = [
   ['CommitIndexInv', () => change('b', { commit: 2 })],
   ['CommitIndexInv', () => copyToThird({ isDamaged: false })],
   ['CommitIndexInv', () => copyToThird({ dropped: 0 })],
-  ['CommitIndexInv', () => copyToThird({ commit: 2 })],
+  ['CommitIndexInv', () => copyToThird({ commit: 2, dropped: 2 })],
   ['KeptRangeInv', () => sync('b', 1), () => restart('b', {})],
   ['GrantInv', () => restart('b', { grants: [] })],
   ['GrantInv', () => monitor.observe(states['b']!, { rate: 1.1, lagMs: 0 })],
