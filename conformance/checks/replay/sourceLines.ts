@@ -8,6 +8,7 @@ import { SourceMap, type SourceOrigin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { detailLines, excerptAt, type Excerpt } from '../../base/errors/diagnostic.ts';
+import { isFile } from '../../base/io/isFile.ts';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import type { Run } from '../validate/graphTrace.ts';
@@ -68,7 +69,7 @@ export function withThrowingLine(text: string): string {
     try {
       const file = url.startsWith('file:') ? fileURLToPath(url) : url;
       const line = sourceLineOf(url, Number(row), Number(offset));
-      if (line === undefined || !isProjectFile(file)) return frame;
+      if (line === undefined || !isFile(file) || !isProjectFile(file)) return frame;
       const [source] = quoted(excerptAt(file, readFileSync(file, 'utf8'), { line, column: 1 }));
       return `${head}${file}:${line}${tail}${count++ === 0 && source ? `\n${source}` : ''}`;
     } catch {
@@ -81,7 +82,8 @@ export function withThrowingLine(text: string): string {
 /** The loader may move code to later lines. Its wrapper shifts the first, which needs no map. */
 function sourceLineOf(path: string, line: number, column: number): number | undefined {
   const map = readSourceMap(path, transpiledByFile.get(path) ?? '');
-  if (map === undefined) return /\.[cm]?js$/.test(path) ? line : undefined;
+  // Other loaders, such as Vitest's, have mapped their frames already.
+  if (map === undefined) return /\.[cm]?[jt]sx?$/.test(path) ? line : undefined;
   if (line === 1) return line;
   return (new SourceMap(map.payload).findOrigin(line, column) as SourceOrigin).lineNumber;
 }
