@@ -288,6 +288,7 @@ function scopeSummary(report: VerifyReport): string {
     counted(proofs.length, 'proof'),
     counted(systems, 'whole system'),
   ].filter((part) => !part.startsWith('0 '));
+  if (counts.length === 0 && report.combinations?.length) counts.push('generated models');
   const isSelection = unselectedChecks(report).length > 0;
   const isPartial = (tier === 'first' || tier === 'rest') && !isSelection;
   const parts = [

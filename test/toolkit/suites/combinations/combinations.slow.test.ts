@@ -207,6 +207,7 @@ describe.skipIf(!hasJava)('generated models', () => {
       /^Combinations +3 pairs and 4 triples in no listed model\n +4 generated: 4 complete$/m,
     );
     expect(stdout).toMatch(/complete +3 +2 +Servers = \{s1, s2\}/);
+    expect(stdout).toMatch(/^ok: generated models in /m);
   });
 
   it('do not count a listed model that omits a property, adds a constraint or is expected to fail', async () => {
