@@ -41,7 +41,7 @@ describe.skipIf(!hasJava)('a failure of replay (needs Java)', () => {
       '!first || rest.length > 0',
       /Lock\.tla:39:1: .*\n +39 \| Grant ==/,
     ],
-    ['exception', 'line: rest', 'line: rest.x.y', /lock\.ts:17:\d+\)\n +17 \| .*rest\.x\.y/],
+    ['exception', 'line: rest', 'line: rest.x.y', /lock\.ts:17\)\n +17 \| .*rest\.x\.y/],
   ])('has the source line of the %s', async (name, correct, wrong, excerpt) => {
     expect(await replayWith(name, correct, wrong)).toMatch(excerpt);
   });
