@@ -5,9 +5,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';
+import { OutcomeUnknown } from '../../../src/services/requests/requestErrors.ts';
 import { pollMs, startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
@@ -44,6 +45,7 @@ it(
   'a leader hands over on SIGTERM: every call is answered, and the next leader need not wait for a lease',
   { timeout: isLong ? 900_000 : 180_000 },
   async () => {
+    const putIf = vi.spyOn(region.client, 'putIf');
     const workload = startWorkload({
       client: region.client,
       name: 'ended',
@@ -67,10 +69,13 @@ it(
     // On a busy machine, a node may lose leadership just before it receives the signal.
     expect(handoverCount).toBeGreaterThan(rounds / 2);
     expect([verdict, reason]).toEqual(['ok', undefined]);
-    // Calls are retried for 20 s. None may have timed out or have an unknown outcome.
-    expect(workload.history.filter(({ status }) => status !== 'ok' && status !== 'fail')).toEqual(
-      [],
+    // Calls are retried for 20 s, and none may time out. An outcome is unknown only if the retry of a
+    // conditional write finds its condition false: see docs/triad/client.md.
+    const lostRaces = putIf.mock.settledResults.filter(
+      ({ value }) => value instanceof OutcomeUnknown && value.message.includes('condition'),
     );
+    const unknown = workload.history.filter(({ status }) => status !== 'ok' && status !== 'fail');
+    expect(unknown.map(({ op }) => op)).toEqual(lostRaces.map(() => 'cas'));
   },
 );
 
