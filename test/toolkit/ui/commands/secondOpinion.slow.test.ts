@@ -261,6 +261,19 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
     expect(seededVerdict(tlc, 'Outer').verdict).toBe('killed');
   });
 
+  it.each([
+    ['the invariant', "n' = 1", 'Assert(n = 0, "changed")', 'killed'],
+    ['an action', 'Assert(n = 1, "unchanged") /\\ n\' = 1', 'n \\in {0, 1}', 'survived'],
+  ])('is not assumed if an Assert fails in %s', async (_, next, invariant, verdict) => {
+    const text = `VARIABLE n\nLOCAL INSTANCE TLC\nInit == n = 0\nNext == ${next}\nInv == ${invariant}`;
+    const module = await writeModule('Asserting', text);
+    const model = { ...(await modelOptions('INIT Init NEXT Next INVARIANT Inv')), module };
+    const modules = asModule(module, await readFile(module, 'utf8'));
+    const tlc = await checkWithTlc({ ...model, modules });
+    expect(tlc.kind).toBe('assert');
+    expect(seededVerdict(tlc, 'Inv').verdict).toBe(verdict);
+  });
+
   it('fails verify, and stops the engine from deciding the seeded bugs (mutants) of that model', async () => {
     const [mutant] = toyFiles['specs/mutants.json'];
     const toy = new ToyProject({
