@@ -444,8 +444,9 @@ export class Explorer implements ExplorerApi {
       comparison?.differences &&
         `The code differs from the model at ${comparison.differences.parts[0]!.at.replace(/ has$/, '')}.`,
     ];
+    // A repetition starts at a word: "TypeInv is violated." does not repeat "Inv is violated."
     const [first, ...others] = problems.filter(
-      (each, i) => each && !problems.slice(0, i).some((earlier) => earlier?.includes(each)),
+      (each, i) => each && !` ${problems.slice(0, i).join(' ')}`.includes(` ${each}`),
     );
     return others.reduce<string>((text, each) => `${text.replace(/\.?$/, '.')} ${each}`, first!);
   }

@@ -47,6 +47,7 @@ NamedInit == x = [n \in {"p"} |-> 0] /\ y = {}
 Named == \E n \in {"none", "p"} : Clear(n)
 RandomInit == x = RandomElement({1, 2}) /\ y = {}
 Small == x < 2
+VerySmall == x < 1
 AtMax == x = Max
 Never == x > Max
 Unbounded == \E z : z = x
@@ -196,6 +197,13 @@ describe.skipIf(!hasJava)('stepping', () => {
       'Small is violated.',
       'Small is violated. Short is violated.',
     ]);
+  });
+
+  it('names a violated invariant whose name ends that of another', async () => {
+    const explorer = await openExplorer(cfg('Count INVARIANT VerySmall Small'));
+    expect(problemsOf(await walk(explorer, 'Add', 'Add')).at(-1)).toBe(
+      'VerySmall is violated. Small is violated.',
+    );
   });
 
   it('names the false part of a violated property, with its witnesses', async () => {
