@@ -12,6 +12,7 @@ import { runTask } from '../../../../conformance/suites/verify/runTask.ts';
 import {
   emptyReport,
   emptyResult,
+  errorResult,
   type TaskResult,
 } from '../../../../conformance/suites/verify/task.ts';
 import { summarize, type SummaryInput } from '../../../../conformance/suites/verify/summary.ts';
@@ -97,6 +98,11 @@ describe.skipIf(!hasJava)('known-bad cases that are interrupted', () => {
 
     expect(result).toMatchObject({ knownBad: [], errors: [], line: 'interrupted' });
   });
+});
+
+it('reports an error in the negative controls under their released name', () => {
+  const { errors } = errorResult({ kind: 'known-bad', name: 'negative controls' }, new Error('x'));
+  expect(JSON.stringify(errors)).toContain('known-bad cases');
 });
 
 describe('a replay', () => {
