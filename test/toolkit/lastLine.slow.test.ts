@@ -3,7 +3,7 @@
  * compares the last line of stdout and stderr together with that code.
  */
 import { spawn } from 'node:child_process';
-import { chmodSync } from 'node:fs';
+import { chmodSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -272,6 +272,15 @@ describe.skipIf(!hasJava)('the last line', () => {
     ['verify', '--checker engine --config throwing.config.ts'],
   ])('of %s follows the line of the code that threw', async (command, args) => {
     expect(await runTo(1, command, args)).toMatch(/throwing.ts:2\)\n +2 \| export const raise/);
+  });
+
+  it.each([
+    ['replay', 'test/throwing.ts'],
+    ['fuzz', 'throwing.ts'],
+  ])('of %s for an editor follows an error at the line that threw', async (command, file) => {
+    await runTo(1, command, `${file} --reporter editor=problems.txt`);
+    const problems = readFileSync(join(project.root, 'problems.txt'), 'utf8');
+    expect(problems).toMatch(/^src\/throwing.ts:2:1: error: /m);
   });
 
   it.each([

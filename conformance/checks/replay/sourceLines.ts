@@ -60,7 +60,8 @@ export async function withSourceLines(
   });
 }
 
-const frames = /^((?: +at|thrown by) (?:.*? \()??)((?:file:\/\/)?\/.*):(\d+):(\d+)(?=\)?$)(.*)/gm;
+const frames =
+  /^((?: +at|thrown by) (?:async |.{1,200}? \()??)((?:file:\/\/)?\/.*):(\d+):(\d+)(?=\)?$)(.*)/gm;
 
 /** Corrects the stack frames of the code that this thread has loaded, and quotes the first. */
 export function withThrowingLine(text: string): string {

@@ -1,4 +1,5 @@
 /** Lists the problems of an outcome with their places, for GitHub, editors and the HTML report. */
+import { relative } from 'node:path';
 import { detailLines, type Diagnostic, type Excerpt } from '../../base/errors/diagnostic.ts';
 import { preventsPass } from '../../base/verdict/conclude.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
@@ -64,8 +65,15 @@ function failureAnnotation(reportCase: ShownCase): Annotation {
   const text = withDetails(reportCase.message ?? '', reportCase.details) || title;
   // A failed replay has no line of its own, but cites and quotes the spec below its summary.
   const cited = reportCase.line ? null : /^.*\n(.*)\n +\d+ \| /.exec(reportCase.details ?? '');
-  const place = failureDiagnostic(reportCase) ?? placeIn(cited?.[1]) ?? reportCase;
-  return { severity: 'error', title, text, place };
+  const place = failureDiagnostic(reportCase) ?? placeIn(cited?.[1]) ?? quotedFrame(text);
+  return { severity: 'error', title, text, place: place ?? reportCase };
+}
+
+/** The place of an exception, whose stack frame is followed by its source line. */
+function quotedFrame(text: string): Excerpt | undefined {
+  const frame = /^ *(?:at|thrown by) (?:async |.{1,200}? \()??(\/.*):(\d+)\)?\n +\2 \| /m;
+  const [, file, line] = frame.exec(text) ?? [];
+  return file ? { file: relative('.', file), line: Number(line), column: 1 } : undefined;
 }
 
 /** Details usually start with the message, which is then not repeated. */

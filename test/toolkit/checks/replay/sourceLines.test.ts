@@ -10,3 +10,8 @@ it('keeps a frame whose file does not exist', () => {
   const stack = `Error\n    at put (${import.meta.dirname}/missing.ts:3:1)`;
   expect(withThrowingLine(stack)).toBe(stack);
 });
+
+it('quotes the line of an anonymous asynchronous function', () => {
+  const stack = `Error\n    at async ${import.meta.filename}:1:1`;
+  expect(withThrowingLine(stack)).toMatch(/test.ts:1\n +1 \| import/);
+});
