@@ -87,8 +87,6 @@ export class RecordingScheduler implements Scheduler {
  * or is skipped if it is not possible there.
  */
 export class ReplayScheduler implements Scheduler {
-  /** The number of decisions that could not be made at their recorded point. */
-  missed = 0;
   private next = 0;
 
   constructor(private readonly decisions: readonly Decision[]) {}
@@ -99,7 +97,6 @@ export class ReplayScheduler implements Scheduler {
       const { take, insteadOf } = this.decisions[this.next]!;
       if (fallback !== undefined && fallback.id !== insteadOf) break;
       const choice = point.alternatives().find(({ id }) => id === take);
-      if (choice === undefined || fallback?.id !== insteadOf) this.missed += 1;
       if (choice === undefined) continue;
       this.next += 1;
       return choice;

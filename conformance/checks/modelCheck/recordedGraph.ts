@@ -102,7 +102,7 @@ export async function writeRecording(
   model: Model,
   facts: ModelCheckResult,
   graph: StateGraph,
-): Promise<string> {
+): Promise<void> {
   const path = recordingPath(model);
   const header = JSON.stringify({
     hash: model.hash,
@@ -116,5 +116,4 @@ export async function writeRecording(
   ]);
   makeFolder(dirname(path));
   await writeAtomically(path, bytes);
-  return path;
 }

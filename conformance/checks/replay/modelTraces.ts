@@ -46,7 +46,6 @@ import {
 export type TraceSource = string | { readonly itf: string };
 
 interface TraceFile {
-  readonly path: string;
   readonly trace: Trace;
   /** The failure for which the file was saved, if Bisim wrote it. */
   readonly savedFailure?: SavedFailureInfo;
@@ -72,7 +71,7 @@ export function readTraceFiles(
   return paths.map((source) =>
     typeof source === 'string'
       ? readTraceFile(source, options)
-      : { path: '', ...readJsonTrace(source.itf, 'the trace', options) },
+      : readJsonTrace(source.itf, 'the trace', options),
   );
 }
 
@@ -107,16 +106,12 @@ function readTraceFile(file: string, options: TraceFilesOptions): TraceFile {
   const bytes = readDecompressed(path, file);
   const head = decodeText(bytes.subarray(0, 4096)).trimStart();
   if (!head.startsWith('{')) {
-    return { path, trace: readSimulationTrace(bytes, options, file) };
+    return { trace: readSimulationTrace(bytes, options, file) };
   }
-  return { path, ...readJsonTrace(decodeText(bytes), file, options) };
+  return readJsonTrace(decodeText(bytes), file, options);
 }
 
-function readJsonTrace(
-  text: string,
-  file: string,
-  options: TraceFilesOptions,
-): Omit<TraceFile, 'path'> {
+function readJsonTrace(text: string, file: string, options: TraceFilesOptions): TraceFile {
   const { values, variables, parameterNames, modelValues } = options;
   const readOptions = { file, values, variables, parameterNames, modelValues };
   const isNdjson = /\.(ndjson|jsonl)$/.test(file);

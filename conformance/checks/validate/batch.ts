@@ -68,9 +68,8 @@ export interface BatchProgress {
   /** The indexes of the traces whose silent steps were cut off by the step limit. */
   readonly truncated: ReadonlySet<number>;
   /** Set if a limit or a signal stopped TLC before it finished. */
-  readonly interruption?: { readonly kind: string; readonly message: string };
+  readonly interruption?: { readonly message: string };
   readonly seconds: number;
-  readonly jar: string;
   readonly version: string;
 }
 
@@ -88,7 +87,7 @@ export async function checkBatchWithRetries(
   const failures = new Map<number, TlcFailure>();
   const violations = new Map<number, RequirementViolation>();
   const truncated = new Set<number>();
-  const runInfo = { seconds: 0, jar: '', version: '' };
+  const runInfo = { seconds: 0, version: '' };
   let interruption: BatchProgress['interruption'];
   const pendingBatches: (readonly number[])[] = [Array.from({ length: count }, (_, i) => i)];
   for (
@@ -99,7 +98,7 @@ export async function checkBatchWithRetries(
     if (traceIndexes.length === 0) continue;
     const tlc = await run(traceIndexes);
     runInfo.seconds += tlc.seconds;
-    Object.assign(runInfo, { jar: tlc.jar, version: tlc.version });
+    runInfo.version = tlc.version;
     collectMatchedCounts(tlc.prints, traceIndexes, matched);
     collectViolations(tlc.prints, traceIndexes, violations);
     for (const line of tlc.prints) {
@@ -109,7 +108,6 @@ export async function checkBatchWithRetries(
     if (tlc.verdict === 'ok') continue;
     if (tlc.verdict === 'unknown') {
       interruption = {
-        kind: tlc.kind ?? 'unknown',
         message: withLimitFlag(tlc.message ?? 'TLC was stopped.', tlc.kind),
       };
       break;

@@ -70,7 +70,7 @@ export class ValueInterner {
 }
 
 export class StateTable {
-  readonly interner: ValueInterner;
+  readonly interner = new ValueInterner();
   /** The number of values in each state. */
   readonly #width: number;
   #rows: Int32Array;
@@ -78,8 +78,7 @@ export class StateTable {
   #slots = new Int32Array(1 << 12);
   #size = 0;
 
-  constructor(width: number, interner = new ValueInterner()) {
-    this.interner = interner;
+  constructor(width: number) {
     this.#width = width;
     this.#rows = new Int32Array(Math.max(1, width) << 10);
   }

@@ -82,8 +82,7 @@ export class DotReader {
 
   push(chunk: Uint8Array): void {
     this.isEmpty &&= chunk.length === 0;
-    for (const completeLines of this.lines.split(chunk))
-      this.parseLines(completeLines, 0, completeLines.length);
+    for (const completeLines of this.lines.split(chunk)) this.parseLines(completeLines);
   }
 
   /** Returns the graph. Call this after pushing the last chunk. */
@@ -100,9 +99,9 @@ export class DotReader {
     return this.builder.finish(this.options.mayStandStill);
   }
 
-  private parseLines(bytes: Uint8Array, start: number, end: number): void {
-    let at = start;
-    while (at < end) {
+  private parseLines(bytes: Uint8Array): void {
+    let at = 0;
+    while (at < bytes.length) {
       this.linesRead++;
       const c = bytes[at]!;
       at =

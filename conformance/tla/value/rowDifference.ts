@@ -92,8 +92,6 @@ export interface ValueDifference {
   readonly right?: TlaValue;
   /** True if the part is an element of the set at `at` that only one side contains. */
   readonly isElement: boolean;
-  /** If the part is an entry of a function, the argument that selects it. */
-  readonly key?: TlaValue;
 }
 
 /**
@@ -107,29 +105,29 @@ export function partDifferences(
   right: TlaValue,
 ): ValueDifference[] {
   const differences: ValueDifference[] = [];
-  const compare = (path: Pick<ValueDifference, 'at' | 'key'>, a: TlaValue, b: TlaValue): void => {
+  const compare = (at: string, a: TlaValue, b: TlaValue): void => {
     if (values.intern(a) === values.intern(b)) return;
     if (a instanceof Set && b instanceof Set) {
       for (const each of setDifference(values, a, b))
-        differences.push({ ...path, left: each, isElement: true });
+        differences.push({ at, left: each, isElement: true });
       for (const each of setDifference(values, b, a))
-        differences.push({ ...path, right: each, isElement: true });
+        differences.push({ at, right: each, isElement: true });
       return;
     }
     const [leftEntries, rightEntries] = [byKeyId(values, a), byKeyId(values, b)];
     if (leftEntries === undefined || rightEntries === undefined) {
-      differences.push({ ...path, left: a, right: b, isElement: false });
+      differences.push({ at, left: a, right: b, isElement: false });
       return;
     }
     for (const id of new Set([...leftEntries.keys(), ...rightEntries.keys()])) {
       const [inLeft, inRight] = [leftEntries.get(id), rightEntries.get(id)];
       const [key, value] = (inLeft ?? inRight)!;
-      const inner = { at: path.at + selector(values, inLeft ? a : b, key), key };
+      const inner = at + selector(values, inLeft ? a : b, key);
       if (inLeft && inRight) compare(inner, value, inRight[1]);
-      else differences.push({ ...inner, [inLeft ? 'left' : 'right']: value, isElement: false });
+      else differences.push({ at: inner, [inLeft ? 'left' : 'right']: value, isElement: false });
     }
   };
-  compare({ at: name }, left, right);
+  compare(name, left, right);
   return differences;
 }
 

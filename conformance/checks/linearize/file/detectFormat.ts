@@ -52,7 +52,7 @@ export function detectFormat(head: string): Format {
   const lines = text.split('\n', preambleLinesMax).map((line) => line.trimEnd());
   if (sessionLine.test(lines[0] ?? '')) return 'session-lines';
   if (lines.some((line) => jepsenLogLine.test(line))) return 'jepsen-log';
-  return findHeader(lines) === undefined ? 'lines' : 'csv';
+  return headerDelimiter(lines) === undefined ? 'lines' : 'csv';
 }
 
 /**
@@ -91,20 +91,14 @@ function hasJepsenValue({ op, value }: Record<string, unknown>): boolean {
   return op === undefined && value !== undefined;
 }
 
-interface Header {
-  /** The one-based line number. */
-  readonly line: number;
-  readonly delimiter: string;
-}
-
-/** Finds the table header, which is the first line that names the fields of an operation. */
-export function findHeader(lines: readonly string[]): Header | undefined {
-  for (const [at, line] of lines.entries()) {
+/** The delimiter of the table header, which is the first line that names an operation's fields. */
+export function headerDelimiter(lines: readonly string[]): string | undefined {
+  for (const line of lines) {
     // Skips JSON and EDN records, which can look like a header when split at their commas.
     if (/^[\s[(]*\{/.test(line)) continue;
     for (const delimiter of [',', ';', '\t', '|']) {
       const names = line.split(delimiter).map((name) => name.trim().replace(/^"(.*)"$/, '$1'));
-      if (names.length > 2 && recognizeFields(names).size > 2) return { line: at + 1, delimiter };
+      if (names.length > 2 && recognizeFields(names).size > 2) return delimiter;
     }
   }
   return undefined;

@@ -107,7 +107,6 @@ export interface Preview {
    */
   readonly nearMisses: readonly {
     readonly label: number;
-    readonly branch: number;
     readonly guard: number;
   }[];
 }
@@ -415,14 +414,14 @@ export class SteppedModel {
           const { branch, waivedGuard: guard } = trail;
           if (guard === undefined)
             steps.push({ label, branch, branches: distinctBranches(this.#system.program) });
-          else nearMisses.push({ label, branch, guard });
+          else nearMisses.push({ label, guard });
         });
       } catch (error) {
         // After a waived guard an expression may well be undefined. Any other evaluation error
         // recurs when the state is visited.
         if (!isUndefinedExpression(error)) throw error;
         const { waivedGuard: guard } = trail;
-        if (guard !== undefined) nearMisses.push({ label, branch: 0, guard });
+        if (guard !== undefined) nearMisses.push({ label, guard });
       }
     };
     try {

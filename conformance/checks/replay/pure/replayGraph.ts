@@ -30,7 +30,7 @@ import type { LazyLocation, PureReplayContext } from './pureReplayContext.ts';
 import { StateGrowth } from './stateGrowth.ts';
 
 export type { ReplayOptions } from './pureReplayContext.ts';
-export type { Failure, FailureKind } from '../../../report/replay/failure.ts';
+export type { Failure } from '../../../report/replay/failure.ts';
 
 const defaultPairsMax = 5_000_000;
 /** Faulty code may have endless states, so a failed replay ends this many pairs past the graph's size. */

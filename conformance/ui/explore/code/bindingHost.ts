@@ -58,7 +58,7 @@ const host: Host = {
     seed = source.seed;
     const { files } = await boundModel(binding, source);
     const stepMs = isRunning(binding) ? binding.stepMs : undefined;
-    return { name: binding.name, exportName: exported.name, files, stepMs };
+    return { exportName: exported.name, files, stepMs };
   },
   bind(signature) {
     runner = new CodeRunner(binding, signature, {

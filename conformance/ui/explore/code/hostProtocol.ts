@@ -21,7 +21,6 @@ export interface BindingSource {
 }
 
 export interface BindingInfo {
-  readonly name: string;
   readonly exportName: string;
   readonly files: SpecFiles;
   /** The binding's time limit for one step, if it sets one. */

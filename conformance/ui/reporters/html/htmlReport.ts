@@ -91,7 +91,7 @@ export async function htmlReport(outcome: Outcome, bytesMax = reportBytesMax): P
   for (const section of sections.toSorted((a, b) => rank(a) - rank(b))) {
     const fitted = renderWithinBudget(section, bytesLeft);
     bytesLeft -= fitted.bytes;
-    html.set(section, fitted.html);
+    html.set(section, fitted);
   }
   return documentWith((section) => html.get(section)!).text;
 }

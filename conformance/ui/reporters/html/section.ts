@@ -24,7 +24,7 @@ export interface Section {
 export function renderWithinBudget(
   { id: kind, title, count, scope, isCollapsed, pieces, frame, pluralNoun }: Section,
   budget: number,
-): { readonly html: Markup; readonly bytes: number; readonly omittedCount: number } {
+): Markup {
   let bytes = 0;
   const included: Markup[] = [];
   for (const piece of pieces) {
@@ -40,16 +40,14 @@ export function renderWithinBudget(
   const id = scope === undefined ? kind : `${scope}-${kind}`;
   const heading = markup`${title} <span class="count">${count}</span>`;
   const content = markup`${included.length === 0 && omittedCount > 0 ? undefined : (frame?.(included) ?? included)}${note}`;
-  const html =
-    isCollapsed === undefined
-      ? markup`<section id="${id}" data-section="${kind}" aria-labelledby="${id}-title">
+  return isCollapsed === undefined
+    ? markup`<section id="${id}" data-section="${kind}" aria-labelledby="${id}-title">
 <h2 id="${id}-title">${heading}</h2>
 ${content}
 </section>
 `
-      : markup`<details class="part"${isCollapsed ? undefined : markup` open`}><summary>${heading}</summary><div id="${id}" data-section="${kind}">
+    : markup`<details class="part"${isCollapsed ? undefined : markup` open`}><summary>${heading}</summary><div id="${id}" data-section="${kind}">
 ${content}
 </div></details>
 `;
-  return { html, bytes: html.bytes, omittedCount };
 }

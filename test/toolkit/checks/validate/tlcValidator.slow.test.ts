@@ -17,9 +17,8 @@ it('reruns a timed-out batch one trace at a time, each with a share of the time'
       violated: new Map(),
       truncated: new Set<number>(),
       seconds: 0,
-      jar: '',
       version: '',
-      ...(isHard && { interruption: { kind: 'timeout', message: 'timed out' } }),
+      ...(isHard && { interruption: { message: 'timed out' } }),
     };
     return Promise.resolve({ batch, reached: batchProgress, corrupted: [] });
   });

@@ -6,7 +6,7 @@
  */
 import { noteRetained } from '../../../../base/limits/heapLimit.ts';
 import { isJson } from '../../../../base/text/exactJson.ts';
-import { findHeader } from '../detectFormat.ts';
+import { headerDelimiter } from '../detectFormat.ts';
 import {
   checkRecordFits,
   HistoryFileError,
@@ -42,9 +42,9 @@ export async function* readTableRecords(
   };
   for await (const textLine of textLines(source, name)) {
     if (splitter === undefined) {
-      const header = findHeader([textLine.text]);
-      if (header === undefined) continue;
-      splitter = new RowSplitter(name, header.delimiter);
+      const delimiter = headerDelimiter([textLine.text]);
+      if (delimiter === undefined) continue;
+      splitter = new RowSplitter(name, delimiter);
     }
     const cells = splitter.push(textLine);
     for (const cell of cells ?? []) checkRecordFits(cell, name, splitter.line);
