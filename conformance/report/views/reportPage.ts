@@ -5,6 +5,7 @@
 import type { EntryTable } from './entryTables.ts';
 import type { Operation } from '../../project/binding/operation.ts';
 import type { LogRejection, QuotedConjunct } from '../../tla/value/conjunct.ts';
+import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import type { GivenStep, StepText } from '../../tla/value/stepText.ts';
 import type { ReportVerdict } from '../outcomes/outcome.ts';
 import type { CombinationsReport } from '../schemas/combinationsReport.ts';
@@ -162,11 +163,7 @@ export interface StepView extends StepText {
    */
   readonly apart?: {
     readonly model: string;
-    readonly parts: readonly {
-      readonly at: string;
-      readonly code?: string;
-      readonly model?: string;
-    }[];
+    readonly parts: readonly PartDifference[];
   };
   /**
    * The acting process, if an argument identifies it. It selects the step's column in the

@@ -14,7 +14,7 @@ import { runJavaTool } from '../tlc/javaTool.ts';
 import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
 import { askResidentParser } from '../tlc/resident/residentParser.ts';
 import { SanyMessages, type SanyProblem } from '../tlc/sanyMessages.ts';
-import { makeStage, type GeneratedModule, type Stage } from '../tlc/stage.ts';
+import { makeStage, type SpecModules, type Stage } from '../tlc/stage.ts';
 import { assertSpecExists, contentKey, isContentUnchanged } from './contentKey.ts';
 import { SpecTexts } from './mistakes/specTexts.ts';
 import { SpecError } from './specError.ts';
@@ -25,11 +25,7 @@ import { algorithmMapsOf } from '../tlc/writtenLocations.ts';
 import { type AlgorithmMap } from '../modules/algorithmMap.ts';
 import { isTranslated } from '../modules/pluscal.ts';
 
-export interface SpecSource {
-  /** Path of the root module's .tla. */
-  readonly module: string;
-  readonly libraryPaths?: readonly string[];
-  readonly modules?: readonly GeneratedModule[];
+export interface SpecSource extends SpecModules {
   readonly jar?: JarOptions;
   readonly signal?: AbortSignal;
 }

@@ -5,19 +5,16 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { expandTabs } from '../../base/errors/diagnostic.ts';
 import { newTranslationOf } from '../modules/readModule.ts';
-import type { GeneratedModule } from '../tlc/stage.ts';
+import type { SpecModules } from '../tlc/stage.ts';
 import type { Span } from './syntax.ts';
 import { shownText } from '../modules/algorithmMap.ts';
 
 export type TextAt = (span: Span) => string;
 
 /** Reads the modules once, and returns a function that extracts the text of a span. */
-export async function readSources(options: {
-  module: string;
-  libraryPaths?: readonly string[];
-  modules?: readonly GeneratedModule[];
-  names: readonly string[];
-}): Promise<TextAt> {
+export async function readSources(
+  options: SpecModules & { names: readonly string[] },
+): Promise<TextAt> {
   const folders = [
     dirname(resolve(options.module)),
     ...(options.libraryPaths ?? []).map((path) => resolve(path)),

@@ -21,6 +21,14 @@ export interface GeneratedModule {
   readonly text: string;
 }
 
+/** Where the modules of a spec are found. */
+export interface SpecModules {
+  /** Path of the root module's .tla. */
+  readonly module: string;
+  readonly libraryPaths?: readonly string[];
+  readonly modules?: readonly GeneratedModule[];
+}
+
 export interface Stage {
   readonly folder: string;
   /** The folder that contains the specs, and TLC's working directory. */

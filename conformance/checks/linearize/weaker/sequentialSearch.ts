@@ -235,11 +235,7 @@ export class SequentialSearch {
   #undo(undoDepth: number): void {
     this.#sharedPrefixLength = Math.min(this.#sharedPrefixLength, undoDepth);
     while (this.#order.length > undoDepth) {
-      const { op, previousState, unknownIndex } = this.#order.pop() as {
-        op: number;
-        previousState: number;
-        unknownIndex: number;
-      };
+      const { op, previousState, unknownIndex } = this.#order.pop()!;
       const session = this.#sessionOf[op] as number;
       if (session >= 0) {
         this.#sessionCursors[session] = (this.#sessionCursors[session] as number) - 1;

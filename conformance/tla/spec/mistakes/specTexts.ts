@@ -3,16 +3,10 @@ import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { readModule } from '../../modules/readModule.ts';
-import { specBytesMax, type GeneratedModule } from '../../tlc/stage.ts';
+import { specBytesMax, type SpecModules } from '../../tlc/stage.ts';
 import { SpecError } from '../specError.ts';
 import type { Span } from '../syntax.ts';
 import { ModuleText } from './moduleText.ts';
-
-interface SpecLocation {
-  readonly module: string;
-  readonly libraryPaths?: readonly string[] | undefined;
-  readonly modules?: readonly GeneratedModule[] | undefined;
-}
 
 export class SpecTexts {
   readonly root: string;
@@ -21,7 +15,7 @@ export class SpecTexts {
 
   /** `nameOf` converts the path of a module to the one that diagnostics show. */
   constructor(
-    private readonly spec: SpecLocation,
+    private readonly spec: SpecModules,
     private readonly nameOf: (path: string) => string = (path) => relative(process.cwd(), path),
   ) {
     this.root = basename(spec.module, '.tla');

@@ -8,14 +8,8 @@ import { zipEntries } from '../../../base/io/zipEntries.ts';
 import type { Jar } from '../jar.ts';
 import { guardPlaceholders } from '../placeholders.ts';
 import { proofStandIns } from '../proofLibrary/standIns.ts';
-import { specBytesMax, type GeneratedModule } from '../stage.ts';
+import { specBytesMax, type SpecModules } from '../stage.ts';
 import { internOrder } from './internOrder.ts';
-
-interface SpecModules {
-  readonly module: string;
-  readonly libraryPaths?: readonly string[];
-  readonly modules?: readonly GeneratedModule[];
-}
 
 export type ModuleTexts = (name: string) => string | undefined;
 
