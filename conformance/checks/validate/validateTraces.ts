@@ -279,6 +279,7 @@ async function readAndValidate(
     hashToolkitSources(
       ...specReaders,
       'checks/validate',
+      'checks/modelCheck',
       'project/recording',
       'tla/transitions',
       'tla/engine',
