@@ -153,7 +153,7 @@ const omittedTier = z.object({
 
 const guardsReport = z.object({
   total: count,
-  /** The guards that decide no step of the measured models. `file` is relative to the root. */
+  /** The guards that forbid no step of the measured models. `file` is relative to the root. */
   idle: z.array(
     z.object({
       file: z.string(),
@@ -162,7 +162,7 @@ const guardsReport = z.object({
       text: z.string(),
       /** `unrecorded` if there is no record from which to tell whether it is new. */
       status: z.enum(['new', 'recorded', 'unrecorded']),
-      /** The other models in which it decided a step when they were last measured. */
+      /** The other models in which it forbade a step when they were last measured. */
       decidesIn: z.array(z.string()),
     }),
   ),

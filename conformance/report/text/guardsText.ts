@@ -1,4 +1,4 @@
-/** Formats the guards that decide no step of the replayed models. */
+/** Formats the guards that forbid no step of the replayed models. */
 import type { GuardsReport } from '../schemas/verifyReport.ts';
 import { listOf } from './columns.ts';
 import { groupedBy } from './conclusionText.ts';
@@ -9,7 +9,7 @@ const modelsShownMax = 3;
 export function idleGuardText(guard: GuardsReport['idle'][number]): string {
   const { file, line, definition, text, decidesIn } = guard;
   const elsewhere =
-    decidesIn.length === 0 ? '' : ` (decides in ${listOf(decidesIn, modelsShownMax)})`;
+    decidesIn.length === 0 ? '' : ` (needed in ${listOf(decidesIn, modelsShownMax)})`;
   return `${file}:${line}: ${definition}: ${text}${elsewhere}`;
 }
 

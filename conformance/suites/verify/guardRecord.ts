@@ -28,6 +28,7 @@ export const idOf = (guard: Guard): string =>
 
 export interface Measurement {
   readonly hash: string;
+  /** The guards that forbid a step. */
   readonly deciding: readonly Guard[];
   readonly idle: readonly Guard[];
 }

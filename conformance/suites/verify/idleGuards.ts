@@ -1,9 +1,9 @@
 /**
- * Reports the guards that replay cannot test. A guard decides a step if its action would have
+ * Reports the guards that replay cannot test. A guard forbids a step if its action would have
  * another successor without it, in a state of a replayed model. Otherwise it is idle, and code that
  * lacks it conforms too.
  *
- * Invariant: recording never excuses a new guard. It stays new until it decides a step of a replay
+ * Invariant: recording never excuses a new guard. It stays new until it forbids a step of a replay
  * that passes.
  */
 import { readFileSync } from 'node:fs';
@@ -162,7 +162,7 @@ export function newGuardGaps({ root }: Project, report: GuardsReport | undefined
     .map((guard) =>
       gap(
         'idle-guard',
-        `a new guard decides no step, so the code may lack it\n${idleGuardText(guard)}`,
+        `a new guard forbids no step, so the code may lack it\n${idleGuardText(guard)}`,
         {
           name: `${guard.definition}: ${guard.text}`,
           location: { file: relative(process.cwd(), join(root, guard.file)), line: guard.line },

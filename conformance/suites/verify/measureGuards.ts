@@ -1,4 +1,4 @@
-/** Finds the guards that decide a step of one model, and names them independently of their lines. */
+/** Finds the guards that forbid a step of one model, and names them independently of their lines. */
 import { readFileSync } from 'node:fs';
 import { basename, relative, sep } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
