@@ -93,6 +93,14 @@ const adviceLine = /\n(next|repeat): (.*(?:\n .*)*)/g;
 /** A mutant's task and its error may both name it. JUnit has that text as the name of a case. */
 const repeatedName = /(?<=^mutant )(.+?: )\1/gm;
 
+/** A spec directory as a whole fails on an action only if none of its models reaches it. */
+function defaultAdvice(failure: Failure, report: VerifyReport): string {
+  const isDirectory = report.otherProblems?.some(({ room }) => room === failure.name);
+  return isDirectory && violatedBy(report, failure).some(({ kind }) => kind === 'action')
+    ? 'Replay a model whose constants enable that action, or correct its guards.'
+    : 'Correct the first failure above.';
+}
+
 /** Returns undefined if nothing failed. */
 export function describeFailures(report: VerifyReport): (Ending & { text: string }) | undefined {
   const causes = failuresByCause(report);
@@ -113,7 +121,7 @@ export function describeFailures(report: VerifyReport): (Ending & { text: string
     texts.push('--verbose shows every failure in full, and any mutants that could not be judged.');
   const more = others.length === 0 ? '' : `; ${others.length} more did not pass`;
   // The gaps of an inconclusive run say what to do.
-  const advice = report.verdict === 'unknown' ? undefined : 'Correct the first failure above.';
+  const advice = report.verdict === 'unknown' ? undefined : defaultAdvice(first, report);
   return {
     text: [lead.replaceAll(adviceLine, ''), ...texts].join('\n\n').replace(repeatedName, '$1'),
     summary: headline(first).replace(repeatedName, '$1').replace(/[.:]$/, '') + more,

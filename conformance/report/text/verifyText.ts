@@ -151,7 +151,8 @@ function totalRows(report: VerifyReport, verbose: boolean): Fact[] {
   const histories = report.histories + ofSystem;
   const share = ofSystem === 0 ? '' : `, ${formatInteger(ofSystem)} of them from the whole system`;
   const replayed = `${formatInteger(edges)} of ${formatInteger(edgesTotal)} replayed on the code`;
-  const killed = `${mutants.killed} of ${mutants.total} planted bugs detected`;
+  const soFar = report.verdict === 'interrupted' ? ' before the interruption' : '';
+  const killed = `${mutants.killed} of ${mutants.total} planted bugs detected${soFar}`;
   const generated = combinations.length > 0 ? combinationsSummary(combinations).split('; ') : [];
   const byTlc = report.models.filter(({ secondOpinion }) => secondOpinion?.status === 'off');
   return [

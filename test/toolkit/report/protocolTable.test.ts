@@ -68,6 +68,11 @@ it('sums the models of each directory in one row', () => {
   expect(text).not.toContain('LockOne');
 });
 
+it('does not present the mutants of an interrupted run as all of them', () => {
+  const text = formatVerifyReport({ ...sampleReport(), verdict: 'interrupted', exitCode: 130 });
+  expect(text).toContain('1 of 1 planted bugs detected before the interruption');
+});
+
 it('lists every model with --verbose', () => {
   const text = formatVerifyReport(sampleReport(), { verbose: true });
   for (const { name } of sampleReport().models) expect(rowCells(text, name)?.at(-1)).toBe('ok');

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { verifyReportSchema } from '../../../../conformance/report/schemas/verifyReport.ts';
 import { getJar } from '../../../../conformance/tla/tlc/jar.ts';
 import { listFilesUnder } from '../../../../conformance/base/cache/contentHash.ts';
+import { formatVerifyReport } from '../../report/verifyTerminal.ts';
 import { runInProcess, verifyInProcess } from '../../runInProcess.ts';
 import { assertBuildIsFresh, oneThread, toyFiles, toyModel, ToyProject } from '../../toyProject.ts';
 
@@ -201,7 +202,7 @@ describe('changed code', () => {
   });
 });
 
-const violationCases: [string, Record<string, string | object>, RegExp][] = [
+const violationCases: [string, Record<string, string | object>, RegExp, string?][] = [
   [
     'the state count differs from models.json',
     { 'specs/models.json': { models: [{ ...toyModel, expect: { verdict: 'ok', distinct: 21 } }] } },
@@ -258,6 +259,7 @@ const violationCases: [string, Record<string, string | object>, RegExp][] = [
       'specs/models.json': { models: [toyModel] },
     },
     /no model that was replayed reaches Steal/,
+    'next: Replay a model whose constants enable that action',
   ],
   [
     'a mutant survives',
@@ -309,7 +311,7 @@ const violationCases: [string, Record<string, string | object>, RegExp][] = [
 ];
 
 describe('verify reports a violation and exits with 1 if', () => {
-  for (const [title, changedFiles, pattern] of violationCases) {
+  for (const [title, changedFiles, pattern, advice = 'next: '] of violationCases) {
     it(title, async () => {
       const { stdout, exitCode } = await runInProcess(
         resetProject(changedFiles),
@@ -321,6 +323,7 @@ describe('verify reports a violation and exits with 1 if', () => {
       const report = verifyReportSchema.parse(JSON.parse(stdout));
       expect([exitCode, report.verdict]).toEqual([1, 'violation']);
       expect(report.problems.join('\n')).toMatch(pattern);
+      expect(formatVerifyReport(report)).toContain(advice);
     });
   }
 
