@@ -62,7 +62,7 @@ export interface FuzzClusterOptions {
   /** The known failures to look past: the name of each check, and the reason for waiving it. */
   readonly waivers?: Readonly<Record<string, string>> | undefined;
   readonly seed?: number | undefined;
-  /** The total number of events. Default: 200,000, or no limit with `budgetMs`. */
+  /** No run starts after this many events. Default: 200,000, or no limit with `budgetMs`. */
   readonly steps?: number | undefined;
   readonly budgetMs?: number | undefined;
   /** The most events that a run adds before the network heals. Default: 300. */

@@ -19,7 +19,7 @@ import { Traffic } from './traffic.ts';
 
 export interface SearchOptions {
   readonly seed?: number | undefined;
-  /** The total number of events. Default: 200,000, or no limit with `budgetMs`. */
+  /** No run starts after this many events. Default: 200,000, or no limit with `budgetMs`. */
   readonly steps?: number | undefined;
   readonly budgetMs?: number | undefined;
   /** The most events that a run adds before the network heals. Default: 300. */

@@ -32,7 +32,11 @@ const flags = {
   waive: repeatable(
     text('NAME', 'Look past a known failure: a rule, linearizability, progress, crash or hang'),
   ),
-  steps: integer(1, 1e12, 'Total number of events (default: 200000, or no limit with --budget)'),
+  steps: integer(
+    1,
+    1e12,
+    'Events after which no new run starts (default: 200000, or no limit with --budget)',
+  ),
   budget: {
     ...integer(1, 1e7, 'Seconds to search for, instead of a fixed number of events'),
     placeholder: 'SECONDS',
