@@ -41,6 +41,9 @@ const isReady = async ({ node }: NodeProcess): Promise<boolean> => {
   return (await fetch(`http://${host}:${port}/ready`)).status === 200;
 };
 
+const commitsOf = ({ node }: NodeProcess): Map<number, number> =>
+  new Map([...node.replicas].map(([group, { state }]) => [group, state.commit]));
+
 const damageFunctions: Readonly<Record<string, (itemsFolder: string) => Promise<void>>> = {
   'its manifest is lost': async (itemsFolder) => {
     for (const name of await readdir(itemsFolder))
@@ -72,6 +75,11 @@ it.each(Object.keys(damageFunctions))(
     let nodes = await Promise.all(ids.map((id) => start(id, true)));
     const client = connect(region.nodes, 2, { timeoutMs: testTimeoutMs });
     await Promise.all(keys.map((key) => client.put(key, valueOf(key))));
+    // A quorum may have acknowledged every write without n2, whose store would then be empty.
+    await vi.waitFor(() => {
+      const [n1, n2, n3] = nodes.map(commitsOf);
+      expect([n1, n3]).toEqual([n2, n2]);
+    }, waitOptions);
     await nodes[1]!.close();
     await damageFunctions[damage]!(join(folder, 'n2/items'));
 
