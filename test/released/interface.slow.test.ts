@@ -20,24 +20,27 @@ function acceptsMore(current: string, released: string): boolean {
   );
 }
 
-describe.each(['8fc4b4c', '8e5fea97', 'a6af2f88', 'e0f6f556'])('release %s', (release) => {
-  const releasedInterface = JSON.parse(
-    readFileSync(join(import.meta.dirname, `interface-${release}.json`), 'utf8'),
-  ) as Partial<Interface>;
+describe.each(['8fc4b4c', '8e5fea97', 'a6af2f88', 'e0f6f556', '3d5b59af'])(
+  'release %s',
+  (release) => {
+    const releasedInterface = JSON.parse(
+      readFileSync(join(import.meta.dirname, `interface-${release}.json`), 'utf8'),
+    ) as Partial<Interface>;
 
-  it.each(Object.keys(releasedInterface) as (keyof Interface)[])(
-    'has lost none of its %s',
-    (section) => {
-      const missing = Object.entries(releasedInterface[section]!).flatMap(([name, entries]) => {
-        const currentEntries = currentInterface[section][name];
-        if (currentEntries === undefined) return [name];
-        const isKept = (entry: string): boolean =>
-          currentEntries.includes(entry) ||
-          (section === 'configs' && currentEntries.some((each) => acceptsMore(each, entry)));
-        const lostEntries = entries.filter((entry) => !isKept(entry));
-        return lostEntries.map((entry) => `${name}: ${entry}`);
-      });
-      expect(missing).toEqual([]);
-    },
-  );
-});
+    it.each(Object.keys(releasedInterface) as (keyof Interface)[])(
+      'has lost none of its %s',
+      (section) => {
+        const missing = Object.entries(releasedInterface[section]!).flatMap(([name, entries]) => {
+          const currentEntries = currentInterface[section][name];
+          if (currentEntries === undefined) return [name];
+          const isKept = (entry: string): boolean =>
+            currentEntries.includes(entry) ||
+            (section === 'configs' && currentEntries.some((each) => acceptsMore(each, entry)));
+          const lostEntries = entries.filter((entry) => !isKept(entry));
+          return lostEntries.map((entry) => `${name}: ${entry}`);
+        });
+        expect(missing).toEqual([]);
+      },
+    );
+  },
+);
