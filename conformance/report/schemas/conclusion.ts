@@ -27,6 +27,7 @@ export const gapSchema: z.ZodType<Gap> = z.object({
   isFatal: z.boolean(),
   isNote: z.boolean().optional(),
   accepted: z.string().optional(),
+  since: (z.string() as z.ZodType<StrictVersion>).optional(),
   strictSince: (z.string() as z.ZodType<StrictVersion>).optional(),
   location: z.object({ file: z.string(), line: count, column: count.optional() }).optional(),
 } satisfies FieldsOf<Gap>);

@@ -50,12 +50,25 @@ it('retires exactly the gaps that nothing reports', () => {
   );
 });
 
+function idsOf(release: string): string[] {
+  const text = readFileSync(join(root, `test/released/interface-${release}.json`), 'utf8');
+  return (JSON.parse(text) as { gaps: { all: string[] } }).gaps.all;
+}
+
 it('gives a version of strictness to exactly the kinds that 0.3.0 lacks', () => {
-  const released = readFileSync(join(root, 'test/released/interface-e0f6f556.json'), 'utf8');
-  const releasedIds = (JSON.parse(released) as { gaps: { all: string[] } }).gaps.all;
+  const releasedIds = idsOf('e0f6f556');
   const wrong = allKinds.filter(
     ([id, { isFatal, strictSince }]) =>
       !isFatal && releasedIds.includes(id) !== (strictSince === undefined),
+  );
+  expect(wrong).toEqual([]);
+});
+
+it('gives the next version of strictness to exactly the kinds that 0.4.0 lacks', () => {
+  const releasedIds = idsOf('3d5b59af');
+  const wrong = allKinds.filter(
+    ([id, { isFatal, strictSince }]) =>
+      !isFatal && releasedIds.includes(id) === (strictSince === '0.5'),
   );
   expect(wrong).toEqual([]);
 });

@@ -23,6 +23,7 @@ it.each([
   [true, 4, 0],
   ['0.3', 4, 0],
   ['0.4', 4, 4],
+  ['0.5', 4, 4],
 ] as const)(
   'strict: %j exits with %i on a gap of 0.3.0, and %i on a newer one',
   (strict, ...codes) => {
@@ -34,6 +35,27 @@ it.each([
     expect(conclusions[0]!.strict).toBe(strict !== false);
   },
 );
+
+it.each([
+  ['symmetry-assumed', '0.4', [0, 4, 4]],
+  ['symmetry-assumed', '0.5', [0, 0, 4]],
+  ['newer', '0.5', [0, 0, 4]],
+  ['newer', '0.3', [0, 4, 4]],
+] as const)('fails on %s from a check of %s only from the later version on', (id, since, codes) => {
+  const findings = { ...passWith(), gaps: [gap(id as GapId, 'skipped', { since })] };
+  const exitCodes = (['0.3', '0.4', '0.5'] as const).map(
+    (strict) => conclude(conclude(findings, { strict: true }), { strict }).exitCode,
+  );
+  expect(exitCodes).toEqual(codes);
+});
+
+it('fails on the gap of an old check, although a newer one reports the same words', () => {
+  const gaps = [
+    gap('symmetry-assumed', 'skipped'),
+    gap('symmetry-assumed', 'skipped', { since: '0.5' }),
+  ];
+  expect(conclude({ ...passWith(), gaps }, { strict: true }).exitCode).toBe(4);
+});
 
 describe('a gap that is newer than the policy', () => {
   it('is shown with the version that would fail on it, after those that do fail', () => {
@@ -63,7 +85,7 @@ it('accepts a gap by its former id, but never the fatal gap that kept that id', 
 });
 
 it.each(['0.9', '0.4.0', 0.4, 'true'])('refuses strict: %j, and lists the versions', (strict) => {
-  const known = "false, true and the strings '0.3', '0.4'";
+  const known = "false, true and the strings '0.3', '0.4', '0.5'";
   expect(() => gapPolicySchema.parse({ strict })).toThrow(known);
   expect(() => rejectInvalidOptions('verify', { gaps: { strict } })).toThrow(known);
   expect(() => conclude(passWith(), { strict } as never)).toThrow(known);
