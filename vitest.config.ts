@@ -31,9 +31,13 @@ const built: Plugin = {
 /** `npm run case-studies` installs libraries under `test/`, and some of them ship their tests. */
 const installed = 'test/case-studies/npm/node_modules/';
 
+/** The inputs of transcripts are users' projects, which may have tests of their own. */
+const transcriptInputs = 'test/toolkit/transcripts/cases/';
+
 const testFiles = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
   .map((name) => `test/${withSlashes(name)}`)
-  .filter((path) => path.endsWith('.test.ts') && !path.startsWith(installed));
+  .filter((path) => path.endsWith('.test.ts') && !path.startsWith(installed))
+  .filter((path) => !path.startsWith(transcriptInputs));
 
 function mentions(path: string, pattern: RegExp): boolean {
   return pattern.test(readFileSync(join(root, path), 'utf8'));
@@ -47,7 +51,7 @@ const ownTime = testFiles.filter((path) => mentions(path, /useFakeTimers|spyOn\(
 
 /** Tests of commands and real processes. Those that mostly wait run alongside those that compute. */
 const endToEnd = testFiles.filter((path) =>
-  /^test\/(triad\/process\/|released\/|repository\/(package|installedPackage)\.|toolkit\/(\w+\/(commands|mutate|recording|replay|tlc|verify|vitest)\/|[^/]+$))/.test(
+  /^test\/(triad\/process\/|released\/|repository\/(package|installedPackage)\.|toolkit\/(\w+\/(commands|mutate|recording|replay|tlc|verify|vitest)\/|transcripts\/|[^/]+$))/.test(
     path,
   ),
 );

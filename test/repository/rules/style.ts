@@ -29,6 +29,8 @@ export function noDefaultExports(files: FileSet): Violation[] {
       )
     )
       continue;
+    // The inputs of transcripts are users' programs, in which a binding may be the default export.
+    if (path.startsWith('test/toolkit/transcripts/cases/')) continue;
     // Parsing is most of the cost, and few files have these words.
     if (!/\bdefault\b|\bexport\s*=/.test(text)) continue;
     if (exportsOf(path, text).some(({ name }) => name === 'default')) {

@@ -1,0 +1,70 @@
+/** Turns transcripts into tests. CONTRIBUTING.md says how to write and update one. */
+import { readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { runInProcess } from '../../runInProcess.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { hasToolchain } from '../../toolchains.ts';
+import { differencesFromReleases } from './compareReleases.ts';
+import { expectationLines, formatTranscript, parseTranscript } from './format.ts';
+import type { Step, Transcript } from './format.ts';
+import { casesFolder, hashOfInputs, inputsOf, transcriptsUnder } from './inputs.ts';
+import { maskedOutput } from './masks.ts';
+import { Workspace, type StepResult } from './workspace.ts';
+
+const build = join(import.meta.dirname, '../../../..');
+const transcriptTimeoutMs = 600_000;
+
+/** What an update of the output cannot repair. */
+export function problemsOf(step: Step, result: StepResult, isRecorded: boolean): string[] {
+  if (step.expected === undefined) {
+    if (/(^|[\s;&|(])bisim( |$)/.test(step.command.split('\n')[0]!))
+      return ['a call of bisim needs the lines "exit:" and "gaps:"'];
+    return result.exitCode === 0 ? [] : [`exited with ${result.exitCode}: ${result.stderr}`];
+  }
+  const [expected, actual] = [step.expected, result].map((each) =>
+    expectationLines(each).join('; '),
+  );
+  return [
+    ...(expected === actual ? [] : [`expected "${expected}", but got "${actual}"`]),
+    ...(isRecorded ? differencesFromReleases(step.released, result) : []),
+  ];
+}
+
+/** Runs every step, replaces its output, and returns the problems. */
+async function run(path: string, transcript: Transcript): Promise<string[]> {
+  const name = relative(build, path);
+  const isRecorded = transcript.recordedInputs === hashOfInputs(path, transcript);
+  const problems = isRecorded
+    ? []
+    : [`the releases have not run these inputs. Run: npm run transcripts:record -- ${name}`];
+  const workspace = new Workspace(build, inputsOf(path, transcript), runInProcess);
+  try {
+    for (const step of transcript.steps) {
+      const result = await workspace.run(step.command);
+      const place = `${name}:${step.line}: ${step.command.split('\n')[0]}`;
+      problems.push(...problemsOf(step, result, isRecorded).map((each) => `${place}: ${each}`));
+      const { masks } = transcript;
+      step.output = maskedOutput(step.command, result, { workspace, build, masks });
+    }
+  } finally {
+    workspace.remove();
+  }
+  return problems;
+}
+
+/** Defines a test for each transcript under `cases/TOPIC`. */
+export function testTranscripts(topic: string): void {
+  describe.skipIf(!hasJava)('the transcript', () => {
+    beforeAll(async () => void (await testJar()));
+    for (const path of transcriptsUnder(join(casesFolder, topic))) {
+      it(relative(casesFolder, path), { timeout: transcriptTimeoutMs }, async ({ skip }) => {
+        const transcript = parseTranscript(readFileSync(path, 'utf8'), path);
+        const needs = transcript.needs as Parameters<typeof hasToolchain>[0][];
+        skip(!needs.every(hasToolchain), `needs ${needs.join(' and ')}`);
+        expect.soft(await run(path, transcript)).toEqual([]);
+        await expect(formatTranscript(transcript)).toMatchFileSnapshot(path);
+      });
+    }
+  });
+}

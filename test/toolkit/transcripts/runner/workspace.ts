@@ -1,0 +1,146 @@
+/** A temporary copy of a transcript's inputs, in which `bisim` is a given build. */
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { execa } from 'execa';
+import { cacheFolder } from '../../../../conformance/base/cache/cacheFolder.ts';
+import { preventsPass } from '../../../../conformance/base/verdict/conclude.ts';
+import { exitCodes } from '../../../../conformance/base/verdict/exitCodes.ts';
+import type { Gap } from '../../../../conformance/base/verdict/findings.ts';
+import type { runInProcess } from '../../runInProcess.ts';
+import type { CliResult } from '../../toyProject.ts';
+import type { ResultWithGaps } from './format.ts';
+
+export interface StepResult extends ResultWithGaps {
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** These have gaps. Each is also asked for a JSON report, so that no text has to be parsed. */
+const checkingCommands =
+  'check simulate graph prove replay coverage mutate fuzz validate linearize verify'.split(' ');
+
+/** These parts of the cache hold no results, and take longer to fill than most transcripts to run. */
+const sharedCacheKinds = ['jar', 'classes', 'transpiled'];
+
+const commandTimeoutMs = 170_000;
+/** As the program `timeout` does. */
+const timeoutExitCode = 124;
+
+/** Whether this is one call of `bisim`, perhaps with variables, and so needs no shell to run. */
+function isPlainCall(command: string): boolean {
+  const unquoted = command.replace(/'[^']*'|"[^"]*"/g, '');
+  return /^(\w+=\S* )*bisim( |$)/.test(unquoted) && !/[|&;<>()`\n]/.test(unquoted);
+}
+
+export class Workspace {
+  /** Node resolves links in module URLs and working directories, and macOS has one in this path. */
+  readonly folder = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'bisim-transcript-')));
+  /** The working directory of every command. */
+  readonly root = join(this.folder, 'project');
+  readonly temporary = join(this.folder, 'tmp');
+  readonly cache = join(this.folder, 'cache');
+  readonly #report = join(this.folder, 'report.json');
+  readonly #programs = join(this.folder, 'bin');
+  readonly #runInProcess: typeof runInProcess | undefined;
+
+  /** `build` is a built checkout. With `inProcess`, plain calls run in this process, which is much faster. */
+  constructor(build: string, inputs: ReadonlyMap<string, string>, inProcess?: typeof runInProcess) {
+    this.#runInProcess = inProcess;
+    for (const folder of [this.root, this.temporary, this.cache]) fs.mkdirSync(folder);
+    for (const [name, source] of inputs) fs.cpSync(source, join(this.root, name));
+    for (const kind of sharedCacheKinds) {
+      fs.mkdirSync(cacheFolder(kind), { recursive: true });
+      fs.symlinkSync(cacheFolder(kind), join(this.cache, kind));
+    }
+    this.#installPackages(build);
+    this.#installCommand(build);
+  }
+
+  #installPackages(build: string): void {
+    const packages = join(this.folder, 'node_modules');
+    fs.mkdirSync(packages);
+    for (const name of fs.readdirSync(join(build, 'node_modules')))
+      if (!name.startsWith('.'))
+        fs.symlinkSync(join(build, 'node_modules', name), join(packages, name));
+    fs.symlinkSync(build, join(packages, 'bisim'));
+  }
+
+  #installCommand(build: string): void {
+    const script = `#!/bin/sh
+case $1 in ${checkingCommands.join('|')})
+  name=$1; shift; set -- "$name" --reporter 'json=${this.#report}' "$@"
+esac
+exec '${process.execPath}' '${join(build, 'dist/conformance/cli.js')}' "$@"
+`;
+    fs.mkdirSync(this.#programs);
+    fs.writeFileSync(join(this.#programs, 'bisim'), script, { mode: 0o755 });
+  }
+
+  get #environment(): NodeJS.ProcessEnv {
+    return {
+      CI: '1',
+      // The output must not depend on whether these tests run on GitHub.
+      GITHUB_ACTIONS: '',
+      GITHUB_STEP_SUMMARY: '',
+      GITHUB_WORKSPACE: '',
+      TMPDIR: this.temporary,
+      BISIM_CACHE: this.cache,
+      PATH: `${this.#programs}${delimiter}${process.env['PATH']}`,
+    };
+  }
+
+  async run(command: string): Promise<StepResult> {
+    fs.rmSync(this.#report, { force: true });
+    const { exitCode, stdout, stderr } = await (this.#runInProcess && isPlainCall(command)
+      ? this.#callInProcess(this.#runInProcess, command)
+      : this.#callInShell(command));
+    return { ...this.#resultOf(exitCode ?? timeoutExitCode), stdout, stderr };
+  }
+
+  #callInProcess(run: typeof runInProcess, command: string): Promise<CliResult> {
+    // A shell still expands the words, so that they mean the same as in a release's run.
+    const words = execFileSync('sh', ['-c', `printf '%s\\0' ${command}`], {
+      cwd: this.root,
+      env: { ...process.env, ...this.#environment },
+      encoding: 'utf8',
+    }).split('\0');
+    const program = words.indexOf('bisim');
+    const variables = words.slice(0, program).map((word) => word.split(/=(.*)/s, 2));
+    const args = words.slice(program + 1, -1);
+    if (checkingCommands.includes(args[0] ?? ''))
+      args.splice(1, 0, '--reporter', `json=${this.#report}`);
+    const environment = Object.fromEntries(variables) as NodeJS.ProcessEnv;
+    return run(this, args, { ...this.#environment, ...environment });
+  }
+
+  async #callInShell(command: string): Promise<CliResult> {
+    const shell = execa('sh', ['-c', command], {
+      cwd: this.root,
+      env: this.#environment,
+      stdin: 'ignore',
+      reject: false,
+      stripFinalNewline: false,
+      // With a process group of its own, a command that hangs can be ended with its children.
+      detached: true,
+    });
+    const timer = setTimeout(() => process.kill(-shell.pid!, 'SIGKILL'), commandTimeoutMs);
+    const { exitCode = null, stdout, stderr } = await shell;
+    clearTimeout(timer);
+    return { exitCode, stdout, stderr };
+  }
+
+  #resultOf(exitCode: number): ResultWithGaps {
+    const report = fs.existsSync(this.#report) ? fs.readFileSync(this.#report, 'utf8') : '{}';
+    const { gaps = [], strict = false } = JSON.parse(report) as { gaps?: Gap[]; strict?: boolean };
+    const idsOf = (some: readonly Gap[]): string[] => [...new Set(some.map(({ id }) => id))].sort();
+    const isInconclusive = exitCode === exitCodes.inconclusive;
+    const failing = gaps.filter((each) => isInconclusive && preventsPass(each, strict));
+    return { exitCode, gaps: idsOf(gaps), failingGaps: idsOf(failing) };
+  }
+
+  remove(): void {
+    fs.rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
+  }
+}
