@@ -21,6 +21,8 @@ const variableText: readonly (readonly [RegExp, string])[] = [
   [/\bTLC 2\.\d+/g, 'TLC <version>'],
   [/\btlc-2\.\d+\.jar/g, 'tlc-<version>.jar'],
   [/("tlc":\{"version":")[\d.]+(","sha256":")\w+/g, '$1<version>$2<hash>'],
+  [/\b(Java|Node) \d[\w.+-]*/g, '$1 <version>'],
+  [/("(?:java|node|tlc)": ?")\d[\w.+-]*/g, '$1<version>'],
   [/(<cache>\/failures\/[\w.-]*?)[\da-f]{8,}/g, '$1<hash>'],
   [/(<tmp>\/[\w-]+-)\w{6}\b/g, '$1<random>'],
 ];
