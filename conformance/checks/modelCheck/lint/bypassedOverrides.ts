@@ -175,7 +175,7 @@ const nestedModuleFix =
 
 function fixFor(entry: CfgConstant, original: Operator, callsOriginal: boolean): string {
   const line = formatConstant({ ...entry, name: ownName(original), module: original.module });
-  const advice = `To replace every use, add this line to the constants of the cfg: ${line}`;
+  const advice = `If that use is meant to stay, accept the gap. To replace every use, add this line to the constants of the cfg: ${line}`;
   return callsOriginal
     ? `${entry.value} calls the original, so first copy that definition into it. ${advice}`
     : advice;

@@ -92,7 +92,7 @@ it('lists every gap in the manual (update it with -u)', async () => {
 Each id has a [class](../gaps.md#classes). Of ${allKinds.length} ids, ${countOf('fatal')} are fatal, and ${countOf('fact')} are facts that can fail a strict project.
 The others never fail a run: ${countOf('scope')} of declared scope, ${countOf('note')} notes and ${countOf('retired')} retired.
 
-A project may [accept](../gaps.md#accepting-a-gap) any gap that is not fatal. This page is generated
+A project may [accept](../gaps.md#accepting-a-gap) any gap that is not fatal, and \`bypassed-override\`. This page is generated
 from \`conformance/base/verdict/gaps/\`.`;
   await expect(`${[introduction, ...sections].join('\n\n')}\n`).toMatchFileSnapshot(
     join(root, 'docs/bisim/reference/gap-ids.md'),

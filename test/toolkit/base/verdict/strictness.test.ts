@@ -77,11 +77,28 @@ it('keeps a retired id valid in a config', () => {
   expect(gapPolicySchema.safeParse({ accept: { 'retired:M': 'safe' } }).success).toBe(true);
 });
 
-it('accepts a gap by its former id, but never the fatal gap that kept that id', () => {
+it('accepts a gap by its former id', () => {
   const policy = gapPolicySchema.parse({ strict: true, accept: { 'bypassed-override': 'meant' } });
   expect(conclude(passWith('partial-override'), { strict: true }).exitCode).toBe(4);
   expect(conclude(passWith('partial-override'), policy).exitCode).toBe(0);
-  expect(conclude(passWith('bypassed-override'), policy).exitCode).toBe(4);
+});
+
+describe('a fatal gap that rests on a guess', () => {
+  const accept = { 'bypassed-override': 'meant' };
+
+  it.each([false, true])('fails with strict: %s unless it is accepted', (strict) => {
+    const failed = conclude(passWith('bypassed-override'), { strict });
+    expect(failed.exitCode).toBe(4);
+    expect(conclude(failed, { strict, accept })).toMatchObject({
+      exitCode: 0,
+      gaps: [{ isFatal: false, accepted: 'meant' }],
+    });
+  });
+
+  it('does not excuse a run without evidence', () => {
+    const findings = { ...passWith('bypassed-override'), claims: [] };
+    expect(conclude(findings, { accept }).exitCode).toBe(4);
+  });
 });
 
 it.each(['0.9', '0.4.0', 0.4, 'true'])('refuses strict: %j, and lists the versions', (strict) => {
