@@ -9,6 +9,11 @@ import {
 } from '../../../report/reportSchemas.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 
+/** A later release may add fields to a report without changing the id of its schema. */
+function allowNewFields({ jsonSchema }: { jsonSchema: z.core.JSONSchema.BaseSchema }): void {
+  if (jsonSchema.additionalProperties === false) delete jsonSchema.additionalProperties;
+}
+
 export async function runSchema(commandName = 'verify', list: boolean): Promise<Outcome> {
   if (list) {
     // Reports call a subcommand a verb.
@@ -22,7 +27,7 @@ export async function runSchema(commandName = 'verify', list: boolean): Promise<
       `Use one of ${reportingCommands.join(', ')}.`,
     );
   }
-  const jsonSchema = z.toJSONSchema(await reportSchema(commandName));
+  const jsonSchema = z.toJSONSchema(await reportSchema(commandName), { override: allowNewFields });
   const report = {
     schema: 'bisim.schema.1',
     verdict: 'ok',

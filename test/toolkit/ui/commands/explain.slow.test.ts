@@ -200,9 +200,11 @@ describe('bisim schema', () => {
       const { text } = await runSchema(command, false);
       const { properties } = JSON.parse(text) as { properties: { schema: { const: string } } };
       expect(properties.schema.const).toMatch(new RegExp(`^bisim\\.${command}\\.\\d+$`));
+      const closed = JSON.stringify(z.toJSONSchema(await reportSchema(command)));
       expect(JSON.parse(text)).toEqual(
-        JSON.parse(JSON.stringify(z.toJSONSchema(await reportSchema(command)))),
+        JSON.parse(closed.replaceAll(',"additionalProperties":false', '')),
       );
+      expect(text).not.toMatch(/"(additional|unevaluated)Properties": false/);
     });
   }
 
