@@ -1,7 +1,7 @@
 /** Reads a model's files before any JVM starts, and computes cache keys from their content. */
 import { readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { newTranslationOf, readModule } from '../../tla/modules/readModule.ts';
+import { newTranslationOf, readModule, specBytesMax } from '../../tla/modules/readModule.ts';
 import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
 import { cacheKey } from '../../base/cache/cache.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
@@ -12,7 +12,7 @@ import { effectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { cfgName } from '../../tla/tlc/cfgText.ts';
 import type { Jar } from '../../tla/tlc/jar.ts';
-import { specBytesMax, type GeneratedModule } from '../../tla/tlc/stage.ts';
+import type { GeneratedModule } from '../../tla/tlc/stage.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import {
   positionedText,

@@ -10,7 +10,7 @@ import { readHead } from '../../base/io/readHead.ts';
 import { detectSpecialEncoding } from '../../base/io/textEncoding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { communityModules } from '../../tla/tlc/communityModules.ts';
-import { specBytesMax } from '../../tla/tlc/stage.ts';
+import { specBytesMax } from '../../tla/modules/readModule.ts';
 import { readProjectSettings } from './projectSettings.ts';
 
 export interface SpecFiles {

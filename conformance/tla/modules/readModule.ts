@@ -9,6 +9,9 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 
+/** No module that TLC can parse comes close to this size, so a larger file is not really a spec. */
+export const specBytesMax = 16 * 1024 * 1024;
+
 const translationsByPath = new Map<string, { stored: string; current: string }>();
 
 /** Makes readers see `current` for as long as the file contains `stored`. */

@@ -17,7 +17,8 @@ import { withoutComments } from '../modules/specText.ts';
 import { replaceTokens } from '../tlc/cfgNumbers.ts';
 import { cfgName, cfgText } from '../tlc/cfgText.ts';
 import { cfgTokens } from '../tlc/cfgTokens.ts';
-import { specBytesMax } from '../tlc/stage.ts';
+import { specBytesMax } from '../modules/readModule.ts';
+import { shadowedNames } from '../tlc/shadowedNames.ts';
 import { formatConstant, parseCfg, type Cfg, type CfgConstant } from './cfg.ts';
 import { formerNames } from './formerNames.ts';
 import type { SpecSource } from './loadSpec.ts';
@@ -138,12 +139,16 @@ function forwardedEntries(
   });
 }
 
-function adapt(text: string, modules: Modules): EffectiveCfg {
+function adapt(text: string, source: CfgSource): EffectiveCfg {
+  const modules = new Modules(source);
   const names = renamings(parseCfg(text), modules);
   const former = cfgTokens(text, 'the cfg').filter((token) => names.has(token.text));
   const renamed = replaceTokens(text, new Map(former.map((each) => [each, names.get(each.text)!])));
   const cfg = parseCfg(renamed);
-  const entries = aliasModules.flatMap((owner) => forwardedEntries(cfg, modules, owner));
+  const entries = aliasModules
+    .flatMap((owner) => forwardedEntries(cfg, modules, owner))
+    // An override of the user's own definition does not concern the shipped one of that name.
+    .filter(({ written }) => !shadowedNames(source).some(({ name }) => name === written.name));
   const lines = entries.map(({ added }) => `\nCONSTANT ${formatConstant(added)}\n`);
   const notes = new Set([
     ...former.map(
@@ -160,7 +165,7 @@ function adapt(text: string, modules: Modules): EffectiveCfg {
 export function effectiveCfg(source: CfgSource): EffectiveCfg {
   const text = cfgText(source.cfg);
   try {
-    return adapt(text, new Modules(source));
+    return adapt(text, source);
   } catch (error) {
     // The caller reports a malformed cfg or an unreadable module in its own terms.
     const isFileError = (error as NodeJS.ErrnoException).syscall !== undefined;

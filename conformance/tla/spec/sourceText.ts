@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { expandTabs } from '../../base/errors/diagnostic.ts';
 import { newTranslationOf } from '../modules/readModule.ts';
+import { generatedModulesOf } from '../tlc/shadowedNames.ts';
 import type { SpecModules } from '../tlc/stage.ts';
 import type { Span } from './syntax.ts';
 import { shownText } from '../modules/algorithmMap.ts';
@@ -19,11 +20,11 @@ export async function readSources(
     dirname(resolve(options.module)),
     ...(options.libraryPaths ?? []).map((path) => resolve(path)),
   ];
+  const generated = generatedModulesOf(options);
   const linesByModule = new Map<string, readonly string[]>();
   for (const name of options.names) {
     const text =
-      options.modules?.find((each) => each.name === name)?.text ??
-      (await readModuleFrom(folders, name));
+      generated.find((each) => each.name === name)?.text ?? (await readModuleFrom(folders, name));
     if (text !== undefined) linesByModule.set(name, shownText(text).split(/\r?\n/).map(expandTabs));
   }
   // A rewritten span has `parts`, the strings and spans that replace its source text.

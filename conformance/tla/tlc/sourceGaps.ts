@@ -5,6 +5,7 @@ import { hasDetachedTranslation, hasSecondAlgorithm, isUntranslated } from '../m
 import { prematureEnd } from '../modules/specText.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { modulesWhere, refreshTranslations, type Spec } from './currentTranslation.ts';
+import { shadowedNameGap, shadowedNames } from './shadowedNames.ts';
 
 function detachedTranslation(path: string): Gap {
   const text = `the translation in ${basename(path)} was not compared with an algorithm, because the marker --algorithm or \\* BEGIN TRANSLATION is missing`;
@@ -51,4 +52,5 @@ export const findSourceGaps = async (spec: Spec): Promise<Gap[]> => [
   ...modulesWhere(spec, hasDetachedTranslation).map(detachedTranslation),
   ...modulesWhere(spec, hasIgnoredText).map(ignoredText),
   ...shadowedModules(spec),
+  ...shadowedNames(spec).map(shadowedNameGap),
 ];

@@ -8,12 +8,13 @@ import { copyFileSync, existsSync, readdirSync, readFileSync, statSync } from 'n
 import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, extname, join, resolve } from 'node:path';
-import { newTranslationOf } from '../modules/readModule.ts';
+import { newTranslationOf, specBytesMax } from '../modules/readModule.ts';
 import { zipEntries } from '../../base/io/zipEntries.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { rollingModules } from './ioModules.ts';
 import { guardedModules, guardPlaceholders } from './placeholders.ts';
 import { proofStandIns } from './proofLibrary/standIns.ts';
+import { generatedModulesOf } from './shadowedNames.ts';
 
 export interface GeneratedModule {
   /** The module name, without .tla. */
@@ -41,8 +42,6 @@ export interface Stage {
   remove(): Promise<void>;
 }
 
-/** No module that TLC can parse comes close to this size, so a larger file is not really a spec. */
-export const specBytesMax = 16 * 1024 * 1024;
 const specExtensions = ['.tla', '.cfg'];
 const codeExtensions = ['.class', '.jar'];
 
@@ -149,7 +148,9 @@ export async function makeStage(
     }
     await guardPlaceholderOperators(specs);
     const { module = '', modules = [] } = options;
-    for (const { name, text } of modules) {
+    for (const { name, text } of generatedModulesOf({ ...options, module })) {
+      // The copy of a read-only file is read-only too.
+      await rm(join(specs, `${name}.tla`), { force: true });
       await writeFile(join(specs, `${name}.tla`), text);
     }
     await addStubModules(

@@ -28,12 +28,20 @@ interface ExpectedString {
 }
 
 export class RuleLints {
+  readonly #sourceGaps: readonly Gap[];
   readonly #lints: readonly Lint[];
   readonly #expected: readonly ExpectedString[];
   readonly #unseen: Set<string>;
   readonly #seen = new Set<string>();
 
-  constructor(syntax: SpecSyntax, cfg: Cfg, names: readonly string[], given: readonly string[]) {
+  constructor(
+    syntax: SpecSyntax,
+    cfg: Cfg,
+    names: readonly string[],
+    given: readonly string[],
+    sourceGaps: readonly Gap[] = [],
+  ) {
+    this.#sourceGaps = sourceGaps;
     const model = new SpecTerms(syntax, cfg);
     const properties = model.propertyTerms(names.filter((name) => isOwn(syntax.named(name)!)));
     this.#lints = [
@@ -82,6 +90,6 @@ export class RuleLints {
           : `Did you mean "${closest}"?`;
       return [{ span, property, gap: 'unknown-string', message, fix }];
     });
-    return gapsOfLints([...this.#lints, ...strings]);
+    return [...this.#sourceGaps, ...gapsOfLints([...this.#lints, ...strings])];
   }
 }

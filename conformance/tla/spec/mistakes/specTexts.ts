@@ -2,8 +2,8 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
-import { readModule } from '../../modules/readModule.ts';
-import { specBytesMax, type SpecModules } from '../../tlc/stage.ts';
+import { readModule, specBytesMax } from '../../modules/readModule.ts';
+import type { SpecModules } from '../../tlc/stage.ts';
 import { SpecError } from '../specError.ts';
 import type { Span } from '../syntax.ts';
 import { ModuleText } from './moduleText.ts';

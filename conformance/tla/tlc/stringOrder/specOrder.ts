@@ -3,12 +3,13 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { readModule } from '../../modules/readModule.ts';
+import { readModule, specBytesMax } from '../../modules/readModule.ts';
 import { zipEntries } from '../../../base/io/zipEntries.ts';
 import type { Jar } from '../jar.ts';
 import { guardPlaceholders } from '../placeholders.ts';
 import { proofStandIns } from '../proofLibrary/standIns.ts';
-import { specBytesMax, type SpecModules } from '../stage.ts';
+import { generatedModulesOf } from '../shadowedNames.ts';
+import type { SpecModules } from '../stage.ts';
 import { internOrder } from './internOrder.ts';
 
 export type ModuleTexts = (name: string) => string | undefined;
@@ -51,7 +52,8 @@ function readProvidedModule(
 }
 
 export function moduleTexts(spec: SpecModules, jar: Jar): ModuleTexts {
-  const readUserModule: ModuleTexts = (name) => readProvidedModule(spec, name);
+  const staged = { ...spec, modules: generatedModulesOf(spec) };
+  const readUserModule: ModuleTexts = (name) => readProvidedModule(staged, name);
   let stubModules: ReadonlyMap<string, string> | undefined;
   return (name) =>
     readUserModule(name) ??

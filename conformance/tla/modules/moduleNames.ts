@@ -1,0 +1,156 @@
+/**
+ * Reads from a module's text the names that it introduces and the modules that it imports. This is
+ * for decisions that precede parsing, such as making a spec parse at all.
+ */
+import { cachedByText } from './specText.ts';
+import { createTokenizer, type TextToken } from './tokenizer.ts';
+
+export interface ExportedName {
+  readonly kind: 'definition' | 'constant' | 'variable';
+  readonly arity: number;
+}
+
+export interface Import {
+  readonly module: string;
+  /** A named INSTANCE adds no names of the module, and a LOCAL one does not pass them on. */
+  readonly visibility: 'exported' | 'local' | 'named';
+}
+
+export interface ModuleNames {
+  readonly imports: readonly Import[];
+  /** Its own names that a module which extends it can use. */
+  readonly exported: ReadonlyMap<string, ExportedName>;
+  /** Also LOCAL and LET definitions, parameters and bound variables, which may not hide a name either. */
+  readonly introduced: ReadonlySet<string>;
+}
+
+const header = /-{4,}\s*MODULE\b/;
+const tokenize = createTokenizer(/-{4,}|={4,}|==|\|->|\.\.|\\[A-Za-z]+|\w+|[^\s\w]/);
+
+/** The tokens of the outermost module, without comments. */
+export function moduleTokens(text: string): TextToken[] {
+  const tokens: TextToken[] = [];
+  let depth = 0;
+  for (const token of tokenize(text, Math.max(0, text.search(header)))) {
+    if (token.kind === 'comment') continue;
+    if (token.text === 'MODULE') depth += 1;
+    if (token.text.startsWith('====')) depth -= 1;
+    tokens.push(token);
+    if (depth === 0 && token.text.startsWith('====')) break;
+  }
+  return tokens;
+}
+
+const isName = (word = ''): boolean => /^\w*[A-Za-z]\w*$/.test(word);
+
+/** The index of the bracket that matches the one at `from`, which `step` says where to look for. */
+function matchingBracket(words: readonly string[], from: number, step: 1 | -1): number {
+  let depth = 0;
+  for (let at = from; at >= 0 && at < words.length; at += step) {
+    if (words[at] === '(' || words[at] === '[') depth += 1;
+    if (words[at] === ')' || words[at] === ']') depth -= 1;
+    if (depth === 0) return at;
+  }
+  return step === 1 ? words.length : -1;
+}
+
+/** The list that follows the word at `start`, such as `a, Op(_, _)`. */
+function listAfter(words: readonly string[], start: number): { name: string; arity: number }[] {
+  const items: { name: string; arity: number }[] = [];
+  let at = start;
+  do {
+    const name = words[at + 1] ?? '';
+    if (!isName(name)) break;
+    const end = words[at + 2] === '(' ? matchingBracket(words, at + 2, 1) : at + 1;
+    items.push({ name, arity: words.slice(at + 2, end).filter((word) => word === '_').length });
+    at = end + 1;
+  } while (words[at] === ',');
+  return items;
+}
+
+interface Head {
+  readonly name: string;
+  readonly parameters: readonly string[];
+  /** The word before the name, such as LOCAL. */
+  readonly prefix: string | undefined;
+}
+
+/** The left side of the definition whose `==` is at `sign`. */
+function headBefore(words: readonly string[], sign: number): Head {
+  const hasBrackets = words[sign - 1] === ')' || words[sign - 1] === ']';
+  const at = hasBrackets ? matchingBracket(words, sign - 1, -1) - 1 : sign - 1;
+  const parameters = words[at + 1] === '(' ? listAfter(words, at + 1) : [];
+  return {
+    name: words[at] ?? '',
+    parameters: parameters.map(({ name }) => name),
+    prefix: words[at - 1],
+  };
+}
+
+const declaredKinds = new Map<string, ExportedName['kind']>([
+  ['CONSTANT', 'constant'],
+  ['CONSTANTS', 'constant'],
+  ['VARIABLE', 'variable'],
+  ['VARIABLES', 'variable'],
+]);
+const binders = new Set(['\\A', '\\E', '\\AA', '\\EE', 'CHOOSE', 'LAMBDA']);
+
+function readNames(text: string): ModuleNames {
+  const words = moduleTokens(text).map((token) => token.text);
+  const imports: Import[] = [];
+  const exported = new Map<string, ExportedName>();
+  const introduced = new Set<string>();
+  // The module's own header makes this 0. A nested module or a LET raises it.
+  let nesting = -1;
+  for (const [at, word] of words.entries()) {
+    const before = words[at - 1];
+    const declaredKind = declaredKinds.get(word);
+    if (word === 'MODULE' || word === 'LET') {
+      nesting += 1;
+    } else if (word === 'IN' || word.startsWith('====')) {
+      nesting -= 1;
+    } else if (word === '==') {
+      const { name, parameters, prefix } = headBefore(words, at);
+      if (!isName(name)) continue;
+      for (const each of [name, ...parameters]) introduced.add(each);
+      if (nesting === 0 && prefix !== 'LOCAL' && prefix !== 'DEFINE')
+        exported.set(name, { kind: 'definition', arity: parameters.length });
+    } else if (declaredKind !== undefined) {
+      for (const { name, arity } of listAfter(words, at)) {
+        introduced.add(name);
+        if (nesting === 0 && before !== 'NEW') exported.set(name, { kind: declaredKind, arity });
+      }
+    } else if (binders.has(word) || ((word === '[' || word === '{') && words[at + 2] === '\\in')) {
+      for (const { name } of listAfter(words, at)) introduced.add(name);
+    } else if (word === 'EXTENDS') {
+      const visibility = nesting === 0 ? 'exported' : 'named';
+      for (const { name } of listAfter(words, at)) imports.push({ module: name, visibility });
+    } else if (word === 'INSTANCE') {
+      const isNamed = before === '==' || nesting > 0;
+      const unnamed = before === 'LOCAL' ? 'local' : 'exported';
+      imports.push({ module: words[at + 1] ?? '', visibility: isNamed ? 'named' : unnamed });
+    }
+  }
+  return { imports, exported, introduced };
+}
+
+export const moduleNames: (text: string) => ModuleNames = cachedByText(readNames);
+
+/**
+ * Gives operators other names of the same length. A field of a record keeps its name, because it
+ * belongs to a value.
+ */
+export function withRenamedOperators(text: string, names: ReadonlyMap<string, string>): string {
+  const tokens = moduleTokens(text);
+  let renamed = '';
+  for (const [at, token] of tokens.entries()) {
+    const replacement = names.get(token.text);
+    if (replacement === undefined) continue;
+    const before = tokens[at - 1]?.text;
+    const after = tokens[at + 1]?.text;
+    const isInRecordSet = after === ':' && (before === '[' || before === ',');
+    if (before === '.' || after === '|->' || isInRecordSet) continue;
+    renamed += text.slice(renamed.length, token.offset) + replacement;
+  }
+  return renamed + text.slice(renamed.length);
+}

@@ -1,0 +1,5 @@
+---- MODULE Account ----
+EXTENDS Settlement
+CONSTANT Prepay
+NextWithPrepay == debt + Prepay >= 0
+====
