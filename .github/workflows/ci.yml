@@ -23,6 +23,9 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
+        with:
+          # The mixed-version test builds the last release from the history.
+          fetch-depth: 0
       # The oldest supported version. `.ci/run` installs Node 24 itself.
       - uses: actions/setup-node@v6
         with:

@@ -3,7 +3,8 @@
  * the same data and under client load, until the nodes have gone through all eight combinations.
  * Clients must see no errors and a linearizable history.
  *
- * BISIM_LONG=1 takes ten pairs of builds through every possible step, and needs the Git history.
+ * Today's build runs beside the first release and the last. BISIM_LONG=1 adds every other release and the
+ * versions that introduced a format, and takes every possible step. All but the first need the Git history.
  */
 import { execa } from 'execa';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,15 +15,20 @@ import { freePorts } from '../../src/services/local/freePorts.ts';
 import { connect } from '../../src/services/requests/client.ts';
 import { startWorkload } from '../triad/process/workload.ts';
 import { ids, threeNodes } from '../triad/services/region/threeNodes.ts';
-import { isAvailable, programOf, firstRelease, currentBuild, versions } from './programs.ts';
+import { currentBuild, firstRelease, lastRelease, laterReleases, versions } from './programs.ts';
+import { isAvailable, programOf } from './programs.ts';
 import { allAssignments, allSteps, rollingRestart } from './rolling.ts';
 import { isLong } from '../tier.ts';
 
 const timeout = isLong ? 3_600_000 : 600_000;
 const groupCount = 2;
-const everyPair = versions.flatMap((earlier, i) =>
-  versions.slice(i + 1).map((later) => [earlier, later] as const),
-);
+const withToday = (earlier: string) => [earlier, currentBuild] as const;
+const everyPair = [
+  ...versions.flatMap((earlier, i) =>
+    versions.slice(i + 1).map((later) => [earlier, later] as const),
+  ),
+  ...laterReleases.map(withToday),
+];
 
 function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'triad-mixed-'));
@@ -39,7 +45,7 @@ it('has a restart sequence that covers every single-node step', () => {
   expect(new Set(steps).size).toBe(8 * 3);
 });
 
-it.for(isLong ? everyPair : [[firstRelease, currentBuild] as const])(
+it.for(isLong ? everyPair : [firstRelease, lastRelease].map(withToday))(
   '%s and %s serve keys together without errors or lost writes',
   { timeout },
   async ([earlier, later], { skip }) => {

@@ -17,7 +17,7 @@ import { verify } from '../../src/services/gameday/verification.ts';
 import { Waiter } from '../../src/services/gameday/waiter.ts';
 import { realClock } from '../../src/platform/clock.ts';
 import { ids } from '../triad/services/region/threeNodes.ts';
-import { isAvailable, programOf, currentBuild, lastWithoutPins } from './programs.ts';
+import { isAvailable, programOf, currentBuild, lastRelease, lastWithoutPins } from './programs.ts';
 import { allAssignments, allSteps, rollingRestart } from './rolling.ts';
 import type { RollingRestartOptions } from './rolling.ts';
 import { isLong } from '../tier.ts';
@@ -62,11 +62,13 @@ const trackOpenTransactions =
  * selects the roles that start in the earlier version.
  */
 async function withTableTraffic(
+  earlierVersion: string,
   startsInEarlierVersion: (role: string) => boolean,
   work: (regionUnderLoad: RegionUnderLoad) => Promise<void>,
 ): Promise<void> {
   const { tableRules } = await import('../../src/api/verifyStoredTables.ts');
-  const earlier = [process.execPath, withoutNewFlags, await programOf(lastWithoutPins)] as const;
+  const nodeFlags = earlierVersion === lastWithoutPins ? [withoutNewFlags] : [];
+  const earlier = [process.execPath, ...nodeFlags, await programOf(earlierVersion)] as const;
   const later = [process.execPath, await programOf(currentBuild)] as const;
   const runsLaterVersion = new Map<string, boolean>();
   const [folder, findings, controller] = [temporaryFolder(), new Findings(), new AbortController()];
@@ -121,11 +123,15 @@ async function withTableTraffic(
   }
 }
 
-it.runIf(isAvailable(lastWithoutPins))(
-  `${lastWithoutPins} and ${currentBuild} serve tables together without errors or lost writes`,
+const earlierVersions = [lastWithoutPins, lastRelease];
+const withHistory = it.runIf(earlierVersions.every(isAvailable));
+
+withHistory.for(earlierVersions)(
+  `%s and ${currentBuild} serve tables together without errors or lost writes`,
   { timeout },
-  () =>
+  (earlierVersion) =>
     withTableTraffic(
+      earlierVersion,
       (role) => ids.some((id) => id === role),
       async ({ machines: { region }, tally, restart, waitUntilServed }) => {
         await rollingRestart({
@@ -139,11 +145,12 @@ it.runIf(isAvailable(lastWithoutPins))(
     ),
 );
 
-it.runIf(isAvailable(lastWithoutPins))(
-  `a whole region upgrades from ${lastWithoutPins} to ${currentBuild} in the documented order, and rolls back`,
+withHistory.for(earlierVersions)(
+  `a whole region upgrades from %s to ${currentBuild} in the documented order, and rolls back`,
   { timeout },
-  () =>
+  (earlierVersion) =>
     withTableTraffic(
+      earlierVersion,
       () => true,
       async ({ machines, tally, restart, waitUntilServed, waitForOpenTransactions }) => {
         const { region, endpoint } = machines;

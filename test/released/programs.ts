@@ -4,7 +4,7 @@
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 const repository = join(import.meta.dirname, '../..');
 export const firstRelease = '8fc4b4c';
@@ -16,6 +16,9 @@ export const currentBuild = 'today';
 export const lastWithoutPins = 'bf46e92';
 /** Oldest first. The two versions between `firstRelease` and `lastWithoutPins` write formats 1 and 3. */
 export const versions = [firstRelease, '2426dc2', '1b712dc', lastWithoutPins, currentBuild];
+export const lastRelease = '3d5b59af';
+/** The releases after the first, oldest first. They all write the same formats. */
+export const laterReleases = ['7fb73b65', '8e5fea97', 'a6af2f88', 'e0f6f556', lastRelease];
 
 /** False for a version that must be built from Git history, in a shallow clone or a source archive. */
 export function isAvailable(version: string): boolean {
@@ -33,7 +36,8 @@ export async function programOf(version: string): Promise<string> {
   if (version === currentBuild) return join(repository, 'dist/src/main.js');
   // The build must be inside the repository, so that it finds `node_modules`.
   const folder = join(repository, 'dist/versions', version);
-  const main = join(folder, 'main.js');
+  // A later release prefers `../../bundle-triad`, which must not be today's bundle.
+  const main = join(folder, 'dist/src/main.js');
   if (existsSync(main)) return main;
   mkdirSync(folder, { recursive: true });
   const sources = execFileSync('git', ['archive', version, 'src'], {
@@ -42,7 +46,8 @@ export async function programOf(version: string): Promise<string> {
   });
   execFileSync('tar', ['-x', '-C', folder], { input: sources });
   const { build } = await import('rolldown');
-  const external = (id: string): boolean => !/^[./]/.test(id);
+  // The bundler supplies its own helpers, such as that for `using`.
+  const external = (id: string): boolean => !/^([./\0]|@oxc-project\/runtime)/.test(id);
   const input = join(folder, 'src/main.ts');
   await build({
     input,
@@ -50,7 +55,7 @@ export async function programOf(version: string): Promise<string> {
     platform: 'node',
     tsconfig: false,
     logLevel: 'silent',
-    output: { dir: folder },
+    output: { dir: dirname(main) },
   });
   rmSync(join(folder, 'src'), { recursive: true });
   return main;
