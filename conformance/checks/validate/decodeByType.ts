@@ -109,6 +109,8 @@ export class TypedDecoder {
   hasMergedElements = false;
   /** Reads `"7"` as 7 where the spec has integers and no strings, since OTLP quotes them. */
   readsQuotedIntegers = false;
+  /** Set when such a string was read as an integer. */
+  hasUnquotedInteger = false;
   /** Comparing structured elements is slow, so only this many more are compared. */
   #structuredElementsLeft = 50_000;
   /** Counts the parts that do not fit their types, in order to choose among a union's members. */
@@ -177,7 +179,10 @@ export class TypedDecoder {
       typeof value === 'string'
         ? hasKind(type, 'string') || hasLiteral(type, value)
         : hasKind(type, typeof value === 'boolean' ? 'boolean' : 'integer');
-    if (!fits && this.#isQuotedInteger(value) && hasKind(type, 'integer')) return Number(value);
+    if (!fits && this.#isQuotedInteger(value) && hasKind(type, 'integer')) {
+      this.hasUnquotedInteger = true;
+      return Number(value);
+    }
     return fits || type.kind === 'unknown' ? value : this.#misfit(value);
   }
 

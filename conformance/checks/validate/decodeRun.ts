@@ -170,6 +170,11 @@ export class RunDecoder {
     return (this.#cachedTypes ??= typesFor(this.model, this.constants));
   }
 
+  get notes(): string[] {
+    const note = 'strings of digits are read as integers where the spec has no strings';
+    return this.#decoder.hasUnquotedInteger ? [note] : [];
+  }
+
   /** Notes that may explain a rejection of the run. */
   get rejectionNotes(): string[] {
     if (this.#untypedNames.size === 0) return [];
@@ -267,5 +272,6 @@ export function decodeRun(
   const { constants } = decoder;
   const rejectionNotes = [...(trace.rejectionNotes ?? []), ...decoder.rejectionNotes];
   const gaps = [...(trace.gaps ?? []), ...decoder.gaps];
-  return { ...trace, constants, starts, events, rejectionNotes, gaps };
+  const notes = [...trace.notes, ...decoder.notes];
+  return { ...trace, constants, starts, events, notes, rejectionNotes, gaps };
 }

@@ -15,18 +15,19 @@ import {
   type LogChunk,
 } from '../../project/recording/followLog.ts';
 import { LineOrder } from '../../project/recording/lineOrder.ts';
-import { startsAsOtlp } from '../../project/recording/otlp.ts';
+import { PrecisionAudit } from '../../project/recording/precisionAudit.ts';
 import { createReader, LineSplitter } from '../../project/recording/readRecording.ts';
 import { unreadArguments } from '../../project/recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../../project/recording/recording.ts';
 import { joinRemarks } from '../../project/recording/remarks.ts';
+import { holdsStates, traceFormat } from '../../project/recording/traceFormat.ts';
 import { counted } from '../../report/text/columns.ts';
 import { isLive, makeProgress, type ProgressOptions } from '../../report/text/progress.ts';
 import { detectSpecialEncoding } from '../../base/io/textEncoding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import { createIncrementalValidator, type IncrementalValidator } from './incrementalValidator.ts';
-import { mappingPath, traceFormat } from './readTraces.ts';
+import { mappingPath } from './readTraces.ts';
 import type { ValidationTarget, ValidateOptions, ValidateOutcome } from './validateTraces.ts';
 
 export interface FollowOptions extends ValidateOptions {
@@ -62,12 +63,12 @@ export async function followTrace(
   // `lower` converts a program's own log files into recordings.
   if (target.binding?.lower !== undefined)
     throw cannotFollow('a binding with `lower` needs complete files');
-  const { from = process.cwd(), sequential } = options;
+  const { from = process.cwd() } = options;
   const name = path === '-' ? 'stdin' : path;
   const openLog = createLogSource(path, from);
   const map = mappingPath(options.map, from);
   const validator = await createIncrementalValidator(target, options);
-  const reader = await createReader({ name, map, sequential, modelValues: validator.modelValues });
+  const reader = await createReader({ ...options, name, map, modelValues: validator.modelValues });
   return new Follower(name, reader, validator, options).follow(openLog);
 }
 
@@ -88,6 +89,7 @@ class Follower {
   readonly #validator: IncrementalValidator;
   readonly #options: FollowOptions;
   readonly #order = new LineOrder();
+  readonly #precisionAudit = new PrecisionAudit();
   readonly #readController = new AbortController();
   readonly #timers: NodeJS.Timeout[] = [];
   readonly #shownNotes = new Set<string>();
@@ -159,7 +161,7 @@ class Follower {
           `${name}: rotated after event ${this.#reader.count}; line numbers restart`,
         );
       } else {
-        if (splitter === undefined) requirePlainLines(chunk, name, this.#options.map);
+        if (splitter === undefined) requirePlainLines(chunk, name, this.#options);
         splitter ??= new LineSplitter(name);
         await this.#checkLines(splitter.lines(chunk));
       }
@@ -224,6 +226,7 @@ class Follower {
     this.#unreadArguments ??= unreadArguments([event])[0];
     if (this.#validator.push(event)) {
       this.#acceptedCount += 1;
+      this.#precisionAudit.add(event);
       return;
     }
     this.#phase = 'decided';
@@ -248,7 +251,7 @@ class Follower {
       ? `${this.#name}: events overlap in time, and only the order of the lines was tried`
       : this.#unfinishedReason;
     return this.#validator.outcome({
-      ...joinRemarks([recording ?? this.#reader.remarks, ...unread]),
+      ...joinRemarks([recording ?? this.#reader.remarks, ...unread, ...this.#precisionAudit.gaps]),
       doubts: recording?.doubts ?? [],
       unfinished,
       isInterrupted: this.#options.signal?.aborted === true && unfinished !== undefined,
@@ -256,7 +259,7 @@ class Follower {
   }
 }
 
-function requirePlainLines(head: Buffer, name: string, map: string | undefined): void {
+function requirePlainLines(head: Buffer, name: string, options: FollowOptions): void {
   const isBinary = detectSpecialEncoding(head) !== undefined || head.subarray(0, 2).includes(0);
   if (isBinary)
     throw new UsageError(
@@ -264,11 +267,14 @@ function requirePlainLines(head: Buffer, name: string, map: string | undefined):
       `${name} is compressed or not UTF-8`,
       'Pipe it through zcat or iconv, or validate the file without --follow.',
     );
-  const text = head.toString('utf8', 0, 4096);
-  if (map === undefined && startsAsOtlp(text))
+  const format = traceFormat(head.toString('utf8', 0, 4096), {
+    ...options,
+    name,
+    isFollowed: true,
+  });
+  if (format === 'otlp' && options.map === undefined)
     throw cannotFollow(`${name} is OTLP, which can be followed only with --map`);
-  if (traceFormat(text, name, true) !== 'lines')
-    throw cannotFollow(`${name} is a trace of states, not a log`);
+  if (holdsStates(format)) throw cannotFollow(`${name} is a trace of states, not a log`);
 }
 
 const plainStatusIntervalMs = 5000;

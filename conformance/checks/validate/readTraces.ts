@@ -4,6 +4,7 @@
  * Invariants:
  * - Every named file becomes part of a trace.
  * - A file that is not a recording is rejected by name before a JVM starts to validate the traces.
+ * - A file with nothing to check is rejected only if all the others are like it.
  */
 import { createHash, type Hash } from 'node:crypto';
 import { statSync } from 'node:fs';
@@ -13,15 +14,23 @@ import { readNdjsonTraces } from '../../tla/graph/traces/ndjsonTrace.ts';
 import { reserveHeap } from '../../base/limits/heapLimit.ts';
 import { requireFile } from '../../project/config/specFiles.ts';
 import { mergeRecordings, type MergedTrace } from '../../project/recording/mergeRecordings.ts';
+import { emptyRecording, NoEventsError } from '../../project/recording/noEventsError.ts';
 import { omittedFileGaps } from '../../project/recording/omittedFiles.ts';
-import { startsAsOtlp } from '../../project/recording/otlp.ts';
 import {
   createReader,
   readOpeningText,
   readRecording,
 } from '../../project/recording/readRecording.ts';
 import type { Recording } from '../../project/recording/recording.ts';
+import type { RepeatedLogs } from '../../project/recording/resentRecords.ts';
 import { mappedStateRecording, stateRecording } from '../../project/recording/stateRecording.ts';
+import {
+  assumedFormatText,
+  holdsStates,
+  traceFormat,
+  type TraceFormat,
+} from '../../project/recording/traceFormat.ts';
+import { GraphError } from '../../tla/graph/graphError.ts';
 import { decodeText, readDecompressed } from '../../base/io/textEncoding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 
@@ -31,13 +40,31 @@ export interface LoadedTraces {
   readonly key: string;
 }
 
-interface ReadTracesOptions {
+/** What the user can state about the files, in place of what would be inferred from them. */
+export interface TraceDeclarations {
+  /** Treats all files as one run. Default: false. */
+  readonly merge?: boolean;
+  /**
+   * Whether the lines of a process keep their order although their times overlap, for files whose
+   * header does not say. Default: they do if all its events last equally long and that order matches.
+   */
+  readonly sequential?: boolean;
+  /** The format of all files. Default: what the start of each file suggests, or else its name. */
+  readonly format?: TraceFormat;
+  /** The tick of the clocks that wrote dates or OTLP, from 1. Default: inferred from each file. */
+  readonly precisionNs?: number;
+  /**
+   * What it means if a log record of OTLP has no id, and equals one of an earlier batch. Default: it
+   * was resent, unless a coarse clock could explain it.
+   */
+  readonly repeatedLogs?: RepeatedLogs;
+}
+
+interface ReadTracesOptions extends TraceDeclarations {
   readonly modelValues: ReadonlySet<string>;
   /** The names of the spec's constants. */
   readonly constants?: readonly string[];
   readonly from?: string;
-  readonly merge?: boolean;
-  readonly sequential?: boolean;
   /** The parameters of one of the spec's actions, by which OTLP is read without a mapping. */
   readonly parametersOf?: (action: string) => readonly string[] | undefined;
   readonly map?: string;
@@ -55,17 +82,27 @@ export async function readTraces(
     throw new UsageError('no-traces', 'no trace is named', 'Name at least one recording.');
   }
   const { from: baseDirectory = process.cwd(), merge = false } = options;
-  const hash = createHash('sha256').update(`${merge} ${options.sequential}\n`);
+  const { sequential, format, precisionNs, repeatedLogs } = options;
+  const declared = JSON.stringify([merge, sequential, format, precisionNs, repeatedLogs]);
+  const hash = createHash('sha256').update(declared);
   const mappingFile = mappingPath(options.map, baseDirectory);
   const recordings: Recording[] = [];
+  const emptyFiles: NoEventsError[] = [];
   // A collector may rotate its file between a batch and its repetition.
   const shared = { ...options, hash, map: mappingFile, ...(merge && { seen: new Set<string>() }) };
   for (const path of new Set(paths.map((each) => resolve(baseDirectory, each)))) {
     requireFile(path, 'recording', 'Give a file that createRecorder wrote, or a trace in ITF.');
     const name = relative(baseDirectory, path) || path;
     hash.update(`\n${name}\n`);
-    recordings.push(...(await readTraceFile(path, { ...shared, name })));
+    try {
+      recordings.push(...(await readTraceFile(path, { ...shared, name })));
+    } catch (error) {
+      if (!(error instanceof NoEventsError)) throw error;
+      emptyFiles.push(error);
+      recordings.push(error.recording);
+    }
   }
+  if (emptyFiles.length === recordings.length) throw emptyFiles[0]!;
   const omitted = mappingFile === undefined ? omittedFileGaps(recordings, baseDirectory) : [];
   if (omitted.length > 0) {
     hash.update(JSON.stringify(omitted));
@@ -92,26 +129,32 @@ interface ReadFileOptions extends Omit<ReadTracesOptions, 'map'> {
   readonly hash: Hash;
 }
 
-/**
- * Detects a file's format from its first characters. The file name matters only if they are
- * ambiguous.
- */
-export function traceFormat(
-  head: string,
-  path: string,
-  isMapped: boolean,
-): 'itf' | 'states' | 'lines' {
-  if (/^\s*\{\s*"format"\s*:\s*"bisim\.trace\./.test(head)) return 'states';
-  if (/^\s*\{\s*("#meta"\s*:|"(vars|states)"\s*:\s*\[)/.test(head)) return 'itf';
-  if (/"bisim"\s*:/.test(head) || startsAsOtlp(head)) return 'lines';
-  if (/"vars"\s*:\s*\[/.test(head) && /"states"\s*:\s*\[/.test(head)) return 'itf';
-  const itfName = isMapped ? /\.itf(\.json)?(\.gz)?$/i : /\.(itf|json)(\.gz)?$/i;
-  return itfName.test(path) ? 'itf' : 'lines';
+async function readTraceFile(path: string, file: ReadFileOptions): Promise<Recording[]> {
+  const format = traceFormat(await readOpeningText(path, file), file);
+  const isDeclared = file.format !== undefined;
+  const assumption = assumedFormatText(file.name, format);
+  try {
+    const recordings = holdsStates(format)
+      ? await readStateFile(path, format, file)
+      : [await readRecording(path, file)];
+    // Without a mapping, a file that can be read in one format cannot be read in another.
+    if (isDeclared || format === 'lines' || file.map === undefined) return recordings;
+    return recordings.map((each) => ({ ...each, notes: [...each.notes, assumption] }));
+  } catch (error) {
+    if (!(error instanceof GraphError)) throw error;
+    const { code, message, next, cause } = error;
+    // A file of NDJSON may hold further traces, which must not be lost with the empty one.
+    if (code === 'no-states' && format === 'itf')
+      throw new NoEventsError(code, message, next, emptyRecording(file.name));
+    throw isDeclared ? error : new GraphError(code, message, `${next} ${assumption}.`, cause);
+  }
 }
 
-async function readTraceFile(path: string, file: ReadFileOptions): Promise<Recording[]> {
-  const format = traceFormat(await readOpeningText(path, file), path, file.map !== undefined);
-  if (format === 'lines') return [await readRecording(path, file)];
+async function readStateFile(
+  path: string,
+  format: TraceFormat,
+  file: ReadFileOptions,
+): Promise<Recording[]> {
   if (statSync(path).size > stateFileBytesMax) {
     const message = `${file.name} is larger than ${stateFileBytesMax} bytes`;
     throw new UsageError('too-long', message, 'Record shorter runs.');

@@ -14,6 +14,7 @@ import type { Allowance } from '../../tla/engine/entry/values.ts';
 import type { BoundModel } from '../../project/config/bindingFiles.ts';
 import { requireFile, type SpecFiles } from '../../project/config/specFiles.ts';
 import { reorderedLines } from '../../project/recording/lanes.ts';
+import { assumedPrecisionGaps } from '../../project/recording/precisionAudit.ts';
 import { joinRemarks, type Remarks } from '../../project/recording/remarks.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
 import { checkBinding } from '../../project/binding/contract.ts';
@@ -30,7 +31,7 @@ import { countKnownBad, TlcValidator } from './tlcValidator.ts';
 import { decodeRun } from './decodeRun.ts';
 import { EngineValidator } from './engineValidator.ts';
 import { isModelCacheable, loadModel, type LoadedModel } from './loadModel.ts';
-import { readTraces } from './readTraces.ts';
+import { readTraces, type TraceDeclarations } from './readTraces.ts';
 import { withSilentMax, type Rejection } from './rejection.ts';
 import { stepsMaxDefault } from './matchTrace.ts';
 import { commonBounds, ignoredActionsOf, specFindings } from './specFindings.ts';
@@ -55,20 +56,12 @@ import { rejectedRun, type RejectedRun } from './rejectedRun.ts';
 import { lineText } from '../../tla/modules/origin.ts';
 
 /** Options for {@link validateTraces}. */
-export interface ValidateOptions {
+export interface ValidateOptions extends TraceDeclarations {
   readonly timeoutMs?: number;
   readonly memoryMb?: number;
   readonly jar?: JarOptions;
   readonly signal?: AbortSignal;
   readonly cache?: Cache;
-  /** Treats all files as one run. Default: false. */
-  readonly merge?: boolean;
-  /**
-   * Whether the lines of a process keep their order although their times overlap, for files whose
-   * header does not say. Default: they do if all its events last equally long, but a run that fails
-   * only for that reason is inconclusive.
-   */
-  readonly sequential?: boolean;
   /** The path of a module whose default export is a `LogMapping`, for logs in other formats. */
   readonly map?: string;
   /**
@@ -439,7 +432,8 @@ function remarksOn(plan: TracePlan, result: TraceResult): Required<Remarks> {
   // No trace passes by default, whatever kept a validator from explaining its result.
   if (!isMatched && rejection === undefined && doubtful.length === 0)
     doubtful.push(...doubtGaps(name, { unfinished: [`${name}: the search was stopped`] }));
-  const reordered = isMatched ? reorderedLines(planned.events.map(({ event }) => event)) : [];
+  const order = isMatched ? planned.events.map(({ event }) => event) : [];
+  const reordered = [...reorderedLines(order), ...assumedPrecisionGaps(order)];
   return {
     notes,
     gaps: [...doubtful, ...namedAfter(name, [...gaps, ...reordered, ...(result.gaps ?? [])])],

@@ -18,6 +18,7 @@ import { gap, type Gap, type GapDetails } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import type { ChangeKind, PartChange } from './change.ts';
 import { BadValueError, decodeValue, type DecodeOptions } from './decodeValue.ts';
+import { emptyRecording, NoEventsError } from './noEventsError.ts';
 import { assignLanes } from './processOrder.ts';
 import {
   citation,
@@ -28,7 +29,13 @@ import {
   type Values,
 } from './recording.ts';
 import { joinRemarks, type Remarks } from './remarks.ts';
-import { mixedZonesText, precisionText, TimestampParser } from './times.ts';
+import {
+  mixedZonesText,
+  precisionText,
+  TimestampParser,
+  type Precision,
+  type Span,
+} from './times.ts';
 import { UnreadFields } from './unreadFields.ts';
 
 type Json = Record<string, unknown>;
@@ -36,7 +43,7 @@ type Json = Record<string, unknown>;
 const changeKinds: readonly ChangeKind[] = ['put', 'add', 'remove', 'append', 'drop'];
 const supportedVersion = 1;
 const formatHint =
-  'A recording starts with {"bisim":"trace","version":1,"process":"NAME"}, followed by one line per action; for other formats use --map. See docs/bisim/reference/traces.md.';
+  'A recording starts with {"bisim":"trace","version":1,"process":"NAME"}, followed by one line per action. `bisim validate --map` reads other formats. See docs/bisim/reference/traces.md.';
 export const eventFields: readonly string[] = [
   'action',
   'args',
@@ -93,14 +100,19 @@ export interface ReaderOptions extends DecodeOptions {
   readonly name: string;
   /** Whether the lines of a process keep their order if their times overlap, unless the header says. */
   readonly sequential?: boolean | undefined;
+  /** The tick of the clocks that wrote dates or OTLP, if the user declares it. */
+  readonly precisionNs?: number | undefined;
 }
 
 export class EventReader {
   /** Which part of the current line is being read, if a line holds several records. */
   protected part: string | undefined;
-  protected readonly times: TimestampParser = new TimestampParser();
   isSequential: boolean | undefined;
   readonly #options: ReaderOptions;
+  readonly #times = new TimestampParser();
+  readonly #declaredPrecision: Precision | undefined;
+  /** The precisions of the events so far. */
+  readonly #precisions = new Set<Precision>();
   #events: RecordedEvent[] = [];
   #previousEvent: RecordedEvent | undefined;
   /** Whether the previous event gave its clock, which is otherwise its position. */
@@ -112,6 +124,7 @@ export class EventReader {
   readonly #notedTopics = new Set<string>();
   #failure: string | undefined;
   #line = 0;
+  #isBlank = true;
   #header: { process: string; run: string | undefined } | undefined;
   #start: RecordedStart | undefined;
   #constants: Values = new Map();
@@ -126,6 +139,8 @@ export class EventReader {
   constructor(options: ReaderOptions) {
     this.#options = options;
     this.isSequential = options.sequential;
+    const { precisionNs: tickNs } = options;
+    this.#declaredPrecision = tickNs === undefined ? undefined : { tickNs, isDeclared: true };
   }
 
   get count(): number {
@@ -148,6 +163,8 @@ export class EventReader {
   line(text: string): void {
     this.#line += 1;
     if (text.trim() === '') return;
+    this.#isBlank = false;
+    if (this.#header === undefined) this.#refuseJsonArray(text);
     const json = this.#parse(text);
     if (json !== undefined) this.addParsedLine(json, this.#line);
   }
@@ -172,6 +189,8 @@ export class EventReader {
   readLastLine(text: string): void {
     if (isCompleteJsonObject(text) || text.trim() === '') return this.line(text);
     this.#line += 1;
+    this.#isBlank = false;
+    if (this.#header === undefined) this.#refuseJsonArray(text);
     if (this.#header === undefined) this.#failWithoutHeader();
     if (this.#malformedLine) this.#failOnMalformedLine();
     this.noteTruncated(this.#line);
@@ -198,10 +217,7 @@ export class EventReader {
   recording(): Recording {
     if (this.#header === undefined) this.#failWithoutHeader();
     const { process, run } = this.#header;
-    const { events, notes } = assignLanes(this.#events, this.isSequential);
-    const ticks = new Set([...this.times.precisions.values()].map(({ tickNs }) => tickNs));
-    for (const tickNs of ticks)
-      if (tickNs > 1) notes.push(`${this.#options.name}: ${precisionText(tickNs)}`);
+    const { events, notes, rejectionNotes } = assignLanes(this.#events, this.isSequential);
     return {
       file: this.#options.name,
       process,
@@ -210,10 +226,23 @@ export class EventReader {
       start: this.#start,
       ...(this.#startClock !== undefined && { hasStartClock: true }),
       events,
-      ...joinRemarks([this.remarks, ...notes]),
+      ...joinRemarks([this.remarks, ...notes, ...this.#precisionNotes()]),
+      ...(rejectionNotes.length > 0 && { rejectionNotes }),
       // The reasons why validation is inconclusive even if every event conforms.
       doubts: this.#failure === undefined ? [] : [this.#failure],
     };
+  }
+
+  #precisionNotes(): string[] {
+    const { name } = this.#options;
+    if (this.#declaredPrecision !== undefined) {
+      const isUnused = this.#count > 0 && this.#precisions.size === 0;
+      return isUnused ? [`${name}: it has no times, so --precision is ignored`] : [];
+    }
+    const ticksNs = new Set([...this.#precisions].map(({ tickNs }) => tickNs));
+    return [...ticksNs]
+      .filter((tickNs) => tickNs > 1)
+      .map((tickNs) => `${name}: ${precisionText(tickNs)}; --precision declares the step`);
   }
 
   fail(message: string, line = this.#line): never {
@@ -222,8 +251,21 @@ export class EventReader {
   }
 
   #failWithoutHeader(): never {
-    const what = this.#line === 0 ? 'the file is empty' : 'there is no header line';
-    this.fail(`${what}: not a recording`, 1);
+    if (!this.#isBlank) this.fail('there is no header line: not a recording', 1);
+    const { name } = this.#options;
+    const message = `${name}:1: the file is empty: not a recording`;
+    throw new NoEventsError('bad-trace', message, formatHint, emptyRecording(name));
+  }
+
+  /** `text` is the first line. Read by itself, it would only seem to be broken JSON. */
+  #refuseJsonArray(text: string): void {
+    if (!/^\s*\[\s*([{\]]|$)/.test(text)) return;
+    const { name } = this.#options;
+    throw new UsageError(
+      'bad-trace',
+      `${name}:${this.#line}: the file is one JSON array, but a recording has one object on each line`,
+      `Convert it with \`jq -c '.[]' ${name}\`. ${formatHint}`,
+    );
   }
 
   addNote(text: string): void {
@@ -239,10 +281,16 @@ export class EventReader {
   }
 
   /** Adds a gap for only the first line with this topic. */
-  protected addGapOnce(id: GapId, topic: string, line: number, text: string): void {
+  protected addGapOnce(
+    id: GapId,
+    topic: string,
+    line: number,
+    text: string,
+    details?: GapDetails,
+  ): void {
     if (this.#notedTopics.has(topic)) return;
     this.#notedTopics.add(topic);
-    this.#addGap(id, line, text);
+    this.#addGap(id, line, text, details);
   }
 
   protected noteTruncated(line: number): void {
@@ -260,6 +308,8 @@ export class EventReader {
       json = parseExactly(text);
     } catch (error) {
       const reason = `not one JSON value: ${(error as Error).message.slice(0, 200)}`;
+      if (this.#header === undefined && text.trim() === '{')
+        this.fail('this object spans several lines; put each on one line, as `jq -c .` does');
       if (this.#header === undefined || this.#malformedLine) this.fail(reason);
       this.#malformedLine = { line: this.#line, reason };
       return undefined;
@@ -369,8 +419,8 @@ export class EventReader {
     if (typeof process !== 'string') this.fail('the process is not a string');
     const actions = this.#parseActions(json);
     this.#checkSpelling(json);
-    const span = this.parseSpan(json, process);
-    if (this.times.hasMixedZones)
+    const span = this.#parseSpan(json, process);
+    if (this.#times.hasMixedZones)
       this.addGapOnce('mixed-clocks', 'zones', this.#line, mixedZonesText);
     const receivedClocks = this.#parseReceivedClocks(json, clock);
     // Bisim's recorders increment the clock by one, starting from the header's value. In files
@@ -421,7 +471,7 @@ export class EventReader {
   }
 
   /** Parses `begin` and `end`, which either all events of a file or none of them must have. */
-  protected parseSpan(json: Json, process: string): RecordedEvent['span'] {
+  #parseSpan(json: Json, process: string): Span | undefined {
     const { begin, end } = json;
     const isTimed = begin !== undefined || end !== undefined;
     const earlierAreTimed = this.#previousEvent?.span !== undefined;
@@ -432,12 +482,32 @@ export class EventReader {
       );
     }
     if (!isTimed) return undefined;
-    return (
-      this.times.span(begin, end, process) ??
+    const span =
+      this.#times.span(begin, end, process) ??
       this.fail(
         `begin is ${jsonText(begin)} and end ${jsonText(end)}; expected numbers or ISO dates with begin <= end`,
-      )
-    );
+      );
+    return this.#withPrecision(span);
+  }
+
+  #withPrecision(span: Span): Span {
+    const inferred = this.inferPrecision(span);
+    if (inferred === undefined) {
+      if (this.#declaredPrecision === undefined) return span;
+      throw new UsageError(
+        'bad-trace',
+        `${this.#options.name}:${this.#line}: --precision is declared, but the times are plain numbers, whose unit is unknown`,
+        'Omit --precision, and add one tick of the clock to each `end`.',
+      );
+    }
+    const precision = this.#declaredPrecision ?? inferred;
+    this.#precisions.add(precision);
+    return { ...span, precision };
+  }
+
+  /** Undefined unless the times are known to be nanoseconds. */
+  protected inferPrecision(span: Span): Precision | undefined {
+    return span.precision;
   }
 
   #parseActions(json: Json): string[] {

@@ -49,7 +49,7 @@ export function mergeRecordings(
     const isLog = i === 0 && files[0]!.isMapped === true;
     return isLog
       ? { ...trace, gaps, notes: [...trace.notes, mergeHint] }
-      : { ...trace, gaps, rejectionNotes: [mergeHint] };
+      : { ...trace, gaps, rejectionNotes: [...(trace.rejectionNotes ?? []), mergeHint] };
   });
 }
 
@@ -70,7 +70,16 @@ function mergeRun(recordings: readonly Recording[]): MergedTrace {
   const senderGaps = isMerged ? unknownSenders(recordings, events) : [];
   const remarks = joinRemarks([...recordings, ...unreadArguments(events), ...senderGaps]);
   const ordered = isTimed ? sortByTime(events) : events.sort(byClock);
-  return { name, constants, starts, events: ordered, ...remarks, doubts };
+  const rejectionNotes = recordings.flatMap((each) => each.rejectionNotes ?? []);
+  return {
+    name,
+    constants,
+    starts,
+    events: ordered,
+    ...remarks,
+    ...(rejectionNotes.length > 0 && { rejectionNotes }),
+    doubts,
+  };
 }
 
 export function unreadArguments(events: readonly RecordedEvent[]): Gap[] {

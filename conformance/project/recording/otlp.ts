@@ -51,6 +51,8 @@ export interface LocatedRecord {
   readonly line: number;
   /** Tells the record from the others on its line. */
   readonly part: string;
+  /** Whether it is a log record without a time of its own, which has the time when it was observed. */
+  readonly hasObservedTime?: boolean;
 }
 
 /** A record that does not have the form that OTLP prescribes. */
@@ -207,7 +209,10 @@ function locatedRecord(json: Json, kind: OtlpRecord['kind'], resource: Attribute
   const idText = typeof id === 'string' && /^[\w+/=]{1,32}$/.test(id) ? ` ${id}` : '';
   const part = `${kind === 'span' ? `span${idText}` : 'log record'} at column ${column}`;
   try {
-    return { record: recordOf(json, kind, resource), line, part };
+    const record = recordOf(json, kind, resource);
+    const hasObservedTime =
+      kind === 'log' && record.begin !== undefined && timeOf(json, 'timeUnixNano') === undefined;
+    return { record, line, part, hasObservedTime };
   } catch (error) {
     throw error instanceof BadValueError
       ? new BadRecordError(error.message, { line, part })

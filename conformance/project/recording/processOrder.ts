@@ -17,7 +17,9 @@ import type { Span } from './times.ts';
 interface OrderedEvents {
   readonly events: readonly RecordedEvent[];
   /** States the order that was assumed wherever times overlap. */
-  readonly notes: string[];
+  readonly notes: readonly string[];
+  /** States an order that was assumed although the times are too coarse to show it. */
+  readonly rejectionNotes: readonly string[];
 }
 
 const assumptions = {
@@ -32,13 +34,18 @@ export function assignLanes(
   events: readonly RecordedEvent[],
   isSequential: boolean | undefined,
 ): OrderedEvents {
-  if (events[0]?.span === undefined) return { events, notes: [] };
+  if (events[0]?.span === undefined) return { events, notes: [], rejectionNotes: [] };
   const assigned = [...events];
   const assumed = new Set<keyof typeof assumptions>();
   let laneCount = 0;
+  let ordersWithinTick = false;
   for (const indexes of groupBy(events.keys(), (i) => events[i]!.process).values()) {
     const written = indexes.map((i) => events[i]!);
-    const own = written.map((event) => ({ ...event, span: widened(event.span!) }));
+    const own = written.map((event) => ({
+      ...event,
+      span: widened(event.span!),
+      ...(event.span!.precision && { writtenSpan: event.span! }),
+    }));
     // Lines within one tick keep their order, unless they are known to be concurrent calls.
     const lanes = lanesWithoutOverlap(isSequential === false ? own : written);
     const count = lanes.reduce((max, lane) => Math.max(max, lane + 1), 0);
@@ -46,6 +53,7 @@ export function assignLanes(
     const spans = keepsOrder ? sequentialSpans(own) : undefined;
     if (keepsOrder) assumed.add(isSequential ? 'declaredSequential' : 'margin');
     else if (count > 1 && haveOverlap(own)) assumed.add('concurrent');
+    else if (isSequential === undefined) ordersWithinTick ||= haveOverlap(own);
     const isUndeclared = count > 1 && isSequential === undefined;
     for (const [k, event] of own.entries()) {
       const ifConcurrent = { span: event.span, lane: laneCount + lanes[k]! };
@@ -57,8 +65,14 @@ export function assignLanes(
     }
     laneCount += count;
   }
-  const subject = `${events[0].file}: events of one process whose times overlap`;
-  return { events: assigned, notes: [...assumed].map((each) => `${subject} ${assumptions[each]}`) };
+  const { file } = events[0];
+  const subject = `${file}: events of one process whose times overlap`;
+  const withinTick = `${file}: events of one process within one tick keep the order of their lines; if they are concurrent, pass --no-sequential`;
+  return {
+    events: assigned,
+    notes: [...assumed].map((each) => `${subject} ${assumptions[each]}`),
+    rejectionNotes: ordersWithinTick ? [withinTick] : [],
+  };
 }
 
 /** Numbers the lanes of one process, so that no events in a lane overlap. */

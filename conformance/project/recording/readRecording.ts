@@ -19,10 +19,13 @@ import { MappedReader } from './mappedReader.ts';
 import { startsAsOtlp } from './otlp.ts';
 import { OtlpReader, type OtlpReaderOptions } from './otlpReader.ts';
 import type { Recording } from './recording.ts';
+import type { TraceFormat } from './traceFormat.ts';
 
 interface ReadRecordingOptions extends OtlpReaderOptions {
   /** The absolute path of a module that maps the file's lines to events. */
   readonly map?: string | undefined;
+  /** Default: `otlp` if the text starts as OTLP or the mapping reads nothing else, and otherwise `lines`. */
+  readonly format?: TraceFormat | undefined;
 }
 
 /** Roughly how much the parsed events take, for each byte of their text. */
@@ -56,7 +59,17 @@ export async function readRecording(
 /** `head` is the start of the text, if that is known yet. */
 export async function createReader(options: ReadRecordingOptions, head = ''): Promise<EventReader> {
   const mapping = options.map === undefined ? undefined : await loadMapping(options.map);
-  if (startsAsOtlp(head) || (mapping !== undefined && mapping.map === undefined))
+  const { format } = options;
+  const mapsOnlyOtlp = mapping !== undefined && mapping.map === undefined;
+  if (format === 'lines' && mapsOnlyOtlp) {
+    const message = `${options.name} is declared with --format lines, but the mapping reads only OTLP`;
+    throw new UsageError(
+      'mapping',
+      message,
+      'Give the mapping a default export, or omit --format.',
+    );
+  }
+  if (mapsOnlyOtlp || (format === undefined ? startsAsOtlp(head) : format === 'otlp'))
     return new OtlpReader(mapping, options);
   return mapping === undefined ? new EventReader(options) : new MappedReader(mapping, options);
 }

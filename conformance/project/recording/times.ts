@@ -6,7 +6,7 @@
 import { isObject } from '../../base/collections/isObject.ts';
 
 /** The step of one source's clock. It shrinks as finer times of that source are read. */
-export type Precision = { tickNs: number };
+export type Precision = { tickNs: number; readonly isDeclared?: boolean };
 
 export interface Span {
   readonly begin: number;
@@ -42,7 +42,7 @@ export class TimestampParser {
   }
 
   /** A source is as precise as its finest time, because the others may be round by chance. */
-  observe(source: unknown, tickNs: number): Precision {
+  #observe(source: unknown, tickNs: number): Precision {
     const precision = this.precisions.get(source) ?? { tickNs };
     precision.tickNs = Math.min(precision.tickNs, tickNs);
     this.precisions.set(source, precision);
@@ -93,7 +93,7 @@ export class TimestampParser {
     const ns = BigInt(ms) * 1_000_000n + BigInt(fraction.slice(0, 9).padEnd(9, '0'));
     // Many writers omit trailing zeros, so `.5` counts as `.500`.
     const tickNs = [1e9, 1e6, 1e3][Math.ceil(fraction.length / 3)] ?? 1;
-    return { text: `${ns}`, precision: this.observe(source, tickNs) };
+    return { text: `${ns}`, precision: this.#observe(source, tickNs) };
   }
 }
 

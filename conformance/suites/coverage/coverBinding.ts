@@ -5,7 +5,6 @@
 //
 // A graph's `facts` are the constants and action parameters of its model.
 
-import { closeSync, openSync, readSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
   modelGraph,
@@ -16,6 +15,8 @@ import type { StateGraph } from '../../tla/graph/graph.ts';
 import type { BoundModel } from '../../project/config/bindingFiles.ts';
 import { requireFile } from '../../project/config/specFiles.ts';
 import type { RecordedEvent } from '../../project/recording/recording.ts';
+import { startsAsRecording } from '../../project/recording/traceFormat.ts';
+import { readHead } from '../../base/io/readHead.ts';
 import { EdgeCoverage, labelText } from '../../checks/replay/coverage.ts';
 import { modelValuesIn, readTraceFiles } from '../../checks/replay/modelTraces.ts';
 import { replayBinding, type ReplayBindingOptions } from '../../checks/replay/replayBinding.ts';
@@ -191,14 +192,7 @@ function toGraphSettings(options: CoverOptions): GraphSettings {
  */
 function isRecording(path: string): boolean {
   requireFile(path, 'trace', 'Pass recordings, or traces in ITF or NDJSON format.');
-  const head = Buffer.alloc(200);
-  const file = openSync(path, 'r');
-  try {
-    readSync(file, head);
-  } finally {
-    closeSync(file);
-  }
-  return /^\s*\{\s*"(bisim|clock)"/.test(head.toString('utf8'));
+  return startsAsRecording(String(readHead(path, 4096)));
 }
 
 function addStateTraces(

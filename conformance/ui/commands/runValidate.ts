@@ -13,7 +13,7 @@ import { specFiles } from '../../project/config/specFiles.ts';
 import { isFile } from '../../base/io/isFile.ts';
 import { readHead, readLine } from '../../base/io/readHead.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
-import { traceFormat } from '../../checks/validate/readTraces.ts';
+import { holdsStates, traceFormat } from '../../project/recording/traceFormat.ts';
 import { inputsSummary, inputsText, quotedLines } from '../../report/text/inputsText.ts';
 import type { CheckedInput, Place } from '../../report/text/inputsText.ts';
 import { counted } from '../../report/text/columns.ts';
@@ -59,6 +59,9 @@ export async function runValidate(
     keepRuns: true,
     from: cwd,
     ...(flags.sequential !== undefined && { sequential: flags.sequential }),
+    ...(flags.format !== undefined && { format: flags.format }),
+    ...(flags.precision !== undefined && { precisionNs: flags.precision }),
+    ...(flags.repeatedLogs !== undefined && { repeatedLogs: flags.repeatedLogs }),
     ...(flags.map !== undefined && { map: flags.map }),
     ...(flags.maxSteps !== undefined && { stepsMax: flags.maxSteps }),
     ...(flags.skipProperty && { skipProperties: flags.skipProperty }),
@@ -132,7 +135,8 @@ async function resolveTarget(
   return { ...target, files: { ...target.files, libraryPaths } };
 }
 
-type View = ValidationTarget & { cwd: string; follow: boolean; map?: string; verbose?: boolean };
+type View = ValidationTarget &
+  Pick<ValidateFlags, 'map' | 'format'> & { cwd: string; follow: boolean; verbose?: boolean };
 
 const inputVerdicts = { accepted: 'ok', rejected: 'failed', unknown: 'inconclusive' } as const;
 
@@ -207,7 +211,8 @@ function buildReport(outcome: ValidateOutcome): ValidateReport {
   };
 }
 
-function quotedRejectionLines(rejection: Rejection, { files, cwd, follow, map }: View): string[] {
+function quotedRejectionLines(rejection: Rejection, view: View): string[] {
+  const { files, cwd, follow, map, format } = view;
   const { module, libraryPaths } = files;
   const modules = isFile(module) ? specClosure(module, libraryPaths).files : [];
   const cite = (at: Place): string[] => {
@@ -223,7 +228,7 @@ function quotedRejectionLines(rejection: Rejection, { files, cwd, follow, map }:
   const source = readLine(log, event.line);
   // In a trace of states, `line` is the number of a step.
   const isLog =
-    source && traceFormat(String(readHead(log, 4096)), log, map !== undefined) === 'lines';
+    source && !holdsStates(traceFormat(String(readHead(log, 4096)), { name: log, map, format }));
   return isLog ? lines.toSpliced(1, 0, ...quotedLines(source, event)) : lines;
 }
 

@@ -1,18 +1,31 @@
 /** Defines the flags and help of `bisim validate`. */
+import { UsageError } from '../../base/errors/usageError.ts';
 import { defineCommand } from './command.ts';
 import {
   argumentList,
+  choice,
   integer,
   jarFlags,
   libraryFlags,
   memoryFlag,
   optionalToggle,
+  parsed,
   repeatable,
   text,
   timeoutFlag,
   toggle,
   type FlagsOf,
 } from './options.ts';
+
+const nanosecondsByUnit: Readonly<Record<string, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 };
+
+function parseTickNs(input: string): number {
+  const [, count, unit] = /^([1-9]\d{0,5})(ns|us|ms|s)$/.exec(input) ?? [];
+  if (unit !== undefined) return Number(count) * nanosecondsByUnit[unit]!;
+  const advice =
+    'Give a whole number and one of ns, us, ms and s, such as 1ms. Exact times have 1ns.';
+  throw new UsageError('number', `${JSON.stringify(input)} is not a tick of a clock`, advice);
+}
 
 const flags = {
   config: text(
@@ -51,7 +64,20 @@ const flags = {
     false,
   ),
   sequential: optionalToggle(
-    'Keep the order of a process’s lines although their times overlap (default: a run that needs them reordered has a gap, or is inconclusive if they all last equally long)',
+    'Keep the order of a process’s lines although their times overlap (default: a run that needs them reordered has a gap)',
+  ),
+  format: choice(
+    ['lines', 'otlp', 'itf', 'states'],
+    'Format of the files; lines is a recording, or a log for --map (default: inferred from the start of each file, or else its name)',
+  ),
+  precision: parsed(
+    'TICK',
+    parseTickNs,
+    'How much later than written an event with dates or OTLP times may have ended, such as 1ms, or 1ns for exact times (default: inferred from each file)',
+  ),
+  repeatedLogs: choice(
+    ['resent', 'distinct'],
+    'What an OTLP log record is if it has no id and equals one of an earlier batch (default: resent, unless a coarse clock could explain it)',
   ),
   ...libraryFlags,
   timeout: timeoutFlag(),

@@ -8,6 +8,7 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { MappedReader } from '../../../../conformance/project/recording/mappedReader.ts';
 import type { MergedTrace } from '../../../../conformance/project/recording/mergeRecordings.ts';
+import { assumedFormatText } from '../../../../conformance/project/recording/traceFormat.ts';
 import {
   readTraces,
   type LoadedTraces,
@@ -185,6 +186,14 @@ describe('a mapping', () => {
   });
 });
 
+it('reads the other files although an ITF trace has no states', async () => {
+  const { traces } = await readLogs({
+    'a.json': '{"vars":["x"],"states":[]}',
+    'b.json': '{"vars":["x"],"states":[{"x":0},{"x":1}]}',
+  });
+  expect(traces.map(({ events }) => events.length)).toEqual([0, 1]);
+});
+
 it('lists the fields of a recording that were not read', async () => {
   const event = {
     action: 'A',
@@ -218,7 +227,9 @@ describe.each(['quint', 'apalache'])(
     });
 
     it('is unchanged by the identity mapping', async () => {
-      expect(await traceOf(text, identityMapping)).toEqual(await traceOf(text));
+      const plain = await traceOf(text);
+      const notes = [...plain.notes, assumedFormatText('log', 'itf')];
+      expect(await traceOf(text, identityMapping)).toEqual({ ...plain, notes });
     });
   },
 );

@@ -119,9 +119,9 @@ it.each([
   expect(numbers(await read(text))).toEqual([1, 2]);
 });
 
-const logBatch = (times: number[], fields = {}): object => {
+const logBatch = (times: number[], fields = {}, timeField = 'timeUnixNano'): object => {
   const record = { eventName: 'Send', attributes: attributes(1), ...fields };
-  const logRecords = times.map((n) => ({ ...record, timeUnixNano: time(n) }));
+  const logRecords = times.map((n) => ({ ...record, [timeField]: time(n) }));
   return { resourceLogs: [{ resource, scopeLogs: [{ logRecords }] }] };
 };
 
@@ -134,11 +134,32 @@ it.each([
   expect([events.length, gaps!.map(({ id }) => id)]).toEqual([count, gapIds]);
 });
 
+it.each([
+  ['with several times', [0, 1e6], [0, 1e6, 2e6], 3],
+  ['with a fine time', [7], [7, 9], 2],
+  ['in a smaller batch', [7, 9], [9], 2],
+  ['with one coarse time', [1e6], [1e6, 2e6], 3],
+  ['more often than before', [7], [7, 7], 2],
+])('reports log records that are repeated %s', async (_, first, second, count) => {
+  const text = [first, second].map((times) => JSON.stringify(logBatch(times))).join('\n');
+  const { events, gaps } = await read(text);
+  expect(events).toHaveLength(count);
+  expect(gaps).toMatchObject([{ id: 'repeated-span', since: '0.5' }]);
+});
+
+it('reports a file that only repeats another under the strictness of 0.4', async () => {
+  const paths = ['first.json', 'second.json'];
+  for (const path of paths) writeFileSync(join(project.root, path), JSON.stringify(logBatch([7])));
+  const { traces } = await readTraces(paths, { ...options, from: project.root, merge: true });
+  expect(traces[0]!.gaps).toMatchObject([{ id: 'empty-recording', since: '0.4' }]);
+});
+
 const withEmpty = [{ key: 'n', value: { arrayValue: { values: [{}] } } }];
 it.each([
   ['links', batch({ ...span(1), links: [{ spanId: '02' }] }), undefined],
   ['empty element', batch({ ...span(1), attributes: withEmpty }), undefined],
   ['bodies', logBatch([1], { body: { stringValue: 'failed' } }), undefined],
+  ['observed', logBatch([1], { observedTimeUnixNano: time(1) }, 'otherTime'), undefined],
   ['count as exact', batch(span(0)), 'export const otlp = () => ({ begin: 1, end: 2 })'],
 ])('notes what it loses: %s', async (note, json, mapping) => {
   expect((await read(JSON.stringify(json), mapping)).notes.join()).toContain(note);
