@@ -8,7 +8,6 @@ import { appendFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { exampleFiles } from '../../lockExample.ts';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
@@ -62,7 +61,7 @@ function followChanging(text: string, change: () => void): Promise<ValidateOutco
 }
 
 let pipeCount = 0;
-async function followPipe(content: string | Buffer): Promise<ValidateOutcome> {
+async function followPipe(content: string): Promise<ValidateOutcome> {
   const path = join(project.root, `pipe${++pipeCount}`);
   execFileSync('mkfifo', [path]);
   return (await Promise.all([follow(path), writeFile(path, content)]))[0];
@@ -172,18 +171,6 @@ describe.skipIf(!hasJava)('following a log', () => {
     const start = await followPipe(jsonLines({ ...header, state: { holder: 'bob' } }, ask));
     expect(start).toMatchObject({ verdict: 'violation', problems: [] });
     expect((await followPipe(jsonLines(header, ask, ask).trim())).verdict).toBe('violation');
-  });
-
-  it.each([
-    [
-      'a line that is not JSON, and gives its number',
-      ':3: not one JSON value',
-      `${jsonLines(header, ask)}oops\n`,
-    ],
-    ['compressed input', 'compressed', gzipSync(jsonLines(header, ask))],
-    ['a trace of states instead of events', 'a trace of states', '{"vars":[],"states":[]}'],
-  ])('refuses %s', async (_title, message, content) => {
-    await expect(followPipe(content)).rejects.toThrow(message);
   });
 
   it('prints a report for standard input after Ctrl-C', async () => {

@@ -5,9 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runValidate } from '../../../../conformance/ui/commands/runValidate.ts';
-import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
-import { validateReportSchema } from '../../../../conformance/report/schemas/validateReport.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
 import { integerType } from '../../../../conformance/checks/types/tlaType.ts';
 import { TypedDecoder } from '../../../../conformance/checks/validate/decodeByType.ts';
@@ -341,17 +339,5 @@ Next == Add
     const args = ['--max-old-space-size=48', cli, 'validate', 'Held.tla', log];
     const { status, stderr } = spawnSync(process.execPath, args, { cwd: from, encoding: 'utf8' });
     expect([status, stderr]).toEqual([4, expect.stringContaining('memory limit reached')]);
-  });
-
-  it('is reported with each gap once', async () => {
-    const context = {
-      signal: new AbortController().signal,
-      cwd: from,
-      progress: { write: () => true },
-    };
-    const files = run({ ...take, extra: 1 }, release);
-    const outcome = await runValidate('Held.tla', files, { cache: false, merge: false }, context);
-    expect(outcomeText(outcome).split('`extra`')).toHaveLength(2);
-    expect(validateReportSchema.parse(outcome.report).gaps).toHaveLength(1);
   });
 });

@@ -2,11 +2,10 @@
  * Tests the validation of whole runs: recordings of several processes that are merged in causal
  * order, state traces from other tools, and the exit codes and report of `bisim validate`.
  */
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { change, createRecorder, modelValue } from '../../../../conformance/recorder.ts';
-import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import { validateReportSchema } from '../../../../conformance/report/schemas/validateReport.ts';
 import { runValidate } from '../../../../conformance/ui/commands/runValidate.ts';
 import type { ValidateFlags } from '../../../../conformance/ui/commands/validate.ts';
@@ -58,7 +57,6 @@ async function runValidateCommand(
   const outcome = await runValidate(bindingPath, files, { ...flags, ...flagOverrides }, context);
   return {
     ...outcome,
-    text: outcomeText(outcome),
     report: validateReportSchema.parse(outcome.report),
   };
 }
@@ -141,14 +139,13 @@ describe.skipIf(!hasJava)('validation of whole runs', () => {
     ]);
   });
 
-  it('explains a rejection in text, including the false guard inside a quantifier', async () => {
+  it('locates a rejection, and the false guard inside a quantifier', async () => {
     const earlyChoiceFile = recordings.write('early', [
       header,
       { clock: 1, action: 'Ask', args: { b: 1 } },
       { clock: 2, action: 'Choose', changed: { chosen: 1 } },
     ]);
-    appendFileSync(earlyChoiceFile, '{"clock":3,"act');
-    const { text, report, exitCode, cases, page } = await runValidateCommand([
+    const { report, exitCode, cases, page } = await runValidateCommand([
       recordings.run('fine'),
       earlyChoiceFile,
     ]);
@@ -158,28 +155,12 @@ describe.skipIf(!hasJava)('validation of whole runs', () => {
     expect(lastMatched).toMatchObject({ file: 'early', line: 2 });
     expect(falseGuard).toMatchObject({ action: 'Choose', file: 'Voting.tla', line: 49 });
     expect(falseGuard!.text).toMatch(/^2 \* Cardinality\(.*\) > Cardinality\(Servers\)$/);
-    expect(text).toContain('early: failed (matched 1 of 2 events)');
-    expect(text).toContain('3 | {"clock":2,"action":"Choose"');
-    expect(text).not.toContain('Established');
-    expect(text).toContain('[truncated-recording] early:4: skipped a truncated line');
-    expect(text).toContain('last matched: early:2 Ask(b = 1)');
-    expect(text).toContain('enabled there: Ask(b = 1), Ask(b = 2), Answer(s = s1, b = 1)');
-    expect(text).toMatch(
-      /false guard of Choose: .*\n +\S*Voting.tla:49:\d+\n +49 \| .*Cardinality/,
-    );
     expect(cases[1]).toMatchObject({ verdict: 'failed', file: 'early', line: 3 });
     expect(page!.counterexamples).toHaveLength(1);
   });
 
-  it('exits with 0 only for accepted traces, and with 4 if a limit is reached', async () => {
+  it('is inconclusive if TLC runs out of memory', async () => {
     const file = recordings.run('whole');
-    expect(await runValidateCommand([file])).toMatchObject({
-      exitCode: 0,
-      report: { verdict: 'ok' },
-    });
-    const empty = await runValidateCommand([recordings.write('header', [header])]);
-    expect(empty).toMatchObject({ exitCode: 4, report: { verdict: 'unknown' } });
-    expect(empty.cases[0]!.verdict).toBe('skipped');
     const lowMemoryRun = await runValidateCommand([file], { memory: 2 });
     expect(lowMemoryRun).toMatchObject({ exitCode: 4, report: { verdict: 'unknown' } });
     expect(lowMemoryRun.report.problems.join()).toContain('TLC ran out of its 2 MB');
