@@ -16,6 +16,9 @@ export type {
 export type { GapOptions, HistoryFindings } from './checks/linearize/evidence.ts';
 export type { Machine, Model, ResultUse } from './checks/linearize/model.ts';
 export { kv, kvModel, register, registerModel } from './checks/linearize/models/kv.ts';
+export { initByKey } from './checks/linearize/models/initByKey.ts';
+export type { InitByKey } from './checks/linearize/models/initByKey.ts';
+export type { HistoryForm } from './checks/linearize/file/form.ts';
 export { allOn } from './checks/linearize/search/switches.ts';
 export type { Switches } from './checks/linearize/search/switches.ts';
 export { operationText } from './report/text/operationText.ts';

@@ -28,7 +28,8 @@ export async function checkHistory(
   // Some checkers take a list of operations, which cannot say what the reader left out.
   const { unread: _fields, torn: _torn, unclosedAt: _end, skippedLines: _lines, ...rows } = columns;
   const compiled = compileModel(model);
-  const found = await runChecker({ ...rows, mergedSpellings: [] }, compiled, consistency, options);
+  const unreported = { ...rows, mergedSpellings: [], formatGaps: [], doubts: [] };
+  const found = await runChecker(unreported, compiled, consistency, options);
   const result = withGaps(found, [
     ...readingGaps(columns),
     ...ignoredModelGaps(compiled, consistency),

@@ -18,14 +18,20 @@ import type { CheckedInput, Place } from '../../report/text/inputsText.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { conclude } from '../../base/verdict/conclude.ts';
+import { conclude, isOpen } from '../../base/verdict/conclude.ts';
 import { durationMs } from './duration.ts';
 import { checkFiles, type FileFlags } from './checkFiles.ts';
 import { flagArguments, specFlagsOf, type SpecFlags } from './specFlags.ts';
+import { formFlags, parseForm } from './file/form.ts';
+import { printable } from '../../base/text/printable.ts';
+import type { Gap } from '../../base/verdict/findings.ts';
 
 export interface LinearizeRequest extends SpecFlags, FileFlags {
   /** At least one, as the command line requires. */
   readonly files: readonly string[];
+  /** The arguments of `--form` and `--field`. */
+  readonly form?: readonly string[];
+  readonly field?: readonly string[];
   readonly limit?: string;
   readonly verbose?: boolean;
   /** The file for the timeline of the first failing history, or else of the first history. */
@@ -45,6 +51,7 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const repeat = (paths: readonly string[]): string => repeatCommand(request, paths);
   const limitMs = limit === undefined ? undefined : durationMs(limit);
   await withUsageErrors(() => consistencyNamed(consistency));
+  const form = await withUsageErrors(() => parseForm(request.form ?? [], request.field ?? []));
   const needsTimeline = request.html !== undefined || request.rendersTimelines === true;
   const faults = needsTimeline && request.faults !== undefined && resolve(cwd, request.faults);
   const bands = faults ? (await import('./bands.ts')).readBands(faults) : [];
@@ -52,7 +59,7 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   // A history is often a temporary file, and the project that checks it must stay strict.
   const policy = await readGapPolicy(dirname(resolve(cwd, files[0]!)), cwd);
   const checked = await withUsageErrors(() =>
-    checkFiles({ ...request, limitMs, timeline, specFlags, repeat }),
+    checkFiles({ ...request, form, limitMs, timeline, specFlags, repeat }),
   );
   const results = checked.map((result) => concluded(result, policy));
   const combined = combineFileResults(results, policy);
@@ -77,7 +84,7 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
     text: inputsText(inputs, exitCode, request.verbose),
     ending: {
       summary: inputsSummary(inputs, exitCode, 'histories', standard),
-      ...(failed.length > 0 && { next: violationAdvice, repeat: repeat(failed) }),
+      ...(failed.length > 0 && { next: adviceFor(results), repeat: repeat(failed) }),
     },
     cases: results.map((result) => toReportCase(result, repeat([result.file]))),
     page: {
@@ -98,6 +105,24 @@ const violationAdvice =
   'If these operations were recorded correctly, fix the system that returned their results.\n' +
   '  If it promises less, name that with --consistency. --html FILE draws a timeline.';
 
+/** A violation that an option may explain must not be blamed on the system first. */
+function adviceFor(results: readonly FileResult[]): string {
+  const violations = results.filter(({ verdict }) => verdict === 'violation');
+  const doubts = violations.flatMap(({ gaps }) => gaps.filter(isOpenDoubt));
+  const first = violations.find(({ advice }) => advice !== undefined)?.advice ?? doubts[0]?.next;
+  return first === undefined ? violationAdvice : `${printable(first)}\n  ${violationAdvice}`;
+}
+
+const isOpenDoubt = (found: Gap): boolean => found.id === 'ambiguous-form' && isOpen(found);
+
+/** The flags that would declare what was inferred about a file. */
+function inferredLines({ inferredForm }: FileResult): string[] {
+  if (inferredForm === undefined) return [];
+  const { form, field } = formFlags(inferredForm);
+  const flags = flagArguments({ form: form || undefined, field: field || undefined });
+  return [`inferred: ${flags.map(shellWord).join(' ')}`];
+}
+
 /** What was checked, which for transactions can differ from what was requested. */
 function levelsOf(results: readonly FileResult[], requested: string): string {
   const checked = new Set(results.flatMap(({ claims }) => claims[0]?.name ?? []));
@@ -112,7 +137,7 @@ function toInput(result: FileResult, cwd: string): CheckedInput {
     verdict: ({ ok: 'ok', violation: 'failed', unknown: 'inconclusive' } as const)[result.verdict],
     size: counted(result.operations, 'operation'),
     notes: historyNotes(result),
-    details: () => historyLines(result, quote),
+    details: () => [...historyLines(result, quote), ...inferredLines(result)],
   };
 }
 
@@ -137,7 +162,7 @@ async function withUsageErrors<T>(work: () => T | Promise<T>): Promise<T> {
 async function writeTimeline(path: string, results: readonly FileResult[]): Promise<void> {
   const { writeReport } = await import('../../report/reportFile.ts');
   const selected = ['violation', 'unknown', 'ok']
-    .map((wanted) => results.find(({ verdict }) => verdict === wanted))
+    .map((wanted) => results.find(({ verdict, timeline }) => verdict === wanted && timeline))
     .find((each) => each !== undefined);
   writeReport(path, selected?.timeline ?? '');
 }
@@ -154,9 +179,9 @@ function toReportCase(result: FileResult, repeat: string): ReportCase {
 
 /** The shell command that repeats a check. */
 function repeatCommand(options: LinearizeRequest, files: readonly string[]): string {
-  const { init, limit, recover } = options;
+  const { init, form, field, limit, recover } = options;
   const model = isIsolationLevel(options.consistency) ? undefined : options.model;
   const consistency = options.consistency === 'linearizable' ? undefined : options.consistency;
-  const flags = { model, ...specFlagsOf(options), init, consistency, limit, recover };
+  const flags = { model, ...specFlagsOf(options), init, form, field, consistency, limit, recover };
   return ['bisim', 'linearize', ...files, ...flagArguments(flags)].map(shellWord).join(' ');
 }

@@ -32,7 +32,7 @@ export interface Model<S = unknown> {
   readonly name: string;
   /** The supported operation names. Any other operation is an error. */
   readonly operations: readonly string[];
-  /** The initial state. */
+  /** The initial state of each partition. With `initByKey`, they may differ. */
   readonly init: S;
   /**
    * Returns the next state, or undefined if the operation's result is impossible in `state`. Must
@@ -107,7 +107,7 @@ export type RegisterKind = 'get' | 'put' | 'append' | 'cas' | 'delete';
 export interface Registers {
   /** Maps each operation name to its kind. */
   readonly kinds: Readonly<Record<string, RegisterKind>>;
-  /** The initial value of every register. */
+  /** The initial value of every register, or the result of `initByKey`. */
   readonly init: unknown;
   /** The value of a register after a delete. */
   readonly missing: unknown;
@@ -118,7 +118,10 @@ export interface Registers {
  * value.
  */
 export interface ValueSteps {
+  /** The state of every key that `initialOf` does not give another. */
   readonly initial: number;
+  /** Present if keys start in different states. Takes an interned key. */
+  readonly initialOf?: (key: number) => number;
   /** Returns true if the operation is read-only. */
   reads(row: number): boolean;
   /** Returns the state after the operation, or -1 if the operation is illegal in `state`. */

@@ -11,6 +11,7 @@ import type { CompiledModel } from './model.ts';
 import { registerMachine } from './models/kvMachine.ts';
 import { decideHistory } from './search/decideHistory.ts';
 import { allOn } from './search/switches.ts';
+import { initialValue } from './models/initByKey.ts';
 
 /** How many stale reads were planted in a passing history, and how many of them the checker rejected. */
 export interface PlantedReads {
@@ -82,7 +83,7 @@ function staleReadsOf(
 ): { columns: Columns; row: number; stale: number }[] {
   const { names, op, status, value, result, end, table } = columns;
   const rows = [...op.keys()].filter((row) => status[row] === OK).sort((a, b) => end[a]! - end[b]!);
-  let current = table.intern(init);
+  let current = table.intern(initialValue(init, table.value(columns.key[0]!)));
   const replaced = new Map<number, number | undefined>([[current, undefined]]);
   return rows.flatMap((row) => {
     // The effect of any other operation shows in the next read.

@@ -31,7 +31,7 @@ const specFlagNames: readonly string[] = [
 
 interface Request extends SpecFlags {
   readonly model?: string | undefined;
-  readonly init?: string | undefined;
+  readonly init?: readonly string[] | undefined;
   readonly consistency: string;
 }
 

@@ -63,6 +63,12 @@ const file = z.object({
   notes: z.array(z.string()).optional(),
   /** For a linearizable history of registers: how well it would have exposed stale reads. */
   plantedReads: z.object({ planted: count, exposed: count, undecided: count }).optional(),
+  /** What was inferred about the file: the settings of `--form`, and under `fields` those of `--field`. */
+  inferredForm: z
+    .record(z.string(), z.union([z.string(), z.record(z.string(), z.string())]))
+    .optional(),
+  /** For a violation that a flag may explain: what to pass. */
+  advice: z.string().optional(),
   /** With --order and the verdict `ok`, the operations that took effect, in a legal order. */
   order: z.array(operation).optional(),
   /**

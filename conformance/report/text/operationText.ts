@@ -13,9 +13,12 @@ export function operationText(operation: Operation): string {
   return callText(operation) + printable(` by ${operation.process} [${timesOf(operation).join()}]`);
 }
 
+/** Stands for the time of a call or a response that was not recorded. */
+export const unknownTime = '?';
+
 /** The times of the call and the response, as the file spells them. */
 export function timesOf({ invoke, return: end, sourceLocation }: Operation): (string | number)[] {
-  return [sourceLocation?.invoke ?? invoke, end === null ? '?' : (sourceLocation?.return ?? end)];
+  return [sourceLocation?.invoke ?? invoke, end === null ? unknownTime : (sourceLocation?.return ?? end)];
 }
 
 /** Appends the operation's file and line to a text, if it has them. */

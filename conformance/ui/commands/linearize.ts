@@ -4,6 +4,7 @@ import {
   isolationLevels,
   sessionGuarantees,
 } from '../../checks/linearize/consistency.ts';
+import { formChoices } from '../../checks/linearize/file/form.ts';
 import { defineCommand } from './command.ts';
 import {
   argumentList,
@@ -21,16 +22,31 @@ const parseThreads = (input: string): number => {
   throw new RangeError(`${input} is not a valid number of threads`);
 };
 
+const formsText = Object.entries(formChoices)
+  .map(([name, values]) => `${name}=${values.join('|')}`)
+  .join(', ');
+
 const flags = {
   model: text(
     'MODEL',
     'Data type to check against: kv, register, set, queue, stack, counter, numbers, bank,' +
       ' mutex, etcd, or a file that exports `model` (default: inferred from the operations)',
   ),
-  init: text(
-    'JSON',
-    'Initial value of every key, or initial state of the model, as JSON: 0, "", {"a":10} ' +
-      '(default: the model’s own; null for keys)',
+  init: repeatable(
+    text(
+      'JSON',
+      'Initial value of every key, or initial state of the model: 0, "", {"a":10}. KEY=JSON sets one key, ' +
+        'and @FILE those of a JSON object (default: the model’s own; null for keys)',
+    ),
+  ),
+  form: repeatable(
+    text('NAME=VALUE', 'How to read the files, from the list below (default: inferred)'),
+  ),
+  field: repeatable(
+    text(
+      'ROLE=NAME',
+      'Field or column that has a role, as in key=item_id (default: inferred from its name)',
+    ),
   ),
   consistency: withDefault(
     'linearizable',
@@ -99,7 +115,8 @@ export const linearizeCommand = defineCommand({
     `Consistency models: ${consistencyNames.join(', ')}. The last ` +
     `${isolationLevels.length} and causal are transaction isolation levels. N is in the history’s time unit. ` +
     'GUARANTEE is one of ' +
-    `${sessionGuarantees.join(', ')}.`,
+    `${sessionGuarantees.join(', ')}.\n\n` +
+    `Forms: ${formsText}.`,
   positional: argumentList('FILE', 'History files, or - for standard input', 1),
   flags,
   load: async () => {

@@ -23,6 +23,7 @@ import { nextCandidates, findFrontier, frontierOf, type Frontier } from './front
 import { operationText } from '../../../report/text/operationText.ts';
 import type { LongestPrefix, Refused } from '../../../report/text/historyText.ts';
 import { describeShortcutViolation, type Describe } from './shortcutViolation.ts';
+import { initialValue } from '../models/initByKey.ts';
 
 export interface Explanation {
   readonly key: unknown;
@@ -162,8 +163,8 @@ function* describePrefix(
 ): Coroutine<PrefixInfo> {
   const { partition, machine, order } = frontier;
   const rowOf = (op: number): number => partition.rows[op] as number;
-  let value: unknown = model.init;
-  let stateBeforeTail: unknown = model.init;
+  let value = initialValue(model.init, columns.table.value(partition.key));
+  let stateBeforeTail = value;
   let state = machine.initial;
   let changedRow: number | undefined;
   for (let index = 0; index < order.length; index += 1) {

@@ -3,7 +3,8 @@
  * tool means something different by `history.txt`. Text that matches no other format is treated as
  * Bisim's own JSON Lines, whose reader reports what it expected.
  */
-import { recognizeFields } from './foreign/fieldNames.ts';
+import { recognizeFields, type DeclaredFields } from './foreign/fieldNames.ts';
+import type { HistoryForm } from './form.ts';
 
 /**
  * `lines` is Bisim's own format. The two `session` formats are those of isolation checkers, which
@@ -43,7 +44,22 @@ const sessionsStart =
 /** The number of lines to search for a table's header or a log's first operation. */
 const preambleLinesMax = 200;
 
-export function detectFormat(head: string): Format {
+/** The declared formats that have only one syntax. */
+const syntaxes: Partial<Record<HistoryForm['format'] & {}, Format>> = {
+  'jepsen-log': 'jepsen-log',
+  table: 'csv',
+  plume: 'session-lines',
+  dbcop: 'session-json',
+};
+
+export function formatOf(head: string, { format, fields }: HistoryForm): Format {
+  const detected = detectFormat(head, fields);
+  if (format === undefined) return detected === 'lines' && fields !== undefined ? 'json' : detected;
+  const hasRecords = detected === 'edn' || detected === 'csv' || detected === 'json';
+  return syntaxes[format] ?? (hasRecords ? detected : format === 'bisim' ? 'lines' : 'json');
+}
+
+function detectFormat(head: string, fields: DeclaredFields | undefined): Format {
   const text = head.trimStart();
   if (ednStart.test(text)) return 'edn';
   if (sessionsStart.test(text)) return 'session-json';
@@ -52,7 +68,7 @@ export function detectFormat(head: string): Format {
   const lines = text.split('\n', preambleLinesMax).map((line) => line.trimEnd());
   if (sessionLine.test(lines[0] ?? '')) return 'session-lines';
   if (lines.some((line) => jepsenLogLine.test(line))) return 'jepsen-log';
-  return headerDelimiter(lines) === undefined ? 'lines' : 'csv';
+  return headerDelimiter(lines, fields) === undefined ? 'lines' : 'csv';
 }
 
 /**
@@ -92,13 +108,16 @@ function hasJepsenValue({ op, value }: Record<string, unknown>): boolean {
 }
 
 /** The delimiter of the table header, which is the first line that names an operation's fields. */
-export function headerDelimiter(lines: readonly string[]): string | undefined {
+export function headerDelimiter(
+  lines: readonly string[],
+  fields?: DeclaredFields,
+): string | undefined {
   for (const line of lines) {
     // Skips JSON and EDN records, which can look like a header when split at their commas.
     if (/^[\s[(]*\{/.test(line)) continue;
     for (const delimiter of [',', ';', '\t', '|']) {
       const names = line.split(delimiter).map((name) => name.trim().replace(/^"(.*)"$/, '$1'));
-      if (names.length > 2 && recognizeFields(names).size > 2) return delimiter;
+      if (names.length > 2 && recognizeFields(names, fields).size > 2) return delimiter;
     }
   }
   return undefined;

@@ -20,6 +20,8 @@ import {
   lineLengthMax,
   type ReadOptions,
 } from './lineReader.ts';
+import { checkForm, checkNotJepsen, contradiction, type Revision } from './form.ts';
+import { replayable } from './replayable.ts';
 
 const newline = 10;
 const openBrace = 123;
@@ -32,10 +34,39 @@ export async function readHistory(
   source: AsyncIterable<Uint8Array>,
   options: ReadOptions = {},
 ): Promise<Columns> {
+  const open = replayable(source, options.name ?? 'history');
+  return readWhole(options, (reader) => readInto(reader, open(), options));
+}
+
+/**
+ * Calls `read` until it needs no revision of the form. Each revision decides another choice, so
+ * there are few passes, and most files need one.
+ */
+export async function readWhole(
+  options: ReadOptions,
+  read: (reader: LineReader) => Promise<Revision | undefined>,
+  decided: Revision = {},
+): Promise<Columns> {
+  checkForm(options.form ?? {});
+  const reader = new LineReader(options, decided);
+  const revision = await withLineExplained(read(reader));
+  if (revision !== undefined) return readWhole(options, read, { ...decided, ...revision });
+  const columns = reader.columns();
+  const { format, arguments: declared } = reader.form;
+  if (columns.count === 0 && (format === 'table' || format === 'jepsen-log'))
+    throw contradiction('format', format, `${options.name} has no operation in that format`);
+  const source = declared ?? columns.inferredForm?.arguments;
+  if (source === undefined || declared === 'calls') return columns;
+  const { readsReturnCompletions, withUnknownValuesAssigned } =
+    await import('./foreign/jepsenArguments.ts');
+  if (source === 'completions') return withUnknownValuesAssigned(columns);
+  if (!readsReturnCompletions(columns)) return columns;
+  return readWhole(options, read, { ...decided, arguments: 'completions' });
+}
+
+async function withLineExplained<T>(reading: Promise<T>): Promise<T> {
   try {
-    const reader = new LineReader(options);
-    await readInto(reader, source, options);
-    return reader.columns();
+    return await reading;
   } catch (cause) {
     if (!(cause instanceof InvalidLineError)) throw cause;
     const { explainLine } = await import('./historySchema.ts');
@@ -47,12 +78,12 @@ export async function readHistory(
 /** The number of bytes from which the format is detected. It exceeds any header or log line. */
 const headBytes = 1 << 16;
 
-/** Reads one file into `reader`. A history may span several files. */
+/** Reads one file into `reader`, or returns a revision of its form. A history may span several files. */
 export async function readInto(
   reader: LineReader,
   source: AsyncIterable<Uint8Array>,
   { name = 'history', recover = false, history }: ReadOptions,
-): Promise<void> {
+): Promise<Revision | undefined> {
   reader.startFile(name, history === undefined ? name : name.replace(/#\d+$/, ''));
   let { head, stream } = await peek(source, headBytes);
   while (!isPlainJsonLines(head)) {
@@ -61,9 +92,10 @@ export async function readInto(
     if (decoded === undefined) break;
     ({ head, stream } = await peek(decoded, headBytes));
   }
-  if (!nativeLineStart.test(head.toString('latin1', 0, 200))) {
-    const { detectFormat } = await import('./detectFormat.ts');
-    const format = detectFormat(stripByteOrderMark(head).toString('utf8'));
+  const isDeclared = reader.form.format !== undefined || reader.form.fields !== undefined;
+  if (isDeclared || !nativeLineStart.test(head.toString('latin1', 0, 200))) {
+    const { formatOf } = await import('./detectFormat.ts');
+    const format = formatOf(stripByteOrderMark(head).toString('utf8'), reader.form);
     if (format !== 'lines') {
       const { readForeign } = await import('./foreign/foreignHistory.ts');
       const selection = history === undefined ? {} : { history };
@@ -71,7 +103,9 @@ export async function readInto(
     }
   }
   checkSingleHistory(history, name);
-  return readLines(reader, stream);
+  checkNotJepsen(reader.form, name);
+  await readLines(reader, stream);
+  return undefined;
 }
 
 /** Throws if a history other than the first is requested from a format that holds only one. */
@@ -155,19 +189,40 @@ function readFirstChunk(path: string): Buffer | undefined {
  * @throws {@link HistoryError} if the input is unreadable or malformed.
  */
 export async function readHistoryFile(path: string, options: ReadOptions = {}): Promise<Columns> {
-  const namedOptions = { name: path, ...options };
+  return historyFileReader(path)(options);
+}
+
+/** Like `readHistoryFile`, but the result can be called again, even for a pipe. */
+export function historyFileReader(path: string): (options: ReadOptions) => Promise<Columns> {
+  let stream: (() => AsyncIterable<Uint8Array>) | undefined;
+  const open = (file: string, name: string): AsyncIterable<Uint8Array> => {
+    if (file !== '-' && statSync(file, { throwIfNoEntry: false })?.isFile() === true)
+      return readChunks(file);
+    stream ??= replayable(file === '-' ? process.stdin : readChunks(file), name);
+    return stream();
+  };
+  return (options) => readPath(path, { name: path, ...options }, open);
+}
+
+async function readPath(
+  path: string,
+  namedOptions: ReadOptions & { readonly name: string },
+  open: (file: string, name: string) => AsyncIterable<Uint8Array>,
+): Promise<Columns> {
   try {
-    if (path === '-') return await readHistory(process.stdin, namedOptions);
-    if (!path.includes('#')) return await readHistory(readChunks(path), namedOptions);
-    const { parseHistoryPath } = await import('./multipleHistories.ts');
-    const { file, ...selection } = parseHistoryPath(path);
-    return await readHistory(readChunks(file), { ...namedOptions, ...selection });
+    if (path !== '-' && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) {
+      const { readFolder } = await import('./foreign/folder.ts');
+      return await readFolder(path, namedOptions);
+    }
+    const { file, ...selection } = path.includes('#')
+      ? (await import('./multipleHistories.ts')).parseHistoryPath(path)
+      : { file: path };
+    const options = { ...namedOptions, ...selection };
+    return await readWhole(options, (reader) =>
+      readInto(reader, open(file, options.name), options),
+    );
   } catch (cause) {
     if (cause instanceof HistoryError) throw cause;
-    if ((cause as NodeJS.ErrnoException).code === 'EISDIR') {
-      const { readFolder } = await import('./foreign/folder.ts');
-      return readFolder(path, namedOptions);
-    }
     const message = cause instanceof Error ? cause.message : String(cause);
     throw new HistoryError(`${namedOptions.name}: cannot be read: ${message}`, { cause });
   }

@@ -8,6 +8,8 @@
  */
 import type { CompiledModel, Model, Shortcuts } from '../model.ts';
 import { conventionsOf, originOf } from './builtIn.ts';
+import { InitByKey } from './initByKey.ts';
+import { HistoryError } from '../../../base/errors/historyError.ts';
 
 /** The functions that a shortcut never calls, although they decide which orders are legal. */
 const semanticMethods = ['step', 'partition', 'pure', 'hash', 'equal', 'compile'] as const;
@@ -41,6 +43,11 @@ export function compileModel(model: Model): CompiledModel {
   if (cached?.inputs.every((input, at) => input === inputs[at])) return cached.compiled;
   const original = originOf(model, 'step')?.model;
   const fields = fieldsOf(model);
+  const hasKeys = fields.partition !== undefined || original?.name === 'transactions';
+  if (fields.init instanceof InitByKey && !hasKeys) {
+    const problem = `the model ${fields.name} has one state for all keys`;
+    throw new HistoryError(`${problem}: give --init that whole state`);
+  }
   const isKeyed =
     fields.resultUse !== undefined &&
     fields.partition !== undefined &&

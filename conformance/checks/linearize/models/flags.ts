@@ -6,6 +6,7 @@ import { isObject } from '../../../base/collections/isObject.ts';
 import { OK, type Columns } from '../columns.ts';
 import type { CompiledModel } from '../model.ts';
 import { isSuccessWord } from './resultUse.ts';
+import type { HistoryForm } from '../file/form.ts';
 
 const trueWord = /^(?:1|true|t|yes|y|swapped|applied)$/i;
 const falseWord = /^(?:0|false|f|no|n|fail(?:ed|ure)?|mismatch|conflict|rejected)$/i;
@@ -62,11 +63,16 @@ const isDigit = (result: unknown): boolean => [0, 1, '0', '1'].includes(result a
 /**
  * Replaces the flags of locks and transfers by booleans. A 0 is also the success of a C function,
  * and the first fencing token. It is therefore false only if all results are flags, and there is a
- * 1, or another call of its operation returned true.
+ * 1, or another call of its operation returned true. Returns the columns with that guess named.
  */
-export function convertFlagResults(columns: Columns, { conventions = '' }: CompiledModel): void {
-  if (!Object.hasOwn(flagOperations, conventions)) return;
-  const { table, result, op } = columns;
+export function withFlagResults(
+  columns: Columns,
+  { conventions = '' }: CompiledModel,
+  declared: HistoryForm['digits'],
+): Columns {
+  if (!Object.hasOwn(flagOperations, conventions)) return columns;
+  const { table, op } = columns;
+  const result = columns.result.slice();
   const recorded = completedRows(columns, flagOperations[conventions]!)
     .map((row) => ({ row, value: table.value(result[row]!) }))
     .filter(({ value }) => value !== null)
@@ -75,8 +81,18 @@ export function convertFlagResults(columns: Columns, { conventions = '' }: Compi
   const successes = recorded.filter(({ flag }) => flag === true);
   const hasOne = successes.some(({ value }) => isDigit(value));
   const succeededOps = new Set(successes.map(({ row }) => op[row]));
+  let digits: HistoryForm['digits'];
   for (const { row, value, flag } of recorded) {
-    const areDigitsFlags = areAllFlags && (hasOne || succeededOps.has(op[row]));
-    if (flag !== undefined && (areDigitsFlags || !isDigit(value))) result[row] = table.intern(flag);
+    const seemsFlag = areAllFlags && (hasOne || succeededOps.has(op[row]));
+    const isFlag = declared === undefined ? seemsFlag : declared === 'flags';
+    if (isDigit(value) && digits !== 'flags') digits = isFlag ? 'flags' : 'values';
+    if (flag !== undefined && (isFlag || !isDigit(value))) result[row] = table.intern(flag);
   }
+  if (digits === undefined || declared !== undefined) return { ...columns, result };
+  const named = { ...columns, result, inferredForm: { ...columns.inferredForm, digits } };
+  if (hasOne || !areAllFlags) return named;
+  const other = digits === 'flags' ? 'values' : 'flags';
+  const evidence = 'the result 0 may mean false, or success';
+  const doubt = { name: 'digits', chosen: digits, other, evidence } as const;
+  return { ...named, doubts: [...(columns.doubts ?? []), doubt] };
 }

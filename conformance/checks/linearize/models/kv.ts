@@ -12,6 +12,7 @@ import type { Model, RegisterKind, Registers, ValueSteps } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { compared, writeUse } from './resultUse.ts';
 import { builtIn } from './builtIn.ts';
+import { InitByKey, initialValue } from './initByKey.ts';
 
 const kvKinds = {
   get: 'get',
@@ -128,7 +129,10 @@ export function valueStepsOf(columns: Columns, { kinds, init, missing }: Registe
   };
 
   return {
-    initial: table.intern(init),
+    initial: table.intern(initialValue(init, null)),
+    ...(init instanceof InitByKey && {
+      initialOf: (key: number) => table.intern(initialValue(init, table.value(key))),
+    }),
     reads: (row) => {
       const kind = kindOf[op[row] as number];
       return kind === 'get' || (kind === 'cas' && result[row] === falseId && status[row] !== INFO);
@@ -159,7 +163,7 @@ export function inferMissingValue(columns: Columns, init: unknown): unknown {
   for (let row = 0; row < count; row += 1) {
     if (op[row] === getOpIndex && status[row] === OK && result[row] === 0) return null;
   }
-  return init ?? null;
+  return (init instanceof InitByKey ? init.others : init) ?? null;
 }
 
 /**

@@ -25,6 +25,7 @@ import type {
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import { slowYieldMask, yieldMask, type Coroutine } from '../coroutine.ts';
 import { appendValue } from './kv.ts';
+import { initialValue } from './initByKey.ts';
 
 interface RegisterOptions extends Registers {
   /**
@@ -54,7 +55,8 @@ export function registerMachine(
   registers: Registers,
   machineOptions: MachineOptions = {},
 ): Coroutine<Machine> {
-  const options = { ...registers, scratch: scratchOf(columns), ...machineOptions };
+  const init = initialValue(registers.init, columns.table.value(partition.key));
+  const options = { ...registers, init, scratch: scratchOf(columns), ...machineOptions };
   return KvMachine.compile(columns, partition, options);
 }
 

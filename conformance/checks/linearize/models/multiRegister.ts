@@ -6,6 +6,7 @@ import { sameValue, Interner } from '../interner.ts';
 import type { Model } from '../model.ts';
 import { withBigInts } from './bigInts.ts';
 import { transactionUse } from './transactionModel.ts';
+import { initialValue } from './initByKey.ts';
 
 type MicroOperation = readonly [kind: 'r' | 'w', key: unknown, value: unknown];
 
@@ -24,7 +25,7 @@ export function multiRegister(init: unknown): Model<ReadonlyMap<unknown, unknown
         // Interning gives equal keys one object, because a Map compares structured keys by
         // identity.
         const key = keyInterner.value(keyInterner.intern(rawKey));
-        const current = next.has(key) ? next.get(key) : withBigInts(init);
+        const current = next.has(key) ? next.get(key) : withBigInts(initialValue(init, rawKey));
         if (kind === 'w') next.set(key, value);
         else if (status === 'ok' && !sameValue(current, (result as unknown[])[readIndex++])) {
           return undefined;

@@ -17,6 +17,7 @@ import {
   write,
   wholeResult,
 } from './resultUse.ts';
+import { initialValue } from './initByKey.ts';
 
 /** What is known about the operations that have one name and one type of result. */
 interface Observed {
@@ -110,7 +111,8 @@ export class ResultProbe {
       if (operation.result !== null)
         observed.storesResult ||= !this.#areStatesEqual(alteredState, nextState);
     }
-    observed.canFail ||= [nextState, this.#model.init].some(
+    const init = initialValue(this.#model.init, this.#model.partition?.(operation));
+    observed.canFail ||= [nextState, init].some(
       (other) => this.#model.step(other, operation) === undefined,
     );
   }

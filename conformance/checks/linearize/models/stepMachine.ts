@@ -17,6 +17,7 @@ import { registerMachine } from './kvMachine.ts';
 import { fieldsAccessedBy, StaleMachineError, trackFieldAccess } from './fieldTracking.ts';
 import type { AccessedFields } from './fieldTracking.ts';
 import { toModelOperation } from './bigInts.ts';
+import { InitByKey, initialValue } from './initByKey.ts';
 
 /** A `Map` holds at most 2^24 entries. */
 const entriesMax = 2 ** 24 - 1024;
@@ -48,7 +49,7 @@ class StepMachine implements Machine {
     columns: Columns,
     partition: Partition,
     model: CompiledModel,
-    { init = model.init }: MachineOptions,
+    { init = initialValue(model.init, columns.table.value(partition.key)) }: MachineOptions,
   ) {
     this.#columns = columns;
     this.#partition = partition;
@@ -143,8 +144,8 @@ export function* compileMachine(
   if (registers !== undefined)
     return yield* registerMachine(columns, partition, registers, machineOptions);
   // A custom machine always starts in the model's initial state.
-  if (model.compile !== undefined && machineOptions.init === undefined)
-    return yield* model.compile(columns, partition);
+  const hasOwnStart = machineOptions.init !== undefined || model.init instanceof InitByKey;
+  if (model.compile !== undefined && !hasOwnStart) return yield* model.compile(columns, partition);
   const machine = new StepMachine(columns, partition, model, machineOptions);
   yield* machine.compile();
   return machine;
@@ -166,7 +167,9 @@ export function withoutPartitions(model: CompiledModel): CompiledModel {
     step: (state, operation) => {
       const key = partitionIdOf(operation);
       const combined = state as CombinedState;
-      const partitionState = combined.has(key) ? combined.get(key) : init;
+      const partitionState = combined.has(key)
+        ? combined.get(key)
+        : initialValue(init, table.value(key));
       const nextState = model.step(partitionState, operation);
       return nextState === undefined ? undefined : new Map(combined).set(key, nextState);
     },

@@ -6,13 +6,18 @@ import type { Model } from '../model.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import { conventionsOf } from './builtIn.ts';
 import { hasBuiltInMeaning, modelMethods } from './compileModel.ts';
+import { InitByKey } from './initByKey.ts';
 
-export function withInit(model: Model, init: unknown, columns: Columns): Model {
+export function withInit(model: Model, given: unknown, columns: Columns): Model {
+  const lacksOthers = given instanceof InitByKey && given.others === undefined;
+  const init = lacksOthers ? new InitByKey(given.values, model.init) : given;
   const origin = conventionsOf(model);
   if (origin === undefined) return withFields(model, { init });
   const { model: original, registers } = origin;
   const hasOwnStep = model.step !== original.step;
-  if (!hasOwnStep) checkInit(original, init);
+  const states = init instanceof InitByKey ? [init.others, ...init.values.values()] : [init];
+  if (!hasOwnStep && (original.partition !== undefined || !(init instanceof InitByKey)))
+    for (const state of states) checkInit(original, state);
   if (original.name !== 'kv' || registers?.missing !== null) return withFields(model, { init });
   const missing = inferMissingValue(columns, init);
   if (hasOwnStep) {

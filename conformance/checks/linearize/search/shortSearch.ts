@@ -42,7 +42,7 @@ class ShortSearch {
     this.#partition = partition;
     this.#transitions = transitions;
     this.#isLinearized = new Uint8Array(partition.rows.length);
-    this.#state = transitions.initial;
+    this.#state = transitions.initialOf?.(partition.key) ?? transitions.initial;
     this.#stepsLeft = stepsPerOperation * partition.rows.length;
   }
 

@@ -105,6 +105,8 @@ class Sweep {
     this.#rowPartitions = rowPartitions;
     this.#transitions = transitions;
     this.#state = new Int32Array(keyCount).fill(transitions.initial);
+    if (transitions.initialOf !== undefined)
+      for (const key of new Set(rowPartitions)) this.#state[key] = transitions.initialOf(key);
     this.#pendingHead = new Int32Array(keyCount).fill(none);
     this.#pendingNext = new Int32Array(count);
     this.#hasTakenEffect = new Uint8Array(count);

@@ -32,6 +32,7 @@ import {
   type TimelineData,
 } from '../../../report/timeline/data.ts';
 import { compileModel } from '../models/compileModel.ts';
+import { initialValue } from '../models/initByKey.ts';
 
 interface TimelineDataOptions {
   readonly bands?: readonly Band[];
@@ -265,7 +266,7 @@ function* findKeyOrder(
 ): Coroutine<KeyOrder | undefined> {
   const monitored = monitor && (yield* monitor(columns, partition));
   if (monitored?.verdict === 'ok') {
-    const { states } = yield* replay(columns, monitored.order, model);
+    const { states } = yield* replay(columns, partition, monitored.order, model);
     return { isComplete: true, operations: monitored.order, states, refusals: [] };
   }
   const isRefuted = monitored?.verdict === 'violation';
@@ -285,13 +286,13 @@ function* findKeyOrder(
   }
   if (isComplete) {
     const operations = decision.bestRows();
-    const { states } = yield* replay(columns, operations, model);
+    const { states } = yield* replay(columns, partition, operations, model);
     return { isComplete, operations, states, refusals: [] };
   }
   const { order } = yield* findFrontier(columns, decision, model);
   const rowOf = (op: number): number => partition.rows[op] as number;
   const operations = Array.from(order, rowOf);
-  const { states, last: finalState } = yield* replay(columns, operations, model);
+  const { states, last: finalState } = yield* replay(columns, partition, operations, model);
   const candidateRows = nextCandidates(partition, order).slice(0, rejectedOperationsMax).map(rowOf);
   const refusals = candidateRows.map((row) => {
     const operation = toModelOperation(operationAt(columns, row));
@@ -315,6 +316,7 @@ function* isLinearizable(decision: PartitionDecision): Coroutine<boolean> {
 
 function* replay(
   columns: Columns,
+  { key }: Partition,
   rows: readonly number[],
   model: CompiledModel,
 ): Coroutine<{ states: string[]; last: unknown }> {
@@ -322,7 +324,7 @@ function* replay(
     const text = model.describeState?.(state) ?? showValue(state);
     return text.length > stateLengthMax ? `${text.slice(0, stateLengthMax)}…` : text;
   };
-  let finalState = model.init;
+  let finalState = initialValue(model.init, columns.table.value(key));
   let time = -Infinity;
   const states = [describe(finalState)];
   for (const row of rows) {

@@ -22,6 +22,8 @@ import {
   type KeyWriters,
   type Write,
 } from './keyWriters.ts';
+import { InitByKey, initialValue } from '../models/initByKey.ts';
+import { timesOf, unknownTime } from '../../../report/text/operationText.ts';
 
 /**
  * Why one transaction precedes another. The second overwrote the first's write (`ww`), read the
@@ -111,8 +113,8 @@ export class DependencyReader {
   /** Set for a list-append workload, in which every key is a list. */
   #lists: AppendedLists | undefined;
   readonly #options: ReaderOptions;
-  /** The interned initial value of registers. */
-  #initialValueId = 0;
+  /** The interned initial value of each interned key. */
+  readonly #initialValueIds: number[] = [];
   /**
    * Tests whether a value of a key may have been rolled back. Set only if dirty reads are allowed.
    */
@@ -124,9 +126,11 @@ export class DependencyReader {
 
   read(history: readonly Operation[]): Dependencies {
     const { init, allowsDirtyReads } = this.#options;
-    if (!holdsLists(history)) this.#initialValueId = this.#interner.intern(init);
-    else if (sameValue(init ?? [], [])) this.#lists = new AppendedLists();
-    else throw new HistoryError('lists always start empty: remove --init');
+    if (holdsLists(history)) {
+      if (init instanceof InitByKey || !sameValue(init ?? [], []))
+        throw new HistoryError('lists always start empty: remove --init');
+      this.#lists = new AppendedLists();
+    }
     if (allowsDirtyReads) this.#isUncommitted = uncommittedWrites(history);
     history.forEach((operation, historyIndex) =>
       this.#accesses.push(this.#parseTransaction(operation, historyIndex)),
@@ -162,12 +166,18 @@ export class DependencyReader {
    * Converts a value ID to a version number, or back. ID 0 is null, but version 0 must be the
    * initial value, so those two IDs are swapped. All other IDs are their own version numbers.
    */
-  #swapInitialAndNull(id: number): number {
-    return id === this.#initialValueId ? 0 : id === 0 ? this.#initialValueId : id;
+  #swapInitialAndNull(key: number, id: number): number {
+    if (this.#lists !== undefined) return id;
+    const interner = this.#interner;
+    this.#initialValueIds[key] ??= interner.intern(
+      initialValue(this.#options.init, interner.value(key)),
+    );
+    const initialId = this.#initialValueIds[key];
+    return id === initialId ? 0 : id === 0 ? initialId : id;
   }
 
   #formatRead(key: number, version: number): string {
-    const value = this.#interner.value(this.#swapInitialAndNull(version));
+    const value = this.#interner.value(this.#swapInitialAndNull(key, version));
     return `${showValue(value)} for key ${showValue(this.#interner.value(key))}`;
   }
 
@@ -197,7 +207,7 @@ export class DependencyReader {
       if (kind !== 'r') {
         access.writes.set(key, [
           ...(written ?? []),
-          this.#swapInitialAndNull(this.#interner.intern(value)),
+          this.#swapInitialAndNull(key, this.#interner.intern(value)),
         ]);
         continue;
       }
@@ -206,7 +216,7 @@ export class DependencyReader {
       if (operation.status !== 'ok') continue;
       const observedId =
         this.#lists === undefined
-          ? this.#swapInitialAndNull(this.#interner.intern(result))
+          ? this.#swapInitialAndNull(key, this.#interner.intern(result))
           : this.#listVersion(access, key, result, this.#lists);
       const ownWrite = this.#lists === undefined ? written?.at(-1) : undefined;
       if (ownWrite !== undefined) {
@@ -375,7 +385,7 @@ export class DependencyReader {
     first: TransactionAccess,
     second: TransactionAccess,
   ): never {
-    const [valueText, keyText] = [this.#swapInitialAndNull(value), key].map((id) =>
+    const [valueText, keyText] = [this.#swapInitialAndNull(key, value), key].map((id) =>
       showValue(this.#interner.value(id)),
     );
     const ErrorClass = this.#lists === undefined ? RepeatedWrite : OperationError;
@@ -562,10 +572,12 @@ export class DependencyReader {
     accesses: readonly TransactionAccess[],
     isAllowedAtReadCommitted = false,
   ): void {
-    const { process, invoke } = (accesses.at(-1) as TransactionAccess).operation;
+    const { operation: last } = accesses.at(-1) as TransactionAccess;
+    const [invoke, end] = timesOf(last);
+    const time = invoke === unknownTime ? `that ended at time ${end}` : `at time ${invoke}`;
     const version = this.#formatRead(key, value);
     const operations = accesses.map(({ operation }) => operation);
-    const reason = `${anomaly}: the transaction of process ${printable(String(process))} at time ${invoke} ${description} ${version}`;
+    const reason = `${anomaly}: the transaction of process ${printable(String(last.process))} ${time} ${description} ${version}`;
     this.#directAnomalies.push({
       anomaly,
       isAllowedAtReadCommitted,

@@ -6,6 +6,7 @@
 import { FAIL, OK, locatedAt, type Columns } from '../columns.ts';
 import { operationText } from '../../../report/text/operationText.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
+import { initialValue } from '../models/initByKey.ts';
 
 interface InvalidRead {
   readonly verdict: 'violation';
@@ -31,10 +32,11 @@ export function findInvalidEventualRead(
 ): InvalidRead | undefined {
   if (!columns.eventual.includes(1)) return undefined;
   const keys = writesByKey(columns);
-  const initialId = columns.table.intern(init);
+  const { table } = columns;
   for (let row = 0; row < columns.count; row += 1) {
     if (columns.eventual[row] !== 1 || columns.status[row] !== OK) continue;
     const resultId = columns.result[row];
+    const initialId = table.intern(initialValue(init, table.value(columns.key[row]!)));
     const end = respectsRealTime ? (columns.end[row] as number) : Number.MAX_VALUE;
     if (resultId === 0 || resultId === initialId || canHaveBeenWritten(columns, keys, row, end))
       continue;

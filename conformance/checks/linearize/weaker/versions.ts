@@ -16,6 +16,7 @@ import type { ResultUse } from '../model.ts';
 import { compared, ignoredRead, writeUse } from '../models/resultUse.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import { OperationError, type Operation } from '../../../project/binding/operation.ts';
+import { initialValue } from '../models/initByKey.ts';
 
 /** The writes that may have produced the value that a read returned. */
 export interface CandidateWriters {
@@ -67,10 +68,10 @@ export function versionsOf(
     .sort((a, b) => a.invoke - b.invoke);
   const keys = operations.map(({ key }) => table.intern(key));
   const writes = operations.map((operation) => isWrite(operation));
-  const initialId = table.intern(init);
+  const initialIds = operations.map(({ key }) => table.intern(initialValue(init, key)));
   const byValue = writersByValue(
     { operations, keys, writes },
-    { table, init },
+    { table, initialIds },
     requiresUniqueValues,
     history,
   );
@@ -78,7 +79,7 @@ export function versionsOf(
     const valueRead = valueReadBy(operation);
     if (valueRead === undefined) return undefined;
     const id = table.intern(valueRead.value);
-    const value = id === initialId ? 0 : id;
+    const value = id === initialIds[index] ? 0 : id;
     const writers = byValue.get(`${keys[index]}:${value}`) ?? [];
     return {
       writers,
@@ -93,7 +94,9 @@ export function versionsOf(
       : firstTwoSources(operations, candidates, index);
     if (firstSource !== undefined)
       return secondSource !== undefined || candidates.isInitial ? undefined : firstSource;
-    return table.intern(valueReadBy(operations[index] as Operation)?.value) === initialId ? -1 : -2;
+    return table.intern(valueReadBy(operations[index] as Operation)?.value) === initialIds[index]
+      ? -1
+      : -2;
   });
   return { operations, keys, writes, candidateWriters, source, sessions: sessionsOf(operations) };
 }
@@ -195,23 +198,23 @@ export function sessionAccounting(consistency: string): Accounting {
 
 function writersByValue(
   { operations, keys, writes }: Pick<Versions, 'operations' | 'keys' | 'writes'>,
-  { table, init }: { readonly table: Interner; readonly init: unknown },
+  { table, initialIds }: { readonly table: Interner; readonly initialIds: readonly number[] },
   requiresUniqueValues: boolean,
   history: readonly Operation[],
 ): Map<string, number[]> {
   const writers = new Map<string, number[]>();
-  const initialId = table.intern(init);
-  const initialText = initialId === 0 ? 'null' : `null or ${showValue(init)}`;
   operations.forEach((operation, index) => {
     if (writes[index] !== true) return;
     const { op, value: argument } = operation;
     const written = op === 'cas' ? (argument as unknown[])[1] : op === 'delete' ? null : argument;
     const id = table.intern(written);
+    const initialId = initialIds[index]!;
     const value = id === initialId ? 0 : id;
     const versionKey = `${keys[index]}:${value}`;
     const previous = writers.get(versionKey);
     if (requiresUniqueValues && (previous !== undefined || value === 0)) {
       const message = `${op} writes ${showValue(written)} to ${showValue(operation.key)}`;
+      const initialText = initialId === 0 ? 'null' : `null or ${showValue(table.value(initialId))}`;
       const earlier = history.indexOf(operations[previous?.[0] ?? -1] as Operation);
       throw new OperationError(history.indexOf(operation), message, {
         ...(earlier === -1 ? {} : { earlier }),

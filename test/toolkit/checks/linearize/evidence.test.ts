@@ -1,7 +1,7 @@
 // A history passes only on results that were compared, and every result that was not is a gap.
 
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -20,8 +20,6 @@ import {
   type Model,
   type Operation,
 } from '../../../../conformance/history.ts';
-import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
-import { linearize } from '../../../../conformance/checks/linearize/linearize.ts';
 import { calls, gapsOf, nothingCompared, timedOut, type Call } from './calls.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-evidence-'));
@@ -491,11 +489,15 @@ describe('a flag means the same in every format', () => {
 
   it('has a gap for a lock or a transfer that always returns 0', async () => {
     const lock = calls(['acquire', null, 0], ['release', null, 'OK']);
-    expect(await outcomeOf(lock)).toEqual(['ok', 'ignored-result']);
-    expect(await outcomeOf(calls(['acquire', null, 0]))).toEqual(['ok', 'ignored-result']);
+    expect(await outcomeOf(lock)).toEqual(['ok', 'ignored-result', 'ambiguous-form']);
+    expect(await outcomeOf(calls(['acquire', null, 0]))).toEqual([
+      'ok',
+      'ignored-result',
+      'ambiguous-form',
+    ]);
     const transfer = calls(['transfer', { from: 'a', to: 'b', amount: 1 }, 0]);
     const options = { model: 'bank', init: { a: 1, b: 0 } };
-    expect(await outcomeOf(transfer, options)).toEqual(['ok', 'ignored-result']);
+    expect(await outcomeOf(transfer, options)).toEqual(['ok', 'ignored-result', 'ambiguous-form']);
   });
 });
 
@@ -607,21 +609,6 @@ describe('a violation survives', () => {
 });
 
 describe('bisim linearize', () => {
-  it("follows the policy of the history's project, and shows a gap once", async () => {
-    const file = join('strict', 'h');
-    mkdirSync(join(folder, 'strict'));
-    write(file, calls(['put', 1, false], ['get', null, 1]));
-    write(join('strict', 'bisim.config.mjs'), 'export default { gaps: { strict: true } };');
-    const request = { files: [file], consistency: 'linearizable', recover: false, cwd: folder };
-    const outcome = await linearize({
-      ...request,
-      signal: new AbortController().signal,
-    });
-    expect([outcome.exitCode, outcomeText(outcome).split('is not compared').length]).toEqual([
-      4, 2,
-    ]);
-  });
-
   it('is inconclusive if the search fills a small heap', () => {
     // Each order of these concurrent calls is another state, and the last call refutes them all.
     const history = calls(

@@ -4,10 +4,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { linearizeFiles } from '../../../../conformance/history.ts';
+import { initByKey, linearizeFiles } from '../../../../conformance/history.ts';
 import type { Operation } from '../../../../conformance/history.ts';
 import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
 import { seedOfTier } from '../../../tier.ts';
+import { calls } from './calls.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-first-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -81,5 +82,57 @@ describe('a store that reads missing keys as 0', () => {
     expect(await verdictOf([initialRead, deletion, readAfterDelete, staleRead], { init: 0 })).toBe(
       'violation',
     );
+  });
+});
+
+describe('a store whose keys start with their own values', () => {
+  const start = (key: unknown): string => `start of ${String(key)}`;
+
+  function prefilled(history: readonly Operation[]): Operation[] {
+    return history.map((operation) => {
+      const filled = (value: unknown): unknown => value ?? start(operation.key);
+      if (operation.op === 'get') return { ...operation, result: filled(operation.result) };
+      if (operation.op !== 'cas') return operation;
+      return { ...operation, value: (operation.value as unknown[]).map(filled) };
+    });
+  }
+
+  const asTransactions = (history: readonly Operation[]): Operation[] =>
+    history.map(({ op, key, value, result, ...rest }) =>
+      op === 'get'
+        ? { ...rest, op: 'txn', value: [['r', key, null]], result: [result] }
+        : { ...rest, op: 'txn', value: [['w', key, value]], result: [] },
+    );
+
+  it.each([
+    ...['linearizable', 'sequential', 'causal', 'session'].map((level) => [level, false] as const),
+    ...['strict-serializable', 'snapshot-isolation'].map((level) => [level, true] as const),
+  ])('gets the same verdict at %s as an empty one', async (consistency, hasTransactions) => {
+    const verdicts = new Set<string>();
+    for (let run = 0; run < 30; run += 1) {
+      const random = randomFrom(seedOfTier + run);
+      const kinds = hasTransactions || run % 2 === 0 ? ['get', 'put'] : ['get', 'put', 'cas'];
+      const shape = { ...smallShape(random), operations: 9, keys: 2, fail: 0, unique: true, kinds };
+      const generated = generate(shape, random);
+      const history = run % 3 === 0 ? generated : corrupt(generated, random);
+      const init = initByKey(
+        Object.fromEntries(history.map(({ key }) => [String(key), start(key)])),
+      );
+      const verdict = (operations: readonly Operation[], settings: Settings): Promise<string> =>
+        verdictOf(hasTransactions ? asTransactions(operations) : operations, settings).catch(
+          (cause: Error) => cause.name,
+        );
+      const expected = await verdict(history, { consistency });
+      const actual = await verdict(prefilled(history), { consistency, init, timeline: {} });
+      expect(actual, `seed ${seedOfTier + run}`).toBe(expected);
+      verdicts.add(expected);
+    }
+    expect([...verdicts]).toEqual(expect.arrayContaining(['ok', 'violation']));
+  });
+
+  it('may be a queue for each key', async () => {
+    const history = calls(['dequeue', null, 1], ['dequeue', null, null, { key: 'other' }]);
+    expect(await verdictOf(history, { init: initByKey({ k: [1] }) })).toBe('ok');
+    expect(await verdictOf(history, { init: initByKey({ other: [1] }) })).toBe('violation');
   });
 });

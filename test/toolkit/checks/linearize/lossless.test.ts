@@ -22,7 +22,9 @@ async function check(text: string, options: LinearizeOptions = {}): Promise<File
 
 async function read(...chunks: string[]) {
   const columns = await readHistory(Readable.from(chunks.map((each) => Buffer.from(each))));
-  return { operations: operationsOf(columns), gaps: readingGaps(columns) };
+  // To be short, some samples have completions without calls.
+  const gaps = readingGaps(columns).filter(({ id }) => id !== 'missing-outcomes');
+  return { operations: operationsOf(columns), gaps };
 }
 
 // Each group has values that a careless reader would merge.

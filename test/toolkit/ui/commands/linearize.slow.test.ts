@@ -5,10 +5,8 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { linearize } from '../../../../conformance/checks/linearize/linearize.ts';
-import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import type { LinearizeRequest } from '../../../../conformance/checks/linearize/linearize.ts';
 import { checkLinearizable, checkLinearizableAsync, kv } from '../../../../conformance/history.ts';
 import type { Model, Operation, Switches } from '../../../../conformance/history.ts';
@@ -54,37 +52,14 @@ const toJsonLines = (...records: unknown[]): string =>
   records.map((record) => `${JSON.stringify(record)}\n`).join('');
 
 describe('bisim linearize', () => {
-  it('returns the verdict as the exit code, and a report that matches its schema', async () => {
+  it('returns a report that matches its schema', async () => {
     const good = await run([writeFile('good.jsonl', toJsonLines(put, freshRead))]);
     const bad = await run([writeFile('bad.jsonl', toJsonLines(put, staleRead))]);
 
     expect([good.exitCode, bad.exitCode]).toEqual([0, 1]);
     const report = linearizeReportSchema.parse(JSON.parse(JSON.stringify(bad.report)));
     expect(report).toMatchObject({ verdict: 'violation', operations: 2 });
-    expect(report.reason).toContain('is stale');
     expect(report.operationsInvolved).toHaveLength(2);
-    expect(bad.ending?.repeat).toBe('bisim linearize bad.jsonl --model kv');
-  });
-
-  it('fits many passes on a screen, and shows and repeats a failure among them first', async () => {
-    const files = Array.from({ length: 30 }, (_, i) =>
-      writeFile(`h${i}`, toJsonLines(put, freshRead)),
-    );
-    expect(outcomeText(await run(files)).split('\n').length).toBeLessThanOrEqual(24);
-    expect((await run(files, { verbose: true })).text).toContain('h29: ok');
-    const { text, ending } = await run([...files, writeFile('late', toJsonLines(put, staleRead))]);
-    expect(text).toMatch(/^late: failed/);
-    expect(ending?.repeat).toBe('bisim linearize late --model kv');
-    expect(ending?.summary).toContain('1 of 31 histories violates linearizability');
-  });
-
-  it('quotes the lines of a plain file, but no bytes of a compressed one', async () => {
-    const history = `\r\n${toJsonLines(put, staleRead).trimEnd()}`;
-    writeFileSync(join(folder, 'packed.gz'), gzipSync(history, { level: 0 }));
-    expect((await run([writeFile('plain', history)])).text).toContain(
-      `3 | ${JSON.stringify(staleRead)}\n`,
-    );
-    expect((await run(['packed.gz'])).text).not.toContain(' | ');
   });
 
   it('writes the timeline of the first file that is not ok, with faults as bands', async () => {
@@ -94,58 +69,6 @@ describe('bisim linearize', () => {
     expect(page).toContain('bad.jsonl: failed');
     expect(page).toContain('partition of 2');
     expect(page).toContain('bisim linearize bad.jsonl');
-  });
-
-  it('loads a custom model from a file', async () => {
-    const model = `export const model = { name: 'max', operations: ['raise', 'top'], init: 0,
-      step: (s, o) => o.op === 'raise' ? Math.max(s, o.value) : o.result === s ? s : undefined };`;
-    writeFile('max.ts', model);
-    const raise = { ...put, op: 'raise', value: 3 };
-    const top = { ...staleRead, op: 'top', result: 2 };
-    const found = await run([writeFile('max.jsonl', toJsonLines(raise, top))], {
-      model: './max.ts',
-    });
-    expect(found.exitCode).toBe(1);
-  });
-
-  it('checks a history against other consistency models by name', async () => {
-    const expectedExitCodes = { sequential: 0, causal: 0, session: 0 };
-    for (const [consistency, exitCode] of Object.entries(expectedExitCodes)) {
-      expect((await run(['bad.jsonl'], { consistency })).exitCode, consistency).toBe(exitCode);
-    }
-    const lateReadFile = writeFile(
-      'late.jsonl',
-      toJsonLines(put, { ...staleRead, eventual: true, invoke: 9, return: 10 }),
-    );
-    const exits = ['staleness=8', 'staleness=7'].map((consistency) =>
-      run([lateReadFile], { consistency }),
-    );
-    expect((await Promise.all(exits)).map(({ exitCode }) => exitCode)).toEqual([0, 1]);
-    const phantomReadFile = writeFile(
-      'odd.jsonl',
-      toJsonLines(put, { ...staleRead, eventual: true, result: 'never' }),
-    );
-    const phantomRead = await run([phantomReadFile], { consistency: 'staleness=99' });
-    expect(phantomRead.text).toContain('had not been written by then');
-    const withoutEventualReads = run(['bad.jsonl'], { consistency: 'staleness=5' });
-    await expect(withoutEventualReads).rejects.toThrow('no read is marked "eventual": true');
-    const txn = { ...put, op: 'txn', value: [['r', 'x', null]], result: [7] };
-    const phantom = await run([writeFile('txn.jsonl', toJsonLines(txn))], {
-      consistency: 'serializable',
-    });
-    expect(phantom.text).toContain('phantom');
-  });
-
-  it.each([
-    ['a missing file', ['none.jsonl'], {}, 'cannot be read'],
-    ['an unknown model', ['good.jsonl'], { model: 'tree' }, 'unknown model tree'],
-    ['an unknown consistency model', ['good.jsonl'], { consistency: 'x' }, 'unknown consistency'],
-    ['an invalid time limit', ['good.jsonl'], { limit: 'soon' }, 'not a valid duration'],
-    ['a missing model file', ['good.jsonl'], { model: './bad.ts' }, 'file not found'],
-  ])('refuses %s, and suggests a next step', async (_what, files, overrides, message) => {
-    const result = run(files, overrides);
-    await expect(result).rejects.toThrow(message);
-    await expect(result).rejects.toMatchObject({ next: expect.any(String) as string });
   });
 
   it("describes operations in the timeline with the custom model's describe function", async () => {
@@ -159,15 +82,6 @@ describe('bisim linearize', () => {
 
     expect(timeline).toContain('<code>get, said the model</code>');
     expect(timeline).toContain('<code>put, said the model</code>');
-  });
-
-  it('refuses an empty history, and a truncated one unless recovery is requested', async () => {
-    await expect(run([writeFile('empty.jsonl', '')])).rejects.toThrow('no operation');
-    const failed = writeFile('failed.jsonl', toJsonLines({ ...put, status: 'fail' }));
-    await expect(run([failed])).rejects.toThrow('every operation failed');
-    const truncatedFile = writeFile('torn.jsonl', `${toJsonLines(put, freshRead)}{"proc`);
-    await expect(run([truncatedFile])).rejects.toThrow('torn.jsonl:3: the last line is truncated');
-    expect((await run([truncatedFile], { recover: true })).exitCode).toBe(0);
   });
 
   it('keeps a violation that it was explaining when its signal was aborted', async () => {

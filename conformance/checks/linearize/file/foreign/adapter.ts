@@ -6,23 +6,42 @@
 import type { FormatDefaults } from '../../columns.ts';
 import { HistoryError } from '../../../../base/errors/historyError.ts';
 import { valueReturningOps } from '../lineReader.ts';
+import type { Revision } from '../form.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
+/** A symbol, so that the reader does not take it for a field of the file. */
+export const origin: unique symbol = Symbol('origin');
+
+/** A record in Bisim's format. */
+export type ConvertedRecord = Fields & {
+  readonly [origin]?: {
+    /** Its line, if that is not the line of the record that was just converted. */
+    readonly line?: number;
+    /** Set if the call was not recorded, so that its time is only a lower bound. */
+    readonly isTimeUnknown?: boolean;
+  };
+};
+
 export interface Adapter {
-  /**
-   * Converts a record to records in Bisim's format. Returns none if it is not a client operation.
-   */
-  convert(record: Fields): readonly Fields[];
-  /** Called after the last record. Throws for problems that only the whole file reveals. */
-  finish?(): void;
-  /** The fields that `convert` has ignored so far. */
-  readonly ignoredFields?: Iterable<string>;
+  /** Returns no records if this one is not a client operation, or must wait for a later one. */
+  convert(record: Fields, line: number): readonly ConvertedRecord[];
+  /** Called after the last record. Returns a result if the file must be read again, in that form. */
+  revision?(): Promise<Revision | undefined>;
+  /** Returns the records that were still waiting. Throws for problems of the whole file. */
+  finish?(): readonly ConvertedRecord[];
   /** The defaults that the source format implies. They are known once all records are converted. */
   readonly formatDefaults?: FormatDefaults | undefined;
 }
 
-const writeOperations = ['put', 'write', 'append', 'add', 'enqueue', 'push'];
+export const writeOperations: readonly string[] = [
+  'put',
+  'write',
+  'append',
+  'add',
+  'enqueue',
+  'push',
+];
 
 /**
  * Detects a required field that no record of a history has. A single record may omit a field whose

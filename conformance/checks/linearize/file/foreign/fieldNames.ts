@@ -43,21 +43,35 @@ for (const [field, aliases] of Object.entries(fieldAliases) as [Field, string][]
   }
 }
 
-/** Recognizes fields among a record's keys. Returns a map from each recognized field to its key. */
-export function recognizeFields(keys: readonly string[]): ReadonlyMap<Field, string> {
+export const fieldRoles: readonly string[] = Object.keys(fieldAliases);
+
+export type DeclaredFields = Readonly<Partial<Record<Field, string>>>;
+
+/**
+ * Recognizes fields among a record's keys. Returns a map from each recognized field to its key. A
+ * declared role has no aliases, and its key has no other role.
+ */
+export function recognizeFields(
+  keys: readonly string[],
+  declared: DeclaredFields = {},
+): ReadonlyMap<Field, string> {
+  const declarations = Object.entries(declared) as [Field, string][];
   const best = new Map<Field, { readonly name: string; readonly rank: number }>();
   for (const name of keys) {
+    if (declarations.some(([, each]) => each === name)) continue;
     const normalized = name.toLowerCase().replace(/[^a-z]/g, '');
     const withoutSuffix = normalized.replace(timeSuffix, '');
     const timeMatches = (fieldsByAlias.get(withoutSuffix) ?? []).filter(({ field }) =>
       isTime(field),
     );
     for (const { field, rank } of fieldsByAlias.get(normalized) ?? timeMatches) {
+      if (field in declared) continue;
       const bestSoFar = best.get(field);
       if (bestSoFar === undefined || rank < bestSoFar.rank) best.set(field, { name, rank });
     }
   }
   const fields = new Map([...best].map(([field, { name }]) => [field, name]));
+  for (const [field, name] of declarations) if (keys.includes(name)) fields.set(field, name);
   // `ret` and `response` are ambiguous. They are the end time if the record has a start time and no
   // better name for the end, and otherwise the result.
   if (fields.has('result') && fields.get('result') === fields.get('return')) {

@@ -6,8 +6,8 @@
 import { createReadStream, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Columns } from '../../columns.ts';
-import { readHistoryFile, readInto } from '../historyFile.ts';
-import { LineReader, type ReadOptions } from '../lineReader.ts';
+import { readHistoryFile, readInto, readWhole } from '../historyFile.ts';
+import type { ReadOptions } from '../lineReader.ts';
 import { HistoryError } from '../../../../base/errors/historyError.ts';
 
 export async function readFolder(
@@ -28,10 +28,12 @@ export async function readFolder(
       `${name}: no history found in this directory: pass the files explicitly`,
     );
   }
-  const reader = new LineReader(options);
-  for (const client of clients) {
-    const bytes = createReadStream(join(path, client));
-    await readInto(reader, bytes, { ...options, name: `${name}/${client}` });
-  }
-  return reader.columns();
+  return readWhole(options, async (reader) => {
+    for (const client of clients) {
+      const bytes = createReadStream(join(path, client));
+      const revision = await readInto(reader, bytes, { ...options, name: `${name}/${client}` });
+      if (revision !== undefined) return revision;
+    }
+    return undefined;
+  });
 }

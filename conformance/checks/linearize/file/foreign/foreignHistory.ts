@@ -9,9 +9,12 @@ import { isNativeRecord, type Format } from '../detectFormat.ts';
 import { checkSingleHistory } from '../historyFile.ts';
 import { HistoryFileError, lacksLocation, type LineReader } from '../lineReader.ts';
 import { HistoryError } from '../../../../base/errors/historyError.ts';
-import type { Adapter, Fields } from './adapter.ts';
+import { HeapLimit } from '../../../../base/limits/heapLimit.ts';
+import { checkNotJepsen, contradiction, type HistoryForm, type Revision } from '../form.ts';
+import { origin, type Adapter, type ConvertedRecord, type Fields } from './adapter.ts';
 import { recognizeFields } from './fieldNames.ts';
-import { isJepsen, JepsenAdapter, readJepsenLog } from './jepsen.ts';
+import { isJepsen, JepsenAdapter } from './jepsen.ts';
+import { readJepsenLog } from './jepsenLog.ts';
 import { NamedFieldsAdapter } from './namedFields.ts';
 import { isPorcupine, PorcupineAdapter } from './porcupine.ts';
 import { initialValueOf, readObjectRecords } from './objectRecords.ts';
@@ -36,56 +39,72 @@ export interface ForeignSource {
   readonly reader: LineReader;
 }
 
+/** Returns a result if the file must be read again in that form. The reader is then useless. */
 export async function readForeign(
   bytes: AsyncIterable<Buffer>,
   format: Exclude<Format, 'lines'>,
   source: ForeignSource,
-): Promise<void> {
-  const { reader } = source;
-  const text = decodeUtf8(bytes, source.name);
+): Promise<Revision | undefined> {
+  const { reader, name } = source;
+  const text = decodeUtf8(bytes, name);
   let adapter: Adapter | undefined;
   let initialValue: unknown;
+  /** An error may be due to the wrong form, so it waits until the whole file has been surveyed. */
+  let failure: HistoryError | undefined;
   for await (const { record, line, init } of await splitRecords(text, format, source)) {
     initialValue ??= init;
     if (typeof record !== 'object' || record === null || Array.isArray(record)) {
       reader.record(record, line);
       continue;
     }
-    if (isAnnotation(record as Fields)) {
+    if (isAnnotation(record as Fields, reader.form)) {
       initialValue ??= initialValueOf(record as Fields);
-      if (recognizeFields(Object.keys(record)).has('result')) reader.skippedLines.push(line);
+      if (recognizeFields(Object.keys(record)).has('result')) reader.log.skippedLines.push(line);
       continue;
     }
-    adapter ??= adapterFor(record as Fields);
+    adapter ??= adapterFor(record as Fields, format, source, line);
     try {
-      for (const converted of adapter.convert(record as Fields)) reader.record(converted, line);
+      const converted = adapter.convert(record as Fields, line);
+      if (failure === undefined) addRecords(reader, converted, line);
     } catch (cause) {
-      if (!lacksLocation(cause)) throw cause;
-      throw new HistoryFileError(source.name, line, cause.message, cause);
+      if (!(cause instanceof HistoryError) || cause instanceof HeapLimit) throw cause;
+      failure ??= lacksLocation(cause)
+        ? new HistoryFileError(name, line, cause.message, cause)
+        : cause;
+      if (adapter.revision === undefined) throw failure;
     }
   }
+  const revision = await adapter?.revision?.();
+  if (revision !== undefined) return revision;
+  if (failure !== undefined) throw failure;
   try {
-    adapter?.finish?.();
+    addRecords(reader, adapter?.finish?.() ?? [], 0);
   } catch (cause) {
-    throw new HistoryError(`${source.name}: ${(cause as Error).message}`, { cause });
+    if (!lacksLocation(cause)) throw cause;
+    throw new HistoryError(`${name}: ${cause.message}`, { cause });
   }
-  for (const field of adapter?.ignoredFields ?? []) reader.noteIgnoredField(field);
   const formatDefaults = {
-    ...(initialValue === undefined ? {} : { init: initialValue }),
     // `timeless` means that the format has no timestamps.
     ...(format.startsWith('session') ? { timeless: true as const } : {}),
     ...adapter?.formatDefaults,
+    ...(initialValue === undefined ? {} : { init: initialValue, isInitGuessed: false }),
   };
-  if (Object.keys(formatDefaults).length > 0) reader.facts.suggested = formatDefaults;
+  if (Object.keys(formatDefaults).length > 0) reader.log.facts.suggested = formatDefaults;
+  return undefined;
+}
+
+function addRecords(reader: LineReader, records: readonly ConvertedRecord[], line: number): void {
+  for (const record of records)
+    reader.record(record, record[origin]?.line ?? line, record[origin]?.isTimeUnknown);
 }
 
 /**
  * Returns true for a record that describes the run, such as the start of a fault, instead of a
  * client operation.
  */
-function isAnnotation(record: Fields): boolean {
+function isAnnotation(record: Fields, form: HistoryForm): boolean {
   if ('f' in record || 'op' in record || 'Input' in record) return false;
-  const fields = recognizeFields(Object.keys(record));
+  const fields = recognizeFields(Object.keys(record), form.fields);
   return !(['process', 'op', 'key', 'value'] as const).some((field) => fields.has(field));
 }
 
@@ -105,10 +124,35 @@ async function splitRecords(
   return readTableRecords(text, source);
 }
 
-function adapterFor(firstRecord: Fields): Adapter {
-  if (isNativeRecord(firstRecord)) return { convert: (record) => [record] };
-  if (isJepsen(firstRecord)) return new JepsenAdapter();
-  return isPorcupine(firstRecord) ? new PorcupineAdapter() : new NamedFieldsAdapter();
+type RecordKind = 'bisim' | 'jepsen' | 'porcupine' | 'records';
+
+/** The formats whose name follows from their syntax. */
+const formatsBySyntax: Partial<Record<Format, HistoryForm['format'] & {}>> = {
+  'jepsen-log': 'jepsen-log',
+  'session-lines': 'plume',
+  'session-json': 'dbcop',
+};
+
+function adapterFor(first: Fields, syntax: Format, source: ForeignSource, line: number): Adapter {
+  const { reader, name } = source;
+  const kind = recordKindOf(first, reader.form);
+  const isTable = syntax === 'csv' && kind !== 'jepsen';
+  reader.log.infer('format', formatsBySyntax[syntax] ?? (isTable ? 'table' : kind));
+  if (kind === 'jepsen') return new JepsenAdapter(reader);
+  checkNotJepsen(reader.form, name);
+  if (kind === 'bisim') return { convert: (record) => [record] };
+  if (kind === 'records') return new NamedFieldsAdapter(reader.log, reader.form.fields ?? {});
+  if (isPorcupine(first)) return new PorcupineAdapter(reader.log);
+  const { message } = contradiction('format', kind, 'this record lacks Input, Call or Return');
+  throw new HistoryFileError(name, line, message);
+}
+
+function recordKindOf(first: Fields, { format, fields }: HistoryForm): RecordKind {
+  if (format === 'bisim' || format === 'jepsen' || format === 'porcupine') return format;
+  if (format === 'records' || fields !== undefined) return 'records';
+  if (isNativeRecord(first)) return 'bisim';
+  if (isJepsen(first)) return 'jepsen';
+  return isPorcupine(first) ? 'porcupine' : 'records';
 }
 
 /** Decodes UTF-8 chunks. Invalid bytes cause an error that gives their line. */

@@ -34,8 +34,8 @@ export async function* readObjectRecords(
   }
   edn.finish(reader);
   const truncatedLine = splitter.end();
-  if (truncatedLine !== undefined) reader.facts.torn = truncatedLine;
-  else if (splitter.unclosedLine !== undefined) reader.facts.unclosedAt = splitter.unclosedLine;
+  if (truncatedLine !== undefined) reader.log.facts.torn = truncatedLine;
+  else if (splitter.unclosedLine !== undefined) reader.log.facts.unclosedAt = splitter.unclosedLine;
   if (truncatedLine === undefined || recover) return selector.checkSelection(name, history);
   const problem = 'the record that starts here is truncated; use --recover to skip it';
   throw new HistoryFileError(name, truncatedLine, problem);

@@ -29,11 +29,11 @@ export async function* readSessionLines(
   const transactions = new Map<string, Transaction>();
   for await (const { text, line } of textLines(source, name)) {
     if (text.trim() === '') continue;
-    if (reader.facts.torn !== undefined) failInvalidLine(name, reader.facts.torn);
+    if (reader.log.facts.torn !== undefined) failInvalidLine(name, reader.log.facts.torn);
     const match = sessionLine.exec(text.trim());
     if (match === null) {
       if (!recover) failInvalidLine(name, line);
-      reader.facts.torn = line;
+      reader.log.facts.torn = line;
       continue;
     }
     const [, kind, , , , txn] = match;

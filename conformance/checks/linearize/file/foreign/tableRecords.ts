@@ -12,10 +12,12 @@ import {
   HistoryFileError,
   lineLengthMax,
   valueReturningOps,
+  type LineReader,
 } from '../lineReader.ts';
 import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
 import { canonicalOperation, recognizeFields, type Field } from './fieldNames.ts';
-import { Spellings } from './spellings.ts';
+import { showValue } from '../../../../base/text/showValue.ts';
+import { reportMerged, Spellings, type ResolvedSpellings } from './spellings.ts';
 import { textLines, type TextLine } from './textLines.ts';
 
 export async function* readTableRecords(
@@ -26,7 +28,8 @@ export async function* readTableRecords(
   let names: readonly string[] | undefined;
   const columnOf: Partial<Record<Field, number>> = {};
   const [process, key, value] = [new Spellings(), new Spellings(), new Spellings()];
-  const spellings = { process, key, value, from: value, to: value, result: value };
+  const spellings = { process, key };
+  const { fields: declaredFields } = reader.form;
   const distinct: Set<string>[] = [];
   // The meaning of a spelling such as 3.20 depends on the whole file, so the rows from there on wait.
   const waiting: string[] = [];
@@ -42,7 +45,7 @@ export async function* readTableRecords(
   };
   for await (const textLine of textLines(source, name)) {
     if (splitter === undefined) {
-      const delimiter = headerDelimiter([textLine.text]);
+      const delimiter = headerDelimiter([textLine.text], declaredFields);
       if (delimiter === undefined) continue;
       splitter = new RowSplitter(name, delimiter);
     }
@@ -52,8 +55,8 @@ export async function* readTableRecords(
     if (names === undefined) {
       names = cells.map((cell) => cell.trim());
       const repeated = names.find((each, at, all) => each !== '' && all.indexOf(each) < at);
-      if (repeated !== undefined) reader.noteIgnoredField(repeated);
-      for (const [field, title] of recognizeFields(names))
+      if (repeated !== undefined) reader.log.ignoreField(repeated);
+      for (const [field, title] of recognizeFields(names, declaredFields))
         columnOf[field] = names.lastIndexOf(title);
       continue;
     }
@@ -63,7 +66,7 @@ export async function* readTableRecords(
       throw new HistoryFileError(name, line, `${problem} ${JSON.stringify(delimiter)}`);
     }
     if (textLine.lacksLineBreak && cells.length < names.length) {
-      reader.facts.torn = line;
+      reader.log.facts.torn = line;
       if (recover) break;
       throw new HistoryFileError(name, line, 'the last row is truncated; use --recover to skip it');
     }
@@ -71,11 +74,14 @@ export async function* readTableRecords(
     const isWrite = storingOperations.includes(op);
     const readField = valueReturningOps.includes(op) && ('result' in columnOf ? 'result' : 'value');
     let mustWait = waiting.length > 0;
+    const keyCell = cells[columnOf.key ?? cells.length] ?? '';
     for (const field of dataFields) {
       const cell = cells[columnOf[field] ?? cells.length] ?? '';
       if ((cell === '' && field !== readField) || (isWrite && field === 'result')) continue;
-      const isWritten = field === 'key' || field === 'process' || (isWrite && field !== 'from');
-      spellings[field].note(cell, isWritten);
+      if (field === 'key' || field === 'process') spellings[field].noteWrite(cell, '');
+      else if (isWrite && field !== 'from') value.noteWrite(cell, keyCell);
+      else if (field === readField && cell !== '') value.noteRead(cell, keyCell);
+      else value.note(cell);
       mustWait ||= cell !== String(parse(cell) ?? '');
     }
     noteRetained(textLine.text.length);
@@ -83,10 +89,32 @@ export async function* readTableRecords(
     else yield toRecord(cells, line);
   }
   if (waiting.length === 0) return;
-  for (const each of [process, key, value]) each.resolve(parse, reader.mergedSpellings);
-  for (const field of dataFields) distinct[columnOf[field] ?? -1] = spellings[field].distinct;
-  reader.files.at(-1)!.spellings = { key: key.unusual, value: value.unusual };
+  const resolved = resolveSpellings({ process, key, value }, parse, reader);
+  for (const field of dataFields) {
+    const role = field === 'process' || field === 'key' ? field : 'value';
+    distinct[columnOf[field] ?? -1] = resolved[role].distinct;
+  }
   for (const row of waiting) yield toRecord(...(JSON.parse(row) as [string[], number]));
+}
+
+type Role = 'process' | 'key' | 'value';
+
+function resolveSpellings(
+  spellings: Record<Role, Spellings>,
+  parse: (cell: string) => unknown,
+  reader: LineReader,
+): Record<Role, ResolvedSpellings> {
+  const resolve = (role: Role): ResolvedSpellings =>
+    spellings[role].resolve(parse, reader.form.spellings);
+  const [process, key, value] = [resolve('process'), resolve('key'), resolve('value')];
+  reader.files.at(-1)!.spellings = { key: key.unusual, value: value.unusual };
+  reportMerged(value.merged, reader);
+  const [texts] = [...value.separated, ...key.separated, ...process.separated];
+  if (texts !== undefined) {
+    const evidence = `the spellings ${showValue(texts)} may be one value`;
+    reader.log.infer('spellings', 'distinct', { other: 'equal', evidence });
+  }
+  return { process, key, value };
 }
 
 const dataFields = ['process', 'key', 'value', 'from', 'to', 'result'] as const;

@@ -1,0 +1,59 @@
+/** What the readers of a history inferred or left out. It becomes part of the columns. */
+import type { Gap } from '../../../base/verdict/findings.ts';
+import type { Columns } from '../columns.ts';
+import type { FormChoice, Doubt, HistoryForm } from './form.ts';
+
+const ignoredFieldsMax = 100;
+
+export class ReadingLog {
+  readonly facts: { -readonly [K in 'torn' | 'unclosedAt' | 'suggested']?: Columns[K] & {} } = {};
+  readonly skippedLines: number[] = [];
+  readonly mergedSpellings: string[][] = [];
+  /** The gaps that only the reader of one format knows. */
+  readonly gaps: Gap[] = [];
+  readonly #declared: HistoryForm;
+  #inferred: HistoryForm = {};
+  readonly #doubts: Doubt[] = [];
+  /** Maps each field to the release that added its check, if that is later than the gap's kind. */
+  readonly #ignoredFields = new Map<string, Gap['since']>();
+
+  constructor(declared: HistoryForm) {
+    this.#declared = declared;
+  }
+
+  /** Reports a field that is not read, because it may be a misspelling of one that matters. */
+  ignoreField(field: string, since?: Gap['since']): void {
+    const isKnown = this.#ignoredFields.has(field);
+    if (isKnown ? since === undefined : this.#ignoredFields.size < ignoredFieldsMax)
+      this.#ignoredFields.set(field, since);
+  }
+
+  /** Names a choice that the reader made, unless the user has declared it. */
+  infer<Name extends FormChoice>(
+    name: Name,
+    chosen: HistoryForm[Name] & string,
+    doubt?: { readonly other: HistoryForm[Name] & string; readonly evidence: string },
+  ): void {
+    if (this.#declared[name] !== undefined) return;
+    this.#inferred = { ...this.#inferred, [name]: chosen };
+    if (doubt !== undefined) this.#doubts.push({ name, chosen, ...doubt });
+  }
+
+  inferFields(fields: HistoryForm['fields'] & {}): void {
+    if (Object.keys(fields).length > 0) this.#inferred = { ...this.#inferred, fields };
+  }
+
+  /** The fields of `Columns` that have something to report. */
+  summary(): Partial<Columns> {
+    const unread = [...this.#ignoredFields.keys()];
+    return {
+      ...this.facts,
+      ...(unread.length > 0 && { unread, unreadSince: this.#ignoredFields }),
+      ...(this.skippedLines.length > 0 && { skippedLines: this.skippedLines }),
+      ...(this.mergedSpellings.length > 0 && { mergedSpellings: this.mergedSpellings }),
+      ...(this.gaps.length > 0 && { formatGaps: this.gaps }),
+      ...(Object.keys(this.#inferred).length > 0 && { inferredForm: this.#inferred }),
+      ...(this.#doubts.length > 0 && { doubts: this.#doubts }),
+    };
+  }
+}
