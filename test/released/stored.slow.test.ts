@@ -1,10 +1,14 @@
-/** `a6af2f88/` has a sample of each stored format that this release added. */
+/**
+ * A release's folder has a sample of each stored format that it added, as that release wrote it.
+ * The transcripts of the topic `stored` also run commands on those of `3d5b59af/`.
+ */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { readProofs } from '../../conformance/checks/prove/storedHints.ts';
 import { readSchedule } from '../../conformance/checks/replay/schedules/savedSchedule.ts';
+import { readGuardRecord, type Guard } from '../../conformance/suites/verify/guardRecord.ts';
 import { realDisk } from '../../src/platform/disk.ts';
 import { lower } from '../../src/recorded/membershipTrace/lower.ts';
 import { readGroups } from '../../src/recorded/membershipTrace/rawSteps.ts';
@@ -53,13 +57,32 @@ it('translates every step of a recording of version 2, with the values that writ
   expect(runs.flatMap(({ steps }) => steps.map(({ action }) => action))).toContain('Sees');
 });
 
-it.each(['replay.schedule.json', 'fuzz.schedule.json', '../e0f6f556/change.schedule.json'])(
-  'reads every decision of %s',
-  (name) => {
-    const { seed, decisions } = jsonOf(name);
-    expect(readSchedule(name, samples)).toEqual({ seed, decisions });
-  },
-);
+it.each([
+  'replay.schedule.json',
+  'fuzz.schedule.json',
+  '../e0f6f556/change.schedule.json',
+  '../3d5b59af/schedules/callback.schedule.json',
+  '../3d5b59af/schedules/choice.schedule.json',
+])('reads every decision of %s', (name) => {
+  const { seed, decisions } = jsonOf(name);
+  expect(readSchedule(name, samples)).toEqual({ seed, decisions });
+});
+
+it('reads which recorded guards forbid a step', () => {
+  const guard = (definition: string, text: string, lineIndex: number): Guard => ({
+    file: 'specs/Dial.tla',
+    definition,
+    text,
+    lineIndex,
+  });
+  expect(Object.fromEntries(readGuardRecord(join(samples, '../3d5b59af/dial/specs')))).toEqual({
+    Dial: {
+      hash: '25328a7b903a1168e1297d1dad925d1adb0e973748d0606e8f36b442a4286369',
+      deciding: [guard('Up', 'level < 2', 5), guard('Down', 'level > 0', 9)],
+      idle: [guard('Up', 'level # 7', 6)],
+    },
+  });
+});
 
 it('reads every attempt of the hints of a proof', () => {
   const name = 'GlobalAdmissionProof.hints.json';

@@ -1,0 +1,1 @@
+export default { rooms: [{ specs: 'specs', binding: 'binding.ts' }] };
