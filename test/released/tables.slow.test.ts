@@ -20,7 +20,7 @@ import { startProcessRegion } from '../triad/process/processRegion.ts';
 import type { ProcessRegion } from '../triad/process/processRegion.ts';
 import { unpack } from './unpack.ts';
 
-const releases = ['8e5fea97', 'e0f6f556'];
+const releases = ['8e5fea97', 'e0f6f556', '3d5b59af'];
 const TableName = 'orders';
 const waitOptions = { timeout: 120_000, interval: 250 };
 
