@@ -1,6 +1,8 @@
 /**
  * A release's `programs.tar.gz` has ten correct programs, which a language model wrote from that release's
- * manual alone. Each line of a program's file `commands` passed on the release.
+ * manual alone. `affectedPrograms.tar.gz` has twenty more, for which it also read the next release's manual
+ * and changelog, to find what those changes could affect. Each line of a program's file `commands` passed on
+ * the release.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,11 +18,13 @@ const scripts: Record<string, string[]> = {
   node: [],
 };
 
-describe.skipIf(!hasJava || !hasToolchain('python')).each(['a6af2f88', 'e0f6f556'])(
-  'a program for %s',
-  (release) => {
+const archives = ['a6af2f88/programs', 'e0f6f556/programs', 'e0f6f556/affectedPrograms'];
+
+describe.skipIf(!hasJava || !hasToolchain('python')).each(archives)(
+  'a program of %s',
+  (archive) => {
     const folder = installation();
-    unpack(`${release}/programs.tar.gz`, folder);
+    unpack(`${archive}.tar.gz`, folder);
 
     it.each(readdirSync(folder).filter((name) => name !== 'node_modules'))(
       'still passes: %s',
