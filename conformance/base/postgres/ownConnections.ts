@@ -36,7 +36,7 @@ let background: Background | undefined;
 let declaration: { readonly job: object | undefined } | undefined;
 
 const codeAdvice =
-  'Pass the code the pool from `await database.pool(runtime)` in `start`, in place of its own pg.Pool or pg.Client. For a pool that a module exports, see "An HTTP application" in docs/bisim/reference/postgres-clients.md.';
+  'Pass the code the pool from `await database.pool(runtime)` in `start`, in place of its own pg.Pool or pg.Client. For a pool that a module exports, see "An HTTP application" in docs/bisim/reference/postgres-clients.md. To use a second database on purpose, wrap its client in `runtime.interleave(client, { external: true })`.';
 const schemaAdvice = 'Give the migrations the pool that `schema` receives, in place of a URL.';
 
 function refusalOf({ host, port, database }: Address, outcome: string, next: string): Refusal {

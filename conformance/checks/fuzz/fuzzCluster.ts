@@ -154,7 +154,8 @@ export async function fuzzSource<Node, Message>(
         : each;
     const measured = { code: 'exec' in source ? inOtherProcess : inCallersThread, ...report };
     const entry = resolve(from, 'file' in source ? source.file : '.');
-    const { code, gaps: codeGaps } = await judge(entry, measured, !!schedules || !!report.shard);
+    const isPartial = !!schedules || !!report.shard;
+    const { code, gaps: codeGaps } = await judge(entry, measured, isPartial, report.cluster);
     const allGaps = [...(report.gaps ?? []).map(explain), ...optionGaps, ...codeGaps];
     const concluded = concludeReport({ ...report, code, gaps: allGaps }, policy);
     return withRepeat(concluded, source as ClusterSource, { ...options, from });

@@ -4,6 +4,7 @@
  */
 import { isObject } from '../../base/collections/isObject.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { gap } from '../../base/verdict/findings.ts';
 import type { Nodes, Reply } from './protocol.ts';
 import type { View } from './rules.ts';
 
@@ -28,13 +29,14 @@ export function withLearnersByRole(nodes: Nodes, firstViews: ReadonlyMap<string,
       );
     return { ...reply, view: { ...view, learners } };
   };
+  const text = `only their roles suggest that these nodes do not vote: ${learners.join(', ')}`;
   return {
     description: nodes.description,
     async request(request) {
       const reply = await nodes.request(request);
       return request.op === 'reset' ? reply : completed(request.node, reply);
     },
-    gaps: () => nodes.gaps?.() ?? [],
+    gaps: () => [...(nodes.gaps?.() ?? []), gap('inferred-learners', text)],
     close: () => nodes.close(),
   };
 }

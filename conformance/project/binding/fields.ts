@@ -64,6 +64,8 @@ const nestedFields = {
     'strict',
     'caller',
     'faults',
+    'recovers',
+    'waits',
     'timers',
     'errors',
     'refusals',

@@ -26,7 +26,7 @@ import type { TaskResult } from './task.ts';
 import { unreachedActions, type UnreachedAction } from './unreachedActions.ts';
 import { newGuardGaps } from './idleGuards.ts';
 import { notMeasured } from '../../base/codeCoverage/codeCoverage.ts';
-import { judgeCode } from '../../project/config/codeScope.ts';
+import { judgeCode, type MeasuredCheck } from '../../project/config/codeScope.ts';
 
 export interface Run extends Checks {
   readonly project: Project;
@@ -86,21 +86,23 @@ export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<t
   const declared = [
     ...models.map(({ name, row, binding, specDirectory }) => {
       const folders = directories.find((each) => each.specDirectory === specDirectory)?.code ?? [];
-      return { name, tier: row.tier, file: binding?.path, folders, shards: 1 };
+      const subject = specDirectory;
+      return { name, tier: row.tier, file: binding?.path, folders, shards: 1, subject };
     }),
-    ...clusters.map((cluster) => ({ ...cluster, folders: [] })),
+    ...clusters.map((cluster) => ({ ...cluster, folders: [], subject: cluster.name })),
   ];
   let isPartial = false;
-  const checks = declared.flatMap(({ name, file, folders, shards = 1, tier: own }) => {
-    const passed = results.filter((result) => {
-      const check = result.models[0] ?? result.clusters?.[0];
-      return check?.name === name && check.verdict === 'ok';
-    });
-    if (file && passed.length < shards && (own !== 'long' || tier === 'long')) isPartial = true;
-    return passed.flatMap(({ code }) =>
-      code ? { entry: resolve(root, file ?? '.'), folders, code } : [],
-    );
-  });
+  const checks = declared.flatMap<MeasuredCheck>(
+    ({ name, file, folders, shards = 1, tier: own, subject }) => {
+      const passed = results.filter((result) => {
+        const check = result.models[0] ?? result.clusters?.[0];
+        return check?.name === name && check.verdict === 'ok';
+      });
+      if (file && passed.length < shards && (own !== 'long' || tier === 'long')) isPartial = true;
+      const entry = resolve(root, file ?? '.');
+      return passed.flatMap(({ code }) => (code ? { entry, folders, code, subject } : []));
+    },
+  );
   if (results.some(({ harnesses }) => harnesses?.length))
     checks.push({ entry: root, folders: [], code: notMeasured('the code runs in a harness') });
   return judgeCode(checks, root, isPartial);

@@ -123,10 +123,11 @@ export function replacedProperties(model: SpecTerms): Lint[] {
 /** For commands that show no excerpts of the spec. */
 export function gapsOfLints(lints: readonly Lint[]): Gap[] {
   const distinct = new Map(lints.map((each) => [`${spanKey(each.span)} ${each.gap}`, each]));
-  return [...distinct.values()].map(({ span, gap: id, message, fix, property }) =>
+  return [...distinct.values()].map(({ span, gap: id, message, fix, property, since }) =>
     gap(id ?? 'suspect-formula', `${positionText(span)}: ${message}`, {
       ...(property && { name: property }),
       next: fix,
+      ...(since && { since }),
     }),
   );
 }

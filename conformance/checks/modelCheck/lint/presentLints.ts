@@ -36,7 +36,8 @@ export async function presentLints(
       ...(fix !== undefined && { next: escapeControlCharacters(fix) }),
       location: { file, line, column },
     };
-    const own = lint.gap && gap(lint.gap, findingText(diagnostic), details);
+    const since = lint.since && { since: lint.since };
+    const own = lint.gap && gap(lint.gap, findingText(diagnostic), { ...details, ...since });
     const shared =
       own?.id === 'false-premise' ? await sharedPremise(own, place, context) : undefined;
     if (shared === undefined || shared.models < 2) {

@@ -114,13 +114,13 @@ describe('the calls after a fault', () => {
     return gaps.find(({ id }) => id === 'excused-after-fault')?.id ?? verdict;
   };
 
-  it.each([{}, { faults: 1 }])('fail if a flag in memory stays set: %j', async (overlap) => {
+  it.each([{}, { faults: 1 }])('break a promise if a flag stays set: %j', async (overlap) => {
     const Set = async (s: Subject) => {
       if (s.memory.isBusy) return false;
       s.memory.isBusy = true;
       return set(s).then((isSet) => ((s.memory.isBusy = false), isSet));
     };
-    expect(await outcomeOf(Set, overlap)).toBe('violation');
+    expect(await outcomeOf(Set, { ...overlap, recovers: true })).toBe('violation');
   });
 
   it('are excused if a guard of the binding, or a lock in the store, may refuse them', async () => {

@@ -161,7 +161,7 @@ describe('after a fault', () => {
     const fail = () => ((blockedUntil = Date.now() + blockedMs), 500);
     return async () => (Date.now() < blockedUntil ? 500 : db.add().then(() => 204, fail));
   };
-  const declared = { overlap: { refusals: [500] } };
+  const declared = { overlap: { refusals: [500], recovers: true } };
 
   it('a result that reports it must be declared', async () => {
     expect((await check(table, answering(0))).failure!.text).toContain('overlap: { refusals: [');
@@ -190,14 +190,16 @@ describe('after a fault', () => {
   });
 
   it('a lock in memory must be free', async () => {
-    const { failure } = await check(table, (db) => {
+    const serve = (db: Table) => {
       let free = Promise.resolve();
       return () => {
         const added = free.then(() => db.add());
         free = new Promise((release) => void added.then(release, () => undefined));
         return added;
       };
-    });
+    };
+    expect((await check(table, serve)).outcome).toContain('undeclared-fault');
+    const { failure } = await check(table, serve, { overlap: { recovers: true } });
     expect(failure!.kind).toBe('no-answer');
   });
 });
