@@ -1,4 +1,4 @@
-/** Tests the command line itself: help, flags and exit codes. */
+/** Tests the command line as a process. The transcripts of `utilities` have its help and usage errors. */
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,21 +12,6 @@ beforeAll(() => {
 afterAll(() => toy.remove());
 
 describe('bisim', () => {
-  it('prints help for itself and its commands, with an example', async () => {
-    const generalHelp = await toy.run(['--help']);
-    expect([generalHelp.exitCode, generalHelp.stderr]).toEqual([0, '']);
-    expect(generalHelp.stdout).toContain('verify');
-    const commandHelp = await toy.run(['verify', '--help']);
-    expect(commandHelp.exitCode).toBe(0);
-    expect(commandHelp.stdout).toMatch(/^Examples:\n.*\n {2}bisim verify/m);
-    expect(commandHelp.stdout).toContain('--no-cache');
-  });
-
-  it('prints its version', async () => {
-    const { exitCode, stdout } = await toy.run(['--version']);
-    expect([exitCode, /^\d+\.\d+\.\d+$/m.test(stdout)]).toEqual([0, true]);
-  });
-
   it('publishes the schema of its JSON', async () => {
     const { exitCode, stdout } = await toy.run(['schema']);
     expect(exitCode).toBe(0);
@@ -53,24 +38,5 @@ describe('bisim', () => {
     const { exitCode, stdout } = await toy.run(['verify', '--json'], { NODE_OPTIONS });
     expect(exitCode).toBe(130);
     expect(JSON.parse(stdout)).toMatchObject({ verb: 'verify', verdict: 'interrupted' });
-  });
-
-  for (const args of [
-    ['verfy'],
-    ['verify', '--jsn'],
-    ['verify', '--tier', 'slow'],
-    ['verify', 'x'],
-  ]) {
-    it(`exits with 2 on: ${args.join(' ')}`, async () => {
-      const { exitCode, stdout, stderr } = await toy.run(args);
-      expect([exitCode, stdout]).toEqual([2, '']);
-      expect(stderr).not.toBe('');
-    });
-  }
-
-  it('exits with 2 if there is no config, and explains how to write one', async () => {
-    const { exitCode, stderr } = await toy.run(['verify', '--config', 'no.config.ts']);
-    expect(exitCode).toBe(2);
-    expect(stderr).toMatch(/no\.config\.ts\nnext: /);
   });
 });

@@ -1,11 +1,13 @@
-/** Goals (`--reach`) in `check` and in each mode of `replay`. parity.slow.test.ts has the other entry points. */
+/**
+ * Goals (`--reach`) in the reports of `check` and of each mode of `replay`. The transcripts in
+ * `check/goals` have the text, and parity.slow.test.ts has the other entry points.
+ */
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { CheckReport } from '../../conformance/report/schemas/checkReport.ts';
 import type { ReplayReport } from '../../conformance/report/schemas/replayReport.ts';
-import { shellWord } from '../../conformance/base/text/shellWord.ts';
 import { runInProcess } from './runInProcess.ts';
 import { hasJava, testJar } from './tlcPresent.ts';
 import { createEmptyCache, type CliResult } from './toyProject.ts';
@@ -22,10 +24,6 @@ AtTop == floor = 3
 LeavesTop == floor = 3 /\ floor' < 3
 Jumps == floor' = floor + 2
 BelowTop == floor < 3
-At(n) == floor = n
-Height == floor + 1
-Rise == floor' + 1
-Arrives == <>AtTop
 ====
 `;
 
@@ -56,17 +54,6 @@ export const lift = { name: 'lift', spec: 'Lift.tla', model: 'Lift.cfg', ${field
 const pure = 'init: () => 0, view: (floor) => ({ floor })';
 const running = 'start: () => ({ floor: 0 }), observe: (state) => state, actions: inPlace';
 
-const adapter = `import { createInterface } from 'node:readline';
-import { inPlace } from './code.mjs';
-const reply = (value) => console.log('@bisim', JSON.stringify(value));
-let state;
-for await (const line of createInterface({ input: process.stdin })) {
-  const { bisim, steps } = JSON.parse(line);
-  if (bisim) reply({ version: 1, actions: Object.keys(inPlace) });
-  else if (steps) for (const { action } of steps) reply({ refused: !inPlace[action](state), state });
-  else reply({ state: (state = { floor: 0 }) });
-}`;
-
 function traceOf(floors: readonly number[]): string {
   const states = floors.map((floor, i) => ({
     floor,
@@ -83,18 +70,7 @@ const files = {
   'Low.cfg': 'INIT Init\nNEXT Next\nCONSTRAINT BelowTop\n',
   'code.mjs': code,
   'bisim.config.ts': "export default { parallel: 1, rooms: [{ specs: '.', binding: 'pure.ts' }] };",
-  'models.json': JSON.stringify({
-    models: [
-      {
-        model: 'Lift',
-        cfg: 'Lift.cfg',
-        mode: 'guided',
-        guided: { steps: 200 },
-        reach: ['AtTop', 'Jumps'],
-      },
-    ],
-  }),
-  'adapter.mjs': adapter,
+  'models.json': JSON.stringify({ models: [{ model: 'Lift', cfg: 'Lift.cfg', mode: 'check' }] }),
   'pure.ts': binding(`${pure}, actions: steps`),
   'upOnly.ts': binding(`${pure}, actions: { Up: steps.Up }, ignored: ['Down']`),
   'broken.ts': binding(`${pure}, actions: { ...steps, Up: (floor) => floor + 1 }`),
@@ -138,47 +114,12 @@ describe.skipIf(!hasJava)('goals', () => {
     return { exitCode, missed, report, output: stdout + stderr };
   }
 
-  it('check reports the depth at which the model reaches each goal', async () => {
-    const { exitCode, stdout } = await run('check Lift.tla', ['AtGround', 'AtTop', 'LeavesTop']);
-    expect(stdout).toContain(
-      'goals reached: AtGround at depth 1, AtTop at depth 4, LeavesTop at depth 5',
-    );
-    expect(exitCode).toBe(0);
-  });
-
-  it('check is inconclusive if a goal is unreachable, even after a cached pass', async () => {
-    await run('check Lift.tla', ['AtTop']);
-    const { exitCode, stdout } = await run('check Lift.tla', ['AtTop', 'Jumps']);
-    expect(stdout).toMatch(/inconclusive \(goal\)[^]*did not reach the goal Jumps[^]*next: /);
-    expect(exitCode).toBe(4);
-  });
-
   it('check does not count a state outside the constraints', async () => {
     const { stdout } = await run('check Lift.tla --config Low.cfg --json', ['AtTop']);
     expect(JSON.parse(stdout) as CheckReport).toMatchObject({
       verdict: 'unknown',
       goals: [{ name: 'AtTop', reached: false }],
     });
-  });
-
-  it('check says so if it did not count actions', async () => {
-    const { stdout } = await run('check Lift.tla --no-coverage', []);
-    expect(stdout).toContain('actions were not counted');
-  });
-
-  it.each([
-    ['Missing', 'is not an operator of Lift'],
-    ['floor', 'is not an operator of Lift'],
-    ['At', 'has parameters'],
-    ['Height', 'is neither TRUE nor FALSE'],
-    ['Rise', 'is neither TRUE nor FALSE'],
-    ['Arrives', 'is a temporal formula'],
-  ])('%s is rejected as a goal before anything runs', async (goal, problem) => {
-    for (const args of ['check Lift.tla', 'replay broken.ts']) {
-      const { exitCode, stderr } = await run(args, [goal]);
-      expect(stderr).toContain(`the goal ${goal} ${problem}`);
-      expect(exitCode).toBe(2);
-    }
   });
 
   const reachable = ['AtGround', 'AtTop', 'LeavesTop'];
@@ -198,21 +139,6 @@ describe.skipIf(!hasJava)('goals', () => {
     const { exitCode, missed, output } = await replay(args, [...reachable, 'Jumps']);
     expect({ exitCode, missed }, output).toEqual({ exitCode: 4, missed: ['Jumps'] });
   });
-
-  it.each(['tours', 'guided --steps 200', 'simulate --num 10 --depth 30'])(
-    'replay --mode %s counts the steps of an adapter',
-    async (mode) => {
-      const exec = `${shellWord(process.execPath)} adapter.mjs`;
-      const { exitCode, stdout } = await run(
-        `replay Lift.tla --mode ${mode} --verbose`,
-        reachable,
-        '--exec',
-        exec,
-      );
-      expect(stdout).toContain('goals reached: AtGround, AtTop, LeavesTop');
-      expect(exitCode).toBe(0);
-    },
-  );
 
   it.each([
     'upOnly.ts --mode edges',
@@ -243,13 +169,6 @@ describe.skipIf(!hasJava)('goals', () => {
     expect(report.warnings?.filter((text) => text.includes('goal'))).toEqual([
       'the goal Returned reads a hidden variable, which was not compared with the code',
     ]);
-  });
-
-  it('verify reports the goals of guided walks', async () => {
-    const { exitCode, stdout } = await run('verify', []);
-    expect(stdout).toMatch(/Goals reached in Lift +AtTop\n/);
-    expect(stdout).toContain('the code did not reach the goal Jumps');
-    expect(exitCode).toBe(4);
   });
 
   it('a failure outranks a missed goal, and its command repeats the goals', async () => {

@@ -142,20 +142,4 @@ describe.skipIf(!hasJava)('check within a budget', { timeout: 120_000 }, () => {
     });
     expect([kind, sample?.depth]).toEqual(['interrupted', 9]);
   });
-
-  it.each([
-    '--budget 0',
-    '--steps 0,0',
-    '--seed 1',
-    '--budget 5 --dfid 3',
-    '--steps 5 --checker tlc',
-    '--budget 5 --timeout 4',
-  ])('rejects %s', async (flags) => {
-    const { exitCode, stderr } = await runInProcess(project, [
-      'check',
-      'Tower.tla',
-      ...flags.split(' '),
-    ]);
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining(flags.split(' ')[0]!.slice(2))]);
-  });
 });

@@ -39,10 +39,8 @@ beforeAll(async () => {
   toy = new ToyProject({
     'specs/Bad.cfg':
       'SPECIFICATION Spec\nCONSTANTS Clients = {"c1", "c2"}\nINVARIANT NeverInv\nCHECK_DEADLOCK TRUE\n',
-    'specs/Symmetric.cfg':
-      'SPECIFICATION Spec\nCONSTANTS Clients = {c1, c2}\nSYMMETRY Sym\nCHECK_DEADLOCK TRUE\n',
     'specs/MCBad.tla':
-      '---- MODULE MCBad ----\nEXTENDS Register, TLC\nNeverInv == value = "none"\nSym == Permutations(Clients)\n====\n',
+      '---- MODULE MCBad ----\nEXTENDS Register\nNeverInv == value = "none"\n====\n',
     'specs/Endless.tla': endlessSpec,
     'specs/Endless.cfg': 'INIT Init\nNEXT Next\n',
     '-x.cfg': 'INIT Init\nNEXT Next\n',
@@ -98,13 +96,6 @@ describe.skipIf(!hasJava)('bisim check', () => {
     expect(JSON.parse(replay.stdout)).toMatchObject({ verdict: 'ok' });
   });
 
-  it('reports the verdict, the coverage and what each step changed', async () => {
-    const { exitCode, stdout, stderr } = await run('check', model, '--config', 'specs/Bad.cfg');
-    expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/Bad/)]);
-    expect(stdout).toMatch(/Apply\(c = "c1"\)[^]*value = "c1" \(was "none"\)/);
-    expect(stdout).toMatch(/not taken before that: Answer/);
-  });
-
   it('takes a verdict from the cache, unless --no-cache is given', async () => {
     const cached = async (...extraFlags: string[]): Promise<boolean> => {
       const { stdout } = await run('check', model, '--config', passingCfg, '--json', ...extraFlags);
@@ -155,16 +146,6 @@ describe.skipIf(!hasJava)('bisim graph', () => {
     const edges = lines.filter((line) => 'from' in (JSON.parse(line) as object));
     expect([lines.length - edges.length, edges.length]).toEqual([22, 44]);
   });
-
-  it('also builds a graph reduced by SYMMETRY, and warns that code cannot be checked against it', async () => {
-    const { exitCode, stdout } = await run('graph', model, '--config', 'specs/Symmetric.cfg');
-    expect([exitCode, stdout]).toEqual([
-      0,
-      expect.stringMatching(
-        /\d+ states, \d+ transitions[^]*code cannot be checked against it: .*quotient/,
-      ),
-    ]);
-  });
 });
 
 describe.skipIf(!hasJava)('bisim simulate', () => {
@@ -194,13 +175,6 @@ describe('bisim fetch', () => {
     const report = fetchReportSchema.parse(JSON.parse(stdout));
     expect([exitCode, report.source, report.sha256.length]).toEqual([0, 'environment', 64]);
   });
-
-  it('refuses a file that is not the TLC jar, and shows both hashes', async () => {
-    writeFileSync(join(toy.root, 'fake.jar'), 'no jar');
-    const { exitCode, stderr } = await run('fetch', '--jar', 'fake.jar');
-    expect([exitCode, stderr.match(/SHA-256/g)?.length]).toEqual([3, 2]);
-    expect(stderr).toMatch(/next: /);
-  });
 });
 
 /** badInput.slow.test.ts has the cases that apply to every command that takes a file. */
@@ -221,7 +195,6 @@ describe('incompatible flags', () => {
   it.each<Partial<CheckFlags>>([
     { dfid: 3, simulate },
     { dfid: 3, workers: 2 },
-    { checkpoint: 3 },
     { recover: 'made', simulate },
     { recover: 'made', config: [passingCfg, passingCfg] },
     { distributed: 0 },
@@ -230,12 +203,6 @@ describe('incompatible flags', () => {
     { distributed: 2, host: '-Dx=y' },
   ])('are refused: %j', async (flags) => {
     await expect(check(flags)).rejects.toBeInstanceOf(UsageError);
-  });
-
-  it('are refused on the command line too, with a next step', async () => {
-    const { exitCode, stdout, stderr } = await run('check', model, '--checkpoint', '3');
-    expect([exitCode, stdout]).toEqual([2, '']);
-    expect(stderr).toMatch(/needs a folder[^]*\nnext: /);
   });
 
   it.each([

@@ -19,6 +19,7 @@ import {
   failureFindings,
   passedClaims,
 } from '../../../../conformance/checks/modelCheck/modelFindings.ts';
+import { nextStep } from '../../../../conformance/report/text/nextStep.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { requireHost } from '../../../../conformance/ui/commands/check/runWorker.ts';
@@ -149,6 +150,11 @@ describe('exit codes', () => {
     );
     expect(conclude(findings).exitCode).toBe(exitCode);
   });
+});
+
+it('explains how to specify the behaviour if the cfg does not', () => {
+  const message = 'The configuration file did not specify the next state predicate.';
+  expect(nextStep('config', message)).toContain('INIT Init and NEXT Next');
 });
 
 /** Parses TLC output that consists of these messages, framed as TLC frames them. */

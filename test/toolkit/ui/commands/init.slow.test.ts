@@ -5,7 +5,6 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
-  readdirSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -22,7 +21,6 @@ import {
   nodeVersion,
 } from '../../../../conformance/ui/commands/doctor/doctor.ts';
 import { packageVersion } from '../../../../conformance/base/installation/packageVersion.ts';
-import { shells } from '../../../../conformance/ui/commands/completionScript.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { assertBuildIsFresh } from '../../toyProject.ts';
 import { runInProcess } from '../../runInProcess.ts';
@@ -109,44 +107,6 @@ describe('init', () => {
     });
   });
 
-  it('leaves an existing package.json unchanged, and prints the commands that complete it', async () => {
-    const directory = createFolder('b');
-    const manifest = '{"name":"mine","scripts":{"test":"mocha"},"devDependencies":{"bisim":"*"}}';
-    writeFileSync(join(directory, 'package.json'), manifest);
-    const { exit, out } = await bisimInProcess(directory, ['init']);
-    expect(exit).toBe(0);
-    expect(readFileSync(join(directory, 'package.json'), 'utf8')).toBe(manifest);
-    expect(out).toContain(`npm install --save-dev file:${tarball} vitest typescript@^6.0.0\n`);
-    expect(out).toContain('npm pkg set scripts.verify="bisim verify"');
-    expect(out).not.toContain('scripts.test');
-  });
-
-  it('writes nothing if any of its files already exists', async () => {
-    const directory = createFolder('c');
-    mkdirSync(join(directory, 'specs'));
-    writeFileSync(join(directory, 'specs/Lock.tla'), 'mine');
-    mkdirSync(join(directory, 'src'));
-    symlinkSync('/nowhere', join(directory, 'src/lock.ts'));
-    const { exit, out, err } = await bisimInProcess(directory, ['init']);
-    expect([exit, out]).toEqual([2, '']);
-    expect(err).toContain('has specs/Lock.tla, src/lock.ts: nothing was written');
-    expect(readdirSync(directory).sort()).toEqual(['specs', 'src']);
-    expect(readFileSync(join(directory, 'specs/Lock.tla'), 'utf8')).toBe('mine');
-  });
-
-  it('keeps existing configuration files, and explains what to add to them', async () => {
-    const directory = createProject('kept');
-    writeFileSync(join(directory, 'tsconfig.json'), '{}');
-    writeFileSync(join(directory, 'vite.config.ts'), 'export default {};');
-    const { exit, out } = await bisimInProcess(directory, ['init']);
-    expect(exit).toBe(0);
-    expect(out).toMatch(/tsconfig\.json is kept: [^\n]*allowImportingTsExtensions/);
-    expect(out).toMatch(/vite\.config\.ts is kept: add bisimPlugin\(\)/);
-    expect(readFileSync(join(directory, 'tsconfig.json'), 'utf8')).toBe('{}');
-    expect(existsSync(join(directory, 'vitest.config.mts'))).toBe(false);
-    expect(existsSync(join(directory, '.gitignore'))).toBe(true);
-  });
-
   it.each([
     [undefined, true],
     ['file:../bisim.tgz', true],
@@ -199,14 +159,6 @@ describe('init', () => {
         );
     },
   );
-
-  it('refuses a folder that is a file', async () => {
-    const directory = createFolder('d');
-    writeFileSync(join(directory, 'file'), '');
-    const { exit, err } = await bisimInProcess(directory, ['init', 'file/below']);
-    expect(exit).toBe(2);
-    expect(err).toMatch(/file is not a folder\nnext: Give a folder/);
-  });
 });
 
 describe('doctor', () => {
@@ -223,34 +175,6 @@ describe('doctor', () => {
       expect(findingState(out, 'config')).toBe('absent');
     },
   );
-
-  it.skipIf(!hasJava)(
-    'names the spec that does not parse, and the location of the error',
-    async () => {
-      const directory = createProject('f');
-      expect((await bisimInProcess(directory, ['init', '.'])).exit).toBe(0);
-      writeFileSync(
-        join(directory, 'specs/Lock.tla'),
-        exampleFiles['specs/Lock.tla']!.replace('Append(', 'Apend('),
-      );
-      const { exit, out } = await bisimInProcess(directory, ['doctor']);
-      expect(exit).toBe(2);
-      expect(out).toMatch(/WRONG +specs\/Lock\.tla +[^]*Apend/);
-    },
-  );
-
-  it('reports missing Java and a missing jar, and how to install them', () => {
-    const environment = {
-      PATH: '/nowhere',
-      JAVA_HOME: '',
-      TLA2TOOLS_JAR: '',
-      BISIM_CACHE: join(folder, 'no-cache'),
-    };
-    const { exit, out } = bisim(createFolder('g'), ['doctor', '--offline'], environment);
-    expect(exit).toBe(3);
-    expect(out).toMatch(/MISSING +Java +No Java[^\n]*\n +Install Java 11 or newer/);
-    expect(out).toMatch(/MISSING +TLC jar[^]*release: skipped[^]*Download https:/);
-  });
 
   it('reports an unwritable cache if the cache path is a file', () => {
     const file = join(folder, 'file-as-cache');
@@ -302,14 +226,5 @@ describe('completion', () => {
       '',
     ]);
     expect(status).toBe(0);
-  });
-
-  it('prints a script for each supported shell, and refuses others', async () => {
-    for (const shell of shells) {
-      const { exit, out } = await bisimInProcess(folder, ['completion', shell]);
-      expect([exit, out.includes('__complete')]).toEqual([0, true]);
-    }
-    const { exit, err } = await bisimInProcess(folder, ['completion', 'tcsh']);
-    expect([exit, err]).toEqual([2, expect.stringContaining('unsupported shell tcsh')]);
   });
 });

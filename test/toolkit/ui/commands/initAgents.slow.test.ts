@@ -143,10 +143,4 @@ describe('init --agents', () => {
     expect((await runInProcess(project, ['init', '--agents'])).exitCode).toBe(2);
     expect(readdirSync(outside)).toEqual([]);
   });
-
-  it.each(['--async', '--fuzz', '--language=go'])('is refused with %s', async (flag) => {
-    const { exitCode, stderr } = await runInProcess(newProject(), ['init', '--agents', flag]);
-    expect(exitCode).toBe(2);
-    expect(stderr).toContain('--agents');
-  });
 });

@@ -1,14 +1,6 @@
 /** Tests `bisim init --from`, from the skeleton to a binding that passes. */
 import { spawnSync } from 'node:child_process';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -123,40 +115,5 @@ describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
     expect(await bisim('running', 'replay', 'test/counterBinding.ts', ...budget)).toMatchObject({
       status: 0,
     });
-  });
-
-  it('adds one row to an existing models.json, and changes nothing when run again', async () => {
-    createProject('grown');
-    const before = '{ "models": [ {"model": "Old", "cfg": "Old.cfg", "mode": "check"} ] }\n';
-    write('grown/tla/models.json', before);
-    write('grown/bisim.config.ts', "export default { rooms: [{ specs: 'tla' }] };\n");
-    write('grown/tla/Counter.tla', counter);
-    write('grown/tla/Steps.tla', read('elsewhere/Steps.tla'));
-    write('grown/tla/small.cfg', 'INIT Init NEXT Next CONSTANT Limit = 3 VIEW Sizes\n');
-    const args = ['init', '--from', 'tla/Counter.tla', '--config', 'small'];
-    expect((await bisim('grown', ...args)).output).toContain('bisim.config.ts is kept');
-    const after = read('grown/tla/models.json');
-    expect(after).toContain(before.slice(before.indexOf('[') + 1));
-    expect(JSON.parse(after)).toMatchObject({
-      models: [{ model: 'Counter-small', cfg: 'small.cfg', mode: 'guided' }, { model: 'Old' }],
-    });
-    expect(await bisim('grown', ...args)).toEqual({
-      status: 2,
-      output: expect.stringContaining('nothing was written'),
-    });
-    expect(read('grown/tla/models.json')).toBe(after);
-  });
-
-  it.each([
-    [['--from', 'Missing.tla'], 'there is no TLA+ module'],
-    [['--from', '../elsewhere/Counter.tla', '--fuzz'], '--from cannot be combined with --fuzz'],
-    [['--from', 'Counter.tla', '--async', '--postgres'], 'cannot be combined with --postgres'],
-    [['--config', 'Counter.cfg'], '--config needs --from'],
-    [['--from', '../elsewhere/Counter.tla'], 'models.json'],
-  ])('writes nothing for %j', async (args, message) => {
-    write('refused/specs/models.json', '{ "models": [');
-    const { status, output } = await bisim('refused', 'init', ...args);
-    expect([status, output]).toEqual([2, expect.stringContaining(message)]);
-    expect(existsSync(join(root, 'refused/package.json'))).toBe(false);
   });
 });

@@ -48,18 +48,9 @@ describe('init --fuzz', () => {
     expect((await runInProcess(project, args)).exitCode).toBe(2);
   });
 
-  it.each(['c', 'cpp', 'c++'])('writes the header for %s, but only with --fuzz', async (name) => {
+  it.each(['c', 'cpp', 'c++'])('writes the header for %s', async (name) => {
     const project = emptyProject();
-    const { stderr } = await runInProcess(project, ['init', '--language', name]);
-    expect(stderr).toContain(`--language ${name} needs --fuzz`);
     await runInProcess(project, ['init', '--fuzz', '--language', name]);
     expect(existsSync(join(project.root, 'adapter/bisim_cluster.h'))).toBe(true);
-  });
-
-  it('rejects the flag of another example', async () => {
-    const project = emptyProject();
-    const { stderr } = await runInProcess(project, ['init', '--fuzz', '--async']);
-    expect(stderr).toContain('--fuzz cannot be combined with --async');
-    expect(existsSync(join(project.root, 'cluster.ts'))).toBe(false);
   });
 });

@@ -1,5 +1,5 @@
-// Tests PlusCal from the command line: the manual's page as written, translation, and code that has
-// no program counter.
+// Tests PlusCal from the command line: the manual's page as written, and edited algorithms. The
+// transcripts in `check/pluscal` and `check/noProgramCounter` have the rest.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,6 @@ import { compareTranslations } from '../../../../conformance/tla/modules/pluscal
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { assertBuildIsFresh } from '../../toyProject.ts';
-import { isLong } from '../../../tier.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 const cli = join(repository, 'dist/conformance/cli.js');
@@ -89,51 +88,6 @@ describe.skipIf(!hasJava)('the page on PlusCal', () => {
 });
 
 describe.skipIf(!hasJava)('check --translate', () => {
-  const readSpec = (): string => readFileSync(join(folder, 'Count.tla'), 'utf8');
-
-  it(
-    'checks the current algorithm, and writes the translation to the file only on request',
-    async () => {
-      writeFileSync(join(folder, 'Count.tla'), countingSpec(3));
-      writeFileSync(join(folder, 'Count.cfg'), 'SPECIFICATION Spec\n');
-      const untranslated = await bisim('check', 'Count.tla');
-      expect([untranslated.exit, untranslated.out]).toEqual([
-        2,
-        expect.stringContaining('PlusCal algorithm that was never translated: add --translate'),
-      ]);
-      for (const command of ['graph', 'types', 'simulate']) {
-        const { exit, err } = await bisim(command, 'Count.tla');
-        expect([exit, err]).toEqual([
-          2,
-          expect.stringContaining('never translated: run bisim check'),
-        ]);
-      }
-      expect((await bisim('check', 'Count.tla', '--translate')).out).toContain('5 distinct states');
-      expect(readSpec()).toBe(countingSpec(3));
-      expect((await bisim('check', 'Count.tla', '--write-translation', ...engineAlone)).exit).toBe(
-        0,
-      );
-      expect(readSpec()).toMatch(/BEGIN TRANSLATION \(chksum/);
-      writeFileSync(
-        join(folder, 'Count.tla'),
-        readSpec().replace(/TRANSLATION \(chksum.*/, 'TRANSLATION'),
-      );
-      const gapsOfCheck = async (): Promise<unknown> =>
-        (JSON.parse((await bisim('check', 'Count.tla', '--json')).out) as CheckReport).gaps;
-      writeFileSync(join(folder, 'Count.tla'), readSpec().replace('x < 3 do', 'x < 4 do'));
-      expect(await gapsOfCheck()).toMatchObject([
-        { id: 'different-translation' },
-        { id: 'no-property' },
-      ]);
-      expect((await bisim('check', 'Count.tla', '--write-translation', ...engineAlone)).exit).toBe(
-        0,
-      );
-      expect(readSpec()).toMatch(/BEGIN TRANSLATION \(chksum/);
-      expect(await gapsOfCheck()).toMatchObject([{ id: 'no-property' }]);
-    },
-    longTimeoutMs,
-  );
-
   it('lists a translation without a checksum as a gap of proofs and validations, if it differs', async () => {
     const path = join(folder, 'Edited.tla');
     const spec = countingSpec(3).replace('Count', 'Edited');
@@ -190,91 +144,4 @@ describe.skipIf(!hasJava)('check --translate', () => {
     writeFileSync(inner, edited.replace('variable x = 0;', 'variables x = 0, y = 0;'));
     expect((await bisim('types', 'Outer.tla', '--check')).exit).toBe(1);
   }, 120_000);
-
-  it('adds defaultInitValue to the cfg for uninitialized variables, as the translator does', async () => {
-    const cfg = join(folder, 'Unset.cfg');
-    const text = countingSpec(3)
-      .replace('Count', 'Unset')
-      .replace('variable x = 0;', 'variables x = 0; y;');
-    writeFileSync(join(folder, 'Unset.tla'), text);
-    writeFileSync(cfg, 'SPECIFICATION Spec');
-    expect((await bisim('check', 'Unset.tla', '--translate')).exit).toBe(0);
-    expect(readFileSync(cfg, 'utf8')).toBe('SPECIFICATION Spec');
-    expect((await bisim('check', 'Unset.tla', '--write-translation', ...engineAlone)).exit).toBe(0);
-    const line = 'CONSTANT defaultInitValue = defaultInitValue';
-    expect(readFileSync(cfg, 'utf8')).toBe(`SPECIFICATION Spec\n${line}\n`);
-    expect((await bisim('check', 'Unset.tla')).exit).toBe(0);
-    writeFileSync(cfg, 'SPECIFICATION Spec');
-    expect((await bisim('check', 'Unset.tla')).out).toContain(
-      `next: Add a line to the cfg: ${line}\n`,
-    );
-    expect((await bisim('types', 'Unset.tla')).err).toContain(
-      `next: Add a line to the cfg: ${line}\n`,
-    );
-  }, 120_000);
-
-  it('reports a translator error with its location, and a module without an algorithm', async () => {
-    writeFileSync(
-      join(folder, 'Bad.tla'),
-      countingSpec(3).replace('Count', 'Bad').replace(' do ', ' '),
-    );
-    writeFileSync(join(folder, 'Bad.cfg'), 'SPECIFICATION Spec\n');
-    const { exit, err } = await bisim('check', 'Bad.tla', '--translate');
-    expect([exit, err]).toEqual([2, expect.stringMatching(/Bad\.tla:6:\d+: .*"do".*\n {2}6 \| /)]);
-    writeFileSync(join(folder, 'Bad.tla'), '---- MODULE Bad ----\n====\n');
-    const noAlgorithm = await bisim('check', 'Bad.tla', '--translate');
-    expect([noAlgorithm.exit, noAlgorithm.err]).toEqual([
-      2,
-      expect.stringContaining('no PlusCal algorithm'),
-    ]);
-  }, 60_000);
-});
-
-describe.skipIf(!hasJava)('code without a program counter', () => {
-  const commonFields = "name: 'count', spec: 'Ends.tla', hidden: ['pc'], ";
-  const pureBinding = `import { defineBinding } from 'bisim';
-export default defineBinding<{ x: number }>({ ${commonFields}
-  init: () => ({ x: 0 }),
-  view: (s) => s,
-  actions: { Up: (s) => (s.x < 3 ? { x: s.x + 1 } : undefined) },
-});
-`;
-  const runningBinding = `import { defineRunningBinding } from 'bisim';
-export default defineRunningBinding<{ x: number }>({ ${commonFields}
-  start: () => ({ x: 0 }),
-  observe: ({ x }) => ({ x }),
-  stop: () => undefined,
-  actions: { Up: (s) => s.x < 3 && (s.x += 1) > 0 },
-});
-`;
-
-  beforeAll(async () => {
-    writeFileSync(join(folder, 'Ends.tla'), countingSpec(3).replace('Count', 'Ends'));
-    writeFileSync(join(folder, 'Ends.cfg'), 'SPECIFICATION Spec\n');
-    expect((await bisim('check', 'Ends.tla', '--write-translation', ...engineAlone)).exit).toBe(0);
-  });
-
-  it.each([
-    ['pure', pureBinding, 'edges'],
-    ['pure', pureBinding, 'tours'],
-    ['pure', pureBinding, 'simulation'],
-    ['running', runningBinding, 'tours'],
-    ['running', runningBinding, 'walk'],
-  ])(
-    'conforms if the last step of the model changes only pc: %s',
-    async (name, binding, mode) => {
-      const flags = ['--mode', mode, ...(mode === 'simulation' ? ['--num', '10'] : [])];
-      if (mode === 'walk' && !isLong) flags.push('--steps', '100');
-      writeFileSync(join(folder, `${name}.ts`), binding);
-      const ok = await bisim('replay', `${name}.ts`, ...flags);
-      expect([ok.exit, ok.out]).toEqual([0, expect.stringContaining('ok: count')]);
-      writeFileSync(join(folder, `${name}.ts`), binding.replace('s.x < 3', 's.x < 2'));
-      const stoppedEarly = await bisim('replay', `${name}.ts`, ...flags);
-      expect([stoppedEarly.exit, stoppedEarly.err + stoppedEarly.out]).toEqual([
-        1,
-        expect.stringMatching(/the model (can do|does) Up here, but it is not enabled in the code/),
-      ]);
-    },
-    longTimeoutMs,
-  );
 });

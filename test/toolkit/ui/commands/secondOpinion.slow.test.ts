@@ -83,7 +83,6 @@ describe.skipIf(!hasJava)('check', () => {
   it('reports that both evaluators agree', async () => {
     const report = await check('INIT Init NEXT Count INVARIANT Sorted');
     expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'agreed', distinct: 7 } });
-    expect(report.text).toContain('TLC and the engine agree');
   });
 
   it('agrees on an override in one module, and on a subexpression', async () => {

@@ -1,0 +1,4 @@
+---- MODULE Steps ----
+EXTENDS Naturals
+Sizes == 1..2
+====
