@@ -6,6 +6,7 @@ import type { StepResult, Workspace } from './workspace.ts';
 /** Progress that a timer prints, so that a slower machine shows more of it. */
 const timedProgress = [
   /^still running: .*\n/gm,
+  /^start (?:has run for|takes) \d.*\n/gm,
   /^.+: (?:TLC|engine), (?:depth \d|[\d,]+ states of random behaviours).*\n/gm,
   /^.+: [\d,]+ steps, at least [\d,]+ distinct states, depth .*\n/gm,
 ];
