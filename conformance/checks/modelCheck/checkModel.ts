@@ -22,6 +22,7 @@ import type { StateGraph } from '../../tla/graph/graph.ts';
 import { decodeGraph, encodeGraph } from '../../tla/graph/saved/savedGraph.ts';
 import { unreachedGoalsText } from '../../report/text/goalText.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
+import { specKindText } from '../../report/text/specKindText.ts';
 import { symmetryText } from '../../report/text/symmetryText.ts';
 import { cacheKey, type Cache } from '../../base/cache/cache.ts';
 import { isHashUnchanged } from '../../base/cache/contentHash.ts';
@@ -43,6 +44,7 @@ import type { PresentedLints } from './lint/presentLints.ts';
 import { modelFindings, subjectOf } from './modelFindings.ts';
 import { choosesAtRandom } from './randomChoice.ts';
 import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './modelInput.ts';
+import { rejectUnfitSpecKind, withSpecKind } from './traceSpec/specKind.ts';
 import { gapOfOneModel, neverTakenActions } from './sharedGaps.ts';
 import {
   caveatText,
@@ -82,10 +84,11 @@ export async function checkModel(
 async function search(context: CheckContext): Promise<SearchOutcome> {
   const { onProvisional, reach: _, ...options } = context.options;
   const { decideAndLint } = await import('./lint/decideAndLint.ts');
-  if (onProvisional === undefined) return decideAndLint(context);
-  return decideAndLint(context, async (outcome) =>
-    onProvisional(await toResult(outcome, {}, { ...context, options })),
-  );
+  const showProvisional =
+    onProvisional &&
+    (async (outcome: SearchOutcome): Promise<void> =>
+      onProvisional(await toResult(outcome, {}, { ...context, options })));
+  return withSpecKind(await decideAndLint(context, showProvisional), context);
 }
 
 async function toResult(
@@ -174,6 +177,7 @@ async function collectCaveats(
   const notes = [
     ...renamings.map((each) => renamingText(each, context)),
     ...(outcome.notes ?? []),
+    ...(outcome.specKind ? [specKindText(outcome.specKind)] : []),
     ...modelNotes(tlc, decidedBy, context, await choosesAtRandom(context)),
   ];
   // Replay reports the actions of a graph, which are split as in the binding.
@@ -247,6 +251,7 @@ async function createContext(
   };
   const { checker = 'both', secondOpinion = true } = options;
   rejectUnfitChecker(options);
+  rejectUnfitSpecKind(options);
   const input = readModelInput(files);
   const jar = await jarFor(options);
   const { signal } = options;
@@ -460,6 +465,7 @@ class ResultCache {
       deadlock,
       liveness,
       statesMax: options.statesMax,
+      specKind: options.specKind,
       checker: options.checker ?? 'both',
       secondOpinion: options.secondOpinion ?? true,
       comparesGraphs: output === 'graph' && options.comparesGraphs === true,

@@ -19,6 +19,7 @@ import { hasIoCode } from '../../tla/tlc/sideEffects.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { CheckContext, SearchOutcome } from './checkTypes.ts';
 import { findSilentReader, withTlcInputs } from './tlcInputs.ts';
+import { findMissingLog } from './traceSpec/specKind.ts';
 import { engineAloneNote } from './warnings.ts';
 import { isTranslated } from '../../tla/modules/pluscal.ts';
 import { type SpecError } from '../../tla/spec/specError.ts';
@@ -44,6 +45,8 @@ export async function decideModel(context: CheckContext): Promise<SearchOutcome>
     const failure = { verdict: 'error', kind: 'evaluation', message, diagnostic } as const;
     return { tlc: resultWithoutTlc(jar, { ...failure, ...(location && { location }) }), next };
   }
+  const missingLog = findMissingLog(context);
+  if (missingLog !== undefined) return missingLog;
   if (options.budget) {
     const { sampledCheck } = await import('./sampling/sampledCheck.ts');
     return explainOutcome(await sampledCheck(context, options.budget), context);
@@ -130,8 +133,11 @@ async function searchWithFallback(context: CheckContext): Promise<SearchOutcome>
     const tlc = { verdict: 'unknown', kind: 'unsupported', message: `${limitation}.` } as const;
     return { tlc: resultWithoutTlc(jar, tlc), next: 'Omit --checker tlc: the engine can decide.' };
   }
+  const needsTlc = !mayFallBack || options.allowOverrides || options.run || options.checkpoints;
+  if (options.specKind === 'trace' && !needsTlc)
+    return addTlcOutput(await searchWithHost(context, 'the spec follows a log'), context);
   // Running a spec twice must not repeat its writes.
-  const mayValidate = mayFallBack && !options.output && !options.allowWrites;
+  const mayValidate = mayFallBack && !options.specKind && !options.output && !options.allowWrites;
   if (
     mayValidate &&
     context.model.closure.some((path) => /ndJsonDeserialize/.test(readModule(path)))

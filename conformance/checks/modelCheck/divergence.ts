@@ -28,6 +28,7 @@ import type { Span } from '../../tla/spec/syntax.ts';
 import { cfgText } from '../../tla/tlc/cfgText.ts';
 import type { TlcLocation } from '../../tla/tlc/result.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
+import type { ModelCheckOptions } from './checkTypes.ts';
 import { searchWithOutput } from './tlcSearch.ts';
 import { positionText } from '../../tla/modules/origin.ts';
 
@@ -45,7 +46,7 @@ export interface TlcFinding extends Partial<Counterexample> {
 }
 
 /** The options of the TLC run, which may be repeated to obtain the state graph. */
-export type TlcRequest = GraphOptions & Limits;
+export type TlcRequest = GraphOptions & Limits & Pick<ModelCheckOptions, 'specKind'>;
 
 /** Larger graphs take too long to build and compare. */
 const statesMax = 200_000;

@@ -32,13 +32,17 @@ import { SpecError } from '../../tla/spec/specError.ts';
 import type { SimulateMode } from '../../tla/tlc/flags.ts';
 import { resultWithoutTlc, type TlcOutput, type TlcResult } from '../../tla/tlc/result.ts';
 import { shorten } from '../../base/text/shorten.ts';
+import type { LogProgress } from '../../tla/value/conjunct.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
-import { gap } from '../../base/verdict/findings.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { isAccepted } from '../../base/verdict/gapPolicy.ts';
 import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
 import { progressReporter, toCoverage } from './engineSearch.ts';
 import { isBeyondEngine, withFalseConjuncts } from './falseConjunct.ts';
-import { LogFollower, NotALog } from './traceSpec/logFollower.ts';
+import { subjectOf } from './modelFindings.ts';
+import { LogFollower, NotALog, type FalseCursor } from './traceSpec/logFollower.ts';
 import { LogStepper } from './traceSpec/logStepper.ts';
+import { contradictedTraceSpec } from './traceSpec/specKind.ts';
 import { dataFolders } from './tlcInputs.ts';
 import { engineAloneNote, rejectEmptySearch } from './warnings.ts';
 
@@ -46,6 +50,21 @@ type Outcome = Pick<TlcOutput, 'verdict'> & Partial<TlcOutput>;
 
 /** An outcome whose trace is not formatted yet. */
 type Ending = Outcome & { readonly states?: readonly State[] };
+
+/** Gives up the guess that the spec is a trace spec. The search as a design keeps these gaps. */
+class SearchAsDesign extends Error {
+  constructor(readonly gaps: readonly Gap[] = []) {
+    super();
+  }
+}
+
+/** How to search. A repeated search also has what the earlier ones have found out about the spec. */
+interface Attempt {
+  readonly maySimulate?: boolean;
+  readonly isDesign?: boolean;
+  readonly falseCursors?: readonly FalseCursor[];
+  readonly gaps?: readonly Gap[];
+}
 
 const verdictByFailureKind: Readonly<Record<string, Outcome['verdict']>> = {
   evaluation: 'error',
@@ -60,6 +79,7 @@ function loadHostedModel(options: ModelCheck, cfgText: string): Promise<HostedMo
   const { files, jar, signal, environment = process.env, allowWrites = false } = options;
   const { checkDeadlock = true } = parseCfg(cfgText);
   const isSimulation = simulationOf(options) !== undefined;
+  const isDeclaredTraceSpec = options.specKind === 'trace';
   return HostedModel.load(
     {
       ...files,
@@ -67,7 +87,14 @@ function loadHostedModel(options: ModelCheck, cfgText: string): Promise<HostedMo
       ...(jar && { jar }),
       ...(signal && { signal }),
     },
-    { folders: dataFolders(options), environment, allowWrites, checkDeadlock, isSimulation },
+    {
+      folders: dataFolders(options),
+      environment,
+      allowWrites,
+      checkDeadlock,
+      isSimulation,
+      isDeclaredTraceSpec,
+    },
   );
 }
 
@@ -98,6 +125,8 @@ async function search(
   const report = progressReporter(options.onProgress, simulation ? 'simulation' : 'search');
   const onProgress = (): void => report(() => ({ ...stats, depth: stats.diameter }));
   const hostedSearch = new HostedSearch(program, model.host, memoryMb, follower);
+  const isKnownUnmatched = host.gaps.some(({ id }) => id === 'log-not-matched');
+  const mayBeStuck = !simulation && options.specKind !== 'design' && !isKnownUnmatched;
   let ending: Ending = { verdict: 'ok' };
   try {
     const steps = simulation
@@ -124,20 +153,40 @@ async function search(
     return { verdict: 'unknown', kind: 'empty', message: 'No behaviour took a single step.' };
   if (follower?.isActive && !signal.aborted) {
     const text = await model.sources();
-    const log = { ...follower.progress, endedBy: hostedSearch.endedBy };
+    const { endedBy, endsInDeadlock } = hostedSearch;
+    const log = { ...follower.progress, endedBy, ...(endsInDeadlock && { endsInDeadlock }) };
     const conclude = (): Ending => concludeLog({ ...ending, log }, follower, model, program, text);
+    const hasOnlyStopped = ending.verdict === 'ok' && !follower.isAtEnd();
     ending = model.host.withoutEffects(() => withinBudget(budgetOf(options), conclude));
-    // The expected violation may be the one with which the spec signals the end of its log.
-    const isRejected = ending.kind === 'rejected';
-    const maySignal = cfg.invariants.some((name) => isRejected || follower.isAboutProgress(name));
-    if (options.expectsViolation && (maySignal || ending.verdict === 'ok')) throw new NotALog();
-  } else if (ending.verdict === 'ok' && !simulation && !host.logs.isEmpty && stats.distinct > 1) {
+    if (options.specKind === undefined) {
+      if (options.expectsViolation) yieldToExpectation(ending, follower, model);
+      else if (hasOnlyStopped) yieldToAcceptance(log, options);
+    }
+  } else if (ending.verdict === 'ok' && mayBeStuck && !host.logs.isEmpty && stats.distinct > 1) {
     const find = () => new LogStepper(model).stuckAt(hostedSearch.lastPaths(500));
     const stuck = host.withoutEffects(() => withinBudget(budgetOf(options), find));
     if (stuck) host.gaps.push(gap('log-not-matched', `no step matches ${entryLocation(stuck)}`));
   }
   const { states, ...outcome } = ending;
   return { ...outcome, ...(states && { trace: await model.steps(program.variables, states) }) };
+}
+
+/** The violation that models.json expects may be the one with which the spec signals the end of its log. */
+function yieldToExpectation(
+  { verdict, kind }: Ending,
+  follower: LogFollower,
+  { cfg }: HostedModel,
+): void {
+  const isRejected = kind === 'rejected';
+  const maySignal = cfg.invariants.some((name) => isRejected || follower.isAboutProgress(name));
+  if (maySignal || verdict === 'ok') throw new SearchAsDesign();
+}
+
+/** A project may have accepted that its spec stops before the end of the file. */
+function yieldToAcceptance(log: LogProgress, { files, gapPolicy }: ModelCheck): void {
+  const unmatched = gap('log-not-matched', `the spec ${matchedText(log)}`);
+  if (isAccepted({ ...unmatched, subject: subjectOf(files) }, gapPolicy))
+    throw new SearchAsDesign([unmatched]);
 }
 
 function endingOfFailure({ kind, message, evidence }: SearchFailure): Ending {
@@ -176,7 +225,8 @@ function concludeLog(
   if (host.hasExited && host.stats.queue > 0) {
     const message = `The spec ended the search before it matched ${entryLocation(stuck.rejection.event)}.`;
     const next = 'Exit only after the last line, as in l > Len(Log) => TLCSet("exit", TRUE).';
-    return { kind, message, ...ending, verdict: ending.kind ? 'violation' : 'unknown', next };
+    const verdict = ending.kind ? 'violation' : 'unknown';
+    return { kind: 'rejected', message, ...ending, verdict, next };
   }
   const message = `The log is rejected: the spec ${matchedText(log)}.`;
   return { verdict: 'violation', kind, message, log, ...(property && { property }), ...stuck };
@@ -210,9 +260,12 @@ const truncationText = ({ text, value, location }: TruncatedNumber): string =>
   `${shorten(text, 40)} in ${location} is not a 32-bit integer, and was read as ${value}`;
 
 /** A pass says nothing about a log that has no event, or whose numbers were altered. */
-function findUncheckedLog(logs: Logs): (Outcome & { next: string }) | undefined {
+function findUncheckedLog(
+  logs: Logs,
+  { specKind }: ModelCheck,
+): (Outcome & { next: string }) | undefined {
   const { emptyFiles, isEmpty, firstTruncatedUse } = logs;
-  if (isEmpty && emptyFiles.length > 0)
+  if (isEmpty && emptyFiles.length > 0 && specKind !== 'design')
     return {
       verdict: 'unknown',
       kind: 'empty',
@@ -228,8 +281,21 @@ function findUncheckedLog(logs: Logs): (Outcome & { next: string }) | undefined 
   };
 }
 
+/** The files from which a pass has read nothing. A design may have been given no data on purpose. */
+function unreadFileGaps({ files }: Host, { specKind }: ModelCheck): Gap[] {
+  return [...files.texts]
+    .filter(([, text]) => text === undefined || (text.trim() === '' && specKind !== 'design'))
+    .map(([path, text]) => {
+      const problem = text === undefined ? 'does not exist' : 'is empty';
+      return gap('log-not-matched', `the spec read nothing from ${path}, which ${problem}`);
+    });
+}
+
+const shownPath = (path: string, options: ModelCheck): string =>
+  relative(dataFolders(options)[0], path);
+
 function hostNotes({ files, logs, hasExited }: Host, options: ModelCheck): string[] {
-  const relativePath = (path: string): string => relative(dataFolders(options)[0], path);
+  const relativePath = (path: string): string => shownPath(path, options);
   return [
     ...[...files.texts].flatMap(([path, text]) =>
       text ? [`read ${relativePath(path)} (lines: ${formatInteger(linesOf(text).length)})`] : [],
@@ -245,6 +311,14 @@ function hostNotes({ files, logs, hasExited }: Host, options: ModelCheck): strin
   ];
 }
 
+/** Undefined unless the error calls for another search. */
+function nextAttempt(error: unknown, last: Attempt, isDeclared: boolean): Attempt | undefined {
+  if (error instanceof SearchAsDesign) return { isDesign: true, gaps: error.gaps };
+  if (!(error instanceof NotALog)) return undefined;
+  if (!isDeclared) return { isDesign: true };
+  return { falseCursors: [...(last.falseCursors ?? []), error.cursor] };
+}
+
 /**
  * Checks the model with the engine alone. `reason` explains why TLC does not, and appears in the
  * notes.
@@ -252,9 +326,12 @@ function hostNotes({ files, logs, hasExited }: Host, options: ModelCheck): strin
 export async function hostedCheck(
   context: CheckContext,
   reason: string,
-  { maySimulate = false, isDesign = false } = {},
+  attempt: Attempt = {},
 ): Promise<SearchOutcome> {
   const { options, model: input, jar, onVisited } = context;
+  const { maySimulate = false, isDesign = options.specKind === 'design' } = attempt;
+  const { falseCursors = [] } = attempt;
+  const isDeclared = options.specKind === 'trace';
   const { cfg, cfgText } = input;
   const behaviours: (readonly SimulatedStep[])[] = [];
   const startedAt = performance.now();
@@ -266,34 +343,33 @@ export async function hostedCheck(
     // Validate the cfg here, because only this parse of it has the line numbers for error messages.
     checkCfg(cfg, await loadSyntax(source));
     model = await loadHostedModel(options, cfgText);
-    const mayFollow = !isDesign && !options.output && !simulationOf(options);
+    model.host.gaps.push(...(attempt.gaps ?? []));
+    const mayFollow = isDeclared || (!isDesign && !options.output && !simulationOf(options));
     const readsFile = mayFollow && model.syntax.modules.some((name) => /^(Json|CSV)$/.test(name));
-    const follower = readsFile ? new LogFollower(model) : undefined;
+    const follower = readsFile ? new LogFollower(model, { isDeclared, falseCursors }) : undefined;
     outcome = await search(model, options, follower, onVisited, (steps) => {
       if (options.output === 'traces') behaviours.push(steps);
     });
   } catch (error) {
-    if (error instanceof NotALog) {
+    const again = nextAttempt(error, attempt, isDeclared);
+    if (again !== undefined) {
       model!.host.files.discardWrites();
-      return hostedCheck(context, reason, { isDesign: true });
+      return hostedCheck(context, reason, again);
     }
     outcome = outcomeFromError(error, options, reason);
   }
+  const backwards = falseCursors.find(({ movesBack }) => movesBack);
+  if (backwards && outcome.verdict === 'ok' && !outcome.log)
+    return contradictedTraceSpec(jar, `its position ${backwards.variable} moves backwards`);
   const seconds = (performance.now() - startedAt) / 1_000;
   const origin = { decidedBy: 'engine', mayReadFiles: true } as const;
   if (model === undefined)
     return { tlc: resultWithoutTlc(jar, { ...outcome, seconds }), notes: [], ...origin };
   const { host } = model;
   const { diameter: depth, ...counts } = host.stats;
-  const { next, ...unchecked } = (outcome.verdict === 'ok' && findUncheckedLog(host.logs)) || {};
-  const unread = [...host.files.texts]
-    .filter(([, text]) => outcome.verdict === 'ok' && !next && !text?.trim())
-    .map(([path, text]) =>
-      gap(
-        'log-not-matched',
-        `the spec read nothing from ${path}, which ${text === undefined ? 'does not exist' : 'is empty'}`,
-      ),
-    );
+  const { next, ...unchecked } =
+    (outcome.verdict === 'ok' && findUncheckedLog(host.logs, options)) || {};
+  const unread = outcome.verdict === 'ok' && !next ? unreadFileGaps(host, options) : [];
   const gaps = [...unread, ...host.gaps];
   const warnings = gaps.map(({ text }) => text);
   const { firstTruncatedUse } = host.logs;
@@ -313,8 +389,6 @@ export async function hostedCheck(
   if (tlc.log?.endedBy) notes.push(`${tlc.log.endedBy} is false only because the log has ended`);
   if (tlc.log && tlc.verdict === 'ok' && tlc.distinct > depth)
     notes.push(`one behaviour matches the log; others may be ${tlc.queue ? 'unchecked' : 'stuck'}`);
-  if (!tlc.log && tlc.verdict === 'ok' && host.files.texts.size > 0)
-    notes.push('checked as a design: if a file is a log, a POSTCONDITION must require its end');
   // A property may read the registers of this search, which a new host would lack.
   const explained = options.explain === false ? tlc : await withFalseConjuncts(tlc, model);
   const hasOutput = explained.verdict === 'ok' && behaviours.length > 0;
@@ -324,6 +398,7 @@ export async function hostedCheck(
     ...(hasOutput && (await model.traces(behaviours))),
     notes,
     gaps,
+    readFiles: [...host.files.texts.keys()].map((path) => shownPath(path, options)),
     actionCounts: toCoverage(host.actions),
     ...(next && { next }),
     ...origin,

@@ -36,6 +36,8 @@ import { jarFor } from '../../tla/tlc/jar.ts';
 import { findJava } from '../../tla/tlc/java.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { gap, withSubject, type Findings } from '../../base/verdict/findings.ts';
+import { specKindText } from '../../report/text/specKindText.ts';
+import type { CheckedAs } from '../../base/verdict/specKinds.ts';
 import { checkModel, isCached } from './checkModel.ts';
 import type { FullCheckOptions, ModelResult, SharedGap } from './checkTypes.ts';
 import { endingOf, passedClaims } from './modelFindings.ts';
@@ -76,6 +78,7 @@ export interface ModelCheckResult
       | 'diagnostic'
     > {
   readonly log?: NonNullable<TlcResult['log']> & { readonly isComplete: boolean };
+  readonly specKind?: CheckedAs;
   readonly next?: string;
   /** The failure and its counterexample, as text. */
   readonly message?: string;
@@ -114,7 +117,10 @@ export interface ExplorationRequest {
   readonly tools: TaskTools;
 }
 
-export interface GraphSettings extends Pick<FullCheckOptions, 'checker' | 'engineTimeoutMs'> {
+export interface GraphSettings extends Pick<
+  FullCheckOptions,
+  'checker' | 'engineTimeoutMs' | 'specKind'
+> {
   readonly jar?: string | undefined;
   /** Time limit for one TLC run. */
   readonly timeoutMs: number;
@@ -163,7 +169,7 @@ export async function findTlcIfAvailable(
 }
 
 function toCheckOptions(options: Omit<GraphSettings, 'seed'>): FullCheckOptions {
-  const { timeoutMs, memoryMb, signal, jar, checker, engineTimeoutMs } = options;
+  const { timeoutMs, memoryMb, signal, jar, checker, engineTimeoutMs, specKind } = options;
   let lastReportAt = 0;
   return {
     timeoutMs,
@@ -171,6 +177,7 @@ function toCheckOptions(options: Omit<GraphSettings, 'seed'>): FullCheckOptions 
     signal,
     checker,
     engineTimeoutMs,
+    specKind,
     coverage: false,
     ...(jar !== undefined && { jar: { jar } }),
     cache: new Cache({ folder: options.cache, warn: options.onWarning ?? (() => undefined) }),
@@ -189,11 +196,12 @@ export function projectModelInputs({
   tools,
 }: Omit<ExplorationRequest, 'cache'>): [SpecFiles, GraphSettings] {
   const { name, module, cfg, bound } = model;
+  const { specKind } = model.row;
   const { root, libraries: libraryPaths, limits, seed, cache, tlc, checker } = context;
   const { signal, detail: onDetail, warn: onWarning } = tools;
   return [
     { name, module, cfg, root, libraryPaths, ...(bound && { bound }) },
-    { ...limits, seed, cache, signal, onDetail, onWarning, checker, jar: tlc?.jar },
+    { ...limits, seed, cache, signal, onDetail, onWarning, checker, specKind, jar: tlc?.jar },
   ];
 }
 
@@ -218,6 +226,7 @@ function projectCheckArguments(
     ...(effort !== 'none' && { reach }),
     secondOpinion,
     comparesGraphs,
+    gapPolicy: request.context.gapPolicy,
     expectsViolation: expect.verdict === 'violation',
     engineTimeoutMs: engineTimeoutMs ?? (effort === 'complete' ? limits.timeoutMs : undefined),
     // `tiny` tunes the JVM for a short run.
@@ -424,13 +433,18 @@ export function summarizeResult(result: ModelResult): ModelCheckResult {
   const { constants = {}, parameterNames, boundedLeaves = false } = result;
   const failureView =
     verdict === 'ok' ? undefined : toBehaviourView(result.tlc, { parameterNames });
-  const engineNote = result.decidedBy === 'engine' ? result.notes.slice(0, 1) : [];
+  const { specKind } = result;
+  const notes = [
+    ...(result.decidedBy === 'engine' ? result.notes.slice(0, 1) : []),
+    ...(specKind ? [specKindText(specKind)] : []),
+  ];
   return {
     verdict,
     ...(kind !== null && { kind }),
     ...(property !== null && { property }),
-    ...(failureView && { message: [behaviourText(failureView), ...engineNote].join('\n') }),
+    ...(failureView && { message: [behaviourText(failureView), ...notes].join('\n') }),
     ...(result.tlc.log && { log: { ...result.tlc.log, isComplete: result.tlc.queue === 0 } }),
+    ...(specKind && { specKind }),
     ...(result.tlc.next && { next: result.tlc.next }),
     ...(result.tlc.diagnostic && { diagnostic: result.tlc.diagnostic }),
     ...(failureView && failureView.steps.length > 0 && { shown: failureView }),

@@ -40,6 +40,19 @@ export const findSilentReader = (
 ): string | undefined =>
   usedOperator(silentReaders, basename(files.module, '.tla'), cfgText, moduleTexts(files, jar));
 
+const readers = new Map([
+  ['CSV', ['CSVRead']],
+  ['IOUtils', ['Deserialize', 'IODeserialize']],
+  ['Json', ['JsonDeserialize', 'ndJsonDeserialize']],
+]);
+
+/** Returns the name of an operator in the spec that reads the content of a file, if any. */
+export const findReader = (
+  { files, cfgText }: Pick<ModelInput, 'files' | 'cfgText'>,
+  jar: Jar,
+): string | undefined =>
+  usedOperator(readers, basename(files.module, '.tla'), cfgText, moduleTexts(files, jar));
+
 type EnvironmentVariables = readonly (readonly [name: string, value: string])[];
 
 /**

@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { tiers } from '../../base/limits/tiers.ts';
+import { specKinds } from '../../base/verdict/specKinds.ts';
 
 const expectation = z.strictObject({
   verdict: z.enum(['ok', 'violation']).default('ok'),
@@ -41,6 +42,8 @@ const modelRowFields = z.strictObject({
   steps: z.number().int().positive().optional(),
   /** Goals: state predicates and actions that the model, and the code if it runs, must reach. */
   reach: z.array(z.string().min(1)).optional(),
+  /** Whether a spec that reads a file is a trace spec or a design. Without it, Bisim guesses. */
+  specKind: z.enum(specKinds).optional(),
   tier: z.enum(tiers).default('fast'),
   expect: expectation.default({ verdict: 'ok' }),
   about: z.string().default(''),
@@ -98,6 +101,10 @@ export const modelRow = modelRowFields
   .refine(({ reach, expect }) => reach === undefined || expect.verdict === 'ok', {
     path: ['reach'],
     error: 'goals require a model that is expected to pass',
+  })
+  .refine(({ specKind, mode }) => specKind !== 'trace' || mode === 'check' || mode === 'liveness', {
+    path: ['specKind'],
+    error: 'a trace spec needs a full search, so its mode must be check or liveness',
   })
   .refine(({ mode, guided }) => guided === undefined || mode === 'guided', {
     path: ['guided'],

@@ -1,6 +1,7 @@
 /**
  * The context that the tasks of a Bisim run share, and the form in which a task reports an error.
  */
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 
 /**
@@ -29,6 +30,8 @@ export interface RunContext {
   readonly record: boolean;
   /** Which model checkers run. Default: both. */
   readonly checker?: 'engine' | 'tlc' | 'both' | undefined;
+  /** The project's decision about its gaps. */
+  readonly gapPolicy?: GapPolicy | undefined;
   /** Whether the graphs of the engine and TLC are compared as a whole even if they are large. */
   readonly comparesGraphs?: boolean;
   /**

@@ -12,6 +12,7 @@ import { diagnosticSchema } from './diagnostic.ts';
 import { goalSchema } from '../../tla/transitions/goalSchema.ts';
 import { sampleSchema } from './sample.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
+import { specKindSchema } from './specKind.ts';
 import { symmetrySchema } from './symmetry.ts';
 import { exploreField } from './scenario.ts';
 import { count, location, values, type FieldsOf } from './fields.ts';
@@ -82,7 +83,16 @@ const checkRun = z.object({
   falseConjunct: quotedConjunctSchema.optional(),
   /** Set if a trace spec cannot follow its log to the end. */
   rejection: logRejectionSchema.optional(),
-  log: z.object({ matched: count, lines: count, endedBy: z.string().optional() }).optional(),
+  log: z
+    .object({
+      matched: count,
+      lines: count,
+      endedBy: z.string().optional(),
+      endsInDeadlock: z.boolean().optional(),
+    })
+    .optional(),
+  /** Present if the kind is declared, or if the spec reads a file. */
+  specKind: specKindSchema.optional(),
   /**
    * A liveness counterexample stutters for ever, or loops back to this state of the trace (from 1).
    */

@@ -27,6 +27,7 @@ export const quotedConjunctSchema = conjunctSchema.extend({
 const logEntry = z.object({
   file: z.string(),
   line: count.optional(),
+  array: z.string().optional(),
   number: count,
   text: z.string(),
 } satisfies FieldsOf<LogEntry>);

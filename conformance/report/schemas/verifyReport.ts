@@ -17,6 +17,7 @@ import { proofSchema } from './proveReport.ts';
 import { verifiedSampleSchema } from './sample.ts';
 import { scheduleCoverageSchema } from './schedule.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
+import { specKindSchema } from './specKind.ts';
 import { exploreField } from './scenario.ts';
 import { count, location } from './fields.ts';
 import { codeSchema } from '../../base/codeCoverage/schema.ts';
@@ -40,6 +41,8 @@ const modelReport = z.object({
   modelChecked: z.boolean(),
   /** Which model checker reached the verdict. It is the engine if TLC cannot evaluate the model. */
   decidedBy: z.enum(['tlc', 'engine']).optional(),
+  /** Present if the kind is declared, or if the spec reads a file. */
+  specKind: specKindSchema.optional(),
   /** Whether the engine confirms the result. Present only if TLC found no error. */
   secondOpinion: secondOpinionSchema.optional(),
   cached: z.boolean(),

@@ -151,8 +151,11 @@ export function rejectionLines(
   ];
 }
 
-export const entryLocation = ({ file, line, number }: LogEntry): string =>
-  line === undefined ? `${file}, element ${number}` : `${file}:${line}`;
+const elementText = ({ array, number }: LogEntry): string =>
+  array === undefined ? `element ${number}` : `element ${number} of ${array}`;
+
+export const entryLocation = (entry: LogEntry): string =>
+  entry.line === undefined ? `${entry.file}, ${elementText(entry)}` : `${entry.file}:${entry.line}`;
 
 export const matchedText = ({ matched, lines }: LogProgress): string =>
   `matched ${matched} of ${lines} lines`;
@@ -160,8 +163,9 @@ export const matchedText = ({ matched, lines }: LogProgress): string =>
 /** Formats the rejection by a trace spec as that of a recording, whose events are the log's entries. */
 export function logRejectionLines(rejection: LogRejection): string[] {
   const { event, lastMatched, state, falseGuards } = rejection;
-  const toEvent = ({ file, line, number, text }: LogEntry): EventLocation => {
-    const part = line === undefined ? `element ${number}` : undefined;
+  const toEvent = (entry: LogEntry): EventLocation => {
+    const { file, line, text } = entry;
+    const part = line === undefined ? elementText(entry) : undefined;
     return { file, line: line ?? 1, part, actions: [truncate(text)], args: {} };
   };
   const [falseGuard, ...others] = falseGuards

@@ -2,13 +2,13 @@
 import type { Gap } from '../../base/verdict/findings.ts';
 import { formatInteger } from './columns.ts';
 
-const linesMax = 40;
+const defaultLinesMax = 40;
 
 /**
  * The output of Print, PrintT and PlusCal's print. Only the last lines are shown, because they are
  * closest to whatever ended the run.
  */
-export function printedText(prints: readonly string[] = []): string {
+export function printedText(prints: readonly string[] = [], linesMax = defaultLinesMax): string {
   if (prints.length === 0) return '';
   const omitted = prints.length - linesMax;
   const omissionNote =

@@ -440,6 +440,7 @@ function buildModelReport(
     source: exploration.source,
     modelChecked: exploration.source === 'tlc',
     ...(exploration.decidedBy && { decidedBy: exploration.decidedBy }),
+    ...(checkResult.specKind && { specKind: checkResult.specKind }),
     ...(exploration.cached && { modelCheckCached: true }),
     distinct: checkResult.distinct,
     generated: checkResult.generated,

@@ -200,6 +200,7 @@ function makeContext(project: Project, inputs: ContextInputs): RunContext {
     environmentHash: environmentHash(root),
     record: options.record,
     checker: options.checker,
+    gapPolicy: options.gaps ?? project.gaps,
     comparesGraphs: options.tier === 'long' || options.record,
     secondOpinion: options.secondOpinion,
     engineTimeoutMs: options.engineTimeoutMs,

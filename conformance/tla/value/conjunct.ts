@@ -33,7 +33,9 @@ export interface LogEntry {
   readonly file: string;
   /** Absent for an element of a JSON array. */
   readonly line?: number | undefined;
-  /** The entry's number in the file, from 1. */
+  /** The path of the entry's array, such as `run.events`, if that is inside a JSON object. */
+  readonly array?: string | undefined;
+  /** The entry's number in the file or that array, from 1. */
   readonly number: number;
   readonly text: string;
 }
@@ -44,6 +46,8 @@ export interface LogProgress {
   readonly lines: number;
   /** The invariant whose violation only says that the log has ended. */
   readonly endedBy?: string | undefined;
+  /** Set if the cfg forbids deadlocks, and one after the last line was taken for the end of the log. */
+  readonly endsInDeadlock?: boolean | undefined;
 }
 
 /** Why a trace spec cannot follow its log to the end. */

@@ -18,6 +18,7 @@ import {
   seconds,
   seed,
   specArgument,
+  specKindFlag,
   text,
   timeoutFlag,
   tlcFlags,
@@ -64,6 +65,7 @@ const flags = {
       ' found (final), or never (off skips the cfg’s PROPERTIES)',
   ),
   reach: reachFlag('the model'),
+  specKind: specKindFlag,
   continue: toggle('Keep searching after an invariant is violated', false),
   deadlock: {
     ...optionalToggle(

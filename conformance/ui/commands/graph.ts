@@ -1,6 +1,14 @@
 /** Defines the flags and help of `bisim graph`. */
 import { defineCommand, type CommandFlags } from './command.ts';
-import { specArgument, specConfig, text, tlcFlags, toggle, type FlagsOf } from './options.ts';
+import {
+  specArgument,
+  specConfig,
+  specKindFlag,
+  text,
+  tlcFlags,
+  toggle,
+  type FlagsOf,
+} from './options.ts';
 
 const flags = {
   config: specConfig,
@@ -9,6 +17,7 @@ const flags = {
     'Write the graph to this file; the extension selects the format: .dot, .json, .ndjson' +
       ' or .bisim',
   ),
+  specKind: specKindFlag,
   ...tlcFlags,
   cache: toggle('Reuse the cached graph when the inputs are unchanged', true),
 } as const;

@@ -4,6 +4,7 @@
  * in the format of the Stricli argument parser, which calls the help text `brief`.
  */
 import type { Shard } from '../../checks/replay/shards/shard.ts';
+import { specKinds } from '../../base/verdict/specKinds.ts';
 import { defaultLimits } from '../../base/limits/limits.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 
@@ -62,6 +63,11 @@ export const reachFlag = (subject: string) =>
       `A goal: a state predicate or an action of the spec, without parameters. The result is inconclusive unless ${subject} reaches it`,
     ),
   );
+
+export const specKindFlag = choice(
+  specKinds,
+  'Whether a spec that reads a file is a trace spec, which must match that log, or a design, which only takes data from it (default: a guess, which the result names)',
+);
 
 export const required = <Flag extends Optional>({ optional: _, ...flag }: Flag) => flag;
 

@@ -5,6 +5,7 @@ import {
   seed,
   specArgument,
   specConfig,
+  specKindFlag,
   text,
   tlcFlags,
   withDefault,
@@ -21,6 +22,7 @@ const flags = {
     'Write one ITF file per behaviour to this directory (default: JSON Lines on standard ' +
       'output)',
   ),
+  specKind: specKindFlag,
   ...tlcFlags,
 } as const;
 

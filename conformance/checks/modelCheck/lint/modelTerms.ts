@@ -68,6 +68,13 @@ export function keyOf(term: Term, ignoresPrimes = false): string {
   return `${head}(${keys})`;
 }
 
+/** Whether the term is `UNCHANGED e` or `e' = e`. */
+export function changesNothing(term: Term): boolean {
+  if (!isBuiltin(term, '=')) return isBuiltin(term, 'UNCHANGED');
+  const [left, right] = operandsOf(term);
+  return isBuiltin(left, "'") && keyOf(left!, true) === keyOf(right!);
+}
+
 /** Turns a subformula into a term that can be evaluated in the root module. */
 export const withinInstances = ({ term, instances }: Subformula): Term =>
   instances.reduceRight<Term>((body, instance) => ({ ...instance, body }), term);

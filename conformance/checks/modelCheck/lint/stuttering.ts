@@ -1,14 +1,8 @@
 /** Finds an unguarded stuttering step in the next-state relation, with which no state is a deadlock. */
-import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import type { Term } from '../../../tla/engine/entry/terms.ts';
 import { deadlockClaim } from '../modelFindings.ts';
 import type { Lint } from '../checkTypes.ts';
-import { conjunctsOf, isBuiltin, keyOf, type SpecTerms } from './modelTerms.ts';
-
-function changesNothing(term: Term): boolean {
-  if (!isBuiltin(term, '=')) return isBuiltin(term, 'UNCHANGED');
-  const [left, right] = operandsOf(term);
-  return isBuiltin(left, "'") && keyOf(left!, true) === keyOf(right!);
-}
+import { changesNothing, conjunctsOf, isBuiltin, type SpecTerms } from './modelTerms.ts';
 
 export function unguardedStuttering(model: SpecTerms): Lint[] {
   const { next } = model.behaviour;

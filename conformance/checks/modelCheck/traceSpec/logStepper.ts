@@ -1,9 +1,10 @@
 /** Experiments on Next, which show how a spec depends on its log. */
-import type { Functions, HostedModel, HostedPath } from '../../../tla/engine/entry/hosted.ts';
+import type { Functions, HostedModel, HostedPath, Part } from '../../../tla/engine/entry/hosted.ts';
 import type { State } from '../../../tla/engine/entry/programs.ts';
 import { writeProbedStep } from '../../../tla/engine/entry/terms.ts';
 import type { ProbedCode, ProbeListener } from '../../../tla/engine/entry/terms.ts';
 import { Fcn, RecentResults, valueIfAny, type Value } from '../../../tla/engine/entry/values.ts';
+import type { Span } from '../../../tla/spec/syntax.ts';
 import type { LogEntry } from '../../../tla/value/conjunct.ts';
 
 /** A cached result of an operator would hide its reads, and survive a corruption. */
@@ -31,9 +32,6 @@ export interface Cursor {
 interface Counter extends Omit<Cursor, 'log'> {
   readonly withValue: (value: number) => HostedPath;
 }
-
-/** A function, and an index into its values. */
-export type Part = readonly [Fcn, number];
 
 /** Starts with the initial state, and ends with the path itself. */
 export function prefixesOf(path: HostedPath): HostedPath[] {
@@ -65,9 +63,6 @@ export function scalarsOf([whole, index]: Part): Part[] {
   if (!(value instanceof Fcn)) return [[whole, index]];
   return value.values.flatMap((_, i) => scalarsOf([value, i]));
 }
-
-/** A filtered log may be recomputed for each use. */
-const isSameLog = (a: Fcn, b: Fcn): boolean => a.values[0] === b.values[0];
 
 export class LogStepper {
   readonly code: ProbedCode;
@@ -111,7 +106,8 @@ export class LogStepper {
 
   /** How often Next evaluates `log[index]`. */
   readCount(path: HostedPath, log: Fcn, index: number): number {
-    return this.#lookups(path).filter(([each, i]) => i === index && isSameLog(each, log)).length;
+    const { logs } = this.model.host;
+    return this.#lookups(path).filter(([each, i]) => i === index && logs.isSame(each, log)).length;
   }
 
   /** For a spec without a cursor: the line that these paths advance to, and never get past. */
@@ -127,22 +123,41 @@ export class LogStepper {
     return hasAdvanced && ends.every(stays) ? entryAt(ends[0]!) : undefined;
   }
 
+  /** The conjuncts of Next that are false at the end of the path. */
+  falseConjuncts(path: HostedPath): Span[] {
+    const spans: Span[] = [];
+    const fail: ProbeListener['fail'] = (probe, _values, searchDefinition) => {
+      spans.push(this.code.probes[probe]!.span);
+      searchDefinition?.();
+    };
+    this.successors(path, { ...silentListener, fail });
+    return spans;
+  }
+
   /** Finds the cursors of further logs that Next reads here, or that an initial state holds. */
   findCursors(path: HostedPath, known: readonly Cursor[]): Cursor[] {
     // The first run evaluates the constants, which may read the whole log.
     this.successors(path);
-    const lookups = this.#lookups(path);
+    const { logs } = this.model.host;
+    // Beside a file of entries, an array inside an object is a table.
+    const hasFileOfEntries = logs.sources.some(({ array }) => array === undefined);
+    const isTable = (log: Fcn): boolean =>
+      hasFileOfEntries && logs.entryAt(log, 1)?.array !== undefined;
+    const lookups = this.#lookups(path).filter(([log]) => !isTable(log));
     const cursors = [...known];
-    const isNew = (log: Fcn): boolean => !cursors.some((each) => isSameLog(each.log, log));
+    const isNew = (log: Fcn): boolean => !cursors.some((each) => logs.isSame(each.log, log));
     for (const log of new Set(lookups.map(([each]) => each))) {
-      const indexes = lookups.filter(([each]) => isSameLog(each, log)).map(([, index]) => index);
+      const indexes = lookups.filter(([each]) => logs.isSame(each, log)).map(([, index]) => index);
       // Beside a longer file, a single entry is a configuration, unless each node has a cursor.
       const isSingle = log.values.length === 1 && lookups.some(([each]) => each.values.length > 1);
       const cursor = isNew(log) && this.#cursorOf(path, log, indexes);
       if (cursor && (!isSingle || cursor.isElement)) cursors.push(cursor);
     }
     for (const [v, log] of path.level === 1 ? path.state.entries() : []) {
-      if (!this.model.host.logs.isLog(log) || !isNew(log)) continue;
+      if (!logs.isLog(log) || !isNew(log) || isTable(log)) continue;
+      // A spec that has a cursor may still fill its initial state from some entries.
+      const isCopy = logs.originalOf([log, 0])[0] !== log;
+      if (isCopy && cursors.length > 0) continue;
       const indexAt = ({ state }: HostedPath): number =>
         log.values.length + 1 - ((state[v] as Partial<Fcn>).values?.length ?? NaN);
       cursors.push({ log, variable: this.code.variables[v], indexAt });

@@ -2,10 +2,15 @@
 import { groupBy } from '../../../base/collections/groupBy.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { entryLocation } from '../../../report/text/rejectionText.ts';
-import { Logged, type HostedPath, type LogField } from '../../../tla/engine/entry/hosted.ts';
+import {
+  Logged,
+  type HostedPath,
+  type LogField,
+  type Part,
+} from '../../../tla/engine/entry/hosted.ts';
 import { isSame, type Fcn } from '../../../tla/engine/entry/values.ts';
 import type { LogEntry } from '../../../tla/value/conjunct.ts';
-import { scalarsOf, type LogStepper, type Part } from './logStepper.ts';
+import { scalarsOf, type LogStepper } from './logStepper.ts';
 
 /** The steps that match one entry: any silent ones, and then the one that moves the cursor. */
 export interface Match {

@@ -10,4 +10,11 @@ export {
   type SearchGuide,
   type SimulatedStep,
 } from '../host/hostedSearch.ts';
-export { Logged, type LogField, type Logs, type TruncatedNumber } from '../host/logs.ts';
+export type { Part } from '../host/logCopies.ts';
+export {
+  Logged,
+  type LogField,
+  type Logs,
+  type LogSource,
+  type TruncatedNumber,
+} from '../host/logs.ts';

@@ -18,6 +18,7 @@ export interface HostOptions extends FileAccess {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly checkDeadlock: boolean;
   readonly isSimulation?: boolean;
+  readonly isDeclaredTraceSpec?: boolean;
 }
 
 const printsMax = 1_000;
@@ -60,7 +61,7 @@ const partialRecord = (name: string, fields: Readonly<Record<string, Value>>): F
 
 export class Host {
   readonly files: DataFiles;
-  readonly logs = new Logs();
+  readonly logs: Logs;
   readonly order: FirstSeenOrder;
   readonly environment: Fcn;
   /** The most recent lines that the spec has printed. */
@@ -89,6 +90,7 @@ export class Host {
 
   constructor(options: HostOptions, rules: OrderRules) {
     this.files = new DataFiles(options);
+    this.logs = new Logs(options.isDeclaredTraceSpec === true);
     this.order = new FirstSeenOrder({ ...rules, isDomainFirst: true, isExtensible: true });
     const variables = Object.entries(options.environment).flatMap(
       ([name, value]): [Value, Value][] =>

@@ -101,12 +101,16 @@ export interface SearchGuide {
   readonly isActive: boolean;
   /** Whether the search may end at a match, if no property is left to check. */
   readonly mayStop: boolean;
+  /** The number of entries that no path has matched yet. */
+  readonly remaining: number;
   /** The number of entries that the path has matched. */
   rankOf(path: HostedPath): number;
   /** Whether the path has matched all entries. Default: the furthest path. */
   isAtEnd(path?: HostedPath): boolean;
   /** Whether a property depends on no variable other than the position, and `uses` that operator. */
   isAboutProgress(property: string, uses?: string): boolean;
+  /** Whether the spec has a step for the time after its last entry, although this path cannot take it. */
+  hasFinalStep(deadEnd: HostedPath): boolean;
   onExpand(path: HostedPath): void;
   onStep(from: HostedPath, to: HostedPath, isNew: boolean): void;
 }
@@ -114,6 +118,8 @@ export interface SearchGuide {
 export class HostedSearch {
   /** The invariant whose violation has signalled the end of the log. */
   endedBy: string | undefined;
+  /** Whether a deadlock has signalled it. */
+  endsInDeadlock = false;
   readonly #guide: SearchGuide | undefined;
   /** The states to expand, by rank. The highest rank goes first. */
   readonly #queues: ({ readonly states: number[]; head: number } | undefined)[] = [];
@@ -194,15 +200,36 @@ export class HostedSearch {
       onProgress();
       yield;
     }
-    // A spec that stutters after its last entry does not mean to end in a deadlock.
-    if (deadEnd !== undefined && (isStuckEarly || stuttersAtEnd))
-      throw new SearchFailure('deadlock', 'Deadlock reached.', {
-        trace: this.#pathToState(false, deadEnd),
-      });
+    if (deadEnd !== undefined) this.#judgeDeadEnd(deadEnd, isStuckEarly || stuttersAtEnd);
     if (this.#hasTemporal) yield* this.#checkTemporal();
     // A false postcondition is shown with the path to the last state found.
     this.#currentIndex = stats.distinct - 1;
     this.#check('postconditions');
+    if (guide?.isActive && this.#host.hasExited) yield* this.#tryLastEntry(guide);
+  }
+
+  /** A deadlock is a violation, unless it is all that the spec can do after its last entry. */
+  #judgeDeadEnd(deadEnd: number, isViolation: boolean): void {
+    // A state in which an invariant has ended the log may not have been expanded.
+    if (!isViolation && this.endedBy !== undefined) return;
+    if (isViolation || this.#guide!.hasFinalStep(this.#pathAt(deadEnd)))
+      throw new SearchFailure('deadlock', 'Deadlock reached.', {
+        trace: this.#pathToState(false, deadEnd),
+      });
+    this.endsInDeadlock = true;
+  }
+
+  /**
+   * Some specs exit when they reach their last entry, instead of when they have matched it. The
+   * search goes on only after the final checks, because those are written for the state of the exit.
+   */
+  *#tryLastEntry(guide: SearchGuide): Generator<void, void> {
+    this.#hasTemporal = false;
+    while (guide.remaining === 1 && this.#host.stats.queue > 0) {
+      guide.onExpand(this.#dequeue());
+      this.#expand();
+      yield;
+    }
   }
 
   #dequeue(): HostedPath {

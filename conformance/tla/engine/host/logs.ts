@@ -2,8 +2,9 @@
 // they come from, because a spec may filter or sort a log, or copy it into a variable.
 
 import type { LogEntry } from '../../value/conjunct.ts';
-import { apply, field } from '../value/functions.ts';
-import { Fcn, type Atom, type Value } from '../value/value.ts';
+import { apply, field, functionOver } from '../value/functions.ts';
+import { Fcn, isRecord, type Atom, type SetLike, type Value } from '../value/value.ts';
+import { LogCopies, type Part } from './logCopies.ts';
 
 export interface TruncatedNumber {
   readonly text: string;
@@ -50,30 +51,84 @@ function markParts(whole: Fcn, parent: LogField, entryAt?: (index: number) => Lo
   }
 }
 
+/** The arrays in a record, and in the records within it, each with its path. */
+function arraysIn(record: Value, path: readonly string[] = []): [path: string, array: Fcn][] {
+  if (!(record instanceof Fcn)) return [];
+  if (record.domain.isSequence) return path.length > 0 ? [[path.join('.'), record]] : [];
+  if (!isRecord(record.domain)) return [];
+  return record.values.flatMap((value, i) =>
+    arraysIn(value, [...path, (record.domain.keys[i] as Atom).text]),
+  );
+}
+
+/** Whether the entries are parts of one record, as in `{"nodes": 3}` and `{"retries": 2}`. */
+function isSettings({ values }: Fcn): boolean {
+  const names = new Set<Value>();
+  for (const entry of values) {
+    if (!(entry instanceof Logged) || !isRecord(entry.domain)) return false;
+    if (entry.domain.keys.some((name) => names.has(name))) return false;
+    for (const name of entry.domain.keys) names.add(name);
+  }
+  return true;
+}
+
+/** A file of entries, or an array inside a file. */
+export type LogSource = Pick<LogEntry, 'file' | 'array'>;
+
 export class Logs {
   /** The files without an entry. */
   readonly emptyFiles: string[] = [];
+  /** The files with several similar entries, and the arrays with several records. Each may be a log. */
+  readonly sources: LogSource[] = [];
   /** The first number that is not a 32-bit integer, and the first such number that the spec used. */
   firstTruncated: TruncatedNumber | undefined;
   firstTruncatedUse: TruncatedNumber | undefined;
   /** Called when the spec evaluates `log[index]`, for any sequence of entries. */
   onLookup: ((log: Fcn, index: number) => void) | undefined;
   readonly #files = new Map<Fcn, (index: number) => LogEntry>();
+  /**
+   * Copies of a log, and arrays inside an object, are logs only in a declared trace spec. In any
+   * other spec they are as likely to be tables, and released versions have checked them as such.
+   */
+  readonly #copies: LogCopies | undefined;
 
-  /** Replaces the functions with which compiled code evaluates `f[x]` and `r.name`. */
+  /** Replaces the functions with which compiled code evaluates `f[x]`, `r.name` and `[x \in S |-> e]`. */
   readonly runtime = {
     apply: (value: Value, key: Value): Value => this.#observe(value, key, apply(value, key)),
     field: (value: Value, key: Atom): Value => this.#observe(value, key, field(value, key)),
+    functionOver: (set: SetLike, rule: (argument: Value) => Value): Value =>
+      this.#copies?.functionOver(set, rule) ?? functionOver(set, rule),
   };
+
+  constructor(isDeclaredTraceSpec: boolean) {
+    this.#copies = isDeclaredTraceSpec ? new LogCopies() : undefined;
+  }
 
   /** `entryAt` describes the element of the sequence with an index from 0. */
   add(file: string, sequence: Fcn, entryAt: (index: number) => LogEntry): Fcn {
-    const { firstTruncatedUse } = this;
-    markParts(sequence, new LogField(''), entryAt);
-    this.firstTruncatedUse = firstTruncatedUse;
+    this.#withoutUse(() => markParts(sequence, new LogField(''), entryAt));
     if (sequence.values.length === 0) this.emptyFiles.push(file);
     else this.#files.set(sequence, entryAt);
+    if (sequence.values.length > 1 && !this.#withoutUse(() => isSettings(sequence)))
+      this.sources.push({ file });
     return sequence;
+  }
+
+  /** Adds the arrays of an object that is the whole content of a file. `textOf` formats an element. */
+  addObject(file: string, object: Value, textOf: (element: Value) => string): void {
+    this.#withoutUse(() => {
+      for (const [array, sequence] of arraysIn(object)) {
+        const { values } = sequence;
+        if (values.length > 1 && values[0] instanceof Fcn) this.sources.push({ file, array });
+        if (this.#copies === undefined || values.length === 0) continue;
+        const entryAt = (i: number): LogEntry => {
+          const text = this.#withoutUse(() => textOf(values[i]!));
+          return { file, array, number: i + 1, text };
+        };
+        markParts(sequence, new LogField(''), entryAt);
+        this.#files.set(sequence, entryAt);
+      }
+    });
   }
 
   get isEmpty(): boolean {
@@ -83,14 +138,27 @@ export class Logs {
   /** Whether the value is a sequence of entries. */
   isLog(value: Value): value is Fcn {
     if (!(value instanceof Fcn) || !value.domain.isSequence) return false;
-    return this.#files.has(value) || (value.values[0] instanceof Logged && !!value.values[0].entry);
+    if (this.#files.has(value) || this.#copies?.originalOf([value, 0])) return true;
+    return value.values[0] instanceof Logged && !!value.values[0].entry;
+  }
+
+  /** A filtered log may be recomputed for each use, and a spec may keep one copy for each field. */
+  isSame(a: Fcn, b: Fcn): boolean {
+    const [[aLog, aIndex], [bLog, bIndex]] = [this.originalOf([a, 0]), this.originalOf([b, 0])];
+    return aLog.values[aIndex] === bLog.values[bIndex];
+  }
+
+  /** The entry from which an element of a copy was built, or else the element itself. */
+  originalOf(element: Part): Part {
+    return this.#copies?.originalOf(element) ?? element;
   }
 
   /** Describes `log[index]`. */
   entryAt(log: Fcn, index: number): LogEntry | undefined {
-    const value = log.values[index - 1];
+    const [original, i] = this.originalOf([log, index - 1]);
+    const value = original.values[i];
     if (value === undefined) return undefined;
-    return value instanceof Logged ? value.entry?.() : this.#files.get(log)?.(index - 1);
+    return value instanceof Logged ? value.entry?.() : this.#files.get(original)?.(i);
   }
 
   /** Most such numbers are timestamps that the spec never reads, and so cannot affect a verdict. */
@@ -100,9 +168,21 @@ export class Logs {
     });
   }
 
+  /** Reads logged values on Bisim's own behalf, which is no use of a truncated number by the spec. */
+  #withoutUse<T>(read: () => T): T {
+    const { firstTruncatedUse } = this;
+    const result = read();
+    this.firstTruncatedUse = firstTruncatedUse;
+    return result;
+  }
+
   #observe(value: Value, key: Value, result: Value): Value {
     if (value instanceof Logged) value.isRead = value.field.child(key).isSelected = true;
-    else if (this.onLookup && this.isLog(value)) this.onLookup(value, key as number);
+    const isWatched = this.onLookup !== undefined || this.#copies?.isBuilding === true;
+    if (isWatched && this.#withoutUse(() => this.isLog(value))) {
+      this.onLookup?.(value as Fcn, key as number);
+      this.#copies?.onLookup([value as Fcn, (key as number) - 1]);
+    }
     return result;
   }
 }

@@ -130,7 +130,10 @@ function parseJson(host: Host, json: string, location: string): Value {
 function readJson(host: Host, file: string): Value {
   const value = parseJson(host, host.files.require(file), file);
   // An empty object is the same value as an empty array.
-  if (!(value instanceof Fcn) || !value.domain.isSequence) return value;
+  if (!(value instanceof Fcn) || !value.domain.isSequence) {
+    host.logs.addObject(file, value, (element) => toJson(element, host.order));
+    return value;
+  }
   const items = value.values;
   return host.logs.add(file, value, (i) => ({
     file,
@@ -144,7 +147,10 @@ function readJsonLines(host: Host, file: string): Value {
     json.trim() === '' ? [] : [{ line: i + 1, text: json }],
   );
   const log = tuple(lines.map((each) => parseJson(host, each.text, `${file}:${each.line}`)));
-  return host.logs.add(file, log, (i) => ({ file, number: i + 1, ...lines[i]! }));
+  host.logs.add(file, log, (i) => ({ file, number: i + 1, ...lines[i]! }));
+  if (lines.length === 1)
+    host.logs.addObject(file, log.values[0]!, (element) => toJson(element, host.order));
+  return log;
 }
 
 /** Java takes the delimiter as a regular expression. Only those that match one fixed text are supported. */

@@ -36,7 +36,8 @@ export function budgetOfFlags(flags: CheckFlags): SampleBudget | undefined {
 export function keptFlags(flags: CheckFlags): string[] {
   const { library, reach, liveness, checker, memory, jar, deadlock, community, translate } = flags;
   const kept = { library, reach, liveness, checker, memory, jar, deadlock, community, translate };
-  return Object.entries({ ...kept, 'jar-sha256': flags.jarSha256 }).flatMap(([name, value = []]) =>
+  const renamed = { 'jar-sha256': flags.jarSha256, 'spec-kind': flags.specKind };
+  return Object.entries({ ...kept, ...renamed }).flatMap(([name, value = []]) =>
     typeof value === 'boolean'
       ? `--${value ? '' : 'no-'}${name}`
       : [value].flat().map((each) => `--${name} ${shellWord(String(each))}`),

@@ -56,6 +56,7 @@ export function toCheckRun(
     ...(tlc.falseConjunct && { falseConjunct: tlc.falseConjunct }),
     ...(tlc.rejection && { rejection: tlc.rejection }),
     ...(tlc.log && { log: tlc.log }),
+    ...(result.specKind && { specKind: result.specKind }),
     lasso: tlc.lasso ?? null,
     back: lassoBackStep(result),
     // The violations after the first, which --continue finds.

@@ -129,7 +129,9 @@ function detailSections(run: CheckRun, result: ModelResult, verbose: boolean): s
     const summary = `also: ${property ?? message}, after ${trace.length} states (--json has them)`;
     add('', index < furtherCounterexamplesMax ? fullText : summary);
   }
-  if (run.prints?.length) add('', printedText(run.prints).trimEnd());
+  // Many trace specs print their progress, which says nothing once the whole log has matched.
+  const isBrief = run.log !== undefined && tlc.verdict === 'ok' && !verbose;
+  if (run.prints?.length) add('', printedText(run.prints, isBrief ? 1 : undefined).trimEnd());
   add(...coverageLines(run, verbose), ...expressionLines(run, result));
   const evaluated = run.search ? evaluationRows(run.search) : [];
   if (verbose && evaluated.length > 0 && run.trace.length === 0)
@@ -152,7 +154,8 @@ function detailSections(run: CheckRun, result: ModelResult, verbose: boolean): s
 function formatAdvice(run: CheckRun, result: ModelResult): string {
   const { model, tlc, lints, next: knownAdvice } = result;
   const { kind, message, spec, profile } = run;
-  if (tlc.verdict === 'violation' && !tlc.diagnostic?.fix) return violationAdvice(kind);
+  if (tlc.verdict === 'violation' && !tlc.diagnostic?.fix)
+    return violationAdvice(tlc.rejection ? 'rejected' : kind);
   if (kind === 'parse' && tlc.diagnostic?.fix !== undefined) return tlc.diagnostic.fix;
   if (kind === 'deadlock' && lints.length > 0 && tlc.diagnostic?.file === undefined)
     return `Start with the warning above, which may be the cause. ${knownAdvice}`;

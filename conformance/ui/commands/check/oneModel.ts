@@ -56,7 +56,7 @@ export function resolveModelFiles(
 
 export function checkWithFlags(
   files: SpecFiles,
-  { timeout, memory, jar }: Pick<GraphFlags, 'timeout' | 'memory' | 'jar'>,
+  { timeout, memory, jar, specKind }: Pick<GraphFlags, 'timeout' | 'memory' | 'jar' | 'specKind'>,
   { signal, cwd, environment }: CommandEnvironment,
   options: Partial<ModelCheckOptions>,
 ): Promise<ModelResult> {
@@ -64,6 +64,7 @@ export function checkWithFlags(
     signal,
     cwd,
     environment,
+    specKind,
     coverage: false,
     timeoutMs: timeout === undefined ? defaultLimits.longTimeoutMs : timeout * 1000,
     memoryMb: memory ?? defaultMemoryMb(),

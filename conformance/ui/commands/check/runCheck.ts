@@ -85,6 +85,7 @@ export async function runCheck(
   const full = toCheckOptions(flags, context, memoryMb);
   const options = translated.files.map((each, index) => ({
     ...(budget ? { ...full, budget, mode: undefined, output: undefined } : full),
+    gapPolicy: policy,
     files: each,
     originalFiles: files[index]!,
   }));
@@ -203,6 +204,7 @@ function toCheckOptions(
     allowWrites: flags.allowWrites === true,
     alias: flags.save === undefined,
     reach: flags.reach,
+    specKind: flags.specKind,
     timeoutMs: (flags.timeout ?? defaultTimeoutSeconds) * 1000,
     ...(flags.workers === undefined ? {} : { workers: workerCount(flags.workers) }),
     ...(flags.liveness === undefined ? {} : { liveness: flags.liveness }),

@@ -1,13 +1,13 @@
 // Tests `check` on hand-written trace specs, which read a log and constrain the model to follow it.
 // The engine (Bisim's own TLA+ evaluator) checks those that need features which TLC 1.7 lacks;
 // `rolling` marks a pre-release build of TLC 1.8. Most tests share one module, so that the parser
-// SANY runs once.
+// SANY runs once. The transcripts of `traceSpecs` have the output, and the declarations.
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runCheck } from '../../../../conformance/ui/commands/check/runCheck.ts';
-import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import type { CheckFlags } from '../../../../conformance/ui/commands/check.ts';
+import { stateGraph } from '../../../../conformance/checks/modelCheck/library.ts';
 import { withTlcInputs } from '../../../../conformance/checks/modelCheck/tlcInputs.ts';
 import { checkReportSchema } from '../../../../conformance/report/schemas/checkReport.ts';
 import { checkSideEffects } from '../../../../conformance/tla/tlc/run.ts';
@@ -90,7 +90,6 @@ Large == {i \in DOMAIN Log : Log[i].n > 1}
 NoLarge == \A i \in Large : Level <= i
 Size == Len(Log)
 Unfinished == Level <= Size
-History == n = 0 /\ turns = <<>> /\ [][Len(turns) < Size /\ Log[Len(turns) + 1].n = 1 /\ turns' = Append(turns, "x") /\ n' = n]_<<n, turns>>
 Leaky == Init /\ [][(Advance /\ Line.n = 1 /\ n < 2 /\ n' \in {n, n + 1}) \/ (turns = Size /\ Add(0))]_<<n, turns>>
 Of(p) == SelectSeq(Log, LAMBDA e : e.n % 2 = p)
 Nodes == n = 0 /\ turns = [p \in 0..1 |-> 1] /\ [][\E p \in 0..1 : turns[p] <= Len(Of(p)) /\ Of(p)[turns[p]].n = p /\ turns' = [turns EXCEPT ![p] = @ + 1] /\ n' = n]_<<n, turns>>
@@ -107,26 +106,31 @@ Copies == [i \in DOMAIN Log |-> [n |-> Log[i].n]]
 Copying == Init /\ [][Advance /\ Copies[turns + 1].n = 1 /\ n' = n]_<<n, turns>>
 LateAssert == Assert(turns < 2 \/ n < 2^turns - 1, "last branch")
 Appends == CSVWrite("%1$s", <<turns>>, "turns.csv")
+Limits == ndJsonDeserialize("limits")
+Limited == n <= Limits[1].max
 Short == Level < Len(Log)
 Bounded == n < atoi(IOEnv.MAX) /\ TLCGet("config").mode = "bfs"`;
 
 const logOf = (...values: number[]): string => values.map((n) => `{"n": ${n}}\n`).join('');
+const withGap = (id: string) => ({
+  gaps: expect.arrayContaining([expect.objectContaining({ id })]),
+});
 const followLogCfg = 'ACTION_CONSTRAINT Logged VIEW View';
 
-async function check(cfg: string, log: string | undefined, flags: Partial<CheckFlags> = {}) {
+async function check(cfg: string, log: string, flags: Partial<CheckFlags> = {}) {
   writeFileSync(
     join(folder, 'Follow.cfg'),
     cfg.startsWith('SPEC') ? cfg : `INIT Init NEXT Next ${cfg}`,
   );
-  writeFileSync(join(folder, 'log'), log ?? '');
-  const environment = { SECRET: 'hunter2', MAX: '1', ...(log !== undefined && { LOG: 'log' }) };
+  writeFileSync(join(folder, 'log'), log);
+  const environment = { MAX: '1', LOG: 'log' };
   const { signal } = new AbortController();
   const outcome = await runCheck(
     'Follow.tla',
     { continue: false, allowOverrides: false, cache: true, ...flags },
     { signal, cwd: folder, environment, progress: { write: () => true } },
   );
-  return { ...checkReportSchema.parse(outcome.report), text: outcomeText(outcome) };
+  return checkReportSchema.parse(outcome.report);
 }
 
 describe.skipIf(!hasStableTlc)('a trace spec', () => {
@@ -142,7 +146,6 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
       logOf(1, 1, 2, 0),
     );
     expect(report).toMatchObject({ exitCode: 0, decidedBy: 'engine', distinct: 5, depth: 5 });
-    expect(report.text).toMatch(/engine alone: TLC .* lacks POSTCONDITION/);
   });
 
   it('shows the part of a log that matched, through the ALIAS', async () => {
@@ -157,20 +160,6 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
         { action: 'Add', args: ['1'], state: { double: '2', level: '2' } },
       ],
     });
-  });
-
-  it('names the line that no step matches, and the false guard with its values', async () => {
-    const log = '{"n": 1}\n\n{"n": 2}\n{"n": 7}\n{"n": 0}\n';
-    const { rejection, text } = await check(`${followLogCfg} POSTCONDITION Accepted`, log);
-    expect(rejection).toMatchObject({
-      event: { file: 'log', line: 4, text: '{"n": 7}' },
-      lastMatched: { line: 3 },
-      state: { n: '2' },
-    });
-    expect(text).toContain('matched 2 of 4 lines');
-    expect(text).toContain(`log:4: {"n": 7} is not a step of the spec: n' = Log[Level].n is false`);
-    expect(text).toContain('Log[Level].n = 7');
-    expect(text).not.toContain('initial state');
   });
 
   const eventsOf = (...events: [op: string, k: number][]): string =>
@@ -209,8 +198,11 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
 
   it('names the constraint that excludes the next state', async () => {
     const cfg = 'SPECIFICATION Indexed PROPERTY Ends CONSTRAINT Roomy CHECK_DEADLOCK FALSE';
-    const { text } = await check(cfg, eventsOf(['put', 4], ['put', 0]));
-    expect(text).toMatch(/element 2\b[^]*n \+ k < limit for limit = 5/);
+    const { rejection } = await check(cfg, eventsOf(['put', 4], ['put', 0]));
+    expect(rejection).toMatchObject({
+      event: { number: 2 },
+      falseGuards: [{ cause: { text: 'n + k < limit' } }],
+    });
   });
 
   it('does not blame a log that matches for another violation', async () => {
@@ -229,7 +221,9 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   });
 
   it.each([
-    ['INVARIANT Stop', [1, 9], 4, 1],
+    ['INVARIANT Stop', [1, 2, 9], 4, 1],
+    ['INVARIANT Stop', [1, 9], 1, 1],
+    ['INVARIANT Stop', [1, 2], 0, 2],
     ['INVARIANT Stop', [1], 0, 1],
     ['CHECK_DEADLOCK FALSE', [9, 0], 1, 0],
     ['CHECK_DEADLOCK FALSE', [9], 1, 0],
@@ -274,6 +268,43 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   it('is a design if it copies the entries', async () => {
     const report = await check('SPECIFICATION Copying CHECK_DEADLOCK FALSE', logOf(1, 9));
     expect([report.exitCode, report.log, report.warnings]).toEqual([0, undefined, []]);
+    expect(report.specKind).toEqual({ kind: 'design', isDeclared: false });
+  });
+
+  it.each([
+    ['Copying CHECK_DEADLOCK FALSE', [1, 9], 1, 1],
+    ['Copying', [1, 1], 0, 2],
+    ['Consume', [1, 2, 4], 1, 2],
+    ['Nodes', [0, 3, 0], 1, 2],
+    ['Nodes', [0, 1, 0], 0, 3],
+    ['Jobs CHECK_DEADLOCK FALSE', [1, 9], 1, 1],
+  ])('follows %s through %j once it is declared', async (cfg, log, exitCode, matched) => {
+    expect(await check(`SPECIFICATION ${cfg}`, logOf(...log), { specKind: 'trace' })).toMatchObject(
+      {
+        exitCode,
+        log: { matched, lines: log.length },
+        specKind: { kind: 'trace', isDeclared: true },
+      },
+    );
+  });
+
+  it.each([
+    ['{"max": 5}\n{"min": 0}', []],
+    ['{"max": 5}\n{"max": 0}', ['log-not-matched']],
+  ])('has a gap only if the further file %j may be a log', async (text, expected) => {
+    writeFileSync(join(folder, 'limits'), text);
+    const { gaps = [] } = await check(`${followLogCfg} INVARIANT Limited`, logOf(1, 2));
+    expect(gaps.map(({ id }) => id)).toEqual(expected);
+  });
+
+  it('takes a declaration from the library', async () => {
+    writeFileSync(join(folder, 'log'), logOf(1, 9));
+    vi.stubEnv('LOG', join(folder, 'log'));
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const module = join(folder, 'Follow.tla');
+    const cfg = 'SPECIFICATION Copying CHECK_DEADLOCK FALSE';
+    const { verdict, tlc } = await stateGraph({ module, cfg, specKind: 'trace', ...limits });
+    expect([verdict, tlc.rejection?.event.line]).toEqual(['violation', 2]);
   });
 
   it.each([
@@ -285,8 +316,6 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   });
 
   it.each([
-    ['History CHECK_DEADLOCK FALSE', [1, 1, 9], { warnings: ['no step matches log:3'] }],
-    ['History CHECK_DEADLOCK FALSE', [1, 1], { text: expect.stringContaining('as a design') }],
     ['Leaky', [1, 1, 1], { kind: 'deadlock' }],
     ['Nodes', [0, 3, 0], { exitCode: 1, log: { matched: 2, lines: 3 } }],
   ])('does not pass %s silently on %j', async (cfg, log, expected) => {
@@ -341,7 +370,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   it('converts numbers as TLC does, but does not pass with them', async () => {
     const log = '[1.9, -1.9, 18446744073709551617, 1.5e3, "2.5"]\r\n\r\n';
     const report = await check('INVARIANT Stop POSTCONDITION Numbers', log);
-    expect(report).toMatchObject({ exitCode: 4, message: expect.stringContaining('spec passes') });
+    expect(report).toMatchObject({ exitCode: 4, kind: 'unsupported' });
   });
 
   it.each([
@@ -353,7 +382,8 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['PROPERTY StaysUp', [0, 1, 2], 0, null],
     ['PROPERTY StaysUp', [1, 2, 0], 1, 'liveness'],
     ['PROPERTY Live', [1], 1, 'liveness'],
-    ['INVARIANT Stop Small', [1, 2], 4, 'rejected'],
+    ['INVARIANT Stop Small', [1, 2], 1, 'invariant'],
+    ['INVARIANT Stop Small', [1, 2, 0], 4, 'rejected'],
     ['INVARIANT Runs', [1], 4, 'unsupported'],
     ['POSTCONDITION Small', [1], 2, 'config'],
     ['POSTCONDITION Misspelt', [1], 2, 'config'],
@@ -371,24 +401,15 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['Causal', '{"p":"b","c":{"a":2,"b":1}}\n{"p":"a","c":{"a":2}}\n{"p":"a","c":{"a":1}}'],
   ])('evaluates %s', async (cfg, log) => {
     const report = await check(`INVARIANT Stop POSTCONDITION ${cfg}`, log);
-    expect(report, report.text).toMatchObject({ exitCode: 0, exhaustive: false });
+    expect(report).toMatchObject({ exitCode: 0, exhaustive: false });
   });
 
   it.each([
-    ['{"n": 1}\n\n{"n"', 2, 'cannot read log:3'],
-    ['{"n": null}', 2, 'log:1: null'],
-    ['{"m": 1}', 2, 'Follow.tla:10:37: error'],
-    [undefined, 2, '"LOG" is not set'],
-    ['', 4, 'The spec read no event from log'],
-    ['\n \n', 4, 'The spec read no event from log'],
-    ['{"n": 4294967297}', 4, '4294967297 in log:1 is not a 32-bit integer, and was read as 1.'],
-    ['{"n": 1.5}', 4, '1.5 in log:1 is not a 32-bit integer'],
-    ['{"n": 4294967301}', 1, 'warning: 4294967301 in log:1 is not a 32-bit integer'],
-    ['{"n": 1, "at": 1700000000000}', 0, 'the spec uses no such number'],
-  ])('prints a helpful message, and no secret, for the log %j', async (log, exitCode, message) => {
+    ['', 'empty'],
+    ['{"n": 4294967297}', 'unsupported'],
+  ])('is inconclusive about the log %j', async (log, kind) => {
     const report = await check(`${followLogCfg} POSTCONDITION Accepted`, log);
-    expect(report).toMatchObject({ exitCode, text: expect.stringContaining(message) });
-    expect(report.text).not.toContain('hunter2');
+    expect(report).toMatchObject({ exitCode: 4, kind });
   });
 
   it.each([
@@ -401,8 +422,8 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['Strong PROPERTY AllBelow CONSTRAINT Small', { exitCode: 1, property: 'AllBelow' }],
     ['Strong PROPERTY NoJump CONSTRAINT Small', { exitCode: 1, property: 'NoJump' }],
     ['Strong PROPERTY AllWithin', { exitCode: 0, warnings: [] }],
-    ['Strong PROPERTY Live CONSTRAINT Small', { warnings: [expect.stringContaining('vacuous')] }],
-    ['Weak PROPERTY Live INVARIANT Stop', { warnings: [expect.stringContaining('in part')] }],
+    ['Strong PROPERTY Live CONSTRAINT Small', withGap('vacuous-liveness')],
+    ['Weak PROPERTY Live INVARIANT Stop', withGap('search-ended-by-spec')],
     ['Assuming PROPERTY Live', { kind: 'unsupported' }],
     ['Ring INVARIANT Queued', { exitCode: 0 }],
     ['Ring INVARIANT Own', { kind: 'invariant' }],
@@ -419,10 +440,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   it('writes files only with --allow-writes', async () => {
     // Without a postcondition, TLC is tried first.
     const denied = await check('INVARIANT Export Stop', '');
-    expect(denied).toMatchObject({
-      exitCode: 4,
-      text: expect.stringContaining('add --allow-writes'),
-    });
+    expect(denied).toMatchObject({ exitCode: 4, kind: 'unsupported' });
     expect(existsSync(join(folder, 'out'))).toBe(false);
     await check('INVARIANT Export Stop POSTCONDITION True', '', { allowWrites: true });
     expect(JSON.parse(readFileSync(join(folder, 'out/trace.json'), 'utf8'))).toEqual([
@@ -437,8 +455,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     expect(await check('ACTION_CONSTRAINT Reset', '', { simulate })).toMatchObject({
       exitCode: 4,
       decidedBy: 'engine',
-      message: 'No behaviour took a single step.',
-      text: expect.stringContaining('stalled'),
+      kind: 'empty',
     });
   });
 
