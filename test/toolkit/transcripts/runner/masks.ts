@@ -15,7 +15,7 @@ const timedProgress = [
 const timedProgressOfProve = /^(?:reading the spec|\[\d+\/\d+\] .*)\n/gm;
 
 const variableText: readonly (readonly [RegExp, string])[] = [
-  [/\b\d+\.\d s\b|(?<=\bin )\d+ s\b|(?<=\()\d+ s(?=\))/g, '<time>'],
+  [/\b\d+\.\d+ s\b|(?<=\bin )\d+ s\b|(?<=\()\d+ s(?=\))/g, '<time>'],
   [/("\w*[sS]econds": ?)[\d.e-]+/g, '$1<time>'],
   [/\b(time|timestamp)="[^"]*"/g, '$1="<time>"'],
   // The official release of TLC and Maven's have different versions.

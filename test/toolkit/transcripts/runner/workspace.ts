@@ -15,10 +15,12 @@ import type { ResultWithGaps } from './format.ts';
 export interface StepResult extends ResultWithGaps {
   readonly stdout: string;
   readonly stderr: string;
+  /** The JSON report of a checking command. */
+  readonly report?: unknown;
 }
 
 /** These have gaps. Each is also asked for a JSON report, so that no text has to be parsed. */
-const checkingCommands =
+export const checkingCommands =
   'check simulate graph prove replay coverage mutate fuzz validate linearize verify'.split(' ');
 
 /** These parts of the cache hold no results, and take longer to fill than most transcripts to run. */
@@ -131,13 +133,14 @@ exec '${process.execPath}' '${join(build, 'dist/conformance/cli.js')}' "$@"
     return { exitCode, stdout, stderr };
   }
 
-  #resultOf(exitCode: number): ResultWithGaps {
-    const report = fs.existsSync(this.#report) ? fs.readFileSync(this.#report, 'utf8') : '{}';
-    const { gaps = [], strict = false } = JSON.parse(report) as { gaps?: Gap[]; strict?: boolean };
+  #resultOf(exitCode: number): Omit<StepResult, 'stdout' | 'stderr'> {
+    if (!fs.existsSync(this.#report)) return { exitCode, gaps: [], failingGaps: [] };
+    const report: unknown = JSON.parse(fs.readFileSync(this.#report, 'utf8'));
+    const { gaps = [], strict = false } = report as { gaps?: Gap[]; strict?: boolean };
     const idsOf = (some: readonly Gap[]): string[] => [...new Set(some.map(({ id }) => id))].sort();
     const isInconclusive = exitCode === exitCodes.inconclusive;
     const failing = gaps.filter((each) => isInconclusive && preventsPass(each, strict));
-    return { exitCode, gaps: idsOf(gaps), failingGaps: idsOf(failing) };
+    return { exitCode, gaps: idsOf(gaps), failingGaps: idsOf(failing), report };
   }
 
   remove(): void {

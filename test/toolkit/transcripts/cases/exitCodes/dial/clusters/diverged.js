@@ -1,0 +1,6 @@
+export default {
+  name: 'idle',
+  start: ({ name }) => name,
+  receive() {},
+  view: (name) => ({ commit: name }),
+};

@@ -1,0 +1,5 @@
+export default {
+  rooms: [{ specs: 'dial', binding: 'test/good.js' }],
+  parallel: 1,
+  gaps: { strict: true },
+};

@@ -1,0 +1,1 @@
+export default { rooms: [{ specs: 'dial', binding: 'test/throwing.ts' }], parallel: 1 };
