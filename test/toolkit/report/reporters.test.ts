@@ -1,5 +1,8 @@
-/** Tests the reporters: their output, its destination, and the escaping of user-supplied text. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+/**
+ * Tests the reporters on outcomes that a small project does not give, and their escaping of
+ * user-supplied text. The transcripts of the topic `reporters` show their output and its destination.
+ */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -8,10 +11,8 @@ import { githubAnnotations, githubSummary } from '../../../conformance/ui/report
 import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts';
 import { formatJunit } from '../../../conformance/ui/reporters/junit.ts';
 import { formatVerifyReport } from './verifyTerminal.ts';
-import { parseReporter, printOutcome } from '../../../conformance/ui/reporters/reporters.ts';
-import type { Reporter, Sinks } from '../../../conformance/ui/reporters/reporters.ts';
+import { printOutcome } from '../../../conformance/ui/reporters/reporters.ts';
 import type { VerifyReport } from '../../../conformance/report/schemas/verifyReport.ts';
-import { UsageError } from '../../../conformance/base/errors/usageError.ts';
 import { fullOutcome } from './pages.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-reporters-'));
@@ -29,17 +30,6 @@ const hostileText = fc.oneof(
     '```\n# heading | cell',
   ),
 );
-
-async function captureOutput(
-  reporters: readonly Reporter[],
-  environment: NonNullable<Sinks['environment']> = {},
-): Promise<{ code: number; out: string; err: string }> {
-  const [out, err]: [string[], string[]] = [[], []];
-  const sink = (list: string[]) => ({ write: (text: string) => list.push(text) });
-  const sinks = { stdout: sink(out), stderr: sink(err), environment };
-  const code = await printOutcome(fullOutcome(), reporters, sinks);
-  return { code, out: out.join(''), err: err.join('') };
-}
 
 describe('JUnit', () => {
   it('distinguishes failures, errors and skipped cases, with their reasons', () => {
@@ -85,12 +75,6 @@ describe('JUnit', () => {
 });
 
 describe('GitHub annotations', () => {
-  it('name the file and line of a failure', () => {
-    expect(githubAnnotations(fullOutcome())).toContain(
-      '::error file=specs/A.tla,line=12,title=specs%3A edge::missing%0Athe code cannot\n',
-    );
-  });
-
   it('have paths relative to the repository root, from any working directory', () => {
     const cwd = pathTo('repository/packages/store');
     mkdirSync(cwd, { recursive: true });
@@ -160,73 +144,6 @@ describe('warnings about a model that passed', () => {
 });
 
 describe('reporters', () => {
-  it('reject an invalid specification before anything runs', () => {
-    expect(() => parseReporter('xml')).toThrow(UsageError);
-    expect(() => parseReporter('html=')).toThrow(/is missing a file name/);
-    expect(parseReporter('html=a=b')).toEqual({ kind: 'html', file: 'a=b' });
-  });
-
-  it('reject two reporters that write to stdout or to the same file', async () => {
-    await expect(captureOutput([{ kind: 'json' }, { kind: 'junit' }])).rejects.toThrow(
-      /both print/,
-    );
-    const file = pathTo('same');
-    const sameFileRun = captureOutput([
-      { kind: 'html', file },
-      { kind: 'junit', file },
-    ]);
-    await expect(sameFileRun).rejects.toThrow(/would write/);
-  });
-
-  it('print text in addition to writing files, and create missing folders', async () => {
-    const file = pathTo('deep/er/report.html');
-    const { code, out } = await captureOutput([{ kind: 'html', file }]);
-    expect([code, out]).toEqual([1, 'text\n']);
-    expect(readFileSync(file, 'utf8')).toMatch(/^<!doctype html>/);
-  });
-
-  it('report a file that cannot be written, and still write the other outputs', async () => {
-    writeFileSync(pathTo('file'), '');
-    mkdirSync(pathTo('folder'));
-    const good = pathTo('good.xml');
-    const { out, err } = await captureOutput([
-      { kind: 'html', file: pathTo('file/below.html') },
-      { kind: 'github', file: pathTo('folder') },
-      { kind: 'junit', file: good },
-      { kind: 'json' },
-    ]);
-    expect(JSON.parse(out)).toMatchObject({ verdict: 'violation' });
-    expect(readFileSync(good, 'utf8')).toMatch(/<testsuites/);
-    expect(err.match(/cannot write [^]*?\nnext: /g)).toHaveLength(2);
-    expect(readdirSync(folder).filter((name) => name.endsWith('.part'))).toEqual([]);
-  });
-
-  it('exit with 3 if the run passed but a file cannot be written', async () => {
-    writeFileSync(pathTo('plain'), '');
-    const sinks = { stdout: { write: () => true }, stderr: { write: () => true } };
-    const passed = { ...fullOutcome(), exitCode: 0 };
-    const file = pathTo('plain/below');
-    expect(await printOutcome(passed, [{ kind: 'json', file }], sinks)).toBe(3);
-    expect(await printOutcome(fullOutcome(), [{ kind: 'json', file }], sinks)).toBe(1);
-  });
-
-  it('give text and editors the final exit code, whatever the order of the reporters', async () => {
-    writeFileSync(pathTo('plain'), '');
-    const passed = { ...fullOutcome(), exitCode: 0, ending: { summary: '1 model' } };
-    const reporters = [
-      { kind: 'text', file: pathTo('out.txt') },
-      { kind: 'editor', file: pathTo('editor.txt') },
-      { kind: 'editor' },
-      { kind: 'json', file: pathTo('plain/below') },
-    ] as const;
-    let printed = '';
-    const stdout = { write: (text: string) => (printed += text), isTTY: true };
-    await printOutcome(passed, reporters, { stdout });
-    expect(printed).toMatch(/\nERROR \(exit 3\)\n$/);
-    expect(readFileSync(pathTo('editor.txt'), 'utf8')).toBe(printed);
-    expect(readFileSync(pathTo('out.txt'), 'utf8')).toMatch(/\nERROR: .* \(exit 3\)\n$/);
-  });
-
   it.each([
     [true, {}, '\u001b[1;31mFAILED\u001b[0m'],
     [true, { NO_COLOR: '1' }, 'FAILED'],
@@ -237,17 +154,5 @@ describe('reporters', () => {
     const outcome = { ...fullOutcome(), ending: { summary: 'a\n\u001b[2K' } };
     await printOutcome(outcome, [], { stdout, environment });
     expect(text.split('\n').at(-2)).toBe(`${verdict}: a \\u001b[2K (exit 1)`);
-  });
-
-  it('annotate on stderr under GitHub Actions, so that stdout stays the same', async () => {
-    const summary = pathTo('summary.md');
-    const environment = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary };
-    const onGithub = await captureOutput([{ kind: 'json' }], environment);
-    const elsewhere = await captureOutput([{ kind: 'json' }]);
-    expect(onGithub.out).toBe(elsewhere.out);
-    expect([onGithub.err, elsewhere.err]).toEqual([githubAnnotations(fullOutcome()), '']);
-    expect(readFileSync(summary, 'utf8')).toMatch(/^### bisim verify/);
-    const explicit = await captureOutput([{ kind: 'github' }], environment);
-    expect([explicit.out, explicit.err]).toEqual([githubAnnotations(fullOutcome()), '']);
   });
 });
