@@ -1,12 +1,11 @@
 /**
  * Gives bad input to each command. Each must print a clear error with a next step, exit with the
- * right code, show no stack trace and leave no files behind. test/toolkit/suites/verify/badInput.slow.test.ts
- * has more cases for `verify`.
+ * right code, show no stack trace and leave no files behind. The transcripts of the topics `badInput`
+ * and `verify` show the messages of further cases.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
 import { getJar } from '../../conformance/tla/tlc/jar.ts';
@@ -128,30 +127,14 @@ describe.each(fileArguments)('%s', (_title, fileKind, args) => {
   });
 });
 
-describe('an invalid command line', () => {
-  for (const args of [
-    ['chek', 'specs/Register.tla'],
-    ['check'],
-    ['check', 'a.tla', 'b.tla'],
-    ['check', 'specs/Register.tla', '--worker', '2'],
-    ['schema', 'chek'],
-    ['completion', 'tcsh'],
-    ['worker', 'no such host'],
-    ['init', 'package.json'],
-    ['check', 'specs/Register.tla', '--workers', 'many'],
-    ['check', 'specs/Register.tla', '--library', 'no/such/folder'],
-    ['check', 'specs/Register.tla', '--watch', '--library', 'no/such/folder'],
-    ['check', 'specs/Register.tla', '--watch', '--json'],
-    ['check', 'specs/Register.tla', '--reporter', 'xml'],
-    ['check', 'specs/Register.tla', '--reporter', 'html='],
-    ['check', 'specs/Register.tla', '--json', '--reporter', 'junit'],
-    ['replay', 'test/running.ts', '--mode', 'sideways'],
-    ['fuzz'],
-    ['linearize'],
-  ]) {
-    it(`suggests a next step: ${args.join(' ')}`, () => expectRefusal(args, { exitCodes: [2] }));
-  }
-});
+// A transcript also asks for a JSON report, which --watch would refuse first.
+it('check --watch refuses a missing library folder', () =>
+  expectRefusal(['check', 'specs/Register.tla', '--watch', '--library', 'no/such/folder'], {
+    exitCodes: [2],
+  }));
+
+it('worker refuses an invalid host name', () =>
+  expectRefusal(['worker', 'no such host'], { exitCodes: [2] }));
 
 describe('a path with spaces and quotes', () => {
   const folder = 'it\'s a "dir"';
@@ -173,33 +156,6 @@ it('linearize refuses a fault list that is missing or malformed', async () => {
   const command = ['linearize', historyPath, '--html', 'bad/empty.jsonl', '--faults'];
   await expectRefusal([...command, 'bad/missing.jsonl'], { exitCodes: [2] });
   await expectRefusal([...command, 'bad/noise.jsonl'], { exitCodes: [2] });
-});
-
-describe('a spec in a form that TLC cannot read', () => {
-  const toUtf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
-  it.each([
-    ['saved as UTF-16', toUtf16],
-    ['compressed with gzip', gzipSync],
-  ])('is reported as %s', async (messagePattern, encode) => {
-    const text = readFileSync(join(toy.root, 'specs/Register.tla'), 'utf8');
-    writeFileSync(join(toy.root, 'bad/Other.tla'), encode(text));
-    await expectRefusal(['check', 'bad/Other.tla'], {
-      exitCodes: [2],
-      messagePattern: new RegExp(messagePattern),
-    });
-  });
-  it('is reported as a missing module if it is a folder named like one', async () => {
-    mkdirSync(join(toy.root, 'bad/beside/Other.tla'), { recursive: true });
-    writeFileSync(
-      join(toy.root, 'bad/beside/Lone.tla'),
-      '---- MODULE Lone ----\nEXTENDS Other\n====\n',
-    );
-    writeFileSync(join(toy.root, 'bad/beside/Lone.cfg'), '');
-    await expectRefusal(['types', 'bad/beside/Lone.tla'], {
-      exitCodes: [2],
-      messagePattern: /the module Other cannot be found/,
-    });
-  });
 });
 
 describe('input that belongs to another spec', () => {
@@ -233,16 +189,6 @@ describe('input that belongs to another spec', () => {
 });
 
 describe('a binding', () => {
-  for (const command of [['replay'], ['validate'], ['mutate'], ['coverage']]) {
-    it(`that throws on import is refused by ${command[0]}`, () => {
-      const files = command[0] === 'validate' ? [foreignTrace] : [];
-      return expectRefusal([...command, 'test/throwsOnLoad.ts', ...files], {
-        exitCodes: [2],
-        messagePattern: /on loading/,
-      });
-    });
-  }
-
   const replay = (path: string) => run(['replay', path, '--steps', '200']);
   const expectViolation = async (path: string, messagePattern: RegExp): Promise<void> => {
     const { exitCode, stdout, stderr } = await replay(path);
@@ -251,8 +197,6 @@ describe('a binding', () => {
     expect(stdout + stderr).not.toMatch(stackTracePattern);
     expect(readdirSync(toy.temporary)).toEqual([]);
   };
-  it('whose action throws fails its replay', () =>
-    expectViolation('test/throws.ts', /in an action/));
   it('whose code under test never responds fails at the step timeout', () => {
     return expectViolation('test/silent.ts', /did not answer|no answer|400 ms/i);
   });

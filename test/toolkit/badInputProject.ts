@@ -66,7 +66,6 @@ const files = {
   init: () => ({ count: 0 }), view: (s: { count: number }) => s,
   actions: { Count: (s: { count: number }) => ({ count: s.count + 1 }) },
 };\n`,
-  'test/throwsOnLoad.ts': "throw new Error('on loading');\n",
   'test/throws.ts': toyFiles['test/register.ts']
     .replace('apply(s, c),', "{ throw new Error('in an action'); },")
     .replace(

@@ -1,0 +1,5 @@
+export default {
+  rooms: [{ specs: 'specs', binding: 'test/register.ts' }],
+  libraries: [],
+  parallel: 1,
+};

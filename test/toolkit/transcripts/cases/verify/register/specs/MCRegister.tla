@@ -1,0 +1,3 @@
+---- MODULE MCRegister ----
+EXTENDS Register
+====
