@@ -1,7 +1,7 @@
 /**
  * Gives bad input to each command. Each must print a clear error with a next step, exit with the
- * right code, show no stack trace and leave no files behind. The transcripts of the topics `badInput`
- * and `verify` show the messages of further cases.
+ * right code, show no stack trace and leave no files behind. The transcripts of the topic
+ * `badInput` show the messages of further cases.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync } from 'node:fs';

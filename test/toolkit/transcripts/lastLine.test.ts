@@ -27,7 +27,8 @@ function hasVerdict({ subcommand, words, exitCode }: StoredCall): boolean {
 function problemsOf({ subcommand, exitCode, stdout, stderr }: StoredCall): string[] {
   const lastLines = [stdout.at(-1) ?? stderr.at(-1)];
   if (commandsWithData.includes(subcommand)) lastLines.push(stderr.at(-1));
-  const ending = new RegExp(`^${verdicts[exitCode]}: .+ \\(exit ${exitCode}\\)$`);
+  // A transcript's own mask may cover the end of the line.
+  const ending = new RegExp(`^${verdicts[exitCode]}: .+ (\\(exit ${exitCode}\\)|<masked>)$`);
   const problems: string[] = [];
   if (!lastLines.some((line = '') => ending.test(line)))
     problems.push(`its last line does not agree with exit code ${exitCode}`);
