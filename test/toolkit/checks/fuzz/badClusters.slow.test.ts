@@ -9,10 +9,11 @@ import {
 } from '../../../../conformance/checks/fuzz/fuzzCluster.ts';
 import type { FuzzReport } from '../../../../conformance/report/schemas/fuzzReport.ts';
 import { assertBuildIsFresh, ToyProject, waitForExit } from '../../toyProject.ts';
+import { casesFolder } from '../../transcripts/runner/inputs.ts';
 import { primaryBackup } from './toyClusters.ts';
 
 const toy = new ToyProject({
-  'adapter.mjs': readFileSync(new URL('faultyAdapter.mjs', import.meta.url), 'utf8'),
+  'adapter.mjs': readFileSync(join(casesFolder, 'fuzz/adapter/adapter.mjs'), 'utf8'),
 });
 const options = { from: toy.root, steps: 300, depth: 20 };
 beforeAll(assertBuildIsFresh);
@@ -25,22 +26,9 @@ async function expectNoProcessLeft(file: string): Promise<void> {
   await expect.poll(states, { timeout: 10_000 }).not.toMatch(/^\s*[^Z\s]/m);
 }
 
-function expectUnrepeatable({ verdict, gaps }: FuzzReport): void {
-  expect(verdict).toBe('ok');
-  expect(gaps!.find(({ id }) => id === 'unrepeatable-runs')?.text).toMatch(/after event 3/);
-}
-
 describe('an adapter', () => {
   const run = (fault: string, more?: FuzzClusterOptions): Promise<FuzzReport> =>
     fuzzCluster({ exec: `node adapter.mjs ${fault} ${fault}.pids` }, { ...options, ...more });
-
-  it('that crashes is a finding, with its schedule and last output', async () => {
-    const { failure } = await run('crash');
-    expect(failure).toMatchObject({ kind: 'crash', events: 3 });
-    expect(failure!.summary).toBe('the adapter exited with code 7');
-    expect(failure!.details).toContain('panic: the third tick');
-    await expectNoProcessLeft('crash.pids');
-  });
 
   it('that hangs is reported as such', async () => {
     const { failure } = await run('hang');
@@ -51,40 +39,13 @@ describe('an adapter', () => {
     await expectNoProcessLeft('hang.pids');
   });
 
-  it('that does not repeat passes with a gap', async () => {
-    expectUnrepeatable(await run('random'));
-  });
-
   it('that does not repeat a saved schedule passes with a gap', async () => {
     const decisions = Array.from({ length: 3 }, () => ({ take: 'timer tick at a' }));
     const traces = [{ schema: 'bisim.schedule.1', seed: 1, decisions }];
     expect(await run('none', { traces })).toMatchObject({ verdict: 'ok', runs: 1, events: 3 });
-    expectUnrepeatable(await run('random', { traces }));
-  });
-
-  it.each([
-    ['greeting', /greeting .* is invalid:\n.*"timer"/],
-    ['replay', /is an adapter for bisim replay --exec/],
-    ['garbage', /reply is invalid: it is not JSON. It sent: {"view":/],
-    ['address', /addressed to "z", but the nodes are a/],
-  ])('that breaks the protocol (%s) is a usage error', async (fault, message) => {
-    await expect(run(fault)).rejects.toMatchObject({
-      name: 'UsageError',
-      message: expect.stringMatching(message) as string,
-    });
-    await expectNoProcessLeft(`${fault}.pids`);
-  });
-
-  it.each([
-    ['./absent', 'could not be started', /^Check that the program is installed/],
-    ['node absent.mjs', 'exited with code 1', /^Check that the program is installed/],
-    ['node bare.mjs', 'greeting does not start with', /^The command must be an adapter/],
-  ])('that sends no greeting (%s) is a usage error', async (exec, message, next) => {
-    toy.write({ 'bare.mjs': `console.log('{"version":1,"nodes":[]}'); process.stdin.resume();` });
-    await expect(fuzzCluster({ exec }, options)).rejects.toMatchObject({
-      message: expect.stringContaining(message) as string,
-      next: expect.stringMatching(next) as string,
-    });
+    const { verdict, gaps } = await run('random', { traces });
+    expect(verdict).toBe('ok');
+    expect(gaps!.find(({ id }) => id === 'unrepeatable-runs')?.text).toMatch(/after event 3/);
   });
 
   it.each([
@@ -92,10 +53,6 @@ describe('an adapter', () => {
     ['sleep 600', /idle for 6 s, so it does not seem to speak the adapter protocol/],
   ])('that is another program (%s) is told so', { timeout: 60_000 }, async (exec, message) => {
     await expect(fuzzCluster({ exec }, options)).rejects.toThrow(message);
-  });
-
-  it('that cannot encode a view is a usage error, and not a crash', async () => {
-    await expect(run('encoding')).rejects.toThrow(/could not reply to .*: a set\\u001b/);
   });
 
   it('is stopped by --timeout, which is inconclusive', async () => {
@@ -202,26 +159,4 @@ it.each([
 ])('refuses a cluster with %o', async (fields, message) => {
   const cluster = { ...primaryBackup(), ...(fields as object) };
   await expect(fuzzCluster({ cluster }, options)).rejects.toThrow(message);
-});
-
-it.each([
-  ['', 'it is empty'],
-  ['{', 'is not a saved schedule'],
-  ['{"schema":"bisim.schedule.1","seed":1}', 'decisions'],
-  ['{"schema":"bisim.schedule.1","seed":1,"decisions":[{"take":"fly"}]}', 'no event "fly"'],
-])('refuses the schedule file %j', async (text, message) => {
-  toy.write({ 'bad.schedule.json': text });
-  const traces = ['bad.schedule.json'];
-  const running = fuzzCluster({ cluster: primaryBackup() }, { ...options, traces });
-  await expect(running).rejects.toThrow(message);
-});
-
-it('refuses a cluster file that does not exist', async () => {
-  const running = fuzzCluster({ file: 'absent.ts' }, options);
-  await expect(running).rejects.toThrow(/^there is no cluster file: .*absent\.ts$/);
-});
-
-it('refuses a directory without schedules', async () => {
-  const running = fuzzCluster({ cluster: primaryBackup() }, { ...options, traces: ['specs'] });
-  await expect(running).rejects.toThrow('specs has no schedule');
 });

@@ -1,4 +1,4 @@
-/** A cluster through the command, its reporters, the explorer and `verify`. */
+/** A cluster through the explorer and `verify`. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -38,40 +38,11 @@ function printedCommand(label: string, { stdout }: CliResult): string[] {
 }
 
 describe('bisim fuzz', () => {
-  let found: CliResult;
-  beforeAll(async () => {
-    found = await toy.run([
-      'fuzz',
-      'stale.ts',
-      '--waive',
-      'crash',
-      '--save',
-      'saved',
-      '--verbose',
-      ...reporters,
-    ]);
-  });
-
-  it('shows the failure and the waiver in the reporters', () => {
-    expect(found.exitCode, found.stderr).toBe(1);
-    expect(fuzzReportSchema.parse(JSON.parse(read('json'))).waivers).toEqual([
-      { name: 'crash', runs: 0 },
-    ]);
-    for (const text of [found.stdout, read('junit'), read('github'), read('html')])
-      expect(text).toContain('history is not linearizable');
-    // GitHub annotates only the gaps that are not accepted.
-    for (const text of [found.stdout, read('junit'), read('html')])
-      expect(text).toContain('requested with --waive (never applied)');
-    expect(read('html')).toContain('class="lane-arrow');
-  });
-
-  it('prints a command that runs the saved schedule, which the corrected cluster passes', async () => {
-    const again = await runInProcess(toy, [...printedCommand('repeat', found), '--verbose']);
-    expect([again.exitCode, again.stdout]).toEqual([1, expect.stringContaining(': 1 run,')]);
-    expect((await runInProcess(toy, ['fuzz', 'good.ts', '--trace', 'saved'])).exitCode).toBe(0);
-  });
-
-  it('prints a command that serves the lanes and the views', async () => {
+  it('reports its waivers, and prints a command that serves the lanes and the views', async () => {
+    const args = ['fuzz', 'stale.ts', '--waive', 'crash', '--reporter', 'json=report.json'];
+    const found = await runInProcess(toy, args);
+    const { waivers } = fuzzReportSchema.parse(JSON.parse(read('json')));
+    expect(waivers).toEqual([{ name: 'crash', runs: 0 }]);
     const child = toy.start([...printedCommand('explore', found), '--json']);
     const exit = waitForExit(child);
     try {

@@ -1,11 +1,11 @@
 /**
- * Tests `bisim replay` through the built CLI: modes, saved failures, exit codes and bad input. A
+ * Tests `bisim replay` through the built CLI: modes, saved failures and code that misbehaves. A
  * pure binding is a set of functions on immutable states, and a running binding drives a live,
  * mutable instance. A `missing` failure is a model step that the code cannot take, and a
  * `forbidden` failure is a step of the code that the model does not allow.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { bindingFiles } from '../../../../conformance/project/config/bindingFiles.ts';
 import {
@@ -16,9 +16,7 @@ import {
   type ReplayReport,
   replayReportSchema,
 } from '../../../../conformance/report/schemas/replayReport.ts';
-import { taskError } from '../../../../conformance/project/tasks/taskError.ts';
 import { blockForever } from '../../blockForever.ts';
-import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { type CliResult, assertBuildIsFresh, toyFiles, ToyProject } from '../../toyProject.ts';
 
@@ -192,7 +190,6 @@ describe.skipIf(!hasJava)('bisim replay', () => {
       if (kind === 'missing') expect(failure.differences.length).toBeGreaterThan(0);
       if (failure.kind === 'forbidden' && binding === 'test/lax.ts') {
         expect(failure.falseGuards).toEqual(['call[c] = "applied"']);
-        expect(failure.text).toMatch(/Register\.tla:\d+:\d+: the guard that is false there/);
       }
       const { '#meta': meta } = JSON.parse(readFileSync(failure.saved!, 'utf8')) as {
         '#meta': { format: string };
@@ -239,20 +236,6 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     },
   );
 
-  it('reproduces a saved failure with the command that it prints', async () => {
-    const report = await replayInProcess('test/lossy.ts', { save: 'printed' });
-    // `repeat` is the command line that reproduces the failure.
-    const { kind, action, repeat } = report.failures[0]!;
-    const [command, ...words] = repeat
-      .replaceAll(relative(process.cwd(), project.root) + '/', '')
-      .split(' ')
-      .slice(1);
-    expect(command).toBe('replay');
-    const rerun = await replayWithCli(...words);
-    expect(rerun.exitCode).toBe(1);
-    expect(rerun.report.failures[0]).toMatchObject({ kind, action });
-  });
-
   it('shrinks a failure that occurs late in a long walk', async () => {
     const report = await replayInProcess('test/failsAfterTwoAnswers.ts', {
       mode: 'walk',
@@ -264,18 +247,6 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     // Two complete calls of three steps each, then the third call's Invoke and its refused Apply.
     expect(failure!.steps).toBe(8);
     expect(failure!.path!.length).toBe(7);
-  });
-
-  it('prints what failed, what the model allows there, and how to reproduce it', async () => {
-    const { stdout, stderr, exitCode } = await runInProcess(project, ['replay', 'test/lossy.ts']);
-    expect(exitCode).toBe(1);
-    expect(stdout).toContain('the code\'s Apply("c1") reaches a state that the model\'s does not');
-    expect(stdout).toMatch(/^this is the shortest of \d+ similar failures$/m);
-    expect(stdout).not.toContain('failure 2');
-    expect(stdout).toContain('the model allows there: ');
-    expect(stdout).toMatch(/repeat: bisim replay test\/lossy\.ts --config specs\/MCRegister\.cfg/);
-    expect(stdout).toMatch(/FAILED: register on MCRegister/);
-    expect(stderr).not.toContain('FAILED');
   });
 
   it('stops code whose promise never settles or that loops forever, and reports uncaught errors', async () => {
@@ -302,50 +273,8 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     );
   });
 
-  it('rejects empty traces, traces of another spec, and files that are not traces', async () => {
-    const state = '{"#meta":{"index":0},"x":1}';
-    project.write({
-      'empty.itf.json': '',
-      'none.itf.json': '{"vars":["value","call"],"states":[]}',
-      'other.itf.json': `{"vars":["x"],"states":[${state},${state}]}`,
-      'noise.itf.json': '{"vars": what',
-      'folder.itf.json/x': '',
-    });
-    const badInputs = ['empty', 'none', 'other', 'noise', 'folder', 'missing'];
-    const exitKinds = badInputs.map(async (name) => {
-      const pending = replayInProcess('test/register.ts', { traces: [`${name}.itf.json`] });
-      const error = await pending.then(
-        () => undefined,
-        (thrown: unknown) => taskError('replay', thrown),
-      );
-      expect(error?.next).toBeDefined();
-      return error?.exit;
-    });
-    expect(await Promise.all(exitKinds)).toEqual([
-      ...['violation', 'violation', 'usage', 'usage', 'usage', 'usage'],
-    ]);
-  });
-
   it('leaves no files behind except the saved failures', () => {
     expect(readdirSync(project.temporary)).toEqual([]);
     expect(readdirSync(join(project.root, 'kept')).length).toBe(4);
   });
-});
-
-describe('bisim replay with bad input', () => {
-  const badInputs: readonly (readonly [string, readonly string[]])[] = [
-    ['a missing file', ['test/none.ts']],
-    ['a file without a binding', ['src/register.ts']],
-    ['a shard that is out of range', ['test/register.ts', '--shard', '3/2']],
-    ['a trace in another mode', ['test/register.ts', '--mode', 'walk', '--trace', 'x']],
-    ['a binding that throws', ['test/throws.ts']],
-  ];
-  for (const [name, args] of badInputs) {
-    it(`exits with 2 on ${name}`, async () => {
-      project.write({ 'test/throws.ts': "throw new Error('no');" });
-      const { exitCode, stdout, stderr } = await runInProcess(project, ['replay', ...args]);
-      expect([exitCode, stdout]).toEqual([2, '']);
-      expect(stderr).not.toMatch(/^\s+at /m);
-    });
-  }
 });

@@ -7,10 +7,8 @@
  * The option `here: true` replays in the current thread instead of a worker, and a failure's
  * `repeat` is the command that reproduces it.
  */
-import { symlinkSync, mkdirSync } from 'node:fs';
-import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { unknownSettings } from '../../../../conformance/project/binding/fields.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
@@ -25,18 +23,11 @@ import {
 import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
 import { verifyInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
-import { waitForExit, externalToolkit, assertBuildIsFresh, ToyProject } from '../../toyProject.ts';
+import { assertBuildIsFresh, ToyProject } from '../../toyProject.ts';
+import { casesFolder } from '../../transcripts/runner/inputs.ts';
 import { isLong } from '../../../tier.ts';
 
-const spec = String.raw`---- MODULE Seats ----
-EXTENDS Naturals
-VARIABLE taken
-Init == taken = {}
-Seat == \E n \in (1..3) \ taken : taken' = taken \cup {n}
-Clear == taken # {} /\ taken' = {}
-Next == Seat \/ Clear
-====
-`;
+const spec = readFileSync(join(casesFolder, 'replay/seats/Seats.tla'), 'utf8');
 
 /**
  * Returns the source of a binding that always takes the lowest free seat. The statement `fault`
@@ -219,31 +210,6 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
   it('fails at the step that calls process.exit', async () => {
     const { failures } = await replayWithFault('if (s.taken.size === 2) process.exit(0);');
     expect(failures[0]).toMatchObject({ kind: 'threw', action: 'Seat', path: [{ label: 'Seat' }] });
-  });
-
-  it('gets random walks in Vitest too, where an action that is never taken fails', async () => {
-    const repository = fileURLToPath(new URL('../../../..', import.meta.url));
-    mkdirSync(join(project.root, 'node_modules'));
-    symlinkSync(repository, join(project.root, 'node_modules/bisim'));
-    symlinkSync(join(repository, 'node_modules/vitest'), join(project.root, 'node_modules/vitest'));
-    project.write({
-      'vitest.config.js': `export default { ${externalToolkit} };`,
-      'test/seats.test.ts': `import { conformanceSuite } from 'bisim/vitest';
-        import { seats } from './late.ts';
-        conformanceSuite(seats);
-        const actions = { ...seats.actions, Clear: () => false };
-        conformanceSuite({ ...seats, name: 'stuck', actions }, { steps: 20 });
-        const overlap = { except: ['Seat', 'Clear'] };
-        conformanceSuite({ ...seats, name: 'alone', overlap }, { steps: 20 });`,
-    });
-    const args = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=verbose'];
-    const env = { ...process.env, NO_COLOR: '1' };
-    const { stdout } = await waitForExit(spawn(process.execPath, args, { cwd: project.root, env }));
-    expect(stdout).toMatch(/✓ .*seats conforms .* tours of the state graph conform/);
-    expect(stdout).toMatch(/× .*seats conforms .* random walks conform/);
-    expect(stdout).toMatch(/× .*stuck conforms .* takes every action.*\n.*Clear: never taken/);
-    expect(stdout).toMatch(/✓ .*stuck conforms .* rejects corrupted models/);
-    expect(stdout).toMatch(/↓ .*alone conforms .* overlapping calls/);
   });
 });
 

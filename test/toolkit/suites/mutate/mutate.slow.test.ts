@@ -1,6 +1,6 @@
 /**
  * Tests `bisim mutate`: which mutants are killed and by which check, and how survivors are
- * classified. The spec and code below contain a survivor of each kind:
+ * classified. The code below contains a survivor of each kind:
  * - 'equivalent': the mutation changes no behaviour.
  * - 'outside': the mutated location is never reached within the model's bounds.
  * - 'hole': behaviour changed, but no check detected it.
@@ -23,34 +23,12 @@ import {
 } from '../../../../conformance/report/schemas/mutateReport.ts';
 import type { Outcome } from '../../../../conformance/report/outcomes/outcome.ts';
 import { testJar } from '../../tlcPresent.ts';
+import { casesFolder } from '../../transcripts/runner/inputs.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 
-const spec = `---- MODULE Gate ----
-(* Counts to Max and begins again; Special needs a constant that no model sets. *)
-EXTENDS Naturals
-CONSTANTS Max, Extra
-VARIABLES n, noted
-vars == <<n, noted>>
-TypeOK == n \\in 0..Max /\\ noted \\in Nat
-Init == n = 0 /\\ noted = 0
-Inc ==
-  /\\ n < Max
-  /\\ n >= 0
-  /\\ n' = n + 1
-  /\\ UNCHANGED noted
-Reset ==
-  /\\ n = Max
-  /\\ n' = 0
-  /\\ noted' = n
-Special ==
-  /\\ Extra = 1
-  /\\ n' = 2
-  /\\ UNCHANGED noted
-Next == Inc \\/ Reset \\/ Special
-Spec == Init /\\ [][Next]_vars
-====
-`;
+const readGate = (name: string): string =>
+  readFileSync(join(casesFolder, 'mutate/gate', name), 'utf8');
 
 const code = `import { Step } from '../../shared/step.ts';
 export interface State { readonly n: number }
@@ -147,9 +125,8 @@ const root = join(workspace, 'gate');
 const files: Readonly<Record<string, string>> = {
   'package.json': '{"name":"gate","type":"module"}',
   'package-lock.json': '{}',
-  'specs/Gate.tla': spec,
-  'specs/Gate.cfg':
-    'SPECIFICATION Spec\nCONSTANTS Max = 2 Extra = 0\nINVARIANT TypeOK\nCHECK_DEADLOCK FALSE\n',
+  'specs/Gate.tla': readGate('Gate.tla'),
+  'specs/Gate.cfg': readGate('Gate.cfg'),
   'src/gate.ts': code,
   '../shared/step.ts':
     'export class Step { readonly size: number; constructor(size: number) { this.size = size; } }\n',
@@ -158,18 +135,6 @@ const files: Readonly<Record<string, string>> = {
   'test/log.ts': loggingBinding,
   'src/server.ts': serverCode,
   'test/server.ts': serverBinding,
-  'specs/Ring.tla': `---- MODULE Ring ----
-EXTENDS Naturals
-VARIABLE n
-Init == n = 0
-Turn == n' = <<1, 2, 0>>[
-  n + 1]
-Next == Turn
-Small == n < 3
-====`,
-  'specs/Ring.cfg': 'INIT Init NEXT Next INVARIANT Small',
-  'test/ring.ts': `export const ring = { name: 'ring', spec: 'specs/Ring.tla', model: 'specs/Ring.cfg',
-    init: () => ({ n: 0 }), view: (s) => s, actions: { Turn: ({ n }) => ({ n: (n + 1) % 3 }) } };`,
 };
 
 beforeAll(() => {
@@ -212,75 +177,6 @@ const operatorVerdictAndKiller = ({ mutants }: MutateReport, after: string) => {
   if (!found) throw new Error(`no mutant ${after}: ${mutants.map((m) => m.after).join(' | ')}`);
   return [found.operator, found.verdict, found.by];
 };
-
-describe('mutants of a spec', () => {
-  it('are killed by a property or by replay, or are classified as survivors', async () => {
-    const { report, exitCode, text, cases } = await mutate({
-      spec: true,
-      only: [
-        ...['comparison@specs/Gate.tla:10', 'drop-conjunct@specs/Gate.tla:11'],
-        ...['off-by-one@specs/Gate.tla:12', 'off-by-one@specs/Gate.tla:16'],
-        ...['drop-update@specs/Gate.tla:17', 'off-by-one@specs/Gate.tla:20'],
-      ],
-    });
-    expect(operatorVerdictAndKiller(report, 'n <= Max')).toEqual([
-      'comparison',
-      'killed',
-      'TypeOK',
-    ]);
-    expect(operatorVerdictAndKiller(report, "n' = n + 2")).toEqual([
-      'off-by-one',
-      'killed',
-      'replay',
-    ]);
-    expect(operatorVerdictAndKiller(report, "n' = 1")).toEqual(['off-by-one', 'killed', 'replay']);
-    // Dropping the redundant guard changes no state or step.
-    const redundant = report.mutants.filter(
-      ({ line, operator }) => line === 11 && operator === 'drop-conjunct',
-    );
-    expect(redundant.map(({ verdict }) => verdict)).toEqual(['equivalent']);
-    // Special is never enabled, so its effect is outside the model's bounds.
-    expect(operatorVerdictAndKiller(report, "n' = 3")).toEqual(['off-by-one', 'outside', '']);
-    // No property or view mentions the hidden variable.
-    expect(operatorVerdictAndKiller(report, "noted' = noted")).toEqual(['drop-update', 'hole', '']);
-    expect(report.verdict).toBe('violation');
-    expect(exitCode).toBe(1);
-    expect(report.score).toBeLessThan(1);
-    expect(text).toMatch(
-      /Holes: behaviour changed, but no check detected it\n {2}drop-update@specs\/Gate.tla:17/,
-    );
-    expect(cases.filter(({ verdict }) => verdict === 'failed')).toHaveLength(report.holes);
-    expect(report.gaps?.map(({ id, accepted }) => [id, accepted !== undefined])).toEqual([
-      ['unreached-mutant', false],
-      ['equivalent-mutant', true],
-      ['unselected-mutants', true],
-    ]);
-  }, 240_000);
-
-  it('pass with the gaps of their model and binding', async () => {
-    const { report, exitCode } = await mutate({
-      spec: true,
-      only: ['comparison@specs/Gate.tla:10'],
-    });
-    expect(exitCode).toBe(0);
-    expect(report.gaps).toContainEqual(
-      expect.objectContaining({ id: 'hidden-variable', name: 'noted' }),
-    );
-  }, 240_000);
-
-  it('are not killed by a failure to evaluate them', async () => {
-    const only = ['off-by-one@specs/Ring.tla:6', 'Rnig.tla'];
-    const { report, exitCode } = await mutate({ spec: true, only }, undefined, 'test/ring.ts');
-    expect(report).toMatchObject({ killed: 0, mutants: [{ verdict: 'invalid' }] });
-    expect(exitCode).toBe(4);
-    expect(report.gaps?.map(({ id }) => id)).toEqual([
-      'nothing-checked',
-      'nothing-to-mutate',
-      'invalid-mutant',
-      'unselected-mutants',
-    ]);
-  }, 240_000);
-});
 
 describe('mutants with a running (stateful) binding', () => {
   const runMutants = async (kind: 'spec' | 'code', only: string[]) => {
@@ -404,16 +300,6 @@ describe('a mutation run', () => {
     const mutants = mutantsOf('code', withProbes, { root: '/', texts: new Map([['/a', 'a']]) });
     expect(mutants.map(({ id }) => id)).toEqual(['o@a:1', 'o@a:1#2']);
   });
-
-  it('is rejected if there is nothing to mutate, or the unmutated code does not conform', async () => {
-    await expect(mutate({ code: true, only: ['nothing'] })).rejects.toThrow(/nothing to mutate/);
-    writeFileSync(join(root, 'src/gate.ts'), code.replace('i += 1', 'i += 0.5'));
-    try {
-      await expect(mutate({ code: true })).rejects.toThrow(/does not conform/);
-    } finally {
-      writeFileSync(join(root, 'src/gate.ts'), code);
-    }
-  }, 180_000);
 
   it('that is interrupted gives no verdict', async () => {
     const controller = new AbortController();

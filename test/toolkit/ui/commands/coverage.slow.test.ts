@@ -1,7 +1,7 @@
 /**
  * Tests spec coverage, which reports the edges of a state graph that tests have taken: the counts
- * on a small graph, and the command's usage errors. A tour is a path through the graph, and the
- * report's `never` lists what was never taken.
+ * on a small graph. A tour is a path through the graph, and the report's
+ * `never` lists what was never taken.
  */
 import { describe, expect, it } from 'vitest';
 import { GraphSystem } from '../../../../conformance/tla/transitions/graphSystem.ts';
@@ -11,8 +11,6 @@ import {
   observedSteps,
 } from '../../../../conformance/checks/validate/graphTrace.ts';
 import { summarizeCoverage } from '../../../../conformance/suites/coverage/coverBinding.ts';
-import { runCoverage } from '../../../../conformance/ui/commands/runCoverage.ts';
-import type { CoverageFlags } from '../../../../conformance/ui/commands/coverage.ts';
 import { edgeTours } from '../../../../conformance/tla/graph/tour.ts';
 import { traceOf } from '../../../../conformance/checks/replay/pure/behaviours.ts';
 import { parameterNames, votingGraph } from '../../checks/replay/voting.ts';
@@ -78,33 +76,5 @@ describe('spec coverage', () => {
     expect(diverged.edges).toEqual([...tour!.edges.subarray(0, 2)]);
     // As in `validate`, a trace must begin in an initial state.
     expect(follow(unlabelled, 1)).toEqual({ edges: [], matched: -1 });
-  });
-});
-
-describe('bisim coverage', () => {
-  const context = {
-    signal: new AbortController().signal,
-    cwd: process.cwd(),
-    environment: {},
-    progress: { write: () => true },
-  };
-  const flags: CoverageFlags = { seed: 1, parallel: 1, cache: true };
-
-  it('refuses a missing binding, traces with several bindings, and modes without a graph', async () => {
-    const codes = await Promise.all(
-      [
-        runCoverage([], flags, context),
-        runCoverage(['a.ts', 'b.ts'], { ...flags, trace: ['x.itf.json'] }, context),
-        runCoverage(['a.ts'], { ...flags, mode: 'simulation' }, context),
-        runCoverage(['a.ts'], { ...flags, mode: 'simulate' }, context),
-        runCoverage(['none.ts'], flags, context),
-      ].map((result) =>
-        result.then(
-          () => 'ran',
-          (error: { code: string }) => error.code,
-        ),
-      ),
-    );
-    expect(codes).toEqual(['no-binding', 'one-binding', 'mode', 'mode', 'no-file']);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * Tests adapters that crash, hang or violate the protocol. An adapter is the child process through
+ * Tests adapters that crash, hang or are interrupted. An adapter is the child process through
  * which `bisim replay --exec` drives code in any language. The error must say where and why the
  * adapter failed, and no process may be left running.
  *
@@ -7,7 +7,6 @@
  * - `child` spawns a child process.
  * - `impatient` shortens the step timeout.
  * - `greets` lets the handshake through despite `no-flush`.
- * - `future` announces protocol version 2.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,28 +28,12 @@ afterEach(() =>
 afterAll(() => mail.toy.remove());
 
 describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
-  it('is reported with the step, the exit code and the output of its crash', async () => {
-    const { exitCode, report, failure } = await mail.replay(adapter('crashes', 'child'));
-    expect(exitCode).toBe(1);
-    expect(report.failureCount).toBe(1);
-    expect(failure).toMatchObject({ kind: 'threw', action: 'Read' });
-    expect(failure!.path!.at(-1)).toMatchObject({ action: 'Receive' });
-    expect(failure!.summary).toBe('the adapter exited with code 3 (stderr: the inbox is on fire)');
-    expect(failure!.text).toContain('| the inbox is on fire');
-  });
-
   it('does not prevent the command from exiting after the report', async () => {
     assertBuildIsFresh();
     const args = ['replay', 'mail/Mail.tla', '--exec', adapter('crashes')];
     const bisim = mail.toy.start(args, { TLA2TOOLS_JAR: (await testJar()).path });
     onTestFinished(() => void bisim.kill('SIGKILL'));
     expect((await waitForExit(bisim)).exitCode).toBe(1);
-  });
-
-  it('fails even if the crash does not recur', async () => {
-    const { failure } = await mail.replay(adapter('crashes-once'));
-    expect(failure!.summary).toMatch(/exited with code 3 on this path, but not when/);
-    expect(failure!.text).toContain('| the inbox is on fire');
   });
 
   it('is killed if it hangs', async () => {
@@ -62,31 +45,6 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
   it('is advised to flush stdout if its replies never arrive', async () => {
     const { failure } = await mail.replay(adapter('no-flush', 'greets', 'impatient'));
     expect(failure!.summary).toContain('flush stdout after each request');
-  });
-
-  it.each([
-    ['not-json', 'it is not JSON. It sent: {"state":'],
-    ['wrong-field', '"status" is not one of the fields'],
-    ['no-state', 'has no "state"'],
-    ['lacks-variable', 'lacks the variable sent'],
-    ['twice', 'more replies than were requested'],
-    ['fraction', 'sent is 0.5, which is not an integer'],
-  ])('is reported with the step that got an invalid reply (%s)', async (fault, message) => {
-    const { failure } = await mail.replay(adapter(fault));
-    expect(failure).toMatchObject({ kind: 'threw', action: 'Read' });
-    expect(failure!.summary).toContain(message);
-    expect(failure!.text).toContain('exit code of the adapter: 0');
-  });
-
-  it('may report an error for a step', async () => {
-    const { failure } = await mail.replay(adapter('fails'));
-    expect(failure).toMatchObject({ action: 'Read', summary: 'the adapter failed: no such inbox' });
-  });
-
-  it('fails if it exits with an error after its last reply', async () => {
-    const { exitCode, failure } = await mail.replay(adapter('exits-badly'), ...toursMode);
-    expect(exitCode).toBe(1);
-    expect(failure!.summary).toBe('the adapter exited with code 66 after its last reply');
   });
 
   it('may log to stdout, which --debug shows on stderr', async () => {
@@ -124,16 +82,10 @@ describe('an adapter that does not complete the handshake', () => {
     expect(sendRequestSpy).not.toHaveBeenCalled();
   });
 
-  it.each([
-    ['does not exist', './nothing', 'could not be started (spawn ./nothing ENOENT)'],
-    ['needs a shell', 'make && ./adapter', "uses the shell's &"],
-    ['exits', adapter().replace('mail.mjs', 'missing.mjs'), 'exited with code 1'],
-    ['uses an unsupported protocol version', adapter('future'), 'supports only version 1'],
-    ['omits the prefix', adapter('no-prefix'), 'does not start with "@bisim "'],
-    ['does not flush', adapter('no-flush', 'impatient'), 'flush stdout after each request'],
-  ])('is a usage error if it %s', async (_, command, message) => {
+  it('is a usage error if it does not flush', async () => {
+    const command = adapter('no-flush', 'impatient');
     const { exitCode, stderr } = await mail.run(['replay', 'mail/Mail.tla', '--exec', command]);
-    expect(stderr).toContain(message);
+    expect(stderr).toContain('flush stdout after each request');
     expect(exitCode).toBe(2);
   });
 });

@@ -58,11 +58,4 @@ describe.skipIf(!hasJava)('simulation through an adapter', () => {
     expect(report.verdict).toBe('ok');
     expect(report.refusalsSkipped).toBeUndefined();
   });
-
-  it('says in its verdict which actions and refusals it did not test', async () => {
-    const flags = [...simulation, '--depth', '2', '--no-offers', '--verbose'];
-    const { stdout } = await mail.run(['replay', 'mail/Mail.tla', '--exec', adapter(), ...flags]);
-    expect(stdout).toMatch(/^ +Read +0 +of 0 +never taken$/m);
-    expect(stdout).toMatch(/^ok: .*never took .*Read, disabled actions not tried/m);
-  });
 });

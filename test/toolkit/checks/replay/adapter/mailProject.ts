@@ -9,9 +9,10 @@ import { shellWord } from '../../../../../conformance/base/text/shellWord.ts';
 import { runInProcess } from '../../../runInProcess.ts';
 import { testJar } from '../../../tlcPresent.ts';
 import { ToyProject } from '../../../toyProject.ts';
-import { isLong } from '../../../../tier.ts';
+import { casesFolder } from '../../../transcripts/runner/inputs.ts';
 
-const readFixture = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
+const readFixture = (name: string): string =>
+  readFileSync(join(casesFolder, 'replay/mail', name), 'utf8');
 
 /** The command line of the adapter, with the named faults and options switched on. */
 export const adapter = (...faults: string[]): string =>
@@ -21,17 +22,6 @@ export class MailProject {
   readonly toy = new ToyProject({
     'mail/Mail.tla': readFixture('Mail.tla'),
     'mail/Mail.cfg': readFixture('Mail.cfg'),
-    'mail/models.json': {
-      models: [
-        {
-          model: 'Mail',
-          cfg: 'Mail.cfg',
-          mode: 'check',
-          replay: true,
-          ...(!isLong && { steps: 300 }),
-        },
-      ],
-    },
     'mail.mjs': readFixture('mail.mjs'),
   });
 
@@ -55,7 +45,7 @@ export class MailProject {
   }
 
   clearLogs(): void {
-    for (const name of ['pids', 'requests', 'crashed', 'hanging'])
+    for (const name of ['pids', 'requests', 'hanging'])
       rmSync(join(this.toy.root, name), { force: true });
   }
 

@@ -30,7 +30,7 @@ import { type Bug, type Mail, mailFiles, pureMail, runningMail } from './mail.ts
 const mailModulePath = JSON.stringify(join(import.meta.dirname, 'mail.ts'));
 const bindingFile = (call: string): string =>
   `import { pureMail, runningMail } from ${mailModulePath};\nexport const binding = ${call};\n`;
-const modelRow = { model: 'Mail', cfg: 'Mail.cfg', mode: 'guided', guided: { steps: 300 } };
+const modelRow = { model: 'Mail', cfg: 'Mail.cfg', mode: 'guided', guided: { steps: 20_000 } };
 
 let project: ToyProject;
 beforeAll(async () => {
@@ -38,8 +38,6 @@ beforeAll(async () => {
     ...mailFiles,
     'bisim.config.ts':
       "export default { parallel: 1, rooms: [{ specs: 'specs', binding: 'test/mail.ts' }] };",
-    'specs/models.json': { models: [modelRow] },
-    'test/mail.ts': bindingFile('pureMail()'),
     'test/empty.ts': '',
   });
   if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
@@ -203,27 +201,13 @@ describe.skipIf(!hasJava)('guided walks', () => {
   });
 
   it('run in verify, without counting the model as model-checked', async () => {
-    const passed = await runInProcess(project, ['verify']);
-    expect(passed.stdout).toMatch(/Mail .* ok, sampled/);
-    expect(passed.stdout).toMatch(/Guided walks of Mail +300 steps, not exhaustive/);
-    expect(passed.exitCode).toBe(0);
-    project.write({ 'test/mail.ts': bindingFile("runningMail('stalls')") });
     project.write({
-      'specs/models.json': { models: [{ ...modelRow, guided: { steps: 20_000 } }] },
+      'test/mail.ts': bindingFile("runningMail('stalls')"),
+      'specs/models.json': { models: [modelRow] },
     });
     const failed = await runInProcess(project, ['verify', '--json']);
     const { models, problems } = verifyReportSchema.parse(JSON.parse(failed.stdout));
     expect(models).toMatchObject([{ verdict: 'violation', modelChecked: false }]);
     expect(problems).toEqual([expect.stringContaining('missing: the model can do Send')]);
-  });
-
-  it.each([
-    [{ mode: 'check' }, 'requires "mode": "guided"'],
-    [{ expect: { distinct: 5 } }, 'not available in guided mode'],
-    [{ replay: true, guided: { specOnly: true } }, 'run no code'],
-  ])('reject a models.json row with %j', async (change, message) => {
-    project.write({ 'specs/models.json': { models: [{ ...modelRow, ...change }] } });
-    const { exitCode, stdout, stderr } = await runInProcess(project, ['verify']);
-    expect([exitCode, stdout + stderr]).toEqual([2, expect.stringContaining(message)]);
   });
 });

@@ -1,0 +1,1 @@
+export default { parallel: 1, rooms: [{ specs: 'specs', binding: 'job.ts' }] };
