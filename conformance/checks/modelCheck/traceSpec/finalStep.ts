@@ -12,6 +12,7 @@ import {
   changesNothing,
   descendants,
   isBuiltin,
+  keyOf,
   spanKey,
   type SpecTerms,
 } from '../lint/modelTerms.ts';
@@ -23,10 +24,12 @@ interface DeadEnd {
   readonly falseConjuncts: readonly Span[];
 }
 
-function variablesOf(model: SpecTerms, term: Term): string[] {
-  const terms = model.bodiesFrom([term]).flatMap((body) => descendants(body));
-  return terms.flatMap((each) => (each.kind === 'variable' ? [each.name] : []));
-}
+/** The subterms of the term, and of the definitions that it uses. */
+const termsUsedBy = (model: SpecTerms, term: Term): Term[] =>
+  model.bodiesFrom([term]).flatMap((body) => descendants(body));
+
+const variablesOf = (model: SpecTerms, term: Term): string[] =>
+  termsUsedBy(model, term).flatMap((each) => (each.kind === 'variable' ? [each.name] : []));
 
 /** The terms of which a step must satisfy one. Undefined if the term offers no choice. */
 function alternativesOf(term: Term): readonly Term[] | undefined {
@@ -38,15 +41,29 @@ function alternativesOf(term: Term): readonly Term[] | undefined {
 
 /** Whether Next has a step that leaves all variables unchanged, and that the position does not rule out. */
 export function hasFinalStep(model: SpecTerms, { cursors, falseConjuncts }: DeadEnd): boolean {
-  const falseKeys = new Set(falseConjuncts.map(spanKey));
-  const isRuledOut = (term: Term): boolean =>
-    falseKeys.has(spanKey(term.span)) &&
+  const { next } = model.behaviour;
+  if (!next) return false;
+  const falseSpans = new Set(falseConjuncts.map(spanKey));
+  const wasFalse = (term: Term): boolean => falseSpans.has(spanKey(term.span));
+  const isAboutPosition = (term: Term): boolean =>
     variablesOf(model, term).every((name) => cursors.includes(name));
+  // A guard behind a false one is not evaluated, but another action may have the same guard.
+  const falseGuards = termsUsedBy(model, next.term).filter(wasFalse).filter(isAboutPosition);
+  const falseKeys = new Set(falseGuards.map((guard) => keyOf(guard)));
+
+  /** If the position decides an IF, only the branch in which Next has failed is possible. */
+  const possibleAlternativesOf = (action: Term): readonly Term[] | undefined => {
+    const all = alternativesOf(action);
+    if (!isBuiltin(action, '$IfThenElse') || !isAboutPosition(operandsOf(action)[0]!)) return all;
+    const taken = all!.filter((branch) => termsUsedBy(model, branch).some(wasFalse));
+    return taken.length > 0 ? taken : all;
+  };
+
   const keptByOperator = new Map<string, ReadonlySet<string> | undefined>();
 
   /** The most variables that one step of the action leaves unchanged. Undefined if it has no step. */
   const keptBy = (action: Term): ReadonlySet<string> | undefined => {
-    if (isRuledOut(action)) return undefined;
+    if (falseKeys.has(keyOf(action))) return undefined;
     if (changesNothing(action)) return new Set(variablesOf(model, action));
     if (isBuiltin(action, '\\land')) {
       const parts = operandsOf(action).map(keptBy);
@@ -61,11 +78,12 @@ export function hasFinalStep(model: SpecTerms, { cursors, falseConjuncts }: Dead
       }
       return keptByOperator.get(operator.id);
     }
-    const steps = alternativesOf(action)?.flatMap((each) => keptBy(each) ?? []) ?? [new Set()];
+    const alternatives = possibleAlternativesOf(action);
+    if (alternatives === undefined) return new Set();
+    const steps = alternatives.flatMap((each) => keptBy(each) ?? []);
     return steps.toSorted((a, b) => b.size - a.size)[0];
   };
 
-  const { next } = model.behaviour;
-  const kept = next && keptBy(next.term);
+  const kept = keptBy(next.term);
   return kept !== undefined && model.variables.every((name) => kept.has(name));
 }
