@@ -139,11 +139,7 @@ export class LogStepper {
     // The first run evaluates the constants, which may read the whole log.
     this.successors(path);
     const { logs } = this.model.host;
-    // Beside a file of entries, an array inside an object is a table.
-    const hasFileOfEntries = logs.sources.some(({ array }) => array === undefined);
-    const isTable = (log: Fcn): boolean =>
-      hasFileOfEntries && logs.entryAt(log, 1)?.array !== undefined;
-    const lookups = this.#lookups(path).filter(([log]) => !isTable(log));
+    const lookups = this.#lookups(path).filter(([log]) => !logs.isTable(log));
     const cursors = [...known];
     const isNew = (log: Fcn): boolean => !cursors.some((each) => logs.isSame(each.log, log));
     for (const log of new Set(lookups.map(([each]) => each))) {
@@ -154,15 +150,25 @@ export class LogStepper {
       if (cursor && (!isSingle || cursor.isElement)) cursors.push(cursor);
     }
     for (const [v, log] of path.level === 1 ? path.state.entries() : []) {
-      if (!logs.isLog(log) || !isNew(log) || isTable(log)) continue;
-      // A spec that has a cursor may still fill its initial state from some entries.
+      if (!logs.isLog(log) || !isNew(log) || logs.isTable(log)) continue;
+      // A spec that has a cursor may still fill its initial state from some entries, or from
+      // another array of the object that holds its log.
       const isCopy = logs.originalOf([log, 0])[0] !== log;
-      if (isCopy && cursors.length > 0) continue;
+      const mayBeData = isCopy || logs.arrayOf(log) !== undefined;
+      if (mayBeData && cursors.length > 0) continue;
       const indexAt = ({ state }: HostedPath): number =>
         log.values.length + 1 - ((state[v] as Partial<Fcn>).values?.length ?? NaN);
       cursors.push({ log, variable: this.code.variables[v], indexAt });
     }
     return cursors.slice(known.length);
+  }
+
+  /** The tables that Next reads here as it would read a log, at a position that a counter holds. */
+  tablesWithCursor(path: HostedPath): Fcn[] {
+    const { logs } = this.model.host;
+    return this.#lookups(path)
+      .filter(([log, index]) => logs.isTable(log) && this.#cursorOf(path, log, [index]))
+      .map(([log]) => log);
   }
 
   /**

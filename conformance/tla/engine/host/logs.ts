@@ -145,7 +145,24 @@ export class Logs {
   /** A filtered log may be recomputed for each use, and a spec may keep one copy for each field. */
   isSame(a: Fcn, b: Fcn): boolean {
     const [[aLog, aIndex], [bLog, bIndex]] = [this.originalOf([a, 0]), this.originalOf([b, 0])];
-    return aLog.values[aIndex] === bLog.values[bIndex];
+    // Two arrays may start with the same number or string.
+    return aLog.values[aIndex] === bLog.values[bIndex] && this.arrayOf(a) === this.arrayOf(b);
+  }
+
+  /** The path of the array from which the entries come, if that is inside a JSON object. */
+  arrayOf(log: Fcn): string | undefined {
+    return this.#copies === undefined ? undefined : this.entryAt(log, 1)?.array;
+  }
+
+  /**
+   * An array inside an object only holds data if the spec has a likelier log: a file of entries or,
+   * unless the array has records itself, an array of records.
+   */
+  isTable(log: Fcn): boolean {
+    if (this.arrayOf(log) === undefined) return false;
+    const [original, index] = this.originalOf([log, 0]);
+    const hasRecords = original.values[index] instanceof Fcn;
+    return this.sources.some(({ array }) => array === undefined || !hasRecords);
   }
 
   /** The entry from which an element of a copy was built, or else the element itself. */
