@@ -33,6 +33,11 @@ export function initialValue(init: unknown, key: unknown): unknown {
   return (init.values.has(text) ? init.values.get(text) : init.others) ?? null;
 }
 
+/** The initial value of the keys that have none of their own. A deleted key may read as that. */
+export function commonInitialValue(init: unknown): unknown {
+  return (init instanceof InitByKey ? init.others : init) ?? null;
+}
+
 /** The name under which `InitByKey` lists a key. */
 export function keyText(key: unknown): string {
   if (typeof key !== 'object') return String(key);

@@ -12,7 +12,7 @@ import type { Model, RegisterKind, Registers, ValueSteps } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { compared, writeUse } from './resultUse.ts';
 import { builtIn } from './builtIn.ts';
-import { InitByKey, initialValue } from './initByKey.ts';
+import { commonInitialValue, InitByKey, initialValue } from './initByKey.ts';
 
 const kvKinds = {
   get: 'get',
@@ -163,7 +163,7 @@ export function inferMissingValue(columns: Columns, init: unknown): unknown {
   for (let row = 0; row < count; row += 1) {
     if (op[row] === getOpIndex && status[row] === OK && result[row] === 0) return null;
   }
-  return (init instanceof InitByKey ? init.others : init) ?? null;
+  return commonInitialValue(init);
 }
 
 /**

@@ -6,7 +6,7 @@
 import { FAIL, OK, locatedAt, type Columns } from '../columns.ts';
 import { operationText } from '../../../report/text/operationText.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
-import { initialValue } from '../models/initByKey.ts';
+import { commonInitialValue, initialValue } from '../models/initByKey.ts';
 
 interface InvalidRead {
   readonly verdict: 'violation';
@@ -31,7 +31,7 @@ export function findInvalidEventualRead(
   respectsRealTime = true,
 ): InvalidRead | undefined {
   if (!columns.eventual.includes(1)) return undefined;
-  const keys = writesByKey(columns);
+  const keys = writesByKey(columns, columns.table.intern(commonInitialValue(init)));
   const { table } = columns;
   for (let row = 0; row < columns.count; row += 1) {
     if (columns.eventual[row] !== 1 || columns.status[row] !== OK) continue;
@@ -51,7 +51,7 @@ export function findInvalidEventualRead(
   return undefined;
 }
 
-function writesByKey(columns: Columns): Map<number, KeyWrites> {
+function writesByKey(columns: Columns, deletedId: number): Map<number, KeyWrites> {
   const keys = new Map<number, KeyWrites>();
   for (let row = 0; row < columns.count; row += 1) {
     const name = columns.names[columns.op[row] as number];
@@ -65,7 +65,8 @@ function writesByKey(columns: Columns): Map<number, KeyWrites> {
     }
     const hasSwapped = columns.table.value(columns.result[row] as number) === true;
     if (name === 'cas' && columns.status[row] === OK && !hasSwapped) continue;
-    const value = (name === 'cas' ? columns.to[row] : columns.value[row]) as number;
+    const argument = (name === 'cas' ? columns.to[row] : columns.value[row]) as number;
+    const value = name === 'delete' ? deletedId : argument;
     const earliest = keyWrites.firstWriteTime.get(value) ?? Infinity;
     keyWrites.firstWriteTime.set(value, Math.min(earliest, columns.invoke[row] as number));
   }

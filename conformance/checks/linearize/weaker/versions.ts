@@ -16,7 +16,7 @@ import type { ResultUse } from '../model.ts';
 import { compared, ignoredRead, writeUse } from '../models/resultUse.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import { OperationError, type Operation } from '../../../project/binding/operation.ts';
-import { initialValue } from '../models/initByKey.ts';
+import { commonInitialValue, initialValue } from '../models/initByKey.ts';
 
 /** The writes that may have produced the value that a read returned. */
 export interface CandidateWriters {
@@ -69,9 +69,13 @@ export function versionsOf(
   const keys = operations.map(({ key }) => table.intern(key));
   const writes = operations.map((operation) => isWrite(operation));
   const initialIds = operations.map(({ key }) => table.intern(initialValue(init, key)));
+  const deletedId = table.intern(commonInitialValue(init));
+  const deletedKeys = new Set(keys.filter((_, index) => operations[index]!.op === 'delete'));
+  const versionOf = (id: number, index: number): number =>
+    id === initialIds[index] || (id === deletedId && deletedKeys.has(keys[index]!)) ? 0 : id;
   const byValue = writersByValue(
     { operations, keys, writes },
-    { table, initialIds },
+    { table, initialIds, versionOf },
     requiresUniqueValues,
     history,
   );
@@ -79,7 +83,7 @@ export function versionsOf(
     const valueRead = valueReadBy(operation);
     if (valueRead === undefined) return undefined;
     const id = table.intern(valueRead.value);
-    const value = id === initialIds[index] ? 0 : id;
+    const value = versionOf(id, index);
     const writers = byValue.get(`${keys[index]}:${value}`) ?? [];
     return {
       writers,
@@ -196,9 +200,17 @@ export function sessionAccounting(consistency: string): Accounting {
   };
 }
 
+interface ValueIds {
+  readonly table: Interner;
+  /** The initial value of each operation's key. */
+  readonly initialIds: readonly number[];
+  /** Returns 0 if the key of the operation at `index` has this value initially or once deleted. */
+  readonly versionOf: (id: number, index: number) => number;
+}
+
 function writersByValue(
   { operations, keys, writes }: Pick<Versions, 'operations' | 'keys' | 'writes'>,
-  { table, initialIds }: { readonly table: Interner; readonly initialIds: readonly number[] },
+  { table, initialIds, versionOf }: ValueIds,
   requiresUniqueValues: boolean,
   history: readonly Operation[],
 ): Map<string, number[]> {
@@ -209,7 +221,7 @@ function writersByValue(
     const written = op === 'cas' ? (argument as unknown[])[1] : op === 'delete' ? null : argument;
     const id = table.intern(written);
     const initialId = initialIds[index]!;
-    const value = id === initialId ? 0 : id;
+    const value = versionOf(id, index);
     const versionKey = `${keys[index]}:${value}`;
     const previous = writers.get(versionKey);
     if (requiresUniqueValues && (previous !== undefined || value === 0)) {
