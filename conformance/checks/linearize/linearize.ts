@@ -65,7 +65,8 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const combined = combineFileResults(results, policy);
   if (request.html !== undefined) await writeTimeline(resolve(cwd, request.html), results);
   const isInterrupted = request.signal.aborted;
-  const { exitCode, strict } = conclude({ ...combined, isInterrupted }, policy);
+  const conclusion = conclude({ ...combined, isInterrupted }, policy);
+  const { exitCode, strict } = conclusion;
   const modelName =
     model ?? [...new Set(results.map((each) => each.model))].filter(Boolean).join(', ');
   const common = { schema: 'bisim.linearize.1', exitCode, model: modelName, consistency } as const;
@@ -81,7 +82,7 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   return {
     exitCode,
     report,
-    text: inputsText(inputs, exitCode, request.verbose),
+    text: inputsText(inputs, conclusion, request.verbose),
     ending: {
       summary: inputsSummary(inputs, exitCode, 'histories', standard),
       ...(failed.length > 0 && { next: adviceFor(results), repeat: repeat(failed) }),
@@ -126,7 +127,8 @@ function inferredLines({ inferredForm }: FileResult): string[] {
 /** What was checked, which for transactions can differ from what was requested. */
 function levelsOf(results: readonly FileResult[], requested: string): string {
   const checked = new Set(results.flatMap(({ claims }) => claims[0]?.name ?? []));
-  const names = requested === 'session' ? requested : [...checked].join(' or ');
+  const names =
+    requested === 'session' || checked.size === 0 ? requested : [...checked].join(' or ');
   return names === 'linearizable' ? 'linearizability' : `--consistency ${names}`;
 }
 

@@ -1,6 +1,9 @@
 /** The terminal output of the commands that give each of their inputs a verdict. */
 import { detailLines, expandTabs } from '../../base/errors/diagnostic.ts';
 import { printable } from '../../base/text/printable.ts';
+import { preventsPass } from '../../base/verdict/conclude.ts';
+import { exitCodes } from '../../base/verdict/exitCodes.ts';
+import type { Gap } from '../../base/verdict/findings.ts';
 import { counted, listOf } from './columns.ts';
 
 /** A trace or a history. */
@@ -13,12 +16,27 @@ export interface CheckedInput {
   readonly details: () => readonly string[];
 }
 
+interface RunEnding {
+  readonly exitCode: number;
+  readonly gaps: readonly Gap[];
+  readonly strict: boolean;
+}
+
 const shownMax = 3;
 
+/** Nothing may read like a pass in a run that has no verdict, unless other inputs alone are the cause. */
+function doPassesStand(inputs: CheckedInput[], { exitCode, gaps, strict }: RunEnding): boolean {
+  if (exitCode === exitCodes.ok || inputs.some(({ verdict }) => verdict === 'failed')) return true;
+  if (exitCode !== exitCodes.inconclusive) return false;
+  const undecided = inputs.filter(({ verdict }) => verdict === 'inconclusive');
+  const names = new Set<string | undefined>(undecided.map(({ name }) => name));
+  const causes = gaps.filter((each) => preventsPass(each, strict));
+  return causes.every(({ subject, name }) => names.has(subject) || names.has(name));
+}
+
 /** Shows a few inputs with each verdict, those with notes first, and counts the rest. */
-export function inputsText(inputs: CheckedInput[], exitCode: number, verbose = false): string {
-  // Nothing may read like a pass in a run that has no verdict.
-  const hasVerdict = exitCode === 0 || inputs.some(({ verdict }) => verdict === 'failed');
+export function inputsText(inputs: CheckedInput[], ending: RunEnding, verbose = false): string {
+  const hasVerdict = doPassesStand(inputs, ending);
   const lines = ['failed', 'inconclusive', 'ok'].flatMap((verdict) => {
     const word = verdict === 'ok' && !hasVerdict ? 'checked' : verdict;
     const group = inputs.filter((each) => each.verdict === verdict);

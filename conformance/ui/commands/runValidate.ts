@@ -170,7 +170,7 @@ function buildOutcome(outcome: ValidateOutcome, view: View): Outcome {
   return {
     exitCode,
     report,
-    text: inputsText(inputs, exitCode, verbose) + lines.map((line) => `${line}\n`).join(''),
+    text: inputsText(inputs, outcome, verbose) + lines.map((line) => `${line}\n`).join(''),
     ending: {
       summary: inputsSummary(inputs, exitCode, 'traces', standard),
       next: failure && rejectionAdvice(failure, skipsLines),

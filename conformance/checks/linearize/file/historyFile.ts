@@ -20,7 +20,7 @@ import {
   lineLengthMax,
   type ReadOptions,
 } from './lineReader.ts';
-import { checkForm, checkNotJepsen, contradiction, type Revision } from './form.ts';
+import { checkForm, checkNotJepsen, type Revision } from './form.ts';
 import { replayable } from './replayable.ts';
 
 const newline = 10;
@@ -52,9 +52,7 @@ export async function readWhole(
   const revision = await withLineExplained(read(reader));
   if (revision !== undefined) return readWhole(options, read, { ...decided, ...revision });
   const columns = reader.columns();
-  const { format, arguments: declared } = reader.form;
-  if (columns.count === 0 && (format === 'table' || format === 'jepsen-log'))
-    throw contradiction('format', format, `${options.name} has no operation in that format`);
+  const { arguments: declared } = reader.form;
   const source = declared ?? columns.inferredForm?.arguments;
   if (source === undefined || declared === 'calls') return columns;
   const { readsReturnCompletions, withUnknownValuesAssigned } =
@@ -103,7 +101,8 @@ export async function readInto(
     }
   }
   checkSingleHistory(history, name);
-  checkNotJepsen(reader.form, name);
+  const isBlank = head.toString('utf8').trim() === '';
+  if (!isBlank) checkNotJepsen(reader.form, name);
   await readLines(reader, stream);
   return undefined;
 }
