@@ -26,7 +26,7 @@ export function readsReturnCompletions(columns: Columns): boolean {
   });
   return (
     differing.some((row) => returned.has(result[row]) && !called.has(result[row]!)) &&
-    !differing.some((row) => returned.has(value[row]))
+    !differing.some((row) => value[row] !== 0 && returned.has(value[row]))
   );
 }
 

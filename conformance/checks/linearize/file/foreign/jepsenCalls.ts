@@ -150,6 +150,12 @@ export function lacksArgument({ op, value = null }: Call): boolean {
   return value === null || (typeof value === 'object' && Object.values(value).includes(null));
 }
 
+/** A call that failed or timed out often completes with the reason: a word, a list or a map. */
+export function mayBeReason({ op, value = null }: Call, reply: unknown): boolean {
+  if (typeof reply === 'string') return true;
+  return typeof reply === 'object' && value === null && writeOperations.includes(op);
+}
+
 /**
  * The argument of a call, with its nils filled in from its completion, as Knossos does. With
  * `replaces`, the completion also wins where the call has another value.
@@ -167,9 +173,11 @@ export function completedArgument(call: Call, reply: unknown, replaces: boolean)
 function fillsNils(value: unknown, reply: unknown): boolean {
   if (value === null) return true;
   if (typeof value !== 'object' || typeof reply !== 'object' || reply === null) return false;
-  return Object.entries(value).every(
-    ([name, part]) => name in reply && (part === null || sameValue(part, (reply as Fields)[name])),
+  const parts = Object.entries(value).map(([name, part]) => [part, (reply as Fields)[name]]);
+  const isRepeated = parts.every(
+    ([part, replied]) => replied !== undefined && (part === null || sameValue(part, replied)),
   );
+  return isRepeated && parts.some(([part, replied]) => part === null && replied !== null);
 }
 
 function completedSteps(request: unknown, reply: unknown, replaces: boolean): unknown {

@@ -7,7 +7,14 @@ import { gap } from '../../../../base/verdict/findings.ts';
 import type { Revision } from '../form.ts';
 import type { LineReader } from '../lineReader.ts';
 import type { ReadingLog } from '../readingLog.ts';
-import { isKeyValueTuple, isOpenCas, takesArgument } from './jepsenCalls.ts';
+import { writeOperations } from './adapter.ts';
+import {
+  isKeyValueTuple,
+  isOpenCas,
+  lacksArgument,
+  takesArgument,
+  type Call,
+} from './jepsenCalls.ts';
 
 /** Decides whether values are the `[key value]` tuples of jepsen.independent. */
 export class KeySurvey {
@@ -19,13 +26,15 @@ export class KeySurvey {
   /** A call such as `cas [[1 2] [3 4]]`, which suggests that the values are pairs. */
   #hasCasOfPairs = false;
   #hasOpenCas = false;
+  /** A call without a tuple. One with nil counts only if it succeeds, since its key may be unknown. */
   #hasBareCall = false;
   #hasKeyInCompletion = false;
   /** The first operation that has a tuple neither in its call nor in its completion. */
   #keylessLine: number | undefined;
 
   get isKeyed(): boolean {
-    return this.#hasKeyedCall || (this.#hasTupleCall && !this.#hasBareCall);
+    if (this.#hasKeyedCall || (this.#hasTupleCall && !this.#hasBareCall)) return true;
+    return this.#hasKeyedCas && !this.#hasCasOfPairs && this.#keylessLine === undefined;
   }
 
   noteCall(op: string, value: unknown, line: number): void {
@@ -34,18 +43,20 @@ export class KeySurvey {
       return;
     }
     if (!isKeyValueTuple(op, value)) {
+      if (value === null && op !== 'drain') return;
       this.#hasBareCall = true;
-      if (value !== null || op === 'drain') this.#keylessLine ??= line;
+      this.#keylessLine ??= line;
       return;
     }
     this.#hasTupleCall = true;
     this.#hasKeyedCall ||= mustHaveKey(op, value);
-    this.#hasKeyedCas ||= op === 'cas' && !Array.isArray(value[0]);
+    this.#hasKeyedCas ||= op === 'cas' && value[0] !== null && !Array.isArray(value[0]);
     this.#hasCasOfPairs ||= op === 'cas' && Array.isArray(value[0]);
   }
 
   /** Notes the successful completion of a call that has no value, or was not recorded. */
-  noteCompletion(op: string, value: unknown, line: number): void {
+  noteCompletion(op: string, value: unknown, line: number, hasCall: boolean): void {
+    this.#hasBareCall ||= hasCall;
     if (isKeyValueTuple(op, value)) this.#hasKeyInCompletion = true;
     else this.#keylessLine ??= line;
   }
@@ -79,6 +90,51 @@ export class KeySurvey {
 export function mustHaveKey(op: string, value: unknown): boolean {
   if (!isKeyValueTuple(op, value)) return false;
   return value.length === 3 || (value[1] === null && !takesArgument(op));
+}
+
+/** Decides whether the completions of writes have their arguments, or their results. */
+export class ArgumentSurvey {
+  #hasFilledCall = false;
+  /** Whether one of the filled calls is a successful write, whose completion could be a result. */
+  #hasFilledWrite = false;
+  #hasUnrepeatedArgument = false;
+  /** The first write whose call and completion have different values. */
+  #differingLine: number | undefined;
+
+  /** Notes that the completion in `line` has changed the argument of `call`. */
+  noteCompleted(call: Call, type: string, line: number): void {
+    if (!lacksArgument(call)) return this.noteDiffering(line);
+    this.#hasFilledCall = true;
+    this.#hasFilledWrite ||=
+      type === 'ok' && call.op !== 'add' && writeOperations.includes(call.op);
+    // `cas [nil 2]` is a whole call too, which expects a key that was never written.
+    if (call.op === 'cas' && call.value !== null) this.noteDiffering(line);
+  }
+
+  noteDiffering(line: number): void {
+    this.#differingLine ??= line;
+  }
+
+  /** Notes a successful write whose completion has another value than `call`, or none. */
+  noteUnrepeated(call: Call): void {
+    this.#hasUnrepeatedArgument ||= !lacksArgument(call);
+  }
+
+  /** If writes complete with a count or the previous value, then so does a write of nil. */
+  revision(): Revision | undefined {
+    return this.#hasFilledWrite && this.#hasUnrepeatedArgument ? { arguments: 'calls' } : undefined;
+  }
+
+  report(log: ReadingLog, decided: Revision['arguments']): void {
+    if (this.#differingLine === undefined) {
+      if (this.#hasFilledCall) log.infer('arguments', 'completions');
+      return;
+    }
+    const evidence = `the completion in line ${this.#differingLine} has another value than its call`;
+    if (decided === 'completions' || this.#hasFilledCall)
+      log.infer('arguments', 'completions', { other: 'calls', evidence });
+    else log.infer('arguments', 'calls', { other: 'completions', evidence });
+  }
 }
 
 /** Finds the first event whose `time` or `index` contradicts the order of the lines. */
@@ -146,6 +202,7 @@ export class ClientSurvey {
     const all = [...this.#others];
     const working = all.filter(([, { hasResults }]) => hasResults && mayBeClients);
     const checked = new Set([...known, ...working.flatMap(([, each]) => [...each.operations])]);
+    if (checked.has('dequeue')) checked.add('drain');
     const nonClients = all
       .filter(([, each]) => ![...each.operations].some((op) => checked.has(op)))
       .map(([process]) => process);
@@ -167,5 +224,5 @@ export function isNumbered(process: unknown): boolean {
 
 async function builtInOperations(): Promise<string[]> {
   const { modelNamed, modelNames } = await import('../../models/models.ts');
-  return ['txn', 'drain', ...modelNames.flatMap((name) => modelNamed(name)!.operations)];
+  return ['txn', ...modelNames.flatMap((name) => modelNamed(name)!.operations)];
 }
