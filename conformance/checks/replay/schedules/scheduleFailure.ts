@@ -12,6 +12,7 @@ import type { Episode } from './episode.ts';
 import { pathOf } from './linearize.ts';
 import type { Mismatch, ScheduledRun, SearchContext, SequentialMismatch } from './scheduledRun.ts';
 import { sourceOf } from '../../../base/runtime/callSites.ts';
+import { isUnserved } from './recoveryCheck.ts';
 
 const ordersMax = 6;
 
@@ -28,11 +29,19 @@ export function scheduleFailure<S>(
   const { calls } = firstDisturbed(run);
   const hints = calls.length === 1 ? calls[0]!.storeChoices.flatMap(({ hint }) => hint ?? []) : [];
   if (run.hasRetriedInVain) hints.push('a retry of the call does not repair this');
+  if ('report' in mismatch && context.policy.recovers === undefined && hasStopped(run))
+    hints.push('if the code may stop serving after a fault, set `overlap: { recovers: false }`');
   const failure =
     'report' in mismatch
       ? describer.describeRun(mismatch.report, saved, path)
       : describer.describe(mismatch, saved);
   return [...new Set(hints)].reduce(withHint, failure);
+}
+
+function hasStopped<S>({ transcript }: ScheduledRun<S>): boolean {
+  const calls = transcript?.calls ?? [];
+  if (calls.some(({ fault }) => fault === 'crash')) return false;
+  return calls.some((call) => call.hasThrown && isUnserved(call));
 }
 
 function bareReport({ kind, summary, error }: Rejection, prefix = ''): FailureReport {
