@@ -29,6 +29,7 @@ import { realTimers } from '../../base/runtime/realTimers.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { timerMsMax, withWatchdog } from '../../base/userCode/watchdog.ts';
+import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { AdapterNodes, NoGreetingYet } from './adapterNodes.ts';
@@ -152,7 +153,11 @@ export async function fuzzSource<Node, Message>(
       each.id === 'unfinished' && limit.signal.aborted
         ? { ...each, text: limitText, next: limitAdvice }
         : each;
-    const measured = { code: 'exec' in source ? inOtherProcess : inCallersThread, ...report };
+    const measured = {
+      code: 'exec' in source ? inOtherProcess : inCallersThread,
+      ...report,
+      verdict: verdictBeforePolicy({ claims: report.claims ?? [], gaps: report.gaps ?? [] }),
+    };
     const entry = resolve(from, 'file' in source ? source.file : '.');
     const isPartial = !!schedules || !!report.shard;
     const { code, gaps: codeGaps } = await judge(entry, measured, isPartial, report.cluster);

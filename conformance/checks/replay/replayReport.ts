@@ -51,7 +51,7 @@ export function buildReplayReport(run: ReplayRun, options: ReportOptions): Repla
   const { graph, facts } = run.target;
   return {
     schema: 'bisim.replay.1',
-    verdict: replayVerdict(conclusion),
+    verdict: replayVerdict(conclusion.verdict),
     reason: run.reason ?? null,
     claims,
     gaps,

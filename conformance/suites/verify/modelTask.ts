@@ -51,7 +51,7 @@ import {
   type Findings,
   type Gap,
 } from '../../base/verdict/findings.ts';
-import { conclude } from '../../base/verdict/conclude.ts';
+import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { judgeWithCache } from '../mutate/judge/verdict.ts';
 import { guardsOfModel } from './idleGuards.ts';
 import { constraintText } from '../../checks/modelCheck/warnings.ts';
@@ -252,7 +252,7 @@ function countsToRecord(
   const isRecordable =
     names.length > 0 &&
     [code?.replayed, code?.histories].every((each) => (each?.verdict ?? 'ok') === 'ok') &&
-    conclude(mergeFindings([findings, ...codeFindings(code)])).verdict === 'ok' &&
+    verdictBeforePolicy(mergeFindings([findings, ...codeFindings(code)])) === 'ok' &&
     isModelUnchanged(context, model);
   return isRecordable ? Object.fromEntries(names.map((name) => [name, facts[name]])) : undefined;
 }

@@ -21,7 +21,7 @@ import type { VerifiedProof } from '../../report/schemas/verifyReport.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
 import type { GeneratedModule } from '../../tla/tlc/stage.ts';
-import { conclude } from '../../base/verdict/conclude.ts';
+import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { emptyResult, type ProofTask, type TaskResult } from './task.ts';
 
 interface ProofTaskContext {
@@ -79,7 +79,7 @@ async function proveWithMutants(
   const verifiedProof = {
     name: proof.name,
     room: proof.specDirectory,
-    verdict: conclude(findings).verdict as VerifiedProof['verdict'],
+    verdict: verdictBeforePolicy(findings) as VerifiedProof['verdict'],
     ...report,
   };
   const { mutants, errors } = await judgeEach(

@@ -18,7 +18,7 @@ import type {
   VerifyReport,
 } from '../../report/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
-import { conclude } from '../../base/verdict/conclude.ts';
+import { conclude, verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { gap, mergeFindings, type Claim, type Findings } from '../../base/verdict/findings.ts';
 import { directoryFindings, skipGaps } from './projectFindings.ts';
 import { judgesSample } from './plan.ts';
@@ -133,7 +133,7 @@ export function taskFindings(result: TaskResult): Findings {
   const [check] = checksOf(result);
   if (check === undefined || check.verdict === 'skipped' || errors.length > 0) return findings;
   const { name, verdict } = check;
-  const own = conclude(findings);
+  const own = { ...conclude(findings), verdict: verdictBeforePolicy(findings) };
   if (verdict === 'violation' && own.verdict !== 'violation')
     return mergeFindings([findings, violated('property', name, name, `${name} failed`)]);
   if (verdict !== 'ok' && own.verdict === 'ok')

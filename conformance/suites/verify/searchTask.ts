@@ -4,7 +4,7 @@
  */
 import { relative } from 'node:path';
 import { shellWord } from '../../base/text/shellWord.ts';
-import { conclude } from '../../base/verdict/conclude.ts';
+import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { gap, mergeFindings } from '../../base/verdict/findings.ts';
 import { checkModel } from '../../checks/modelCheck/checkModel.ts';
 import type { ModelResult, SampleBudget } from '../../checks/modelCheck/checkTypes.ts';
@@ -67,7 +67,7 @@ async function search(
   const repeat = (budget.depth === undefined && sample?.repeat) || verifyOnlyCommand(name);
   const searched: ModelReplayResult = {
     ...withoutCode,
-    verdict: replayVerdict(conclude(findings)),
+    verdict: replayVerdict(verdictBeforePolicy(findings)),
     findings,
     warnings,
     seconds,
