@@ -25,7 +25,7 @@ export interface ModuleNames {
 }
 
 const header = /-{4,}\s*MODULE\b/;
-const tokenize = createTokenizer(/-{4,}|={4,}|==|\|->|\.\.|\\[A-Za-z]+|\w+|[^\s\w]/);
+const tokenize = createTokenizer(/-{4,}|={4,}|==|\|->|<<|>>|:>|\.\.|\\[A-Za-z]+|\w+|[^\s\w]/);
 
 /** The tokens of the outermost module, without comments. */
 export function moduleTokens(text: string): TextToken[] {
@@ -94,6 +94,58 @@ const declaredKinds = new Map<string, ExportedName['kind']>([
   ['VARIABLES', 'variable'],
 ]);
 const binders = new Set(['\\A', '\\E', '\\AA', '\\EE', 'CHOOSE', 'LAMBDA']);
+const openingBrackets = new Set(['(', '[', '{', '<<']);
+const closingBrackets = new Set([')', ']', '}', '>>']);
+
+/** The index of the first of `targets` after `start` that is in no further bracket, or else of the closing bracket. */
+function nextOutsideBrackets(
+  words: readonly string[],
+  start: number,
+  targets: readonly string[],
+): number {
+  let depth = 0;
+  for (let at = start + 1; at < words.length; at += 1) {
+    const word = words[at]!;
+    if (depth === 0 && (targets.includes(word) || closingBrackets.has(word))) return at;
+    if (openingBrackets.has(word)) depth += 1;
+    if (closingBrackets.has(word)) depth -= 1;
+  }
+  return words.length;
+}
+
+/** The names in the bounds that follow the word at `start`, such as `a, b \in S, <<c, d>> \in T`. */
+function boundsAfter(words: readonly string[], start: number): string[] {
+  const names: string[] = [];
+  let at = start;
+  do {
+    const list = listAfter(words, words[at + 1] === '<<' ? at + 1 : at);
+    names.push(...list.map(({ name }) => name));
+    at = nextOutsideBrackets(words, at, ['\\in', ':']);
+    if (words[at] !== '\\in') break;
+    at = nextOutsideBrackets(words, at, [',', ':', '|->']);
+  } while (words[at] === ',');
+  return names;
+}
+
+/** The variables that the word at `start` binds. `f[Actor \in S]` and `{Actor \in S}` only use a name. */
+function namesBoundAt(words: readonly string[], start: number): string[] {
+  const word = words[start]!;
+  if (binders.has(word)) return boundsAfter(words, start);
+  if (word === '[') {
+    const membership = nextOutsideBrackets(words, start, ['\\in', '|->']);
+    if (words[membership] !== '\\in') return [];
+    const end = nextOutsideBrackets(words, membership, ['|->']);
+    const isFunction = words[end] === '|->' || words[end + 1] === '==';
+    return isFunction ? boundsAfter(words, start) : [];
+  }
+  if (word !== '{') return [];
+  const colon = nextOutsideBrackets(words, start, [':', ...binders]);
+  if (words[colon] !== ':') return [];
+  const firstEnd =
+    words[start + 1] === '<<' ? nextOutsideBrackets(words, start + 1, []) : start + 1;
+  const isFilter = words[firstEnd + 1] === '\\in';
+  return boundsAfter(words, isFilter ? start : colon);
+}
 
 function readNames(text: string): ModuleNames {
   const words = moduleTokens(text).map((token) => token.text);
@@ -120,8 +172,6 @@ function readNames(text: string): ModuleNames {
         introduced.add(name);
         if (nesting === 0 && before !== 'NEW') exported.set(name, { kind: declaredKind, arity });
       }
-    } else if (binders.has(word) || ((word === '[' || word === '{') && words[at + 2] === '\\in')) {
-      for (const { name } of listAfter(words, at)) introduced.add(name);
     } else if (word === 'EXTENDS') {
       const visibility = nesting === 0 ? 'exported' : 'named';
       for (const { name } of listAfter(words, at)) imports.push({ module: name, visibility });
@@ -129,6 +179,8 @@ function readNames(text: string): ModuleNames {
       const isNamed = before === '==' || nesting > 0;
       const unnamed = before === 'LOCAL' ? 'local' : 'exported';
       imports.push({ module: words[at + 1] ?? '', visibility: isNamed ? 'named' : unnamed });
+    } else {
+      for (const name of namesBoundAt(words, at)) introduced.add(name);
     }
   }
   return { imports, exported, introduced };

@@ -54,6 +54,26 @@ describe('the names of a module', () => {
   });
 });
 
+describe('the bound variables of an expression', () => {
+  it.each([
+    [String.raw`\A a \in {Used, 1}, b, c \in S : Used \in S`, 'a b c'],
+    [String.raw`\E <<a, b>> \in S \X S : Op(1, Used \in S)`, 'a b'],
+    [String.raw`[a, b \in S, c \in Op(1, Used) |-> 1]`, 'a b c'],
+    [String.raw`{Op(a, b) : a \in S, b \in S}`, 'a b'],
+    [String.raw`{<<Used, a>> : a \in S}`, 'a'],
+    [String.raw`{<<a, b>> \in S : Used \in S}`, 'a b'],
+    [String.raw`{\E a \in S : Used \in a, Used}`, 'a'],
+    [String.raw`[][x \notin S /\ Used \in S => x' = [a \in S |-> 1]]_x`, 'a'],
+    [String.raw`{Used \in S}`, ''],
+    [String.raw`{1 :> Used, Used}`, ''],
+    [String.raw`[field |-> Used \in S, other |-> 1]`, ''],
+    [String.raw`f[Used \in S]`, ''],
+  ])('%s are "%s"', (expression, names) => {
+    const { introduced } = moduleNames(moduleOf(`ASSUME ${expression}`));
+    expect([...introduced].join(' ')).toBe(names);
+  });
+});
+
 describe('renaming an operator', () => {
   const names = new Map([['top', 'to_']]);
 
