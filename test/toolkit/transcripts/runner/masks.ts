@@ -14,6 +14,15 @@ const timedProgress = [
 /** All that `prove` prints on stderr in this form comes from its timer. */
 const timedProgressOfProve = /^(?:reading the spec|\[\d+\/\d+\] .*)\n/gm;
 
+/** The tasks of `verify` run side by side, and each prints this line when it ends. */
+const finishedTask = /^\[\d+(\/\d+\] .*\n)/gm;
+
+/** Moves the lines of finished tasks to the front, in alphabetical order. */
+function withSortedTasks(stderr: string): string {
+  const lines = [...stderr.matchAll(finishedTask)].map(([, rest]) => `[<n>${rest}`);
+  return lines.sort().join('') + stderr.replace(finishedTask, '');
+}
+
 const variableText: readonly (readonly [RegExp, string])[] = [
   [/\b\d+\.\d+ s\b|(?<=\bin )\d+ s\b|(?<=\()\d+ s(?=\))/g, '<time>'],
   [/("\w*[sS]econds": ?)[\d.e-]+/g, '$1<time>'],
@@ -22,7 +31,7 @@ const variableText: readonly (readonly [RegExp, string])[] = [
   [/\bTLC 2\.\d+/g, 'TLC <version>'],
   [/\btlc-2\.\d+\.jar/g, 'tlc-<version>.jar'],
   [/("tlc":\{"version":")[\d.]+(","sha256":")\w+/g, '$1<version>$2<hash>'],
-  [/\b(Java|Node) \d[\w.+-]*/g, '$1 <version>'],
+  [/(?<!Install )\b(Java|Node) \d[\w.+-]*/g, '$1 <version>'],
   [/("(?:java|node|tlc)": ?")\d[\w.+-]*/g, '$1<version>'],
   [/(<cache>\/failures\/[\w.-]*?)[\da-f]{8,}/g, '$1<hash>'],
   [/(<tmp>\/[\w-]+-)\w{6}\b/g, '$1<random>'],
@@ -50,5 +59,6 @@ export function maskedOutput(
   };
   const progress = [...timedProgress, ...(/\bprove\b/.test(command) ? [timedProgressOfProve] : [])];
   const messages = progress.reduce((text, pattern) => text.replace(pattern, ''), stderr);
-  return [...prefixedLines('!', mask(messages)), ...prefixedLines('|', mask(stdout))];
+  const ordered = /\bbisim verify\b/.test(command) ? withSortedTasks(messages) : messages;
+  return [...prefixedLines('!', mask(ordered)), ...prefixedLines('|', mask(stdout))];
 }

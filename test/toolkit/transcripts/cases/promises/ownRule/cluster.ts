@@ -76,7 +76,7 @@ class Replica {
       const copies = [...this.stored.values()].filter((length) => length >= log.length).length;
       if (!this.isMajorityWith(copies)) return;
       for (; this.commit < log.length; this.commit += 1)
-        this.waiting.get(log[this.commit]!.value)?.ok();
+        this.waiting.get(log[this.commit].value)?.ok();
     }
   }
 
