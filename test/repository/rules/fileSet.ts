@@ -43,7 +43,7 @@ export function readRepository(root: string): FileSet {
   const paths = existsSync(join(root, '.git')) ? listWithGit(root) : listWithoutGit(root);
   const files = new Map<string, string>();
   for (const path of paths.sort()) {
-    if (!/\.(tsx?|js|tla|cfg|json|md|txt|mjs|py|go|rs|java|[ch])$/.test(path)) continue;
+    if (!/\.(tsx?|js|tla|cfg|json|md|txt|mjs|py|go|rs|java|[ch]|transcript)$/.test(path)) continue;
     const text = readIfExists(join(root, path));
     if (text !== undefined) files.set(path, text);
   }

@@ -27,7 +27,8 @@ function findProblems(rule: number, tests: TitlesByFile, files: FileSet): string
   });
 }
 
-/** Matches the title as a whole string literal, with any kind of quotes. */
+/** Matches the title as a whole string literal with any kind of quotes, or as a transcript's comment. */
 function hasTitle(text: string, title: string): boolean {
+  if (text.split('\n').includes(`# ${title}`)) return true;
   return ["'", '"', '`'].some((quote) => text.includes(`${quote}${title}${quote}`));
 }

@@ -7,7 +7,7 @@
  * forbids combinations of them. The report counts the pairs and triples of alternatives that no
  * listed model covers.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkCombinations } from '../../../../conformance/suites/combinations/checkCombinations.ts';
@@ -20,10 +20,8 @@ import { loadProject } from '../../../../conformance/project/config/project.ts';
 import type { RunContext } from '../../../../conformance/project/tasks/runContext.ts';
 import { combinationsWarnings } from '../../../../conformance/report/text/combinationsText.ts';
 import type { CombinationsReport } from '../../../../conformance/report/schemas/combinationsReport.ts';
-import { verifyReportSchema } from '../../../../conformance/report/schemas/verifyReport.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
-import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { waitForExit, assertBuildIsFresh, ToyProject } from '../../toyProject.ts';
 
@@ -47,7 +45,6 @@ Eventually == <>(charged # {})
 Alike == Permutations(Servers)
 FirstOnly == charged \subseteq {CHOOSE s \in Servers : TRUE}
 Never == 0
-Undefined == <<1>>[2]
 ====
 `;
 
@@ -162,54 +159,6 @@ describe.skipIf(!hasJava)('a check with a limit on states', () => {
 });
 
 describe.skipIf(!hasJava)('generated models', () => {
-  it('find a bug that needs three constants, and print a cfg in which TLC finds it too', async () => {
-    writeManifest({}, pairwiseModels);
-    const run = await runInProcess(toy, ['verify', '--json', '--reporter', 'html=report.html']);
-    const report = verifyReportSchema.parse(JSON.parse(run.stdout));
-    expect([run.exitCode, report.verdict]).toEqual([1, 'violation']);
-    const { pairs, triples, generated } = report.combinations![0]!;
-    expect(pairs.list).toEqual([
-      ['Retries = 0', 'Servers = {s1}'],
-      ['Retries = 0', 'Lossy = FALSE'],
-      ['Servers = {s1}', 'Lossy = FALSE'],
-    ]);
-    expect(triples).toMatchObject({ total: 8, uncovered: 5, complete: 4, partial: 0 });
-    expect(triples.list).toEqual([['Retries = 1', 'Servers = {s1, s2}', 'Lossy = TRUE']]);
-    expect(report.problems).toHaveLength(1);
-    expect(report.problems[0]).toMatch(
-      /ChargedOnce[^]*3\. Retry\(lost = TRUE\)[^]*4\. Charge\(s = s\d\)[^]*Retries = 1/,
-    );
-    const html = readFileSync(join(toy.root, 'report.html'), 'utf8');
-    expect(html).toContain('id="p0-combinations"');
-    expect(html).toContain('id="counterexamples"');
-
-    toy.write({ 'specs/Found.cfg': generated.at(-1)!.cfg! });
-    const recheck = await runInProcess(toy, [
-      'check',
-      'specs/Payment.tla',
-      '--config',
-      'specs/Found.cfg',
-    ]);
-    expect(recheck.exitCode).toBe(1);
-    expect(recheck.stdout).toContain('ChargedOnce');
-  });
-
-  it('summarize the searches in one line, and list them with --verbose', async () => {
-    writeManifest({ exclude: [{ Retries: 1, Servers: '{s1,s2}', Lossy: [true] }] }, pairwiseModels);
-    const { exitCode, stdout } = await runInProcess(toy, [
-      'verify',
-      '--only',
-      'Mixed',
-      '--verbose',
-    ]);
-    expect(exitCode).toBe(0);
-    expect(stdout).toMatch(
-      /^Combinations +3 pairs and 4 triples in no listed model\n +4 generated: 4 complete$/m,
-    );
-    expect(stdout).toMatch(/complete +3 +2 +Servers = \{s1, s2\}/);
-    expect(stdout).toMatch(/^ok: generated models in /m);
-  });
-
   it('do not count a listed model that omits a property, adds a constraint or is expected to fail', async () => {
     const failing = listedModel('All', { expect: { verdict: 'violation' } });
     const report = await check({}, [
@@ -284,13 +233,6 @@ describe.skipIf(!hasJava)('generated models', () => {
     const { verdict, problems } = await check({ cfg: 'Deadlock.cfg' });
     expect(verdict).toBe('violation');
     expect(problems[0]).toMatch(/^in the narrowest model: .*Deadlock/);
-  });
-
-  it('exit with 2 if a generated model cannot be evaluated', async () => {
-    writeManifest({ vary: { Ticks: [0, '<- Undefined'] } });
-    const { exitCode, stdout } = await runInProcess(toy, ['verify']);
-    expect(exitCode).toBe(2);
-    expect(stdout).toContain('Mixed: in the model with Ticks <- Undefined');
   });
 
   it('stop on Ctrl-C, and leave no file behind', async () => {

@@ -1,18 +1,16 @@
 /**
- * Tests `bisim verify` with bad input. Each case exits with the right code, prints a next step,
- * leaves no files behind, and shows a stack trace only with --debug. The exit codes are 1 for a
- * violation, 2 for a usage error, 3 for a problem with the machine, 4 for an inconclusive run and
- * 130 for an interrupted one.
+ * Tests `bisim verify` where a transcript cannot: with a stack trace, a full disk, a time limit or a
+ * signal. The transcripts of the topic `verify` have its other bad inputs.
  */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { getJar } from '../../../../conformance/tla/tlc/jar.ts';
-import { runInProcess, verifyInProcess } from '../../runInProcess.ts';
+import { verifyInProcess } from '../../runInProcess.ts';
 import {
   waitForExit,
   assertBuildIsFresh,
@@ -38,99 +36,11 @@ const createProject = (changedFiles: Record<string, string | object> = {}): ToyP
 afterAll(() => projects.forEach((project) => project.remove()));
 
 const noMutants = { 'specs/models.json': { models: [toyModel] } };
-const noJava = { PATH: '/nonexistent', JAVA_HOME: '' };
 
-const cfg = toyFiles['specs/MCRegister.cfg'];
 const spec = toyFiles['specs/Register.tla'];
 const binding = toyFiles['test/register.ts'];
 
-/** Each case has a title, the changed files, the exit code and the expected message. */
-const badInputs: [string, Record<string, string | object>, number, RegExp][] = [
-  [
-    'a spec that does not parse: file and line',
-    { 'specs/Register.tla': spec.replace('Init ==', 'Init = =') },
-    2,
-    /Register\.tla:8:6: a definition needs ==/,
-  ],
-  [
-    'a constant that the spec does not have',
-    { 'specs/MCRegister.cfg': cfg.replace('Clients', 'Customers') },
-    2,
-    /Customers|Clients/,
-  ],
-  [
-    'a property that the spec does not have',
-    { 'specs/MCRegister.cfg': cfg.replace('WrittenInv', 'UnwrittenInv') },
-    2,
-    /UnwrittenInv/,
-  ],
-  [
-    'a graph without edges',
-    {
-      'specs/Register.tla': spec
-        .replace('call[c] = "idle" /\\', 'FALSE /\\')
-        .replace('CHECK_DEADLOCK TRUE', ''),
-      'specs/MCRegister.cfg': cfg.replace('CHECK_DEADLOCK TRUE', 'CHECK_DEADLOCK FALSE'),
-      'specs/models.json': { models: [{ ...toyModel, expect: { verdict: 'ok' } }] },
-    },
-    1,
-    /no transitions/,
-  ],
-  [
-    'a model without replay whose Init is true in no state',
-    {
-      'specs/Register.tla': spec.replace('Init ==', 'Init == FALSE /\\'),
-      'specs/models.json': {
-        models: [{ ...toyModel, replay: false, tours: false, expect: { verdict: 'ok' } }],
-      },
-    },
-    1,
-    /Init is true in no state/,
-  ],
-  [
-    'a binding that lacks an action',
-    { 'test/register.ts': binding.replace(/ *Answer:.*\n/, '') },
-    2,
-    /lacks Answer/,
-  ],
-  [
-    'a binding that names an action that the spec does not have',
-    { 'test/register.ts': binding.replace('Answer:', 'Steal: () => undefined,\n    Answer:') },
-    2,
-    /names Steal/,
-  ],
-  [
-    'a binding that does not parse',
-    { 'test/register.ts': `${binding}\nexport const = 1;\n` },
-    2,
-    /register\.ts cannot be loaded/,
-  ],
-];
-
 describe('bad input', () => {
-  it.each([
-    ['--checker engine --record', '--record needs TLC'],
-    ['--checker both --no-second-opinion', 'contradicts --checker both'],
-  ])('refuses %s', async (flags, message) => {
-    const { exitCode, stderr } = await runInProcess(sharedProject, ['verify', ...flags.split(' ')]);
-    expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
-  });
-
-  for (const [title, changedFiles, code, pattern] of badInputs) {
-    it(`exits with ${code}: ${title}`, async () => {
-      // All cases use the same paths, so that unchanged files are transpiled only once.
-      sharedProject.write({ ...toyFiles, ...oneThread, ...noMutants, ...changedFiles });
-      const { exitCode, stdout, stderr } = await runInProcess(sharedProject, ['verify'], {
-        TLA2TOOLS_JAR: jar,
-      });
-      expect(stdout + stderr).toMatch(pattern);
-      expect(exitCode).toBe(code);
-      expect(stdout + stderr).toMatch(/^\s*next: \S+/m);
-      expect(stdout + stderr).not.toMatch(/^\s+at .*\(?.*:\d+:\d+\)?$/m);
-      expect(readdirSync(sharedProject.temporary)).toEqual([]);
-    });
-  }
-
   it('shows the stack trace of an error with --debug', async () => {
     const project = createProject({ 'test/register.ts': 'throw new Error("on loading");\n' });
     const { exitCode, stderr } = await project.run(['verify', '--debug'], { TLA2TOOLS_JAR: jar });
@@ -147,67 +57,6 @@ describe('bad input', () => {
 });
 
 describe('verify on a machine', () => {
-  it('without Java replays recorded graphs, reports what it skipped, and passes', async () => {
-    const project = createProject();
-    const recorded = await verifyInProcess(project, ['--record'], { TLA2TOOLS_JAR: jar });
-    expect(recorded.exitCode).toBe(0);
-    expect(existsSync(join(project.root, 'specs/recorded/MCRegister.graph'))).toBe(true);
-    const { report, exitCode } = await project.verify([], noJava);
-    expect([exitCode, report.environment.java]).toEqual([0, null]);
-    expect(report.models[0]).toMatchObject({
-      source: 'recording',
-      modelChecked: false,
-      distinct: 22,
-    });
-    expect([report.edges, report.histories]).toEqual([
-      recorded.report.edges,
-      recorded.report.histories,
-    ]);
-    expect(report.mutants.killed).toBe(1);
-    expect(report.skipped.map(({ what }) => what)).toEqual([
-      '1 spec mutants',
-      "TLC's check of MCRegister",
-    ]);
-    const textRun = await project.run(['verify'], noJava);
-    expect(textRun.stdout).toMatch(/replayed, not checked \(recorded graph/);
-    project.write({ 'specs/models.json': { models: [{ ...toyModel, tier: 'first' }] } });
-    const firstTier = await project.verify(['--tier', 'first'], noJava);
-    expect([firstTier.exitCode, firstTier.report.edges]).toEqual([3, 0]);
-    expect(firstTier.stderr).toContain('The first tier runs TLC');
-  });
-
-  it('without Java refuses a recorded graph of an older spec', async () => {
-    const project = createProject(noMutants);
-    await verifyInProcess(project, ['--record'], { TLA2TOOLS_JAR: jar });
-    project.write({ 'specs/Register.tla': spec.replace('VARIABLES', 'Changed == 1\nVARIABLES') });
-    const { report, exitCode } = await project.verify([], noJava);
-    expect([exitCode, report.verdict, report.edges]).toEqual([3, 'error', 0]);
-    expect(report.skipped[0]?.reason).toMatch(/older spec or cfg/);
-  });
-
-  it('without Java or recorded graphs verifies nothing and exits with 3', async () => {
-    const { report, exitCode } = await createProject(noMutants).verify([], noJava);
-    expect([exitCode, report.verdict]).toEqual([3, 'error']);
-    expect(report.problems.join()).toMatch(/nothing was verified[^]*next: Install Java/);
-  });
-
-  it('with a Java that is too old exits with 3', async () => {
-    const project = createProject(noMutants);
-    project.write({ 'old/java': '#!/bin/sh\necho \'openjdk version "1.8.0_392"\' >&2\n' });
-    chmodSync(join(project.root, 'old/java'), 0o755);
-    const oldJavaEnvironment = { PATH: `${join(project.root, 'old')}`, JAVA_HOME: '' };
-    const { exitCode, stderr } = await project.run(['verify'], oldJavaEnvironment);
-    expect(stderr).toMatch(/1\.8\.0_392[^]*next: Install Java/);
-    expect(exitCode).toBe(3);
-  });
-
-  it('with a jar that has the wrong hash exits with 3 and reports both hashes', async () => {
-    const project = createProject({ ...noMutants, 'other.jar': 'no jar' });
-    const { exitCode, stderr } = await project.run(['verify', '--jar', 'other.jar']);
-    expect(stderr).toMatch(/[0-9a-f]{64}[^]*[0-9a-f]{64}[^]*next: /);
-    expect(exitCode).toBe(3);
-  });
-
   it('with a full disk exits with 3', async ({ skip }) => {
     const project = createProject(noMutants);
     const disk = join(project.root, 'disk');

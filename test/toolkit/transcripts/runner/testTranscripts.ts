@@ -15,6 +15,9 @@ import { Workspace, type StepResult } from './workspace.ts';
 const build = join(import.meta.dirname, '../../../..');
 const transcriptTimeoutMs = 600_000;
 
+/** Asserts something about a step's JSON report, which a transcript does not show. */
+type ReportCheck = (report: unknown) => void;
+
 /** What an update of the output cannot repair. */
 export function problemsOf(step: Step, result: StepResult, isRecorded: boolean): string[] {
   if (step.expected === undefined) {
@@ -32,7 +35,11 @@ export function problemsOf(step: Step, result: StepResult, isRecorded: boolean):
 }
 
 /** Runs every step, replaces its output, and returns the problems. */
-async function run(path: string, transcript: Transcript): Promise<string[]> {
+async function run(
+  path: string,
+  transcript: Transcript,
+  checkReport?: ReportCheck,
+): Promise<string[]> {
   const name = relative(build, path);
   const isRecorded = transcript.recordedInputs === hashOfInputs(path, transcript);
   const problems = isRecorded
@@ -44,6 +51,7 @@ async function run(path: string, transcript: Transcript): Promise<string[]> {
       const result = await workspace.run(step.command);
       const place = `${name}:${step.line}: ${step.command.split('\n')[0]}`;
       problems.push(...problemsOf(step, result, isRecorded).map((each) => `${place}: ${each}`));
+      if (result.report !== undefined) checkReport?.(result.report);
       const { masks } = transcript;
       step.output = maskedOutput(step.command, result, { workspace, build, masks });
     }
@@ -54,7 +62,7 @@ async function run(path: string, transcript: Transcript): Promise<string[]> {
 }
 
 /** Defines a test for each transcript under `cases/TOPIC`. */
-export function testTranscripts(topic: string): void {
+export function testTranscripts(topic: string, checkReport?: ReportCheck): void {
   describe.skipIf(!hasJava)('the transcript', () => {
     beforeAll(async () => void (await testJar()));
     for (const path of transcriptsUnder(join(casesFolder, topic))) {
@@ -62,7 +70,7 @@ export function testTranscripts(topic: string): void {
         const transcript = parseTranscript(readFileSync(path, 'utf8'), path);
         const needs = transcript.needs as Parameters<typeof hasToolchain>[0][];
         skip(!needs.every(hasToolchain), `needs ${needs.join(' and ')}`);
-        expect.soft(await run(path, transcript)).toEqual([]);
+        expect.soft(await run(path, transcript, checkReport)).toEqual([]);
         await expect(formatTranscript(transcript)).toMatchFileSnapshot(path);
       });
     }

@@ -1,0 +1,1 @@
+export default { rooms: [{ specs: 'specs' }], parallel: 1 };
