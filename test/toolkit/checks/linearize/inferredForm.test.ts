@@ -51,6 +51,13 @@ describe('a write of nil', () => {
     expect(await check([write(1), write(null, 2), read(2)])).toEqual(['ok']);
   });
 
+  it('does not store a word, if the other calls write numbers', async () => {
+    const writes = [write(1), write(null, 'deleted')];
+    expect(await check([...writes, read(null)])).toEqual(['ok', 'ambiguous-form']);
+    expect(await check([...writes, read(1)])).toContain('violation');
+    expect(await check([...writes, read('deleted')])).toContain('ok');
+  });
+
   it('does not store the reason for its timeout', async () => {
     const timeout: Step = ['write', null, { error: 'timeout' }, { type: 'info' }];
     expect(await check([write(1), timeout, read(null)])).toEqual(['ok']);

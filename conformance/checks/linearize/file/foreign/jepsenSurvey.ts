@@ -100,11 +100,20 @@ export class ArgumentSurvey {
   #hasUnrepeatedArgument = false;
   /** The first write whose call and completion have different values. */
   #differingLine: number | undefined;
+  /** The types of the values that writes are called with, and of those that only completions have. */
+  readonly #calledTypes = new Set<string>();
+  readonly #filledTypes = new Set<string>();
 
-  /** Notes that the completion in `line` has changed the argument of `call`. */
-  noteCompleted(call: Call, type: string, line: number): void {
+  noteCall(call: Call): void {
+    if (writeOperations.includes(call.op) && !lacksArgument(call))
+      this.#calledTypes.add(typeof call.value);
+  }
+
+  /** Notes that the completion in `line` has changed the argument of `call` to `argument`. */
+  noteCompleted(call: Call, argument: unknown, type: string, line: number): void {
     if (!lacksArgument(call)) return this.noteDiffering(line);
     this.#hasFilledCall = true;
+    if (writeOperations.includes(call.op)) this.#filledTypes.add(typeof argument);
     this.#hasFilledWrite ||=
       type === 'ok' && call.op !== 'add' && writeOperations.includes(call.op);
     // `cas [nil 2]` is a whole call too, which expects a key that was never written.
@@ -120,9 +129,16 @@ export class ArgumentSurvey {
     this.#hasUnrepeatedArgument ||= !lacksArgument(call);
   }
 
-  /** If writes complete with a count or the previous value, then so does a write of nil. */
+  /**
+   * If writes complete with a count or the previous value, then so does a write of nil. And a word
+   * such as `:deleted` is no value in a file whose calls write only numbers.
+   */
   revision(): Revision | undefined {
-    return this.#hasFilledWrite && this.#hasUnrepeatedArgument ? { arguments: 'calls' } : undefined;
+    const isOfOtherTypes =
+      this.#calledTypes.size > 0 &&
+      ![...this.#filledTypes].some((each) => this.#calledTypes.has(each));
+    const areResults = this.#hasUnrepeatedArgument || isOfOtherTypes;
+    return this.#hasFilledWrite && areResults ? { arguments: 'calls' } : undefined;
   }
 
   report(log: ReadingLog, decided: Revision['arguments']): void {
