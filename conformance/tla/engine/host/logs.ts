@@ -135,6 +135,15 @@ export class Logs {
     return this.#files.size === 0;
   }
 
+  /** The number of entries in a source, before the spec has filtered them. */
+  lengthOf({ file, array }: LogSource): number {
+    for (const [sequence, entryAt] of this.#files) {
+      const first = this.#withoutUse(() => entryAt(0));
+      if (first.file === file && first.array === array) return sequence.values.length;
+    }
+    return 0;
+  }
+
   /** Whether the value is a sequence of entries. */
   isLog(value: Value): value is Fcn {
     if (!(value instanceof Fcn) || !value.domain.isSequence) return false;
