@@ -18,7 +18,10 @@ export const unknownTime = '?';
 
 /** The times of the call and the response, as the file spells them. */
 export function timesOf({ invoke, return: end, sourceLocation }: Operation): (string | number)[] {
-  return [sourceLocation?.invoke ?? invoke, end === null ? unknownTime : (sourceLocation?.return ?? end)];
+  return [
+    sourceLocation?.invoke ?? invoke,
+    end === null ? unknownTime : (sourceLocation?.return ?? end),
+  ];
 }
 
 /** Appends the operation's file and line to a text, if it has them. */
