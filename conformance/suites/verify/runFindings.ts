@@ -99,8 +99,9 @@ export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<t
         return check?.name === name && check.verdict === 'ok';
       });
       if (file && passed.length < shards && (own !== 'long' || tier === 'long')) isPartial = true;
-      const entry = resolve(root, file ?? '.');
-      return passed.flatMap(({ code }) => (code ? { entry, folders, code, subject } : []));
+      return passed.flatMap(({ code }) =>
+        code ? { entry: resolve(root, file ?? '.'), folders, code, subject } : [],
+      );
     },
   );
   if (results.some(({ harnesses }) => harnesses?.length))
