@@ -9,6 +9,7 @@ import { MemoryLevel } from 'memory-level';
 import { groupOf, groupsUntil, keyOf, receiptRange } from '../../src/storage/items/itemCodec.ts';
 import type { Engine } from '../../src/storage/items/itemStore.ts';
 import { hasKeyHash, itemKeyPrefix } from '../../src/storage/placement.ts';
+import { stallPollUs } from './processDisk.ts';
 import type { DiskState } from './processDisk.ts';
 import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SeededRandom } from './seededRandom.ts';
@@ -175,6 +176,7 @@ export class SimulatedItemEngine {
     this.openResources = trackResources(level);
     const write = async (change: Change, { sync = false }: WriteOptions = {}): Promise<void> => {
       await proc.wait(1 + random.exponential(state.times.cachedUs) + state.itemStallUs());
+      while (state.isHung) await proc.wait(stallPollUs);
       state.beginOperation(true);
       if (proc.hasExited) await proc.wait(1);
       if ('gte' in change) await level.clear(change);

@@ -19,8 +19,8 @@ export interface DiskTimes {
   readonly syncUs: number;
 }
 
-/** The interval at which a stalled sync checks whether it can continue. */
-const stallPollUs = 50_000;
+/** The interval at which a stalled operation checks whether it can continue. */
+export const stallPollUs = 50_000;
 /** Large compared with what a simulation writes between two measurements of free space. */
 const sizeBytes = 1 << 30;
 
@@ -34,6 +34,8 @@ export class DiskState {
   isLow = false;
   /** No sync completes while this is set. */
   isStalled = false;
+  /** No operation of the log, and no write of the item store, completes while this is set. */
+  isHung = false;
   /** While this is set, each sync adds a callback here and completes only when that is called. */
   heldSyncs: (() => void)[] | undefined;
   /** The mean time for which the item store stalls a write. */
@@ -96,6 +98,7 @@ export function createProcessDisk(
 ): Disk {
   const simulateOperation = async (isWrite = false): Promise<void> => {
     await proc.wait(1 + random.exponential(state.times.cachedUs));
+    while (state.isHung) await proc.wait(stallPollUs);
     state.beginOperation(isWrite);
     // If the process has just crashed, this wait never returns.
     if (proc.hasExited) await proc.wait(1);

@@ -60,7 +60,7 @@ export interface RegionTimes {
    * machine.
    */
   readonly left?: readonly string[];
-  /** The zone of the log host. By default it has its own. */
+  /** The zone of the first two log hosts. By default the first has its own. */
   readonly logZone?: string;
   /** The zone of the spare node. Default: that of the first storage node. */
   readonly spareZone?: string;
@@ -80,10 +80,14 @@ const extraNodesOf = (members: number = storageNodes.length): readonly string[] 
   );
 
 export function configOf(
-  { groups, members, leaseMs, driftShare, left = [], logZone = 'z4', spareZone }: RegionTimes,
+  { groups, members, leaseMs, driftShare, left = [], logZone, spareZone }: RegionTimes,
   nodeIds: readonly string[],
 ): RegionConfig {
-  const zones: Record<string, string | undefined> = { l1: logZone, [spareNode]: spareZone };
+  const zones: Record<string, string | undefined> = {
+    l1: logZone ?? 'z4',
+    l2: logZone,
+    [spareNode]: spareZone,
+  };
   return regionSchema.parse({
     region: 'sim',
     control: { host: 'control', port: 80 },
@@ -152,8 +156,14 @@ export class SimulatedRegion {
     this.#random = new SeededRandom(seed, 2);
     const extraNodes = extraNodesOf(times.members);
     this.memberNodes = [...storageNodes, ...extraNodes];
-    const extraLogHosts = Array.from({ length: (times.logHosts ?? 1) - 1 }, (_, i) => `l${i + 2}`);
-    this.faultHosts = [...hosts, ...extraNodes, ...extraLogHosts];
+    const logHosts = Array.from({ length: times.logHosts ?? 1 }, (_, i) => `l${i + 1}`);
+    // The order determines the zones, and the first log host has one of its own.
+    this.faultHosts = [
+      ...storageNodes,
+      ...logHosts.slice(0, 1),
+      ...extraNodes,
+      ...logHosts.slice(1),
+    ];
     this.hosts = hasSpareNode ? [...this.faultHosts, spareNode] : this.faultHosts;
     this.config = configOf(times, this.hosts);
     this.times = times;
