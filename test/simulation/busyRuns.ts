@@ -136,14 +136,18 @@ export const busyVariants: Readonly<Record<string, Variant>> = {
   'busy-crashes': { ...busy([...crashes, 'blackout'], elections), held: true },
   'busy-elections': {
     ...busy([...delays, 'relinquish', 'suspect', 'suspect', 'dropReplies'], elections),
+    isFailover: true,
     held: true,
   },
-  'busy-leases': busy(['kill', 'close', 'suspect', 'slowLinks', 'suspend', 'setClock'], elections, [
-    'fade',
-    'suspend',
-    'stop',
-    'deafen',
-  ]),
+  'busy-leases': {
+    ...busy(['kill', 'close', 'suspect', 'slowLinks', 'suspend', 'setClock'], elections, [
+      'fade',
+      'suspend',
+      'stop',
+      'deafen',
+    ]),
+    isFailover: true,
+  },
   'busy-rebuilds': {
     ...busy(['loseItems', 'loseItems', 'powerOff'], ['items', 'floor', ...changes]),
     soleSource: { loss: 'items', fraction: 1 },

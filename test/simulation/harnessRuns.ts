@@ -75,8 +75,11 @@ export function followThenFaults(behaviour: ModelBehaviour, seed: number): Promi
   return run({ seed, behaviour, ...afterBehaviour });
 }
 
-export function faultsAlone(seed: number): Promise<HarnessRun> {
-  return run({ seed, ...variantOfSeed(seed) });
+export async function faultsAlone(seed: number): Promise<HarnessRun> {
+  const variant = variantOfSeed(seed);
+  const result = await run({ seed, ...variant });
+  // A harness of their own would have to load and warm up the store a second time.
+  return variant.isFailover === true ? { ...result, countsUnder: 'specs/detection' } : result;
 }
 
 /**

@@ -111,6 +111,7 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
   },
   failovers: {
     ...hasty('isolate', 'mute', 'kill', 'close', 'powerOff', 'powerOffAtIo', 'blackout'),
+    isFailover: true,
     drills: ['copyAbortedAtStart', 'leaderLost', 'itemsLost'],
   },
   'log-damage': {
@@ -119,10 +120,12 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
   },
   partitions: {
     ...hasty('unplug', 'deafen', 'part', 'fade', 'unseen', 'overtaken', 'stopControl'),
+    isFailover: true,
     drills: ['unsyncedEntry', 'leaderCuts'],
   },
   pauses: {
     ...hasty('suspend', 'stop', 'setClock', 'relinquish', 'startTwice'),
+    isFailover: true,
     drills: ['lapsedLease', 'leaseDurationChange'],
   },
   'bad-disks': hasty('fullDisk', 'slowDisk', 'failingDisk', 'oldDisk', 'rotItems', 'noArchive'),

@@ -49,6 +49,11 @@ export interface HarnessRun {
   readonly history?: readonly Operation[] | undefined;
   /** The unit of the times in `history`, such as `milliseconds`, for the axis of its timeline. */
   readonly timeUnit?: string | undefined;
+  /**
+   * The spec directory, relative to the config, under whose protocol reports count this run and its
+   * history. Default: the directory of the harness.
+   */
+  readonly countsUnder?: string | undefined;
 }
 
 /**

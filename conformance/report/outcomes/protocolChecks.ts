@@ -6,7 +6,7 @@ import { preventsPass } from '../../base/verdict/conclude.ts';
 import { groupedBy } from '../text/conclusionText.ts';
 import { counted } from '../text/columns.ts';
 import type { CombinationsReport } from '../schemas/combinationsReport.ts';
-import type { HarnessReport } from '../schemas/harnessReport.ts';
+import type { HarnessReport, HarnessShare } from '../schemas/harnessReport.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -16,6 +16,7 @@ import type {
   VerifyReport,
 } from '../schemas/verifyReport.ts';
 import type { Status } from '../views/reportPage.ts';
+import { sharesOf } from './systemRuns.ts';
 
 export interface Checks {
   readonly models: readonly ModelReport[];
@@ -30,14 +31,19 @@ export interface ProtocolChecks extends Status {
   /** The first spec directory, or the name of the one check. */
   readonly name: string;
   readonly checks: Checks;
+  /** The runs that count under this protocol, whichever harness made them. */
+  readonly systemRuns: readonly HarnessShare[];
 }
 
 export function checksByDirectory(report: VerifyReport): ProtocolChecks[] {
   const all = allChecks(report);
   const rooms = new Set(checksOf(all).flatMap((check) => ('room' in check ? check.room : [])));
+  const shares = all.harnesses.flatMap((harness) => sharesOf(harness, rooms));
   return groupedBy([...rooms], (each) => titleOf(report, each)).map((directories) => {
     const checks = checksIn(all, directories);
-    return { name: directories[0]!, checks, ...verdictInRun(directories, checks, report) };
+    const systemRuns = shares.filter(({ room }) => directories.includes(room));
+    const results = { checks, systemRuns };
+    return { name: directories[0]!, ...results, ...verdictInRun(directories, results, report) };
   });
 }
 
@@ -55,7 +61,8 @@ export function checksByName(
     const { name, verdict } = group[0]!;
     const mutants = all.mutants.filter(({ model }) => model === name && verdict === 'ok');
     const checks = { ...checksIn(all), [kind]: group, mutants };
-    return { name, checks, ...verdictInRun([name], checks, report) };
+    const results = { checks, systemRuns: [] };
+    return { name, ...results, ...verdictInRun([name], results, report) };
   });
 }
 
@@ -65,15 +72,23 @@ export function allChecks(report: VerifyReport): Checks {
 }
 
 /** Qualifies the verdict of a protocol whose checks passed by what else the run found. */
-function verdictInRun(names: readonly string[], checks: Checks, report: VerifyReport): Status {
+function verdictInRun(
+  names: readonly string[],
+  { checks, systemRuns }: Pick<ProtocolChecks, 'checks' | 'systemRuns'>,
+  report: VerifyReport,
+): Status {
   const { otherProblems = [], gaps = [], strict = false } = report;
   const ownProblems = otherProblems.filter(
     ({ room }) => room === undefined || names.includes(room),
   );
   if (ownProblems.some(({ isViolation }) => isViolation)) return status('violation');
+  const runVerdicts = systemRuns.map(({ verdict }) => verdict);
+  if (runVerdicts.includes('violation')) return status('violation');
   const checkNames = checksOf(checks).map(({ name }) => name);
   const subjects = new Set<string | undefined>([...names, ...checkNames]);
-  const isInconclusive = gaps.some((gap) => subjects.has(gap.subject) && preventsPass(gap, strict));
+  const isInconclusive =
+    runVerdicts.includes('unknown') ||
+    gaps.some((gap) => subjects.has(gap.subject) && preventsPass(gap, strict));
   const isIncomplete = report.verdict === 'interrupted' || ownProblems.length > 0;
   return verdictOf(checks, { isInconclusive, isIncomplete });
 }

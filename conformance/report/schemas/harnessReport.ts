@@ -8,13 +8,15 @@ import { count } from './fields.ts';
 /** The number of behaviours that were run, and the number that the system followed to the end. */
 const behaviours = z.object({ run: count, followed: count });
 
+const verdict = z.enum(['ok', 'violation', 'unknown']);
+
 export const harnessReportSchema = z.object({
   /** The name of the harness's file, without its extension. */
   name: z.string(),
   /** The spec directory. */
   room: z.string(),
   tier: z.enum(tierSelections),
-  verdict: z.enum(['ok', 'violation', 'unknown']),
+  verdict,
   /** The paths that together cover the model's state graph. */
   tours: behaviours,
   /**
@@ -26,6 +28,10 @@ export const harnessReportSchema = z.object({
   seeds: count,
   /** The number of runs that returned a client history, which was checked for linearizability. */
   histories: count.optional(),
+  /** The runs that named a spec directory in `countsUnder`. The other fields include them. */
+  shares: z
+    .array(z.object({ room: z.string(), runs: count, histories: count, verdict }))
+    .optional(),
   /** The first deviating step, counted from 1, of each behaviour that was not followed. */
   deviations: z.array(
     z.object({ behaviour: z.string(), step: count, action: z.string(), reason: z.string() }),
@@ -38,3 +44,6 @@ export const harnessReportSchema = z.object({
 
 /** The results of one harness in a {@link VerifyReport}. */
 export type HarnessReport = z.output<typeof harnessReportSchema>;
+
+/** The runs of a harness that count under one spec directory. */
+export type HarnessShare = NonNullable<HarnessReport['shares']>[number];

@@ -84,8 +84,8 @@ function table(report: VerifyReport, isSummary: boolean, verbose: boolean): stri
   if (verbose) lead.push('depth', 'TLC s');
   const header = [...lead, 'states', 'transitions', 'histories', 'mutants killed', 'verdict'];
   const groups = isSummary ? checksByDirectory(report) : checksByName(report, 'models');
-  const rows = groups.map(({ name, checks, verdict }) => {
-    const { models, harnesses, mutants } = checks;
+  const rows = groups.map(({ name, checks, systemRuns, verdict }) => {
+    const { models, mutants } = checks;
     const total = (key: 'distinct' | 'depth' | 'edges' | 'replayed'): number =>
       sum(models, (model) => model[key]);
     const notes = [
@@ -98,7 +98,7 @@ function table(report: VerifyReport, isSummary: boolean, verbose: boolean): stri
       ...(verbose ? [fraction(total('depth')), checkTimeText(models[0]!)] : []),
       fraction(total('distinct')),
       fraction(total('replayed'), total('edges')),
-      fraction(sum([...models, ...harnesses], ({ histories = 0 }) => histories)),
+      fraction(sum([...models, ...systemRuns], ({ histories = 0 }) => histories)),
       fraction(mutants.filter((each) => each.verdict === 'killed').length, mutants.length),
       plainVerdict(verdict) + (notes.length === 0 ? '' : ` (${notes.join(', ')})`),
     ];

@@ -147,11 +147,16 @@ function tierOmission(
 }
 
 function protocolsOf(report: VerifyReport, attachments: ReportAttachments): ProtocolView[] {
-  const viewOf = ({ checks, kind, verdict }: ProtocolChecks): Omit<ProtocolView, 'title'> => ({
+  const viewOf = ({
+    checks,
+    systemRuns,
+    kind,
+    verdict,
+  }: ProtocolChecks): Omit<ProtocolView, 'title'> => ({
     kind,
     verdict,
     cacheNote: cacheNoteOf(checks),
-    figures: figuresOf(checks, attachments),
+    figures: figuresOf(checks, systemRuns, attachments),
     facts: protocolFacts(checks),
     sections: sectionsOf(checks, attachments),
   });
@@ -198,7 +203,11 @@ function checkersText(models: readonly ModelReport[], separator = ', '): string 
   return names.length === 1 ? `${names[0]} only` : names.join(separator);
 }
 
-function figuresOf(checks: Checks, attachments: ReportAttachments): ProtocolView['figures'] {
+function figuresOf(
+  checks: Checks,
+  systemRuns: ProtocolChecks['systemRuns'],
+  attachments: ReportAttachments,
+): ProtocolView['figures'] {
   const { models, proofs, mutants } = checks;
   const searched = models.filter((model) => isSearchComplete(model, attachments));
   const replayed = models.filter(({ edges }) => edges > 0);
@@ -227,7 +236,7 @@ function figuresOf(checks: Checks, attachments: ReportAttachments): ProtocolView
       'within a bound',
     ),
     proofs: share(proofs.filter(({ verdict }) => verdict === 'ok').length, proofs.length),
-    sampled: sampledFigures(checks),
+    sampled: sampledFigures(checks, systemRuns),
     mutants:
       mutants.length === 0
         ? []
@@ -235,7 +244,10 @@ function figuresOf(checks: Checks, attachments: ReportAttachments): ProtocolView
   };
 }
 
-function sampledFigures({ models, harnesses, combinations, clusters }: Checks): Figure[] {
+function sampledFigures(
+  { models, combinations, clusters }: Checks,
+  systemRuns: ProtocolChecks['systemRuns'],
+): Figure[] {
   const randomSchedules = ({ schedules }: ModelReport): number =>
     schedules ? schedules.sampled + (schedules.completed.length > 0 ? 0 : schedules.systematic) : 0;
   // Generated models sample the combinations of constants, even if each is searched completely.
@@ -243,14 +255,8 @@ function sampledFigures({ models, harnesses, combinations, clusters }: Checks): 
     .flatMap((each) => each.generated)
     .filter(({ status }) => status === 'complete' || status === 'partial');
   const counts = [
-    [
-      sum(
-        harnesses,
-        ({ tours, counterexamples, seeds }) => tours.run + counterexamples.run + seeds,
-      ),
-      'system run',
-    ],
-    [sum([...models, ...harnesses], ({ histories = 0 }) => histories), 'history', 'histories'],
+    [sum(systemRuns, ({ runs }) => runs), 'system run'],
+    [sum([...models, ...systemRuns], ({ histories = 0 }) => histories), 'history', 'histories'],
     [sum(models.filter(isSampled), ({ behaviours }) => behaviours), 'walk'],
     [sum(models, randomSchedules), 'schedule'],
     [generated.length, 'generated model'],

@@ -20,6 +20,8 @@ import type { CheckedRun, HarnessDescription, HarnessJob, HarnessSetup } from '.
 
 export interface HarnessRequest {
   readonly harness: DeclaredHarness;
+  /** All spec directories of the project, under any of which a run may count. */
+  readonly directories: readonly string[];
   readonly tier: TierSelection;
   /** Whether the spec directory has a model in the first tier. */
   readonly hasFirstTier: boolean;
@@ -80,7 +82,7 @@ export async function runHarness(
       throw new NoResponseError(`${title} ${reason}`);
     }
   };
-  const tally = new RunTally(request.harness, request.tier);
+  const tally = new RunTally(request.harness, request.tier, request.directories);
   try {
     const description = await runJob<HarnessDescription>('loading', { kind: 'describe' });
     const allSlots = runSlots(request, description, context.seed);
@@ -123,7 +125,7 @@ export async function runHarness(
  * first, so that adding a model or a mutant does not change their seeds.
  */
 export function runSlots(
-  { tier, hasFirstTier, models, mutants }: Omit<HarnessRequest, 'harness'>,
+  { tier, hasFirstTier, models, mutants }: Omit<HarnessRequest, 'harness' | 'directories'>,
   description: Pick<HarnessDescription, 'first' | 'fast' | 'long' | 'follows'>,
   projectSeed: number,
 ): RunSlot[] {

@@ -1,4 +1,5 @@
 /** Adds up the runs of one harness into its report and its findings. */
+import { relative } from 'node:path';
 import { formatDisjunctCall } from '../../tla/spec/actions.ts';
 import type { HarnessRun, ModelBehaviour } from '../../project/binding/harness.ts';
 import { CombinedEvidence, recordingGaps } from '../../checks/linearize/evidence.ts';
@@ -7,7 +8,7 @@ import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
 import { deviationText } from '../../report/text/harnessText.ts';
 import { sampleHistory, violationView } from '../../checks/linearize/historyView.ts';
 import type { HistorySample, HistoryView } from '../../report/views/reportPage.ts';
-import type { HarnessReport } from '../../report/schemas/harnessReport.ts';
+import type { HarnessReport, HarnessShare } from '../../report/schemas/harnessReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import {
@@ -18,6 +19,7 @@ import {
   type GapDetails,
 } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
 import type { CheckedRun } from './worker.ts';
 
 export interface PlannedRun {
@@ -59,13 +61,16 @@ export class RunTally {
   /** The claims about goals and controls. */
   readonly #claims: Claim[] = [];
   readonly #gaps: Gap[] = [];
+  /** One for each spec directory of the project. */
+  readonly #shares: readonly HarnessShare[];
   #historyCount = 0;
   readonly #evidence = new CombinedEvidence();
   #sample: HistorySample | undefined;
 
-  constructor(harness: DeclaredHarness, tier: TierSelection) {
+  constructor(harness: DeclaredHarness, tier: TierSelection, directories: readonly string[]) {
     this.#harness = harness;
     this.#tier = tier;
+    this.#shares = directories.map((room) => ({ room, runs: 0, histories: 0, verdict: 'ok' }));
   }
 
   addGap(id: GapId, text: string, details: GapDetails = {}): void {
@@ -91,6 +96,22 @@ export class RunTally {
       this.failures.push(`${title} (seed ${seed}): ${failure}${path}`);
     }
     await this.#addHistory(`${title} (seed ${seed})`, run);
+    this.#addToShare(title, run);
+  }
+
+  #addToShare(title: string, { countsUnder, failure, historyResult }: CheckedRun): void {
+    if (countsUnder === undefined) return;
+    const share = this.#shares.find(({ room }) => relative(room, countsUnder) === '');
+    if (share === undefined) {
+      const problem = `${title} counts under ${countsUnder}, which is not a spec directory`;
+      const advice = 'Set countsUnder to a directory that the config lists as `specs`.';
+      throw new UsageError('bad-harness', problem, advice);
+    }
+    share.runs += 1;
+    if (historyResult !== undefined) share.histories += 1;
+    if (failure !== undefined) share.verdict = 'violation';
+    else if (historyResult?.verdict === 'unknown' && share.verdict === 'ok')
+      share.verdict = 'unknown';
   }
 
   async #addHistory(title: string, run: CheckedRun): Promise<void> {
@@ -181,6 +202,7 @@ export class RunTally {
     // A control that passes is a problem of the project's known-bad cases, which are listed apart.
     const claims = findings.claims.filter(({ kind }) => kind !== 'control');
     const { verdict, gaps } = conclude({ ...findings, claims });
+    const shares = this.#shares.filter(({ runs }) => runs > 0);
     return {
       name: this.#harness.name,
       room: this.#harness.specDirectory,
@@ -190,6 +212,7 @@ export class RunTally {
       counterexamples,
       seeds: seeds.run,
       ...(this.#historyCount > 0 && { histories: this.#historyCount }),
+      ...(shares.length > 0 && { shares }),
       deviations: this.#deviations,
       counts: Object.fromEntries(this.#counts),
       problems: [...this.failures, ...gaps.flatMap(({ isFatal, text }) => (isFatal ? text : []))],

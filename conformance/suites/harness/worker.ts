@@ -90,6 +90,7 @@ const runSchema = z.strictObject({
   counts: z.record(z.string(), z.number()),
   skipped: z.record(z.string(), count).optional(),
   timeUnit: z.string().optional(),
+  countsUnder: z.string().optional(),
   history: z
     .array(
       z.looseObject({

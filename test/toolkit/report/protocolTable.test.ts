@@ -5,6 +5,7 @@
  */
 import { expect, it } from 'vitest';
 import { modelRow } from '../../../conformance/project/config/manifests.ts';
+import { harness } from './verifyReports.ts';
 import { formatVerifyReport } from './verifyTerminal.ts';
 import type {
   ModelReport,
@@ -67,6 +68,23 @@ it('sums the models of each directory in one row', () => {
   expect(rowCells(text, 'specs/queue')).toEqual(['specs/queue', '1', '600', '10', '-', '-', 'ok']);
   expect(text).not.toContain('LockOne');
 });
+
+it.each([
+  ['specs/queue', 'ok', 'ok', ['5', 'ok'], ['2', 'ok']],
+  ['specs/queue', 'violation', 'violation', ['5', 'failed'], ['2', 'failed']],
+  ['specs/queue', 'ok', 'violation', ['5', 'failed'], ['2', 'ok']],
+  ['specs/queue', 'ok', 'unknown', ['5', 'inconclusive'], ['2', 'inconclusive']],
+  ['specs/unselected', 'ok', 'ok', ['7', 'ok'], ['-', 'ok']],
+] as const)(
+  'counts each history once if runs under %s are %s, and their harness is %s',
+  (room, shareVerdict, verdict, ...expected) => {
+    const shares = [{ room, runs: 3, histories: 2, verdict: shareVerdict }];
+    const harnesses = [harness({ histories: 7, verdict, shares })];
+    const text = formatVerifyReport({ ...sampleReport(), harnesses });
+    const rows = ['Locking', 'specs/queue'].map((title) => rowCells(text, title)!);
+    expect(rows.map((cells) => [cells[4], cells[6]])).toEqual(expected);
+  },
+);
 
 it('does not present the mutants of an interrupted run as all of them', () => {
   const text = formatVerifyReport({ ...sampleReport(), verdict: 'interrupted', exitCode: 130 });

@@ -127,6 +127,17 @@ describe.skipIf(!hasJava)('a harness', () => {
     ]);
   });
 
+  it('counts runs under the spec directory that they name, which must exist', async () => {
+    const runUnder = (directory: string): string => `
+      run: async (seed) =>
+        ({ counts: {}, countsUnder: '${directory}', failure: seed % 2 ? undefined : 'lost' }),`;
+    const { report } = await verify(runUnder('./specs/'), ['--only', 'whole']);
+    expect(report.harnesses).toMatchObject([
+      { shares: [{ room: 'specs', runs: 3, histories: 0, verdict: 'violation' }] },
+    ]);
+    expect((await verify(runUnder('spec'), ['--only', 'whole'])).exitCode).toBe(2);
+  });
+
   it("gets the same counterexample from TLC when Bisim's own evaluator is not used", async () => {
     const uncachedProject = new ToyProject({ 'specs/mutants.json': [specMutant] });
     uncachedProject.write({ 'bisim.config.ts': configWith(), 'test/whole.ts': harnessWith() });
