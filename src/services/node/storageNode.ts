@@ -41,6 +41,7 @@ import { admissionGroup, NodeAdmission } from './serving/nodeAdmission.ts';
 import { Replicas } from './hosting/replicas.ts';
 import { RequestHandler } from './serving/requests.ts';
 import type { RequestMetrics } from './serving/requestMetrics.ts';
+import { checksPerStall, StallMonitor, stalledAfterMs } from './status/stallMonitor.ts';
 import { findNodeEntry } from './storageNodeOptions.ts';
 import type { StorageNodeOptions } from './storageNodeOptions.ts';
 
@@ -52,6 +53,7 @@ export class StorageNode {
   readonly #links: Links;
   readonly #requests: RequestHandler;
   readonly admission: NodeAdmission;
+  readonly stalls = new StallMonitor();
   #peerLogTracker: PeerLogTracker | undefined;
   #logRepairs: LogRepairs | undefined;
   readonly #replicas = new Replicas();
@@ -291,6 +293,10 @@ export class StorageNode {
         this.#checkLeaseRounds(clock.nowMs());
         this.#hosting?.tick(clock.nowMs());
       }),
+      clock.every(Math.ceil(this.#stallMs / checksPerStall), () => {
+        // A node with a full disk ignores acknowledgements, so it cannot judge its followers.
+        this.stalls.check(this.#spaceWatch.isFull ? [] : this.#replicas.values());
+      }),
       clock.every(limits.truncateMs, () => {
         this.#storage?.scrubScheduler.tick();
         this.#truncate();
@@ -416,6 +422,19 @@ export class StorageNode {
 
   get responsivePeers(): readonly string[] {
     return this.#links.peers.responsive;
+  }
+
+  get unreachablePeers(): readonly string[] {
+    return this.#links.peers.unreachable;
+  }
+
+  get #stallMs(): number {
+    return this.#options.limits?.stallMs ?? stalledAfterMs(this.#options.region.leaseMs);
+  }
+
+  /** Whether an append has waited for its fsync for the whole stall timeout. */
+  get isDiskHung(): boolean {
+    return this.#slowDisk.waitedMs >= this.#stallMs;
   }
 
   get mode(): LogMode {

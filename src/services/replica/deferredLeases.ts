@@ -186,6 +186,14 @@ export class DeferredLeases {
     return isQuorum(grantorCount, members.length);
   }
 
+  /** Whether a valid round keeps bringing this leader the member's grants. */
+  hasGrantsFrom(member: string): boolean {
+    const { version } = this.#options.rounds;
+    return this.#participations.some(({ round, message }) => {
+      return message?.type === 'grant' && message.from === member && round.version === version;
+    });
+  }
+
   /**
    * Runs the deferred steps. If a round has repeated several times, only the last repetition
    * matters.

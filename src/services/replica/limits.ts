@@ -45,6 +45,8 @@ export interface Limits {
    * which rereads the log to find corruption.
    */
   readonly truncateMs: number;
+  /** Replaces the stall timeout: see src/services/node/status/stallMonitor.ts. */
+  readonly stallMs?: number;
   /** The pause between two scrubs of the whole log. */
   readonly logScrubPauseMs: number;
 }

@@ -64,6 +64,11 @@ export class SlowDiskDetector {
     return this.#appendCount - this.#durableCount;
   }
 
+  /** How long the oldest pending appends have waited. */
+  get waitedMs(): number {
+    return this.#waitedMs;
+  }
+
   get slow(): boolean {
     return this.#isSlow;
   }

@@ -87,6 +87,16 @@ export class Heartbeat {
     return this.#hasAnswered && this.#hasMissedMoreThan(silentAfterMissed);
   }
 
+  /**
+   * Whether heartbeats go unanswered. A proxy may accept connections and deliver nothing, so only an
+   * echo clears the suspicion that closed the last connection.
+   */
+  get isUnanswered(): boolean {
+    return (
+      this.#missedLimit > this.#initialMissedLimit || this.#hasMissedMoreThan(silentAfterMissed)
+    );
+  }
+
   #hasMissedMoreThan(beats: number): boolean {
     return (
       this.#missedBeats >

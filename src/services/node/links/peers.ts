@@ -96,6 +96,10 @@ class Peer {
     return this.connected && !this.#heartbeat.hasFallenSilent;
   }
 
+  get isUnreachable(): boolean {
+    return !this.connected || this.#heartbeat.isUnanswered;
+  }
+
   #dial(): void {
     this.#redialTimer = undefined;
     const { wire, self, region } = this.#options;
@@ -316,6 +320,11 @@ export class Peers {
   /** The connected peers that have not stopped answering heartbeats. */
   get responsive(): readonly string[] {
     return [...this.#peers].filter(([, peer]) => peer.isResponsive).map(([id]) => id);
+  }
+
+  /** The peers that do not echo heartbeats, including those of versions that never do. */
+  get unreachable(): readonly string[] {
+    return [...this.#peers].filter(([, peer]) => peer.isUnreachable).map(([id]) => id);
   }
 
   close(): void {

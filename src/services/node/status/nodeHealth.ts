@@ -20,6 +20,7 @@ export interface MonitoredNode {
   readonly mode: LogMode;
   /** Whether the node's disk is slow. */
   readonly slow: boolean;
+  readonly isDiskHung?: boolean;
   readonly lowOnSpace?: boolean;
   readonly damagedGroups: readonly number[];
   readonly logFindings?: Pick<LogFindings, 'corruptFiles' | 'failure'> | undefined;
@@ -164,6 +165,8 @@ export function nodeHealth(
   if (mode === 'readOnly') {
     notReadyReasons.push('its disk is full, so it rejects writes: it resumes once space is freed');
   }
+  if (node.isDiskHung === true)
+    notReadyReasons.push('its disk hangs, so its replicas make no progress: check the device');
   if (mode === 'down') notReadyReasons.push('its log has stopped: the node is about to exit');
   // Damage does not matter in a group of which this node should hold no replica.
   const rebuilding = node.hosting?.rebuildingReplicas ?? [];
@@ -196,7 +199,8 @@ export function nodeHealth(
         'Delete data or enlarge the disk',
     );
   }
-  if (slow) reasons.push('its disk is slow: leadership moves to other nodes');
+  if (slow && node.isDiskHung !== true)
+    reasons.push('its disk is slow: leadership moves to other nodes');
   if (archiver?.failing !== undefined) {
     const seconds = Math.round(archiver.msSinceLastSuccess / 1_000);
     const problem = archiver.failing.message;

@@ -58,16 +58,29 @@ export interface GroupStatus {
   readonly base: number;
   /** The commit index. */
   readonly commit: number;
+  /** For a serving leader: the members that do not grant it a lease at the moment, if any. */
+  readonly silent?: readonly string[];
+  /** For a serving leader: the members that make no progress, if any. See stallMonitor.ts. */
+  readonly stalled?: readonly string[];
 }
 
 export interface NodeStatus {
   readonly node: string;
   readonly zone: string;
   readonly region: string;
+  /** The role with which the node was started. Earlier versions omit this. */
+  readonly role?: 'storage' | 'log';
   /** The mode of the write-ahead log, which is `readOnly` while the disk is full. */
   readonly mode: LogMode;
   /** The IDs of the nodes to which this node is connected. */
   readonly peers: readonly string[];
+  /**
+   * The nodes that do not answer this node's heartbeats. Earlier versions omit this, and also their
+   * groups' `silent` and `stalled`.
+   */
+  readonly unreachable?: readonly string[];
+  /** Absent while fsyncs are quick. */
+  readonly diskSpeed?: 'slow' | 'hung';
   readonly groups: readonly GroupStatus[];
   /**
    * The node's problems: see src/services/node/status/nodeHealth.ts. Earlier versions omit this.
@@ -112,6 +125,8 @@ export interface NodeStatus {
   readonly handsOver?: boolean;
   /** Whether a replica without items creates the child of a split. In earlier versions it does not. */
   readonly splitsFromLog?: boolean;
+  /** Whether a log member can become a storage replica in place. In earlier versions it cannot. */
+  readonly promotes?: boolean;
 }
 
 /** Each replica's last status, and the state that it was computed from. */
@@ -158,8 +173,28 @@ function groupStatus(replica: Replica): GroupStatus {
   return status;
 }
 
+/** Adds what a serving leader knows of its followers. */
+function withFollowers(replica: Replica, { stalls }: StorageNode): GroupStatus {
+  const status = groupStatus(replica);
+  if (!status.serving) return status;
+  const followers = status.members.filter((member) => member !== status.replica);
+  const silent = followers.filter((member) => !replica.progressOf(member).isGranting);
+  const stalled = followers.filter((member) => stalls.isStalled(replica, member));
+  if (silent.length + stalled.length === 0) return status;
+  return {
+    ...status,
+    ...(silent.length > 0 && { silent }),
+    ...(stalled.length > 0 && { stalled }),
+  };
+}
+
+function diskSpeedField({ isDiskHung, slow }: StorageNode): Pick<NodeStatus, 'diskSpeed'> {
+  if (isDiskHung) return { diskSpeed: 'hung' };
+  return slow ? { diskSpeed: 'slow' } : {};
+}
+
 /** The optional operations that this version supports: see the same fields of `NodeStatus`. */
-const capabilities = { resumes: true, handsOver: true, splitsFromLog: true };
+const capabilities = { resumes: true, handsOver: true, splitsFromLog: true, promotes: true };
 
 function rebuildFields(
   replicas: readonly Replica[],
@@ -175,7 +210,9 @@ function rebuildFields(
 export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStatus {
   const { entry, region } = node;
   const replicasInDoubt = node.hosting?.doubts.waitingReplicas ?? [];
-  const groups = [...node.replicas.values(), ...replicasInDoubt].map(groupStatus);
+  const groups = [...node.replicas.values(), ...replicasInDoubt].map((replica) =>
+    withFollowers(replica, node),
+  );
   const { mode, connectedPeers: peers, damagedGroups: damaged } = node;
   const { terms: handshake } = node.handshakes;
   const common = { node: entry.id, zone: entry.zone, region, mode, peers, ...capabilities };
@@ -189,6 +226,9 @@ export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStat
   const remainsField = groupsWithLeftoverData.length > 0 && { remains: groupsWithLeftoverData };
   return {
     ...common,
+    role: entry.role,
+    unreachable: node.unreachablePeers,
+    ...diskSpeedField(node),
     disk,
     groups,
     reasons,
@@ -282,11 +322,17 @@ const comparedFields: Readonly<Record<keyof GroupStatus, true>> = {
   pieces: true,
   copyFailure: true,
   logBallot: true,
+  silent: true,
+  stalled: true,
 };
 const comparedFieldNames = Object.keys(comparedFields) as readonly (keyof GroupStatus)[];
 
+function sameField(a: unknown, b: unknown): boolean {
+  return a === b || (Array.isArray(a) && Array.isArray(b) && a.join() === b.join());
+}
+
 /**
- * Whether two statuses are equal. A group's arrays are compared by identity, so equal statuses may
+ * Whether two statuses are equal. A group's ballot is compared by identity, so equal statuses may
  * be reported as different, which only causes the page to be sent once more.
  */
 function sameStatus(a: NodeStatus, b: NodeStatus): boolean {
@@ -296,7 +342,7 @@ function sameStatus(a: NodeStatus, b: NodeStatus): boolean {
     const groupInB = b.groups[i]!;
     return (
       groupInA === groupInB ||
-      comparedFieldNames.every((field) => groupInA[field] === groupInB[field])
+      comparedFieldNames.every((field) => sameField(groupInA[field], groupInB[field]))
     );
   });
 }
