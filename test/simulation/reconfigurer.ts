@@ -3,9 +3,11 @@
  * production planner, which acts without delay and always wants to get rid of some member.
  */
 import { HealingPlanner } from '../../src/services/control/healing/healingPlan.ts';
-import type { PolledNode } from '../../src/services/control/healing/healingPlan.ts';
+import type { PolledNode } from '../../src/services/control/healing/polledRegion.ts';
 import { NodeControlClient } from '../../src/services/control/nodeControlClient.ts';
 import { nodeStatus } from '../../src/services/node/status/nodeStatus.ts';
+import type { NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
+import type { StorageNode } from '../../src/services/node/storageNode.ts';
 import { nodeOf } from '../../src/services/region/replicaNames.ts';
 import type { Members } from './chosenGroups.ts';
 import { SeededRandom } from './seededRandom.ts';
@@ -23,6 +25,16 @@ const healthy = { ready: true, reasons: [], notes: [] };
  * With `drain`, a member moves to a free storage node, which copies its items.
  */
 export type Removal = 'suspect' | 'drain';
+
+/** The node's status, as if its leaders did not hear the suspected nodes either. */
+function statusWithout(node: StorageNode, suspected: readonly string[]): NodeStatus {
+  const status = nodeStatus(node, healthy);
+  const groups = status.groups.map((group) => {
+    const unheard = group.members.filter((each) => suspected.includes(nodeOf(undefined, each)));
+    return { ...group, silent: [...(group.silent ?? []), ...unheard] };
+  });
+  return { ...status, groups };
+}
 
 export class Reconfigurer {
   /** How many times the chosen nodes have left the group. */
@@ -76,7 +88,7 @@ export class Reconfigurer {
     const polled = new Map<string, PolledNode>();
     for (const { id, isRunning, node } of machines.values()) {
       const isSuspected = suspected.includes(id);
-      const status = isRunning && node && !isSuspected ? nodeStatus(node, healthy) : undefined;
+      const status = isRunning && node && !isSuspected ? statusWithout(node, suspected) : undefined;
       polled.set(id, { status, downMs: isSuspected ? failedMs : 0 });
     }
     const nodes = config.nodes.map((node) => ({ ...node, leaving: leaving.includes(node.id) }));

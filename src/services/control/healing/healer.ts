@@ -1,6 +1,7 @@
 /**
- * The healer monitors the nodes. When a group loses a member, it sends the nodes the requests that
- * add a replacement. It persists nothing, and learns the location of replicas from the nodes.
+ * The healer monitors the nodes. When a member is lost or makes no progress, it sends the nodes the
+ * requests that move the leader or add a replacement. It persists nothing, and learns the location
+ * of replicas from the nodes.
  *
  * Invariant: no read or write waits for the healer. See src/services/control/healing/healingPlan.ts for why it
  * is safe to run two healers at once.
@@ -9,7 +10,11 @@ import type { Logger } from 'pino';
 import type { Clock, Timer } from '../../../platform/clock.ts';
 import type { Address, Wire } from '../../../platform/wire.ts';
 import { HealingPlanner } from './healingPlan.ts';
-import type { ChangeRequest, PolledNode } from './healingPlan.ts';
+import type { ChangeRequest } from './healingPlan.ts';
+import { Attempts } from './attempts.ts';
+import type { PolledNode } from './polledRegion.ts';
+import { Probation, probationStallFactor } from './probation.ts';
+import { stalledAfterMs } from '../../node/status/stallMonitor.ts';
 import { LeaderBalancer } from './leaderBalance.ts';
 import { NodeControlClient } from '../nodeControlClient.ts';
 import { suspectLeaseFraction } from '../../node/hosting/electionTimes.ts';
@@ -36,6 +41,8 @@ export interface HealerOptions {
    * lease duration.
    */
   readonly failedMs?: number;
+  /** The nodes' stall timeout, if their limits set one. */
+  readonly stallMs?: number | undefined;
 }
 
 /**
@@ -59,6 +66,8 @@ const retireDelayMs = 3_000;
 const leaderMoveMs = 1_000;
 /** The maximum number of copies that one pass starts. */
 const copiesPerPassMax = 512;
+/** The maximum number of hand-overs in one pass. A node runs only a few dozen elections at once. */
+const handOversPerPassMax = 32;
 const startsCopy = ({ op }: ChangeRequest): boolean =>
   op.kind === 'build' || op.kind === 'rebuildFromItems';
 
@@ -72,6 +81,17 @@ class NodeMonitor {
   isProbing = false;
   /** Whether a pass has been scheduled since the node failed. */
   isFailureHandled = false;
+  /** When the node last responded after a restart, or after it had counted as failed. */
+  returnedMs = -Infinity;
+  /**
+   * Until when the node counts as flapping, because it returned without having restarted. A silence
+   * that begins before then is a failure only after the stall timeout.
+   */
+  flappingUntilMs = -Infinity;
+
+  get isFlapping(): boolean {
+    return this.lastResponseMs < this.flappingUntilMs;
+  }
 
   constructor(nowMs: number) {
     this.lastResponseMs = nowMs;
@@ -85,6 +105,9 @@ export class Healer {
   readonly #leaderBalancer = new LeaderBalancer();
   readonly #timer: Timer;
   readonly #failureTimeoutMs: number;
+  readonly #stallMs: number;
+  readonly #probation: Probation;
+  readonly #attempts: Attempts;
   /**
    * The requests of the last pass, so that a request that is repeated over several passes is logged
    * only once.
@@ -106,6 +129,9 @@ export class Healer {
     this.#options = options;
     const { clock, region } = options;
     this.#failureTimeoutMs = options.failedMs ?? failedAfterMs(region.leaseMs);
+    this.#stallMs = options.stallMs ?? stalledAfterMs(region.leaseMs);
+    this.#probation = new Probation(this.#stallMs);
+    this.#attempts = new Attempts(this.#stallMs);
     const nowMs = clock.nowMs();
     this.#lastTickMs = nowMs;
     this.#nodes = new Map(region.nodes.map(({ id }) => [id, new NodeMonitor(nowMs)]));
@@ -154,13 +180,30 @@ export class Healer {
     const page = await this.#options.fetchPage(http, '/health').catch(() => undefined);
     node.isProbing = false;
     if (page === undefined) return this.#handleSilence(node);
+    const { run } = page as { run?: unknown };
+    if (node.run !== undefined) this.#recordReturn(id, run !== node.run);
     node.lastResponseMs = this.#options.clock.nowMs();
     node.isFailureHandled = false;
-    const { run } = page as { run?: unknown };
     if (run !== node.run) this.#nextPassMs = 0;
     // A power failure leaves the old connection half open, and it would lose the next request.
     if (run !== node.run && node.run !== undefined) this.#client.disconnect(id);
     node.run = run;
+  }
+
+  /** Does nothing if the node has been responding all along. */
+  #recordReturn(id: string, hasRestarted: boolean): void {
+    const node = this.#nodes.get(id)!;
+    const nowMs = this.#options.clock.nowMs();
+    const silenceMs = nowMs - node.lastResponseMs;
+    if (hasRestarted) {
+      node.returnedMs = nowMs;
+      node.flappingUntilMs = -Infinity;
+      this.#probation.onRestart(id);
+    } else if (node.isFailureHandled) {
+      if (node.isFlapping && silenceMs >= this.#stallMs) this.#probation.blameNode(id, nowMs);
+      node.returnedMs = nowMs;
+      node.flappingUntilMs = nowMs + probationStallFactor * this.#stallMs;
+    }
   }
 
   /**
@@ -191,16 +234,31 @@ export class Healer {
     });
   }
 
-  async #runPass(): Promise<void> {
-    const { region, clock, logger } = this.#options;
+  /** Polls every node, and records what the poll says about earlier faults and remedies. */
+  async #poll(): Promise<ReadonlyMap<string, PolledNode>> {
+    const { region, clock } = this.#options;
+    const longTimeoutMs = Math.max(this.#stallMs, this.#failureTimeoutMs);
     const nodeStates = new Map<string, PolledNode>();
     await Promise.all(
       region.nodes.map(async ({ id, http }) => {
         const node = this.#nodes.get(id)!;
         const status = await this.#fetchStatus(node, http);
-        nodeStates.set(id, { status, downMs: clock.nowMs() - node.lastResponseMs });
+        const patienceMs = node.isFlapping ? longTimeoutMs : undefined;
+        nodeStates.set(id, { status, downMs: clock.nowMs() - node.lastResponseMs, patienceMs });
       }),
     );
+    const nowMs = clock.nowMs();
+    const statusOf = (id: string): NodeStatus | undefined => nodeStates.get(id)?.status;
+    const hasJustReturned = (id: string): boolean =>
+      nowMs - (this.#nodes.get(id)?.returnedMs ?? -Infinity) < this.#stallMs;
+    this.#probation.observe(region, statusOf, hasJustReturned, nowMs);
+    this.#attempts.observe(region.nodes, statusOf, nowMs);
+    return nodeStates;
+  }
+
+  async #runPass(): Promise<void> {
+    const { region, clock, logger } = this.#options;
+    const nodeStates = await this.#poll();
     if (this.#isClosed) return;
     const statuses = region.nodes.map(({ id }) => nodeStates.get(id)?.status);
     const observed = region.nodes.map((entry, i) => {
@@ -216,6 +274,7 @@ export class Healer {
       (status, i) => (status ?? hasLeft[i]) && status === this.#healthyStatuses[i],
     );
     if (isUnchanged && placedGroups === this.#tableGroups) {
+      this.#attempts.retainOnly(new Set());
       this.#nextPassMs = clock.nowMs() + idleIntervalMs;
       return this.#balanceLeaders();
     }
@@ -233,14 +292,21 @@ export class Healer {
     }
     this.#tableGroups = placedGroups;
     const groups = [...region.groups, ...placedGroups];
-    const planner = new HealingPlanner({ ...region, groups }, nodeStates, this.#failureTimeoutMs);
+    const planner = new HealingPlanner({ ...region, groups }, nodeStates, this.#failureTimeoutMs, {
+      probation: this.#probation,
+      attempts: this.#attempts,
+    });
     const planned = planner.plan(this.#options.writeRates?.());
+    this.#attempts.retainOnly(planner.unhealthyGroups);
     const copyRequests = planned.filter(startsCopy).slice(0, copiesPerPassMax);
     const requests = [...planned.filter((request) => !startsCopy(request)), ...copyRequests];
     const isDegraded =
       !planner.isHealthy ||
+      this.#probation.isAnyActive ||
       statuses.some((status, i) => status === undefined && hasLeft[i] !== true);
-    this.#healthyStatuses = planner.isHealthy && requests.length === 0 ? statuses : [];
+    // The end of a probation changes no status, but may allow a move.
+    const isSettled = planner.isHealthy && requests.length === 0 && !this.#probation.isAnyActive;
+    this.#healthyStatuses = isSettled ? statuses : [];
     const delayMs =
       requests.length > 0 ? 0 : isDegraded ? this.#delayWhileDegraded(nodeStates) : idleIntervalMs;
     this.#nextPassMs = clock.nowMs() + delayMs;
@@ -276,13 +342,20 @@ export class Healer {
     const nowMs = this.#options.clock.nowMs();
     const previousSinceMs = this.#plannedSinceMs;
     this.#plannedSinceMs = new Map();
+    let handOverCount = 0;
     return [...requests].flatMap(([text, request]) => {
       const retiresPendingReplica = request.op.kind === 'retire' && request.op.epoch === 0;
       const delayMs = retiresPendingReplica ? retireDelayMs : request.delayMs;
       if (delayMs === undefined) return request;
       const sinceMs = previousSinceMs.get(text) ?? nowMs;
       this.#plannedSinceMs.set(text, sinceMs);
-      return nowMs - sinceMs < delayMs ? [] : request;
+      if (nowMs - sinceMs < delayMs) return [];
+      if (request.op.kind !== 'handOver') return request;
+      handOverCount += 1;
+      if (handOverCount > handOversPerPassMax) return [];
+      // A hand-over that is declined waits again before it is repeated.
+      this.#plannedSinceMs.delete(text);
+      return request;
     });
   }
 
@@ -299,7 +372,11 @@ export class Healer {
   }
 
   /** Ignores the result: the next pass repeats an unanswered request if it is still needed. */
-  async #send({ node, group, op }: ChangeRequest): Promise<void> {
+  async #send(request: ChangeRequest): Promise<void> {
+    const { node, group, op, followers = [] } = request;
+    if (op.kind === 'handOver') this.#attempts.recordHandOver(group);
+    if (startsCopy(request)) this.#attempts.recordCopyRequest(group, node);
+    await Promise.all(followers.map((each) => this.#client.ask(each, group, op, requestTimeoutMs)));
     await this.#client.ask(node, group, op, requestTimeoutMs);
   }
 

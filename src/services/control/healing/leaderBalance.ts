@@ -90,6 +90,7 @@ function canHandOver(leader: GroupStatus, members: readonly Member[]): boolean {
   return members.every(({ node, replica }) => {
     const follows = replica.epoch === leader.epoch && replica.leader === leader.replica;
     const isConnected = members.every((other) => {
+      if (node.unreachable?.includes(other.node.node) === true) return false;
       return other.node === node || node.peers.includes(other.node.node);
     });
     return follows && isConnected && node.handsOver === true;

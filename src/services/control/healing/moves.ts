@@ -23,6 +23,8 @@ export interface GroupPlacement {
   readonly copying?: readonly string[];
   /** Whether the group has no leader or must be healed first. */
   readonly isStuck?: boolean;
+  /** How often a copy of the group to this node was given up for lack of progress. */
+  readonly stalledRounds?: (node: string) => number;
 }
 
 export interface Move {
@@ -64,7 +66,7 @@ function movableGroups(groups: readonly GroupPlacement[]): readonly GroupPlaceme
 export function planMoves(
   nodes: readonly NodeEntry[],
   groups: readonly GroupPlacement[],
-  canHost: (node: NodeEntry, remainingNodes: readonly string[]) => boolean,
+  canHost: (node: NodeEntry, remainingNodes: readonly string[], group: number) => boolean,
   writesMax = defaultWritesMax,
 ): ReadonlyMap<number, Move> {
   const storageNodes = nodes.filter(({ role }) => role === 'storage');
@@ -84,7 +86,11 @@ export function planMoves(
     stayingCount;
   const zoneOf = zoneOfNode(nodes);
   const countZones = (ids: readonly string[]): number => new Set(ids.map(zoneOf)).size;
-  const candidateMoves = ({ nodes: memberNodes, writes = 0 }: GroupPlacement): CandidateMove[] =>
+  const candidateMoves = ({
+    number,
+    nodes: memberNodes,
+    writes = 0,
+  }: GroupPlacement): CandidateMove[] =>
     storageNodes
       .filter(({ id }) => memberNodes.includes(id))
       .flatMap((from) => {
@@ -103,7 +109,7 @@ export function planMoves(
               return { from: from.id, to, zones: zoneCount, gain: isNeeded ? Infinity : imbalance };
             })
             // With a difference of one replica, a move would only reverse the imbalance.
-            .filter(({ to, gain }) => gain >= 2 && canHost(to, remainingNodes))
+            .filter(({ to, gain }) => gain >= 2 && canHost(to, remainingNodes, number))
             .filter(({ to }) => keepsSpread(memberNodes, [...remainingNodes, to.id], zoneOf))
             .filter(
               ({ zones: zoneCount }) =>
@@ -119,8 +125,10 @@ export function planMoves(
     if (planned.size >= movesMax) break;
     const inProgress = ({ to }: CandidateMove): number =>
       Number(group.copying?.includes(to.id) === true);
+    const stalledRounds = ({ to }: CandidateMove): number => group.stalledRounds?.(to.id) ?? 0;
     const [best] = candidateMoves(group).sort(
       (a, b) =>
+        stalledRounds(a) - stalledRounds(b) ||
         b.zones - a.zones ||
         inProgress(b) - inProgress(a) ||
         (a.gain === b.gain

@@ -2,6 +2,7 @@
  * The page's top section: the overall health, any alarms and warnings, and the region's key
  * figures.
  */
+import { grayFailureLines } from '../status/grayFailures.ts';
 import type { Alarm } from '../../availability/alarms.ts';
 import { formatDuration } from '../../availability/availabilityText.ts';
 import { formatPercent } from '../../availability/counts.ts';
@@ -40,6 +41,7 @@ function noticesOf(overview: Overview): readonly string[] {
     ...[...nodes, ...metadata].map(({ node, up }) => !up && `${node} does not answer`),
     underReplicated > 0 &&
       `A replica of ${formatCount(underReplicated, 'group')} is missing: do not wipe any node until it is rebuilt`,
+    ...grayFailureLines(overview),
     ...(overview.zoneWarnings ?? []).map(capitalize),
     ...nodes.flatMap(({ node, reasons }) => reasons.map((reason) => `${node}: ${reason}`)),
     archive !== undefined &&

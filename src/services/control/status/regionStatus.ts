@@ -16,9 +16,11 @@ import { archiveText } from './storageStatus.ts';
 import type { ArchiveStatus } from './storageStatus.ts';
 import { findStuckGroups, stuckLines } from './stuckGroups.ts';
 import type { StuckGroups } from './stuckGroups.ts';
+import { findGrayFailures, grayFailureLines } from './grayFailures.ts';
+import type { GrayFailures } from './grayFailures.ts';
 import { zoneWarnings } from './zoneWarnings.ts';
 
-export interface RegionStatus {
+export interface RegionStatus extends GrayFailures {
   readonly region: string;
   readonly nodes: readonly {
     readonly node: string;
@@ -171,6 +173,7 @@ export function regionStatus(
     region: region.region,
     nodes,
     groups,
+    ...findGrayFailures(region, statusOfNode),
     ...(stuck.length > 0 && { stuck }),
     ...(warnings.length > 0 && { zoneWarnings: warnings }),
   };
@@ -230,6 +233,7 @@ export function statusText(status: RegionStatus): string {
     );
   }
   const warnings = nodes.flatMap(({ node, reasons }) => reasons.map((why) => `  ${node}: ${why}`));
+  warnings.push(...grayFailureLines(status).map((line) => `  ${line}`));
   const underReplicated = groups.filter(({ members }) =>
     members.some(({ role }) => role === 'log'),
   );

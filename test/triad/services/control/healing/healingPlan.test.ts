@@ -10,7 +10,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { HealingPlanner, lagMax } from '../../../../../src/services/control/healing/healingPlan.ts';
-import type { PolledNode } from '../../../../../src/services/control/healing/healingPlan.ts';
+import type { PolledNode } from '../../../../../src/services/control/healing/polledRegion.ts';
 import type { RegionConfig } from '../../../../../src/services/region/regionConfig.ts';
 import type { GroupStatus } from '../../../../../src/services/node/status/nodeStatus.ts';
 import { buildHandshakeInfo } from '../../../../../src/services/region/handshakeInfo.ts';
