@@ -27,9 +27,11 @@ export function checkDeduplication(
     if (slot > log.length) return { kind: 'noop' };
     return slot > log.base ? log.at(slot) : chosenAt(slot);
   };
+  // A former log replica, or a child that started before its parent split, never had some tokens.
+  const excusedThrough = Math.max(evictableThrough, tokens.skippedThrough);
   // A replica must also know of an eviction, which `forgotten` states.
   const first =
-    Math.max(Math.min(tokens.forgotten, evictableThrough), log.length - recentWritesMax) + 1;
+    Math.max(Math.min(tokens.forgotten, excusedThrough), log.length - recentWritesMax) + 1;
   for (let slot = first; slot <= log.length; slot += 1) {
     const command = commandAt(slot);
     if (command?.kind === 'write' && tokens.slotOf(command.call) !== slot)

@@ -353,8 +353,15 @@ export class StorageNode {
       if (this.#peerLogTracker?.shouldDeliver(node, group, message) === false) return;
       if (this.#logRepairs?.topic.tryHandle(group, message, node) === true) return;
       if (this.#hosting?.doubts.intercept(group, message, node, nowMs) === true) return;
+      if (this.#hosting?.emptyCopies.awaitsPeer(group) === true) {
+        if (!this.#spaceWatch.isFull)
+          this.#hosting.emptyCopies.receive(group, message, node, nowMs);
+        return;
+      }
       const replica = this.#replicas.get(group);
       if (replica === undefined) return this.#receiveWithoutReplica(group, message, node);
+      if (!this.#spaceWatch.isFull)
+        this.#hosting?.strandedCopies.observe(group, message, node, nowMs);
       const shouldDeliver = this.#spaceWatch.isFull
         ? isHandledOnFullDisk(message, replica)
         : !(appendsToLog(message) && isDiskBehind());

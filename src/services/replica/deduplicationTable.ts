@@ -59,6 +59,20 @@ export function readTokens(reader: ByteReader): TokenSlot[] {
   });
 }
 
+/**
+ * Stands for the tokens that a replica never received, up to its own slot. As a token, it reaches
+ * every checkpoint, snapshot and child that the others reach, in all versions.
+ */
+const gapToken = 'earlier tokens are missing';
+
+/** Marks that `tokens`, which belong to the slots up to `base`, may lack any before their first. */
+export function markGap(tokens: readonly TokenSlot[], base: number): readonly TokenSlot[] {
+  const [first] = tokens;
+  const slot = first === undefined ? base : first.slot - 1;
+  if (slot === 0 || first?.token === gapToken) return tokens;
+  return [{ token: gapToken, slot }, ...tokens];
+}
+
 const encodedSize = (token: string): number => tokenOverheadBytes + Buffer.byteLength(token);
 
 export class DeduplicationTable implements KnownCalls {
@@ -109,14 +123,23 @@ export class DeduplicationTable implements KnownCalls {
     }
   }
 
-  /** The tokens of the slots up to this one may have been evicted. */
+  /** The tokens of the slots up to this one may have been evicted or skipped. */
   get forgotten(): number {
     // If the log never had more slots than the token limit, only the byte limit can have caused
     // evictions. The long tokens responsible would then still fill over half of the byte limit,
     // even if the end of the log has been replaced since.
     const mayHaveEvicted =
       (this.#log?.length ?? 0) > this.#tokensMax || 2 * this.#bytes > tokensBytesMax;
-    return Math.max(this.#evictedThrough, mayHaveEvicted ? this.#missingThrough : 0);
+    return Math.max(
+      this.#evictedThrough,
+      this.skippedThrough,
+      mayHaveEvicted ? this.#missingThrough : 0,
+    );
+  }
+
+  /** The tokens of the slots up to this one may never have been received: see `markGap`. */
+  get skippedThrough(): number {
+    return this.slotOf(gapToken) ?? 0;
   }
 
   #markEvicted(tokensThrough: number): void {

@@ -6,6 +6,7 @@
  * Invariant: If only records of truncated slots were deleted, and only after a checkpoint, the
  * result equals that of replaying all records, from the log's first remaining slot onwards.
  */
+import type { Records } from '../../protocol/emptyCopy.ts';
 import type { EpochStart } from '../../protocol/membership/state.ts';
 import { compareBallots, noBallot } from '../../protocol/replication/ballot.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
@@ -16,7 +17,7 @@ import { ByteReader, Malformed } from '../../platform/bytes.ts';
 import { readBallot, readCommand } from './commandCodec.ts';
 import { readImageMetadata, recordKinds } from './groupRecords.ts';
 import type { GroupRecord } from './groupRecords.ts';
-import { DeduplicationTable } from './deduplicationTable.ts';
+import { DeduplicationTable, markGap } from './deduplicationTable.ts';
 import type { TokenSlot } from './deduplicationTable.ts';
 
 /** A replica's state as recovered from its records. */
@@ -58,8 +59,31 @@ export class ImageReader {
   #durableCommit = 0;
   #tokens = new DeduplicationTable();
   #configuration: EpochStart | undefined;
+  #recordCount = 0;
+  #startsWithName = false;
+  #copiedCount = 0;
 
-  add({ kind, body }: Omit<GroupRecord, 'slot'>): void {
+  get records(): Omit<Records, 'showsDamage'> {
+    return {
+      count: this.#recordCount,
+      startsWithName: this.#startsWithName,
+      copiedCount: this.#copiedCount,
+    };
+  }
+
+  add(record: Omit<GroupRecord, 'slot'>): void {
+    const lengthBefore = this.#length;
+    this.#apply(record);
+    const { kind } = record;
+    if (this.#recordCount === 0)
+      this.#startsWithName = kind === recordKinds.replica && this.#replica !== '';
+    this.#recordCount += 1;
+    // A checkpoint that skips ahead extends the log, and one that truncation writes does not.
+    const isProgress = this.#length > lengthBefore || kind === recordKinds.kept;
+    if (isProgress && this.#promised.epoch === 0) this.#copiedCount += 1;
+  }
+
+  #apply({ kind, body }: Omit<GroupRecord, 'slot'>): void {
     const reader = new ByteReader(body);
     switch (kind) {
       case recordKinds.promised:
@@ -206,7 +230,11 @@ export class ImageReader {
     if (this.#base === undefined || base > this.#length) this.#restartAfter(base);
     this.#durableCommit = Math.max(this.#durableCommit, durableCommit);
     this.#truncate(base);
-    this.#tokens = new DeduplicationTable(tokens);
+    const { epoch, members, storage } = configuration;
+    const isLogMember = members.includes(replica) && !storage.includes(replica);
+    // Versions up to 0.4 did not mark the tokens that a log replica had skipped.
+    const mayHaveSkipped = isLogMember || (epoch === 0 && tokens.length === 0);
+    this.#tokens = new DeduplicationTable(mayHaveSkipped ? markGap(tokens, base) : tokens);
     this.#configuration = configuration;
   }
 

@@ -194,6 +194,11 @@ export class LogScanResult {
     });
   }
 
+  /** The groups that have recovered from damage, which may have been truncated since. */
+  get coveredGroups(): ReadonlySet<number> {
+    return new Set(this.#covers.map(({ group }) => group));
+  }
+
   /** For each group that is still in doubt, the position at which it resumed. */
   get doubts(): ReadonlyMap<number, number> {
     const positions = new Map<number, number>();

@@ -11,6 +11,8 @@
  * - The state of a quarantined group is withheld, so that no replica votes or serves from it.
  * - After a failure nothing more is written, and the node is notified once.
  */
+import { historyOf } from '../../../protocol/emptyCopy.ts';
+import type { History } from '../../../protocol/emptyCopy.ts';
 import { upgradeItemFormat } from '../../../storage/items/itemEngine.ts';
 import { memoryEngine } from '../../../storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../storage/items/itemStore.ts';
@@ -274,6 +276,15 @@ export class NodeStorage {
 
   hasRecordsOf(group: number): boolean {
     return this.#images.has(group);
+  }
+
+  /** What the log showed of the group's past on opening. */
+  historyOf(group: number): History {
+    const { records } = this.#images.get(group) ?? new ImageReader();
+    return historyOf({
+      ...records,
+      showsDamage: this.modeOf(group) === 'quarantined' || this.#log.coveredGroups.has(group),
+    });
   }
 
   /** The group's state as recovered from the log on opening, or undefined if it had none. */

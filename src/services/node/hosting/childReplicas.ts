@@ -17,6 +17,7 @@ import type { Phase } from '../../../protocol/childStart.ts';
 import { CommandLog } from '../../../protocol/replication/commandLog.ts';
 import { rangeKey } from '../../../storage/placement.ts';
 import type { DeduplicationState } from '../../replica/calls.ts';
+import { markGap } from '../../replica/deduplicationTable.ts';
 import type { TokenSlot } from '../../replica/deduplicationTable.ts';
 import { toLogEntry, checkpointRecord } from '../../replica/groupRecords.ts';
 import type { GroupImage } from '../../replica/imageReader.ts';
@@ -48,11 +49,8 @@ export interface ChildReplicasOptions {
   readonly replicaOf: (group: number) => Replica | undefined;
   /** Whether this disk has ever hosted the group, or was told to drop it. */
   readonly isKnown: (group: number) => boolean;
-  /**
-   * Whether a member with this ID may be created here. Returning true also records the creation, so
-   * ask only once.
-   */
-  readonly tryCreate: (group: number, id: string, members: readonly string[]) => boolean;
+  /** Records the creation of a member with this ID. Returns false if it may not be created here. */
+  readonly claimCreation: (group: number, id: string, members: readonly string[]) => boolean;
   readonly hostReplica: (group: number, childState: ChildState) => Replica;
 }
 
@@ -134,15 +132,29 @@ export class ChildReplicas {
   }
 
   /** Creates the child without items, unless the parent's items have created it already. */
-  onSplitCommitted({ group, members, slot }: LoggedSplit, parent: Replica): void {
-    const { storage, tryCreate, hostReplica } = this.#options;
+  onSplitCommitted(split: LoggedSplit, parent: Replica): void {
+    const { group, members, slot } = split;
     const { id } = parent.stateWithoutLeases.group;
-    if (startFromLog(this.phaseOf(group)) === undefined || !tryCreate(group, id, members)) return;
+    if (startFromLog(this.phaseOf(group)) === undefined) return;
+    if (!this.#options.claimCreation(group, id, members)) return;
     // The tokens are copied, because the parent may already share later ones with another child.
-    const state = {
-      ...birth.begin(id, members, slot),
-      tokens: parent.calls.tokens.tokensThrough(slot),
-    };
+    this.#createWithoutItems(split, id, parent.calls.tokens.tokensThrough(slot));
+  }
+
+  /** Creates the child from a peer's report of the split. Returns false if it may not start here. */
+  startWithoutParent(split: LoggedSplit, id: string): boolean {
+    if (!this.#options.claimCreation(split.group, id, split.members)) return false;
+    this.#createWithoutItems(split, id, markGap([], split.slot));
+    return true;
+  }
+
+  #createWithoutItems(
+    { group, members, slot }: LoggedSplit,
+    id: string,
+    tokens: readonly TokenSlot[],
+  ): void {
+    const { storage, hostReplica } = this.#options;
+    const state = { ...birth.begin(id, members, slot), tokens };
     // If the log has stopped, this node sends no messages either.
     storage.log.append(toLogEntry(group, checkpointRecord(state))).catch(() => undefined);
     // The replica is not marked as new, because even the designated leader needs items to lead.
@@ -158,11 +170,11 @@ export class ChildReplicas {
    * function that then starts the child.
    */
   #prepareChild(split: AppliedSplit, id: string): (parent: Replica) => void {
-    const { storage, replicaOf, tryCreate } = this.#options;
+    const { storage, replicaOf, claimCreation } = this.#options;
     const { group } = split.child;
     const phase = this.phaseOf(group);
     const isNew = phase === 'absent';
-    if (handOver(phase) === undefined || (isNew && !tryCreate(group, id, split.members))) {
+    if (handOver(phase) === undefined || (isNew && !claimCreation(group, id, split.members))) {
       split.transferItemsTo(undefined);
       return () => undefined;
     }

@@ -11,9 +11,11 @@
  * Invariants:
  * - A node has at most one replica of each group.
  * - A replica's ID is in the log before the replica answers any message.
+ * - An empty copy gives way to a member that has yet to start: see emptyCopies.ts.
  * - A node that has lost its log has no replicas until it is asked to build some, and those get new
  *   IDs.
  */
+import { build } from '../../../protocol/emptyCopy.ts';
 import type { Configuration } from '../../../protocol/membership/state.ts';
 import { ItemsDamaged } from '../../../storage/items/itemCodec.ts';
 import type { GroupRetention } from '../../../storage/log/log.ts';
@@ -35,16 +37,25 @@ import { GroupSerializer } from './groupSerializer.ts';
 import { DamagedGroups } from './damagedGroups.ts';
 import { DoubtTracker } from './doubtTracker.ts';
 import { electionTimes } from './electionTimes.ts';
+import { EmptyCopies } from './emptyCopies.ts';
 import { KnownGroups } from './knownGroups.ts';
+import type { CreateRequest } from './knownGroups.ts';
 import { Replica } from '../../replica/replica.ts';
 import { ItemsLost } from '../../replica/replicaOptions.ts';
 import type { CopySemaphores } from '../../replica/replicaOptions.ts';
-import { newReplicaName, createNodeLookup, replicaNameOn } from '../../region/replicaNames.ts';
+import {
+  newReplicaName,
+  createNodeLookup,
+  groupFromMembers,
+  replicaNameOn,
+} from '../../region/replicaNames.ts';
 import type { RebuildFromItems } from '../../requests/requestCodec.ts';
 import { copyItemsFromArchive } from '../archiving/itemsFromArchive.ts';
 import type { OwnedArchive } from '../archiving/itemsFromArchive.ts';
 import type { NodeStorage } from '../disk/nodeStorage.ts';
 import type { NodeIdentity } from '../disk/nodeIdentity.ts';
+import type { LoggedSplit } from '../../replica/items.ts';
+import { StrandedCopies } from './strandedCopies.ts';
 import { TimerWheel } from './timerWheel.ts';
 import { CopySemaphore } from '../../replica/copying/copySemaphore.ts';
 
@@ -132,6 +143,8 @@ export class ReplicaHost {
   /** The local replicas that are in doubt. They are not in `replicas`. */
   readonly doubts: DoubtTracker;
   readonly childReplicas: ChildReplicas;
+  readonly emptyCopies: EmptyCopies;
+  readonly strandedCopies: StrandedCopies;
 
   constructor(options: ReplicaHostOptions, replicas: Map<number, Replica>) {
     this.#options = options;
@@ -159,8 +172,8 @@ export class ReplicaHost {
       storage: options.storage,
       replicaOf: (group) => replicas.get(group) ?? this.doubts.replicaOf(group),
       isKnown: (group) => this.#groups.isKnown(group),
-      tryCreate: (groupNumber, id, members) =>
-        this.#groups.registerInitialMember({
+      claimCreation: (groupNumber, id, members) =>
+        this.#claimInitialMember({
           number: groupNumber,
           id,
           members,
@@ -175,6 +188,23 @@ export class ReplicaHost {
     });
     const { doubts, childReplicas } = this;
     const { storage, onDamaged } = options;
+    const copyOptions = {
+      storage,
+      replicas,
+      hasForgotten: () => options.own?.hasForgotten === true,
+      isOwnName: (name: string) => this.#isOwnName(name),
+      send: options.send,
+    };
+    this.emptyCopies = new EmptyCopies({
+      ...copyOptions,
+      childReplicas,
+      groups: this.#groups,
+      startCopy: (group, id, source) => this.#startCopy(group, id, source),
+    });
+    this.strandedCopies = new StrandedCopies({
+      ...copyOptions,
+      replaceByMember: (copy, split, id) => this.#replaceByMember(copy, split, id),
+    });
     this.#damagedGroups = new DamagedGroups({
       storage,
       replicas,
@@ -220,6 +250,8 @@ export class ReplicaHost {
         for (const child of this.childReplicas.expectedChildren([replica]))
           expectedChildren.add(child);
     }
+    this.emptyCopies.load();
+    this.strandedCopies.load();
     this.#deleteOrphanedItems();
     storage.releaseImages();
     await Promise.all(pendingAppends);
@@ -356,25 +388,90 @@ export class ReplicaHost {
    */
   build(groupNumber: number, source: string): Promise<string | undefined> {
     return this.#serializer.runExclusive(groupNumber, async () => {
-      const group = this.#groups.getOrRegister(groupNumber);
+      if (groupNumber > configuredGroupsMax) await this.#options.own?.recordRuntimeGroups();
+      else if (!this.#groups.all.has(groupNumber)) return undefined;
       // Never replace a member that is in doubt. The request may be based on stale status, and that
       // replica may hold the only record of the member's promises.
-      if (group === undefined || this.doubts.isWaitingMember(groupNumber)) return undefined;
-      let existingReplica = this.replicas.get(groupNumber);
-      if (existingReplica === undefined) {
+      if (this.doubts.isWaitingMember(groupNumber)) return undefined;
+      if (this.childReplicas.isPending(groupNumber)) return undefined;
+      let replica = this.replicas.get(groupNumber);
+      if (replica === undefined) {
         const id = newReplicaName(this.#options.node);
-        this.childReplicas.forget(groupNumber);
-        await this.doubts.remove(groupNumber);
-        // An earlier replica's items may be damaged, or ahead of the log that the new one copies.
-        await this.#options.storage.deleteItems(groupNumber);
-        this.#damagedGroups.delete(groupNumber);
-        if (groupNumber > configuredGroupsMax) await this.#options.own?.recordRuntimeGroups();
-        existingReplica = await this.#createReplica(group, id, replicaRecord(id));
+        replica =
+          build(this.emptyCopies.historyOf(groupNumber)) === 'empty'
+            ? this.#createEmptyCopy(groupNumber, id)
+            : await this.#createCopy(groupNumber, id);
       }
-      if (existingReplica.state.epoch > 0) return undefined;
-      existingReplica.copyLogFrom(source);
-      return existingReplica.state.group.id;
+      if (replica.state.epoch > 0) return undefined;
+      replica.copyLogFrom(source);
+      return replica.state.group.id;
     });
+  }
+
+  #createEmptyCopy(groupNumber: number, id: string): Replica {
+    this.emptyCopies.add(groupNumber);
+    return this.#hostReplica(groupFromMembers(groupNumber, []), id);
+  }
+
+  async #createCopy(groupNumber: number, id: string): Promise<Replica> {
+    const group = this.#groups.getOrRegister(groupNumber)!;
+    await this.doubts.remove(groupNumber);
+    // An earlier replica's items may be damaged, or ahead of the log that the new one copies.
+    await this.#options.storage.deleteItems(groupNumber);
+    this.#damagedGroups.delete(groupNumber);
+    return this.#createReplica(group, id, replicaRecord(id));
+  }
+
+  /** Creates the successor of an empty copy. */
+  #startCopy(groupNumber: number, id: string, source: string): void {
+    const startCopy = async (): Promise<void> => {
+      // An earlier request may still have been in the queue.
+      if (this.replicas.has(groupNumber) || this.hasDropped(groupNumber)) return;
+      // Truncation must not end a copy that the log names already.
+      this.#pendingStarts.set(groupNumber, replicaRecord(id));
+      const replica = await this.#createCopy(groupNumber, id);
+      replica.copyLogFrom(source);
+      replica.tick(this.#options.clock.nowMs());
+    };
+    // The storage reports any failure itself.
+    this.#serializer.runExclusive(groupNumber, startCopy).catch(() => undefined);
+  }
+
+  /** The member keeps the copy's items, which may be ahead of its log like any copied items. */
+  #replaceByMember(copy: Replica, split: LoggedSplit, id: string): void {
+    const { group } = split;
+    const replace = async (): Promise<void> => {
+      if (this.replicas.get(group) !== copy || copy.state.epoch > 0) return;
+      // A crash after this record leaves a copy with the member's name, which joins by itself.
+      const record = replicaRecord(id);
+      this.#pendingStarts.set(group, record);
+      this.replicas.delete(group);
+      await copy.close();
+      await this.#options.storage.resetGroup(group, record);
+      this.#groups.unregister(group);
+      this.childReplicas.startWithoutParent(split, id);
+      this.#pendingStarts.delete(group);
+    };
+    // The storage reports any failure itself.
+    this.#serializer.runExclusive(group, replace).catch(() => undefined);
+  }
+
+  /** An initial member is named after its disk, or after its replica of the group's parent. */
+  #isOwnName(name: string): boolean {
+    const { node } = this.#options;
+    if (this.#nodeOf(undefined, name) !== node) return false;
+    if (name === replicaNameOn(node, this.disk)) return true;
+    return [...this.replicas.values(), ...this.doubts.waitingReplicas, ...this.doubts.overdue].some(
+      ({ group, stateWithoutLeases }) =>
+        group > configuredGroupsMax && stateWithoutLeases.group.id === name,
+    );
+  }
+
+  /** Returns undefined if this disk must never create the member. Otherwise an empty copy ends. */
+  #claimInitialMember(request: CreateRequest): GroupConfig | undefined {
+    const group = this.#groups.registerInitialMember(request);
+    if (group !== undefined) this.emptyCopies.markUsed(request.number);
+    return group;
   }
 
   /**
@@ -428,7 +525,7 @@ export class ReplicaHost {
       const { node, own } = this.#options;
       const id = replicaNameOn(node, this.disk);
       if (this.replicas.get(groupNumber)?.state.group.id === id) return true;
-      const group = this.#groups.registerInitialMember({
+      const group = this.#claimInitialMember({
         number: groupNumber,
         id,
         members,
@@ -466,6 +563,7 @@ export class ReplicaHost {
   }
 
   async #endReplica(groupNumber: number): Promise<void> {
+    this.emptyCopies.markUsed(groupNumber);
     const existingReplica = this.replicas.get(groupNumber);
     this.replicas.delete(groupNumber);
     this.#elections.cancel(groupNumber);
@@ -486,6 +584,7 @@ export class ReplicaHost {
       const isTarget =
         existingReplica?.state.group.id === replica && existingReplica.state.epoch === epoch;
       if (!isTarget && !(replica === '' && this.orphanedDamage.includes(groupNumber))) return false;
+      if (this.emptyCopies.retire(groupNumber)) return true;
       // Register the group, because a lost log record may have been the only one that mentioned it.
       this.#groups.getOrRegister(groupNumber);
       await this.#endReplica(groupNumber);

@@ -12,7 +12,7 @@ import type { GroupConfig } from '../../region/regionConfig.ts';
 import { groupFromMembers } from '../../region/replicaNames.ts';
 import type { NodeStorage } from '../disk/nodeStorage.ts';
 
-interface CreateRequest {
+export interface CreateRequest {
   readonly number: number;
   /** The ID of the replica to create. */
   readonly id: string;
@@ -114,6 +114,14 @@ export class KnownGroups {
     this.#everHostedOrDropped = diskAfter.known;
     this.#groups.set(groupNumber, group);
     return group;
+  }
+
+  /** Lets the initial member be created after all. No replica may have voted on this disk. */
+  unregister(groupNumber: number): void {
+    const known = new Set(this.#everHostedOrDropped);
+    known.delete(groupNumber);
+    this.#everHostedOrDropped = known;
+    this.#groups.delete(groupNumber);
   }
 
   /** Records that this disk must never create the group. Returns whether that changed anything. */

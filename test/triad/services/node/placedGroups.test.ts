@@ -9,7 +9,11 @@
 import { describe, expect, it, vi } from 'vitest';
 import { ReplicaHost } from '../../../../src/services/node/hosting/hosting.ts';
 import { NodeStorage } from '../../../../src/services/node/disk/nodeStorage.ts';
-import { copyRecord, toLogEntry } from '../../../../src/services/replica/groupRecords.ts';
+import {
+  copyRecord,
+  replicaRecord,
+  toLogEntry,
+} from '../../../../src/services/replica/groupRecords.ts';
 import { ItemsDamaged, receiptRange } from '../../../../src/storage/items/itemCodec.ts';
 import { memoryEngine } from '../../../../src/storage/items/memoryEngine.ts';
 import type { Engine } from '../../../../src/storage/items/itemStore.ts';
@@ -58,6 +62,20 @@ const hostedReplicas = ({ replicas }: ReplicaHost): unknown =>
     state.epoch,
     state.group.members,
   ]);
+
+/** Tells an empty copy who the members are, and returns the name of the replica that results. */
+async function answerCopy(
+  hosting: ReplicaHost,
+  epoch: number,
+  listed: readonly string[],
+): Promise<string> {
+  const from = { epoch, opened: 5, members: listed, storage: listed };
+  if (hosting.emptyCopies.awaitsPeer(groupNumber))
+    hosting.emptyCopies.receive(groupNumber, { type: 'logTruncated', slot: 5, from }, 'n2', 0);
+  // This waits for the group's earlier work.
+  await hosting.build(groupNumber, 'n2');
+  return hosting.replicas.get(groupNumber)!.state.group.id;
+}
 
 const write = { kind: 'write', call: 'a call', key: 'key', value: 'value' } as const;
 
@@ -196,6 +214,7 @@ describe('a group whose replica was retired, in a damaged log', () => {
     const disk = memoryDisk();
     await withNode(disk, async (hosting) => {
       await hosting.build(groupNumber, 'n2');
+      await answerCopy(hosting, 2, ['n2-b', 'n3-c', 'l1-d']);
       await hosting.retire(groupNumber, hosting.replicas.get(groupNumber)!.state.group.id, 0);
       await writeThirdRecord(hosting);
     });
@@ -298,5 +317,66 @@ describe('the remains of a damaged replica', () => {
         false,
       ]);
     });
+  });
+});
+
+describe('an empty copy', () => {
+  /** Logs a copy's name at once, as version 0.4 does. */
+  const nameCopy = (disk: Disk): Promise<void> =>
+    withNode(disk, (_, { storage }) => storage.resetGroup(groupNumber, replicaRecord('n1-copy')));
+
+  it('gives way to a late request to create the member', () =>
+    withNode(memoryDisk(), async (hosting) => {
+      await hosting.build(groupNumber, 'n2');
+      expect(await hosting.createInitialMember(groupNumber, members)).toBe(true);
+      expect(hostedReplicas(hosting)).toEqual([[groupNumber, 'n1-a', 1, members]]);
+    }));
+
+  it.each([1, 2])('gives way to a member that a peer lists in epoch %i', (epoch) =>
+    withNode(memoryDisk(), async (hosting) => {
+      await hosting.build(groupNumber, 'n2');
+      expect(await answerCopy(hosting, epoch, members)).toBe('n1-a');
+    }),
+  );
+
+  it('does not give way to a member of the node’s previous disk', () =>
+    withNode(memoryDisk(), async (hosting) => {
+      const copy = await hosting.build(groupNumber, 'n2');
+      expect(await answerCopy(hosting, 1, ['n2-b', 'n1-wiped', 'n3-c'])).toBe(copy);
+    }));
+
+  it.each(['n1-a', 'n1-copy'])('of version 0.4 becomes %s if a peer lists that', async (id) => {
+    const disk = memoryDisk();
+    await nameCopy(disk);
+    expect(await withNode(disk, (hosting) => answerCopy(hosting, 2, ['n2-b', id, 'n3-c']))).toBe(
+      id,
+    );
+  });
+
+  it('of version 0.4 stays once truncation may have removed a member’s records', async () => {
+    const disk = memoryDisk();
+    await nameCopy(disk);
+    await withNode(disk, (hosting, { storage }) =>
+      storage.log.append(hosting.retentionOf(groupNumber).image!),
+    );
+    expect(await withNode(disk, (hosting) => answerCopy(hosting, 1, members))).toBe('n1-copy');
+  });
+
+  it('of version 0.4 stays if it has covered a member’s damaged records', async () => {
+    const disk = memoryDisk();
+    await withNode(disk, async (hosting, { storage }) => {
+      await hosting.createInitialMember(groupNumber, members);
+      await storage.log.append(toLogEntry(1, replicaRecord('')));
+    });
+    await tear(disk, ({ position }) => position === 1);
+    // While the group has items, the node writes no end record for it.
+    const engine = await persistentEngine();
+    await withNode(memoryDisk(), writeAndRetire, engine);
+    await withNode(
+      disk,
+      (_, { storage }) => storage.resetGroup(groupNumber, replicaRecord('n1-copy')),
+      engine,
+    );
+    expect(await withNode(disk, (hosting) => answerCopy(hosting, 1, members))).toBe('n1-copy');
   });
 });

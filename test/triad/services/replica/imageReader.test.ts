@@ -171,6 +171,19 @@ describe('the records of a group after truncation', () => {
     },
   );
 
+  it.each([
+    ['a copy', { epoch: 0, members: [], storage: [] }, 9],
+    ['a log member', { epoch: 2, members: ['a', 'b'], storage: ['a'] }, 9],
+    ['a storage member', { epoch: 2, members: ['a', 'b'], storage: ['a', 'b'] }, 0],
+  ])('show which tokens %s of version 0.4 may have skipped', (_, membership, forgotten) => {
+    const reader = new ImageReader();
+    const metadata = { promised: noBallot, logBallot: noBallot, base: 9, kept: 9, tokens: [] };
+    reader.add(
+      checkpointRecord({ replica: 'b', ...metadata, configuration: { ...membership, opened: 0 } }),
+    );
+    expect(new DeduplicationTable(reader.image.tokens).forgotten).toBe(forgotten);
+  });
+
   // A replica that started from a snapshot has no records for the slots before it.
   it('start after a snapshot, and continue with the entries copied after it', () => {
     const reader = new ImageReader();
