@@ -139,7 +139,7 @@ export class DurabilityChecker {
     const peers = [...this.#replicas.values()].filter(({ group, epoch }) => {
       return epoch > 0 && group.id !== replicaId && group.members.includes(replicaId);
     });
-    return Math.max(0, ...peers.map(({ log }) => log.base));
+    return Math.max(0, ...peers.map(({ log }) => log.truncated));
   }
 
   /** Checks a slot that has just been observed to be chosen. */

@@ -96,14 +96,14 @@ function createGroup(number: number, first: readonly string[], zoneOf: ZoneOf, b
  */
 function checkNeededSlots({ lastObserved }: Group, observed: ObservedGroup): string | undefined {
   const { replicas: all } = observed;
-  const truncated = Math.max(...all.map(({ state }) => state.log.base));
+  const truncated = Math.max(...all.map(({ state }) => state.log.truncated));
   if (all.every(({ kept }) => kept >= truncated)) return undefined;
   const replicas = [...lastObserved].flatMap(([{ isLogDamaged }, each]) =>
     isLogDamaged ? [] : each,
   );
   if (invariants['NeededInv']!({ ...observed, replicas })) return undefined;
   const positions = replicas.map(({ state: { group, log, commit } }) => {
-    return `${group.id} has truncated ${log.base} and committed ${commit}`;
+    return `${group.id} has truncated ${log.truncated} and committed ${commit}`;
   });
   return `NeededInv does not hold, so a member can never catch up: ${positions.join(', ')}`;
 }
@@ -198,7 +198,8 @@ export class InvariantWatch {
       for (const [number, { stateWithoutLeases }] of replicas) {
         const { epoch, log, group } = stateWithoutLeases;
         const isNew = epoch === 1 && this.#groups.every((each) => each.number !== number);
-        if (isNew) this.#groups.push(createGroup(number, group.members, this.#zoneOf, log.base));
+        if (isNew)
+          this.#groups.push(createGroup(number, group.members, this.#zoneOf, log.truncated));
       }
     }
   }

@@ -5,6 +5,7 @@ import type { StorageNode } from '../../src/services/node/storageNode.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import type { Replica } from '../../src/services/replica/replica.ts';
 import type { Log, LogEntry } from '../../src/storage/log/log.ts';
+import { isScratchFile } from '../../src/storage/scratchFiles.ts';
 import { SimulatedDisk } from './disk.ts';
 import type { DiskState } from './processDisk.ts';
 import type { MachineClocks, SimulatedProcess } from './simulatedProcess.ts';
@@ -111,7 +112,9 @@ export class Machine {
   noteUnsyncedWrites(): void {
     this.mayHaveTornLog ||=
       this.state.failsSync === 'failed' ||
-      [...this.disk.files.values()].some(({ pending }) => pending.length > 0);
+      [...this.disk.files].some(
+        ([name, { pending }]) => pending.length > 0 && !isScratchFile(name),
+      );
   }
 
   /** Changes the rates of both clocks without making them jump. */

@@ -28,6 +28,8 @@ export function randomSmallLimits(random: SeededRandom): Limits {
     floorMs: random.pick([100, 300, 1_000]),
     commitMs: random.pick([50, 300, 1_000]),
     truncateMs: random.pick([200, 2_000]),
+    evictAfterMs: 300,
+    hungSyncMs: 1_000,
     logScrubPauseMs: defaultLimits.logScrubPauseMs,
   };
 }

@@ -18,7 +18,9 @@ function findGroupLeftBehind(region: SimulatedRegion, { node }: Machine): number
     [...region.machines.values()].some((other) => {
       const peer = other.replica(group)?.stateWithoutLeases;
       return (
-        own.epoch > 0 && peer?.group.members.includes(own.group.id) && peer.log.base > own.commit
+        own.epoch > 0 &&
+        peer?.group.members.includes(own.group.id) &&
+        peer.log.truncated > own.commit
       );
     }),
   )?.group;

@@ -48,12 +48,12 @@ function isDroppedAfterRemoval(
   holder: State,
   member: string,
 ): boolean {
-  if (first.includes(holder.group.id) || holder.log.base > holder.opened) return false;
+  if (first.includes(holder.group.id) || holder.log.truncated > holder.opened) return false;
   return replicas.some(
     ({ state }) =>
       durable(state).promised.epoch > holder.epoch &&
       !state.group.members.includes(member) &&
-      state.log.base >= holder.log.base,
+      state.log.truncated >= holder.log.truncated,
   );
 }
 
@@ -187,7 +187,7 @@ export const invariants: Readonly<Record<string, Invariant>> = {
         )
         .every(
           ({ state, kept: durableCommit }) =>
-            holder.log.base <= durableCommit ||
+            holder.log.truncated <= durableCommit ||
             isDroppedAfterRemoval(group, holder, state.group.id),
         ),
     ),

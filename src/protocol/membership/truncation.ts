@@ -1,5 +1,5 @@
 /**
- * Log truncation, and how a joining replica copies a truncated log. `log.base` is the number of
+ * Log truncation, and how a joining replica copies a truncated log. `log.truncated` is the number of
  * truncated slots. Spec: specs/library/GroupStorage.tla, which calls that number `first[r]`.
  *
  * These functions check only the replica's own state. The caller must ensure that every slot that
@@ -46,8 +46,20 @@ export function truncate(state: State, args: { readonly through: number }): Step
   const { log, group } = state;
   if (!group.members.includes(group.id)) return undefined;
   if (!isEpochDurable(state)) return undefined;
-  if (args.through <= log.base || args.through > state.commit) return undefined;
+  if (args.through <= log.truncated || args.through > state.commit) return undefined;
   return { state: { ...state, log: log.truncate(args.through) }, outputs: [] };
+}
+
+/**
+ * A replica drops the slots up to `through` from memory only, which changes no variable of the spec.
+ * The caller must have committed them durably, and must supply them to any replica that asks. The
+ * last entry stays, because it tells whether the epoch has ended.
+ */
+export function evict(state: State, args: { readonly through: number }): Step | undefined {
+  const { log, commit } = state;
+  const { through } = args;
+  if (through <= log.base || through > commit || through >= log.length) return undefined;
+  return { state: { ...state, log: log.evict(through) }, outputs: [] };
 }
 
 export interface CopyArgs {

@@ -20,12 +20,22 @@ export const memberStep = {
 };
 
 /**
- * Membership does not model replies to clients, forced recovery or process startup. `Keep`, which
- * records the durable commit index, changes nothing in the replica's protocol state.
+ * Membership does not model replies to clients, eviction, forced recovery or process startup.
+ * `Keep`, which records the durable commit index, changes nothing in the replica's protocol state.
  */
-const skippedActions = new Set(['Reply', 'Recognize', 'EventualRead', 'Force', 'Start', 'Keep']);
+const skippedActions = new Set([
+  'Reply',
+  'Recognize',
+  'EventualRead',
+  'Force',
+  'Start',
+  'Keep',
+  'Evict',
+]);
 
 export function isCoveredBySpec({ action, before, after }: ReplicaStep): boolean {
+  // The spec is shown only the log in memory, which a truncation of evicted slots does not change.
+  if (action === 'Truncate' && before.log.isEvicted(after.log.truncated)) return false;
   // A `Put` that leaves the log unchanged was rejected or was a duplicate.
   return !skippedActions.has(action) && !(action === 'Put' && after.log === before.log);
 }

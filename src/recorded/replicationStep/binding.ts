@@ -15,13 +15,14 @@ export const replicationStep = {
   libraries: ['specs/replication', 'specs/library'].map((each) => join(packageRoot, each)),
 };
 
-/** The actions that only the Membership spec has, forced recovery, and process startup. */
+/** The actions that only the Membership spec has, eviction, forced recovery, and process startup. */
 const skippedActions = new Set([
   'Reconfigure',
   'Announce',
   'Install',
   'Copy',
   'Truncate',
+  'Evict',
   'Force',
   'Keep',
   'Start',

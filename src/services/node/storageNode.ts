@@ -171,6 +171,7 @@ export class StorageNode {
           clock,
           onFull: () => node.#spaceWatch.markFull(),
           onFailed: (error) => node.#stop(error),
+          restart: node.#options.restart,
           slowDisk: node.#slowDisk,
         }),
       );

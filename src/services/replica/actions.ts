@@ -8,7 +8,7 @@
  */
 import { announce, install, reconfigure } from '../../protocol/membership/change.ts';
 import * as epoch from '../../protocol/membership/epoch.ts';
-import { copy, truncate } from '../../protocol/membership/truncation.ts';
+import { copy, evict, truncate } from '../../protocol/membership/truncation.ts';
 import type { Output, State, Step } from '../../protocol/membership/state.ts';
 import * as append from '../../protocol/replication/append.ts';
 import * as calls from '../../protocol/replication/calls.ts';
@@ -67,6 +67,7 @@ export const actions = {
   Install: withNormalizedFields(install),
   Copy: withNormalizedFields(copy),
   Truncate: withNormalizedFields(truncate),
+  Evict: withNormalizedFields(evict),
   StartElection: epoch.startElection,
   Put: epoch.put,
   Commit: epoch.commit,

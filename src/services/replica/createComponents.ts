@@ -10,6 +10,8 @@ import { LogRetention, findReplacedStorageReplica } from './copying/logRetention
 import { SnapshotSender } from './copying/snapshotSender.ts';
 import type { SnapshotMetadata } from './copying/snapshotSender.ts';
 import type { DeduplicationTable } from './deduplicationTable.ts';
+import { Evictor } from './eviction/evictor.ts';
+import type { EvictorOptions } from './eviction/evictor.ts';
 import { copyRecord, toLogEntry, durableCommitRecord } from './groupRecords.ts';
 import type { GroupRecord } from './groupRecords.ts';
 import { isStorageReplica } from './items.ts';
@@ -92,6 +94,30 @@ export function createLogRetention(
     limits,
     absentReplicaCommit,
     isReachable: () => canReachNode?.(nodeOf(absentReplica)) !== false,
+  });
+}
+
+/**
+ * Creates the component that bounds the log in memory. A replica that rebuilds its items evicts
+ * nothing, because it must apply its log to them. Nor does one whose steps are recorded, because a
+ * recording holds whole logs and messages.
+ */
+export function createEvictor(
+  { limits, trace }: ReplicaOptions,
+  {
+    act,
+    isRebuilding,
+    ...context
+  }: Pick<EvictorOptions, 'state' | 'floor' | 'evictedLog'> & {
+    readonly act: RunAction;
+    readonly isRebuilding: () => boolean;
+  },
+): Evictor {
+  return new Evictor({
+    ...context,
+    limits,
+    mayEvict: () => trace === undefined && !isRebuilding(),
+    evict: (through) => act('Evict', actions.Evict, { through }),
   });
 }
 

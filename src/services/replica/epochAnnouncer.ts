@@ -6,6 +6,7 @@ import type { EpochMessage, State } from '../../protocol/membership/state.ts';
 import { actions } from './actions.ts';
 import type { RunAction } from './actions.ts';
 import type { CatchUp } from './copying/catchUp.ts';
+import type { EvictedSender } from './eviction/evictedSender.ts';
 import type { CopyRequest } from './messageCodec.ts';
 import type { Outbox } from './outbox.ts';
 import type { ReplicaOptions } from './replicaOptions.ts';
@@ -14,6 +15,7 @@ export interface EpochAnnouncerOptions extends Pick<ReplicaOptions, 'sendTo'> {
   readonly state: () => State;
   readonly act: RunAction;
   readonly catchUp: CatchUp;
+  readonly evictedSender: EvictedSender;
   readonly outbox: Outbox;
   /** Called when a newer epoch has started in which this replica is not a member. */
   readonly onExcluded: () => void;
@@ -41,7 +43,9 @@ export class EpochAnnouncer {
   handleCopyRequest(request: CopyRequest, node: string): void {
     const chunk = this.#options.catchUp.answerCopyRequest(request, node);
     if (chunk !== undefined) this.#options.sendTo(node, chunk);
-    const { epoch, opened: epochStartSlot } = this.#options.state();
+    const { epoch, opened: epochStartSlot, log } = this.#options.state();
+    if (log.isEvicted(request.chosenThrough + 1))
+      this.#options.evictedSender.sendCopy(node, request.chosenThrough);
     const copiedThrough =
       request.chosenThrough + (chunk?.type === 'copy' ? chunk.entries.length : 0);
     if (request.epoch < epoch && copiedThrough >= epochStartSlot)

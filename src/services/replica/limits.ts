@@ -5,7 +5,7 @@
  * They may differ between nodes, except for `tokens`: a node that received a smaller deduplication
  * table from another would treat retries of the missing writes as new writes.
  */
-export interface Limits {
+export interface Limits extends Partial<MemoryLimits> {
   /** The in-memory log is truncated once this many slots, or this many bytes, can be dropped. */
   readonly truncateAfterSlots: number;
   readonly truncateAfterBytes: number;
@@ -50,6 +50,22 @@ export interface Limits {
   /** The pause between two scrubs of the whole log. */
   readonly logScrubPauseMs: number;
 }
+
+/** The bounds on a replica's log in memory while a fault holds up truncation. */
+export interface MemoryLimits {
+  /** An entry that cannot be truncated moves to disk this long after it was durably committed. */
+  readonly evictAfterMs: number;
+  /** It moves sooner if truncation has stopped, and the log in memory exceeds this size. */
+  readonly evictAfterBytes: number;
+  /** A follower takes no more entries while an fsync has been pending for this long. */
+  readonly hungSyncMs: number;
+}
+
+export const defaultMemoryLimits: MemoryLimits = {
+  evictAfterMs: 30_000,
+  evictAfterBytes: 32 << 20,
+  hungSyncMs: 5_000,
+};
 
 export const defaultLimits: Limits = {
   truncateAfterSlots: 1_024,

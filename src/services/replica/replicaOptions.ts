@@ -12,6 +12,7 @@ import type { Ballot } from '../../protocol/replication/ballot.ts';
 import { CommandLog } from '../../protocol/replication/commandLog.ts';
 import type { Command } from '../../protocol/replication/commandLog.ts';
 import type { Log } from '../../storage/log/log.ts';
+import type { ScratchFiles } from '../../storage/scratchFiles.ts';
 import type { Trace } from '../../platform/stateMachineRunner.ts';
 import type { DeduplicationState } from './calls.ts';
 import type { ElectionScheduler } from './electionScheduler.ts';
@@ -93,6 +94,8 @@ export interface ReplicaOptions {
   readonly reaches?: ((node: string) => boolean) | undefined;
   /** The node's write-ahead log. An append resolves once the record is durable. */
   readonly log: Pick<Log, 'append'>;
+  /** Where evicted log entries are written. */
+  readonly scratchFiles: ScratchFiles;
   /**
    * Called when there may be new commits or replies to handle. Called often, so it must be cheap.
    */

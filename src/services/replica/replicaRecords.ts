@@ -56,7 +56,8 @@ export class ReplicaRecords {
   /** Returns the records, in order, for a step's changes to the durable state. */
   encodeStep(before: State, after: State): readonly GroupRecord[] {
     // The replica skipped ahead during catch-up, so a checkpoint replaces all earlier records.
-    if (after.log.base > before.log.base) return [this.#checkpoint(after, after.log.base)];
+    if (after.log.truncated > before.log.truncated)
+      return [this.#checkpoint(after, after.log.truncated)];
     const previousImage = image(before);
     const hasEnteredEpoch = before.epoch === 0 && after.epoch > 0;
     const log = hasEnteredEpoch

@@ -147,10 +147,16 @@ export class Retransmitter {
     const batchSize = Math.max(1, last - lowestAckedSlot);
     this.#sentThrough.clear();
     for (const [member, ackedSlots] of Object.entries(acked)) {
+      if (log.isEvicted(ackedSlots + 1)) continue;
       if (ackedSlots > 0 && ackedSlots + batchSize < log.length)
         this.#sentThrough.set(member, ackedSlots + batchSize);
     }
     return batchSize;
+  }
+
+  /** Called when a member has been sent a batch of evicted entries, which `planBatch` leaves out. */
+  onEvictedBatchSent(member: string, lastSlot: number): void {
+    this.#sentThrough.set(member, lastSlot);
   }
 
   /** Whether every member has the whole log, and all of it is known to be chosen. */

@@ -592,7 +592,7 @@ export class Director {
         after.first![replicaName]! + this.#slotOffset,
       ];
       return this.#stage.runTimers(
-        () => replica.stateWithoutLeases.log.base >= slots,
+        () => replica.stateWithoutLeases.log.truncated >= slots,
         maintenanceUs,
         'the log is not truncated',
       );

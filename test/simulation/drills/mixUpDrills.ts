@@ -64,7 +64,8 @@ const expectArchiveUntouched: Drill = async (context) => {
   const { objects, machines } = context.region;
   const before = new Map(objects.all);
   const replicas = () => [...machines.values()].flatMap(({ node }) => node?.replicas.get(1) ?? []);
-  const truncatedThrough = (): number => Math.max(...replicas().map(({ state }) => state.log.base));
+  const truncatedThrough = (): number =>
+    Math.max(...replicas().map(({ state }) => state.log.truncated));
   await context.writeKeys();
   const truncatedBefore = truncatedThrough();
   for (let round = 0; round < 3; round += 1) await context.writeKeys();

@@ -29,7 +29,7 @@ const isServing = (region: SimulatedRegion, node: string): boolean =>
   region.machine(node).replica(targetGroup)?.serving === true;
 
 const hasTruncated = (region: SimulatedRegion, node: string): boolean =>
-  (region.machine(node).replica(targetGroup)?.stateWithoutLeases.log.base ?? 0) > 0;
+  (region.machine(node).replica(targetGroup)?.stateWithoutLeases.log.truncated ?? 0) > 0;
 
 function runOnReplica(
   region: SimulatedRegion,

@@ -207,7 +207,7 @@ const stateOn = ({ region }: DrillContext, node: string): StateWithoutLeases | u
 async function truncateIntoEpoch(context: DrillContext, clients: OpenLoopClients): Promise<void> {
   const isTruncated = (node: string): boolean => {
     const state = context.region.machine(node).isRunning ? stateOn(context, node) : undefined;
-    return state?.phase === 'follower' && state.log.base >= state.opened;
+    return state?.phase === 'follower' && state.log.truncated >= state.opened;
   };
   await context.runToCompletion(clients.writeWithNewClient(truncateSlotsMax), 'a write');
   await context.runUntil(truncationDelayUs, () => storageNodes.some(isTruncated));

@@ -40,7 +40,9 @@ function checkChange(proof: ProofState, change: Change): string | undefined {
   if (checksAll || before.commit !== state.commit) failure ??= checkCommit(proof, change);
   if (checksAll || before.grants !== state.grants || before.held !== state.held || waited)
     failure ??= checkLeases(proof, change);
-  if (checksAll || before.log.base !== state.log.base) failure ??= checkTruncation(proof, change);
+  const hasDropped =
+    before?.log.base !== state.log.base || before.log.truncated !== state.log.truncated;
+  if (checksAll || hasDropped) failure ??= checkTruncation(proof, change);
   return failure;
 }
 

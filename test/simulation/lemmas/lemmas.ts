@@ -223,7 +223,7 @@ export const truncationLemmas: Lemmas = {
 
   DroppedInEpochInv(proof, { replica: { disk }, state: { log } }) {
     const synced = proof.epochs.get(disk.promised.epoch);
-    return synced && unkeptSlots(proof, log.base, synced.epoch, synced.members);
+    return synced && unkeptSlots(proof, log.truncated, synced.epoch, synced.members);
   },
 
   DroppedSinceInv(proof, { state: { log } }) {
@@ -231,7 +231,7 @@ export const truncationLemmas: Lemmas = {
     for (let epoch = proof.epochs.size; epoch > 0 && ids.length > 0; epoch -= 1) {
       const { members } = proof.epochs.get(epoch)!;
       ids = ids.filter((id) => members.includes(id));
-      const violation = unkeptSlots(proof, log.base, epoch, ids);
+      const violation = unkeptSlots(proof, log.truncated, epoch, ids);
       if (violation !== undefined) return violation;
     }
     return undefined;

@@ -4,12 +4,15 @@
  */
 import type { Command, CommandLog } from '../../../protocol/replication/commandLog.ts';
 import type { DeduplicationTable } from '../../replica/deduplicationTable.ts';
+import type { EvictedLog } from '../../replica/eviction/evictedLog.ts';
 
 /** The parts of a replica that the archiver reads. */
 export interface ArchivedReplica {
   /** Whether the replica leads its group and serves clients. */
   readonly serving: boolean;
   readonly state: { readonly phase: string; readonly commit: number; readonly log: CommandLog };
+  /** Needed only if the log has evicted entries. */
+  readonly evictedLog?: Pick<EvictedLog, 'readAfter'>;
   /**
    * The deduplication table, which maps the idempotency tokens of writes to their slots, even after
    * those slots were truncated.

@@ -229,7 +229,9 @@ export class Archiver {
   #recordChosenTime(group: number, replica: ArchivedReplica | undefined): void {
     if (replica === undefined) return this.#chosenTimes.forget(group);
     const { commit, log } = replica.state;
-    this.#chosenTimes.record(group, { slot: commit, atMs: this.#options.wallMs() }, log.base);
+    // The times of evicted slots are needed until those are known to be archived.
+    const base = Math.max(log.truncated, Math.min(log.base, this.lastArchivedSlotOf(group)));
+    this.#chosenTimes.record(group, { slot: commit, atMs: this.#options.wallMs() }, base);
   }
 
   #enqueueIfDue(group: number, replica: ArchivedReplica, nowMs: number): void {
@@ -258,7 +260,7 @@ export class Archiver {
     { state }: ArchivedReplica,
   ): boolean {
     const { base } = this.#options.itemsOf?.(group).range ?? {};
-    return archivedThrough === undefined && base !== undefined && base === state.log.base;
+    return archivedThrough === undefined && base !== undefined && base === state.log.truncated;
   }
 
   #isDue(progress: ArchiveProgress, { state }: ArchivedReplica, nowMs: number): boolean {
@@ -373,22 +375,26 @@ export class Archiver {
       return;
     }
     while (!this.#isClosed && progress.archivedThrough < commitSlot) {
-      const state = replicas.get(group)?.state;
+      const { state, evictedLog } = replicas.get(group) ?? {};
       if (state === undefined) return;
       const { log } = state;
-      const previousArchivedSlot = progress.archivedThrough;
-      const segment = nextSegment(state, {
+      const previousArchivedSlot: number = progress.archivedThrough;
+      const chunk = log.isEvicted(previousArchivedSlot + 1)
+        ? await evictedLog!.readAfter(previousArchivedSlot)
+        : undefined;
+      const source = { log: chunk ?? log, commit: state.commit };
+      const segment = nextSegment(source, {
         after: previousArchivedSlot,
-        upTo: commitSlot,
+        upTo: Math.min(commitSlot, chunk?.length ?? Infinity),
         bytesMax: segmentBytesMax,
       });
       if (segment === undefined) {
         // The leader's replica may have been replaced by one that does not know these slots to be
         // chosen.
-        if (progress.archivedThrough >= log.base) return;
+        if (progress.archivedThrough >= log.truncated) return;
         // Another leader may have archived these slots meanwhile, which allowed the log to be
         // truncated.
-        progress.archivedThrough = await this.#ensureArchiveReaches(group, log.base, progress);
+        progress.archivedThrough = await this.#ensureArchiveReaches(group, log.truncated, progress);
         continue;
       }
       const yieldControl = (bytes: number): Promise<void> => this.#pacer.pauseAfter(bytes);

@@ -22,9 +22,11 @@ import { markDamaged, openItems } from '../../../storage/items/setAside.ts';
 import { LogFull, LogStopped } from '../../../storage/log/log.ts';
 import type { GroupRetention, LogMode } from '../../../storage/log/log.ts';
 import { LogFile } from '../../../storage/log/logFile.ts';
+import { ScratchFiles } from '../../../storage/scratchFiles.ts';
 import type { Clock, Timer } from '../../../platform/clock.ts';
 import type { Disk } from '../../../platform/disk.ts';
 import type { SlowDiskDetector } from './slowDiskDetector.ts';
+import { isOutOfFileDescriptors } from './diskFailed.ts';
 import { DiskSpace } from './diskSpace.ts';
 import { EndedGroups } from './endedGroups.ts';
 import { LogScrubScheduler } from './logScrubScheduler.ts';
@@ -63,6 +65,8 @@ export interface NodeStorageOptions {
   readonly onFull: (error: Error) => void;
   /** Called once when the disk has failed. */
   readonly onFailed: (error: Error) => void;
+  /** Restarts the node, which recovers from its log whatever a damaged scratch file held. */
+  readonly restart?: ((why: string) => void) | undefined;
   /** Notified of every append, and again when it is durable. */
   readonly slowDisk?: SlowDiskDetector;
   readonly limits?: Limits | undefined;
@@ -107,6 +111,7 @@ interface OpenedStorage {
 export class NodeStorage {
   readonly scrubScheduler: LogScrubScheduler;
   readonly space: DiskSpace;
+  readonly scratchFiles: ScratchFiles;
   readonly #options: NodeStorageOptions;
   readonly #log: LogFile;
   readonly #items: ItemStore;
@@ -121,6 +126,7 @@ export class NodeStorage {
   /** The most recent append. Appends become durable in order, so this one resolves last. */
   #lastAppend: Promise<unknown> = Promise.resolve();
   #isTruncating = false;
+  #hasRequestedRestart = false;
   /** The earliest time of the next compaction of deleted items. Infinity while one is running. */
   #reclaimAtMs = 0;
   #isStopped = false;
@@ -149,6 +155,11 @@ export class NodeStorage {
       disk: options.disk,
       loggedBytes: () => openedStorage.log.appendedBytes,
       pendingBytes: () => openedStorage.items.unwrittenBytes,
+    });
+    this.scratchFiles = new ScratchFiles({
+      disk: options.disk,
+      hasSpace: () => !this.#isStopped && this.space.level() === 'ample',
+      onUnreadable: (error) => this.#onScratchFileUnreadable(error),
     });
     this.#timer = options.clock.every(commitMs, () => {
       this.#items.commit().catch((error: unknown) => this.#stop(error as Error));
@@ -447,6 +458,14 @@ export class NodeStorage {
     );
   }
 
+  #onScratchFileUnreadable(error: Error): void {
+    if (this.#isStopped || this.#hasRequestedRestart || isOutOfFileDescriptors(error)) return;
+    const { restart } = this.#options;
+    if (restart === undefined) return this.#stop(error);
+    this.#hasRequestedRestart = true;
+    restart(`a scratch file cannot be read: ${error.message}`);
+  }
+
   #stop(error: Error): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
@@ -470,6 +489,7 @@ export class NodeStorage {
     try {
       await finalWrite?.();
     } finally {
+      await this.scratchFiles.close();
       await this.#log.close();
     }
     if (closeError !== undefined && mode === 'up') throw closeError;

@@ -357,6 +357,7 @@ export class ReplicaHost {
       zoneOf: (member) => this.#zoneOf(this.#nodeOf(group, member)),
       reaches: isReachable,
       log: storage.log,
+      scratchFiles: storage.scratchFiles,
       markDirty,
       wake: () => this.#ticks.wake(groupNumber),
       ...(archivedOf !== undefined && { archived: () => archivedOf(groupNumber) }),

@@ -166,7 +166,7 @@ function groupStatus(replica: Replica): GroupStatus {
     round: state.promised.round,
     log: state.log.length,
     logBallot: state.logBallot,
-    base: state.log.base,
+    base: state.log.truncated,
     commit: state.commit,
   };
   statusCache.set(replica, { state, status });

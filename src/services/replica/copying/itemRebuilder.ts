@@ -87,7 +87,9 @@ export class ItemRebuilder {
    * permit retains nothing, since a node may have thousands of groups to rebuild.
    */
   get retainAfter(): number {
-    return this.#copy?.receiver.hasStarted === true ? this.#options.state().log.base : Infinity;
+    return this.#copy?.receiver.hasStarted === true
+      ? this.#options.state().log.truncated
+      : Infinity;
   }
 
   tick(): void {

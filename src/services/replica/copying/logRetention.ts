@@ -69,7 +69,7 @@ export class LogRetention {
   #isTooLong(): boolean {
     const { state, limits, absentReplicaCommit } = this.#options;
     const { log, commit } = state();
-    for (const command of log.slice(this.#lastMeasuredSlot + 1, commit))
+    for (const command of log.slice(Math.max(this.#lastMeasuredSlot, log.base) + 1, commit))
       this.#retainedBytes += commandSize(command);
     this.#lastMeasuredSlot = commit;
     return (

@@ -53,7 +53,7 @@ export interface SnapshotMetadata {
 }
 
 export function snapshotMetadata(state: State, tokens: DeduplicationTable): SnapshotMetadata {
-  const { base } = state.log;
+  const base = state.log.truncated;
   return { from: epochStartOf(state), base, tokens: tokens.tokensThrough(base) };
 }
 
