@@ -285,7 +285,9 @@ describe('a member that lacks evicted entries', () => {
       scene.lose(scene.leader);
       reconnect();
       await seconds(15);
-      expect(region.machine(scene.laggard).replica(child)!.state.commit).toBeGreaterThanOrEqual(commit);
+      expect(region.machine(scene.laggard).replica(child)!.state.commit).toBeGreaterThanOrEqual(
+        commit,
+      );
       const scan = { TableName: bankTable, ConsistentRead: true, Select: 'COUNT' };
       expect(await endpoints.askUntilDone('Scan', scan)).toMatchObject({ Count: itemCount });
     }));
