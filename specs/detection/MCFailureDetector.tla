@@ -26,4 +26,7 @@ OnlyBAsks == question["c"] = 0 /\ phase["b"] # "electing"
 
 \* Like OnlyBAsks, but the search continues after b has started an election.
 CNeverAsks == question["c"] = 0
+
+\* The same for a group with further followers.
+OthersNeverAsk == \A r \in Followers \ {"b"} : question[r] = 0
 =============================================================================

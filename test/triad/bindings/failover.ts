@@ -5,16 +5,19 @@
  */
 import { defineBinding } from '../../../conformance/project/binding/binding.ts';
 import { advance } from '../../../src/protocol/failureDetector.ts';
-import { isElected, isRecovered, oldMessages, runAction, work } from './failover/work.ts';
+import { isElected, isRecovered, oldMessages, work } from './failover/work.ts';
 import { decode, init, view } from './failover/world.ts';
 import type { World } from './failover/world.ts';
-import { lowestBallot, mapByName, none } from './paxosGroup/model.ts';
+import { runAction } from './paxosGroup.ts';
+import { lowestBallot, mapByName, memoize, none } from './paxosGroup/model.ts';
 import { replicaOf } from './paxosGroup/world.ts';
 
 const order = Object.keys(work);
+/** Each step and each tick asks which other steps are possible in the same world. */
+const resultsOf = mapByName(order, (kind) => memoize(work[kind]!));
 
 function isPossible(world: World, kinds: readonly string[]): boolean {
-  return kinds.some((kind) => work[kind]!(world).length > 0);
+  return kinds.some((kind) => resultsOf[kind]!(world).length > 0);
 }
 
 function stageOf(world: World): string {
@@ -26,7 +29,7 @@ function stageOf(world: World): string {
 }
 
 function step(world: World, { kind }: { readonly kind: string }): World[] {
-  const results = work[kind]!(world);
+  const results = resultsOf[kind]!(world);
   if (results.length === 0 || world.settings.interleaved.includes(stageOf(world))) return results;
   return isPossible(world, order.slice(0, order.indexOf(kind))) ? [] : results;
 }

@@ -16,7 +16,7 @@ import { decode } from './paxosGroup/decode.ts';
 import * as environment from './paxosGroup/environment.ts';
 import { historyEvent } from './paxosGroup/history.ts';
 import { memoize, readModel } from './paxosGroup/model.ts';
-import type { ByName } from './paxosGroup/model.ts';
+import type { ByName, Values } from './paxosGroup/model.ts';
 import { deliverable, network } from './paxosGroup/network.ts';
 import { onBallot, onlyIf, onMessage, onRead, onReplica, onWrite } from './paxosGroup/steps.ts';
 import { asComputedWrite, perform, sameEpoch } from './paxosGroup/steps.ts';
@@ -119,6 +119,17 @@ export function choicesOf(instanceActions: ByName<WorldStep>): ByName<BoundChoic
   return Object.fromEntries(Object.entries(choices).filter(([name]) => name in instanceActions));
 }
 
+const boundActions = network.actions(actions);
+
+export type GroupAction = keyof typeof actions;
+
+/** The results of an action for all of its choices, for specs that run it within their own. */
+export function runAction(world: World, name: GroupAction, args: Values): World[] {
+  return [...(choices[name]?.(world, args, {}) ?? [undefined])]
+    .flatMap((choice) => boundActions[name](world, args, choice, {}))
+    .filter((result) => result !== undefined);
+}
+
 const modelOf = memoize(readModel);
 
 export const binding = defineBinding<World>({
@@ -128,6 +139,6 @@ export const binding = defineBinding<World>({
   decode: (vars, constants) => decode(modelOf(constants), vars),
   view: defineView<World>(variables),
   choices,
-  actions: network.actions(actions),
+  actions: boundActions,
   history: (_action, _args, before, after) => historyEvent(before, after),
 });

@@ -7,10 +7,11 @@ import * as detector from '../../../../src/protocol/failureDetector.ts';
 import type { Follower, Message, Step } from '../../../../src/protocol/failureDetector.ts';
 import { sameBallot } from '../../../../src/protocol/replication/ballot.ts';
 import { holders } from '../../../../src/protocol/replication/operators.ts';
-import { actions, choicesOf } from '../paxosGroup.ts';
+import { runAction } from '../paxosGroup.ts';
+import type { GroupAction } from '../paxosGroup.ts';
 import { lowestBallot, mapByName, none } from '../paxosGroup/model.ts';
 import type { ByName, Values } from '../paxosGroup/model.ts';
-import { network } from '../paxosGroup/network.ts';
+import { variables } from '../paxosGroup/view.ts';
 import { callOf, replicaOf } from '../paxosGroup/world.ts';
 import type { World as Group } from '../paxosGroup/world.ts';
 import { detectorAfter, viewOfGroup } from './world.ts';
@@ -18,18 +19,6 @@ import type { World } from './world.ts';
 
 /** Returns the result of every possible step of one kind. */
 type Work = (world: World) => World[];
-type GroupAction = keyof typeof actions;
-
-const groupActions = network.actions(actions);
-const groupChoices = choicesOf(actions);
-
-/** The results of an action of the PaxosGroup binding, for all of its choices. */
-export function runAction(group: Group, name: GroupAction, args: Values): Group[] {
-  const choices = groupChoices[name]?.(group, args, {}) ?? [undefined];
-  return [...choices]
-    .flatMap((choice) => groupActions[name](group, args, choice, {}))
-    .filter((result) => result !== undefined);
-}
 
 export const isElected = ({ successor }: World): boolean => successor !== none;
 const isWritten = ({ group }: World): boolean => callOf(group, 'write').status === 'ok';
@@ -65,9 +54,16 @@ function noteWinner(world: World): World {
   return { ...world, successor, detectors, probes: [] };
 }
 
+function isChanged(before: Group, after: Group): boolean {
+  const view = viewOfGroup(before);
+  return Object.entries(variables).some(
+    ([name, variable]) => !isDeepStrictEqual(variable(after), view[name]),
+  );
+}
+
 function groupStep(world: World, name: GroupAction, args: Values): World[] {
   return runAction(world.group, name, args)
-    .filter((group) => !isDeepStrictEqual(viewOfGroup(group), viewOfGroup(world.group)))
+    .filter((group) => isChanged(world.group, group))
     .map((group) => noteWinner({ ...world, group }));
 }
 

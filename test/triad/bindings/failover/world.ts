@@ -31,17 +31,22 @@ export interface World {
   readonly delayed: number;
 }
 
-const settingsOf = memoize((constants: Values): Settings => {
-  const leader = constants['Leader'] as string;
-  const timeout = constants['Timeout'] as number;
-  const model = readModel({
+/** The group's model, with the bounds of PaxosGroup that the specs of failover do not declare. */
+export function groupModelOf(constants: Values): Model {
+  return readModel({
     ...constants,
     Renewing: constants['Replica']!,
-    Crashable: new Set([leader]),
+    Crashable: new Set([constants['Leader']!]),
     Yielding: new Set(),
     Suspendable: new Set(),
     Keeping: new Set(),
   });
+}
+
+const settingsOf = memoize((constants: Values): Settings => {
+  const leader = constants['Leader'] as string;
+  const timeout = constants['Timeout'] as number;
+  const model = groupModelOf(constants);
   const members = model.initialMembers;
   const followers = members.filter((r) => r !== leader);
   // As on a node, questions are unlimited, so replay fails if the spec's limit is ever reached.
