@@ -35,16 +35,13 @@ export function specClosure(
       if (name.endsWith('.tla')) pathsByModule.set(name.slice(0, -4), resolve(folder, name));
     }
   }
-  const files = new Set<string>();
-  const pending = [root];
-  for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
-    if (files.has(path)) continue;
-    files.add(path);
+  const files = new Set([root]);
+  for (const path of files) {
     for (const word of wordsOf(textToScan(readFileSync(path, 'utf8')))) {
       const importedPath = pathsByModule.get(word);
+      if (importedPath === undefined || files.has(importedPath)) continue;
       // The name may belong to a folder or to a dangling symbolic link.
-      const isFile = importedPath && statSync(importedPath, { throwIfNoEntry: false })?.isFile();
-      if (isFile) pending.push(importedPath);
+      if (statSync(importedPath, { throwIfNoEntry: false })?.isFile()) files.add(importedPath);
     }
   }
   return { module: root, files: [...files].sort() };
