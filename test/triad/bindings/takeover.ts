@@ -37,6 +37,11 @@ const settingsOf = memoize((constants: Values): Settings => ({
   slowClocks: sortedNames(constants['Slow']),
 }));
 
+export function initialWorld(constants: Values): World {
+  const settings = settingsOf(constants);
+  return { settings, group: init(settings.model), played: 0 };
+}
+
 /** The results of an action of the group, for each of these arguments. */
 function step(world: World, action: GroupAction, alternatives: readonly Values[]): World[] {
   return alternatives
@@ -89,10 +94,7 @@ export function readBack(world: World): World[] {
 export const binding = defineBinding<World>({
   name: 'takeover',
   spec: 'specs/detection/Takeover.tla',
-  init: (constants) => {
-    const settings = settingsOf(constants);
-    return { settings, group: init(settings.model), played: 0 };
-  },
+  init: initialWorld,
   decode: (vars, constants) => {
     const settings = settingsOf(constants);
     return { settings, group: decode(settings.model, vars), played: vars['played'] as number };
