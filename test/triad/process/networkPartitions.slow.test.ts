@@ -38,11 +38,6 @@ afterAll(async () => {
 
 const otherNodes = (node: string): string[] => nodes.filter((each) => each !== node);
 
-function cutBothWays(a: string, b: string): void {
-  network.cut(a, b);
-  network.cut(b, a);
-}
-
 async function waitForNewLeader(leader: string, workload: Workload): Promise<void> {
   // The next acknowledged write may predate the partition, and the old leader keeps its lease for a
   // while, so repeat until the leader has changed.
@@ -52,7 +47,7 @@ async function waitForNewLeader(leader: string, workload: Workload): Promise<voi
 /** Each scenario returns once the remaining nodes have served a write. */
 const scenarios: Readonly<Record<string, (leader: string, workload: Workload) => Promise<void>>> = {
   'that isolates the leader': (leader, workload) => {
-    for (const other of otherNodes(leader)) cutBothWays(leader, other);
+    for (const other of otherNodes(leader)) network.cutBothWays(leader, other);
     return waitForNewLeader(leader, workload);
   },
   'that blocks messages from the leader': (leader, workload) => {
@@ -64,7 +59,7 @@ const scenarios: Readonly<Record<string, (leader: string, workload: Workload) =>
     return waitForNewLeader(leader, workload);
   },
   'between the leader and only one follower': async (leader, workload) => {
-    cutBothWays(leader, otherNodes(leader)[0]!);
+    network.cutBothWays(leader, otherNodes(leader)[0]!);
     // Wait long enough for the node that cannot hear the leader to campaign.
     const untilMs = performance.now() + region.dev.region.leaseMs;
     while (performance.now() < untilMs) await workload.nextWrite();
@@ -72,7 +67,7 @@ const scenarios: Readonly<Record<string, (leader: string, workload: Workload) =>
   'that comes and goes': async (leader, workload) => {
     // Heal once before the leader is suspected, and once near the end of its lease.
     for (const leaseFraction of [0.3, 0.9]) {
-      for (const other of otherNodes(leader)) cutBothWays(leader, other);
+      for (const other of otherNodes(leader)) network.cutBothWays(leader, other);
       await setTimeout(leaseFraction * region.dev.region.leaseMs);
       network.healAll();
       await workload.nextWrite();

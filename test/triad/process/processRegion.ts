@@ -16,7 +16,7 @@ import { freePorts } from '../../../src/services/local/freePorts.ts';
 import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 
 const repository = join(import.meta.dirname, '../../..');
-const main = join(repository, 'dist/src/main.js');
+export const main = join(repository, 'dist/src/main.js');
 
 /** The processes run the build, so a stale build would test old code. */
 function assertBuildIsFresh(): void {

@@ -24,6 +24,8 @@ export interface RelayNetwork {
   configOf(role: string, region: RegionConfig): string;
   /** Blocks the messages that `from` sends to `to`. The opposite direction is unaffected. */
   cut(from: string, to: string): void;
+  cutBothWays(a: string, b: string): void;
+  healBothWays(a: string, b: string): void;
   healAll(): void;
   close(): Promise<void>;
 }
@@ -45,6 +47,10 @@ export async function createRelayNetwork(folder: string): Promise<RelayNetwork> 
       else socket.resume();
     }
   };
+  const setCutBothWays = (a: string, b: string, isCut: boolean): void => {
+    setCut(relays.get(`${a} ${b}`)!, isCut);
+    setCut(relays.get(`${b} ${a}`)!, isCut);
+  };
   return {
     configOf(role, region) {
       const path = join(folder, `${role}.json`);
@@ -59,6 +65,8 @@ export async function createRelayNetwork(folder: string): Promise<RelayNetwork> 
       return path;
     },
     cut: (from, to) => setCut(relays.get(`${from} ${to}`)!, true),
+    cutBothWays: (a, b) => setCutBothWays(a, b, true),
+    healBothWays: (a, b) => setCutBothWays(a, b, false),
     healAll() {
       for (const link of relays.values()) setCut(link, false);
     },
