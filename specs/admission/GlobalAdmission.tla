@@ -12,6 +12,10 @@
 (* A message stays in the network until it expires. Messages may thus be   *)
 (* lost, delayed or reordered, and grants may be duplicated.               *)
 (*                                                                         *)
+(* There is one server at a time. Routers that a network partition divides *)
+(* among k servers run k copies of this spec, and can spend k times its    *)
+(* bound. No tokens go back to the server: see TokenReturn for that step.  *)
+(*                                                                         *)
 (* Omitted, and why that is safe:                                          *)
 (* - Duplicate requests. A request leaves the network once it is granted.  *)
 (*   Granting it again would only take more tokens from the server's       *)
@@ -40,6 +44,10 @@ ASSUME LimitsAssumption ==
   /\ AskInterval \in 1..Lifetime
   /\ Chunk >= LowWater
   /\ \A c \in Costs : c \in 1..LowWater
+
+\* The smallest grant from a bucket that has enough tokens. The code sizes each
+\* grant to its router's demand, which a cfg models by lowering this.
+GrantMin == Chunk
 
 (***************************************************************************)
 (* A Request asks the server for tokens for `router`, and a Grant gives    *)
@@ -111,14 +119,15 @@ Ask(r) ==
   /\ UNCHANGED <<bucket, restartsLeft, tokens, life, spent>>
 
 (***************************************************************************)
-(* The server receives a request from r and grants Chunk tokens, or as     *)
-(* many as it has. If its bucket is empty, the request waits for a refill. *)
+(* The server receives a request from r and grants between GrantMin and    *)
+(* Chunk tokens, or as many as it has. If its bucket is empty, the request *)
+(* waits for a refill.                                                     *)
 (***************************************************************************)
 Grant(r) ==
   /\ bucket > 0
-  /\ \E m \in messages :
+  /\ \E m \in messages, size \in GrantMin..Chunk :
        /\ m.type = "Request" /\ m.router = r
-       /\ LET amount == Min(Chunk, bucket) IN
+       /\ LET amount == Min(size, bucket) IN
           /\ bucket' = bucket - amount
           /\ messages' = (messages \ {m}) \cup
                {[type |-> "Grant", router |-> r, life |-> m.life,

@@ -2,8 +2,9 @@
 (***************************************************************************)
 (* An inductive invariant for the bounds of GlobalAdmission, for any       *)
 (* finite set of routers and any rate, capacity, grant size, costs, token  *)
-(* lifetime and restart budget. As in that spec, all clocks run at the     *)
-(* same rate. Liveness is not proved.                                      *)
+(* lifetime and restart budget. As in that spec, there is one server, no   *)
+(* tokens are returned, and all clocks run at the same rate. Liveness is   *)
+(* not proved.                                                             *)
 (*                                                                         *)
 (* In GlobalAdmission, routers request tokens from a server's token bucket *)
 (* and spend them before they expire. Its names:                           *)
@@ -27,6 +28,9 @@
 (* only because old tokens expire, as TokenAgeInv states.                  *)
 (***************************************************************************)
 EXTENDS GlobalAdmission
+
+\* The cfg puts this in place of GrantMin, so each grant may have any size.
+OneToken == 1
 
 ASSUME TypeAssumption ==
   /\ IsFiniteSet(Routers)

@@ -2,7 +2,7 @@
 (***************************************************************************)
 (* A model of RouterAccount, in which routers pay for operations with      *)
 (* expiring tokens from a table's bucket, and must lose none. One cost is  *)
-(* half a grant, and the other exceeds a grant.                            *)
+(* within the smallest grant, and the other exceeds it.                    *)
 (*                                                                         *)
 (* The cfgs set the constants.                                             *)
 (***************************************************************************)

@@ -18,7 +18,8 @@
 (*                                                                         *)
 (* Omitted:                                                                *)
 (* - Lost or late messages and restarts, which do lose tokens. Every       *)
-(*   message arrives within its time unit.                                 *)
+(*   message arrives within its time unit, which is the least interval     *)
+(*   between two requests of a router.                                     *)
 (* - Operations that wait, settle or are refunded: see Settlement. The     *)
 (*   code also counts the cost of waiting operations as room, and returns  *)
 (*   the refunds that it has no room for: see TokenReturn.                 *)
@@ -31,7 +32,7 @@ CONSTANTS
 
 ASSUME AccountAssumption ==
   /\ Charges \subseteq Nat \ {0}
-  /\ Rate <= Chunk /\ Chunk <= RefundMax
+  /\ Rate <= GrantMin /\ GrantMin <= Chunk /\ GrantMin <= RefundMax
   /\ AskInterval = 1 /\ 1 \in Costs
 
 VARIABLES
@@ -43,7 +44,7 @@ accountVars == <<vars, debt, ideal>>
 AccountInit == Init /\ debt = [r \in Routers |-> 0] /\ ideal = BucketCap
 
 Balance(r) == tokens[r] - debt[r]
-HasRoom(r) == Balance(r) + Chunk <= RefundMax
+HasRoom(r) == Balance(r) + GrantMin <= RefundMax
 CanKeep(r) == tokens[r] > 0 /\ debt[r] > -RefundMax
 IsGranted(r) ==
   /\ waiting[r]
@@ -52,7 +53,12 @@ IsGranted(r) ==
 -----------------------------------------------------------------------------
 RequestIfLow(r) == HasRoom(r) /\ Ask(r) /\ UNCHANGED <<debt, ideal>>
 
-HandleRequest(r) == Grant(r) /\ UNCHANGED <<debt, ideal>>
+\* In the code, the request says how many tokens the account has room for. That
+\* room cannot shrink while the request is in transit.
+HandleRequest(r) ==
+  /\ Grant(r)
+  /\ bucket - bucket' <= Max(GrantMin, RefundMax - Balance(r))
+  /\ UNCHANGED <<debt, ideal>>
 
 \* Repay or Prepay of Settlement, one token at a time.
 KeepTokens(r) ==

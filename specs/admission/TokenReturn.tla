@@ -7,11 +7,14 @@
 (*                                                                         *)
 (* By NetGrantsInv, the bucket is that of a server that made the reduced   *)
 (* grants in the first place. They thus total at most BucketCap + Rate * t *)
-(* in any t time units, the premise of GlobalAdmission's WindowBound.      *)
+(* in any t time units, the premise of GlobalAdmission's WindowBound. That *)
+(* last step is an argument: GlobalAdmissionProof covers grants of any     *)
+(* size, but has no returns.                                               *)
 (*                                                                         *)
 (* Returns may be lost, delayed, reordered or duplicated. Restarts are     *)
-(* omitted, because only the run that made a grant accepts its return. No  *)
-(* binding replays this spec: see test/simulation/capacityTraffic.ts.      *)
+(* omitted, because only the run that made a grant accepts its return.     *)
+(* test/triad/services/admission/tokenReturn.slow.test.ts replays this     *)
+(* spec on the code.                                                       *)
 (***************************************************************************)
 EXTENDS Integers, Sequences
 

@@ -26,8 +26,11 @@ const tokenLifetimeMs = 4_000;
 export const requestIntervalMs = 5;
 /** A grant should last about this long. */
 export const grantDurationMs = 250;
-/** A router asks for more tokens when those that it has would last less than this long. */
-const lowWaterMs = 2;
+/**
+ * A router asks for more tokens when those that it has would last less than this long. That is also
+ * the smallest grant, which must cover what the bucket earns until the router may ask again.
+ */
+const lowWaterMs = requestIntervalMs;
 /** The bucket of an on-demand table holds the tokens of this many seconds. */
 const onDemandSeconds = 5;
 /** How often within one burst period a restarted server may start with a full bucket. */

@@ -32,6 +32,8 @@ interface Scenario {
   readonly seconds: number;
   /** Whether the table's primary server is unresponsive at this time. */
   readonly isPrimaryUnresponsive: (nowMs: number) => boolean;
+  /** Whether a router, given by its index, reaches a server. By default, all do. */
+  readonly reaches?: (router: number, server: string) => boolean;
   readonly restartsAt?: (nowMs: number) => boolean;
 }
 
@@ -58,7 +60,8 @@ async function runScenario(scenario: Scenario): Promise<{ admitted: number[]; th
   const routers = Array.from({ length: 8 }, (_, i) => {
     return new AdmissionClient({
       clock,
-      requestFromServer: requestTokens,
+      requestFromServer: async (server, tokenRequest) =>
+        scenario.reaches?.(i, server) === false ? undefined : requestTokens(server, tokenRequest),
       servers,
       router: `r${i}`,
       isEnforced: true,
@@ -100,6 +103,20 @@ it('keeps a table within the bound of the spec if its server is repeatedly unres
     (2 * bucketCap + rate * (lifetime - 1)) / tokensPerUnit,
   );
   expect(highestExcess).toBeGreaterThan((0.9 * bucketCap) / tokensPerUnit);
+});
+
+it('admits the bound once for each server among which a partition divides the routers', async () => {
+  const seconds = 60;
+  const { admitted } = await runScenario({
+    requestsPerSecond: () => 1_200,
+    seconds,
+    isPrimaryUnresponsive: () => false,
+    reaches: (router, server) => server === servers[router % servers.length],
+  });
+  const { rate, bucketCap, lifetime } = setupOf(payer);
+  const bound = (bucketCap + rate * (seconds * 1_000 + lifetime - 1)) / tokensPerUnit;
+  const total = admitted.reduce((sum, units) => sum + units);
+  expect(Math.ceil(total / bound)).toBe(servers.length);
 });
 
 it('does not throttle a burst, however often the server is killed and restarted', async () => {

@@ -1,0 +1,9 @@
+/** Replays every transition of MCTokenReturn on the code that takes tokens back. */
+import { describe } from 'vitest';
+import { conformanceSuite } from '../../../../conformance/vitest.ts';
+import { hasJava } from '../../../toolkit/tlcPresent.ts';
+import { tokenReturn } from '../../bindings/tokenReturn.ts';
+
+describe.skipIf(!hasJava)('returned tokens', () => {
+  conformanceSuite(tokenReturn, { mode: 'edges' });
+});
