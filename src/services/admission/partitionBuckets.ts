@@ -42,7 +42,7 @@ import {
 } from './limits.ts';
 
 /** The most ticks for which a node may leave its buckets without a refill. */
-const lagMax = 10;
+export const lagMax = 10;
 /**
  * A partition's share is its allocated rate. A higher share stays in force for this many ticks
  * after a request last carried it, because endpoints learn of a new share at different times.

@@ -81,10 +81,30 @@ that \`npx bisim fetch\` prints. In the TLA+ extension for VS Code, set \`"tlapl
 const proofsIntroduction = `## Proved
 
 [\`bisim prove\`](../docs/bisim/reference/prove.md) proves these properties under each module's assumptions.
-The [proofs of replication](../docs/internals/proofs.md) omit log transfer, clients and disk loss. Those of
-leases assume that clock drift is bounded, and that a suspended leader resigns. PaxosProof and LeaseProof
-assume fixed members. The admission proofs assume no drift,
-and that of PartitionAdmission bounds each leading node separately.`;
+
+- The [proofs of replication](../docs/internals/proofs.md) omit log transfer, clients and disk loss. Their logs keep
+  every slot, so they do not show where a truncated entry survives. PaxosProof and LeaseProof assume fixed members.
+- The proofs of leases assume that clock drift is bounded, and that a suspended leader resigns.
+- The proofs of admission assume no drift, and rates that do not change. That of PartitionAdmission bounds each leading node separately.
+- GlobalAdmissionProof assumes one token server, and routers that spend only what it grants. A grant may have any size.
+  No tokens return to the server. [TokenReturn](admission/TokenReturn.tla) model-checks that a return leaves the bucket
+  as smaller grants would have, and a test replays that model on the code.`;
+
+const assumptionsSection = `## Assumptions and settings
+
+\`npm test -- test/repository/assumptions\` evaluates the specs' \`ASSUME\` statements on the values that triad computes. It samples
+the leases and drifts that a config allows, up to a day, and table rates of up to 400,000 units. It fails on an assumption about a constant
+that \`test/repository/assumptions/settings.ts\` does not list. Conjuncts that read no setting, such as those about a model's members, are not evaluated.
+
+triad allows two cases in which an assumption is false:
+
+- PartitionAdmission assumes that a node's rate covers all of its replicas. A node adds nothing to its rate for the partitions that it only
+  follows. If their shares exceed 20,000 write units, the proof does not apply: the node's debt can grow without bound, which stops bursts.
+- FailureDetector assumes that heartbeats are more frequent than the timeout. That can be false while nodes have different configs: the follower has
+  the shorter \`leaseMs\`, and its \`driftMs\` exceeds the leader's by 0.8 of that lease. It may then suspect a healthy leader.
+
+[RouterAccount](admission/RouterAccount.tla), in which a table loses no tokens, has no lost or late messages, restarts or refunds.
+The [manual](../docs/triad/tables.md) lists when the code loses tokens.`;
 
 const modelsIntroduction = `## Model-checked and replayed
 
@@ -112,6 +132,7 @@ export function specsPage(files: FileSet): string {
       ['proof', 'properties', 'for any', 'fixed (value or set size)'],
       proofs.map(proofCells),
     ),
+    assumptionsSection,
     modelsIntroduction,
     formatTable(
       ['module', 'replayed', 'only model-checked', 'bounds', 'code'],
@@ -203,6 +224,7 @@ const codeElsewhere: Readonly<Record<string, readonly string[]>> = {
   ItemCommit: ['src/storage/items/itemStore.ts'],
   PaxosGroup: ['src/protocol/replication/', 'src/protocol/membership/'],
   PointInTime: ['src/services/backup/tableHistory.ts'],
+  TokenReturn: ['src/services/admission/tokenReturn.ts'],
 };
 
 function codeOf(files: FileSet, spec: string): string {

@@ -10,6 +10,9 @@ import { electionTimes } from './electionTimes.ts';
 
 const heartbeatsPerLease = 3;
 
+export const heartbeatIntervalMs = (leaseMs: number): number =>
+  Math.max(1, Math.floor(leaseMs / heartbeatsPerLease));
+
 export interface HeartbeatsOptions {
   readonly node: string;
   readonly clock: Pick<Clock, 'nowMs' | 'after'>;
@@ -32,7 +35,7 @@ export class Heartbeats {
 
   get #setup(): Setup {
     const { node, leaseMs } = this.#options;
-    const interval = Math.max(1, Math.floor(leaseMs() / heartbeatsPerLease));
+    const interval = heartbeatIntervalMs(leaseMs());
     const timeout = electionTimes(leaseMs()).suspectMs;
     return { self: node, leader: node, members: [node], interval, timeout, questionMax: 0 };
   }
