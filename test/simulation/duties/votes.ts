@@ -35,6 +35,12 @@ function textOf({ ballot, from, logBallot, start, entries, grants }: PromiseMess
   return `${ballotName(ballot)} by ${from}, with ${log}${last?.kind === 'write' ? ` up to ${last.call}` : ''} and the grants [${leases.join(', ')}]`;
 }
 
+/** A receiver that has evicted all the entries of a promise reassembles it without them. */
+function evictedTextOf(promise: PromiseMessage): string {
+  const start = promise.start + promise.entries.length;
+  return `${textOf({ ...promise, start, entries: [] })}, all evicted`;
+}
+
 export class VoteDuty implements Duty {
   readonly #ledger: VoteLedger;
   readonly #proof: ProofState;
@@ -64,17 +70,21 @@ export class VoteDuty implements Duty {
     const { promises } = this.#ledger;
     for (const output of outputs)
       if (output.kind === 'send' && output.message.type === 'promise') {
-        const text = textOf(output.message);
-        promises.set(text, this.#isInDoubt && promises.get(text) !== false);
+        for (const text of [textOf(output.message), evictedTextOf(output.message)])
+          promises.set(text, this.#isInDoubt && promises.get(text) !== false);
       }
-    if (message?.type === 'promise' && !promises.has(textOf(message)))
+    const receivedTextOf = (vote: PromiseMessage): string =>
+      vote.entries.length === 0 && before.log.isEvicted(vote.start)
+        ? evictedTextOf(vote)
+        : textOf(vote);
+    if (message?.type === 'promise' && !promises.has(receivedTextOf(message)))
       return `counts a promise that was never made: ${textOf(message)}`;
     if (this.#isInDoubt && forbiddenInDoubt.has(action))
       return `takes the step ${action}, although its log may have lost promises`;
     if (sameBallot(before.logBallot, after.logBallot) || !hasOwner(after.logBallot))
       return undefined;
     const votes = message?.type === 'promise' ? [...before.votes, message] : [];
-    const needsAll = this.#isInDoubt || votes.some((vote) => promises.get(textOf(vote)));
+    const needsAll = this.#isInDoubt || votes.some((vote) => promises.get(receivedTextOf(vote)));
     this.#isInDoubt = false;
     return needsAll ? this.#checkAllPromised(after) : undefined;
   }
