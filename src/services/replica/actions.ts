@@ -8,7 +8,7 @@
  */
 import { announce, install, reconfigure } from '../../protocol/membership/change.ts';
 import * as epoch from '../../protocol/membership/epoch.ts';
-import { copy, evict, truncate } from '../../protocol/membership/truncation.ts';
+import { copy, truncate } from '../../protocol/membership/truncation.ts';
 import type { Output, State, Step } from '../../protocol/membership/state.ts';
 import * as append from '../../protocol/replication/append.ts';
 import * as calls from '../../protocol/replication/calls.ts';
@@ -16,6 +16,7 @@ import * as lease from '../../protocol/replication/lease.ts';
 import type { Message, State as ReplicationState } from '../../protocol/replication/state.ts';
 import type { Step as ReplicationStep } from '../../protocol/replication/state.ts';
 import { normalizeFieldOrder } from './normalizeFieldOrder.ts';
+import { evict } from './eviction/evict.ts';
 import { force } from './force.ts';
 
 export type Action<A> = (

@@ -6,7 +6,6 @@
  */
 import type { State } from '../../../protocol/membership/state.ts';
 import type { CommandLog } from '../../../protocol/replication/commandLog.ts';
-import { otherMembers } from '../../../protocol/replication/operators.ts';
 import type { ReplicaOptions } from '../replicaOptions.ts';
 import type { EvictedLog } from './evictedLog.ts';
 
@@ -37,8 +36,7 @@ export class EvictedSender {
   resend(state: State, onSent: (member: string, lastSlot: number) => void): void {
     const { sendTo, nodeOf } = this.#options;
     const { log, acked, ballot } = state;
-    for (const member of otherMembers(state)) {
-      const ackedSlots = acked[member] ?? 0;
+    for (const [member, ackedSlots] of Object.entries(acked)) {
       const start = Math.max(ackedSlots, log.truncated);
       if (ackedSlots === 0 || !log.isEvicted(start + 1)) continue;
       const node = nodeOf(member);
