@@ -53,45 +53,51 @@ it.skipIf(!isAvailable(release))(
     const parent = Math.max(...(await replicasOn('n1')).map(({ group }) => group));
 
     await dev.halt('control');
-    await dev.halt('n3');
-    const splitAt = async (thirds: number): Promise<number> => {
+    /** Splits the table without n3, which then builds the child while it is the only node. */
+    const displaceMember = async (thirds: number): Promise<number> => {
+      await dev.halt('n3', 'SIGTERM');
       await region.leaderOf(parent);
-      return (await table.splitter.split('orders', keyHashAtFraction(thirds, 3))).child;
-    };
-    const children = [await splitAt(2), await splitAt(1)] as const;
-    await dev.halt('n1');
-    await dev.halt('n2');
-    dev.resume('n3');
-    const build = (group: number, source: string): Promise<void> =>
-      eventually(async () => {
-        const answer = await nodes.ask('n3', group, { kind: 'build', source }, 5_000);
+      const { child } = await table.splitter.split('orders', keyHashAtFraction(thirds, 3));
+      await region.leaderOf(child);
+      await dev.halt('n1');
+      await dev.halt('n2');
+      dev.resume('n3');
+      await eventually(async () => {
+        const answer = await nodes.ask('n3', child, { kind: 'build', source: 'n2' }, 5_000);
         expect(answer).toMatchObject({ status: 'ok' });
       });
-    await build(children[0], 'n1');
-    await build(children[1], 'n2');
+      return child;
+    };
+    const replicaOf = async (number: number): Promise<GroupStatus> =>
+      (await replicasOn('n3')).find(({ group }) => group === number)!;
+
+    const filled = await displaceMember(2);
     dev.resume('n2');
     await eventually(async () => {
-      const replicas = await replicasOn('n3');
-      const [parentReplica, empty, filled] = [parent, ...children].map((number) =>
-        replicas.find(({ group }) => group === number)!,
-      );
-      expect([empty!.epoch, empty!.copied, filled!.epoch]).toEqual([0, 0, 0]);
-      // The second child's log begins at the second split.
-      expect(filled!.base).toBeGreaterThan(0);
-      expect(parentReplica!.commit).toBeGreaterThanOrEqual(filled!.base);
+      // A child's log begins at the split.
+      const { base: splitSlot } = await replicaOf(filled);
+      expect(splitSlot).toBeGreaterThan(0);
+      expect((await replicaOf(parent)).commit).toBeGreaterThanOrEqual(splitSlot);
     });
+    dev.resume('n1');
+    const empty = await displaceMember(1);
+    expect(await replicaOf(filled)).toMatchObject({ epoch: 0 });
+    expect(await replicaOf(empty)).toMatchObject({ epoch: 0, copied: 0 });
+    await dev.halt('n3', 'SIGTERM');
+    dev.resume('n2');
+    await eventually(() => replicasOn('n2'));
 
     for (const [earlier, version] of [
       [release, currentBuild],
       [currentBuild, release],
     ] as const) {
-      await dev.halt('n3', 'SIGTERM');
       await install(version);
       dev.resume('n3');
       const values = await eventually(() => Promise.all(keys.map((key) => table.client.get(key))));
       expect(values).toEqual(keys.map(() => earlier));
       // While n1 is down, every write needs the vote of n3.
       for (const key of keys) await table.client.put(key, version);
+      await dev.halt('n3', 'SIGTERM');
     }
   },
 );
