@@ -113,6 +113,8 @@ export class DurabilityChecker {
       this.#statesBeforeDamage.push(before);
       return undefined;
     }
+    // Only a member grants leases. An empty copy starts again under its name once a peer answers.
+    if (before.epoch === 0 && state.epoch === 0) return undefined;
     // The data that a replica has copied while waiting to join is not part of its state.
     const isJoining = before.epoch === 0 || state.epoch === 0;
     const minCommit = this.#truncatedByPeersOf(id);
