@@ -135,7 +135,7 @@ function busy(
 export const busyVariants: Readonly<Record<string, Variant>> = {
   'busy-crashes': { ...busy([...crashes, 'blackout'], elections), held: true },
   'busy-elections': {
-    ...busy([...delays, 'relinquish', 'suspect', 'suspect', 'dropReplies'], elections),
+    ...busy([...delays, 'relinquish', 'handOver', 'suspect', 'suspect', 'dropReplies'], elections),
     isFailover: true,
     held: true,
   },
@@ -149,7 +149,10 @@ export const busyVariants: Readonly<Record<string, Variant>> = {
     isFailover: true,
   },
   'busy-rebuilds': {
-    ...busy(['loseItems', 'loseItems', 'powerOff'], ['items', 'floor', ...changes]),
+    ...busy(
+      ['loseItems', 'loseItems', 'loseItems', 'powerOff', 'close', 'handOver'],
+      ['items', 'itemsRequest', 'floor', ...changes],
+    ),
     soleSource: { loss: 'items', fraction: 1 },
   },
   'busy-changes': { ...busy([...crashes, ...delays], changes), activity: 'change' },

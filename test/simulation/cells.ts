@@ -6,6 +6,7 @@
 import { crc32 } from 'node:zlib';
 import { busyRegion, repeatedFaults, shortRun } from './busyRuns.ts';
 import type { RepeatedFaults } from './busyRuns.ts';
+import { cutCells, grayCells } from './grayRuns.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { Activity, Variant } from './simulationOptions.ts';
 import type { Loss } from './soleSource.ts';
@@ -94,8 +95,12 @@ function cellOf(
 
 export const cells: Readonly<Record<string, Variant>> = Object.fromEntries(enumerateCells());
 
+export const allCells: Readonly<Record<string, Variant>> = { ...cells, ...grayCells, ...cutCells };
+
 /** The names of the cells that have every one of these words, or of all cells for `all`. */
 export function cellsMatching(selector: string): readonly string[] {
   const words = selector === 'all' ? [] : selector.split(/[,-]/);
-  return Object.keys(cells).filter((name) => words.every((word) => name.split('-').includes(word)));
+  return Object.keys(allCells).filter((name) =>
+    words.every((word) => name.split('-').includes(word)),
+  );
 }

@@ -17,6 +17,8 @@ export interface ChosenGroup {
   readonly number: number;
   /** The members of each epoch, starting with epoch 1. */
   readonly epochs: readonly Members[];
+  /** The last chosen slot, or 0 for a child that no node has started. */
+  readonly lastSlot: number;
   /** The group whose split created this one, if any. */
   readonly parent: number | undefined;
 }
@@ -28,14 +30,24 @@ export function chosenGroups(histories: readonly GroupHistory[]): readonly Chose
     // The control plane may yet abandon the creation of a group that has chosen nothing.
     if (lin.length === 0) continue;
     const epochs: Members[] = [{ members: first, storage: first }];
-    groups.set(number, { number, epochs, parent: groups.get(number)?.parent });
+    groups.set(number, {
+      number,
+      epochs,
+      lastSlot: lin.length,
+      parent: groups.get(number)?.parent,
+    });
     for (const command of lin) {
       if (command.kind === 'reconfigure') epochs.push(command);
       if (command.kind !== 'write' || command.key !== rangeKey || command.value === null) continue;
       const { child } = readRange(command.value);
       if (child === null || groups.has(child.group)) continue;
       const { group, members } = child;
-      groups.set(group, { number: group, epochs: [{ members, storage: members }], parent: number });
+      groups.set(group, {
+        number: group,
+        epochs: [{ members, storage: members }],
+        lastSlot: 0,
+        parent: number,
+      });
     }
   }
   return [...groups.values()];

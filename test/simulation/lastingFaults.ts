@@ -1,48 +1,85 @@
 /**
  * Faults that outlast all others of a run. If every fault ended at once, one way to recover could
- * hide that another is broken. progress.ts states what must happen before such a fault ends.
+ * hide that another is broken. obligations.ts states what must happen before such a fault ends.
  */
-import { cutBoth } from './recoveryFaults.ts';
+import type { Direction, LastingFault } from './outage.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
-export interface Outage {
-  /** What is unavailable: the id of a node, `archive` or `control`. */
-  readonly of: string;
-  readonly end: () => unknown;
+type StartFault = (region: SimulatedRegion, node: string, random: SeededRandom) => LastingFault;
+
+export function cutDirections(
+  { network }: SimulatedRegion,
+  description: string,
+  cuts: readonly Direction[],
+): LastingFault {
+  const healFunctions = cuts.map(([from, to]) => network.cut(from, to));
+  return { description, cuts, end: () => healFunctions.forEach((heal) => heal()) };
 }
 
-type StartOutage = (region: SimulatedRegion, random: SeededRandom) => Outage;
+function cutOff(region: SimulatedRegion, host: string, remotes: readonly string[]): LastingFault {
+  const others = remotes.filter((remote) => remote !== host);
+  const cuts = others.flatMap((other): Direction[] => [
+    [host, other],
+    [other, host],
+  ]);
+  return cutDirections(region, `${host} is cut off from ${others.join(', ')}`, cuts);
+}
 
-const pickNode = (region: SimulatedRegion, random: SeededRandom): string =>
-  random.chance(0.4) ? region.leader : random.pick(region.memberNodes);
+/** Only the links of a leader carry the log, so one end of a bad link is the first group's leader. */
+function otherEnd(
+  { leader, memberNodes }: SimulatedRegion,
+  node: string,
+  random: SeededRandom,
+): string {
+  return node === leader ? random.pick(memberNodes.filter((other) => other !== node)) : leader;
+}
 
-export const lastingFaults = {
-  nodeDown: (region, random) => {
-    const machine = region.machine(pickNode(region, random));
+const plainFaults = {
+  nodeDown: (region, node) => {
+    const machine = region.machine(node);
     machine.isKeptDown = true;
-    region.kill(machine.id);
+    region.kill(node);
     const end = (): void => {
       machine.isKeptDown = false;
-      region.start(machine.id);
+      region.start(node);
     };
-    return { of: machine.id, end };
+    return { description: `${node} is down`, down: node, end };
   },
-  nodeCutOff: (region, random) => {
-    const node = pickNode(region, random);
-    const peers = [...region.hosts, 'control'].filter((host) => host !== node);
-    return { of: node, end: cutBoth(region, node, peers) };
-  },
-  controlCutOff: (region) => ({ of: 'control', end: cutBoth(region, 'control', region.hosts) }),
+  nodeCutOff: (region, node) => cutOff(region, node, [...region.hosts, 'control']),
+  controlCutOff: (region) => cutOff(region, 'control', region.hosts),
   archiveFailing: ({ objects }) => {
     objects.isFailing = true;
-    return { of: 'archive', end: () => (objects.isFailing = false) };
+    const end = (): void => void (objects.isFailing = false);
+    return { description: 'the archive fails', down: 'archive', end };
   },
   archiveHung: ({ objects }) => {
     objects.isSilent = true;
-    return { of: 'archive', end: () => objects.resume() };
+    return { description: 'the archive hangs', down: 'archive', end: () => objects.resume() };
   },
-} as const satisfies Record<string, StartOutage>;
+} as const satisfies Record<string, StartFault>;
+
+export const asGray = (fault: LastingFault): LastingFault => ({ ...fault, isGray: true });
+
+/** Faults under which a node's peers and the control plane disagree about its health. */
+const grayFaults = {
+  linkCut: (region, node, random) => asGray(cutOff(region, node, [otherEnd(region, node, random)])),
+  oneWayCut: (region, node, random) => {
+    const other = otherEnd(region, node, random);
+    return asGray(cutDirections(region, `${node} cannot send to ${other}`, [[node, other]]));
+  },
+  cutFromPeers: (region, node) => asGray(cutOff(region, node, region.hosts)),
+  cutFromControl: (region, node) => asGray(cutOff(region, node, ['control'])),
+  diskHung: (region, node) => {
+    const { state } = region.machine(node);
+    state.isHung = true;
+    const end = (): void => void (state.isHung = false);
+    return asGray({ description: `the disk of ${node} hangs`, hung: node, end });
+  },
+} as const satisfies Record<string, StartFault>;
+
+export const lastingFaults = { ...plainFaults, ...grayFaults };
 
 export type LastingKind = keyof typeof lastingFaults;
-export const lastingKinds = Object.keys(lastingFaults) as readonly LastingKind[];
+export const plainKinds = Object.keys(plainFaults) as readonly LastingKind[];
+export const grayKinds = Object.keys(grayFaults) as readonly LastingKind[];

@@ -1,4 +1,4 @@
-/** The checks that precede the end of a lasting fault: progress, and then progress with one source. */
+/** The checks that precede the end of a lasting fault: progress, after each stage and with one source. */
 import { crc32 } from 'node:zlib';
 import { checkProgress } from './progress.ts';
 import type { ProgressOptions } from './progress.ts';
@@ -25,19 +25,24 @@ export class OutageChecks {
   failure: string | undefined;
 
   async run(
-    { seed, variant = '', soleSource }: SimulationOptions,
+    { seed, variant = '', soleSource, stages }: SimulationOptions,
     options: OutageOptions,
   ): Promise<void> {
-    const { region, until, groups, unavailable } = options;
-    region.log(`only '${unavailable}' is still unavailable`);
-    const canAllServe = await this.#requireProgress(options);
+    const { region, until, groups, outage } = options;
     const random = new SeededRandom(seed, crc32(`${variant} source`));
+    let canAllServe = false;
+    for (const stage of stages?.(random) ?? [[]]) {
+      for (const step of stage) await step({ ...options, random });
+      region.log(`progress is required while ${outage.description}`);
+      canAllServe = await this.#requireProgress({ ...options, isStaged: stages !== undefined });
+      if (this.failure !== undefined) return;
+    }
     if (soleSource === undefined || !random.chance(soleSource.fraction)) return;
     // A disk may be lost only once the nodes report that they have repaired everything else.
     if (soleSource.loss === 'disk' && canAllServe)
       for (let leftUs = settleUs; leftUs > 0 && !region.areAllReady; leftUs -= pollUs)
         await until(pollUs);
-    const target = { loss: soleSource.loss, group: random.pick(groups()), unavailable };
+    const target = { loss: soleSource.loss, group: random.pick(groups()), outage };
     const fault = canAllServe ? chooseSoleSource(region, random, target) : undefined;
     if (fault === undefined) {
       this.excused['checks with one source of items where no further loss is safe'] = 1;
@@ -45,7 +50,7 @@ export class OutageChecks {
     }
     for (let round = 0; round < fault.rounds; round += 1) {
       // The latest writes must leave the log, or it would restore the items.
-      if (unavailable !== 'archive') await until(round === 0 ? leadInUs : archiveResumeUs);
+      if (outage.hasArchive) await until(round === 0 ? leadInUs : archiveResumeUs);
       const end = fault.strike();
       const hasServed = await this.#requireProgress({ ...options, withholding: fault.withholding });
       end();
@@ -61,7 +66,7 @@ export class OutageChecks {
         this[kind][name] = (this[kind][name] ?? 0) + count;
     this.failure = failure;
     if (this.failure !== undefined || !canAllServe) return false;
-    this.failure = await options.checkServed(`not served without '${options.unavailable}'`);
+    this.failure = await options.checkServed(`not served while ${options.outage.description},`);
     return this.failure === undefined;
   }
 }

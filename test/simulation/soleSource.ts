@@ -7,6 +7,7 @@ import { snapshotTransfersMax } from '../../src/services/node/hosting/hosting.ts
 import { nodeOf } from '../../src/services/region/replicaNames.ts';
 import type { ChosenGroup } from './chosenGroups.ts';
 import { lastingFaults } from './lastingFaults.ts';
+import type { Outage } from './outage.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
@@ -40,17 +41,18 @@ export function withholdSnapshots(region: SimulatedRegion, id: string): () => vo
 export function chooseSoleSource(
   region: SimulatedRegion,
   random: SeededRandom,
-  { loss, group, unavailable }: { loss: Loss; group: ChosenGroup; unavailable: string },
+  { loss, group, outage }: { loss: Loss; group: ChosenGroup; outage: Outage },
 ): SoleSource | undefined {
   const running = [...region.machines.values()].filter(
-    ({ id, isRunning, node }) => id !== unavailable && isRunning && node?.hosting !== undefined,
+    ({ id, isRunning, node }) =>
+      outage.connects(id, region.leader) && isRunning && node?.hosting !== undefined,
   );
   const storageNodes = group.epochs.at(-1)!.storage.map((member) => nodeOf(undefined, member));
   const holders = running.filter(({ id }) => storageNodes.includes(id));
   const leader = holders.find((each) => each.replica(group.number)?.serving);
   const pickPeer = () => (leader && random.chance(0.5) ? leader : random.pick(holders));
   if (holders.length < 2) return undefined;
-  const hasArchive = unavailable !== 'archive';
+  const { hasArchive } = outage;
   const peer = !hasArchive || random.chance(2 / 3) ? pickPeer() : undefined;
   const victim = random.pick(holders.filter((each) => each !== peer));
   if (loss === 'disk' && (!peer || !region.tryAllowDiskDamage(victim.id))) return undefined;

@@ -4,10 +4,11 @@
  * simulationOptions.ts describes the options, and faults.ts the kinds of fault.
  */
 import { busyVariants } from './busyRuns.ts';
-import { cells } from './cells.ts';
+import { allCells } from './cells.ts';
 import { faultInjectors } from './faults.ts';
 import type { FaultKind } from './faults.ts';
-import { lastingKinds } from './lastingFaults.ts';
+import { grayVariants } from './grayRuns.ts';
+import { grayKinds, plainKinds } from './lastingFaults.ts';
 import { randomFastRegionTimes, randomSmallLimits } from './randomTimes.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { RegionTimes, SimulatedRegion } from './simulatedRegion.ts';
@@ -170,6 +171,7 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
   'lagging-log-replica': laggingLogReplica(3, 1),
   costs: { costs: true },
   ...busyVariants,
+  ...grayVariants,
 };
 
 const laterVariants: Readonly<Record<string, Variant>> = {
@@ -220,14 +222,18 @@ export const firstRuns: readonly string[] = [
 export const allRuns: readonly string[] = [...firstRuns, ...Object.keys(laterVariants)];
 
 /**
- * Returns a variant or a cell, or undefined for an unknown name. By default, any fault may outlast
- * the others, and a later variant checks all its steps.
+ * Returns a variant or a cell, or undefined for an unknown name. By default, one fault outlasts the
+ * others. In a later variant it may be gray, which takes longer to heal, and all steps are checked.
  */
 export function variantNamed(variant: string): Variant | undefined {
-  if (Object.hasOwn(cells, variant)) return { variant, ...cells[variant] };
+  if (Object.hasOwn(allCells, variant)) return { variant, ...allCells[variant] };
   if (!variantNames.includes(variant)) return undefined;
-  const options = firstVariants[variant] ?? { held: true, ...laterVariants[variant] };
-  return { variant, lasting: lastingKinds, ...options };
+  const options = firstVariants[variant] ?? {
+    held: true,
+    lasting: [...plainKinds, ...grayKinds],
+    ...laterVariants[variant],
+  };
+  return { variant, lasting: plainKinds, ...options };
 }
 
 /** Bisim numbers the seeds of a harness from 1 in each million. They cycle through the runs. */

@@ -127,7 +127,7 @@ const copyDelayUs = 250_000;
 
 /**
  * A follower's disk is wiped while no other node is free, so its replacement must be built on the
- * same node. At the given message the copy loses its source, and starts again from the next leader.
+ * same node. At the given message the copy loses its source, and must find another.
  * All the while clients write, and messages reach the node late.
  */
 async function replaceInPlace(context: DrillContext, interruption: Trigger): Promise<void> {
@@ -149,14 +149,8 @@ async function replaceInPlace(context: DrillContext, interruption: Trigger): Pro
   await context.runUntil(20 * usPerSecond, () => source !== undefined);
   if (source === undefined) throw new DrillFailure(`${node} does not copy the items`);
   endFaults.push(context.partition(node, [source]));
-  const successor = region.memberNodes.find((each) => each !== node && each !== source)!;
-  const hasJoined = (): boolean => {
-    // The healer names only the leader as a source.
-    // It could win again after stepping down, so another member campaigns.
-    if (region.leader === source && isServing(region, source))
-      runOnReplica(region, successor, (replica) => replica.campaign());
-    return (region.machine(node).replica(targetGroup)?.stateWithoutLeases.epoch ?? 0) > 0;
-  };
+  const hasJoined = (): boolean =>
+    (region.machine(node).replica(targetGroup)?.stateWithoutLeases.epoch ?? 0) > 0;
   await context.waitFor(hasJoined, `the lost member is not replaced on ${node}`, 30 * usPerSecond);
   for (const end of endFaults) end();
 }

@@ -1,0 +1,138 @@
+/**
+ * Runs whose only faults are lasting ones, which come in stages: see outageSteps.ts. Healing waits
+ * for timeouts of several seconds, so these runs are long, and have few calls to keep them cheap.
+ */
+import { busyRegion, shortRun } from './busyRuns.ts';
+import { grayKinds } from './lastingFaults.ts';
+import type { LastingKind } from './lastingFaults.ts';
+import {
+  cutPattern,
+  endOldestFault,
+  fail,
+  handOvers,
+  linger,
+  promoteLogHosts,
+  rebuild,
+  split,
+  wipe,
+} from './outageSteps.ts';
+import type { Stage, Step } from './outageSteps.ts';
+import type { SeededRandom } from './seededRandom.ts';
+import type { RegionTimes } from './simulatedRegion.ts';
+import type { Variant } from './simulationOptions.ts';
+
+type Shape = Partial<Pick<RegionTimes, 'groups' | 'logHosts' | 'leaseMs'>>;
+
+function grayRegion(random: SeededRandom, shape: Shape): RegionTimes {
+  const times = busyRegion(random);
+  return {
+    ...times,
+    // The longest lease that does not lengthen the healer's timeouts.
+    leaseMs: 1_000,
+    healers: [{ failedMs: undefined }],
+    logZone: 'z4',
+    limits: {
+      ...times.limits,
+      truncateAfterSlots: 1,
+      floorMs: 500,
+      commitMs: 500,
+      truncateMs: 2_000,
+      commitSampleMs: 1_000,
+    },
+    ...shape,
+  };
+}
+
+function grayRun(shape: Shape, stages: NonNullable<Variant['stages']>): Variant {
+  return {
+    ...shortRun,
+    regionTimes: (random) => grayRegion(random, shape),
+    // Long enough for a truncation, without which no replica would need a copy of the items.
+    briefUs: 2_000_000,
+    clients: 2,
+    thinkTimeUs: 1_500_000,
+    valueBytes: 0,
+    stages,
+  };
+}
+
+/** Between them, these need every remedy of the healer. */
+export const grayVariants: Readonly<Record<string, Variant>> = {
+  'gray-links': grayRun({ groups: 2 }, () => [
+    [rebuild(handOvers)],
+    [fail('oneWayCut', 'follower')],
+    [fail('diskHung', 'follower')],
+  ]),
+  'gray-hosts': grayRun({ logHosts: 2 }, () => [
+    [fail('cutFromPeers', 'free'), fail('cutFromPeers', 'leader')],
+    [promoteLogHosts],
+  ]),
+  'gray-copies': grayRun({ logHosts: 2 }, () => [
+    [fail('diskHung', 'free'), fail('linkCut', 'free'), fail('nodeDown', 'follower')],
+  ]),
+  'gray-splits': {
+    ...grayRun({ logHosts: 0 }, () => [
+      [fail('cutFromPeers', 'follower'), split, linger],
+      [fail('nodeDown', 'follower'), endOldestFault],
+    ]),
+    splits: true,
+  },
+};
+
+/** What happens besides a fault of a member. */
+const events: Readonly<Record<string, (fault: Step, kind: LastingKind) => readonly Stage[]>> = {
+  splitting: (fault) => [[fault, split, linger]],
+  rebuilding: (fault) => [[fault, rebuild(handOvers)]],
+  wiping: (fault) => [[wipe, fault]],
+  handover: (fault) => [[fault], [handOvers]],
+  promotion: (fault) => [[fault], [promoteLogHosts]],
+  // Here the fault strikes the node that would replace a member.
+  replacing: (_, kind) => [[fail(kind, 'free'), fail('nodeDown', 'follower')]],
+};
+const eventsOfLogHosts = ['promotion', 'replacing'];
+
+/** A second failure, which either joins the first or takes its place. */
+function secondFailure(random: SeededRandom): Stage {
+  const kind = random.chance(0.5) ? 'nodeDown' : random.pick(grayKinds);
+  const fault = fail(kind, random.pick(['leader', 'follower'] as const));
+  return random.chance(0.5) ? [fault] : [fault, endOldestFault];
+}
+
+function* enumerateGrayCells(): Generator<[string, Variant]> {
+  for (const kind of grayKinds)
+    for (const [event, stagesOf] of Object.entries(events))
+      for (const logHosts of eventsOfLogHosts.includes(event) ? [1, 2] : [0, 1, 2]) {
+        const splits = event === 'splitting';
+        const run = grayRun({ logHosts, groups: splits ? 1 : 3 }, (random) => {
+          const fault = fail(kind, random.pick(['leader', 'follower'] as const));
+          return [...stagesOf(fault, kind), secondFailure(random)];
+        });
+        yield [`gray-${kind}-${event}-${logHosts}`, { ...run, splits }];
+      }
+}
+
+/** Each crosses a gray fault, an event and a number of log hosts, as in `gray-diskHung-splitting-0`. */
+export const grayCells: Readonly<Record<string, Variant>> =
+  Object.fromEntries(enumerateGrayCells());
+
+const directionCount = 6;
+
+function* enumerateCutCells(): Generator<[string, Variant]> {
+  for (let pattern = 0; pattern < 2 ** directionCount; pattern += 1)
+    for (const control of ['managed', 'unmanaged'])
+      for (const logHosts of [0, 1]) {
+        const bits = pattern.toString(2).padStart(directionCount, '0');
+        const stage = [cutPattern(pattern)];
+        if (control === 'unmanaged') stage.push(fail('controlCutOff', 'leader'));
+        yield [
+          `cuts-${bits}-${control}-${logHosts}`,
+          grayRun({ logHosts, leaseMs: 2_000 }, () => [stage]),
+        ];
+      }
+}
+
+/**
+ * Every pattern of one-way cuts among three members, with and without the control plane and a log
+ * host, as in `cuts-000101-managed-1`. They have the default lease.
+ */
+export const cutCells: Readonly<Record<string, Variant>> = Object.fromEntries(enumerateCutCells());

@@ -1,0 +1,79 @@
+/**
+ * The lasting faults that are in force, and what they leave available. The oracles ask this record
+ * and not the region, so that nothing but an injected fault can excuse a lack of progress.
+ */
+
+/** One direction of the link between two hosts. */
+export type Direction = readonly [from: string, to: string];
+
+export interface LastingFault {
+  readonly description: string;
+  /** A node whose process is down, or `archive`. */
+  readonly down?: string;
+  /** A node that answers, but whose disk does not. */
+  readonly hung?: string;
+  readonly cuts?: readonly Direction[];
+  /** The control plane cannot tell from the silence of a node what has failed. */
+  readonly isGray?: boolean;
+  readonly end: () => unknown;
+}
+
+export class Outage {
+  /** The hosts that were involved in a fault which has ended. */
+  readonly recoveredHosts = new Set<string>();
+  readonly #faults: LastingFault[] = [];
+
+  add(fault: LastingFault): void {
+    this.#faults.push(fault);
+  }
+
+  endOldest(): void {
+    const fault = this.#faults.shift();
+    if (fault === undefined) return;
+    fault.end();
+    const { down, hung, cuts = [] } = fault;
+    for (const host of [down, hung, ...cuts.flat()])
+      if (host !== undefined) this.recoveredHosts.add(host);
+  }
+
+  endAll(): void {
+    for (const fault of this.#faults.splice(0)) fault.end();
+  }
+
+  get description(): string {
+    return this.#faults.map(({ description }) => description).join(' and ') || 'nothing has failed';
+  }
+
+  get isGray(): boolean {
+    return this.#faults.some(({ isGray }) => isGray === true);
+  }
+
+  get hasArchive(): boolean {
+    return this.works('archive');
+  }
+
+  /** Whether the node runs and can write to its disk. */
+  works(node: string): boolean {
+    return !this.#faults.some(({ down, hung }) => down === node || hung === node);
+  }
+
+  /** Whether both hosts work, and can exchange messages. */
+  connects(a: string, b: string): boolean {
+    return this.works(a) && this.works(b) && !this.#isCut(a, b) && !this.#isCut(b, a);
+  }
+
+  /** Whether the node works, and the control plane can direct it. */
+  isManaged(node: string): boolean {
+    return this.connects(node, 'control');
+  }
+
+  /** Whether the node answers the control plane, even if it does not work. */
+  answersPolls(node: string): boolean {
+    if (this.#faults.some(({ down }) => down === node)) return false;
+    return !this.#isCut(node, 'control') && !this.#isCut('control', node);
+  }
+
+  #isCut(from: string, to: string): boolean {
+    return this.#faults.some(({ cuts }) => cuts?.some((cut) => cut[0] === from && cut[1] === to));
+  }
+}

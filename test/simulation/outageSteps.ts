@@ -1,0 +1,147 @@
+/**
+ * The steps of an outage that unfolds in stages. A step begins or ends a lasting fault, or disturbs
+ * the region while such faults last. Steps combine freely, and none expects an outcome:
+ * obligations.ts derives that from what is still available after each stage.
+ */
+import { nodeOf } from '../../src/services/region/replicaNames.ts';
+import { faultInjectors } from './faults.ts';
+import { asGray, cutDirections, lastingFaults } from './lastingFaults.ts';
+import type { LastingKind } from './lastingFaults.ts';
+import type { Direction } from './outage.ts';
+import type { ProgressOptions } from './progress.ts';
+import type { SeededRandom } from './seededRandom.ts';
+import { withholdSnapshots } from './soleSource.ts';
+import { splitAtRandom } from './splits.ts';
+import { keysTable } from './tableBackedKeys.ts';
+
+export interface StepContext extends ProgressOptions {
+  readonly random: SeededRandom;
+}
+
+export type Step = (context: StepContext) => void | Promise<void>;
+export type Stage = readonly Step[];
+
+const usPerSecond = 1_000_000;
+const splitAttemptsMax = 20;
+/** The longest that the control plane postpones a request, with a margin. */
+const lingerUs = 40 * usPerSecond;
+
+const leaseUsOf = ({ region }: StepContext): number => region.config.leaseMs * 1_000;
+
+/** The nodes that work, and reach some other node. */
+function liveNodes({ region: { hosts }, outage }: StepContext): readonly string[] {
+  return hosts.filter((node) => hosts.some((peer) => peer !== node && outage.connects(node, peer)));
+}
+
+function nodesOfFirstGroup(
+  { groups }: StepContext,
+  role: 'members' | 'storage',
+): readonly string[] {
+  const current = groups()[0]!.epochs.at(-1)!;
+  return current[role].map((member) => nodeOf(undefined, member));
+}
+
+/** Nodes by their part in the first group. */
+const targets = {
+  leader: ({ region }) => region.leader,
+  follower: (context) => {
+    const followers = nodesOfFirstGroup(context, 'storage').filter(
+      (node) => node !== context.region.leader && liveNodes(context).includes(node),
+    );
+    return followers.length === 0 ? undefined : context.random.pick(followers);
+  },
+  /** The first free node, which is the one that the healer tries first. */
+  free: (context) =>
+    liveNodes(context).find((node) => !nodesOfFirstGroup(context, 'members').includes(node)),
+} satisfies Record<string, (context: StepContext) => string | undefined>;
+
+export type Target = keyof typeof targets;
+
+/** Begins a lasting fault, unless the region has no such node. */
+export function fail(kind: LastingKind, target: Target): Step {
+  return (context) => {
+    const { region, outage, random } = context;
+    const node = targets[target](context);
+    if (node !== undefined) outage.add(lastingFaults[kind](region, node, random));
+  };
+}
+
+/** Cuts the directions among the leader and two followers whose bits are set in `pattern`. */
+export function cutPattern(pattern: number): Step {
+  return ({ region, outage }) => {
+    const nodes = [...new Set([region.leader, ...region.memberNodes])];
+    const directions = nodes.flatMap((from) =>
+      nodes.filter((to) => to !== from).map((to): Direction => [from, to]),
+    );
+    const cuts = directions.filter((_, bit) => (pattern & (1 << bit)) !== 0);
+    const description = cuts.map(([from, to]) => `${from} cannot send to ${to}`).join(', ');
+    if (cuts.length > 0) outage.add(asGray(cutDirections(region, description, cuts)));
+  };
+}
+
+export const endOldestFault: Step = ({ outage }) => outage.endOldest();
+
+/** Lets every timeout expire, so that the control plane does whatever it has postponed. */
+export const linger: Step = ({ until }) => until(lingerUs);
+
+/** The leaders hand over to each storage member in turn, whatever its state. */
+export const handOvers: Step = async (context) => {
+  const { region, random, until } = context;
+  for (const node of nodesOfFirstGroup(context, 'storage')) {
+    region.log(`handOver ${node}`);
+    faultInjectors.handOver(region, random, node);
+    await until(leaseUsOf(context) / 2);
+  }
+};
+
+/** A follower loses its items. Its peers are too busy to send them until `meanwhile` is over. */
+export function rebuild(meanwhile?: Step): Step {
+  return async (context) => {
+    const { region, until } = context;
+    const node = targets.follower(context);
+    if (node === undefined) return;
+    const peers = liveNodes(context).filter(
+      (peer) => peer !== node && region.machine(peer).node !== undefined,
+    );
+    const ends = peers.map((peer) => withholdSnapshots(region, peer));
+    region.log(`${node} loses its items`);
+    region.kill(node);
+    region.machine(node).setItemsAside();
+    region.start(node);
+    await until(leaseUsOf(context));
+    await meanwhile?.(context);
+    for (const end of ends) end();
+  };
+}
+
+/** A follower loses its disk, if all nodes are ready. */
+export const wipe: Step = (context) => {
+  const node = targets.follower(context);
+  if (node !== undefined && context.region.tryAllowDiskDamage(node))
+    context.region.replaceDisk(node);
+};
+
+/** Needs the option `splits`. The control plane may refuse, as it does a group with a log replica. */
+export const split: Step = async ({ region, random, until }) => {
+  for (let attempt = 0; attempt < splitAttemptsMax; attempt += 1) {
+    let hasSplit: boolean | undefined;
+    void splitAtRandom(region, random, keysTable).then((result) => (hasSplit = result));
+    await until(lingerUs, () => hasSplit !== undefined);
+    if (hasSplit !== false) return;
+    await until(usPerSecond / 2);
+  }
+};
+
+/** An operator makes storage nodes of the log hosts, and restarts every node that works. */
+export const promoteLogHosts: Step = async (context) => {
+  const { region, outage, until } = context;
+  // The nodes and the control plane share these objects.
+  const entries = region.config.nodes.filter(({ id }) => outage.works(id));
+  for (const entry of entries.toReversed()) {
+    region.log(`${entry.id} restarts as a storage node`);
+    Object.assign(entry, { role: 'storage' });
+    region.close(entry.id);
+    region.start(entry.id);
+    await until(leaseUsOf(context));
+  }
+};

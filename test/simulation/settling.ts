@@ -1,0 +1,54 @@
+/**
+ * Checks that the healing of one group ends, and does no harm on the way. The lasting faults must
+ * stay the same meanwhile, and no other fault may have struck recently.
+ */
+import type { GroupObligations } from './obligations.ts';
+
+/** An election, a handover, and one of each after a replacement. */
+const leaderMovesMax = 4;
+/** A log replica and then a storage replica, for each of two faults. */
+const replacementsMax = 4;
+
+export class Settling {
+  /** When the leader or the members last changed. */
+  lastChangeUs: number;
+  readonly #soundMembers: readonly string[];
+  readonly #couldServe: boolean;
+  readonly #firstEpoch: number;
+  #epoch: number;
+  #leader: string | undefined;
+  #leaderMoves = 0;
+
+  /** `isSuspect` accepts the members that may be replaced for a fault that has just ended. */
+  constructor(first: GroupObligations, nowUs: number, isSuspect: (member: string) => boolean) {
+    this.lastChangeUs = nowUs;
+    this.#soundMembers = first.soundMembers.filter((member) => !isSuspect(member));
+    this.#couldServe = first.whyNotServing === undefined;
+    this.#firstEpoch = first.group.epochs.length;
+    this.#epoch = this.#firstEpoch;
+    this.#leader = first.leader;
+  }
+
+  /** Returns the violation, if any. */
+  observe(
+    { group, leader, name, whyNotServing }: GroupObligations,
+    nowUs: number,
+  ): string | undefined {
+    const epoch = group.epochs.length;
+    const hasMoved = leader !== undefined && leader !== this.#leader;
+    if (hasMoved || epoch !== this.#epoch) this.lastChangeUs = nowUs;
+    if (hasMoved) this.#leaderMoves += 1;
+    this.#leader = leader ?? this.#leader;
+    this.#epoch = epoch;
+
+    const { members } = group.epochs.at(-1)!;
+    const removed = this.#soundMembers.find((member) => !members.includes(member));
+    if (removed !== undefined) return `a member is replaced needlessly: ${removed}, in ${name}`;
+    if (this.#couldServe && whyNotServing === 'noMajority')
+      return `a replacement costs a group its majority: ${name}`;
+    const replacements = epoch - this.#firstEpoch;
+    if (this.#leaderMoves > leaderMovesMax || replacements > replacementsMax)
+      return `healing does not settle: ${name} has had ${this.#leaderMoves} new leaders and ${replacements} new members`;
+    return undefined;
+  }
+}
