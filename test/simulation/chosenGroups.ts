@@ -17,8 +17,8 @@ export interface ChosenGroup {
   readonly number: number;
   /** The members of each epoch, starting with epoch 1. */
   readonly epochs: readonly Members[];
-  /** The last chosen slot, or 0 for a child that no node has started. */
-  readonly lastSlot: number;
+  /** The slot of the last chosen write, or 0. */
+  readonly lastWriteSlot: number;
   /** The group whose split created this one, if any. */
   readonly parent: number | undefined;
 }
@@ -30,10 +30,11 @@ export function chosenGroups(histories: readonly GroupHistory[]): readonly Chose
     // The control plane may yet abandon the creation of a group that has chosen nothing.
     if (lin.length === 0) continue;
     const epochs: Members[] = [{ members: first, storage: first }];
+    const lastWriteSlot = lin.findLastIndex(({ kind }) => kind === 'write') + 1;
     groups.set(number, {
       number,
       epochs,
-      lastSlot: lin.length,
+      lastWriteSlot,
       parent: groups.get(number)?.parent,
     });
     for (const command of lin) {
@@ -45,7 +46,7 @@ export function chosenGroups(histories: readonly GroupHistory[]): readonly Chose
       groups.set(group, {
         number: group,
         epochs: [{ members, storage: members }],
-        lastSlot: 0,
+        lastWriteSlot: 0,
         parent: number,
       });
     }

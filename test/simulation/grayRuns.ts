@@ -9,12 +9,14 @@ import {
   cutPattern,
   endOldestFault,
   fail,
+  flap,
   handOvers,
   linger,
   promoteLogHosts,
   rebuild,
   split,
   wipe,
+  withholdLeadersItems,
 } from './outageSteps.ts';
 import type { Stage, Step } from './outageSteps.ts';
 import type { SeededRandom } from './seededRandom.ts';
@@ -46,6 +48,7 @@ function grayRegion(random: SeededRandom, shape: Shape): RegionTimes {
 function grayRun(shape: Shape, stages: NonNullable<Variant['stages']>): Variant {
   return {
     ...shortRun,
+    isFailover: true,
     regionTimes: (random) => grayRegion(random, shape),
     // Long enough for a truncation, without which no replica would need a copy of the items.
     briefUs: 2_000_000,
@@ -70,6 +73,12 @@ export const grayVariants: Readonly<Record<string, Variant>> = {
   'gray-copies': grayRun({ logHosts: 2 }, () => [
     [fail('diskHung', 'free'), fail('linkCut', 'free'), fail('nodeDown', 'follower')],
   ]),
+  'gray-sources': grayRun({}, () => [
+    [withholdLeadersItems, wipe],
+    [fail('cutFromControl', 'follower')],
+  ]),
+  'gray-flaps': grayRun({}, () => [[flap('cutFromPeers')], [fail('nodeDown', 'leader')]]),
+  'gray-disks': grayRun({ logHosts: 0 }, () => [[fail('diskHung', 'leader')]]),
   'gray-splits': {
     ...grayRun({ logHosts: 0 }, () => [
       [fail('cutFromPeers', 'follower'), split, linger],

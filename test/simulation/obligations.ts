@@ -151,10 +151,12 @@ export class GroupObligations {
   /** The storage members that no remedy needs to replace. */
   get soundMembers(): readonly string[] {
     const { members, storage } = this.#current;
-    const isSound = (member: string): boolean =>
-      this.#isIntact(member) && this.#isManaged(member) && this.#replica(member) !== undefined;
+    const isRunning = (member: string): boolean =>
+      this.#isIntact(member) && this.#replica(member) !== undefined;
+    const isSound = (member: string): boolean => isRunning(member) && this.#isManaged(member);
     const reachesAll = (member: string): boolean =>
       members.filter(this.#works).every((other) => this.#connects(member, other));
+    if (members.every((member) => isRunning(member) && reachesAll(member))) return storage;
     // A handover to a member that reaches all others makes every bad link harmless.
     if (members.every(isSound) && storage.some(reachesAll)) return storage;
     const linked = members.filter((member) => this.#reachesMajority(member, this.#current));

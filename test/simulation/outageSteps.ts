@@ -1,13 +1,14 @@
 /**
  * The steps of an outage that unfolds in stages. A step begins or ends a lasting fault, or disturbs
- * the region while such faults last. Steps combine freely, and none expects an outcome:
- * obligations.ts derives that from what is still available after each stage.
+ * the region while such faults last. Steps combine freely, because obligations.ts derives what is
+ * required from what is still available after each stage.
  */
 import { nodeOf } from '../../src/services/region/replicaNames.ts';
 import { faultInjectors } from './faults.ts';
 import { asGray, cutDirections, lastingFaults } from './lastingFaults.ts';
 import type { LastingKind } from './lastingFaults.ts';
 import type { Direction } from './outage.ts';
+import { noticeUs } from './progress.ts';
 import type { ProgressOptions } from './progress.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import { withholdSnapshots } from './soleSource.ts';
@@ -22,6 +23,10 @@ export type Step = (context: StepContext) => void | Promise<void>;
 export type Stage = readonly Step[];
 
 const usPerSecond = 1_000_000;
+/** Half of the shortest stall timeout. */
+const blipUs = 2.5 * usPerSecond;
+/** Long enough for a node to reconnect, and to take the place of a log replica. */
+const respiteUs = 6 * usPerSecond;
 const splitAttemptsMax = 20;
 /** The longest that the control plane postpones a request, with a margin. */
 const lingerUs = 40 * usPerSecond;
@@ -76,6 +81,36 @@ export function cutPattern(pattern: number): Step {
     const cuts = directions.filter((_, bit) => (pattern & (1 << bit)) !== 0);
     const description = cuts.map(([from, to]) => `${from} cannot send to ${to}`).join(', ');
     if (cuts.length > 0) outage.add(asGray(cutDirections(region, description, cuts)));
+  };
+}
+
+/** The first group's leader works, but never sends its items to another node. */
+export const withholdLeadersItems: Step = ({ region, outage }) => {
+  const end = withholdSnapshots(region, region.leader);
+  outage.add(asGray({ description: `${region.leader} sends no items`, end }));
+};
+
+/**
+ * A follower fails too briefly to be replaced, and then twice for long enough. It must be replaced
+ * at most once. Its last failure does not end.
+ */
+export function flap(kind: LastingKind): Step {
+  return async (context) => {
+    const { region, outage, random, until, groups } = context;
+    const node = targets.follower(context);
+    if (node === undefined) return;
+    const epoch = (): number => groups()[0]!.epochs.length;
+    const firstEpoch = epoch();
+    for (const [replacementsMax, forUs] of [blipUs, noticeUs(region) + blipUs].entries()) {
+      const fault = lastingFaults[kind](region, node, random);
+      region.log(`${fault.description} for ${forUs / usPerSecond} s`);
+      await until(forUs);
+      fault.end();
+      await until(respiteUs);
+      if (epoch() - firstEpoch > replacementsMax)
+        region.failure ??= `a fault that comes and goes causes ${epoch() - firstEpoch} replacements: ${fault.description}`;
+    }
+    outage.add(lastingFaults[kind](region, node, random));
   };
 }
 

@@ -12,6 +12,7 @@ import type { SimulatedRegion } from './simulatedRegion.ts';
 import type { SimulatedClient } from './workload.ts';
 
 const pollUs = 100_000;
+const writePauseUs = 400_000;
 const probeTimeoutMs = 5_000;
 /**
  * The time that each member which withholds its items may cost. A copy gives up on a silent leader
@@ -25,17 +26,31 @@ const returnUs = 120_000_000;
  * The time in which the healer must notice a gray failure: its stall timeout, and the pause between
  * two idle passes. They are not imported, because a slower healer would then loosen its own bound.
  */
-const noticeUs = ({ config }: SimulatedRegion): number =>
+export const noticeUs = ({ config }: SimulatedRegion): number =>
   1_000 * (Math.max(5_000, 5 * config.leaseMs) + 5_000);
+
+function keyIn(client: SimulatedClient['client'], group: number): string {
+  let key = 'probe';
+  while (client.groupOf(key) !== group) key += '+';
+  return key;
+}
+
+/** Writes to a configured group until the client's process exits. */
+async function writeSteadily({ client, proc }: SimulatedClient, group: number): Promise<void> {
+  for (;;) {
+    await client.put(keyIn(client, group), 'probe').catch((error: unknown) => {
+      if (!isUnanswered(error)) throw error;
+    });
+    await proc.wait(writePauseUs);
+  }
+}
 
 /** Resolves once the group has answered a consistent read. */
 async function probe({ client, proc }: SimulatedClient, group: number): Promise<void> {
   const read = (): Promise<unknown> => {
     if (group > configuredGroupsMax)
       return client.ask(group, rangeKey, { kind: 'item', isEventual: false });
-    let key = 'probe';
-    while (client.groupOf(key) !== group) key += '+';
-    return client.get(key);
+    return client.get(keyIn(client, group));
   };
   for (;;) {
     try {
@@ -104,6 +119,8 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
   const { region, until, outage, withholding, groups, isStaged = false } = options;
   const { events, hosts } = region;
   const prober = region.clientOn('prober', probeTimeoutMs);
+  // Only writes make a log grow, and show that a disk hangs.
+  if (outage.isGray) void writeSteadily(prober, 1);
   const watchedGroups = new Map<number, Watched>();
   // A leader that is cut off answers reads until its lease ends, which is no sign of progress.
   if (hosts.some((a) => hosts.some((b) => !outage.connects(a, b))))
@@ -122,7 +139,7 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
     for (const each of all) {
       const watched = watchedGroups.get(each.group.number) ?? watch(options, prober, each);
       watchedGroups.set(each.group.number, watched);
-      if (!watched.hasAnswered) watched.slot = each.group.lastSlot;
+      if (!watched.hasAnswered) watched.slot = each.group.lastWriteSlot;
       harm ??= watched.settling?.observe(each, events.nowUs);
       lastChangeUs = Math.max(lastChangeUs, watched.settling?.lastChangeUs ?? -Infinity);
       obligations.push(
