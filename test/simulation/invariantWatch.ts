@@ -108,6 +108,14 @@ function checkNeededSlots({ lastObserved }: Group, observed: ObservedGroup): str
   return `NeededInv does not hold, so a member can never catch up: ${positions.join(', ')}`;
 }
 
+/** The slot in which a log member became a storage member, or 0. It kept no tokens until then. */
+function promotionSlot(lin: readonly Command[], member: string): number {
+  const changes = lin.filter((command) => command.kind === 'reconfigure');
+  const entry = changes.find(({ members }) => members.includes(member));
+  const promotion = changes.find(({ storage }) => storage.includes(member));
+  return promotion === undefined || promotion === entry ? 0 : lin.indexOf(promotion) + 1;
+}
+
 function checkGroupTokens(
   { number, lastObserved, lin, proposedTokens, longestLog }: Group,
   tokensMax: number,
@@ -118,9 +126,13 @@ function checkGroupTokens(
   const evictableThrough = Math.max(longestLog - tokensMax, inherited.length);
   proposedTokens.splice(0, proposedTokens.length - recentWritesMax);
   const replicas = [...lastObserved.keys()].flatMap(({ node }) => node?.replicas.get(number) ?? []);
-  return replicas.flatMap(
-    (replica) => checkDeduplication(replica, chosenAt, proposedTokens, evictableThrough) ?? [],
-  )[0];
+  return replicas.flatMap((replica) => {
+    const missingThrough = Math.max(
+      evictableThrough,
+      promotionSlot(lin, replica.stateWithoutLeases.group.id),
+    );
+    return checkDeduplication(replica, chosenAt, proposedTokens, missingThrough) ?? [];
+  })[0];
 }
 
 interface WatchCallbacks {

@@ -86,6 +86,7 @@ const mutantLists = {
   duty: 'test/simulation/dutyBugs.json',
   cost: 'test/simulation/costBugs.json',
   failover: 'test/simulation/failoverBugs.json',
+  healing: 'test/simulation/healingBugs.json',
   tables: 'test/simulation/tableBugs.json',
   bank: 'test/simulation/bankBugs.json',
   disasters: 'test/simulation/disasterBugs.json',

@@ -30,9 +30,12 @@ export class OutageChecks {
   ): Promise<void> {
     const { region, until, groups, outage } = options;
     const random = new SeededRandom(seed, crc32(`${variant} source`));
+    const excuse = (what: string): void => {
+      this.excused[what] = (this.excused[what] ?? 0) + 1;
+    };
     let canAllServe = false;
     for (const stage of stages?.(random) ?? [[]]) {
-      for (const step of stage) await step({ ...options, random });
+      for (const step of stage) await step({ ...options, random, excuse });
       region.log(`progress is required while ${outage.description}`);
       canAllServe = await this.#requireProgress({ ...options, isStaged: stages !== undefined });
       if (this.failure !== undefined) return;
@@ -45,7 +48,7 @@ export class OutageChecks {
     const target = { loss: soleSource.loss, group: random.pick(groups()), outage };
     const fault = canAllServe ? chooseSoleSource(region, random, target) : undefined;
     if (fault === undefined) {
-      this.excused['checks with one source of items where no further loss is safe'] = 1;
+      excuse('checks with one source of items where no further loss is safe');
       return;
     }
     for (let round = 0; round < fault.rounds; round += 1) {

@@ -17,17 +17,20 @@ import { keysTable } from './tableBackedKeys.ts';
 
 export interface StepContext extends ProgressOptions {
   readonly random: SeededRandom;
+  /** Counts a step that could not be taken. */
+  readonly excuse: (what: string) => void;
 }
 
 export type Step = (context: StepContext) => void | Promise<void>;
 export type Stage = readonly Step[];
 
+const noTarget = 'faults for which no suitable node was left';
 const usPerSecond = 1_000_000;
 /** Half of the shortest stall timeout. */
 const blipUs = 2.5 * usPerSecond;
 /** Long enough for a node to reconnect, and to take the place of a log replica. */
 const respiteUs = 6 * usPerSecond;
-const splitAttemptsMax = 20;
+const splitAttemptsMax = 3;
 /** The longest that the control plane postpones a request, with a margin. */
 const lingerUs = 40 * usPerSecond;
 
@@ -67,7 +70,8 @@ export function fail(kind: LastingKind, target: Target): Step {
   return (context) => {
     const { region, outage, random } = context;
     const node = targets[target](context);
-    if (node !== undefined) outage.add(lastingFaults[kind](region, node, random));
+    if (node === undefined) context.excuse(noTarget);
+    else outage.add(lastingFaults[kind](region, node, random));
   };
 }
 
@@ -98,7 +102,7 @@ export function flap(kind: LastingKind): Step {
   return async (context) => {
     const { region, outage, random, until, groups } = context;
     const node = targets.follower(context);
-    if (node === undefined) return;
+    if (node === undefined) return context.excuse(noTarget);
     const epoch = (): number => groups()[0]!.epochs.length;
     const firstEpoch = epoch();
     for (const [replacementsMax, forUs] of [blipUs, noticeUs(region) + blipUs].entries()) {
@@ -134,7 +138,7 @@ export function rebuild(meanwhile?: Step): Step {
   return async (context) => {
     const { region, until } = context;
     const node = targets.follower(context);
-    if (node === undefined) return;
+    if (node === undefined) return context.excuse(noTarget);
     const peers = liveNodes(context).filter(
       (peer) => peer !== node && region.machine(peer).node !== undefined,
     );
@@ -154,17 +158,19 @@ export const wipe: Step = (context) => {
   const node = targets.follower(context);
   if (node !== undefined && context.region.tryAllowDiskDamage(node))
     context.region.replaceDisk(node);
+  else context.excuse(noTarget);
 };
 
 /** Needs the option `splits`. The control plane may refuse, as it does a group with a log replica. */
-export const split: Step = async ({ region, random, until }) => {
+export const split: Step = async ({ region, random, until, excuse }) => {
   for (let attempt = 0; attempt < splitAttemptsMax; attempt += 1) {
     let hasSplit: boolean | undefined;
     void splitAtRandom(region, random, keysTable).then((result) => (hasSplit = result));
     await until(lingerUs, () => hasSplit !== undefined);
     if (hasSplit !== false) return;
-    await until(usPerSecond / 2);
+    await until(2 * usPerSecond);
   }
+  excuse('splits that the control plane refused during an outage');
 };
 
 /** An operator makes storage nodes of the log hosts, and restarts every node that works. */

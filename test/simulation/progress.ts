@@ -4,6 +4,7 @@ import { GroupGone, isUnanswered } from '../../src/services/requests/requestErro
 import { configuredGroupsMax, rangeKey } from '../../src/storage/placement.ts';
 import type { ChosenGroup } from './chosenGroups.ts';
 import type { Until } from './events.ts';
+import { MemoryBound } from './memoryBound.ts';
 import { excuses, GroupObligations } from './obligations.ts';
 import type { Circumstances, Obligation } from './obligations.ts';
 import { readyLimitUs } from './readiness.ts';
@@ -12,7 +13,7 @@ import type { SimulatedRegion } from './simulatedRegion.ts';
 import type { SimulatedClient } from './workload.ts';
 
 const pollUs = 100_000;
-const writePauseUs = 400_000;
+const writePauseUs = 300_000;
 const probeTimeoutMs = 5_000;
 /**
  * The time that each member which withholds its items may cost. A copy gives up on a silent leader
@@ -66,7 +67,7 @@ async function probe({ client, proc }: SimulatedClient, group: number): Promise<
 export interface ProgressOptions extends Circumstances {
   readonly until: Until;
   readonly groups: () => readonly ChosenGroup[];
-  /** The run has only lasting faults, and time to spare. It also checks truncation and settling.ts. */
+  /** The run has only lasting faults, and time to spare. It also checks truncation, memory and settling. */
   readonly isStaged?: boolean;
 }
 
@@ -121,6 +122,7 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
   const prober = region.clientOn('prober', probeTimeoutMs);
   // Only writes make a log grow, and show that a disk hangs.
   if (outage.isGray) void writeSteadily(prober, 1);
+  const memory = new MemoryBound(options);
   const watchedGroups = new Map<number, Watched>();
   // A leader that is cut off answers reads until its lease ends, which is no sign of progress.
   if (hosts.some((a) => hosts.some((b) => !outage.connects(a, b))))
@@ -134,7 +136,7 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
     const all = groups().map((group) => new GroupObligations(options, group));
     const canAllServe = all.every(({ whyNotServing }) => whyNotServing === undefined);
     const obligations: Obligation[] = [];
-    let harm: string | undefined;
+    let harm = isStaged ? memory.check() : undefined;
     let lastChangeUs = -Infinity;
     for (const each of all) {
       const watched = watchedGroups.get(each.group.number) ?? watch(options, prober, each);
@@ -169,7 +171,9 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
     const overdue = open?.failure ?? (isQuiet ? undefined : 'healing does not settle');
     const problem = harm ?? (overdue && `${overdue}, in ${limitUs / 1e6} s`);
     const failure = problem && `${problem}, while ${outage.description}${suffix}`;
-    return { failure, canAllServe, ...tally(obligations, suffix) };
+    const { met, excused } = tally(obligations, suffix);
+    const memoryChecks = { 'checks of memory during an outage': memory.checkCount };
+    return { failure, canAllServe, met: { ...met, ...memoryChecks }, excused };
   }
 }
 

@@ -63,8 +63,14 @@ export class RepairWatch {
     this.#spies.restore();
   }
 
+  #epochsOf(group: number): ChosenGroup['epochs'] {
+    return this.#groups().find(({ number }) => number === group)?.epochs ?? [];
+  }
+
   #onProposal(group: number, members: readonly string[]): void {
-    const empty = members.find((member) => this.#emptyCopies.has(member));
+    const isNew = (name: string): boolean =>
+      !this.#epochsOf(group).some((epoch) => epoch.members.includes(name));
+    const empty = members.find((member) => this.#emptyCopies.has(member) && isNew(member));
     const violation = empty && `group ${group}: the empty copy ${empty} is to displace a voter`;
     this.#spies.report('new members checked', violation);
   }
@@ -78,8 +84,7 @@ export class RepairWatch {
   }
 
   #whyNeeded(group: number, name: string): string | undefined {
-    const chosen = this.#groups().find(({ number }) => number === group);
-    const storage = chosen?.epochs.at(-1)?.storage ?? [];
+    const storage = this.#epochsOf(group).at(-1)?.storage ?? [];
     if (!storage.includes(name)) return undefined;
     if (storage.length === 1) return 'it has the only copy of the items';
     const { isDiskDamaged, damagedGroups } = this.#region.machine(nodeOf(undefined, name));

@@ -2,6 +2,7 @@
  * Runs seeds until one fails or a budget of CPU seconds is used up. mutants.ts starts it with three
  * arguments: the first seed, the budget, and the name of the workload.
  */
+import { grayVariants } from './grayRuns.ts';
 import { runSimulation } from './simulation.ts';
 import type { SimulationOptions } from './simulationOptions.ts';
 import { variantNamed } from './variants.ts';
@@ -22,12 +23,17 @@ const workloads: Readonly<Record<string, Partial<SimulationOptions>>> = {
   cost: { costs: true },
   disasters: { disasters: true },
 };
-const dutyVariants = ['lost-items', 'log-replicas', 'log-damage', 'partitions', 'pauses'];
+/** These workloads take turns among several variants. */
+const rotations: Readonly<Record<string, readonly string[]>> = {
+  duty: ['lost-items', 'log-replicas', 'log-damage', 'partitions', 'pauses'],
+  healing: Object.keys(grayVariants),
+};
 const workload = process.argv[4] ?? '';
+const variants = rotations[workload];
 /** Some mutants of replication need an unsynced entry into an epoch, which a failover drill builds. */
 const optionsOf = (seed: number) =>
-  workload === 'duty'
-    ? variantNamed(dutyVariants[seed % dutyVariants.length]!)
+  variants !== undefined
+    ? variantNamed(variants[seed % variants.length]!)
     : workloads[workload === 'replication' && seed % 4 === 0 ? 'failover' : workload];
 const cpuSeconds = (): number => {
   const { user, system } = process.cpuUsage();
