@@ -73,7 +73,7 @@ const delayUsMax = 1_000;
 const refusalUsMax = 15_000;
 const burstLengthMax = 20;
 /** A server grants at least one unit, and at least the tokens of this time. */
-const grantSecondsMin = 0.002;
+const grantSecondsMin = 0.005;
 const retryMsMin = 5;
 /** The time limit counts pauses between attempts, but not the round trips that follow them. */
 const waitUsMax = 1.5 * limits.waitSeconds * 1e6;
