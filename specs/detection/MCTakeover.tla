@@ -31,9 +31,10 @@ ReadsScript ==
 
 \* a's lease expires. It then gets c's vote for the write and for a new lease,
 \* which is one too few for either. b needs the promises of both c and d, of which
-\* only c reports the write and the new grant. If that grant expires first, c may
-\* send a second, different promise.
+\* only c reports the write and the later grant. After a tick, each may send a
+\* second, different promise.
 FiveScript ==
   << Tick, <<"Invoke", "read">>, <<"Invoke", "write">>, <<"Put", "a">>,
-     <<"Renew", "a">>, <<"StartElection", "b">>, Tick, <<"Renew", "b">> >>
+     <<"Renew", "a">>, <<"StartElection", "b">>, Tick, <<"Renew", "b">>,
+     Tick, <<"Renew", "b">> >>
 ===============================================================================
