@@ -15,6 +15,9 @@
 (*   sees the present state, and a hand-over or a change is one step.      *)
 (* - Time. Every fault has outlasted the timeouts. Brief and flapping      *)
 (*   faults, and the choice of a copy's source, are left to the simulator. *)
+(*   The timeout of a poll is shorter than that of a stall, so the code    *)
+(*   may replace a member that neither it nor the leader hears, where this *)
+(*   spec moves the leader.                                                *)
 (* - The direction of a cut. Replication needs both directions of a link.  *)
 (* - Zones (see Membership) and damaged copies (see Repair).               *)
 (***************************************************************************)
@@ -103,12 +106,16 @@ IsFree(n, out) ==
   ELSE IF out \in Failed THEN n \notin Intact
   ELSE members \cap unpolled = {}
 
+\* The only member that could succeed the leader. A log replica in its place
+\* would be current, but the group would not survive the leader.
+IsLastStandby(n) == storage = {leader, n} /\ n \notin unpolled /\ CanLead(n)
+
 \* The nodes on which a leader on h could replace the member `out`.
 Targets(h, out) ==
   {n \in Writable :
      /\ IsFree(n, out)
      /\ Linked(h, n)
-     /\ n \in logHosts => out \in Failed}
+     /\ n \in logHosts => out \in Failed /\ ~IsLastStandby(out)}
 
 \* A log replica is ready sooner, so it is the first substitute for a failed
 \* storage replica. Each penalty outweighs those below it.
@@ -119,9 +126,11 @@ Penalty(n, out) ==
 
 Replaceable(h) == {out \in Failed \cup (members \ storage) : Targets(h, out) # {}}
 
+\* A failed member that the leader still hears may still vote, so it can wait.
 Outgoing(h) ==
-  LET urgent == Replaceable(h) \cap Failed
-  IN First(IF urgent # {} THEN urgent ELSE Replaceable(h))
+  LET failed == Replaceable(h) \cap Failed
+      unheard == {n \in failed : n \notin Intact \/ ~Linked(leader, n)}
+  IN First(IF unheard # {} THEN unheard ELSE IF failed # {} THEN failed ELSE Replaceable(h))
 
 Target(h) ==
   LET out == Outgoing(h)
@@ -182,11 +191,12 @@ Reconfigure(n) ==
   /\ former' = {}
   /\ UNCHANGED <<leader, worldVars, givenUp, faults>>
 
-\* Old items are kept while few copies are left, unless a new copy could take
-\* their place.
+\* Old items are kept while few copies are left, unless a new copy needs their
+\* place.
 IsWorthKeeping(n) ==
-  /\ n \notin logHosts /\ ~Linked(leader, n)
+  /\ n \notin logHosts
   /\ ~IsQuorum(storage \cap Current, members)
+  /\ ~IsTarget(n)
 
 IsObsolete(n) ==
   \/ replica[n] = "removed" /\ ~IsWorthKeeping(n)
@@ -305,6 +315,11 @@ KeepsCopiesProp ==
             /\ Cardinality(Current') >= Cardinality(Current)
             /\ Cardinality((Current \cap storage)') >= Cardinality(Current \cap storage)]_vars
 
+\* If two members that the healer sees could lead, it leaves two with the items.
+KeepsStandbyProp ==
+  [][Cardinality(storage') < 2 =>
+       Cardinality({n \in storage \ unpolled : CanLead(n)}) < 2]_vars
+
 \* The leader never returns to a node while nothing else has changed.
 SettlesInv == leader \notin former
 
@@ -326,9 +341,10 @@ Allows(hosts) ==
        /\ Current \subseteq CurrentUnder(h)
        /\ Cardinality(Usable(h) \cap hosts) >= Cardinality(members)
 
-\* The group regains all its current copies if the nodes allow that, and its
-\* copies of the items if the storage nodes do.
+\* The group regains all its current copies if the nodes allow that without
+\* giving up its last standby, and its copies of the items if the storage nodes do.
 HealsProp ==
-  <>[](/\ Allows(Nodes) => Current = members
-       /\ Allows(Nodes \ logHosts) /\ members \cap unpolled = {} => storage = members)
+  <>[](/\ Allows(Nodes) => \A n \in members \ Current : IsLastStandby(n)
+       /\ Allows(Nodes \ logHosts) /\ members \cap unpolled = {} =>
+            storage \cap Current = members)
 =============================================================================

@@ -176,7 +176,7 @@ export class SimulatedItemEngine {
     this.openResources = trackResources(level);
     const write = async (change: Change, { sync = false }: WriteOptions = {}): Promise<void> => {
       await proc.wait(1 + random.exponential(state.times.cachedUs) + state.itemStallUs());
-      while (state.isHung) await proc.wait(stallPollUs);
+      while (state.isHung || state.areItemsHung) await proc.wait(stallPollUs);
       state.beginOperation(true);
       if (proc.hasExited) await proc.wait(1);
       if ('gte' in change) await level.clear(change);

@@ -36,6 +36,8 @@ export class DiskState {
   isStalled = false;
   /** No operation of the log, and no write of the item store, completes while this is set. */
   isHung = false;
+  /** Only the writes of the item store wait. */
+  areItemsHung = false;
   /** While this is set, each sync adds a callback here and completes only when that is called. */
   heldSyncs: (() => void)[] | undefined;
   /** The mean time for which the item store stalls a write. */

@@ -41,7 +41,12 @@ import { admissionGroup, NodeAdmission } from './serving/nodeAdmission.ts';
 import { Replicas } from './hosting/replicas.ts';
 import { RequestHandler } from './serving/requests.ts';
 import type { RequestMetrics } from './serving/requestMetrics.ts';
-import { checksPerStall, StallMonitor, stalledAfterMs } from './status/stallMonitor.ts';
+import {
+  checksPerStall,
+  itemStallFactor,
+  StallMonitor,
+  stalledAfterMs,
+} from './status/stallMonitor.ts';
 import { findNodeEntry } from './storageNodeOptions.ts';
 import type { StorageNodeOptions } from './storageNodeOptions.ts';
 
@@ -285,7 +290,7 @@ export class StorageNode {
         this.#spaceWatch.tick();
         // Appends to a full disk wait for ever, which says nothing about its speed.
         if (this.#spaceWatch.isFull) return;
-        if (this.#slowDisk.check(clock.nowMs()))
+        if (this.#slowDisk.check(clock.nowMs(), this.#areItemsHung))
           this.#stepDown(({ state }) => {
             // Leadership can be handed over only to another storage replica.
             return state.group.storage.length > 1;
@@ -440,9 +445,13 @@ export class StorageNode {
     return this.#options.limits?.stallMs ?? stalledAfterMs(this.#options.region.leaseMs);
   }
 
-  /** Whether an append has waited for its fsync for the whole stall timeout. */
+  get #areItemsHung(): boolean {
+    return (this.#storage?.commitWaitMs ?? 0) >= itemStallFactor * this.#stallMs;
+  }
+
+  /** Whether the log or the item store has stopped completing writes. */
   get isDiskHung(): boolean {
-    return this.#slowDisk.waitedMs >= this.#stallMs;
+    return this.#slowDisk.waitedMs >= this.#stallMs || this.#areItemsHung;
   }
 
   get mode(): LogMode {

@@ -98,7 +98,7 @@ describe('a follower that fails again and again', () => {
     { part: 'links to its peers', down: 6, up: 6, changes: [], leaders: ['n1'] },
     { part: 'links to its peers', down: 20, up: 20, changes: replacedOnce, leaders: ['n1'] },
     { part: 'link to the control plane', down: 15, up: 5, changes: [], leaders: ['n1'] },
-    { part: 'whole network', down: 5, up: 8, changes: replacedOnce, leaders: ['n1'] },
+    { part: 'whole network', down: 5, up: 35, changes: replacedOnce, leaders: ['n1'] },
     { part: 'disk', down: 6, up: 2, changes: [], leaders: ['n1'] },
   ] as const)(
     'is replaced at most once: $part down for $down s and up for $up s',
@@ -118,6 +118,19 @@ describe('a follower that fails again and again', () => {
         await scene.seconds(30);
         expect(scene.changes).toEqual([...replacedOnce, ...replacedOnce]);
       }),
+  );
+});
+
+describe('a node whose item store alone hangs', () => {
+  it.each([
+    ['n1', 'l1 n2 n3'],
+    ['n2', 'n1 l1 n3'],
+  ])('stops leading and is replaced: %s', (node, members) =>
+    withScene(1, async (scene) => {
+      scene.region.machine(node).state.areItemsHung = true;
+      await scene.seconds(45);
+      expect(scene.changes).toEqual([members]);
+    }),
   );
 });
 

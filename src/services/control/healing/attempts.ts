@@ -10,18 +10,21 @@ export const handOversMax = 4;
 const handOverMemoryMs = 600_000;
 
 interface Copy {
-  /** The slots and the snapshot chunks that the copy had at the last poll. */
+  /** The most slots and snapshot chunks seen since the last stall. Starting over is no progress. */
   copied: number;
   pieces: number;
   /** Whether the last pass asked for this copy. No progress is expected otherwise. */
   isRequested: boolean;
   waitedMs: number;
   stalls: number;
+  hasJustStalled?: boolean;
 }
 
 interface HandOvers {
   readonly count: number;
   readonly lastMs: number;
+  /** Whether the last one cost an election. One that was declined or lost is cheap to repeat. */
+  readonly wasAccepted: boolean;
 }
 
 export class Attempts {
@@ -60,6 +63,7 @@ export class Attempts {
       if (copy.waitedMs < this.#stallMs) continue;
       copy.waitedMs = 0;
       copy.stalls += 1;
+      copy.hasJustStalled = true;
     }
   }
 
@@ -70,8 +74,9 @@ export class Attempts {
       const copy = this.#copies.get(group)?.get(node);
       if (copy === undefined) continue;
       if (copied > copy.copied || pieces > copy.pieces) advanced.push(copy);
-      copy.copied = copied;
-      copy.pieces = pieces;
+      copy.copied = copy.hasJustStalled ? copied : Math.max(copy.copied, copied);
+      copy.pieces = copy.hasJustStalled ? pieces : Math.max(copy.pieces, pieces);
+      copy.hasJustStalled = false;
     }
     return advanced;
   }
@@ -83,18 +88,19 @@ export class Attempts {
     this.#copies.set(group, byNode);
   }
 
-  recordHandOver(group: number): void {
+  recordHandOver(group: number, wasAccepted: boolean): void {
     const count = (this.#handOvers.get(group)?.count ?? 0) + 1;
-    this.#handOvers.set(group, { count, lastMs: this.#nowMs });
+    this.#handOvers.set(group, { count, lastMs: this.#nowMs, wasAccepted });
   }
 
   /** Forgets the groups that have healed or been deleted. */
   retainOnly(unhealthyGroups: ReadonlySet<number>): void {
     for (const group of this.#copies.keys())
       if (!unhealthyGroups.has(group)) this.#copies.delete(group);
-    for (const [group, { lastMs }] of this.#handOvers) {
+    for (const [group, { lastMs, wasAccepted }] of this.#handOvers) {
       // A group looks healthy until its new leader has waited for a whole stall timeout.
-      const memoryMs = unhealthyGroups.has(group) ? handOverMemoryMs : 2 * this.#stallMs;
+      const memoryMs =
+        wasAccepted && unhealthyGroups.has(group) ? handOverMemoryMs : 2 * this.#stallMs;
       if (this.#nowMs - lastMs > memoryMs) this.#handOvers.delete(group);
     }
   }

@@ -13,7 +13,7 @@ import { HealingPlanner } from './healingPlan.ts';
 import type { ChangeRequest } from './healingPlan.ts';
 import { Attempts } from './attempts.ts';
 import type { PolledNode } from './polledRegion.ts';
-import { Probation, probationStallFactor } from './probation.ts';
+import { Probation, probationStallFactor, relapseWindowMs } from './probation.ts';
 import { stalledAfterMs } from '../../node/status/stallMonitor.ts';
 import { LeaderBalancer } from './leaderBalance.ts';
 import { NodeControlClient } from '../nodeControlClient.ts';
@@ -200,9 +200,11 @@ export class Healer {
       node.flappingUntilMs = -Infinity;
       this.#probation.onRestart(id);
     } else if (node.isFailureHandled) {
-      if (node.isFlapping && silenceMs >= this.#stallMs) this.#probation.blameNode(id, nowMs);
+      const upMs = node.lastResponseMs - node.returnedMs;
+      const hasRelapsed = node.isFlapping && upMs < probationStallFactor * this.#stallMs;
+      if (hasRelapsed && silenceMs >= this.#stallMs) this.#probation.blameNode(id, nowMs);
       node.returnedMs = nowMs;
-      node.flappingUntilMs = nowMs + probationStallFactor * this.#stallMs;
+      node.flappingUntilMs = nowMs + relapseWindowMs;
     }
   }
 
@@ -371,13 +373,14 @@ export class Healer {
     return Math.min(degradedIntervalMs, ...remainingMs);
   }
 
-  /** Ignores the result: the next pass repeats an unanswered request if it is still needed. */
+  /** The next pass repeats an unanswered request if it is still needed. */
   async #send(request: ChangeRequest): Promise<void> {
     const { node, group, op, followers = [] } = request;
-    if (op.kind === 'handOver') this.#attempts.recordHandOver(group);
     if (startsCopy(request)) this.#attempts.recordCopyRequest(group, node);
     await Promise.all(followers.map((each) => this.#client.ask(each, group, op, requestTimeoutMs)));
-    await this.#client.ask(node, group, op, requestTimeoutMs);
+    const answer = await this.#client.ask(node, group, op, requestTimeoutMs);
+    if (op.kind === 'handOver')
+      this.#attempts.recordHandOver(group, typeof answer !== 'string' && answer.status === 'ok');
   }
 
   close(): void {

@@ -16,7 +16,7 @@ import { findStalls } from './stalls.ts';
 export const probationStallFactor = 3;
 const probationMsMax = 3_600_000;
 /** A fault is forgotten this long after its probation. */
-const relapseWindowMs = 600_000;
+export const relapseWindowMs = 600_000;
 
 interface Fault {
   readonly nodes: readonly string[];

@@ -8,9 +8,10 @@
  * - A copy is started only on a node that can exchange messages with the leader.
  * - A node has one replica of a group, so a stalled member's own node is never chosen: an empty copy
  *   would displace a voter.
- * - The last storage replica is never replaced by a log replica.
+ * - A log replica never replaces the last storage replica, nor the only one that could succeed it.
  */
 import { keepsSpread, spread } from '../../../protocol/membership/zones.ts';
+import { isQuorum } from '../../../protocol/replication/operators.ts';
 import type { GroupConfig, NodeEntry } from '../../region/regionConfig.ts';
 import { nodeOf } from '../../region/replicaNames.ts';
 import { restartGraceMs } from '../../replica/copying/logRetention.ts';
@@ -68,14 +69,38 @@ export class Replacements {
     return this.#context.polled.conditionOf(this.#group, this.#leader, member) === 'working';
   }
 
+  /** Whether fewer than a majority of the members hold current, undamaged items. */
+  get areItemsScarce(): boolean {
+    const { group, members, storage } = this.#leader.status;
+    const isDamaged = (member: string): boolean =>
+      this.#context.polled.isListed('damaged', group, nodeOf(this.#group, member));
+    const holders = storage.filter((member) => this.#isWorking(member) && !isDamaged(member));
+    return !isQuorum(holders.length, members.length);
+  }
+
+  /** Whether a stalled member could still win an election, since it reaches a majority. */
+  #couldBeElected(member: string): boolean {
+    const { polled } = this.#context;
+    const { members } = this.#leader.status;
+    const node = nodeOf(this.#group, member);
+    if (polled.statusOf(node) === undefined) return false;
+    if (polled.conditionOf(this.#group, this.#leader, member) !== 'stalled') return false;
+    const voters = members.filter(
+      (other) => this.#isWorking(other) && polled.areLinked(node, nodeOf(this.#group, other)),
+    );
+    return isQuorum(voters.length + 1, members.length);
+  }
+
   /**
-   * Chooses the replacement that a leader on `leaderNode` could make, starting with failed members. A
-   * node that is in the wrong zone for one member may suit another.
+   * Chooses the replacement that a leader on `leaderNode` could make, starting with the failed
+   * members that it does not hear, since the others may still vote. A node that is in the wrong
+   * zone for one member may suit another.
    */
   choose(failed: readonly string[], leaderNode: string): Replacement | undefined {
-    const { members, storage } = this.#leader.status;
+    const { members, storage, silent = [] } = this.#leader.status;
     const logMembers = members.filter((each) => !storage.includes(each) && !failed.includes(each));
-    for (const outgoing of [...failed, ...logMembers]) {
+    const unheard = failed.filter((member) => silent.includes(member));
+    for (const outgoing of new Set([...unheard, ...failed, ...logMembers])) {
       const hasFailed = failed.includes(outgoing);
       const target = this.chooseTarget(outgoing, hasFailed, leaderNode);
       if (target === undefined) continue;
@@ -107,7 +132,7 @@ export class Replacements {
     // A working log replica is replaced by another log replica only if that takes a quorum away
     // from one zone.
     const isImprovement = ({ id, role }: NodeEntry): boolean =>
-      !isOnProbation(id) &&
+      (!isOnProbation(id) || this.areItemsScarce) &&
       (role === 'storage' || (avoidsZoneQuorum(id) && !spread(this.#memberNodes, zoneOf)));
     const headStart = ({ id }: NodeEntry): number => Number(this.#hasHeadStart(id));
     return nodes
@@ -123,7 +148,10 @@ export class Replacements {
     if (leaving === true || remainingNodes.includes(id)) return false;
     if (!keepsSpread(this.#memberNodes, [...remainingNodes, id], zoneOf)) return false;
     if (!polled.isWritable(id) || !polled.isKnownTo(id, remainingNodes)) return false;
-    if (role === 'log' && storage.every((member) => member === outgoing)) return false;
+    if (role === 'log' && storage.includes(outgoing)) {
+      if (storage.length === 1) return false;
+      if (storage.length === 2 && this.#couldBeElected(outgoing)) return false;
+    }
     if (polled.replicaOn(group, id)?.status.replica !== outgoing) return true;
     // The member is still there. It can only be discarded for damage, or be given the items.
     if (!this.#isWorking(outgoing)) return false;

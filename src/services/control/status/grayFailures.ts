@@ -42,7 +42,7 @@ function causeText({ cause, leader }: StalledMembers): string {
     case 'silent':
       return `it answers neither the leader on ${leader} nor the control plane`;
     case 'unknown':
-      return `its link to the leader on ${leader} works, so check its disk and its log`;
+      return `no fault is reported, so check its disk and its link to the leader on ${leader}`;
   }
 }
 

@@ -125,6 +125,8 @@ export class NodeStorage {
   readonly #timer: Timer;
   /** The most recent append. Appends become durable in order, so this one resolves last. */
   #lastAppend: Promise<unknown> = Promise.resolve();
+  #pendingCommits = 0;
+  #commitWaitMs = 0;
   #isTruncating = false;
   #hasRequestedRestart = false;
   /** The earliest time of the next compaction of deleted items. Infinity while one is running. */
@@ -162,8 +164,21 @@ export class NodeStorage {
       onUnreadable: (error) => this.#onScratchFileUnreadable(error),
     });
     this.#timer = options.clock.every(commitMs, () => {
-      this.#items.commit().catch((error: unknown) => this.#stop(error as Error));
+      if (this.#pendingCommits > 0) this.#commitWaitMs += commitMs;
+      this.#pendingCommits += 1;
+      this.#items.commit().then(
+        () => {
+          this.#pendingCommits -= 1;
+          this.#commitWaitMs = 0;
+        },
+        (error: unknown) => this.#stop(error as Error),
+      );
     });
+  }
+
+  /** How long the item store has completed no commit. A pause of this process does not count. */
+  get commitWaitMs(): number {
+    return this.#isStopped ? 0 : this.#commitWaitMs;
   }
 
   static async open(options: NodeStorageOptions): Promise<NodeStorage> {

@@ -84,9 +84,9 @@ export class SlowDiskDetector {
 
   /**
    * Call this at the configured interval. Returns true if the disk has become slow since the last
-   * check.
+   * check. The item store may be on another device, and if it hangs, the disk counts as slow too.
    */
-  check(nowMs: number): boolean {
+  check(nowMs: number, areItemsHung = false): boolean {
     const { checkIntervalMs } = this.#options;
     const elapsedMs = nowMs - (this.#lastCheckMs ?? nowMs);
     const countedMs = Math.min(elapsedMs, checkIntervalMs);
@@ -98,13 +98,14 @@ export class SlowDiskDetector {
       this.#waitedMs +=
         elapsedMs > lateCheckFactor * checkIntervalMs ? lateCheckFraction * countedMs : countedMs;
     }
-    this.#fastForMs = 2 * this.#waitedMs >= slowWaitMs ? 0 : this.#fastForMs + countedMs;
+    const isFast = 2 * this.#waitedMs < slowWaitMs && !areItemsHung;
+    this.#fastForMs = isFast ? this.#fastForMs + countedMs : 0;
     if (this.#fastForMs >= recoveryMs) {
       this.#isSlow = false;
       this.#longestWaitMs = 0;
     }
     this.#longestWaitMs = Math.max(this.#longestWaitMs, this.#waitedMs);
-    if (this.#isSlow || this.#waitedMs < slowWaitMs) return false;
+    if (this.#isSlow || (this.#waitedMs < slowWaitMs && !areItemsHung)) return false;
     this.#isSlow = true;
     return true;
   }

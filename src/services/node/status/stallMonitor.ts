@@ -19,7 +19,8 @@ export function stalledAfterMs(leaseMs: number): number {
 
 export const checksPerStall = 10;
 /** An item store commits only about once a second, and may pause for a compaction. */
-const checksPerItemStall = 3 * checksPerStall;
+export const itemStallFactor = 3;
+const checksPerItemStall = itemStallFactor * checksPerStall;
 
 /** A member's last position, and for how many checks each kind of progress has been overdue. */
 interface Wait {

@@ -47,7 +47,7 @@ function createHealer() {
     const requests = planner.plan();
     history.attempts.retainOnly(planner.unhealthyGroups);
     const { node = '', op } = requests.at(-1) ?? {};
-    if (op?.kind === 'handOver') history.attempts.recordHandOver(1);
+    if (op?.kind === 'handOver') history.attempts.recordHandOver(1, true);
     if (op?.kind !== 'build') return op?.kind;
     history.attempts.recordCopyRequest(1, node);
     return `${node} from ${op.source}`;
@@ -77,6 +77,12 @@ describe('a copy', () => {
     const { pass } = createHealer();
     const requests = Array.from({ length: 60 }, (_, i) => pass(copying, Math.floor(i / 9)));
     expect(new Set(requests)).toEqual(new Set(['l1 from n1']));
+  });
+
+  it('is given up if it keeps starting over', () => {
+    const { pass } = createHealer();
+    const requests = Array.from({ length: 30 }, (_, i) => pass(copying, i % 3));
+    expect(requests).toContain('l2 from n1');
   });
 
   it('outlasts a brief cut from the leader, but not a lasting one', () => {
