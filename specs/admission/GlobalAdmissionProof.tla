@@ -29,9 +29,6 @@
 (***************************************************************************)
 EXTENDS GlobalAdmission
 
-\* The cfg puts this in place of GrantMin, so each grant may have any size.
-OneToken == 1
-
 ASSUME TypeAssumption ==
   /\ IsFiniteSet(Routers)
   /\ Costs \subseteq Nat
