@@ -172,6 +172,7 @@ export const samplesByModule: Readonly<Record<string, readonly Sample[]>> = {
   Replication: groups,
   RouterAccount: tableSamples(requestIntervalMs),
   Settlement: tables,
+  Takeover: groups,
   Wal: [{ title: 'a node', constants: { PendingMax: pendingMax } }],
 };
 
