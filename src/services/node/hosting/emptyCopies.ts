@@ -73,8 +73,9 @@ export class EmptyCopies {
   retire(group: number): boolean {
     if (!this.#emptyGroups.delete(group)) return false;
     const { replicas } = this.#options;
+    const copy = replicas.get(group)!;
     // It has received nothing, so there is no write to wait for.
-    void replicas.get(group)!.close();
+    copy.close().catch(() => undefined);
     replicas.delete(group);
     this.#lastAskedMs.delete(group);
     return true;

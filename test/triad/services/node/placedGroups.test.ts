@@ -357,7 +357,7 @@ describe('an empty copy', () => {
     const disk = memoryDisk();
     await nameCopy(disk);
     await withNode(disk, (hosting, { storage }) =>
-      storage.log.append(hosting.retentionOf(groupNumber).image!),
+      storage.log.append(hosting.retentionOf(groupNumber).image),
     );
     expect(await withNode(disk, (hosting) => answerCopy(hosting, 1, members))).toBe('n1-copy');
   });
