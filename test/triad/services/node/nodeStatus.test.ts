@@ -47,6 +47,8 @@ const changedGroup: Required<{ [F in keyof GroupStatus]: GroupStatus[F] }> = {
   storage: ['n1-1'],
   copied: 4,
   pieces: 1,
+  silent: ['n2-1'],
+  stalled: ['n2-1'],
   copyFailure: 'the leader did not answer',
   logBallot: { epoch: 1, round: 2, replica: 'n1-1' },
   round: 3,
