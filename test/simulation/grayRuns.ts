@@ -11,6 +11,7 @@ import {
   fail,
   flap,
   handOvers,
+  hangFollowersItems,
   linger,
   promoteLogHosts,
   rebuild,
@@ -64,7 +65,7 @@ export const grayVariants: Readonly<Record<string, Variant>> = {
   'gray-links': grayRun({ groups: 2 }, () => [
     [rebuild(handOvers)],
     [fail('oneWayCut', 'follower')],
-    [fail('diskHung', 'follower')],
+    [hangFollowersItems],
   ]),
   'gray-hosts': grayRun({ logHosts: 2 }, () => [
     [fail('cutFromPeers', 'free'), fail('cutFromPeers', 'leader')],
@@ -75,10 +76,11 @@ export const grayVariants: Readonly<Record<string, Variant>> = {
   ]),
   'gray-sources': grayRun({}, () => [
     [withholdLeadersItems, wipe],
-    [fail('cutFromControl', 'follower')],
+    [endOldestFault, fail('cutFromControl', 'follower')],
+    [endOldestFault, fail('diskHung', 'leader')],
   ]),
   'gray-flaps': grayRun({}, () => [[flap('cutFromPeers')], [fail('nodeDown', 'leader')]]),
-  'gray-disks': grayRun({ logHosts: 0 }, () => [[fail('diskHung', 'leader')]]),
+  'gray-disks': grayRun({ logHosts: 0 }, () => [[fail('diskHung', 'follower')]]),
   'gray-splits': {
     ...grayRun({ logHosts: 0 }, () => [
       [fail('cutFromPeers', 'follower'), split, linger],

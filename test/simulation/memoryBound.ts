@@ -36,8 +36,9 @@ export class MemoryBound {
     const { events, machines } = this.#circumstances.region;
     if (events.nowUs < this.#periodEndUs) return undefined;
     this.#periodEndUs = events.nowUs + this.#periodUs;
-    for (const { id, isRunning, node } of machines.values()) {
-      if (!isRunning || node === undefined) continue;
+    for (const { id, isRunning, node, state } of machines.values()) {
+      // A replica evicts only the entries that its item store has made durable.
+      if (!isRunning || node === undefined || state.areItemsHung) continue;
       for (const replica of node.replicas.values()) {
         const { group, commit, log, epoch } = replica.stateWithoutLeases;
         if (this.#hasGrown(id, replica))

@@ -98,8 +98,10 @@ describe('a simulated region', () => {
 });
 
 describe('the seeded bugs that the simulator must find', () => {
-  const bugsJson = readFileSync(join(simulatorDirectory, 'pastBugs.json'), 'utf8');
-  const bugs = JSON.parse(bugsJson) as { title: string; file: string; find: string }[];
+  const bugs = ['pastBugs.json', 'failoverBugs.json', 'healingBugs.json'].flatMap((list) => {
+    const json = readFileSync(join(simulatorDirectory, list), 'utf8');
+    return JSON.parse(json) as { title: string; file: string; find: string }[];
+  });
 
   it.each(bugs)('can be applied: $title', ({ file, find }) => {
     expect(readFileSync(join(simulatorDirectory, '../..', file), 'utf8').split(find)).toHaveLength(
