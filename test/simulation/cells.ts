@@ -97,10 +97,10 @@ export const cells: Readonly<Record<string, Variant>> = Object.fromEntries(enume
 
 export const allCells: Readonly<Record<string, Variant>> = { ...cells, ...grayCells, ...cutCells };
 
-/** The names of the cells that have every one of these words, or of all cells for `all`. */
+/** The names of the cells that have every one of these words, or of this file's cells for `all`. */
 export function cellsMatching(selector: string): readonly string[] {
   const words = selector === 'all' ? [] : selector.split(/[,-]/);
-  return Object.keys(allCells).filter((name) =>
+  return Object.keys(selector === 'all' ? cells : allCells).filter((name) =>
     words.every((word) => name.split('-').includes(word)),
   );
 }

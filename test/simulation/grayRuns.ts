@@ -51,8 +51,7 @@ function grayRun(shape: Shape, stages: NonNullable<Variant['stages']>): Variant 
     ...shortRun,
     isFailover: true,
     regionTimes: (random) => grayRegion(random, shape),
-    // Long enough for a truncation, without which no replica would need a copy of the items.
-    briefUs: 2_000_000,
+    briefUs: 0,
     clients: 2,
     thinkTimeUs: 1_500_000,
     valueBytes: 0,
@@ -83,7 +82,8 @@ export const grayVariants: Readonly<Record<string, Variant>> = {
   'gray-disks': grayRun({ logHosts: 0 }, () => [[fail('diskHung', 'follower')]]),
   'gray-splits': {
     ...grayRun({ logHosts: 0 }, () => [
-      [fail('cutFromPeers', 'follower'), split, linger],
+      [fail('linkCut', 'follower'), split],
+      [endOldestFault, fail('cutFromPeers', 'follower'), split, linger],
       [fail('nodeDown', 'follower'), endOldestFault],
     ]),
     splits: true,

@@ -30,7 +30,8 @@ const usage = `npm run storm -- [--seeds N] [--first SEED] [--minutes M] [--twic
   --clients N              the number of clients (default: 10)
   --variant NAME           one of the kinds of run that npm run verify:all makes: see variants.ts
   --cells all | WORD,…     run each seed in every cell whose name has all these words, such as
-                           split,hung: see cells.ts. --variant also accepts the name of a cell
+                           split,hung: see cells.ts. The cells of grayRuns.ts are not among all;
+                           select them with gray or cuts. --variant also accepts the name of a cell
   --first-tier             make the seeded runs of npm run verify, once for each seed of the project
   --behaviour FILE         follow the behaviour of a spec that a failed run of verify has saved
   --held                   check each replica step against specs/membership and specs/replication

@@ -1,6 +1,6 @@
 /** The checks that precede the end of a lasting fault: progress, after each stage and with one source. */
 import { crc32 } from 'node:zlib';
-import { checkProgress } from './progress.ts';
+import { checkProgress, writeSteadily } from './progress.ts';
 import type { ProgressOptions } from './progress.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { SimulationOptions } from './simulationOptions.ts';
@@ -13,10 +13,20 @@ const settleUs = 5_000_000;
 export const leadInUs = 800_000;
 /** Like `leadInUs`, but allows for the pause after a failed upload. */
 const archiveResumeUs = 2_000_000;
+/** Long enough for the members of a staged run to truncate their logs, and to sync that. */
+const truncationUs = 3_000_000;
 
 interface OutageOptions extends ProgressOptions {
   /** Writes and reads every key, and returns a failure or undefined. */
   readonly checkServed: (failurePrefix: string) => Promise<string | undefined>;
+}
+
+/** Without a durable truncation, the log would restore lost items, and no replica would need a copy. */
+async function writeUntilTruncated({ region, until }: ProgressOptions): Promise<void> {
+  const writer = region.clientOn('prober', truncationUs / 1_000);
+  void writeSteadily(writer, 1);
+  await until(truncationUs);
+  writer.proc.exit(true);
 }
 
 export class OutageChecks {
@@ -33,6 +43,7 @@ export class OutageChecks {
     const excuse = (what: string): void => {
       this.excused[what] = (this.excused[what] ?? 0) + 1;
     };
+    if (stages !== undefined) await writeUntilTruncated(options);
     let canAllServe = false;
     for (const stage of stages?.(random) ?? [[]]) {
       for (const step of stage) await step({ ...options, random, excuse });

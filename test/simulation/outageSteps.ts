@@ -4,6 +4,7 @@
  * required from what is still available after each stage.
  */
 import { nodeOf } from '../../src/services/region/replicaNames.ts';
+import { configuredGroupsMax } from '../../src/storage/placement.ts';
 import { faultInjectors } from './faults.ts';
 import { asGray, cutDirections, lastingFaults } from './lastingFaults.ts';
 import type { LastingKind } from './lastingFaults.ts';
@@ -12,7 +13,7 @@ import { noticeUs } from './progress.ts';
 import type { ProgressOptions } from './progress.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import { withholdSnapshots } from './soleSource.ts';
-import { splitAtRandom } from './splits.ts';
+import { splitAtRandom, splitPointCount } from './splits.ts';
 import { keysTable } from './tableBackedKeys.ts';
 
 export interface StepContext extends ProgressOptions {
@@ -159,6 +160,8 @@ export function rebuild(meanwhile?: Step): Step {
     region.machine(node).setItemsAside();
     region.start(node);
     await until(leaseUsOf(context));
+    if (region.machine(node).replica(1)?.itemRebuild === undefined)
+      context.excuse('rebuilds that ended at once, or that the log made unnecessary');
     await meanwhile?.(context);
     for (const end of ends) end();
   };
@@ -172,11 +175,30 @@ export const wipe: Step = (context) => {
   else context.excuse(noTarget);
 };
 
+/** A point of the table in a group whose leader cannot reach some node, if there is such a group. */
+function impairedPoint({ region, outage, groups, random }: StepContext): number | undefined {
+  const roots = groups()
+    .filter(({ number, parent }) => number > configuredGroupsMax && parent === undefined)
+    .toSorted((a, b) => a.number - b.number);
+  const index = roots.findIndex(({ number }) => {
+    const leader = region.hosts.find((node) => region.machine(node).replica(number)?.serving);
+    return (
+      leader !== undefined && region.memberNodes.some((node) => !outage.connects(leader, node))
+    );
+  });
+  const width = Math.floor(splitPointCount / roots.length);
+  return index < 0 ? undefined : index * width + random.between(2, width - 1);
+}
+
 /** Needs the option `splits`. The control plane may refuse, as it does a group with a log replica. */
-export const split: Step = async ({ region, random, until, excuse }) => {
+export const split: Step = async (context) => {
+  const { region, random, until, excuse } = context;
+  await until(1.5 * leaseUsOf(context));
   for (let attempt = 0; attempt < splitAttemptsMax; attempt += 1) {
     let hasSplit: boolean | undefined;
-    void splitAtRandom(region, random, keysTable).then((result) => (hasSplit = result));
+    void splitAtRandom(region, random, keysTable, impairedPoint(context)).then(
+      (result) => (hasSplit = result),
+    );
     await until(lingerUs, () => hasSplit !== undefined);
     if (hasSplit !== false) return;
     await until(2 * usPerSecond);

@@ -37,7 +37,10 @@ function keyIn(client: SimulatedClient['client'], group: number): string {
 }
 
 /** Writes to a configured group until the client's process exits. */
-async function writeSteadily({ client, proc }: SimulatedClient, group: number): Promise<void> {
+export async function writeSteadily(
+  { client, proc }: SimulatedClient,
+  group: number,
+): Promise<void> {
   for (;;) {
     await client.put(keyIn(client, group), 'probe').catch((error: unknown) => {
       if (!isUnanswered(error)) throw error;

@@ -3,6 +3,7 @@
  *
  * Invariants:
  * - A control plane proposes only a member that has copied something.
+ * - No copy is made on an intact disk on which the member of a split's child has yet to start.
  * - A node deletes a storage member's replica only if its disk was damaged, and never the last one.
  */
 import { NodeControlClient } from '../../src/services/control/nodeControlClient.ts';
@@ -54,8 +55,11 @@ export class RepairWatch {
 
   /** Call this after each event. Returns the first violation. */
   check(): string | undefined {
-    for (const [name, { stateWithoutLeases, progress }] of this.#emptyCopies)
-      if (stateWithoutLeases.epoch > 0 || progress.copied > 0) this.#emptyCopies.delete(name);
+    for (const [name, { group, stateWithoutLeases, progress }] of this.#emptyCopies) {
+      if (stateWithoutLeases.epoch === 0 && progress.copied === 0) continue;
+      this.#emptyCopies.delete(name);
+      if (stateWithoutLeases.epoch === 0) this.#onCopying(group, name);
+    }
     return this.#spies.failure;
   }
 
@@ -65,6 +69,20 @@ export class RepairWatch {
 
   #epochsOf(group: number): ChosenGroup['epochs'] {
     return this.#groups().find(({ number }) => number === group)?.epochs ?? [];
+  }
+
+  /** A child's member has the name of its parent's replica, and can start as long as that exists. */
+  #onCopying(group: number, name: string): void {
+    const { node, isDiskDamaged, mayHaveTornLog, damagedGroups } = this.#region.machine(
+      nodeOf(undefined, name),
+    );
+    const child = this.#groups().find(({ number }) => number === group);
+    if (child?.parent === undefined || isDiskDamaged || mayHaveTornLog || damagedGroups.has(group))
+      return;
+    const member = node?.replicas.get(child.parent)?.stateWithoutLeases.group.id ?? name;
+    const isDisplaced = member !== name && child.epochs.at(-1)!.members.includes(member);
+    const violation = `group ${group}: the copy ${name} keeps the member ${member} from starting`;
+    this.#spies.report('copies of children checked', isDisplaced ? violation : undefined);
   }
 
   #onProposal(group: number, members: readonly string[]): void {

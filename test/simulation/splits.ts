@@ -9,7 +9,7 @@ const splitsMax = 8;
 const pollUs = 100_000;
 const pausesUs = [200_000, 1_000_000, 5_000_000] as const;
 /** Split points are chosen from this many equal parts of the key hash space. */
-const splitPointCount = 1_000;
+export const splitPointCount = 1_000;
 
 export interface SplitsOptions {
   readonly region: SimulatedRegion;

@@ -244,6 +244,12 @@ export class DutyWatch {
       const isStorage = state.group.storage.includes(state.group.id);
       const check = isStorage ? 'reads probed during a rebuild' : 'reads probed on log replicas';
       this.#report(check, replica, probeEventualReads(replica, applied));
+      if (state.phase === 'leader')
+        this.#report(
+          check,
+          replica,
+          probeConsistentReads(replica, `its items end at slot ${applied} of ${state.commit}`),
+        );
     }
     // A node with a full disk stops its ticks, because it could not elect a successor.
     const isTicking =
