@@ -193,7 +193,12 @@ export class GroupObligations {
     const { nodes } = this.#region.config;
     const staying = this.#current.members.filter((member) => member !== outgoing).map(hostOf);
     const zoneOf = zoneOfNode(nodes);
-    return nodes.filter(
+    const { storage } = this.#current;
+    // A log replica cannot lead, so it is no substitute for the only member that could take over.
+    const isLastStandby =
+      storage.length === 2 && this.#candidatesOf(this.#current).includes(outgoing);
+    const suitable = nodes.filter(({ role }) => role === 'storage' || !isLastStandby);
+    return suitable.filter(
       ({ id }) =>
         this.#outage.isManaged(id) && !staying.includes(id) && spread([...staying, id], zoneOf),
     );

@@ -7,7 +7,7 @@ import type { Until } from './events.ts';
 import { MemoryBound } from './memoryBound.ts';
 import { excuses, GroupObligations } from './obligations.ts';
 import type { Circumstances, Obligation } from './obligations.ts';
-import { readyLimitUs } from './readiness.ts';
+import { readyLimitUs, stallUs } from './readiness.ts';
 import { Settling } from './settling.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 import type { SimulatedClient } from './workload.ts';
@@ -23,12 +23,9 @@ const silentSourceUs = 20_000_000;
 /** How long the healer waits for a silent storage node, before it copies the items to another. */
 const returnUs = 120_000_000;
 
-/**
- * The time in which the healer must notice a gray failure: its stall timeout, and the pause between
- * two idle passes. They are not imported, because a slower healer would then loosen its own bound.
- */
-export const noticeUs = ({ config }: SimulatedRegion): number =>
-  1_000 * (Math.max(5_000, 5 * config.leaseMs) + 5_000);
+const idlePassUs = 5_000_000;
+/** The time in which the healer must notice a gray failure. */
+export const noticeUs = (region: SimulatedRegion): number => stallUs(region) + idlePassUs;
 
 function keyIn(client: SimulatedClient['client'], group: number): string {
   let key = 'probe';

@@ -8,6 +8,11 @@ import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 export const readyLimitUs = 30_000_000;
+/** The healer's stall timeout. It is not imported, because a wrong one would loosen its own bounds. */
+export const stallUs = ({ config }: SimulatedRegion): number =>
+  1_000 * Math.max(5_000, 5 * config.leaseMs);
+/** For this many stall timeouts, the healer moves no replica back to a node that had stalled. */
+const probationStalls = 3;
 /** Readiness is polled, because no event announces it. */
 const pollUs = 250_000;
 const notRunning = { reasons: ['the process is not running'], notes: [] };
@@ -31,11 +36,12 @@ export async function checkAllReady(
   region: SimulatedRegion,
   until: Until,
 ): Promise<string | undefined> {
+  const limitUs = readyLimitUs + probationStalls * stallUs(region);
   const unreadyMachines = (): Machine[] =>
     [...region.machines.values()].filter(({ ready }) => !ready);
   const wait = async (): Promise<void> => {
     for (
-      let remainingUs = readyLimitUs;
+      let remainingUs = limitUs;
       remainingUs > 0 && unreadyMachines().length > 0;
       remainingUs -= pollUs
     )
@@ -58,5 +64,5 @@ export async function checkAllReady(
     firstUnready.node && firstUnready.healthContext
       ? nodeHealth(firstUnready.node, firstUnready.healthContext)
       : notRunning;
-  return `not ready in ${readyLimitUs / 1e6} s: ${firstUnready.id}: ${[...reasons, ...notes].join('; ')}`;
+  return `not ready in ${limitUs / 1e6} s: ${firstUnready.id}: ${[...reasons, ...notes].join('; ')}`;
 }
