@@ -6,6 +6,7 @@
  * - A replica says that it hears the leader exactly if it had a heartbeat within the timeout.
  * - It asks its peers only after that timeout.
  * - It calls an election only if the leader has stepped down, or a majority hears no leader.
+ * - It campaigns only if it has the items.
  */
 import { sameBallot } from '../../../src/protocol/replication/ballot.ts';
 import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
@@ -34,10 +35,12 @@ export class DetectionDuty implements Duty {
     this.#replica = replica;
   }
 
-  onStep({ before, after }: TakenStep): undefined {
+  onStep({ action, before, after }: TakenStep): Violation {
     const hasSteppedDown = before.phase === 'leader' && after.phase !== 'leader';
     if (hasSteppedDown || before.epoch !== after.epoch)
       this.#heartbeat = this.#question = undefined;
+    const cannotLead = action === 'StartElection' && !this.#replica.hasItems;
+    return cannotLead ? 'campaigns, although it has no items to serve' : undefined;
   }
 
   beforeReceive(message: GroupMessage): void {
