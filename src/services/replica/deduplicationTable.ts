@@ -142,6 +142,14 @@ export class DeduplicationTable implements KnownCalls {
     return this.slotOf(gapToken) ?? 0;
   }
 
+  /**
+   * Whether the table must hold the token of a write in `slot`. It evicts its oldest tokens first,
+   * so that is certain if older ones remain.
+   */
+  covers(slot: number): boolean {
+    return slot > this.skippedThrough && this.tokensThrough(slot).length > 0;
+  }
+
   #markEvicted(tokensThrough: number): void {
     this.#evictedThrough = Math.max(this.#evictedThrough, tokensThrough);
   }
@@ -282,7 +290,10 @@ export class DeduplicationTable implements KnownCalls {
     return this.#encoded.encodeThrough(lastSlot);
   }
 
-  /** The tokens of the slots up to `lastSlot`, which have been or will soon be truncated. */
+  /**
+   * The tokens of the slots up to `lastSlot`, from which to restore a table. The first may be the
+   * marker of a gap, which belongs to no write.
+   */
   tokensThrough(lastSlot: number): TokenSlot[] {
     const found: TokenSlot[] = [];
     for (const entry of this.#tokenQueue) {

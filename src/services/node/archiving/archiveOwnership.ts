@@ -245,7 +245,5 @@ function isChosen(
   const { tokens: deduplicationTable } = calls;
   const knownSlot = deduplicationTable.slotOf(command.call);
   if (knownSlot !== undefined) return knownSlot === slot;
-  // The deduplication table evicts its oldest idempotency tokens first, so a missing token proves a
-  // mismatch only if older tokens remain.
-  return deduplicationTable.tokensThrough(slot).length > 0 ? false : undefined;
+  return deduplicationTable.covers(slot) ? false : undefined;
 }

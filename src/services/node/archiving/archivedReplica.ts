@@ -12,12 +12,12 @@ export interface ArchivedReplica {
   readonly serving: boolean;
   readonly state: { readonly phase: string; readonly commit: number; readonly log: CommandLog };
   /** Needed only if the log has evicted entries. */
-  readonly evictedLog?: Pick<EvictedLog, 'readAfter'>;
+  readonly evictedLog?: Pick<EvictedLog, 'readAfter' | 'bytesBetween'>;
   /**
    * The deduplication table, which maps the idempotency tokens of writes to their slots, even after
    * those slots were truncated.
    */
-  readonly calls?: { readonly tokens: Pick<DeduplicationTable, 'slotOf' | 'tokensThrough'> };
+  readonly calls?: { readonly tokens: Pick<DeduplicationTable, 'slotOf' | 'covers'> };
 }
 
 /** The overhead of an entry, in addition to its keys and values. */
@@ -85,7 +85,7 @@ export function estimateBacklogBytes(
   { archivedThrough, measuredThrough, backlogBytes }: ArchiveProgress,
   { state }: ArchivedReplica,
 ): number {
-  const backlogStartSlot = Math.max(archivedThrough ?? 0, state.log.base);
+  const backlogStartSlot = Math.max(archivedThrough ?? 0, state.log.truncated);
   return measuredThrough > backlogStartSlot
     ? (backlogBytes * (state.commit - backlogStartSlot)) / (measuredThrough - backlogStartSlot)
     : backlogBytes;

@@ -263,10 +263,10 @@ export class Archiver {
     return archivedThrough === undefined && base !== undefined && base === state.log.truncated;
   }
 
-  #isDue(progress: ArchiveProgress, { state }: ArchivedReplica, nowMs: number): boolean {
+  #isDue(progress: ArchiveProgress, replica: ArchivedReplica, nowMs: number): boolean {
     const wasIdle = progress.backlogBytes === 0 && progress.archivedThrough !== undefined;
     if (wasIdle) progress.backlogSinceMs = nowMs;
-    this.#measure(progress, state);
+    this.#measure(progress, replica);
     if (wasIdle && progress.backlogBytes === 0)
       return nowMs >= (progress.noopsDueMs ??= nowMs + noopAgeMs);
     const { targetBytes = segmentBytesTarget } = this.#options;
@@ -277,21 +277,27 @@ export class Archiver {
    * Measures again once a running job has archived everything measured so far, so that the pacer
    * knows the remaining backlog.
    */
-  #remeasure(progress: ArchiveProgress, { state }: ArchivedReplica): void {
+  #remeasure(progress: ArchiveProgress, replica: ArchivedReplica): void {
     const { isQueued: queued, archivedThrough, measuredThrough } = progress;
     if (
       !queued ||
       archivedThrough === undefined ||
       measuredThrough > archivedThrough ||
-      state.commit <= archivedThrough
+      replica.state.commit <= archivedThrough
     )
       return;
     progress.measuredThrough = archivedThrough;
     progress.backlogBytes = 0;
-    this.#measure(progress, state);
+    this.#measure(progress, replica);
   }
 
-  #measure(progress: ArchiveProgress, { commit, log }: ArchivedReplica['state']): void {
+  #measure(progress: ArchiveProgress, { state, evictedLog }: ArchivedReplica): void {
+    const { commit, log } = state;
+    const start = Math.max(progress.measuredThrough, log.truncated);
+    if (log.isEvicted(start + 1)) {
+      progress.backlogBytes += evictedLog!.bytesBetween(start, log.base);
+      progress.measuredThrough = log.base;
+    }
     for (let slot = Math.max(progress.measuredThrough, log.base) + 1; slot <= commit; slot += 1) {
       // A backlog that already fills a segment needs no further measuring.
       if (progress.backlogBytes >= segmentBytesTarget) break;

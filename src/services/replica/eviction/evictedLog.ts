@@ -77,6 +77,16 @@ export class EvictedLog {
     this.#chunks.push({ start: extended?.start ?? start, last, commandBytes, file });
   }
 
+  /** Estimates the encoded size of the slots in (afterSlot, lastSlot], without reading them. */
+  bytesBetween(afterSlot: number, lastSlot: number): number {
+    let bytes = 0;
+    for (const { start, last, file } of this.#chunks) {
+      const slotCount = Math.min(last, lastSlot) - Math.max(start, afterSlot);
+      if (slotCount > 0) bytes += (file.bytes * slotCount) / (last - start);
+    }
+    return Math.ceil(bytes);
+  }
+
   /** Returns the part of the log that follows `slot`, up to the end of one chunk. */
   async readAfter(slot: number): Promise<CommandLog> {
     const chunk = this.#chunks.find(({ start, last }) => start <= slot && slot < last);

@@ -14,6 +14,10 @@ import {
 } from '../../../../../src/services/node/archiving/archiveOwnership.ts';
 import { Archiver, segmentAgeMs } from '../../../../../src/services/node/archiving/archiver.ts';
 import type { ArchivedReplica } from '../../../../../src/services/node/archiving/archivedReplica.ts';
+import {
+  DeduplicationTable,
+  markGap,
+} from '../../../../../src/services/replica/deduplicationTable.ts';
 import { Archive } from '../../../../../src/storage/archive/archive.ts';
 import { diskStore } from '../../../../../src/storage/archive/objectStore.ts';
 import { ownerName } from '../../../../../src/storage/archive/archiveOwner.ts';
@@ -137,6 +141,23 @@ describe('an archive', () => {
     expect(await archive.lastSegmentSlot(1)).toBe(20);
   });
 
+  it.each([
+    ['accepts a leader that skipped its last write', 20, undefined],
+    [
+      'rejects a leader that lacks its last write, but skipped only earlier ones',
+      19,
+      'ForeignArchive',
+    ],
+  ])('%s', async (_, skippedThrough, errorName) => {
+    const { archive } = newArchive();
+    const log = logOf('a', 30);
+    await runArchiver(archive, 'one', { 1: leaderWith(log, 20) });
+    const tokens = new DeduplicationTable(markGap([], skippedThrough));
+    const leader = { ...leaderWith(log.truncate(20)), calls: { tokens } };
+    const { failure } = await runArchiver(archive, 'one', { 1: leader });
+    expect(failure?.name).toBe(errorName);
+  });
+
   it('reports that it belongs to another region before there is anything to archive', async () => {
     const { archive } = newArchive();
     await runArchiver(archive, 'one', { 1: leaderWith(logOf('a', 20)) });
@@ -184,11 +205,7 @@ describe('an archive without an owner record', () => {
       ['b19', false],
     ] as const) {
       const archive = await unownedArchive(log);
-      const slots = new Map<string, number>([[token, 20]]);
-      const tokens = {
-        slotOf: (call: string) => slots.get(call),
-        tokensThrough: () => [...slots].map(([call, slot]) => ({ token: call, slot })),
-      };
+      const tokens = new DeduplicationTable([{ token, slot: 20 }]);
       const truncated = CommandLog.of(longerLog.slice(21), 20);
       const leader = { ...leaderWith(truncated), calls: { tokens } };
       const { archivedSlots } = await runArchiver(archive, 'two', { 1: leader });

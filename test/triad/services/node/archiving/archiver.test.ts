@@ -15,6 +15,8 @@ import {
 } from '../../../../../src/services/node/archiving/archiver.ts';
 import type { ArchivedReplica } from '../../../../../src/services/node/archiving/archivedReplica.ts';
 import { readCommand } from '../../../../../src/services/replica/commandCodec.ts';
+import { EvictedLog } from '../../../../../src/services/replica/eviction/evictedLog.ts';
+import { ScratchFiles } from '../../../../../src/storage/scratchFiles.ts';
 import { Archive } from '../../../../../src/storage/archive/archive.ts';
 import { diskStore } from '../../../../../src/storage/archive/objectStore.ts';
 import type { ObjectStore } from '../../../../../src/storage/archive/objectStore.ts';
@@ -353,6 +355,21 @@ describe('the archiver', () => {
     await advanceAndSettle(segmentAgeMs);
     expect([archiver.lastArchivedSlotOf(1), archiver.lag]).toEqual([700, 0]);
     expect(clock.nowMs()).toBeLessThan(segmentAgeMs + 4 * backlogClearMs);
+  });
+
+  it('counts evicted entries in the size of the backlog, and in its pace', async () => {
+    const log = logOf(200, 64 << 10);
+    const evictedLog = new EvictedLog(
+      new ScratchFiles({ disk: memoryDisk(), hasSpace: () => true, onUnreadable: () => undefined }),
+    );
+    await evictedLog.write(log, 199);
+    const { archiver, clock, advanceAndSettle } = setUpArchiver(
+      new Map([[1, { ...leaderWith(log.evict(199)), evictedLog }]]),
+      diskStore(memoryDisk()),
+    );
+    await advanceAndSettle(500);
+    expect(archiver.lastArchivedSlotOf(1)).toBe(200);
+    expect(clock.nowMs()).toBeLessThan(2 * backlogClearMs);
   });
 
   it('skips its pauses while a caller waits for a group to be archived', async () => {
