@@ -145,7 +145,7 @@ export class StorageNode {
       admission: this.admission,
       checkClock: () => this.#checkClock(),
       whyFormatDisabled: (format) => this.handshakes.formats.whyNotWritable(format),
-      isBusy: () => this.#slowDisk.pendingAppends > appendBacklogMax,
+      isBusy: () => this.#isDiskBehind,
       whyNoWrites: (replica, nextConfiguration) =>
         whyNoWrites(this.entry.id, this.#groupDiskState(replica, nextConfiguration)),
       whyNoGrowth: (replica) => {
@@ -353,7 +353,6 @@ export class StorageNode {
   #createDeliverer(): DeliverMessage {
     this.#checkClock();
     const nowMs = this.#options.clock.nowMs();
-    const isDiskBehind = (): boolean => this.#slowDisk.pendingAppends > appendBacklogMax;
     return (group, message, node, round) => {
       if (group === admissionGroup) return this.admission.receive(message, node);
       if (this.#peerLogTracker?.shouldDeliver(node, group, message) === false) return;
@@ -370,7 +369,7 @@ export class StorageNode {
         this.#hosting?.strandedCopies.observe(group, message, node, nowMs);
       const shouldDeliver = this.#spaceWatch.isFull
         ? isHandledOnFullDisk(message, replica)
-        : !(appendsToLog(message) && isDiskBehind());
+        : !(appendsToLog(message) && this.#isDiskBehind);
       if (shouldDeliver) replica.receive(message, node, nowMs, round);
     };
   }
@@ -447,6 +446,11 @@ export class StorageNode {
 
   get #areItemsHung(): boolean {
     return (this.#storage?.commitWaitMs ?? 0) >= itemStallFactor * this.#stallMs;
+  }
+
+  /** Whether new entries would pile up. They stay in memory until both log and items are durable. */
+  get #isDiskBehind(): boolean {
+    return this.#slowDisk.pendingAppends > appendBacklogMax || this.#areItemsHung;
   }
 
   /** Whether the log or the item store has stopped completing writes. */

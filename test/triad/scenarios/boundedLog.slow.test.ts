@@ -2,7 +2,7 @@
  * A fault holds up truncation, and no control plane is there to remedy it. Memory must stay bounded,
  * and whoever was left behind must recover by itself.
  */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { NodeControlClient } from '../../../src/services/control/nodeControlClient.ts';
 import { commandSize } from '../../../src/services/replica/commandCodec.ts';
 import { unattendedCopyMs } from '../../../src/services/replica/copying/catchUp.ts';
@@ -195,6 +195,37 @@ describe('the log in memory', () => {
       await scene.expectRecovery();
     }));
 
+  it('stops growing on a follower whose item store alone hangs', () =>
+    withScene({}, async (scene) => {
+      const diskState = scene.region.machine(scene.laggard).state;
+      diskState.areItemsHung = true;
+      await scene.write(35, lightLoad);
+      const bytes = scene.bytesInMemory(scene.laggard);
+      await scene.write(5, lightLoad);
+      expect(scene.bytesInMemory(scene.laggard)).toBe(bytes);
+      diskState.areItemsHung = false;
+      await scene.expectRecovery();
+    }));
+
+  it('stops growing on the only storage member while its item store hangs', () =>
+    withScene({}, async (scene) => {
+      const leader = scene.replicaOn(scene.leader);
+      const { epoch, group } = leader.state;
+      expect(leader.reconfigure({ epoch, members: group.members, storage: [group.id] })).toBe(true);
+      await scene.seconds(4);
+      const diskState = scene.region.machine(scene.leader).state;
+      diskState.areItemsHung = true;
+      await scene.write(1, lightLoad);
+      await scene.seconds(35);
+      const bytes = scene.bytesInMemory(scene.leader);
+      const pendingWrites = scene.write(1, lightLoad);
+      await scene.seconds(2);
+      expect(scene.bytesInMemory(scene.leader)).toBe(bytes);
+      expect(leader.serving).toBe(true);
+      diskState.areItemsHung = false;
+      await pendingWrites;
+    }));
+
   it('stops growing on a future member that nobody attends to', () =>
     withScene({}, async (scene) => {
       await scene.buildOn('l1');
@@ -246,6 +277,33 @@ describe('a member that lacks evicted entries', () => {
       scene.lose(scene.leader);
       scene.lose(scene.follower);
       reconnect();
+      await scene.expectRecovery();
+    }));
+
+  it('does not send them back to a voter when it repeats an interrupted election', () =>
+    withScene(earlyEviction, async (scene) => {
+      await scene.replaceFollowerByLogReplica();
+      const reconnect = scene.isolateLaggard();
+      await scene.write(6, heavyLoad);
+      await scene.seconds(4);
+      scene.expectEvictedOn('l1');
+      scene.lose(scene.leader);
+      scene.lose(scene.follower);
+      const voter = scene.replicaOn('l1');
+      const { base } = voter.state.log;
+      const receive = voter.receive.bind(voter);
+      const joinStartByRound = new Map<number, number>();
+      const losingJoins = vi.spyOn(voter, 'receive').mockImplementation((message, ...rest) => {
+        if (message.type === 'join') joinStartByRound.set(message.ballot.round, message.start);
+        else receive(message, ...rest);
+      });
+      reconnect();
+      await scene.seconds(5);
+      scene.replicaOn(scene.laggard).campaign();
+      await scene.seconds(1);
+      expect(joinStartByRound.size).toBeGreaterThan(1);
+      expect([...joinStartByRound.values()].at(-1)).toBe(base);
+      losingJoins.mockRestore();
       await scene.expectRecovery();
     }));
 
