@@ -16,12 +16,12 @@ import { copyRecord, toLogEntry, durableCommitRecord } from './groupRecords.ts';
 import type { GroupRecord } from './groupRecords.ts';
 import { isStorageReplica } from './items.ts';
 import { defaultLimits } from './limits.ts';
-import type { ReplicaOptions } from './replicaOptions.ts';
+import type { ReplicaOptions, ReplicaStartOptions } from './replicaOptions.ts';
 import { TruncationFloor } from './truncationFloor.ts';
 import type { TruncationFloorOptions } from './truncationFloor.ts';
 
 export const createCallTracker = (
-  { items, nowMs, image, inherited, limits, trace }: ReplicaOptions,
+  { items, nowMs, image, inherited, limits, trace }: ReplicaStartOptions,
   context: Pick<CallTrackerOptions, 'state' | 'isOutOfService' | 'act'>,
 ): CallTracker =>
   new CallTracker({
@@ -55,11 +55,11 @@ export function createSnapshotSender(
 /** Creates the component that fetches missing log entries and items. */
 export const createCatchUp = (
   options: ReplicaOptions,
+  copiedEntries: readonly Command[],
   context: {
     readonly state: () => State;
     readonly act: RunAction;
     readonly tokens: DeduplicationTable;
-    readonly copied: readonly Command[];
     readonly persist: (records: readonly GroupRecord[]) => void;
   },
 ): CatchUp =>
@@ -68,7 +68,7 @@ export const createCatchUp = (
     nowMs: options.nowMs,
     sendTo: options.sendTo,
     nodeOf: options.nodeOf,
-    copiedEntries: context.copied,
+    copiedEntries,
     persistEntries: (startSlot, entries) => context.persist([copyRecord(startSlot, entries)]),
     restartLogAfter: (slot, from, tokens) => {
       context.tokens.skipTo(slot, tokens);
@@ -128,12 +128,12 @@ export function createTruncationFloor(
     act,
     retainAfter,
     ...context
-  }: Pick<TruncationFloorOptions, 'state' | 'leader' | 'items'> & {
+  }: Pick<TruncationFloorOptions, 'state' | 'leader' | 'items' | 'kept'> & {
     readonly act: RunAction;
     readonly retainAfter: () => number;
   },
 ): TruncationFloor {
-  const { number: groupNumber, nowMs, send, archived, log, trace, image, limits } = options;
+  const { number: groupNumber, nowMs, send, archived, log, trace, limits } = options;
   return new TruncationFloor({
     ...context,
     nowMs,
@@ -146,6 +146,5 @@ export function createTruncationFloor(
     truncate: (lastSlot) => act('Truncate', actions.Truncate, { through: lastSlot }),
     onDurableCommitAdvanced: (durableCommit) =>
       trace?.('Keep', { kept: durableCommit }, context.state(), context.state(), []),
-    kept: image?.kept ?? 0,
   });
 }

@@ -40,11 +40,6 @@ export interface ReplicaOptions {
   /** The group's initial membership. */
   readonly first: Configuration;
   /**
-   * The durable state recovered from the write-ahead log, or undefined for a replica that has never
-   * run.
-   */
-  readonly image: GroupImage | undefined;
-  /**
    * Whether this process has just created `image`, for a new group, instead of recovering it: see
    * src/protocol/birth.ts.
    */
@@ -108,6 +103,15 @@ export interface ReplicaOptions {
   readonly limits?: Limits;
 }
 
+/** Nothing may keep these after the start, or the image's log would never leave memory. */
+export interface ReplicaStartOptions extends ReplicaOptions {
+  /**
+   * The durable state recovered from the write-ahead log, or undefined for a replica that has never
+   * run.
+   */
+  readonly image: GroupImage | undefined;
+}
+
 /** Limits the snapshot copies of all groups on the node. */
 export interface CopySemaphores {
   readonly incoming: CopySemaphore;
@@ -129,7 +133,7 @@ export class ItemsLost extends Error {
 }
 
 type RecoveryOptions = Pick<
-  ReplicaOptions,
+  ReplicaStartOptions,
   | 'identity'
   | 'extraLeaseMs'
   | 'first'
