@@ -33,6 +33,8 @@ beforeAll(async () => {
     groups: 1,
     configOf: (role, config) => network.configOf(role, config),
   });
+  // With a free log host, the member would be replaced if the writes outlast the stall timeout.
+  await region.dev.halt('l1');
 });
 afterAll(async () => {
   await region.close();
@@ -54,7 +56,7 @@ describe('a member that is far behind', () => {
       const bulkWriter = new BulkWriter(region.client);
       const leader = await region.leaderOf(1);
       const isolated = role === 'leads' ? leader : nodes.find((node) => node !== leader)!;
-      for (const other of ['n1', 'n2', 'n3', 'l1'].filter((node) => node !== isolated)) {
+      for (const other of nodes.filter((node) => node !== isolated)) {
         network.cut(isolated, other);
         network.cut(other, isolated);
       }

@@ -2,7 +2,7 @@
 import { describe } from 'vitest';
 import { conformanceSuite } from '../../../../conformance/vitest.ts';
 import { hasJava } from '../../../toolkit/tlcPresent.ts';
-import { tokenReturn } from '../../bindings/tokenReturn.ts';
+import { tokenReturn } from './tokenReturnBinding.ts';
 
 describe.skipIf(!hasJava)('returned tokens', () => {
   conformanceSuite(tokenReturn, { mode: 'edges' });

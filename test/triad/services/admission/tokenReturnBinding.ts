@@ -4,11 +4,11 @@
  *
  * The binding plays the routers, which may return any amount at any time.
  */
-import { defineBinding } from '../../../conformance/project/binding/binding.ts';
-import { advance, grant, init } from '../../../src/protocol/globalAdmission.ts';
-import type { Server, Setup } from '../../../src/protocol/globalAdmission.ts';
-import { acceptReturn } from '../../../src/services/admission/tokenReturn.ts';
-import type { GrantRecord, ReturnMessage } from '../../../src/services/admission/tokenReturn.ts';
+import { defineBinding } from '../../../../conformance/project/binding/binding.ts';
+import { advance, grant, init } from '../../../../src/protocol/globalAdmission.ts';
+import type { Server, Setup } from '../../../../src/protocol/globalAdmission.ts';
+import { acceptReturn } from '../../../../src/services/admission/tokenReturn.ts';
+import type { GrantRecord, ReturnMessage } from '../../../../src/services/admission/tokenReturn.ts';
 
 interface System {
   readonly setup: Setup;
