@@ -43,7 +43,8 @@ describe.each<[string, (slot: number) => Request['op']]>([
   ])('%s', (_, isRebuilt, expectedDamagedGroups) =>
     withRegionFixture(async (fixture) => {
       await fixture.region.clientOn('c0', 10_000).client.put('k', 'v');
-      await fixture.seconds(1);
+      // The region's own range reads come at whole seconds, and must not be the one that is blocked.
+      await fixture.seconds(1.4);
       const node = fixture.region.machine('n1').node!;
       const { commit, group } = node.replicas.get(1)!.state;
       const [send, failRead] = [createSender(fixture), blockNextRead()];
