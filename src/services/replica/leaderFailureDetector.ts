@@ -60,7 +60,7 @@ export class LeaderFailureDetector {
   readonly #startElection: () => void;
   readonly #voteDelaysLeader: (nowMs: number) => boolean;
   readonly #startedMs: number;
-  #hasAbstained = false;
+  #ignoredCandidates: readonly string[] = [];
   #detectorConfig: Setup;
   /** The detector's state. Its `left` is the time remaining until the leader is suspected. */
   #state: Follower;
@@ -257,12 +257,12 @@ export class LeaderFailureDetector {
 
   /**
    * Whether to ignore a candidate's prepare message, because this replica's vote would delay the
-   * new leader. This happens at most once, and is harmless: a candidate that needs this vote
-   * campaigns again, and one that has won sends the prepare again.
+   * new leader. Two may campaign at once, so this happens at most once for each. It is harmless: a
+   * candidate that needs this vote campaigns again, and one that has won sends the prepare again.
    */
-  shouldAbstain(nowMs: number): boolean {
-    if (this.#hasAbstained || !this.#voteDelaysLeader(nowMs)) return false;
-    this.#hasAbstained = true;
+  shouldAbstain(candidate: string, nowMs: number): boolean {
+    if (this.#ignoredCandidates.includes(candidate) || !this.#voteDelaysLeader(nowMs)) return false;
+    this.#ignoredCandidates = [...this.#ignoredCandidates, candidate];
     this.deferToCandidate(nowMs);
     return true;
   }

@@ -199,10 +199,11 @@ describe('a restarted leader whose vote would delay the next leader', () => {
   }
   const afterOthersMs = timeouts.suspectMs + timeouts.retryMs;
 
-  it('abstains from one election, but not from a second', () => {
+  it('abstains from one election of each candidate, but not from a second', () => {
     const { detector } = createRestartedDetector('a', true);
-    expect([detector.shouldAbstain(1), detector.shouldAbstain(2)]).toEqual([true, false]);
-    expect(createRestartedDetector('a', false).detector.shouldAbstain(1)).toBe(false);
+    const abstentions = ['b', 'c', 'b', 'c'].map((each) => detector.shouldAbstain(each, 1));
+    expect(abstentions).toEqual([true, true, false, false]);
+    expect(createRestartedDetector('a', false).detector.shouldAbstain('b', 1)).toBe(false);
   });
 
   it.each([
