@@ -7,12 +7,15 @@ import { grayKinds } from './lastingFaults.ts';
 import type { LastingKind } from './lastingFaults.ts';
 import {
   cutPattern,
+  endAllFaults,
   endOldestFault,
   fail,
+  failAmidChange,
   flap,
   handOvers,
   hangFollowersItems,
   linger,
+  pauseClients,
   promoteLogHosts,
   rebuild,
   split,
@@ -63,16 +66,28 @@ function grayRun(shape: Shape, stages: NonNullable<Variant['stages']>): Variant 
 export const grayVariants: Readonly<Record<string, Variant>> = {
   'gray-links': grayRun({ groups: 2 }, () => [
     [rebuild(handOvers)],
-    [fail('oneWayCut', 'follower')],
+    [pauseClients, fail('oneWayCut', 'follower')],
     [hangFollowersItems],
   ]),
   'gray-hosts': grayRun({ logHosts: 2 }, () => [
     [fail('cutFromPeers', 'free'), fail('cutFromPeers', 'leader')],
     [promoteLogHosts],
   ]),
-  'gray-copies': grayRun({ logHosts: 2 }, () => [
-    [fail('diskHung', 'free'), fail('linkCut', 'free'), fail('nodeDown', 'follower')],
-  ]),
+  'gray-copies': {
+    ...grayRun({ logHosts: 2 }, () => [
+      [
+        fail('nodeDown', 'spare'),
+        fail('diskHung', 'free'),
+        fail('linkCut', 'free'),
+        fail('nodeDown', 'follower'),
+      ],
+      // Only the follower stays down. Once the healer stops waiting, the spare node must get the items.
+      [pauseClients, endOldestFault, endOldestFault, endOldestFault],
+      [endAllFaults],
+      [fail('nodeDown', 'follower'), failAmidChange('nodeDown')],
+    ]),
+    hasSpareNode: true,
+  },
   'gray-sources': grayRun({}, () => [
     [withholdLeadersItems, wipe],
     [endOldestFault, fail('cutFromControl', 'follower')],
@@ -120,6 +135,14 @@ function* enumerateGrayCells(): Generator<[string, Variant]> {
         });
         yield [`gray-${kind}-${event}-${logHosts}`, { ...run, splits }];
       }
+  // Only a write shows that a disk hangs.
+  for (const kind of grayKinds.filter((each) => each !== 'diskHung'))
+    yield [
+      `gray-${kind}-idle-1`,
+      grayRun({}, (random) => [[pauseClients, fail(kind, 'follower')], secondFailure(random)]),
+    ];
+  // Without a free node, the follower remains a member, and the leader goes on sending it entries.
+  yield ['gray-itemsHung-writing-0', grayRun({ logHosts: 0 }, () => [[hangFollowersItems]])];
 }
 
 /** Each crosses a gray fault, an event and a number of log hosts, as in `gray-diskHung-splitting-0`. */

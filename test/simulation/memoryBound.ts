@@ -5,16 +5,22 @@
 import { defaultMemoryLimits } from '../../src/services/replica/limits.ts';
 import type { Replica } from '../../src/services/replica/replica.ts';
 import type { Circumstances } from './obligations.ts';
+import { stallUs } from './readiness.ts';
 
 /** The latest entries, which a replica may keep for any time. */
 const recentSlots = 8;
 /** For ticks, syncs and the drift of a clock. */
 const marginMs = 2_000;
+/** After this many stall timeouts, a node must have noticed that its item store hangs. */
+const hungItemsStalls = 3;
 
 export class MemoryBound {
   checkCount = 0;
+  /** The numbers of checks that were skipped, by reason. */
+  readonly excused: Record<string, number> = {};
   readonly #circumstances: Circumstances;
   readonly #periodUs: number;
+  readonly #hungItemsNoticedUs: number;
   #periodEndUs: number;
   /** Each replica's progress at the end of the last period. */
   readonly #earlier = new Map<Replica, { readonly commit: number; readonly length: number }>();
@@ -29,6 +35,17 @@ export class MemoryBound {
     this.#periodUs =
       1_000 * (Math.max(evictAfterMs, hungSyncMs) + 2 * floorMs + commitMs + marginMs);
     this.#periodEndUs = events.nowUs + this.#periodUs;
+    this.#hungItemsNoticedUs =
+      events.nowUs +
+      hungItemsStalls * stallUs(circumstances.region) +
+      1_000 * (commitMs + marginMs);
+  }
+
+  /** Whether a node whose item store hangs has yet to be watched for a whole period. */
+  get needsMoreTime(): boolean {
+    const machines = [...this.#circumstances.region.machines.values()];
+    if (!machines.some(({ state }) => state.areItemsHung)) return false;
+    return this.#periodEndUs < this.#hungItemsNoticedUs + 2 * this.#periodUs;
   }
 
   /** Call this often. Returns the violation, if any. */
@@ -37,17 +54,27 @@ export class MemoryBound {
     if (events.nowUs < this.#periodEndUs) return undefined;
     this.#periodEndUs = events.nowUs + this.#periodUs;
     for (const { id, isRunning, node, state } of machines.values()) {
-      // A replica evicts only the entries that its item store has made durable.
-      if (!isRunning || node === undefined || state.areItemsHung) continue;
+      if (!isRunning || node === undefined) continue;
       for (const replica of node.replicas.values()) {
-        const { group, commit, log, epoch } = replica.stateWithoutLeases;
+        const { group, commit, log } = replica.stateWithoutLeases;
         if (this.#hasGrown(id, replica))
           return `a log grows in memory: ${group.id} of group ${replica.group} holds the slots ${log.base + 1} to ${log.length}`;
-        // A replica that rebuilds its items has yet to apply its log.
-        if (epoch > 0 && replica.itemRebuild === undefined)
-          this.#earlier.set(replica, { commit, length: log.length });
+        const excuse = this.#excuseFor(replica, state.areItemsHung);
+        if (excuse === undefined) this.#earlier.set(replica, { commit, length: log.length });
+        else this.excused[excuse] = (this.excused[excuse] ?? 0) + 1;
       }
     }
+    return undefined;
+  }
+
+  /** A replica evicts only the entries that it has applied, and that its item store has made durable. */
+  #excuseFor(replica: Replica, areItemsHung: boolean): string | undefined {
+    if (replica.stateWithoutLeases.epoch === 0)
+      return 'checks of memory where the replica is not yet a member';
+    if (replica.itemRebuild !== undefined)
+      return 'checks of memory where the replica rebuilds its items';
+    if (areItemsHung && this.#circumstances.region.events.nowUs < this.#hungItemsNoticedUs)
+      return 'checks of memory where the node may not have noticed that its item store hangs';
     return undefined;
   }
 

@@ -37,7 +37,7 @@ export class Outage {
   }
 
   endAll(): void {
-    for (const fault of this.#faults.splice(0)) fault.end();
+    while (this.#faults.length > 0) this.endOldest();
   }
 
   get description(): string {

@@ -49,6 +49,7 @@ export class OutageChecks {
       for (const step of stage) await step({ ...options, random, excuse });
       region.log(`progress is required while ${outage.description}`);
       canAllServe = await this.#requireProgress({ ...options, isStaged: stages !== undefined });
+      options.workload.isPaused = false;
       if (this.failure !== undefined) return;
     }
     if (soleSource === undefined || !random.chance(soleSource.fraction)) return;

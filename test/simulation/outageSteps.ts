@@ -12,6 +12,7 @@ import type { Direction } from './outage.ts';
 import { noticeUs } from './progress.ts';
 import type { ProgressOptions } from './progress.ts';
 import type { SeededRandom } from './seededRandom.ts';
+import { spareNode } from './simulatedRegion.ts';
 import { withholdSnapshots } from './soleSource.ts';
 import { splitAtRandom, splitPointCount } from './splits.ts';
 import { keysTable } from './tableBackedKeys.ts';
@@ -62,6 +63,8 @@ const targets = {
   /** The first free node, which is the one that the healer tries first. */
   free: (context) =>
     liveNodes(context).find((node) => !nodesOfFirstGroup(context, 'members').includes(node)),
+  /** Needs the option `hasSpareNode`. */
+  spare: () => spareNode,
 } satisfies Record<string, (context: StepContext) => string | undefined>;
 
 export type Target = keyof typeof targets;
@@ -73,6 +76,32 @@ export function fail(kind: LastingKind, target: Target): Step {
     const node = targets[target](context);
     if (node === undefined) context.excuse(noTarget);
     else outage.add(lastingFaults[kind](region, node, random));
+  };
+}
+
+/**
+ * The first group's leader fails during its next membership change. By then the new member has
+ * entered the new epoch, but the others have not heard that the change was chosen.
+ */
+export function failAmidChange(kind: LastingKind): Step {
+  return async (context) => {
+    const { region, outage, random, until, groups, excuse } = context;
+    const epoch = groups()[0]!.epochs.length;
+    const hasEntered = (node: string): boolean =>
+      (region.machine(node).replica(1)?.stateWithoutLeases.epoch ?? 0) > epoch;
+    const members = nodesOfFirstGroup(context, 'members');
+    await until(lingerUs, () => members.some(hasEntered));
+    const leader = members.find(hasEntered);
+    if (leader === undefined) return excuse('faults during a membership change that never came');
+
+    const others = members.filter((node) => node !== leader);
+    const cuts = others.map((node): Direction => [leader, node]);
+    outage.add(cutDirections(region, `${leader} cannot send to ${others.join(', ')}`, cuts));
+    const freeNodes = region.hosts.filter((node) => !members.includes(node));
+    await until(noticeUs(region), () => freeNodes.some(hasEntered));
+    if (others.some(hasEntered) || !freeNodes.some(hasEntered))
+      excuse('faults that missed the moment at which only the new member knew of a change');
+    outage.add(lastingFaults[kind](region, leader, random));
   };
 }
 
@@ -103,7 +132,6 @@ export const hangFollowersItems: Step = (context) => {
   state.areItemsHung = true;
   const end = (): void => void (state.areItemsHung = false);
   context.outage.add(asGray({ description: `the item store of ${node} hangs`, hung: node, end }));
-  context.excuse('checks of memory on a node whose item store hangs');
 };
 
 /**
@@ -131,6 +159,16 @@ export function flap(kind: LastingKind): Step {
 }
 
 export const endOldestFault: Step = ({ outage }) => outage.endOldest();
+export const endAllFaults: Step = ({ outage }) => outage.endAll();
+
+/**
+ * Nobody writes until the stage has made its progress. The members first catch up, so that no lag
+ * reveals a later fault.
+ */
+export const pauseClients: Step = (context) => {
+  context.workload.isPaused = true;
+  return context.until(2 * leaseUsOf(context));
+};
 
 /** Lets every timeout expire, so that the control plane does whatever it has postponed. */
 export const linger: Step = ({ until }) => until(lingerUs);

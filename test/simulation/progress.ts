@@ -10,7 +10,7 @@ import type { Circumstances, Obligation } from './obligations.ts';
 import { readyLimitUs, stallUs } from './readiness.ts';
 import { Settling } from './settling.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
-import type { SimulatedClient } from './workload.ts';
+import type { SimulatedClient, Workload } from './workload.ts';
 
 const pollUs = 100_000;
 const writePauseUs = 300_000;
@@ -66,6 +66,7 @@ async function probe({ client, proc }: SimulatedClient, group: number): Promise<
 
 export interface ProgressOptions extends Circumstances {
   readonly until: Until;
+  readonly workload: Pick<Workload, 'isPaused'>;
   readonly groups: () => readonly ChosenGroup[];
   /** The run has only lasting faults, and time to spare. It also checks truncation, memory and settling. */
   readonly isStaged?: boolean;
@@ -121,7 +122,7 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
   const { events, hosts } = region;
   const prober = region.clientOn('prober', probeTimeoutMs);
   // Only writes make a log grow, and show that a disk hangs.
-  if (outage.isGray) void writeSteadily(prober, 1);
+  if (outage.isGray && !options.workload.isPaused) void writeSteadily(prober, 1);
   const memory = new MemoryBound(options);
   const watchedGroups = new Map<number, Watched>();
   // A leader that is cut off answers reads until its lease ends, which is no sign of progress.
@@ -165,7 +166,7 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
     );
     const isQuiet = events.nowUs - lastChangeUs >= quietUs;
     const isWaiting = open !== undefined || isStarting ? leftUs > 0 : !isQuiet && leftUs > -quietUs;
-    if (isWaiting && harm === undefined) continue;
+    if ((isWaiting || (isStaged && memory.needsMoreTime)) && harm === undefined) continue;
     prober.proc.exit(true);
     const suffix = withholding === undefined ? '' : ', with one source of items';
     const overdue = open?.failure ?? (isQuiet ? undefined : 'healing does not settle');
@@ -173,7 +174,12 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
     const failure = problem && `${problem}, while ${outage.description}${suffix}`;
     const { met, excused } = tally(obligations, suffix);
     const memoryChecks = { 'checks of memory during an outage': memory.checkCount };
-    return { failure, canAllServe, met: { ...met, ...memoryChecks }, excused };
+    return {
+      failure,
+      canAllServe,
+      met: { ...met, ...memoryChecks },
+      excused: { ...excused, ...memory.excused },
+    };
   }
 }
 

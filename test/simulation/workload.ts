@@ -61,6 +61,8 @@ export class Workload {
   readonly history: Operation[] = [];
   /** The first violation that a client has observed. */
   failure: string | undefined;
+  /** While this is set, the clients of `run` start no calls. */
+  isPaused = false;
   readonly #options: WorkloadOptions;
   /** For each unique value, the time at which its writer times out. */
   readonly #deadlinesUs = new Map<string, number>();
@@ -142,6 +144,7 @@ export class Workload {
     for (let round = 0; ; round += 1) {
       await proc.wait(1 + random.exponential(thinkTimeUs));
       if (this.#isStopped) break;
+      if (this.isPaused) continue;
       const caller = `${name}.${round}`;
       const key = random.pick(keys);
       const roll = random.below(10);
