@@ -5,14 +5,7 @@
  *
  * Invariants: A name identifies its node, and is never reused.
  */
-import { randomBytes } from '../../platform/random.ts';
 import type { GroupConfig } from './regionConfig.ts';
-
-const suffixRandomBytes = 6;
-
-export function newReplicaName(node: string): string {
-  return `${node}-${randomBytes(suffixRandomBytes).toString('hex')}`;
-}
 
 const nodeFromName = (replica: string): string =>
   replica.slice(0, Math.max(0, replica.lastIndexOf('-')));

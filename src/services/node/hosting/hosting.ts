@@ -43,12 +43,8 @@ import type { CreateRequest } from './knownGroups.ts';
 import { Replica } from '../../replica/replica.ts';
 import { ItemsLost } from '../../replica/replicaOptions.ts';
 import type { CopySemaphores } from '../../replica/replicaOptions.ts';
-import {
-  newReplicaName,
-  createNodeLookup,
-  groupFromMembers,
-  replicaNameOn,
-} from '../../region/replicaNames.ts';
+import { createNodeLookup, groupFromMembers, replicaNameOn } from '../../region/replicaNames.ts';
+import { newReplicaName } from '../../region/newReplicaName.ts';
 import type { RebuildFromItems } from '../../requests/requestCodec.ts';
 import { copyItemsFromArchive } from '../archiving/itemsFromArchive.ts';
 import type { OwnedArchive } from '../archiving/itemsFromArchive.ts';

@@ -16,7 +16,8 @@ import type { GroupStatus } from '../../../../../src/services/node/status/nodeSt
 import { buildHandshakeInfo } from '../../../../../src/services/region/handshakeInfo.ts';
 import { restartGraceMs } from '../../../../../src/services/replica/copying/logRetention.ts';
 import type { LogMode } from '../../../../../src/storage/log/log.ts';
-import { newReplicaName, nodeOf } from '../../../../../src/services/region/replicaNames.ts';
+import { newReplicaName } from '../../../../../src/services/region/newReplicaName.ts';
+import { nodeOf } from '../../../../../src/services/region/replicaNames.ts';
 
 const failureTimeoutMs = 1_000;
 const host = '127.0.0.1';
