@@ -13,12 +13,9 @@ import type { RunContext } from '../../project/tasks/runContext.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { environmentHash } from '../../project/config/environmentHash.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
-import { conclude } from '../../base/verdict/conclude.ts';
-import { checksOf, plainVerdict, verdictWord } from '../../report/outcomes/protocolChecks.ts';
 import { originOf } from '../../report/outcomes/failureOrigin.ts';
 import { betterSample } from '../../checks/linearize/historyView.ts';
-import { formatSeconds } from '../../report/text/columns.ts';
-import { makeProgress, type ProgressSink } from '../../report/text/progress.ts';
+import type { ProgressSink } from '../../report/text/progress.ts';
 import { confirmedCounterexamples } from '../../report/outcomes/proveOutcome.ts';
 import type { BehaviourView, ReportAttachments } from '../../report/views/reportPage.ts';
 import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
@@ -31,7 +28,7 @@ import { keepParser } from '../../tla/tlc/resident/residentParser.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { plan } from './plan.ts';
 import { openPool } from './pool.ts';
-import { judgeRunCode, taskFindings } from './runFindings.ts';
+import { judgeRunCode } from './runFindings.ts';
 import { schedule } from './schedule.ts';
 import { summarize, type SummaryInput } from './summary.ts';
 import {
@@ -45,6 +42,7 @@ import {
 import { writeCounts } from '../../project/config/writeCounts.ts';
 import { readGuardRecord } from './guardRecord.ts';
 import { judgeGuards } from './idleGuards.ts';
+import { makeVerifyProgress } from './verifyProgress.ts';
 
 /** Options for {@link verify}. Most correspond to flags of `bisim verify`. */
 export interface VerifyOptions {
@@ -217,35 +215,31 @@ async function runAll(
   context: RunContext,
   options: VerifyOptions,
 ): Promise<Pick<SummaryInput, 'results' | 'skipped' | 'omitted' | 'times'>> {
-  const { tasks, skipped, omitted } = plan(project, {
-    ...options,
-    java: context.tlc !== undefined,
-  });
-  const { progress: sink, environment, signal } = options;
-  const progress = makeProgress({ sink, environment, total: tasks.length, hasHeartbeat: true });
+  const planned = plan(project, { ...options, java: context.tlc !== undefined });
+  const { tasks, skipped, omitted } = planned;
+  const { signal } = options;
+  const progress = makeVerifyProgress({ project, titles, planned, options });
   const pool = await openPool(context, Math.min(project.parallel, tasks.length || 1), signal);
   const results: TaskResult[] = [];
   const times: VerifyReport['tasks'] = [];
   const runOne = async (task: Task): Promise<void> => {
     const directory = directoryOf(task);
-    const heading = headingOf(task, titles);
-    progress.started(task.name);
+    progress.started(task);
     const startMs = performance.now();
     const result =
       resultIfModelFailed(task, results) ??
       // A task that fails still has a result, so that the others continue.
       (await pool
         .run(withCoverage(task, results, project), {
-          detail: (text) => progress.detail(task.name, text),
-          warn: (text) => progress.note(`warning: ${text}`, heading),
+          detail: (text) => progress.detail(task, text),
+          warn: (text) => progress.warn(task, text),
         })
         .then((done) => (context.record ? recordCounts(task, done, project) : done))
         .catch((error: unknown) => errorResult(task, error)));
     results.push({ ...result, directory });
     const seconds = Math.round(performance.now() - startMs) / 1_000;
     times.push({ name: task.name, seconds });
-    const line = progressLine(result, options.gaps ?? project.gaps);
-    progress.finished(task.name, `${line} (${formatSeconds(seconds)} s)`, heading);
+    progress.finished(task, result, seconds);
   };
   try {
     await schedule(tasks, project.parallel, runOne, signal);
@@ -256,29 +250,12 @@ async function runAll(
   return { results, skipped, omitted, times };
 }
 
-/** A check that found no failure is still inconclusive if the policy rejects one of its gaps. */
-function progressLine(result: TaskResult, policy: GapPolicy | undefined): string {
-  const [own = ''] = checksOf(result).map(verdictWord);
-  const verdict = own === 'ok' ? conclude(taskFindings(result), policy).verdict : own;
-  return [plainVerdict(verdict), result.line].filter((part) => part !== '').join(', ');
-}
-
 /** Only the main thread writes models.json, which the models of a directory share. */
 function recordCounts(task: Task, result: TaskResult, { root }: Project): TaskResult {
   const counts = result.models[0]?.changedCounts;
   if (counts && task.kind === 'model')
     writeCounts(join(root, task.model.specDirectory, 'models.json'), task.model.row.cfg, counts);
   return result;
-}
-
-/** If any directory has a title, every task needs a heading, or it would seem to belong to that one. */
-function headingOf(task: Task, titles: ReadonlyMap<string, string>): string | undefined {
-  if (titles.size === 0) return undefined;
-  const directory = directoryOf(task);
-  if (directory === undefined)
-    return task.kind === 'cluster' ? 'Checking clusters' : 'Checking that Bisim detects errors';
-  const title = titles.get(directory);
-  return `Checking ${directory || '.'}${title === undefined ? '' : `: ${title}`}`;
 }
 
 function withCoverage(task: Task, results: readonly TaskResult[], whole: Project): Task {
