@@ -166,11 +166,11 @@ function withoutUnreachedActions(findings: Findings, models: readonly ModelRepor
 
 function actionFindings(run: Run): Part[] {
   const { models, project, tier, complete, skipped } = run;
-  const isIncomplete = models.some(
+  const unfinished = models.filter(
     ({ verdict, mode }) =>
       verdict === 'error' || verdict === 'unknown' || (verdict === 'skipped' && mode === 'check'),
   );
-  if (isIncomplete) return [];
+  const judged = models.filter(({ room }) => !unfinished.some((each) => each.room === room));
   const unselected = skipped.filter(({ cause }) => cause === 'only' || cause === 'shard');
   const partOf = ({ specDirectory: subject, action: name, text }: UnreachedAction): Part => {
     const isLeftToOthers = project.models.some(
@@ -186,7 +186,7 @@ function actionFindings(run: Run): Part[] {
     const accepted = isLeftToOthers ? 'left to the models that were not selected' : undefined;
     return { claims: [], gaps: [gap('unchecked-action', text, { subject, name, accepted })] };
   };
-  return unreachedActions(models, project, tier).map(partOf);
+  return unreachedActions(judged, project, tier).map(partOf);
 }
 
 function mutantFindings(mutant: MutantReport, run: Run): Findings {
