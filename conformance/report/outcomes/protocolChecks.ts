@@ -47,7 +47,7 @@ export function checksByDirectory(report: VerifyReport): ProtocolChecks[] {
   });
 }
 
-export function titleOf({ titles = {} }: VerifyReport, directory: string): string {
+export function titleOf({ titles = {} }: Pick<VerifyReport, 'titles'>, directory: string): string {
   return Object.hasOwn(titles, directory) ? titles[directory]! : directory || '.';
 }
 

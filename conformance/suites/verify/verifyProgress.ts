@@ -1,22 +1,34 @@
 /** What `verify` prints while its tasks run. */
+import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { Project } from '../../project/config/project.ts';
 import { checksOf, plainVerdict, verdictWord } from '../../report/outcomes/protocolChecks.ts';
+import type { OmittedTier } from '../../report/schemas/verifyReport.ts';
 import { formatSeconds } from '../../report/text/columns.ts';
-import { makeProgress, type ProgressOptions } from '../../report/text/progress.ts';
+import {
+  makeProgress,
+  type ProgressOptions,
+  type WeightedTask,
+} from '../../report/text/progress.ts';
+import { EarlyVerdicts, type EarlyVerdict } from './earlyVerdicts.ts';
 import type { Plan } from './plan.ts';
 import { taskFindings } from './runFindings.ts';
-import { directoryOf, type Task, type TaskResult } from './task.ts';
+import type { Task, TaskResult } from './task.ts';
 
 export interface VerifyProgressInput {
   readonly project: Project;
   /** Keyed by spec directory. */
   readonly titles: ReadonlyMap<string, string>;
-  readonly planned: Plan;
+  readonly planned: Plan & { readonly omitted: OmittedTier[] };
   readonly options: {
     readonly progress: ProgressOptions['sink'];
     readonly environment: ProgressOptions['environment'];
+    readonly signal: AbortSignal;
+    readonly tier: TierSelection;
+    readonly only?: string;
+    readonly shard?: Shard | undefined;
     readonly gaps?: GapPolicy | undefined;
   };
 }
@@ -27,22 +39,49 @@ export interface VerifyProgress {
   detail(task: Task, text: string): void;
   warn(task: Task, text: string): void;
   finished(task: Task, result: TaskResult, seconds: number): void;
+  /** Replaces `finished` for a task that turned out to have nothing to do. */
+  dropped(task: Task, result: TaskResult): void;
   end(): void;
 }
 
 export function makeVerifyProgress(input: VerifyProgressInput): VerifyProgress {
   const { project, titles, planned, options } = input;
-  const { progress: sink, environment } = options;
-  const total = planned.tasks.length;
-  const progress = makeProgress({ sink, environment, total, hasHeartbeat: true });
+  const { progress: sink, environment, signal, tier, shard } = options;
+  const { tasks, skipped, omitted } = planned;
+  const policy = options.gaps ?? project.gaps;
+  const complete = options.only === undefined;
+  const verdicts = new EarlyVerdicts(
+    { project, titles, skipped, omitted, tier, shard, policy, complete },
+    tasks.map(({ task }) => task),
+  );
+  const shown = new Map<Task, WeightedTask>();
+  let totalWeight = 0;
+  for (const { task, seconds: weight = 1 } of tasks) {
+    shown.set(task, { name: task.name, group: verdicts.protocolOf(task), weight });
+    totalWeight += weight;
+  }
+  const total = tasks.length;
+  const progress = makeProgress({ sink, environment, total, totalWeight, hasHeartbeat: true });
+  const printVerdicts = (task: Task, result: TaskResult): void => {
+    if (signal.aborted) return;
+    for (const verdict of verdicts.add(task, result))
+      progress.note(verdictLine(verdict), { isBold: true });
+  };
   return {
-    started: (task) => progress.started(task.name),
-    detail: (task, text) => progress.detail(task.name, text),
-    warn: (task, text) => progress.note(`warning: ${text}`, headingOf(task, titles)),
+    started: (task) => progress.started(shown.get(task)!),
+    detail: (task, text) => progress.detail(shown.get(task)!, text),
+    warn(task, text) {
+      const protocol = verdicts.protocolOf(task);
+      progress.note(`warning: ${protocol === undefined ? '' : `${protocol}: `}${text}`);
+    },
     finished(task, result, seconds) {
-      const line = progressLine(result, options.gaps ?? project.gaps);
-      const text = `${line} (${formatSeconds(seconds)} s)`;
-      progress.finished(task.name, text, headingOf(task, titles));
+      const text = `${progressLine(result, policy)} (${formatSeconds(seconds)} s)`;
+      progress.finished(shown.get(task)!, text);
+      printVerdicts(task, result);
+    },
+    dropped(task, result) {
+      progress.dropped(shown.get(task)!);
+      printVerdicts(task, result);
     },
     end: () => progress.end(),
   };
@@ -55,12 +94,7 @@ function progressLine(result: TaskResult, policy: GapPolicy | undefined): string
   return [plainVerdict(verdict), result.line].filter((part) => part !== '').join(', ');
 }
 
-/** If any directory has a title, every task needs a heading, or it would seem to belong to that one. */
-function headingOf(task: Task, titles: ReadonlyMap<string, string>): string | undefined {
-  if (titles.size === 0) return undefined;
-  const directory = directoryOf(task);
-  if (directory === undefined)
-    return task.kind === 'cluster' ? 'Checking clusters' : 'Checking that Bisim detects errors';
-  const title = titles.get(directory);
-  return `Checking ${directory || '.'}${title === undefined ? '' : `: ${title}`}`;
+function verdictLine({ title, row, previous }: EarlyVerdict): string {
+  const change = previous === undefined ? '' : ` (was ${plainVerdict(previous)})`;
+  return `Verdict so far for ${title}: ${plainVerdict(row.verdict)}${change}`;
 }

@@ -18,7 +18,8 @@ import { proveWithStoredHints } from '../../../checks/prove/storedHints.ts';
 import { suggest } from '../../../checks/prove/suggest/suggest.ts';
 import { originOf } from '../../../report/outcomes/failureOrigin.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
-import { clearLine, isLive } from '../../../report/text/progress.ts';
+import { openLiveArea } from '../../../report/text/liveArea.ts';
+import { isLive } from '../../../report/text/progress.ts';
 import { proveOutcome } from '../../../report/outcomes/proveOutcome.ts';
 import { withDeadline } from '../../../base/limits/deadline.ts';
 import { defaultLimits } from '../../../base/limits/limits.ts';
@@ -147,12 +148,13 @@ interface ProveProgress {
 
 /** Shows progress as one live line on a terminal, and as a plain line every ten seconds elsewhere. */
 function proveProgress({ progress: sink, environment }: CommandContext): ProveProgress {
-  const isLiveTerminal = isLive({ sink, environment });
+  const area = isLive({ sink, environment }) ? openLiveArea(sink) : undefined;
   let line = 'reading the spec';
   const draw = (): void => {
-    sink.write(isLiveTerminal ? clearLine + line.slice(0, (sink.columns || 80) - 1) : `${line}\n`);
+    if (area) area.draw([line]);
+    else sink.write(`${line}\n`);
   };
-  const timer = setInterval(draw, isLiveTerminal ? 100 : 10_000);
+  const timer = setInterval(draw, area ? 100 : 10_000);
   return {
     update({ proved, total, activity }) {
       line = `[${proved}/${total}] ${activity}`;
@@ -162,7 +164,7 @@ function proveProgress({ progress: sink, environment }: CommandContext): ProvePr
     },
     end() {
       clearInterval(timer);
-      if (isLiveTerminal) sink.write(clearLine);
+      area?.close();
     },
   };
 }

@@ -17,10 +17,14 @@ const timedProgressOfProve = /^(?:reading the spec|\[\d+\/\d+\] .*)\n/gm;
 /** The tasks of `verify` run side by side, and each prints this line when it ends. */
 const finishedTask = /^\[\d+(\/\d+\] .*\n)/gm;
 
-/** Moves the lines of finished tasks to the front, in alphabetical order. */
+const earlyVerdict = /^Verdict so far for .*\n/gm;
+
+/** Moves the lines of finished tasks, and then of protocols, to the front, in alphabetical order. */
 function withSortedTasks(stderr: string): string {
-  const lines = [...stderr.matchAll(finishedTask)].map(([, rest]) => `[<n>${rest}`);
-  return lines.sort().join('') + stderr.replace(finishedTask, '');
+  const tasks = [...stderr.matchAll(finishedTask)].map(([, rest]) => `[<n>${rest}`);
+  const verdicts = [...stderr.matchAll(earlyVerdict)].map(([line]) => line);
+  const others = stderr.replace(finishedTask, '').replace(earlyVerdict, '');
+  return [...tasks.sort(), ...verdicts.sort(), others].join('');
 }
 
 const variableText: readonly (readonly [RegExp, string])[] = [
