@@ -10,7 +10,9 @@ import { formatVerifyReport } from '../toolkit/report/verifyTerminal.ts';
 const report = JSON.parse(readFileSync(process.argv[2]!, 'utf8')) as VerifyReport;
 const text = formatVerifyReport(report, { htmlFile: 'reports/verify.html' });
 const lines = text.trimEnd().split('\n');
-const table = text.split('\n\n')[1]!;
+// The README shows a first run, whereas this one may have found results in the cache.
+const models = report.models.map((model) => ({ ...model, cached: false }));
+const table = formatVerifyReport({ ...report, models, cached: false }).split('\n\n')[1]!;
 const [, ...rows] = table.split('\n');
 
 assert.ok(lines.length <= 24, `The summary has more than 24 lines:\n${text}`);
