@@ -2,6 +2,7 @@
  * Ends a check before the heap is full, because V8 would then abort the process. Code that retains
  * memory reports roughly how much, and the heap is measured after every megabyte.
  */
+import { machine } from './machine.ts';
 import { ModelLimit } from '../errors/historyError.ts';
 
 export class HeapLimit extends ModelLimit {
@@ -85,6 +86,5 @@ function collectGarbage(): void {
 
 /** The default limit on a search's tables, which lie outside the heap. */
 export function defaultSearchBytesMax(): number {
-  const total = process.getBuiltinModule('node:os').totalmem();
-  return Math.min(total, process.constrainedMemory() || total) / 4;
+  return machine().memoryBytes / 4;
 }

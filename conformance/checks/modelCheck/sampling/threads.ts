@@ -6,7 +6,7 @@
  * in steps, the earliest failure therefore does not depend on the speed of the threads.
  */
 import { setMaxListeners } from 'node:events';
-import { availableParallelism } from 'node:os';
+import { machine } from '../../../base/limits/machine.ts';
 import { resolveWorkerPath, ThreadEnded, WorkerPool } from '../../../project/tasks/workerPool.ts';
 import type {
   SamplingModel,
@@ -93,7 +93,7 @@ export async function sampleInThreads(
   const threads =
     typeof options.workers === 'number'
       ? options.workers
-      : Math.max(1, Math.min(availableParallelism(), fitting));
+      : Math.max(1, Math.min(machine().cores, fitting));
   const shareOf = (total: number, parts: number, i: number): number =>
     Math.floor((total + parts - 1 - i) / parts);
   const shares =

@@ -1,8 +1,8 @@
 // Allocates the typed arrays of a search within its memory limit. They lie outside V8's heap, which
 // is all that an evaluation's budget measures.
 
-import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
+import { machine } from '../../../base/limits/machine.ts';
 import { LimitReached } from '../errors.ts';
 
 /** Beyond this fraction of the machine's memory, the operating system may kill the process. */
@@ -11,10 +11,6 @@ const machineFraction = 0.8;
 const checkedBytesMin = 1 << 16;
 
 const heapUsed = (): number => getHeapStatistics().used_heap_size;
-let knownMachineBytes: number | undefined;
-/** Asking the operating system reads several files, so it is done once. */
-const machineBytes = (): number =>
-  (knownMachineBytes ??= Math.min(totalmem(), process.constrainedMemory() || Infinity));
 
 /**
  * V8 does not count shared buffers when it decides to collect garbage, so those of finished searches
@@ -65,7 +61,7 @@ export class TableMemory {
     this.#tableBytes += byteLength;
     if (byteLength >= checkedBytesMin) {
       const heapGrowth = Math.max(0, heapUsed() - this.#heapAtStart);
-      const bytesMax = Math.min(this.#bytesMax, machineBytes() * machineFraction);
+      const bytesMax = Math.min(this.#bytesMax, machine().memoryBytes * machineFraction);
       if (this.#tableBytes + heapGrowth + this.workerBytes > bytesMax)
         throw new LimitReached('the search needs more memory than its limit allows', 'memory');
     }

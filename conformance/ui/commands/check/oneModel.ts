@@ -2,8 +2,8 @@
  * Helpers for the subcommands that check a model: they turn flags into options, and results into
  * report cases and endings.
  */
-import { totalmem } from 'node:os';
 import { basename } from 'node:path';
+import { machine } from '../../../base/limits/machine.ts';
 import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
 import type { ModelCheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
@@ -27,7 +27,8 @@ import type { GraphFlags } from '../graph.ts';
 const megabyte = 2 ** 20;
 
 /** Divides a quarter of the machine's memory among concurrent runs. */
-export const defaultMemoryMb = (runs = 1): number => Math.floor(totalmem() / 4 / megabyte / runs);
+export const defaultMemoryMb = (runs = 1): number =>
+  Math.floor(machine().memoryBytes / 4 / megabyte / runs);
 
 type ModelConclusion = Omit<Conclusion, 'verdict'> & {
   readonly verdict: TlcVerdict;

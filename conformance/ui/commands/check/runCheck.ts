@@ -1,8 +1,8 @@
 /**
  * Implements `bisim check`: converts the flags to options, runs the checks and builds the outcome.
  */
-import { availableParallelism } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { machine } from '../../../base/limits/machine.ts';
 import type { FullCheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { distributedSearch } from '../../../checks/modelCheck/distributedSearch.ts';
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
@@ -76,7 +76,7 @@ export async function runCheck(
   const workers = workerCount(flags.workers ?? (budget && 'auto'));
   const concurrency = budget
     ? 1
-    : Math.max(1, Math.min(files.length, Math.floor(cores() / workers)));
+    : Math.max(1, Math.min(files.length, Math.floor(machine().cores / workers)));
   // A heap grows towards its limit, so a search within a budget gets no more than it needs.
   const neededMb = budget ? Math.max(1_000, 330 * workers) : Infinity;
   const memoryMb =
@@ -135,9 +135,8 @@ function translateAlgorithms(
   });
 }
 
-const cores = (): number => availableParallelism();
 const workerCount = (workers: CheckFlags['workers']): number =>
-  workers === 'auto' ? cores() : (workers ?? 1);
+  workers === 'auto' ? machine().cores : (workers ?? 1);
 
 function modeName({ simulate, dfid, distributed }: CheckFlags): CheckRun['mode'] {
   if (distributed !== undefined) return 'distributed';

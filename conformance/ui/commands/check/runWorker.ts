@@ -1,5 +1,5 @@
 /** Implements `bisim worker HOST`, which joins a distributed search and works until it finishes. */
-import { availableParallelism } from 'node:os';
+import { machine } from '../../../base/limits/machine.ts';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import type { ProgressSink } from '../../../report/text/progress.ts';
@@ -34,9 +34,7 @@ export async function runWorker(
   { signal, progress }: { signal: AbortSignal; progress: ProgressSink },
 ): Promise<Outcome> {
   const threads =
-    flags.workers === undefined || flags.workers === 'auto'
-      ? availableParallelism()
-      : flags.workers;
+    flags.workers === undefined || flags.workers === 'auto' ? machine().cores : flags.workers;
   const port = flags.port ?? portDefault;
   const jar = await getJar({ signal, ...(flags.jar === undefined ? {} : { jar: flags.jar }) });
   let lastLine = '';

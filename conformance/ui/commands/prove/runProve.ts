@@ -1,8 +1,8 @@
 // Implements `bisim prove`: converts the flags to a proof request, runs the solver and reports.
 
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
+import { machine } from '../../../base/limits/machine.ts';
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
 import { findImport } from '../../../project/config/declaredProof.ts';
 import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
@@ -48,7 +48,7 @@ function scopeOf({ any, fixed, finite }: ProveFlags): ProofRequest['scope'] {
 }
 
 function workersOf({ workers }: ProveFlags): number {
-  const cores = availableParallelism();
+  const cores = machine().cores;
   return workers === 'auto' ? cores : (workers ?? Math.min(4, cores));
 }
 
