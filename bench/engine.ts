@@ -13,7 +13,7 @@ import { basename, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { findConfig, loadConfig } from '../conformance/config.ts';
-import { loadProject } from '../conformance/project/config/project.ts';
+import { loadProject } from '../conformance/project/config/bindModels.ts';
 import { formatColumns } from '../conformance/report/text/columns.ts';
 import { childrenSeconds } from './engine/childrenSeconds.ts';
 

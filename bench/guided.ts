@@ -17,7 +17,8 @@ import {
   type AnyBinding,
 } from '../conformance/project/binding/loadBinding.ts';
 import { findConfig, loadConfig } from '../conformance/config.ts';
-import { loadProject, type Model, type Mutant } from '../conformance/project/config/project.ts';
+import { loadProject } from '../conformance/project/config/bindModels.ts';
+import type { Model, Mutant } from '../conformance/project/config/project.ts';
 import { patchedFile } from '../conformance/suites/mutate/seeded.ts';
 import { withStagedCode } from '../conformance/base/userCode/stageCode.ts';
 import { formatColumns, formatInteger } from '../conformance/report/text/columns.ts';

@@ -12,7 +12,7 @@ import { parseCfg } from '../../conformance/tla/spec/cfg.ts';
 import { readSpecBehaviour, readSpec } from '../../conformance/tla/spec/declarations.ts';
 import { findJava } from '../../conformance/tla/tlc/java.ts';
 import type { Model } from '../../conformance/project/config/project.ts';
-import { loadProject } from '../../conformance/project/config/project.ts';
+import { loadProject } from '../../conformance/project/config/bindModels.ts';
 import {
   readRecording,
   recordedStatesMax,

@@ -11,3 +11,6 @@ export const defaultLimits = {
   /** For `check` and `worker`, whose searches may be left running overnight. */
   searchTimeoutMs: 86_400_000,
 } as const;
+
+/** The most tasks that `verify` runs at once. */
+export const parallelMax = 64;

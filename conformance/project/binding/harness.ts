@@ -81,6 +81,11 @@ export interface Harness {
    */
   readonly controls: Readonly<Record<string, () => Promise<HarnessRun>>>;
   /**
+   * Lets `bisim verify` divide the runs among threads, each of which loads the harness. Set it only
+   * if runs share nothing, such as a port, a file or a database. Default: false.
+   */
+  readonly concurrent?: boolean;
+  /**
    * The goals: keys of `counts` whose sum over all runs must be positive. If the runs miss one, the
    * result is inconclusive.
    */

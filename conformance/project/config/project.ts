@@ -1,29 +1,24 @@
 /**
- * Loads a project from its config. It links each model to its modules and to the binding that
- * replays it, and each mutant to the model that must kill it.
+ * Reads a project from its config and its manifests. It links each model to its modules, and each
+ * mutant to the model that must kill it. `bindModels.ts` adds the bindings.
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { basename, isAbsolute, join, parse, relative, resolve } from 'node:path';
+import { basename, join, parse, relative, resolve } from 'node:path';
 import type { Config, LoadedConfig } from '../../config.ts';
-import { hashClosure, type CodeClosure } from '../../base/userCode/codeClosure.ts';
+import type { CodeClosure } from '../../base/userCode/codeClosure.ts';
 import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
 import type { SpecClosure } from '../../tla/modules/specClosure.ts';
-import { withoutComments } from '../../tla/modules/specText.ts';
-import { includesModule, moduleFile, specClosure } from '../../tla/modules/specClosure.ts';
-import { hasSpec, needsSpec } from '../binding/specFreeBinding.ts';
+import { moduleFile, specClosure } from '../../tla/modules/specClosure.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import { readCombinations, type DeclaredCombinations } from './declaredCombinations.ts';
 import { readProof, type DeclaredProof } from './declaredProof.ts';
 import { nestedCfgs } from './nestedCfgs.ts';
-import { findSiblingBindings } from './siblingBindings.ts';
 import type { ModelRow, MutantRow, ProofRow } from './manifests.ts';
-import { closureOf, actionNamesOf } from './bindingFiles.ts';
 import { resolveLibraries, requireFile } from './specFiles.ts';
 import { readModels, readMutants } from './manifests.ts';
 import { positionedText, significantText } from '../../tla/modules/significantText.ts';
 
-interface BindingFile {
+export interface BindingFile {
   readonly path: string;
   /** The absolute path of the spec that it binds. */
   readonly spec: string;
@@ -53,6 +48,8 @@ export interface Model {
   /** Like `hash`, but it also changes if a comment moves a formula. */
   readonly positionedHash: string;
   readonly binding?: BindingFile;
+  /** Set if it is replayed, but the bindings of its spec directory have not been loaded. */
+  readonly isBindingUnloaded?: true;
   /** The action names that its binding uses, if it has one. */
   readonly bound?: readonly string[];
   /**
@@ -105,6 +102,7 @@ export interface Project {
   readonly libraries: readonly string[];
   readonly limits: { readonly timeoutMs: number; readonly memoryMb: number };
   readonly seed: number;
+  /** 0 if the config leaves it to the machine. */
   readonly parallel: number;
   readonly models: readonly Model[];
   /** The mutants that models must kill. Each proof lists its own mutants. */
@@ -119,13 +117,10 @@ export interface Project {
 }
 
 /**
- * Loads the whole project, regardless of tiers. Throws if a manifest refers to a missing file or
- * model.
+ * Reads the whole project, regardless of tiers, but loads no binding. Throws if a manifest refers to
+ * a missing file or model.
  */
-export async function loadProject(
-  loadedConfig: LoadedConfig,
-  cacheFolder?: string,
-): Promise<Project> {
+export async function readProject(loadedConfig: LoadedConfig): Promise<Project> {
   const { root, config } = loadedConfig;
   const libraries = await resolveLibraries(root, config);
   const models: Model[] = [];
@@ -134,20 +129,14 @@ export async function loadProject(
   const mutantManifests: string[] = [];
   for (const specDirectory of config.rooms) {
     const folder = resolve(root, specDirectory.specs);
-    const bindings: BindingFile[] = [];
-    for (const path of [specDirectory.binding ?? []].flat()) {
-      bindings.push(await readBinding(root, path, cacheFolder, config.timeoutMs));
-    }
+    for (const binding of [specDirectory.binding ?? []].flat())
+      requireBinding(resolve(root, binding));
     const path = join(folder, 'models.json');
     const manifest = readModels(path);
     if (manifest.mutants !== undefined) mutantManifests.push(join(folder, manifest.mutants));
     proofRows.push(...manifest.proofs.map((row) => ({ row, folder })));
     combinations.push(...manifest.combinations.map((row) => readCombinations(row, root, folder)));
-    for (const row of manifest.models) {
-      const context = { root, folder, libraries, bindings, exec: specDirectory.exec };
-      await addSiblingBindings(context, row, cacheFolder, config.timeoutMs);
-      models.push(readModel(context, row));
-    }
+    models.push(...manifest.models.map((row) => readModel({ root, libraries }, folder, row)));
   }
   checkUniqueNames(
     models,
@@ -194,6 +183,11 @@ export async function loadProject(
   };
 }
 
+function requireBinding(path: string): void {
+  if (!existsSync(path))
+    throw new UsageError('no-binding', `there is no binding ${path}`, 'Correct the config.');
+}
+
 function clusterCfgs({ config, rules }: DeclaredCluster): string[] {
   return [config ?? rules?.replace(/(\.tla)?$/, '.cfg') ?? []].flat();
 }
@@ -236,48 +230,6 @@ function harnessesOf({ root, config }: LoadedConfig): DeclaredHarness[] {
   });
 }
 
-async function readBinding(
-  root: string,
-  configuredPath: string,
-  cache?: string,
-  timeoutMs?: number,
-): Promise<BindingFile> {
-  const path = resolve(root, configuredPath);
-  if (!existsSync(path)) {
-    throw new UsageError('no-binding', `there is no binding ${path}`, 'Correct the config.');
-  }
-  const binding = await loadAnyBinding(path, cache, timeoutMs);
-  if (!hasSpec(binding)) throw needsSpec(binding.name, 'a binding in the config');
-  const { spec } = binding;
-  const closure = closureOf(binding, path);
-  const absoluteSpec = isAbsolute(spec) ? spec : resolve(root, spec);
-  if (!existsSync(absoluteSpec)) {
-    throw new UsageError(
-      'no-spec',
-      `${configuredPath} binds ${spec}, which does not exist`,
-      'Correct spec.',
-    );
-  }
-  const hash = hashClosure(root, closure);
-  return {
-    path,
-    spec: absoluteSpec,
-    ...(binding.model !== undefined && { cfg: resolve(root, binding.model) }),
-    closure,
-    hash,
-    names: actionNamesOf(binding),
-    isRunning: isRunning(binding),
-  };
-}
-
-interface SpecDirectoryContext {
-  readonly root: string;
-  readonly folder: string;
-  readonly libraries: readonly string[];
-  readonly bindings: readonly BindingFile[];
-  readonly exec: string | undefined;
-}
-
 const isReplayed = ({ replay, tours, mode, guided, search }: ModelRow): boolean =>
   replay ||
   tours ||
@@ -285,34 +237,12 @@ const isReplayed = ({ replay, tours, mode, guided, search }: ModelRow): boolean 
   mode === 'simulate' ||
   (mode === 'guided' && guided?.specOnly !== true);
 
-/**
- * If no configured binding fits a replayed model, looks for one in the folders of the configured
- * bindings.
- */
-async function addSiblingBindings(
-  {
-    root,
-    folder,
-    libraries,
-    bindings,
-  }: SpecDirectoryContext & { readonly bindings: BindingFile[] },
+function readModel(
+  context: Pick<Project, 'root' | 'libraries'>,
+  folder: string,
   row: ModelRow,
-  cache?: string,
-  timeoutMs?: number,
-): Promise<void> {
-  const module = rootModule(folder, row);
-  if (!isReplayed(row) || !existsSync(module)) return;
-  const closure = specClosure(module, libraries, withoutComments);
-  if (bindings.some(({ spec }) => includesModule(closure, spec))) return;
-  const configuredPaths = bindings.map(({ path }) => path);
-  for (const file of closure.files) {
-    for (const path of findSiblingBindings(configuredPaths, basename(file)))
-      bindings.push(await readBinding(root, path, cache, timeoutMs));
-  }
-}
-
-function readModel(context: SpecDirectoryContext, row: ModelRow): Model {
-  const { root, folder, libraries, bindings, exec } = context;
+): Model {
+  const { root, libraries } = context;
   const name = basename(row.cfg, '.cfg');
   const cfg = join(folder, row.cfg);
   if (!existsSync(cfg)) {
@@ -324,46 +254,7 @@ function readModel(context: SpecDirectoryContext, row: ModelRow): Model {
   const specDirectory = relative(root, folder);
   const positionedHash = modelHash(context, { module, cfg }, positionedText);
   const model = { name, row, specDirectory, module, cfg, closure, hash, positionedHash };
-  if (!isReplayed(row)) return model;
-  const candidates = bindings.filter(({ spec }) => includesModule(closure, spec));
-  // Ignore comments to resolve an ambiguity, since a comment may mention another spec in the
-  // directory.
-  const closureWithoutComments =
-    candidates.length > 1 ? specClosure(module, libraries, withoutComments) : closure;
-  const includedBindings = candidates.filter(({ spec }) =>
-    includesModule(closureWithoutComments, spec),
-  );
-  // If one spec extends another, the binding of the extending spec takes precedence.
-  const matchingBindings = includedBindings.filter(
-    ({ spec }) =>
-      !includedBindings.some(
-        (other) =>
-          other.spec !== spec &&
-          includesModule(specClosure(other.spec, libraries, withoutComments), spec),
-      ),
-  );
-  const [binding] = matchingBindings;
-  if (binding === undefined && exec !== undefined) return withExec(model, exec);
-  if (binding === undefined || matchingBindings.length > 1) {
-    throw new UsageError(
-      'no-binding',
-      `${name} needs exactly one binding for replay, but ${matchingBindings.length} in its spec directory match`,
-      binding !== undefined
-        ? 'A spec directory has one binding per spec. Give each further binding a spec directory of its own, or run it with bisim replay.'
-        : 'Name the binding of its spec in bisim.config.ts (docs/bisim/reference/config.md), or set replay to false in models.json.',
-    );
-  }
-  return { ...model, binding, bound: binding.names };
-}
-
-function withExec(model: Model, exec: string): Model {
-  const { tours, mode, search } = model.row;
-  if (!tours && !search?.paths && mode !== 'simulate') return { ...model, exec };
-  throw new UsageError(
-    'exec-mode',
-    `${model.name} asks for ${tours ? 'tours' : search?.paths ? 'paths' : `the mode ${mode}`}, which needs a TypeScript binding`,
-    'With exec, leave out `tours` and `paths` in models.json. Set mode to check and replay to true or, for a large model, set mode to guided.',
-  );
+  return isReplayed(row) ? { ...model, isBindingUnloaded: true } : model;
 }
 
 /** Hashes a model's current modules and cfg, without comments. Recorded graphs store this hash. */

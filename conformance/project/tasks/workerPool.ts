@@ -21,6 +21,11 @@ export interface WorkerPoolOptions {
   /** The value passed to each worker as `workerData`. */
   readonly setup?: unknown;
   readonly memoryMb?: number;
+  /**
+   * Called with the error, and then with the exit code, of a thread that has finished a job and
+   * ends before the pool is closed. By default, the error of an idle thread is thrown in this thread.
+   */
+  readonly onThreadEnded?: (reason: string) => void;
 }
 
 export interface JobOptions<Message> {
@@ -41,8 +46,10 @@ export class ThreadEnded extends Error {
 
 export class WorkerPool<Job, Result, Message = never> {
   readonly #piscina: piscina.Piscina;
+  readonly #onThreadEnded: WorkerPoolOptions['onThreadEnded'];
+  #closing: Promise<void> | undefined;
 
-  constructor({ path, threads, setup, memoryMb }: WorkerPoolOptions) {
+  constructor({ path, threads, setup, memoryMb, onThreadEnded }: WorkerPoolOptions) {
     // Loaded lazily: that takes tens of milliseconds, and many commands start no pool.
     const { Piscina } = createRequire(import.meta.url)('piscina') as typeof piscina;
     this.#piscina = new Piscina({
@@ -57,6 +64,8 @@ export class WorkerPool<Job, Result, Message = never> {
       ...(process.env['NODE_COMPILE_CACHE'] && { env: { ...process.env, NODE_COMPILE_CACHE: '' } }),
       ...(memoryMb !== undefined && { resourceLimits: { maxOldGenerationSizeMb: memoryMb } }),
     });
+    this.#onThreadEnded = onThreadEnded;
+    if (onThreadEnded) this.#piscina.on('error', (error) => onThreadEnded(String(error)));
   }
 
   async run(job: Job, { onMessage, cancel, stop }: JobOptions<Message> = {}): Promise<Result> {
@@ -68,6 +77,7 @@ export class WorkerPool<Job, Result, Message = never> {
     cancel?.addEventListener('abort', requestCancel, { once: true });
     try {
       const reply = await this.#dispatch({ job, port: port2 }, stop);
+      if (this.#onThreadEnded) this.#watchThreads();
       // Deliver the messages that were sent before the result but are still queued.
       for (let queued = receiveMessageOnPort(port1); queued; queued = receiveMessageOnPort(port1)) {
         deliver(queued.message);
@@ -80,6 +90,16 @@ export class WorkerPool<Job, Result, Message = never> {
     }
   }
 
+  /** Piscina silently replaces an idle thread that exits without an error. */
+  #watchThreads(): void {
+    for (const thread of this.#piscina.threads)
+      if (!thread.listeners('exit').includes(this.#onExit)) thread.once('exit', this.#onExit);
+  }
+
+  readonly #onExit = (code: number): void => {
+    if (this.#closing === undefined) this.#onThreadEnded?.(`it exited with code ${code}`);
+  };
+
   async #dispatch(request: JobRequest<Job>, stop: AbortSignal | undefined): Promise<Reply<Result>> {
     const transferList = [request.port];
     try {
@@ -90,7 +110,8 @@ export class WorkerPool<Job, Result, Message = never> {
     }
   }
 
-  async close(): Promise<void> {
-    await this.#piscina.destroy();
+  close(): Promise<void> {
+    this.#closing ??= this.#piscina.destroy();
+    return this.#closing;
   }
 }

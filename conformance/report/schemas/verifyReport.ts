@@ -181,6 +181,18 @@ const otherProblem = z.object({
   diagnostic: diagnosticSchema.optional(),
 });
 
+const stepTime = z.object({
+  name: z.string(),
+  seconds: z.number(),
+  /** The tasks, and the steps of the same task, that had to end before it could start. */
+  after: z.array(z.string()).optional(),
+});
+
+const taskTime = stepTime.extend({
+  /** The steps of a harness, each of which occupied one thread. `seconds` is their sum. */
+  steps: z.array(stepTime).optional(),
+});
+
 /** The zod schema of the output of `bisim verify --json`. */
 export const verifyReportSchema = z.object({
   schema: z.literal('bisim.verify.1'),
@@ -247,13 +259,14 @@ export const verifyReportSchema = z.object({
     node: z.string(),
   }),
   seed: count,
-  /** The elapsed time of each task, in the order in which they ended. Tasks run in parallel. */
-  tasks: z.array(z.object({ name: z.string(), seconds: z.number() })).optional(),
+  /** The elapsed time of each task, in the order of the plan. Tasks run in parallel. */
+  tasks: z.array(taskTime).optional(),
   seconds: z.number(),
 });
 
 /** The output of `bisim verify --json`. */
 export type VerifyReport = z.output<typeof verifyReportSchema>;
+export type TaskTime = z.output<typeof taskTime>;
 export type VerifiedProof = z.output<typeof verifiedProof>;
 export type VerifiedCluster = z.output<typeof verifiedCluster>;
 export type OtherProblem = z.output<typeof otherProblem>;

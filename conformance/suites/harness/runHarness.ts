@@ -6,105 +6,74 @@
  * Finally, the harness's known-bad cases show that it can detect a failure.
  *
  * Results are never cached, because a whole system reads files that its imports do not reveal.
+ *
+ * Invariant: the runs are counted in the order of their seeds, whenever they ended, so the result
+ * does not depend on the number of threads.
  */
-import type { HarnessRun } from '../../project/binding/harness.ts';
-import { explore } from '../../checks/modelCheck/modelGraph.ts';
-import type { DeclaredHarness, Model, Mutant } from '../../project/config/project.ts';
-import { includesTier, type Tier, type TierSelection } from '../../base/limits/tiers.ts';
-import { ThreadEnded, WorkerPool, resolveWorkerPath } from '../../project/tasks/workerPool.ts';
-import { counterexamplesOf, type SeededRun } from '../mutate/seeded.ts';
-import { UsageError } from '../../base/errors/usageError.ts';
+import { includesTier } from '../../base/limits/tiers.ts';
+import type { RunContext } from '../../project/tasks/runContext.ts';
+import type { PlannedRuns } from './behaviours.ts';
+import { HarnessThreads, NoResponseError } from './harnessThreads.ts';
+import { behaviourSources, runSlots } from './runSlots.ts';
+import type { BehaviourSource, HarnessRequest, RunSlot } from './runSlots.ts';
 import { RunTally, type HarnessResult, type PlannedRun } from './runTally.ts';
-import { behaviourAlong, chooseTours } from './tours.ts';
-import type { CheckedRun, HarnessDescription, HarnessJob, HarnessSetup } from './worker.ts';
+import type { CheckedRun, HarnessDescription, HarnessJob } from './worker.ts';
 
-export interface HarnessRequest {
-  readonly harness: DeclaredHarness;
-  /** All spec directories of the project, under any of which a run may count. */
-  readonly directories: readonly string[];
-  readonly tier: TierSelection;
-  /** Whether the spec directory has a model in the first tier. */
-  readonly hasFirstTier: boolean;
-  /**
-   * The models in the harness's spec directory that the long tier replays or, for any other value
-   * of `tier`, the fast tier.
-   */
-  readonly models: readonly Model[];
-  /** The spec mutants of the harness's spec directory, in the same tier as `models`. */
-  readonly mutants: readonly Mutant[];
+/** A part of a harness's work that occupies one thread. */
+export interface HarnessStep {
+  readonly name: string;
+  /** The names of the steps that it has waited for. */
+  readonly after: readonly string[];
+  /** Aborted when its result is no longer needed. */
+  readonly signal: AbortSignal;
 }
 
-/** A run before its behaviour is computed. It has the same seed in `fast` as in `first` or `rest`. */
-export type RunSlot = { readonly tier: Tier; readonly seed: number } & (
-  | { readonly kind: 'seeds'; readonly index: number }
-  | { readonly kind: 'counterexamples'; readonly mutant: Mutant }
-  | { readonly kind: 'tours'; readonly model: Model; readonly index: number }
-);
+/** Shares the machine between a harness and other work. */
+export interface HarnessHost {
+  readonly signal: AbortSignal;
+  /** Calls `work` when a thread is free for this step. */
+  readonly schedule: <T>(step: HarnessStep, work: () => Promise<T>) => Promise<T>;
+  /** Computes behaviours, once the models or mutants that they come from have been checked. */
+  readonly planRuns: (step: HarnessStep, source: BehaviourSource) => Promise<PlannedRuns>;
+  /** Called for each step whose result counts, in an order that is the same in every run. */
+  readonly onCounted: (name: string) => void;
+  /** Called before the first run, and after each. */
+  readonly onProgress: (endedRuns: number, allRuns: number) => void;
+}
 
 /** The harness stops after this many failures, because further ones usually have the same cause. */
 const failuresMax = 3;
+const loading = 'loading';
 
-const noRuns: HarnessResult = {
-  findings: { claims: [], gaps: [] },
-  knownBad: [],
-  histories: [],
-  sample: undefined,
-};
-
-/** Thrown when the harness's thread exits or does not respond within the time limit. */
-class NoResponseError extends Error {}
-
+/** Returns undefined if all runs of the harness belong to another tier. */
 export async function runHarness(
   request: HarnessRequest,
-  runContext: SeededRun,
-): Promise<HarnessResult> {
-  const { context, tools } = runContext;
-  const setup: HarnessSetup = { path: request.harness.path, transpiled: context.transpiled };
-  const path = resolveWorkerPath('./worker.js', import.meta.url);
-  const { timeoutMs, memoryMb } = context.limits;
-  const pool = new WorkerPool<HarnessJob, unknown>({ path, threads: 1, setup, memoryMb });
-  const runJob = async <T>(title: string, job: HarnessJob): Promise<T> => {
-    tools.detail(title);
-    const timeoutSignal = AbortSignal.timeout(timeoutMs);
-    try {
-      return (await pool.run(job, { stop: AbortSignal.any([tools.signal, timeoutSignal]) })) as T;
-    } catch (error) {
-      tools.signal.throwIfAborted();
-      if (error instanceof UsageError) throw error;
-      if (!(error instanceof ThreadEnded)) {
-        const advice =
-          'Have the run return a failure, or correct the harness; --debug shows where it threw.';
-        throw new UsageError('harness-threw', `${title} threw ${String(error)}`, advice, error);
-      }
-      const reason = timeoutSignal.aborted
-        ? `did not end within timeoutMs (${timeoutMs})`
-        : `ended its thread: ${error.message}`;
-      throw new NoResponseError(`${title} ${reason}`);
-    }
-  };
+  context: RunContext,
+  host: HarnessHost,
+): Promise<HarnessResult | undefined> {
+  const ended = new AbortController();
+  const signal = AbortSignal.any([host.signal, ended.signal]);
+  const threads = new HarnessThreads(request.harness.path, context, signal);
   const tally = new RunTally(request.harness, request.tier, request.directories);
   try {
-    const description = await runJob<HarnessDescription>('loading', { kind: 'describe' });
+    host.onCounted(loading);
+    const description = await host.schedule({ name: loading, after: [], signal }, () =>
+      threads.run<HarnessDescription>(loading, { kind: 'describe' }),
+    );
     const allSlots = runSlots(request, description, context.seed);
     const slots = allSlots.filter(({ tier }) => includesTier(request.tier, tier));
-    if (slots.length === 0 && allSlots.length > 0) return noRuns;
+    if (slots.length === 0 && allSlots.length > 0) return undefined;
     const { tours } = description[request.tier === 'long' ? 'long' : 'fast'];
     if (tours > 0 && request.models.length === 0)
       tally.addGap(
         'no-tours',
         `no model of ${request.harness.specDirectory} is replayed, so no path through a model was run`,
       );
-    for await (const plannedRun of plannedRuns(slots, tours, runContext, tally)) {
-      const { behaviour, title, seed } = plannedRun;
-      const job: HarnessJob = behaviour
-        ? { kind: 'follow', behaviour, seed }
-        : { kind: 'run', seed };
-      await tally.addRun(plannedRun, await runJob<CheckedRun>(`${title} (seed ${seed})`, job));
-      if (tally.failures.length >= failuresMax) break;
-    }
+    const runner = new Runner({ host, signal, threads, tally, description, slots });
+    await runner.makeRuns(tours);
     if (tally.failures.length > 0) return tally.result();
-    for (const name of description.controls)
-      tally.addControl(name, await runJob<HarnessRun>(name, { kind: 'control', name }));
+    await runner.runControls();
+    threads.throwIfCrashed();
     const firstGoals = request.tier === 'first' ? (description.first.required ?? []) : [];
     const isPartOfFast = request.tier === 'first' && slots.length < allSlots.length;
     const goals = new Set([...firstGoals, ...(isPartOfFast ? [] : description.required)]);
@@ -116,80 +85,115 @@ export async function runHarness(
     tally.addGap('unfinished', error instanceof Error ? error.message : String(error));
     return tally.result();
   } finally {
-    await pool.close();
+    ended.abort();
+    await threads.close();
   }
 }
 
-/**
- * Lists the runs of the fast or the long budget, each with its tier. The runs from random seeds come
- * first, so that adding a model or a mutant does not change their seeds.
- */
-export function runSlots(
-  { tier, hasFirstTier, models, mutants }: Omit<HarnessRequest, 'harness' | 'directories'>,
-  description: Pick<HarnessDescription, 'first' | 'fast' | 'long' | 'follows'>,
-  projectSeed: number,
-): RunSlot[] {
-  const { tours, seeds } = description[tier === 'long' ? 'long' : 'fast'];
-  const { first } = description;
-  const slots: RunSlot[] = [];
-  // Each value of the project's seed gets its own range of seeds for the runs.
-  const next = (isFirst: boolean): Pick<RunSlot, 'tier' | 'seed'> => ({
-    tier: isFirst ? 'first' : 'fast',
-    seed: projectSeed * 1_000_000 + slots.length + 1,
-  });
-  for (let index = 0; index < seeds; index += 1)
-    slots.push({ kind: 'seeds', index, ...next(hasFirstTier && index < first.seeds) });
-  // A harness without a `follow` function cannot be steered along a behaviour.
-  if (!description.follows) return slots;
-  for (const mutant of mutants) slots.push({ kind: 'counterexamples', mutant, ...next(false) });
-  for (const model of models) {
-    for (let index = 0; index < tours; index += 1) {
-      const isFirst = model.row.tier === 'first' && index < first.tours;
-      slots.push({ kind: 'tours', model, index, ...next(isFirst) });
-    }
-  }
-  return slots;
+interface RunnerParts {
+  readonly host: HarnessHost;
+  /** Aborted when the harness ends, for whatever reason. */
+  readonly signal: AbortSignal;
+  readonly threads: HarnessThreads;
+  readonly tally: RunTally;
+  readonly description: HarnessDescription;
+  readonly slots: readonly RunSlot[];
 }
 
-/**
- * Computes the behaviour of each slot, and records a gap for each run that cannot be planned.
- * `tours` is the number of tours per model in the whole budget.
- */
-async function* plannedRuns(
-  slots: readonly RunSlot[],
-  tours: number,
-  runContext: SeededRun,
-  tally: RunTally,
-): AsyncGenerator<PlannedRun> {
-  for (const { kind, index, seed } of slots.filter((slot) => slot.kind === 'seeds'))
-    yield { kind, title: `run ${index + 1}`, seed };
-  const mutantSlots = slots.filter((slot) => slot.kind === 'counterexamples');
-  const mutants = mutantSlots.map(({ mutant }) => mutant);
-  const counterexampleOf = counterexamplesOf(mutants, runContext);
-  for (const { kind, mutant, seed } of mutantSlots) {
-    const { id } = mutant.row;
-    const behaviour = await counterexampleOf(mutant);
-    if (behaviour === undefined)
-      tally.addGap('missing-behaviour', `mutant ${id} has no counterexample`);
-    else yield { kind, title: `counterexample of ${id}`, behaviour, seed };
+/** Waits for the result of a step, and first starts the step if it has not started yet. */
+type Pending<T> = () => Promise<T>;
+
+interface Batch {
+  readonly runs: { readonly planned: PlannedRun; readonly outcome: Pending<CheckedRun> }[];
+  readonly missing: readonly string[];
+}
+
+class Runner {
+  readonly #parts: RunnerParts;
+  readonly #counted = [loading];
+  #endedRuns = 0;
+
+  constructor(parts: RunnerParts) {
+    this.#parts = parts;
   }
-  const tourSlots = slots.filter((slot) => slot.kind === 'tours');
-  for (const model of new Set(tourSlots.map((slot) => slot.model))) {
-    const { facts: checkResult, graph: readGraph } = await explore({ ...runContext, model });
-    const graph = await readGraph();
-    if (checkResult?.verdict !== 'ok' || graph === undefined) {
-      tally.addGap(
-        'missing-behaviour',
-        `${model.name} has no paths to follow, because the model does not pass`,
-      );
-      continue;
+
+  async makeRuns(tours: number): Promise<void> {
+    const { tally, slots } = this.#parts;
+    this.#reportProgress();
+    const seedRuns = slots
+      .filter((slot) => slot.kind === 'seeds')
+      .map(({ kind, index, seed }) => ({ kind, title: `run ${index + 1}`, seed }));
+    const seeds = this.#batchOf({ runs: seedRuns, missing: [] }, loading);
+    const others = behaviourSources(slots, tours).map((source) => this.#planBatch(source));
+    for (const batch of [() => Promise.resolve(seeds), ...others]) {
+      const { runs, missing } = await batch();
+      for (const reason of missing) tally.addGap('missing-behaviour', reason);
+      // A counted run is removed, so that its history does not stay in memory.
+      for (let run = runs.shift(); run !== undefined; run = runs.shift()) {
+        await tally.addRun(run.planned, await run.outcome());
+        if (tally.failures.length >= failuresMax) return;
+      }
     }
-    const paths = chooseTours(graph, tours, runContext.context.seed);
-    for (const { kind, index, seed } of tourSlots.filter((slot) => slot.model === model)) {
-      const path = paths[index];
-      if (path === undefined) break;
-      const behaviour = behaviourAlong(graph, path, checkResult.constants);
-      yield { kind, title: `tour ${index + 1} of ${model.name}`, behaviour, seed };
-    }
+  }
+
+  /** Controls come after all other runs, because they may leave their faults in a thread's modules. */
+  async runControls(): Promise<void> {
+    const { description, tally } = this.#parts;
+    const after = [...this.#counted];
+    const controls = description.controls.map((name) => ({
+      name,
+      outcome: this.#run(name, after, { kind: 'control', name }),
+    }));
+    for (const { name, outcome } of controls) tally.addControl(name, await outcome());
+  }
+
+  #planBatch(source: BehaviourSource): Pending<Batch> {
+    const name = source.kind === 'tours' ? `tours of ${source.model.name}` : 'counterexamples';
+    return this.#pending(name, [loading], async (step) =>
+      this.#batchOf(await this.#parts.host.planRuns(step, source), name),
+    );
+  }
+
+  #batchOf({ runs, missing }: PlannedRuns, plannedBy: string): Batch {
+    const outcomeOf = ({ behaviour, title, seed }: PlannedRun): Pending<CheckedRun> => {
+      const job: HarnessJob = behaviour
+        ? { kind: 'follow', behaviour, seed }
+        : { kind: 'run', seed };
+      return this.#run(`${title} (seed ${seed})`, [plannedBy], job);
+    };
+    return { runs: runs.map((planned) => ({ planned, outcome: outcomeOf(planned) })), missing };
+  }
+
+  #run(name: string, after: readonly string[], job: HarnessJob): Pending<CheckedRun> {
+    const { host, threads } = this.#parts;
+    return this.#pending(name, after, async (step) => {
+      const run = await host.schedule(step, () => threads.run<CheckedRun>(name, job));
+      this.#endedRuns += 1;
+      this.#reportProgress();
+      return run;
+    });
+  }
+
+  /** A step of a concurrent harness starts at once. Any other starts when its result is asked for. */
+  #pending<T>(
+    name: string,
+    after: readonly string[],
+    start: (step: HarnessStep) => Promise<T>,
+  ): Pending<T> {
+    const { host, signal, description } = this.#parts;
+    const started = description.concurrent ? start({ name, after, signal }) : undefined;
+    // Its error matters only if the harness has not stopped at an earlier step.
+    started?.catch(() => undefined);
+    return () => {
+      const previous = this.#counted.slice(-1);
+      this.#counted.push(name);
+      host.onCounted(name);
+      return started ?? start({ name, after: previous, signal });
+    };
+  }
+
+  #reportProgress(): void {
+    const { host, slots, description } = this.#parts;
+    host.onProgress(this.#endedRuns, slots.length + description.controls.length);
   }
 }

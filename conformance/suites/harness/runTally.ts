@@ -30,8 +30,7 @@ export interface PlannedRun {
 }
 
 export interface HarnessResult {
-  /** Absent if all runs of the harness belong to another tier. */
-  readonly report?: HarnessReport;
+  readonly report: Omit<HarnessReport, 'seconds'>;
   readonly findings: Findings;
   readonly knownBad: readonly KnownBadCase[];
   /** The timelines of the histories that are not linearizable. */
@@ -47,7 +46,6 @@ export class RunTally {
   readonly failures: string[] = [];
   readonly #harness: DeclaredHarness;
   readonly #tier: TierSelection;
-  readonly #startedMs = performance.now();
   readonly #runs = {
     tours: { run: 0, followed: 0 },
     counterexamples: { run: 0, followed: 0 },
@@ -197,7 +195,7 @@ export class RunTally {
     return { claims, gaps: writeOnly === undefined ? this.#gaps : [...this.#gaps, writeOnly] };
   }
 
-  #report(findings: Findings): HarnessReport {
+  #report(findings: Findings): HarnessResult['report'] {
     const { tours, counterexamples, seeds } = this.#runs;
     // A control that passes is a problem of the project's known-bad cases, which are listed apart.
     const claims = findings.claims.filter(({ kind }) => kind !== 'control');
@@ -216,7 +214,6 @@ export class RunTally {
       deviations: this.#deviations,
       counts: Object.fromEntries(this.#counts),
       problems: [...this.failures, ...gaps.flatMap(({ isFatal, text }) => (isFatal ? text : []))],
-      seconds: (performance.now() - this.#startedMs) / 1_000,
     };
   }
 }

@@ -40,6 +40,7 @@ export type HarnessJob =
 export interface HarnessDescription extends Pick<Harness, 'fast' | 'long'> {
   readonly first: NonNullable<Harness['first']>;
   readonly follows: boolean;
+  readonly concurrent: boolean;
   readonly controls: readonly string[];
   readonly required: readonly string[];
   readonly followedMin: number;
@@ -64,6 +65,7 @@ const harnessSchema = z
         (controls) => Object.keys(controls).length > 0,
         'a harness needs a run that must fail',
       ),
+    concurrent: z.boolean().optional(),
     required: z.array(z.string()).optional(),
     followedMin: z.number().min(0).max(1).optional(),
     first: budget.extend({ required: z.array(z.string()).optional() }).optional(),
@@ -172,6 +174,7 @@ export const run = createJobHandler<HarnessJob, HarnessDescription | CheckedRun,
     const { follow, controls, required = [], followedMin = 1, fast, long } = harness;
     return {
       follows: follow !== undefined,
+      concurrent: harness.concurrent ?? false,
       controls: Object.keys(controls),
       required,
       followedMin,

@@ -1,30 +1,142 @@
-/** Runs a harness as a task of `verify`. */
-import { runHarness } from '../harness/runHarness.ts';
-import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
+/**
+ * Runs a harness as a task of `verify`. The task itself only waits, in the main thread. Each of its
+ * steps is a job of the scheduler, so that its runs share the threads with other tasks.
+ */
+import type { TaskTime } from '../../report/schemas/verifyReport.ts';
 import { runsSummary } from '../../report/text/harnessText.ts';
-import { Cache } from '../../base/cache/cache.ts';
-import { emptyResult, noAttachments, type HarnessTask, type TaskResult } from './task.ts';
+import type { PlannedRuns } from '../harness/behaviours.ts';
+import { runHarness, type HarnessHost, type HarnessStep } from '../harness/runHarness.ts';
+import type { BehaviourSource } from '../harness/runSlots.ts';
+import { estimateMemoryMb } from './estimates.ts';
+import { namesOf, secondsSince, type Execution, type TimedResult } from './execution.ts';
+import type { Job, Scheduled } from './schedule.ts';
+import { directoryOf, emptyResult, errorResult, noAttachments } from './task.ts';
+import type { BehavioursTask, HarnessTask, TaskResult } from './task.ts';
+
+/** Carries the result of a worker that could not compute a harness's behaviours. */
+class PlanningFailed extends Error {
+  readonly result: TaskResult;
+
+  constructor(result: TaskResult) {
+    super(result.errors[0]?.message ?? result.line);
+    this.result = result;
+  }
+}
 
 export async function runHarnessTask(
-  task: HarnessTask,
-  context: RunContext,
-  tools: TaskTools,
-): Promise<TaskResult> {
-  const cache = new Cache({ folder: context.cache, warn: tools.warn });
-  const { report, findings, knownBad, ...drawn } = await runHarness(task, {
-    context,
-    tools,
-    cache,
-  });
-  if (report === undefined) {
-    const reason = `all of its runs are in the ${task.tier === 'first' ? 'fast' : 'first'} tier`;
+  scheduled: Scheduled<HarnessTask>,
+  execution: Execution,
+): Promise<TimedResult> {
+  const { task } = scheduled;
+  const host = new Host(scheduled, execution);
+  try {
+    const outcome = await runHarness(task, execution.context, host).finally(() => host.settle());
+    if (outcome === undefined) {
+      const reason = `all of its runs are in the ${task.tier === 'first' ? 'fast' : 'first'} tier`;
+      return { result: { ...emptyResult, skipped: [{ what: task.name, reason, cause: 'tier' }] } };
+    }
+    const { report: untimed, findings, knownBad, ...drawn } = outcome;
+    const time = host.time();
+    const report = { ...untimed, seconds: time.seconds };
+    const pictures = { ...noAttachments, ...drawn };
+    const line = runsSummary(report);
     return {
-      ...emptyResult,
-      skipped: [{ what: task.name, reason, cause: 'tier' }],
-      line: 'skipped, none of its runs is among the selected checks',
+      result: { ...emptyResult, findings, harnesses: [report], knownBad, pictures, line },
+      time,
     };
+  } catch (error) {
+    const time = host.time();
+    if (host.signal.aborted) return { result: { ...emptyResult, line: 'interrupted' }, time };
+    const result = error instanceof PlanningFailed ? error.result : errorResult(task, error);
+    return { result, time };
   }
-  const line = runsSummary(report);
-  const pictures = { ...noAttachments, ...drawn };
-  return { ...emptyResult, findings, harnesses: [report], knownBad, pictures, line };
+}
+
+class Host implements HarnessHost {
+  readonly signal: AbortSignal;
+  readonly #scheduled: Scheduled<HarnessTask>;
+  readonly #execution: Execution;
+  readonly #times = new Map<string, Omit<TaskTime, 'steps'>>();
+  readonly #counted: string[] = [];
+  readonly #plannings: Promise<unknown>[] = [];
+  #hasStarted = false;
+
+  constructor(scheduled: Scheduled<HarnessTask>, execution: Execution) {
+    this.signal = execution.signal;
+    this.#scheduled = scheduled;
+    this.#execution = execution;
+  }
+
+  readonly schedule = <T>(
+    { name, after, signal }: HarnessStep,
+    work: () => Promise<T>,
+    needs: Partial<Job> = {},
+  ): Promise<T> => {
+    const { id: series, task } = this.#scheduled;
+    const { scheduler, progress, tasks } = this.#execution;
+    const job = { ...this.#scheduled, id: `${series}: ${name}`, series, ...needs };
+    return scheduler.run(job, signal, async () => {
+      if (!this.#hasStarted) progress.started(task);
+      this.#hasStarted = true;
+      const startMs = performance.now();
+      try {
+        return await work();
+      } finally {
+        const awaited = [...after, ...namesOf(job.after, tasks)];
+        this.#times.set(name, { name, seconds: secondsSince(startMs), after: awaited });
+      }
+    });
+  };
+
+  readonly planRuns = async (step: HarnessStep, source: BehaviourSource): Promise<PlannedRuns> => {
+    const { task } = this.#scheduled;
+    const { pool, progress, context } = this.#execution;
+    const planning: BehavioursTask = { kind: 'behaviours', name: task.name, source };
+    const tools = {
+      signal: step.signal,
+      detail: (text: string) => progress.detail(task, text),
+      warn: (text: string) => progress.warn(task, text),
+    };
+    const work = this.schedule(step, () => pool.run(planning, tools), {
+      after: this.#producersOf(source),
+      memoryMb: estimateMemoryMb(planning, context.limits),
+    });
+    this.#plannings.push(
+      work.then(
+        () => undefined,
+        () => undefined,
+      ),
+    );
+    const result = await work;
+    if (result.plannedRuns === undefined) throw new PlanningFailed(result);
+    return result.plannedRuns;
+  };
+
+  readonly onCounted = (name: string): void => {
+    this.#counted.push(name);
+  };
+
+  readonly onProgress = (endedRuns: number, allRuns: number): void => {
+    this.#execution.progress.detail(this.#scheduled.task, `${endedRuns} of ${allRuns} runs`);
+  };
+
+  /** Waits for the workers that were still computing behaviours, so that they stop their JVMs. */
+  async settle(): Promise<void> {
+    await Promise.all(this.#plannings);
+  }
+
+  time(): TaskTime {
+    const steps = this.#counted.flatMap((name) => this.#times.get(name) ?? []);
+    const milliseconds = steps.reduce((sum, step) => sum + step.seconds * 1_000, 0);
+    return { name: this.#scheduled.task.name, seconds: Math.round(milliseconds) / 1_000, steps };
+  }
+
+  /** The tasks that put the graph or the counterexamples into the cache. */
+  #producersOf(source: BehaviourSource): string[] {
+    if (source.kind === 'tours') return [source.model.name];
+    const { specDirectory } = this.#scheduled.task.harness;
+    return this.#execution.tasks
+      .filter(({ task }) => task.kind === 'spec-mutants' && directoryOf(task) === specDirectory)
+      .map(({ id }) => id);
+  }
 }

@@ -35,11 +35,25 @@ import type { TaskResult } from './task.ts';
 /** Keyed by the model's name. */
 type Measurements = ReadonlyMap<string, Measurement>;
 
-const keyOf = ({ hash, binding }: Model, { environmentHash }: RunContext): string =>
-  cacheKey(['guards', hash, environmentHash, ...(binding?.names ?? [])]);
+const keyOf = ({ hash }: Model, { environmentHash }: RunContext): string =>
+  cacheKey(['guards', hash, environmentHash]);
 const guardsOf = ({ deciding, idle }: Measurement): Guard[] => [...deciding, ...idle];
 const decidingIds = (models: Measurements): Set<string> =>
   new Set([...models.values()].flatMap(({ deciding }) => deciding.map(idOf)));
+
+const actionsOf = ({ binding }: Model): string => JSON.stringify(binding?.names ?? []);
+
+/** The binding's actions are not part of the key, because those of an omitted model may be unknown. */
+async function cachedMeasurement(
+  model: Model,
+  context: RunContext,
+  cache: Cache,
+): Promise<Measurement | undefined> {
+  type Entry = { readonly actions: string; readonly measured: Measurement };
+  const entry = (await cache.getJson(keyOf(model, context))) as Entry | undefined;
+  const isCurrent = model.isBindingUnloaded === true || entry?.actions === actionsOf(model);
+  return isCurrent ? entry?.measured : undefined;
+}
 
 /** Returns the measurement of a model that has passed its check, or the reason why there is none. */
 export async function guardsOfModel(
@@ -64,12 +78,12 @@ async function measure(
   if (!isRepeatable(model)) return 'the spec is not repeatable';
   if (exploration.facts!.distinct > recordedStatesMax)
     return `more than ${recordedStatesMax} states`;
-  const cached = (await cache.getJson(keyOf(model, context))) as Measurement | undefined;
+  const cached = await cachedMeasurement(model, context, cache);
   if (cached !== undefined) return cached;
   try {
     const measured = await (await import('./measureGuards.ts')).measureGuards(request, exploration);
     if (!isModelUnchanged(context, model)) return 'the spec was edited during the run';
-    await cache.putJson(keyOf(model, context), measured);
+    await cache.putJson(keyOf(model, context), { actions: actionsOf(model), measured });
     return measured;
   } catch (error) {
     // A spec that only TLC can evaluate must still pass.
@@ -98,8 +112,8 @@ export async function judgeGuards(
       continue;
     }
     if (guards !== undefined) unmeasured.push({ model: name, reason: guards });
-    const last = (await cache.getJson(keyOf(model, context))) ?? recorded.get(name);
-    if (last !== undefined) others.set(name, last as Measurement);
+    const last = (await cachedMeasurement(model, context, cache)) ?? recorded.get(name);
+    if (last !== undefined) others.set(name, last);
   }
   if (measured.size + unmeasured.length === 0) return undefined;
   const statusOf = statusLookup(measured, recorded);

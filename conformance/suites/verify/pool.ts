@@ -6,45 +6,44 @@
  * Invariant: When the run is aborted, every worker is notified, stops its JVM and replies before
  * the pool closes.
  */
-import type { RunContext } from '../../project/tasks/runContext.ts';
+import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { findBuiltWorker, WorkerPool } from '../../project/tasks/workerPool.ts';
-import type { Task, TaskResult } from './task.ts';
-
-export interface Listener {
-  readonly detail: (text: string) => void;
-  readonly warn: (text: string) => void;
-}
+import type { WorkerTask, TaskResult } from './task.ts';
 
 export interface TaskPool {
-  run(task: Task, listener: Listener): Promise<TaskResult>;
+  run(task: WorkerTask, tools: TaskTools): Promise<TaskResult>;
   close(): Promise<void>;
 }
 
 /** A progress message that a worker sends about its task. */
 export interface TaskProgress {
-  readonly kind: keyof Listener;
+  readonly kind: 'detail' | 'warn';
   readonly text: string;
 }
 
-export async function openPool(
-  context: RunContext,
-  threads: number,
-  signal: AbortSignal,
-): Promise<TaskPool> {
+export async function openPool(context: RunContext, threads: number): Promise<TaskPool> {
   const path = findBuiltWorker('./worker.js', import.meta.url);
-  if (path === undefined) return createInlinePool(context, signal);
-  const pool = new WorkerPool<Task, TaskResult, TaskProgress>({ path, threads, setup: context });
+  if (path === undefined) return createInlinePool(context);
+  const pool = new WorkerPool<WorkerTask, TaskResult, TaskProgress>({
+    path,
+    threads,
+    setup: context,
+  });
   return {
-    run: (task, listener) =>
-      pool.run(task, { cancel: signal, onMessage: ({ kind, text }) => listener[kind](text) }),
+    run: (task, tools) =>
+      pool.run(task, {
+        // Node prints a warning if more than ten tasks listen to the same signal.
+        cancel: AbortSignal.any([tools.signal]),
+        onMessage: ({ kind, text }) => tools[kind](text),
+      }),
     close: () => pool.close(),
   };
 }
 
-async function createInlinePool(context: RunContext, signal: AbortSignal): Promise<TaskPool> {
+async function createInlinePool(context: RunContext): Promise<TaskPool> {
   const { runTask } = await import('./runTask.ts');
   return {
-    run: (task, listener) => runTask(task, context, { signal, ...listener }),
+    run: (task, tools) => runTask(task, context, tools),
     close: () => Promise.resolve(),
   };
 }

@@ -4,6 +4,7 @@
  */
 import { basename, dirname, relative } from 'node:path';
 import type { Model, Project, SpecDirectory } from '../../project/config/project.ts';
+import { hasBinding } from '../../project/config/bindModels.ts';
 import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
 import { unusedSiblingBindings } from '../../project/config/siblingBindings.ts';
 import { counted } from '../../report/text/columns.ts';
@@ -11,7 +12,7 @@ import { groupedBy } from '../../report/text/conclusionText.ts';
 import { omittedChecksText } from '../../report/outcomes/protocolChecks.ts';
 import type { ModelReport, OmittedTier, VerifyReport } from '../../report/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
-import { specClosure, type SpecClosure } from '../../tla/modules/specClosure.ts';
+import { includesModule, specClosure, type SpecClosure } from '../../tla/modules/specClosure.ts';
 import { gap, mergeFindings, type Findings, type Gap } from '../../base/verdict/findings.ts';
 
 interface Run {
@@ -56,6 +57,28 @@ export function directoryFindings(directory: SpecDirectory, run: Run): Findings 
     ...code.map((each) => bindingFindings({ ...each, subject }, run)),
     { claims: [], gaps },
   ]);
+}
+
+/**
+ * Whether the directory seems to have a binding that is not used, or one whose sampled mutants
+ * further models might kill. The bindings of another directory may yet import it, or that directory's
+ * models may find it beside their own.
+ */
+export function mayDependOnOtherBindings(
+  { specDirectory, bindings }: SpecDirectory,
+  project: Project,
+): boolean {
+  const unloaded = project.models.filter(({ isBindingUnloaded }) => isBindingUnloaded);
+  if (unloaded.length === 0) return false;
+  const sharesSpec = ({ binding }: Model): boolean =>
+    binding !== undefined && unloaded.some(({ closure }) => includesModule(closure, binding.spec));
+  if (project.sampledMutants && project.models.some(sharesSpec)) return true;
+  const isUsed = (path: string): boolean =>
+    project.models.some(
+      ({ binding, row }) =>
+        binding?.path === path && row.tier !== 'long' && row.expect.verdict === 'ok',
+    );
+  return !bindings.every(isUsed) || unlistedBindingGaps(specDirectory, project).length > 0;
 }
 
 /** The modules of a model that are in its own directory, and not in a library. */
@@ -136,7 +159,7 @@ function bindingFindings(
   if (binding === undefined) return { claims: [], gaps: [] };
   const ownModel = project.models.find(({ cfg }) => cfg === binding.cfg);
   const gaps = repeatedBindingKeyGaps(binding.closure).map((each): Gap => ({ ...each, subject }));
-  if (ownModel?.row.expect.verdict === 'ok' && ownModel.binding === undefined) {
+  if (ownModel?.row.expect.verdict === 'ok' && !hasBinding(ownModel)) {
     const problem = `the binding ${name} names ${ownModel.row.cfg}, which is not replayed`;
     gaps.push(gap('binding-model-not-replayed', problem, { subject, name }));
   }

@@ -4,6 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
+import { hasBinding } from '../../project/config/bindModels.ts';
 import type { Project } from '../../project/config/project.ts';
 import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
 import type { TaskError } from '../../project/tasks/runContext.ts';
@@ -84,21 +85,29 @@ export function judgeRun(
 export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<typeof judgeCode> {
   const { root, models, clusters, directories } = project;
   const declared = [
-    ...models.map(({ name, row, binding, specDirectory }) => {
+    ...models.map((model) => {
+      const { name, row, binding, specDirectory } = model;
       const folders = directories.find((each) => each.specDirectory === specDirectory)?.code ?? [];
       const subject = specDirectory;
-      return { name, tier: row.tier, file: binding?.path, folders, shards: 1, subject };
+      const isMeasured = hasBinding(model);
+      return { name, tier: row.tier, file: binding?.path, isMeasured, folders, shards: 1, subject };
     }),
-    ...clusters.map((cluster) => ({ ...cluster, folders: [], subject: cluster.name })),
+    ...clusters.map((cluster) => ({
+      ...cluster,
+      isMeasured: cluster.file !== undefined,
+      folders: [],
+      subject: cluster.name,
+    })),
   ];
   let isPartial = false;
   const checks = declared.flatMap<MeasuredCheck>(
-    ({ name, file, folders, shards = 1, tier: own, subject }) => {
+    ({ name, file, isMeasured, folders, shards = 1, tier: own, subject }) => {
       const passed = results.filter((result) => {
         const check = result.models[0] ?? result.clusters?.[0];
         return check?.name === name && check.verdict === 'ok';
       });
-      if (file && passed.length < shards && (own !== 'long' || tier === 'long')) isPartial = true;
+      if (isMeasured && passed.length < shards && (own !== 'long' || tier === 'long'))
+        isPartial = true;
       return passed.flatMap(({ code }) =>
         code ? { entry: resolve(root, file ?? '.'), folders, code, subject } : [],
       );

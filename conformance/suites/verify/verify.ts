@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { findConfig, loadConfig, type LoadedConfig } from '../../config.ts';
-import { loadProject, type Project } from '../../project/config/project.ts';
+import type { Project } from '../../project/config/project.ts';
 import type { RunContext } from '../../project/tasks/runContext.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { environmentHash } from '../../project/config/environmentHash.ts';
@@ -26,20 +26,14 @@ import { getJar, type Jar, type JarOptions } from '../../tla/tlc/jar.ts';
 import { findJava, type Java } from '../../tla/tlc/java.ts';
 import { keepParser } from '../../tla/tlc/resident/residentParser.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { machine } from '../../base/limits/machine.ts';
+import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
+import { capacityOf } from './capacity.ts';
+import { executePlan } from './executePlan.ts';
+import { loadSelected } from './loadSelected.ts';
 import { plan } from './plan.ts';
-import { openPool } from './pool.ts';
-import { judgeRunCode } from './runFindings.ts';
-import { schedule } from './schedule.ts';
 import { summarize, type SummaryInput } from './summary.ts';
-import {
-  directoryOf,
-  emptyResult,
-  errorResult,
-  uncheckedMutantsResult,
-  type Task,
-  type TaskResult,
-} from './task.ts';
-import { writeCounts } from '../../project/config/writeCounts.ts';
+import type { TaskResult } from './task.ts';
 import { readGuardRecord } from './guardRecord.ts';
 import { judgeGuards } from './idleGuards.ts';
 import { makeVerifyProgress } from './verifyProgress.ts';
@@ -54,6 +48,8 @@ export interface VerifyOptions {
   readonly isTierExplicit?: boolean;
   /** Runs only this part of the selected checks. */
   readonly shard?: Shard | undefined;
+  /** How many tasks run at once. Replaces the `parallel` of the project's config. */
+  readonly parallel?: number | undefined;
   /** Replaces the `gaps` of the project's config. */
   readonly gaps?: GapPolicy | undefined;
   /** Set to false to neither read nor write cached results. */
@@ -81,10 +77,11 @@ export interface VerifyResult {
 /** Runs all checks in the project configuration, like `bisim verify`. */
 export async function verify(options: VerifyOptions): Promise<VerifyResult> {
   const startMs = performance.now();
+  rejectInvalidOptions('verify', { parallel: options.parallel });
   const transpileCacheFolder = cacheFolder('transpiled');
   const config = findConfig(options.from, options.config);
   const loadedConfig = await loadConfig(config, transpileCacheFolder);
-  const project = await loadProject(loadedConfig, transpileCacheFolder);
+  const project = await loadSelected(loadedConfig, options, transpileCacheFolder);
   const titles = titlesOf(loadedConfig);
   const recordedGuards = new Map(
     project.directories.flatMap((each) => readGuardRecord(join(project.root, each.specDirectory))),
@@ -219,59 +216,13 @@ async function runAll(
   const { tasks, skipped, omitted } = planned;
   const { signal } = options;
   const progress = makeVerifyProgress({ project, titles, planned, options });
-  const pool = await openPool(context, Math.min(project.parallel, tasks.length || 1), signal);
-  const results: TaskResult[] = [];
-  const times: VerifyReport['tasks'] = [];
-  const runOne = async (task: Task): Promise<void> => {
-    const directory = directoryOf(task);
-    progress.started(task);
-    const startMs = performance.now();
-    const result =
-      resultIfModelFailed(task, results) ??
-      // A task that fails still has a result, so that the others continue.
-      (await pool
-        .run(withCoverage(task, results, project), {
-          detail: (text) => progress.detail(task, text),
-          warn: (text) => progress.warn(task, text),
-        })
-        .then((done) => (context.record ? recordCounts(task, done, project) : done))
-        .catch((error: unknown) => errorResult(task, error)));
-    results.push({ ...result, directory });
-    const seconds = Math.round(performance.now() - startMs) / 1_000;
-    times.push({ name: task.name, seconds });
-    progress.finished(task, result, seconds);
-  };
+  const capacity = capacityOf(machine(), options.parallel ?? project.parallel);
   try {
-    await schedule(tasks, project.parallel, runOne, signal);
+    const executed = await executePlan(project, capacity, { tasks, context, progress, signal });
+    return { ...executed, skipped, omitted };
   } finally {
     progress.end();
-    await pool.close();
   }
-  return { results, skipped, omitted, times };
-}
-
-/** Only the main thread writes models.json, which the models of a directory share. */
-function recordCounts(task: Task, result: TaskResult, { root }: Project): TaskResult {
-  const counts = result.models[0]?.changedCounts;
-  if (counts && task.kind === 'model')
-    writeCounts(join(root, task.model.specDirectory, 'models.json'), task.model.row.cfg, counts);
-  return result;
-}
-
-function withCoverage(task: Task, results: readonly TaskResult[], whole: Project): Task {
-  if (task.kind !== 'sample') return task;
-  const project = { ...whole, models: task.models, clusters: [] };
-  return { ...task, code: judgeRunCode({ project, results, tier: 'long' }).code };
-}
-
-function resultIfModelFailed(task: Task, results: readonly TaskResult[]): TaskResult | undefined {
-  const reports = results.flatMap(({ models }) => models);
-  const passed = reports.filter(({ verdict }) => verdict === 'ok').map(({ name }) => name);
-  if (task.kind === 'sample' && task.models.some(({ name }) => !passed.includes(name)))
-    return { ...emptyResult, line: 'not judged: one of its models did not pass' };
-  if (task.kind !== 'code-mutants') return undefined;
-  const report = reports.find(({ name }) => name === task.model.name);
-  return report?.verdict === 'ok' ? undefined : uncheckedMutantsResult(task, report);
 }
 
 /**

@@ -7,9 +7,9 @@ import type { RunContext } from '../../project/tasks/runContext.ts';
 import { createJobHandler } from '../../project/tasks/workerJob.ts';
 import type { TaskProgress } from './pool.ts';
 import { runTask } from './runTask.ts';
-import type { Task, TaskResult } from './task.ts';
+import type { WorkerTask, TaskResult } from './task.ts';
 
-export const run = createJobHandler<Task, TaskResult, TaskProgress>(
+export const run = createJobHandler<WorkerTask, TaskResult, TaskProgress>(
   'verify',
   (task, { signal, report: reportProgress }) => {
     const detail = (text: string): void => reportProgress({ kind: 'detail', text });

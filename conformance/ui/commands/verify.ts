@@ -1,9 +1,11 @@
 /** Defines the flags and help of `bisim verify`. */
+import { parallelMax } from '../../base/limits/limits.ts';
 import { tierSelections } from '../../base/limits/tiers.ts';
 import { defineCommand, type CommandFlags } from './command.ts';
 import {
   cache,
   choice,
+  integer,
   jarFlags,
   projectConfig,
   secondOpinionFlags,
@@ -30,6 +32,11 @@ const flags = {
     'Check only models, proofs, combinations, harnesses and clusters whose name or spec directory contains this text, and their mutants',
   ),
   shard,
+  parallel: integer(
+    1,
+    parallelMax,
+    'Number of tasks to run at once (default: parallel in the config, or as many as the cores and the memory allow)',
+  ),
   ...secondOpinionFlags,
   ...jarFlags,
 } as const;

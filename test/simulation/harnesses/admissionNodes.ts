@@ -70,6 +70,7 @@ export const harness: Harness = {
     'a table that is not throttled': () => runOverload(5, false),
     'a partition that is not throttled': () => runOverload(2, false),
   },
+  concurrent: true,
   required: goals,
   first: { tours: 0, seeds: 1, required: goals },
   // The sixth seed repeats the first load, so that `--tier rest` reaches every goal too.

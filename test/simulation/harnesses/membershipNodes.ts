@@ -14,6 +14,7 @@ export const harness: Harness = {
   follow: async (behaviour, seed) => (await loadRuns()).followThenFaults(behaviour, seed),
   // The runs have the same checks as those of replicationNodes, which has a control for each.
   controls: { [control]: async () => (await loadRuns()).controls[control]() },
+  concurrent: true,
   required: ['client operations', 'steps judged', 'membership changes'],
   // The minimum fraction of tours (paths through the model's state graph) that the nodes must
   // follow. Unlike the model, nodes need a lease to change members and a leader to truncate, so

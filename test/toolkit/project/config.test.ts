@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { configSchema, findConfig, loadConfig } from '../../../conformance/config.ts';
-import { loadProject } from '../../../conformance/project/config/project.ts';
+import { loadProject } from '../../../conformance/project/config/bindModels.ts';
 import { modelRow } from '../../../conformance/project/config/manifests.ts';
 import { plan } from '../../../conformance/suites/verify/plan.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { loadConfig } from '../../../conformance/config.ts';
 import { findSiblingBindings } from '../../../conformance/project/config/siblingBindings.ts';
-import { loadProject } from '../../../conformance/project/config/project.ts';
+import { loadProject } from '../../../conformance/project/config/bindModels.ts';
 import { toyFiles, toyModel, ToyProject } from '../toyProject.ts';
 
 it('discovers a running binding, unless a pure one binds the same spec', () => {

@@ -46,6 +46,7 @@ function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult>
     tier: tier ?? 'fast',
     isTierExplicit: tier !== undefined,
     shard: flags.shard,
+    parallel: flags.parallel,
     from: cwd,
     checker: flags.checker,
     secondOpinion: flags.secondOpinion,

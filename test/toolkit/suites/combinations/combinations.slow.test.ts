@@ -16,7 +16,7 @@ import { Cache } from '../../../../conformance/base/cache/cache.ts';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import type { ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { loadConfig } from '../../../../conformance/config.ts';
-import { loadProject } from '../../../../conformance/project/config/project.ts';
+import { loadProject } from '../../../../conformance/project/config/bindModels.ts';
 import type { RunContext } from '../../../../conformance/project/tasks/runContext.ts';
 import { combinationsWarnings } from '../../../../conformance/report/text/combinationsText.ts';
 import type { CombinationsReport } from '../../../../conformance/report/schemas/combinationsReport.ts';

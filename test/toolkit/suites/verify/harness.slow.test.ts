@@ -151,6 +151,67 @@ describe.skipIf(!hasJava)('a harness', () => {
     ]);
   });
 
+  const onlyHarness = (threads: number) => ['--only', 'whole', '--parallel', String(threads)];
+
+  it('gives the same report on any number of threads, also if runs fail out of order', async () => {
+    const changes = `concurrent: true, fast: { tours: 1, seeds: 8 },
+      async run(seed) {
+        await new Promise((resolve) => setTimeout(resolve, seed % 10 === 2 ? 500 : 0));
+        if (seed % 10 === 7) throw new Error('it comes after the third failure');
+        return { counts: { [seed]: 1 }, failure: seed % 2 === 0 ? 'lost' : undefined };
+      },`;
+    const reportOn = async (threads: number) => {
+      const { report } = await verify(changes, ['--no-cache', '--parallel', String(threads)]);
+      expect(report.harnesses).toMatchObject([{ verdict: 'violation', seeds: 6 }]);
+      return JSON.stringify(report, (key, value) => (/seconds$|Ms$/i.test(key) ? 0 : value), 1);
+    };
+    expect(await reportOn(8)).toBe(await reportOn(1));
+  });
+
+  it('makes its runs at the same time if it is concurrent', async () => {
+    const waitForAllSeeds = `concurrent: true,
+      async run(seed) {
+        const { mkdirSync, readdirSync } = process.getBuiltinModule('node:fs');
+        const folder = ${JSON.stringify(join(project.root, 'started'))};
+        mkdirSync(folder + '/' + seed, { recursive: true });
+        while (readdirSync(folder).length < 3) await new Promise((resolve) => setTimeout(resolve, 20));
+        return { counts: {} };
+      },`;
+    const { report } = await verify(waitForAllSeeds, onlyHarness(3));
+    expect(report.harnesses).toMatchObject([{ verdict: 'ok', seeds: 3 }]);
+  });
+
+  it('otherwise makes them one after another, in one thread', async () => {
+    const inOrder = `
+      async run(seed) {
+        const isNext = seed % 10 === (globalThis.ended ?? 0) + 1;
+        await new Promise((resolve) => setTimeout(resolve, 50));
+        globalThis.ended = seed % 10;
+        return { counts: {}, failure: isNext ? undefined : 'out of order' };
+      },`;
+    const { report } = await verify(inOrder, onlyHarness(4));
+    expect(report.harnesses).toMatchObject([{ verdict: 'ok', seeds: 3 }]);
+  });
+
+  it.each(['throw new Error("late")', 'process.exit(1)'])(
+    'is inconclusive if a timer that a run left behind does %s',
+    async (statement) => {
+      const leaveTimer = `fast: { tours: 1, seeds: 1 },
+        run: async () => (setTimeout(() => { ${statement}; }), { counts: {} }),`;
+      const { report } = await verify(leaveTimer, onlyHarness(1));
+      expect(report.verdict).toBe('unknown');
+      expect(report.problems.join('\n')).toContain('ended its thread');
+    },
+  );
+
+  it('is no task in a tier in which it has no runs', async () => {
+    project.write({ 'specs/models.json': { models: [{ ...toyModel, tier: 'first' }] } });
+    onTestFinished(() => project.write({ 'specs/models.json': toyFiles['specs/models.json'] }));
+    const { report } = await verify('first: { tours: 0, seeds: 0 },', ['--tier', 'first']);
+    expect(report.tasks!.map(({ name }) => name)).toEqual(['MCRegister', 'negative controls']);
+    expect(report.skipped).toContainEqual(expect.objectContaining({ what: 'whole' }));
+  });
+
   const endlessRun = `run() { process.stderr.write('blocking'); ${blockForever} },`;
 
   it('is inconclusive if a run exceeds the time limit', async () => {
@@ -160,8 +221,11 @@ describe.skipIf(!hasJava)('a harness', () => {
   });
 
   it('is stopped by Ctrl-C', async () => {
-    const child = project.start(['verify', '--only', 'whole'], await writeHarness(endlessRun));
-    child.stderr!.on('data', (text: Buffer) => text.includes('blocking') && child.kill('SIGINT'));
+    const environment = await writeHarness(`concurrent: true, ${endlessRun}`);
+    const child = project.start(['verify', ...onlyHarness(3)], environment);
+    child.stderr!.on('data', (text: Buffer) => {
+      if (text.includes('blocking') && !child.killed) child.kill('SIGINT');
+    });
     expect((await waitForExit(child)).exitCode).toBe(130);
   });
 });

@@ -5,7 +5,8 @@
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { loadConfig } from '../../../../conformance/config.ts';
-import { loadProject, type Model } from '../../../../conformance/project/config/project.ts';
+import { loadProject } from '../../../../conformance/project/config/bindModels.ts';
+import type { Model } from '../../../../conformance/project/config/project.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
 import { contentKey } from '../../../../conformance/tla/spec/contentKey.ts';
 import { prepareModel } from '../../../../conformance/tla/spec/graphOf.ts';

@@ -6,8 +6,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Model, Mutant, Project } from '../../../../conformance/project/config/project.ts';
 import { modelRow } from '../../../../conformance/project/config/manifests.ts';
-import { plan, type PlanOptions } from '../../../../conformance/suites/verify/plan.ts';
-import { schedule } from '../../../../conformance/suites/verify/schedule.ts';
+import { plan, type Plan, type PlanOptions } from '../../../../conformance/suites/verify/plan.ts';
+import { Scheduler } from '../../../../conformance/suites/verify/schedule.ts';
 import { isSampledForTlc } from '../../../../conformance/suites/mutate/seeded.ts';
 
 function modelOf(name: string, row: object): Model {
@@ -28,6 +28,16 @@ function mutantOf(id: string, kind: Mutant['kind'], model: Model): Mutant {
   return { row: { id, file: 'Lock.tla' }, kind, model, control: model } as Mutant;
 }
 
+function schedule(
+  tasks: Plan['tasks'],
+  threads: number,
+  run: (task: { name: string }) => Promise<void>,
+) {
+  const scheduler = new Scheduler({ threads, memoryMb: Infinity });
+  const { signal } = new AbortController();
+  return Promise.all(tasks.map((job) => scheduler.run(job, signal, () => run(job.task))));
+}
+
 const smallModel = modelOf('Small', { expect: { generated: 100 } });
 const largeModel = modelOf('Large', { seconds: 60 });
 const livenessModel = modelOf('Live', { mode: 'liveness', seconds: 10 });
@@ -46,23 +56,44 @@ describe('the tasks of verify', () => {
     combinations: [],
     harnesses: [],
     clusters: [],
+    limits: { timeoutMs: 1, memoryMb: 2_048 },
   } as Partial<Project> as Project;
 
-  it('run models longest first, each followed by its spec mutants, and then the other mutants', async () => {
+  it('run longest first, counting the mutants that must follow a model', async () => {
     const { tasks } = plan(project, { tier: 'fast', java: true });
     const started: string[] = [];
     const run = ({ name }: { name: string }) => Promise.resolve(void started.push(name));
-    await schedule(tasks, 1, run, new AbortController().signal);
+    await schedule(tasks, 1, run);
     expect(started).toEqual([
       'Large',
-      'spec mutants of Large',
       'Live',
-      'Small',
-      'spec mutants of Small',
       'Starves in Live',
+      'Small',
+      'spec mutants of Large',
       'code mutants of Large',
+      'spec mutants of Small',
       'negative controls',
     ]);
+  });
+
+  it('reserve the whole heap for a model of unknown size, but not for a small one', () => {
+    const { tasks } = plan(project, { tier: 'fast', java: true });
+    const memoryOf = (name: string) => tasks.find(({ task }) => task.name === name)!.memoryMb;
+    expect(memoryOf('Large')).toBeGreaterThan(2_048);
+    expect(memoryOf('Small')).toBeLessThan(1_024);
+  });
+
+  it('let a harness start at once, unless a model may be driving the same system', () => {
+    const awaitedWith = (isRunning: boolean) => {
+      const models = [
+        { ...modelOf('Replayed', { replay: true }), binding: { isRunning, path: 'a' } },
+      ];
+      const harnesses = [{ name: 'whole', specDirectory: 'specs', path: 'whole.ts' }];
+      const withHarness = { ...project, models, mutants: [], harnesses, directories: [] };
+      const { tasks } = plan(withHarness as object as Project, { tier: 'fast', java: true });
+      return tasks.find(({ task }) => task.kind === 'harness')!.after;
+    };
+    expect([awaitedWith(false), awaitedWith(true)]).toEqual([[], ['Replayed']]);
   });
 
   it('follow the order of the spec directories in the config', async () => {
@@ -74,12 +105,7 @@ describe('the tasks of verify', () => {
     };
     const started: string[] = [];
     const run = ({ name }: { name: string }) => Promise.resolve(void started.push(name));
-    await schedule(
-      plan(twoDirectories, { tier: 'fast', java: true }).tasks,
-      1,
-      run,
-      new AbortController().signal,
-    );
+    await schedule(plan(twoDirectories, { tier: 'fast', java: true }).tasks, 1, run);
     expect(started).toEqual([
       'Small',
       'code mutants of Small',
@@ -97,7 +123,7 @@ describe('the tasks of verify', () => {
       await new Promise(setImmediate);
       events.push(`end of ${name}`);
     };
-    await schedule(tasks, tasks.length, run, new AbortController().signal);
+    await schedule(tasks, tasks.length, run);
     expect(events.slice(events.indexOf('end of Large'))).toContain('code mutants of Large');
   });
 });
@@ -130,6 +156,7 @@ describe('--only', () => {
     combinations: [],
     harnesses: [],
     clusters: [],
+    limits: { timeoutMs: 1, memoryMb: 2_048 },
   } as Partial<Project> as Project;
   const names = (options: Partial<PlanOptions>): string[] =>
     plan(project, { tier: 'fast', java: false, ...options }).tasks.map(({ task }) => task.name);

@@ -1,6 +1,6 @@
 /** Tests which checks each value of `--tier` plans, and what its report claims. No task is run. */
 import { describe, expect, it } from 'vitest';
-import { runSlots } from '../../../../conformance/suites/harness/runHarness.ts';
+import { runSlots } from '../../../../conformance/suites/harness/runSlots.ts';
 import { modelRow } from '../../../../conformance/project/config/manifests.ts';
 import type { Model, Mutant, Project } from '../../../../conformance/project/config/project.ts';
 import type { Tier, TierSelection } from '../../../../conformance/base/limits/tiers.ts';
@@ -44,6 +44,7 @@ const project = {
   })),
   clusters: [{ name: 'raft', tier: 'fast', shards: 1 }],
   tierCommands: { fast: 'make verify' },
+  limits: { memoryMb: 2_048 },
   seed: 1,
 } as object as Project;
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { loadConfig } from '../../../../conformance/config.ts';
 import type { Project } from '../../../../conformance/project/config/project.ts';
-import { loadProject } from '../../../../conformance/project/config/project.ts';
+import { loadProject } from '../../../../conformance/project/config/bindModels.ts';
 import { planProofs } from '../../../../conformance/suites/verify/plan.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { bucketCfg, bucketSpec } from '../../checks/prove/bucketSpec.ts';

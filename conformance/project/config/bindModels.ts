@@ -1,0 +1,149 @@
+/** Loads the bindings of spec directories, and links each replayed model to the code that replays it. */
+import { existsSync } from 'node:fs';
+import { basename, isAbsolute, relative, resolve } from 'node:path';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { hashClosure } from '../../base/userCode/codeClosure.ts';
+import type { LoadedConfig } from '../../config.ts';
+import { includesModule, specClosure } from '../../tla/modules/specClosure.ts';
+import { withoutComments } from '../../tla/modules/specText.ts';
+import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
+import { hasSpec, needsSpec } from '../binding/specFreeBinding.ts';
+import { actionNamesOf, closureOf } from './bindingFiles.ts';
+import {
+  readProject,
+  type BindingFile,
+  type Model,
+  type Project,
+  type SpecDirectory,
+} from './project.ts';
+import { findSiblingBindings } from './siblingBindings.ts';
+
+/** Reads the whole project, and loads all of its bindings. */
+export async function loadProject(config: LoadedConfig, cacheFolder?: string): Promise<Project> {
+  const project = await readProject(config);
+  return bindModels(project, project.directories, cacheFolder);
+}
+
+export const hasBinding = ({ binding, isBindingUnloaded }: Model): boolean =>
+  binding !== undefined || isBindingUnloaded === true;
+
+/** Returns the project with the models of `directories` linked to their bindings or adapters. */
+export async function bindModels(
+  project: Project,
+  directories: readonly SpecDirectory[],
+  cacheFolder?: string,
+): Promise<Project> {
+  const { root, libraries, limits } = project;
+  const bound = new Map<Model, Model>();
+  for (const { specDirectory, bindings: paths, exec } of directories) {
+    const bindings: BindingFile[] = [];
+    const load = async (path: string): Promise<void> => {
+      bindings.push(await readBinding(root, path, cacheFolder, limits.timeoutMs));
+    };
+    for (const path of paths) await load(path);
+    for (const model of project.models) {
+      const { isBindingUnloaded, ...unbound } = model;
+      if (model.specDirectory !== specDirectory || !isBindingUnloaded) continue;
+      for (const path of siblingBindingsFor(model, bindings, libraries)) await load(path);
+      bound.set(model, withBinding(unbound, { libraries, bindings, exec }));
+    }
+  }
+  const current = (model: Model): Model => bound.get(model) ?? model;
+  const mutants = project.mutants.map((mutant) => ({
+    ...mutant,
+    model: current(mutant.model),
+    control: current(mutant.control),
+  }));
+  return { ...project, models: project.models.map(current), mutants };
+}
+
+async function readBinding(
+  root: string,
+  path: string,
+  cache?: string,
+  timeoutMs?: number,
+): Promise<BindingFile> {
+  const binding = await loadAnyBinding(path, cache, timeoutMs);
+  if (!hasSpec(binding)) throw needsSpec(binding.name, 'a binding in the config');
+  const { spec } = binding;
+  const closure = closureOf(binding, path);
+  const absoluteSpec = isAbsolute(spec) ? spec : resolve(root, spec);
+  if (!existsSync(absoluteSpec)) {
+    throw new UsageError(
+      'no-spec',
+      `${relative(root, path)} binds ${spec}, which does not exist`,
+      'Correct spec.',
+    );
+  }
+  const hash = hashClosure(root, closure);
+  return {
+    path,
+    spec: absoluteSpec,
+    ...(binding.model !== undefined && { cfg: resolve(root, binding.model) }),
+    closure,
+    hash,
+    names: actionNamesOf(binding),
+    isRunning: isRunning(binding),
+  };
+}
+
+/** If none of `bindings` fits a replayed model, looks for one in their folders. */
+function siblingBindingsFor(
+  { module }: Model,
+  bindings: readonly BindingFile[],
+  libraries: readonly string[],
+): string[] {
+  const closure = specClosure(module, libraries, withoutComments);
+  if (bindings.some(({ spec }) => includesModule(closure, spec))) return [];
+  const paths = bindings.map(({ path }) => path);
+  return closure.files.flatMap((file) => findSiblingBindings(paths, basename(file)));
+}
+
+interface DirectoryCode {
+  readonly libraries: readonly string[];
+  readonly bindings: readonly BindingFile[];
+  readonly exec: string | undefined;
+}
+
+function withBinding(model: Model, { libraries, bindings, exec }: DirectoryCode): Model {
+  const { name, module, closure } = model;
+  const candidates = bindings.filter(({ spec }) => includesModule(closure, spec));
+  // Ignore comments to resolve an ambiguity, since a comment may mention another spec in the
+  // directory.
+  const closureWithoutComments =
+    candidates.length > 1 ? specClosure(module, libraries, withoutComments) : closure;
+  const includedBindings = candidates.filter(({ spec }) =>
+    includesModule(closureWithoutComments, spec),
+  );
+  // If one spec extends another, the binding of the extending spec takes precedence.
+  const matchingBindings = includedBindings.filter(
+    ({ spec }) =>
+      !includedBindings.some(
+        (other) =>
+          other.spec !== spec &&
+          includesModule(specClosure(other.spec, libraries, withoutComments), spec),
+      ),
+  );
+  const [binding] = matchingBindings;
+  if (binding === undefined && exec !== undefined) return withExec(model, exec);
+  if (binding === undefined || matchingBindings.length > 1) {
+    throw new UsageError(
+      'no-binding',
+      `${name} needs exactly one binding for replay, but ${matchingBindings.length} in its spec directory match`,
+      binding !== undefined
+        ? 'A spec directory has one binding per spec. Give each further binding a spec directory of its own, or run it with bisim replay.'
+        : 'Name the binding of its spec in bisim.config.ts (docs/bisim/reference/config.md), or set replay to false in models.json.',
+    );
+  }
+  return { ...model, binding, bound: binding.names };
+}
+
+function withExec(model: Model, exec: string): Model {
+  const { tours, mode, search } = model.row;
+  if (!tours && !search?.paths && mode !== 'simulate') return { ...model, exec };
+  throw new UsageError(
+    'exec-mode',
+    `${model.name} asks for ${tours ? 'tours' : search?.paths ? 'paths' : `the mode ${mode}`}, which needs a TypeScript binding`,
+    'With exec, leave out `tours` and `paths` in models.json. Set mode to check and replay to true or, for a large model, set mode to guided.',
+  );
+}

@@ -1,0 +1,188 @@
+/**
+ * Decides which checks a run of `verify` makes, from its tier, `--only` and `--shard`. This needs
+ * only the manifests, so it happens before any binding is loaded.
+ */
+import { UsageError } from '../../base/errors/usageError.ts';
+import { includesTier, tiers, type Tier, type TierSelection } from '../../base/limits/tiers.ts';
+import type { Shard } from '../../checks/replay/shards/shard.ts';
+import type {
+  DeclaredCluster,
+  DeclaredHarness,
+  Model,
+  Mutant,
+  Project,
+} from '../../project/config/project.ts';
+import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
+import { estimateSeconds } from './estimates.ts';
+import { namesInShard, type ShardedCheck } from './shards.ts';
+
+export interface SelectionOptions {
+  readonly tier: TierSelection;
+  /** Selects the models whose name or directory contains this text, and the mutants that they kill. */
+  readonly only?: string;
+  readonly isTierExplicit?: boolean;
+  readonly shard?: Shard | undefined;
+  /** The checks of `shard`, which `select` computes. */
+  readonly shardNames?: ReadonlySet<string>;
+  readonly tierCommands?: Project['tierCommands'];
+}
+
+export interface Selection<Options> {
+  /** The request, completed so that `whyNotSelected` can judge any check. */
+  readonly options: Options;
+  /** All checks of the project. */
+  readonly checks: readonly Selectable[];
+  readonly selectedModels: readonly Model[];
+  /** The selected models, and the controls of their mutants. */
+  readonly models: readonly Model[];
+  readonly mutants: readonly Mutant[];
+}
+
+export function select<Options extends SelectionOptions>(
+  project: Project,
+  request: Options,
+): Selection<Options> {
+  const unsharded = { tierCommands: project.tierCommands, ...request };
+  const checks = [
+    ...project.models,
+    ...project.proofs,
+    ...project.combinations,
+    ...project.harnesses.map((harness) => selectableHarness(harness, project, unsharded)),
+    ...project.clusters.map(selectableCluster),
+  ];
+  requireSelection(checks, unsharded);
+  const selected = checks.filter((check) => whyNotSelected(check, unsharded) === undefined);
+  const shardNames =
+    request.shard && namesInShard(selected.map(shardedCheckOf(project)), request.shard);
+  const options = { ...unsharded, ...(shardNames && { shardNames }) };
+  const selectedModels = project.models.filter(
+    (model) => whyNotSelected(model, options) === undefined,
+  );
+  const names = new Set(selectedModels.map(({ name }) => name));
+  const mutants = project.mutants.filter(({ model }) => names.has(model.name));
+  // A mutant's control (the unmutated model) must run too, or killing the mutant would prove
+  // nothing.
+  for (const { control } of mutants) names.add(control.name);
+  const models = project.models.filter(({ name }) => names.has(name));
+  return { options, checks, selectedModels, models, mutants };
+}
+
+export interface Selectable {
+  readonly name: string;
+  readonly specDirectory: string;
+  /** The check's entry in models.json. */
+  readonly row?: object & { readonly tier?: Tier };
+}
+
+export const tierOf = ({ row }: Selectable): Tier => row?.tier ?? 'fast';
+
+export function tierCommand(tier: Tier, { tierCommands }: SelectionOptions): string {
+  return tierCommands?.[tier] ?? `bisim verify --tier ${tier}`;
+}
+
+export type Skip = Omit<VerifyReport['skipped'][number], 'what'>;
+
+export function otherTier(tier: Tier, options: SelectionOptions): Skip {
+  return { reason: `${tier} tier: ${tierCommand(tier, options)}`, cause: 'tier' };
+}
+
+function matchesOnly(
+  { name, specDirectory }: Selectable,
+  { only = '' }: SelectionOptions,
+): boolean {
+  return `${specDirectory}/${name}`.includes(only);
+}
+
+/**
+ * Returns why a check is skipped, or undefined if it is selected. If `--only` matches the name of a
+ * long-tier check, it selects that check even in the fast tier, unless the tier was given
+ * explicitly. If it matches only the spec directory, the tier applies.
+ */
+export function whyNotSelected(check: Selectable, options: SelectionOptions): Skip | undefined {
+  const { tier, only, isTierExplicit = false, shardNames } = options;
+  if (!matchesOnly(check, options))
+    return { reason: `not chosen by --only ${only}`, cause: 'only' };
+  const isSelectedByName =
+    only !== undefined && (only === check.name || !`${check.specDirectory}/`.includes(only));
+  if (!includesTier(tier, tierOf(check)) && (!isSelectedByName || isTierExplicit))
+    return otherTier(tierOf(check), options);
+  return shardNames?.has(check.name) === false
+    ? { reason: 'in another shard', cause: 'shard' }
+    : undefined;
+}
+
+/** Throws if the run selects nothing, so that a misspelt name or an empty tier does not pass. */
+function requireSelection(checks: readonly Selectable[], options: SelectionOptions): void {
+  const { only, tier } = options;
+  if (checks.some((check) => whyNotSelected(check, options) === undefined)) return;
+  if (only === undefined) {
+    if (tier === 'fast' || tier === 'long') return;
+    throw new UsageError(
+      'tier',
+      `--tier ${tier} selects no check`,
+      `Set "tier": "${tier === 'first' ? 'first' : 'fast'}" for some models in models.json, or omit --tier.`,
+    );
+  }
+  const matchingTiers = tiers.filter((each) =>
+    checks.some((check) => tierOf(check) === each && matchesOnly(check, options)),
+  );
+  const [lowestTier] = matchingTiers;
+  if (lowestTier !== undefined)
+    throw new UsageError(
+      'only',
+      `--only ${only} matches only checks of the ${matchingTiers.join(' tier and the ')} tier`,
+      options.tierCommands?.[lowestTier] === undefined
+        ? `Use --tier ${lowestTier}.`
+        : `Use --tier ${lowestTier}, which ${tierCommand(lowestTier, options)} runs.`,
+    );
+  const directories = [...new Set(checks.map(({ specDirectory }) => specDirectory))].join(', ');
+  throw new UsageError(
+    'only',
+    `--only ${only} matches no model, proof or spec directory`,
+    `Use part of a name in models.json, or one of the directories: ${directories}.`,
+  );
+}
+
+export function hasFirstTierModel({ models }: Project, specDirectory: string): boolean {
+  return models.some(
+    (model) => model.specDirectory === specDirectory && model.row.tier === 'first',
+  );
+}
+
+/** A harness that has runs in both the first and the fast tier is selected with either. */
+export function selectableHarness(
+  harness: DeclaredHarness,
+  project: Project,
+  { tier }: SelectionOptions,
+): Selectable {
+  const isFirst = tier === 'first' && hasFirstTierModel(project, harness.specDirectory);
+  return { ...harness, row: { tier: isFirst ? 'first' : 'fast' } };
+}
+
+/** A cluster has no spec directory, but `--only clusters` selects them all. */
+export function selectableCluster({ name, tier }: DeclaredCluster): Selectable {
+  return { name, specDirectory: 'clusters', row: { tier } };
+}
+
+/** The cost that sharding assumes for a check that is not a model, and for each mutant. */
+const otherCheckSeconds = 60;
+const mutantSeconds = 2;
+
+/**
+ * The replayed models of a directory stay together, because each action must be reached by one of
+ * them. Those of the long tier are too large for that.
+ */
+function shardedCheckOf({ models, mutants }: Project): (check: Selectable) => ShardedCheck {
+  return (check) => {
+    const { name, specDirectory } = check;
+    const model = models.find((each) => each === check);
+    if (model === undefined) return { name, group: `check ${name}`, seconds: otherCheckSeconds };
+    const staysTogether = model.row.replay && model.row.tier !== 'long';
+    const mutantCount = mutants.filter((mutant) => mutant.model === model).length;
+    return {
+      name,
+      group: staysTogether ? `directory ${specDirectory}` : `check ${name}`,
+      seconds: estimateSeconds(model) + mutantCount * mutantSeconds,
+    };
+  };
+}
