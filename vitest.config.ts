@@ -201,6 +201,7 @@ export default defineConfig(({ mode }) => {
       maxWorkers: mode === 'toolkit' ? 2 : 3,
       reporters: ['default', 'json', ...(omitted > 0 ? [omissionReporter(omitted)] : [])],
       outputFile: { json: `reports/${report}.json` },
+      globalSetup: ['test/provideJava.ts'],
       projects: projectsFor(files, mode),
     },
   };

@@ -56,7 +56,7 @@ export type { Failure, ReplayOptions, ReplayResult } from './checks/replay/pure/
 export { traceOf } from './checks/replay/pure/behaviours.ts';
 export { runTlc, stateGraph, simulate } from './checks/modelCheck/library.ts';
 export { readSpec } from './tla/spec/declarations.ts';
-export { findJava } from './tla/tlc/java.ts';
+export { findJava, getJava, type JavaOptions } from './tla/tlc/java.ts';
 export { getJar } from './tla/tlc/jar.ts';
 export type { TlcOptions } from './tla/tlc/run.ts';
 export type { TlcResult } from './tla/tlc/result.ts';

@@ -6,7 +6,7 @@
 import { mkdirSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findJava } from 'bisim';
+import { getJava } from 'bisim';
 import { createHistoryRecorder, linearizeFiles, operationText } from 'bisim/history';
 import type { HistoryRecorder } from 'bisim/history';
 import { validateRegion } from '../recorded/validateRegion.ts';
@@ -28,7 +28,7 @@ const historyLimitMs = 600_000;
  * missing, or if the folder is not empty.
  */
 export async function prepareRecording(folder: string): Promise<Recording & { close(): void }> {
-  await findJava().catch((cause: Error) => {
+  await getJava().catch((cause: Error) => {
     throw new BadConfig(`--record needs Java: ${cause.message}`, { cause });
   });
   const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {

@@ -173,7 +173,7 @@ async function readEntry(path: string, isCode: boolean): Promise<Buffer | undefi
 }
 
 /** Whether only this user or root can write the file. Always true on Windows, which has no uids. */
-function isTrustedFile({ uid, mode }: Stats): boolean {
+export function isTrustedFile({ uid, mode }: Stats): boolean {
   const currentUid = process.getuid?.();
   return (
     currentUid === undefined ||

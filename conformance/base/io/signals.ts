@@ -5,7 +5,10 @@ const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const handlers = new Set<() => void>();
 /** The number of running `withDefaultSignals` calls. The handlers are off while it is positive. */
 let suspensionCount = 0;
-let isSignalled = false;
+let termination = new AbortController();
+
+/** Aborted when a handler catches a signal. Asking for it installs no handler. */
+export const terminationSignal = (): AbortSignal => termination.signal;
 
 function toggleListeners(method: 'on' | 'off', selectedHandlers: Iterable<() => void>): void {
   for (const handler of selectedHandlers)
@@ -15,7 +18,7 @@ function toggleListeners(method: 'on' | 'off', selectedHandlers: Iterable<() => 
 /** Calls the callback on a termination signal. Returns a function that removes the handler. */
 export function onTerminationSignal(callback: () => void): () => void {
   const handler = (): void => {
-    isSignalled = true;
+    termination.abort();
     callback();
   };
   handlers.add(handler);
@@ -23,7 +26,7 @@ export function onTerminationSignal(callback: () => void): () => void {
   return () => {
     handlers.delete(handler);
     toggleListeners('off', [handler]);
-    if (handlers.size === 0) isSignalled = false;
+    if (handlers.size === 0 && termination.signal.aborted) termination = new AbortController();
   };
 }
 
@@ -36,7 +39,7 @@ export async function withDefaultSignals<T>(work: () => Promise<T>): Promise<T> 
   // Node drops a signal that it has caught but not yet dispatched when the last handler is removed.
   // The event loop polls for signals between any two immediates.
   if (handlers.size > 0) await setImmediate().then(() => setImmediate());
-  if (isSignalled) throw new Error('interrupted');
+  if (termination.signal.aborted) throw new Error('interrupted');
   if (suspensionCount++ === 0) toggleListeners('off', handlers);
   try {
     return await work();

@@ -63,7 +63,7 @@ function extractEntry(zip: Buffer, entryOffset: number, name: string): Buffer {
   const content =
     method === storedMethod
       ? compressed
-      : inflateRawSync(compressed, { maxOutputLength: uncompressedBytes });
+      : inflateRawSync(compressed, { maxOutputLength: Math.max(1, uncompressedBytes) });
   if (content.length !== uncompressedBytes) throw new ZipError(`${name} is cut short`);
   return content;
 }

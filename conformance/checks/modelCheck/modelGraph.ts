@@ -33,7 +33,7 @@ import { readCfgText } from '../../tla/tlc/cfgText.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import type { SimulateMode } from '../../tla/tlc/flags.ts';
 import { jarFor } from '../../tla/tlc/jar.ts';
-import { findJava } from '../../tla/tlc/java.ts';
+import { javaIfAvailable } from '../../tla/tlc/java.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { gap, withSubject, type Findings } from '../../base/verdict/findings.ts';
 import { specKindText } from '../../report/text/specKindText.ts';
@@ -152,18 +152,14 @@ const progressIntervalMs = 200;
 
 /**
  * Locates TLC. Returns undefined if Java is not installed, which is not an error: recorded graphs
- * are replayed instead.
+ * are replayed instead. If `isNeeded` says that the caller would fail, Java is downloaded first.
  */
 export async function findTlcIfAvailable(
   jar: string | undefined,
   signal?: AbortSignal,
+  isNeeded: () => boolean | Promise<boolean> = () => false,
 ): Promise<RunContext['tlc']> {
-  try {
-    await findJava();
-  } catch (error) {
-    if (error instanceof EnvironmentError && error.code === 'no-java') return undefined;
-    throw error;
-  }
+  if ((await javaIfAvailable(isNeeded, { signal })) === undefined) return undefined;
   const { path, sha256, version } = await jarFor({ jar: jar === undefined ? {} : { jar }, signal });
   return { jar: path, sha256, version };
 }
@@ -279,10 +275,19 @@ export async function engineAgrees(request: ExplorationRequest): Promise<boolean
     : secondOpinion?.status === 'agreed';
 }
 
-/** Checks the model of a binding. */
-export async function exploreFiles(files: SpecFiles, options: GraphSettings): Promise<Exploration> {
-  if ((await findTlcIfAvailable(options.jar, options.signal)) === undefined)
-    return loadRecordedExploration(files);
+/** Checks the model of a binding. `maySkip` says that the caller passes if there is no graph. */
+export async function exploreFiles(
+  files: SpecFiles,
+  options: GraphSettings,
+  maySkip = false,
+): Promise<Exploration> {
+  let recorded: Exploration | undefined;
+  const needsJava = async (): Promise<boolean> => {
+    recorded = await loadRecordedExploration(files);
+    return recorded.isStale === true || (recorded.facts === undefined && !maySkip);
+  };
+  if ((await findTlcIfAvailable(options.jar, options.signal, needsJava)) === undefined)
+    return recorded!;
   makeFolder(options.cache);
   const outputOptions = { output: 'graph', forReplay: true } as const;
   const result = await checkModel(files, { ...toCheckOptions(options), ...outputOptions });

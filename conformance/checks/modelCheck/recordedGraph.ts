@@ -3,6 +3,7 @@
  * recorded/<model>.graph next to the spec. A recording contains the hash of its spec and cfg, and
  * the result of the TLC run that produced it.
  */
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import type { StateGraph } from '../../tla/graph/graph.ts';
@@ -87,6 +88,15 @@ export function currentFacts(
   const moved =
     'the model had warnings when it was recorded, but its lines have since moved: run bisim verify where there is Java to see them';
   return { ...facts, warnings: [moved] };
+}
+
+export function hasCurrentRecording(files: SpecFiles): boolean {
+  const path = recordingPath(files);
+  try {
+    return currentFacts(readRecording(path, readFileSync(path)), files) !== undefined;
+  } catch {
+    return false;
+  }
 }
 
 function corruptRecordingError(path: string, cause?: unknown): UsageError {

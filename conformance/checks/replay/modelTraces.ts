@@ -139,7 +139,7 @@ export async function simulatedTraces(
   files: SpecFiles,
   options: GraphSettings & { readonly num: number; readonly depth: number },
 ): Promise<ModelTraces> {
-  const tlc = await findTlcIfAvailable(options.jar, options.signal);
+  const tlc = await findTlcIfAvailable(options.jar, options.signal, () => true);
   if (tlc === undefined) {
     const installHint =
       'Install Java 11 or newer, or use --mode tours, which runs without Java on a recorded graph.';

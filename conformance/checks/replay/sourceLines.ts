@@ -24,6 +24,7 @@ import type { ReplayRequest } from './replay.ts';
 import { diagnoseRuns } from '../validate/validateTraces.ts';
 import { ValueTable } from '../../tla/value/table.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
+import { isJavaPresent } from '../../tla/tlc/java.ts';
 import type { Failure } from '../../report/replay/failure.ts';
 
 const explainedFailuresMax = 3;
@@ -36,7 +37,7 @@ export async function withSourceLines(
   const forbidden = failures
     .flatMap((failure) => runOf(failure).map((run) => ({ failure, run })))
     .slice(0, explainedFailuresMax);
-  if (!failures.some(isAboutStep) || signal.aborted) return failures;
+  if (!failures.some(isAboutStep) || signal.aborted || !(await isJavaPresent())) return failures;
   const options = { signal, cache: new Cache({ folder: cache }), ...(jar && { jar: { jar } }) };
   const { module, libraryPaths } = files;
   const syntax = await loadSyntax({ ...options, module, libraryPaths });

@@ -18,6 +18,7 @@ import { newTranslationOf } from '../../tla/modules/readModule.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { refreshTranslations } from '../../tla/tlc/currentTranslation.ts';
 import { spanLocation } from '../../tla/spec/syntax.ts';
+import { isJavaPresent } from '../../tla/tlc/java.ts';
 import { escapeControlCharacters, locationPrefix } from '../../base/errors/diagnostic.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
@@ -72,6 +73,7 @@ async function checkTypesFile(
     hashMismatch !== undefined &&
     text !== undefined &&
     hasLegacyHeader(text) &&
+    (await isJavaPresent()) &&
     (await matchesRegeneratedText(text, request, out, files));
   const reason =
     (isCurrentLegacyFile ? undefined : hashMismatch) ??
@@ -105,6 +107,7 @@ async function hasEditedAlgorithm(
   { jar, signal }: WriteTypesOptions,
   files: SpecFiles,
 ): Promise<boolean> {
+  if (!(await isJavaPresent())) return false;
   try {
     await refreshTranslations({ ...files, signal, ...(jar !== undefined && { jar: { jar } }) });
   } catch (error) {

@@ -54,6 +54,7 @@ import {
 } from './verdict.ts';
 import { rejectedRun, type RejectedRun } from './rejectedRun.ts';
 import { lineText } from '../../tla/modules/origin.ts';
+import { isJavaPresent } from '../../tla/tlc/java.ts';
 
 /** Options for {@link validateTraces}. */
 export interface ValidateOptions extends TraceDeclarations {
@@ -316,6 +317,7 @@ export async function diagnoseRuns(
   runs: readonly Pick<MergedTrace, 'starts' | 'events'>[],
   options: ValidateOptions = {},
 ): Promise<readonly ValidatedTrace[]> {
+  if (!(await isJavaPresent())) return [];
   const settings = { timeoutMs: 60_000, memoryMb: 512, skipProperties: true, ...options };
   const traces = runs.map((run) => ({ ...run, name: 'a run', constants: new Map(), notes: [] }));
   try {

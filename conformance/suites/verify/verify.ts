@@ -21,9 +21,8 @@ import type { BehaviourView, ReportAttachments } from '../../report/views/report
 import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
-import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { getJar, type Jar, type JarOptions } from '../../tla/tlc/jar.ts';
-import { findJava, type Java } from '../../tla/tlc/java.ts';
+import { javaForRun } from './javaForRun.ts';
 import { keepParser } from '../../tla/tlc/resident/residentParser.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { machine } from '../../base/limits/machine.ts';
@@ -86,7 +85,7 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
   const recordedGuards = new Map(
     project.directories.flatMap((each) => readGuardRecord(join(project.root, each.specDirectory))),
   );
-  const java = await findJavaFor(options.tier);
+  const java = await javaForRun(project, options);
   const jar = java === undefined ? undefined : await getJar(jarOption(options));
   const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
   const releaseParser = keepParser();
@@ -155,21 +154,6 @@ function sampleOf({ models, pictures: { sample } }: TaskResult): ReportAttachmen
 
 function jarOption({ jar, signal }: VerifyOptions): JarOptions {
   return jar === undefined ? { signal } : { jar };
-}
-
-/**
- * Returns undefined if Java is missing, in which case recorded graphs are replayed. A Java that is
- * too old is an error, and so is a missing one in the first tier, which uses nothing precomputed.
- */
-async function findJavaFor(tier: TierSelection): Promise<Java | undefined> {
-  try {
-    return await findJava();
-  } catch (error) {
-    if (!(error instanceof EnvironmentError) || error.code !== 'no-java') throw error;
-    if (tier !== 'first') return undefined;
-    const message = `${error.message} The first tier runs TLC; only the other tiers can replay recorded graphs instead.`;
-    throw new EnvironmentError(error.code, message, error.next, error);
-  }
 }
 
 interface ContextInputs {

@@ -9,7 +9,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Cache, cacheKey } from '../../base/cache/cache.ts';
 import { modulesWhere, refreshTranslations } from '../tlc/currentTranslation.ts';
 import { jarFor, type JarOptions } from '../tlc/jar.ts';
-import { findJava } from '../tlc/java.ts';
+import { getJava } from '../tlc/java.ts';
 import { runJavaTool } from '../tlc/javaTool.ts';
 import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
 import { askResidentParser } from '../tlc/resident/residentParser.ts';
@@ -80,7 +80,8 @@ async function exportInNewJvm(stage: Stage, source: SpecSource, name: string): P
  */
 export async function exportXml(source: SpecSource): Promise<string> {
   await assertSpecExists(source.module);
-  const [jar, java] = await Promise.all([jarFor(source), findJava()]);
+  const java = await getJava({ signal: source.signal });
+  const jar = await jarFor(source);
   await refreshTranslations(source);
   const stage = await makeStage(source, jar);
   try {

@@ -17,7 +17,7 @@ import { cfgText } from './cfgText.ts';
 import { classArchive, classPathOf } from './classArchive.ts';
 import { FrameReader } from './frames.ts';
 import { getJar, type Jar } from './jar.ts';
-import { findJava } from './java.ts';
+import { getJava } from './java.ts';
 import { runJvm, localeFlags, type JvmOptions, type JvmRun } from './jvm.ts';
 import { TlcReader } from './outputParser.ts';
 import type { TlcResult } from './result.ts';
@@ -143,7 +143,8 @@ interface Distribution extends DistributionOptions {
 
 async function search(options: TlcOptions, distribution: Distribution): Promise<TlcResult> {
   const cfg = cfgText(options.cfg);
-  const [jar, java] = await Promise.all([getJar(options.jar), findJava()]);
+  const java = await getJava({ signal: options.signal });
+  const jar = await getJar(options.jar);
   const port = distribution.port ?? (distribution.workers > 0 ? await freePort() : portDefault);
   const host = distribution.host ?? loopback;
   const sideEffectRefusal = checkSideEffects(options, cfg, jar);
@@ -317,7 +318,7 @@ export async function joinServer(options: {
   signal: AbortSignal;
   onStatus: (text: string) => void;
 }): Promise<JvmRun> {
-  const java = await findJava();
+  const java = await getJava({ signal: options.signal });
   // The temporary working directory needs no copy of the spec, because the server sends it.
   const stage = await makeStage({});
   try {

@@ -10,11 +10,11 @@ import { Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 
-/** TLC is 2–3 MB, so a larger response than this cannot be TLC. */
+/** The largest download is a JRE, of about 50 MB. */
 export const downloadBytesMax = 64 * 1024 * 1024;
 const redirectsMax = 5;
 const connectTimeoutMs = 10_000;
-const idleTimeoutMs = 30_000;
+const defaultIdleTimeoutMs = 30_000;
 
 const downloadHint =
   'Check the network and the proxy settings, or get the jar elsewhere and pass it with --jar.';
@@ -32,7 +32,10 @@ function downloadError(url: string, reason: string, cause?: unknown): Environmen
 }
 
 /** A pass-through stream that counts and hashes its bytes, and fails if they exceed the limit. */
-function createHashingStream(url: string): {
+function createHashingStream(
+  url: string,
+  onProgress: (bytes: number) => void,
+): {
   stream: Transform;
   sha256: () => string;
   bytes: () => number;
@@ -43,10 +46,13 @@ function createHashingStream(url: string): {
     transform(chunk: Buffer, _encoding, done): void {
       bytes += chunk.length;
       if (bytes > downloadBytesMax) {
-        done(downloadError(url, `more than ${downloadBytesMax} bytes; that is not TLC`));
+        done(
+          downloadError(url, `more than ${downloadBytesMax} bytes; that is not the expected file`),
+        );
         return;
       }
       hash.update(chunk);
+      onProgress(bytes);
       done(null, chunk);
     },
   });
@@ -69,24 +75,37 @@ export async function download(options: {
   target: string;
   sha256: string;
   signal?: AbortSignal | undefined;
+  /** How long the server or a proxy may stay silent. */
+  idleTimeoutMs?: number;
+  onProgress?: (bytes: number) => void;
 }): Promise<void> {
+  const { idleTimeoutMs = defaultIdleTimeoutMs } = options;
   checkProxyVariables();
   // Loading undici takes a tenth of a second, which commands that download nothing should not pay.
   const { EnvHttpProxyAgent, interceptors, request } = await import('undici');
   const temporary = `${options.target}.${randomUUID()}.part`;
-  const agent = new EnvHttpProxyAgent({
-    connect: { timeout: connectTimeoutMs },
-    headersTimeout: idleTimeoutMs,
-    bodyTimeout: idleTimeoutMs,
-  });
+  const agent = new EnvHttpProxyAgent({ connect: { timeout: connectTimeoutMs } });
+  // undici's own time limits and signal do not apply while a request waits for a proxy's tunnel.
+  let stopReason: string | undefined;
+  const stop = (reason: string): void => {
+    stopReason ??= reason;
+    void agent.destroy();
+  };
+  const onAbort = (): void => stop('interrupted');
+  const idleTimer = setTimeout(stop, idleTimeoutMs, `no answer for ${idleTimeoutMs / 1_000} s`);
+  options.signal?.addEventListener('abort', onAbort);
   try {
+    options.signal?.throwIfAborted();
     const dispatcher = agent.compose(interceptors.redirect({ maxRedirections: redirectsMax }));
-    const response = await request(options.url, { dispatcher, signal: options.signal ?? null });
+    const response = await request(options.url, { dispatcher });
     if (response.statusCode !== 200) {
       await response.body.dump();
       throw downloadError(options.url, `the server answered ${response.statusCode}`);
     }
-    const { stream, sha256, bytes } = createHashingStream(options.url);
+    const { stream, sha256, bytes } = createHashingStream(options.url, (received) => {
+      idleTimer.refresh();
+      options.onProgress?.(received);
+    });
     await pipeline(response.body, stream, createWriteStream(temporary, { flags: 'wx' }));
     const actual = sha256();
     const expectedBytes = Number(response.headers['content-length'] ?? bytes());
@@ -96,8 +115,10 @@ export async function download(options: {
     await rename(temporary, options.target);
   } catch (error) {
     if (error instanceof EnvironmentError) throw error;
-    throw downloadError(options.url, reasonOf(error), error);
+    throw downloadError(options.url, stopReason ?? reasonOf(error), error);
   } finally {
+    clearTimeout(idleTimer);
+    options.signal?.removeEventListener('abort', onAbort);
     await rm(temporary, { force: true });
     await agent.destroy();
   }

@@ -7,15 +7,17 @@
 // - Two processes never write the cache at the same time.
 
 import { randomUUID } from 'node:crypto';
-import { copyFile, rm } from 'node:fs/promises';
+import { copyFile, realpath, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { isFile } from '../../base/io/isFile.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { writeAtomically } from '../../base/io/writeAtomically.ts';
 import { checksumError, download, sha256OfFile } from './download.ts';
+import { withDownloadLock } from './downloadLock.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { jarHashVariable } from './jarHash.ts';
+import { getJava } from './java.ts';
 
 /** A known jar. A file is identified as this jar only if its hash matches. */
 export interface JarPin {
@@ -71,11 +73,6 @@ export interface JarOptions {
 
 const pins: readonly JarPin[] = [releasePin, mavenPin];
 const mavenTimeoutMs = 180_000;
-const lockStaleMs = 30_000;
-/**
- * Another process may be downloading. 20 retries with exponential backoff take about two minutes.
- */
-const lockRetries = { retries: 20, factor: 1.4, minTimeout: 200, maxTimeout: 10_000 };
 
 const manualDownloadHint = [
   `Download ${releaseBaseUrl}${releasePath} on a machine with a network`,
@@ -112,6 +109,8 @@ async function verifyUserJar(
     throw unexpectedJarError(absolutePath, expectedHash, sha256);
   }
   if (pin) return jarFromPin(pin, { path: absolutePath, source, notes: [] });
+  // Only running an unknown jar tells its version.
+  if (!options.skip?.includes('release')) await getJava({ environment, signal: options.signal });
   const { queryJarVersion } = await import('./jarVersion.ts');
   const version = await queryJarVersion(absolutePath, environment);
   if (version === undefined) {
@@ -261,16 +260,10 @@ export async function getJar(options: JarOptions = {}): Promise<Jar> {
   const cachedJar = await findCachedJar(folder, notes);
   if (cachedJar) return cachedJar;
   makeFolder(folder);
-  // Imported lazily, because the module installs signal handlers on load, which would terminate a
-  // server that imports the toolkit.
-  const { lock } = await import('proper-lockfile');
-  const releaseLock = await lock(folder, { stale: lockStaleMs, retries: lockRetries });
-  try {
+  return withDownloadLock(await realpath(folder), options, async () => {
     // Another process may have downloaded the jar while this process waited for the lock.
-    return (await findCachedJar(folder, notes)) ?? (await fetchJar(folder, options, notes));
-  } finally {
-    await releaseLock();
-  }
+    return (await findCachedJar(folder, notes)) ?? fetchJar(folder, options, notes);
+  });
 }
 
 /** Returns the jar for a run. The run's signal also aborts a download. */

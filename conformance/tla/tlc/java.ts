@@ -1,4 +1,5 @@
-// Finds Java, first in JAVA_HOME and then on PATH.
+// Finds Java, first in JAVA_HOME, then on PATH, and then in the cache. Work that cannot go on without
+// Java downloads a JRE into the cache if there is none.
 //
 // Invariant: the returned Java has at least the major version javaMajorMin. The version is read
 // from the installation's `release` file, which saves a JVM start, or else from `java -version`.
@@ -7,6 +8,9 @@ import { execFile } from 'node:child_process';
 import { access, constants, readFile, realpath, stat } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
+import { terminationSignal } from '../../base/io/signals.ts';
+import { findCachedJre } from './jre/cachedJre.ts';
+import { jrePin, type JrePin } from './jre/jrePin.ts';
 
 export interface Java {
   readonly path: string;
@@ -32,12 +36,22 @@ async function isRunnable(path: string): Promise<boolean> {
   }
 }
 
+/** The JRE that may stand in for an installed Java. It never replaces one that the user named. */
+function permittedJre(environment: NodeJS.ProcessEnv): JrePin | undefined {
+  const isDeclined = /^(off|no|false|0)$/i.test(environment['BISIM_JRE'] ?? '');
+  return isDeclined || environment['JAVA_HOME'] ? undefined : jrePin(environment);
+}
+
 /** The possible paths of the java executable, in search order. */
-function candidates(environment: NodeJS.ProcessEnv): string[] {
+async function* candidates(environment: NodeJS.ProcessEnv): AsyncGenerator<string> {
   const name = process.platform === 'win32' ? 'java.exe' : 'java';
   const home = environment['JAVA_HOME'];
   const folders = (environment['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
-  return [...(home ? [join(home, 'bin', name)] : []), ...folders.map((f) => join(f, name))];
+  if (home) yield join(home, 'bin', name);
+  yield* folders.map((folder) => join(folder, name));
+  const pin = permittedJre(environment);
+  const cached = pin && (await findCachedJre(pin.folder));
+  if (cached !== undefined) yield cached;
 }
 
 /** Parses versions such as `openjdk version "17.0.15" 2025-04-15`, "1.8.0_392" and "21-ea". */
@@ -49,12 +63,16 @@ export function readJavaVersion(text: string): { version: string; major: number 
   return major === undefined || !Number.isInteger(major) ? undefined : { version, major };
 }
 
+const searchVariables = ['JAVA_HOME', 'PATH', 'BISIM_CACHE', 'BISIM_JRE', 'BISIM_JRE_SHA256'];
 const javaByEnvironment = new Map<string, Promise<Java>>();
 
-/** Finds a Java runtime that is recent enough for TLC. The result is cached for the process. */
+/**
+ * Finds a Java runtime that is recent enough for TLC, and downloads nothing. The result is cached
+ * for the process.
+ */
 export function findJava(options: { environment?: NodeJS.ProcessEnv } = {}): Promise<Java> {
   const environment = options.environment ?? process.env;
-  const key = `${environment['JAVA_HOME'] ?? ''}\0${environment['PATH'] ?? ''}`;
+  const key = searchVariables.map((name) => environment[name]).join('\0');
   let lookup = javaByEnvironment.get(key);
   if (!lookup) {
     lookup = search(environment);
@@ -62,6 +80,90 @@ export function findJava(options: { environment?: NodeJS.ProcessEnv } = {}): Pro
     javaByEnvironment.set(key, lookup);
   }
   return lookup;
+}
+
+/** Options for {@link getJava}. */
+export interface JavaOptions {
+  readonly environment?: NodeJS.ProcessEnv;
+  readonly signal?: AbortSignal | undefined;
+  /** Receives the lines that announce a download and its progress. By default they go to stderr. */
+  readonly onNotice?: (text: string) => void;
+}
+
+/**
+ * Like {@link findJava}, but downloads a JRE into the cache if there is no usable Java, unless
+ * JAVA_HOME is set or BISIM_JRE is `off`.
+ */
+export async function getJava(options: JavaOptions = {}): Promise<Java> {
+  const { environment = process.env, onNotice = printNotice } = options;
+  try {
+    return await findJava({ environment });
+  } catch (missing) {
+    const pin = permittedJre(environment);
+    if (pin === undefined || !(missing instanceof EnvironmentError)) throw missing;
+    // Callers that expect a short parse pass no signal, but Ctrl-C must end a download too.
+    const signal = AbortSignal.any([
+      terminationSignal(),
+      ...(options.signal ? [options.signal] : []),
+    ]);
+    const { installJre } = await import('./jre/installJre.ts');
+    await installJre(pin, { signal, onNotice }).catch((cause: Error) => {
+      if (signal.aborted)
+        throw new EnvironmentError(
+          'interrupted',
+          'Fetching Java was interrupted.',
+          'Run again.',
+          cause,
+        );
+      const message = `${missing.message} A JRE could not be fetched: ${cause.message}`;
+      throw new EnvironmentError(missing.code, message, missing.next, cause);
+    });
+    return findJava({ environment });
+  }
+}
+
+const isNoJava = (error: unknown): error is EnvironmentError =>
+  error instanceof EnvironmentError && error.code === 'no-java';
+
+/**
+ * For work that has its own result without Java. A JRE is downloaded only if `isNeeded` says that
+ * this result would be a failure, or if the installed Java is too old, which is always one.
+ */
+export async function javaIfAvailable(
+  isNeeded: () => boolean | Promise<boolean>,
+  options: JavaOptions,
+): Promise<Java | undefined> {
+  try {
+    return await findJava(options);
+  } catch (error) {
+    if (isNoJava(error) && !(await isNeeded())) return undefined;
+  }
+  try {
+    return await getJava(options);
+  } catch (error) {
+    if (!isNoJava(error)) throw error;
+    // The caller gives its own advice, but cannot say why the download failed.
+    if (error.cause !== undefined) (options.onNotice ?? printNotice)(error.message);
+    return undefined;
+  }
+}
+
+/** Optional work, such as quoting the spec in a failure, asks this first so as to download nothing. */
+export function isJavaPresent(): Promise<boolean> {
+  return findJava().then(
+    () => true,
+    () => false,
+  );
+}
+
+function printNotice(text: string): void {
+  const { stderr, env } = process;
+  // A command's live progress may occupy the line.
+  if (stderr.isTTY && !env['CI'] && env['TERM'] !== 'dumb') {
+    stderr.cursorTo(0);
+    stderr.clearLine(0);
+  }
+  stderr.write(`${text}\n`);
 }
 
 /**
@@ -87,7 +189,7 @@ function runJavaVersion(path: string, env: NodeJS.ProcessEnv): Promise<string> {
 async function search(environment: NodeJS.ProcessEnv): Promise<Java> {
   const tooOld: string[] = [];
   const broken: string[] = [];
-  for (const path of candidates(environment)) {
+  for await (const path of candidates(environment)) {
     if (!(await isRunnable(path))) continue;
     const releaseVersion = readJavaVersion(await readReleaseFile(path));
     const versionOutput = releaseVersion ? '' : await runJavaVersion(path, environment);
@@ -96,17 +198,16 @@ async function search(environment: NodeJS.ProcessEnv): Promise<Java> {
     else if (parsed.major < javaMajorMin) tooOld.push(`${path} is Java ${parsed.version}`);
     else return { path, ...parsed };
   }
+  const hint = environment['JAVA_HOME']
+    ? `${installJavaHint} No JRE is downloaded while JAVA_HOME is set.`
+    : installJavaHint;
   if (tooOld.length > 0) {
     throw new EnvironmentError(
       'java-too-old',
       `Java ${javaMajorMin} or newer is needed, but ${tooOld.join('; ')}.`,
-      installJavaHint,
+      hint,
     );
   }
   const tried = broken.length > 0 ? ` ${broken.join('; ')}.` : '';
-  throw new EnvironmentError(
-    'no-java',
-    `No Java in JAVA_HOME or on PATH.${tried}`,
-    installJavaHint,
-  );
+  throw new EnvironmentError('no-java', `No Java in JAVA_HOME or on PATH.${tried}`, hint);
 }

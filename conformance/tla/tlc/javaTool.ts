@@ -7,7 +7,7 @@ import { delimiter, join } from 'node:path';
 import { classArchive, classPathOf } from './classArchive.ts';
 import { shortRunJitFlags } from './flags.ts';
 import { jarFor, type Jar, type JarOptions } from './jar.ts';
-import { findJava, type Java } from './java.ts';
+import { getJava, type Java } from './java.ts';
 import { runJvm, localeFlags, type JvmRun } from './jvm.ts';
 import type { Stage } from './stage.ts';
 
@@ -39,7 +39,8 @@ export async function runJavaTool(
   options: { readonly jar?: JarOptions; readonly signal?: AbortSignal },
   ownClass?: Buffer,
 ): Promise<JvmRun & { readonly stdout: string }> {
-  const [jar, java] = await Promise.all([jarFor(options), findJava()]);
+  const java = await getJava({ signal: options.signal });
+  const jar = await jarFor(options);
   const flags = await toolFlags(jar, java, { folder, tmp });
   if (ownClass) await writeFile(join(folder, `${command[0]}.class`), ownClass);
   const classPath = [await classPathOf(jar, folder), ...(ownClass ? [folder] : [])];

@@ -21,7 +21,7 @@ import {
 } from './flags.ts';
 import { FrameReader } from './frames.ts';
 import { jarFor, type Jar, type JarOptions } from './jar.ts';
-import { findJava } from './java.ts';
+import { getJava } from './java.ts';
 import { runJvm, type JvmRun } from './jvm.ts';
 import { launcherClass } from './launcher.ts';
 import { stoppedAtPlaceholder } from './placeholders.ts';
@@ -254,7 +254,8 @@ export function checkSideEffects(
 /** Runs TLC on a temporary copy of the spec and parses its output. */
 export async function runTlc(options: TlcOptions): Promise<TlcResult> {
   const cfg = cfgText(options.cfg);
-  const [jar, java] = await Promise.all([jarFor(options), findJava()]);
+  const java = await getJava({ signal: options.signal });
+  const jar = await jarFor(options);
   // An edited algorithm may have side effects that its stored translation lacks.
   await refreshTranslations(options);
   const sideEffectRefusal = checkSideEffects(options, cfg, jar);

@@ -3,7 +3,7 @@ import { defineCommand } from './command.ts';
 import { jarFlags, projectConfig, toggle } from './options.ts';
 
 const flags = {
-  offline: toggle('Do not download the TLC jar if it is missing', false),
+  offline: toggle('Do not download Java or the TLC jar if it is missing', false),
   config: projectConfig,
   ...jarFlags,
 } as const;
@@ -12,7 +12,8 @@ export const doctorCommand = defineCommand({
   name: 'doctor',
   brief: 'Diagnose problems with the installation and the project',
   fullDescription:
-    'Checks Node, Java, the TLC jar (downloading it if needed), writable directories, the' +
+    'Checks Node, Java and the TLC jar (downloading the last two if needed; BISIM_JRE=off ' +
+    'declines Java), writable directories, the' +
     ' project configuration, the specs and the generated types, and suggests a fix for ' +
     'each problem. Exit codes: 1 generated types are out of date, 2 the project is ' +
     'invalid, 3 a prerequisite is missing.',

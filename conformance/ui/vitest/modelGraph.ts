@@ -50,6 +50,8 @@ interface ModelGraphRequest extends Pick<GraphSettings, 'checker'> {
   readonly from: string;
   /** A cfg other than the binding's own, relative to the test file. */
   readonly model?: string;
+  /** Whether the caller skips its tests if there is no graph, and so needs no download of Java. */
+  readonly maySkip?: boolean;
 }
 
 const modelGraphCache = new Map<string, Promise<ModelGraph>>();
@@ -60,12 +62,16 @@ export async function modelGraph({
   from,
   model,
   checker,
+  maySkip = false,
 }: ModelGraphRequest): Promise<ModelGraph> {
   const folder = dirname(from);
   const resolved = await modelFiles(binding, { from: folder, cfg: model }, projectRoot(folder));
   const files = { ...resolved, bound: actionNamesOf(binding) };
   const key = JSON.stringify([checker, files]);
-  const result = modelGraphCache.get(key) ?? exploreModel(files, checker);
+  const explore = (): Promise<ModelGraph> => exploreModel(files, checker, maySkip);
+  const reuse = (known: ModelGraph): ModelGraph | Promise<ModelGraph> =>
+    known.facts === undefined && !maySkip ? explore() : known;
+  const result = modelGraphCache.get(key)?.then(reuse) ?? explore();
   modelGraphCache.set(key, result);
   return result;
 }
@@ -73,16 +79,18 @@ export async function modelGraph({
 async function exploreModel(
   files: SpecFiles,
   checker: GraphSettings['checker'],
+  maySkip: boolean,
 ): Promise<ModelGraph> {
   const { timeoutMs, memoryMb, seed } = await loadProjectConfig(files.root);
-  const exploration = await exploreFiles(files, {
+  const settings: GraphSettings = {
     timeoutMs,
     memoryMb,
     seed,
     cache: cacheFolder('results'),
     signal: new AbortController().signal,
     checker,
-  });
+  };
+  const exploration = await exploreFiles(files, settings, maySkip);
   const { findings } = exploration;
   for (const warning of otherThanGaps(exploration.facts?.warnings ?? [], findings.gaps))
     process.stderr.write(`warning: ${files.name}: ${warning}\n`);

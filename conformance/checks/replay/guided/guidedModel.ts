@@ -48,7 +48,7 @@ export async function loadGuidedModel(
   { module, cfg, libraryPaths, bound }: Omit<SpecFiles, 'name' | 'root'>,
   { jar, cache, signal, timeoutMs, memoryMb, onWarning }: Omit<GraphSettings, 'seed'>,
 ): Promise<GuidedModel> {
-  const tlc = await findTlcIfAvailable(jar, signal);
+  const tlc = await findTlcIfAvailable(jar, signal, () => true);
   if (tlc === undefined) {
     const message = 'guided walks need Java to parse the spec, but Java was not found';
     throw new EnvironmentError('no-java', message, 'Install Java 11 or newer (see bisim doctor).');

@@ -20,7 +20,7 @@ import type { SpecSource } from '../../../tla/spec/loadSpec.ts';
 import { readSpec } from '../../../tla/spec/declarations.ts';
 import { getJar } from '../../../tla/tlc/jar.ts';
 import { queryJarVersion } from '../../../tla/tlc/jarVersion.ts';
-import { findJava, javaMajorMin } from '../../../tla/tlc/java.ts';
+import { findJava, getJava, javaMajorMin } from '../../../tla/tlc/java.ts';
 import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
 import { staleTypes } from '../../../checks/types/staleTypes.ts';
 
@@ -51,7 +51,7 @@ export interface DoctorOptions {
   readonly cwd: string;
   readonly environment: NodeJS.ProcessEnv;
   readonly signal: AbortSignal;
-  /** Disables downloads, so a jar that is not available locally counts as missing. */
+  /** Disables downloads, so a jar or Java that is not available locally counts as missing. */
   readonly offline: boolean;
   readonly config?: string;
   readonly jar?: string;
@@ -115,7 +115,7 @@ const minimumNodeVersion = [20, 19] as const;
 async function machineFindings(options: DoctorOptions): Promise<Finding[]> {
   const node = await runProbe('Node', 'missing', () => nodeVersion(process.versions.node));
   const java = await runProbe('Java', 'missing', async () => {
-    const { version, path } = await findJava({ environment: options.environment });
+    const { version, path } = await (options.offline ? findJava(options) : getJava(options));
     return `${version} at ${path}`;
   });
   const findings: Finding[] = [node, java];

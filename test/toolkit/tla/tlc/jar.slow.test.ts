@@ -38,6 +38,7 @@ async function serve(listener: RequestListener): Promise<string> {
 /** Returns an environment that hides this machine's jar, cache and Maven. */
 const isolatedEnvironment = (): NodeJS.ProcessEnv => ({
   BISIM_CACHE: join(folder, 'cache'),
+  BISIM_JRE: 'off',
   PATH: folder,
 });
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');

@@ -22,7 +22,9 @@ async function fakeJava(name: string, output: string): Promise<string> {
 
 describe('findJava', () => {
   it('says what to install if there is no Java', async () => {
-    await expect(findJava({ environment: { PATH: folder } })).rejects.toMatchObject({
+    await expect(
+      findJava({ environment: { PATH: folder, BISIM_JRE: 'off' } }),
+    ).rejects.toMatchObject({
       name: 'EnvironmentError',
       code: 'no-java',
       next: expect.stringContaining('Install Java 11'),
@@ -31,7 +33,7 @@ describe('findJava', () => {
 
   it('reports the version of a Java that is too old', async () => {
     const bin = await fakeJava('old', 'java version "1.8.0_392"');
-    await expect(findJava({ environment: { PATH: bin } })).rejects.toMatchObject({
+    await expect(findJava({ environment: { PATH: bin, BISIM_JRE: 'off' } })).rejects.toMatchObject({
       code: 'java-too-old',
       message: expect.stringContaining('1.8.0_392'),
     });
@@ -63,7 +65,7 @@ describe('findJava', () => {
 
   it('reports a Java that does not print its version', async () => {
     const bin = await fakeJava('mute', 'Segmentation fault');
-    await expect(findJava({ environment: { PATH: bin } })).rejects.toMatchObject({
+    await expect(findJava({ environment: { PATH: bin, BISIM_JRE: 'off' } })).rejects.toMatchObject({
       code: 'no-java',
       message: expect.stringContaining('did not answer'),
     });
