@@ -56,7 +56,7 @@ export function makeVerifyProgress(input: VerifyProgressInput): VerifyProgress {
   );
   const shown = new Map<Task, WeightedTask>();
   let totalWeight = 0;
-  for (const { task, seconds: weight = 1 } of tasks) {
+  for (const { task, seconds: weight } of tasks) {
     shown.set(task, { name: task.name, group: verdicts.protocolOf(task), weight });
     totalWeight += weight;
   }
