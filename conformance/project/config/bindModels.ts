@@ -41,9 +41,11 @@ export async function bindModels(
       bindings.push(await readBinding(root, path, cacheFolder, limits.timeoutMs));
     };
     for (const path of paths) await load(path);
-    for (const model of project.models) {
+    for (const model of project.models.filter((each) => each.specDirectory === specDirectory)) {
+      // The copy fixes the model's hashes, against which an edit during the run is detected.
       const { isBindingUnloaded, ...unbound } = model;
-      if (model.specDirectory !== specDirectory || !isBindingUnloaded) continue;
+      bound.set(model, unbound);
+      if (!isBindingUnloaded) continue;
       for (const path of siblingBindingsFor(model, bindings, libraries)) await load(path);
       bound.set(model, withBinding(unbound, { libraries, bindings, exec }));
     }

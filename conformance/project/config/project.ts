@@ -8,7 +8,7 @@ import type { Config, LoadedConfig } from '../../config.ts';
 import type { CodeClosure } from '../../base/userCode/codeClosure.ts';
 import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
 import type { SpecClosure } from '../../tla/modules/specClosure.ts';
-import { moduleFile, specClosure } from '../../tla/modules/specClosure.ts';
+import { moduleFile, requireSpec, specClosure } from '../../tla/modules/specClosure.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { readCombinations, type DeclaredCombinations } from './declaredCombinations.ts';
 import { readProof, type DeclaredProof } from './declaredProof.ts';
@@ -249,12 +249,28 @@ function readModel(
     throw new UsageError('no-cfg', `${name}: there is no ${cfg}`, 'Correct models.json.');
   }
   const module = rootModule(folder, row);
-  const closure = specClosure(module, libraries);
-  const hash = modelHash(context, { module, cfg });
-  const specDirectory = relative(root, folder);
-  const positionedHash = modelHash(context, { module, cfg }, positionedText);
-  const model = { name, row, specDirectory, module, cfg, closure, hash, positionedHash };
-  return isReplayed(row) ? { ...model, isBindingUnloaded: true } : model;
+  requireSpec(module);
+  let closure: SpecClosure | undefined;
+  let hash: string | undefined;
+  let positionedHash: string | undefined;
+  // Reading the modules of every model takes seconds in a large project, so it waits for their use.
+  return {
+    name,
+    row,
+    specDirectory: relative(root, folder),
+    module,
+    cfg,
+    ...(isReplayed(row) && { isBindingUnloaded: true }),
+    get closure() {
+      return (closure ??= specClosure(module, libraries));
+    },
+    get hash() {
+      return (hash ??= modelHash(context, { module, cfg }));
+    },
+    get positionedHash() {
+      return (positionedHash ??= modelHash(context, { module, cfg }, positionedText));
+    },
+  };
 }
 
 /** Hashes a model's current modules and cfg, without comments. Recorded graphs store this hash. */

@@ -18,6 +18,11 @@ export interface SpecClosure {
 
 const wordsOf = cachedByText((text) => new Set(text.match(/\w+/g)));
 
+export function requireSpec(module: string): void {
+  if (!existsSync(module))
+    throw new UsageError('no-spec', `there is no spec ${module}`, 'Correct the path of the model.');
+}
+
 /** `textToScan` selects the part of a module's text to scan for imports. Default: all of it. */
 export function specClosure(
   module: string,
@@ -25,9 +30,7 @@ export function specClosure(
   textToScan = (text: string): string => text,
 ): SpecClosure {
   const root = resolve(module);
-  if (!existsSync(root)) {
-    throw new UsageError('no-spec', `there is no spec ${module}`, 'Correct the path of the model.');
-  }
+  requireSpec(module);
   const pathsByModule = new Map<string, string>();
   for (const folder of [...libraries].reverse().concat(dirname(root))) {
     if (!existsSync(folder)) continue;
