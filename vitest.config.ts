@@ -28,15 +28,15 @@ const built: Plugin = {
   },
 };
 
-/** `npm run case-studies` installs libraries under `test/`, and some of them ship their tests. */
-const installed = 'test/case-studies/npm/node_modules/';
+/** Tools and the case studies' libraries are installed under `test/`, and some of them ship their tests. */
+const installed = '/node_modules/';
 
 /** The inputs of transcripts are users' projects, which may have tests of their own. */
 const transcriptInputs = 'test/toolkit/transcripts/cases/';
 
 const testFiles = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
   .map((name) => `test/${withSlashes(name)}`)
-  .filter((path) => path.endsWith('.test.ts') && !path.startsWith(installed))
+  .filter((path) => path.endsWith('.test.ts') && !path.includes(installed))
   .filter((path) => !path.startsWith(transcriptInputs));
 
 function mentions(path: string, pattern: RegExp): boolean {
@@ -201,7 +201,7 @@ export default defineConfig(({ mode }) => {
       maxWorkers: mode === 'toolkit' ? 2 : 3,
       reporters: ['default', 'json', ...(omitted > 0 ? [omissionReporter(omitted)] : [])],
       outputFile: { json: `reports/${report}.json` },
-      globalSetup: ['test/provideJava.ts'],
+      globalSetup: ['test/provideJava.ts', 'test/prepareSlowTests.ts'],
       projects: projectsFor(files, mode),
     },
   };

@@ -5,14 +5,16 @@
  * Usage: node scripts/checkTypes.js [PROJECT...]
  */
 import { join } from 'node:path';
-import { compile } from './build/compile.js';
+import { emitDeclarations } from './build/declarations.js';
 import { runCompiler, selectProjects } from './build/projects.js';
 import { lockBuild, recordsFolder } from './build/records.js';
+import { installTools } from './build/tools.js';
 
 process.chdir(join(import.meta.dirname, '..'));
 const projects = selectProjects(process.argv.slice(2));
+if (projects.includes('test')) await installTools();
 const unlock = await lockBuild();
-await compile(projects);
+await emitDeclarations(projects);
 await unlock();
 
 for (const project of projects) {

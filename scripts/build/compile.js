@@ -1,10 +1,14 @@
-/** Compiles the projects that changed, without checking types. */
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+/**
+ * Compiles the projects that changed to JavaScript. Rolldown's transformer reads one file at a time
+ * and no types, so it takes a fraction of the TypeScript compiler's time.
+ */
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, relative } from 'node:path/posix';
+import { setImmediate } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { configOf, runCompiler, withReferences } from './projects.js';
+import { configOf, hasOutput, outputsOf, sourcesOf } from './projects.js';
 import {
   digest,
-  filesUnder,
   readRecord,
   removeRecord,
   snapshot,
@@ -12,89 +16,99 @@ import {
   writeRecord,
 } from './records.js';
 
-const outputSuffix = /\.(js|js\.map|d\.ts)$/;
-const isProject = (folder) => existsSync(`${folder}/tsconfig.json`);
-const withoutDist = (path) => path.slice('dist/'.length);
-const buildInfoOf = (project) => `dist/${project}/.tsbuildinfo`;
+const outputSuffix = /\.js(\.map)?$/;
+const isModule = (source) => /(?<!\.d)\.tsx?$/.test(source);
+const outputOf = (source) => `dist/${source.replace(/\.tsx?$/, '.js')}`;
 
-/** Tests and templates are only type-checked. */
-function hasOutput(project) {
-  const { outDir, noEmit } = configOf(project).compilerOptions;
-  return outDir !== undefined && !noEmit;
+/** A command ignores a bundle that is older than this file. */
+const stampOf = (project) => `dist/${project}/.compiled`;
+
+function write(path, text) {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text);
 }
 
-const sourcesOf = (project) =>
-  filesUnder(project, isProject).filter((path) => /(?<!\.test)\.(tsx?|json)$/.test(path));
-
-const outputsOf = (project) =>
-  filesUnder(`dist/${project}`, (folder) => isProject(withoutDist(folder))).filter((path) =>
-    outputSuffix.test(path),
-  );
-
-/** For speed, source maps count by name alone: the compiler rewrites its state with them. */
+/** For speed, source maps count by name alone. */
 function outputDigest(project) {
-  const paths = outputsOf(project);
+  const paths = outputsOf(project, outputSuffix);
   const code = paths.filter((path) => !path.endsWith('.map'));
-  return digest([paths, snapshot([buildInfoOf(project), ...code])]);
+  return digest([paths, snapshot([stampOf(project), ...code])]);
 }
 
-/**
- * Whether an incremental compilation is safe. The compiler assumes that its output is intact, and
- * overlooks a source that is older than its state: one that was moved, restored, or saved as it ran.
- */
-function canResume(project, before, now) {
-  if (before.toolchain !== now.toolchain || before.outputs !== now.outputs) return false;
-  const [buildInfo] = Object.values(snapshot([buildInfoOf(project)]));
-  return Object.keys({ ...before.sources, ...now.sources }).every(
-    (path) =>
-      isDeepStrictEqual(before.sources[path], now.sources[path]) ||
-      now.sources[path]?.mtimeMs > buildInfo?.mtimeMs,
-  );
-}
-
-/** Discards the compiler's state, and the output of deleted sources, which could still be imported. */
-function reset(project, sources) {
-  // The file must remain: without it, a command assumes that it is installed and trusts its bundle.
-  if (existsSync(buildInfoOf(project))) writeFileSync(buildInfoOf(project), '');
-  for (const path of outputsOf(project)) {
-    const stem = withoutDist(path).replace(outputSuffix, '');
-    if (!(`${stem}.ts` in sources || `${stem}.tsx` in sources)) rmSync(path);
+/** The output of a deleted source could still be imported. */
+function removeOrphans(project, modules) {
+  const expected = new Set(modules.map(outputOf));
+  for (const path of outputsOf(project, outputSuffix)) {
+    if (!expected.has(path.replace(outputSuffix, '.js'))) rmSync(path);
   }
 }
 
+async function transform(project, modules) {
+  const { transformSync } = await import('rolldown/utils');
+  const options = {
+    tsconfig: false,
+    sourceType: 'module',
+    sourcemap: true,
+    target: configOf('.').compilerOptions.target.toLowerCase(),
+    typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: 'rewrite' },
+    jsx: { importSource: configOf(project).compilerOptions.jsxImportSource },
+  };
+  for (const source of modules) {
+    const { code, map, errors, helpersUsed } = transformSync(
+      source,
+      readFileSync(source, 'utf8'),
+      options,
+    );
+    const problems = errors.map(({ message }) => message);
+    // The output would import the helpers from a package that is not installed.
+    if (Object.keys(helpersUsed).length > 0)
+      problems.push(
+        `Use only the syntax of ${options.target}, and no "</script" in a tagged template.`,
+      );
+    if (problems.length > 0) {
+      console.error([`${source} cannot be compiled.`, ...problems].join('\n'));
+      process.exit(1);
+    }
+    const output = outputOf(source);
+    const sources = [relative(dirname(output), source)];
+    write(output, `${code}//# sourceMappingURL=${basename(output)}.map\n`);
+    write(`${output}.map`, JSON.stringify({ ...map, sources, sourcesContent: undefined }));
+    // Timers renew the build's lock, and signals are handled between turns of the event loop.
+    await setImmediate();
+  }
+}
+
+async function compileProject(project, toolchain) {
+  const sources = snapshot(sourcesOf(project), { withCtime: true });
+  const settings = digest([toolchain, configOf(project)]);
+  const before = readRecord(project);
+  const isIntact = before.settings === settings && before.outputs === outputDigest(project);
+  if (isIntact && isDeepStrictEqual(before.sources, sources)) return before.outputs;
+
+  removeRecord(project);
+  // The stamp comes first, so that the bundles are stale even if this build fails.
+  write(stampOf(project), '');
+  const modules = Object.keys(sources).filter(isModule);
+  const isFresh = (path) => isIntact && isDeepStrictEqual(before.sources[path], sources[path]);
+  removeOrphans(project, modules);
+  await transform(
+    project,
+    modules.filter((path) => !isFresh(path)),
+  );
+  const outputs = outputDigest(project);
+  writeRecord(project, { settings, sources, outputs });
+  return outputs;
+}
+
 /**
- * Ends the process if the compiler fails.
+ * Ends the process if a source cannot be compiled.
  * @param {string[]} selected Projects with all their references.
  * @returns {Promise<Record<string, string>>} A digest of each compiled project's output.
  */
 export async function compile(selected) {
-  const projects = selected.filter(hasOutput);
-  const byProject = (valueOf) => Object.fromEntries(projects.map((each) => [each, valueOf(each)]));
   const toolchain = toolchainDigest();
-  const sources = byProject((project) => snapshot(sourcesOf(project), { withCtime: true }));
-  const sourceDigests = byProject((project) => digest(sources[project]));
-  const before = byProject(readRecord);
-  const now = byProject((project) => ({
-    toolchain,
-    sources: sources[project],
-    inputs: digest(withReferences([project]).map((each) => sourceDigests[each])),
-    outputs: outputDigest(project),
-  }));
-  const stale = projects.filter((project) =>
-    ['toolchain', 'inputs', 'outputs'].some((key) => before[project][key] !== now[project][key]),
-  );
-  if (stale.length > 0) {
-    for (const project of stale) {
-      removeRecord(project);
-      if (!canResume(project, before[project], now[project])) reset(project, sources[project]);
-    }
-    // Each further checker would infer the same types again for the declarations.
-    if (!(await runCompiler(['--build', '--noCheck', '--checkers', '1', ...stale])))
-      process.exit(1);
-    for (const project of projects) {
-      now[project].outputs = outputDigest(project);
-      writeRecord(project, now[project]);
-    }
-  }
-  return byProject((project) => now[project].outputs);
+  const digests = {};
+  for (const project of selected.filter(hasOutput))
+    digests[project] = await compileProject(project, toolchain);
+  return digests;
 }

@@ -4,12 +4,40 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path/posix';
 import { onExit } from 'signal-exit';
+import { filesUnder } from './records.js';
 
 /** @param {string} project */
 export function configOf(project) {
   const text = readFileSync(join(project, 'tsconfig.json'), 'utf8');
   return JSON.parse(text.replace(/^\s*\/\/.*/gm, ''));
 }
+
+const isProject = (folder) => existsSync(`${folder}/tsconfig.json`);
+
+/** @param {string} path */
+export const withoutDist = (path) => path.slice('dist/'.length);
+
+/**
+ * Tests and templates are only type-checked.
+ * @param {string} project
+ */
+export function hasOutput(project) {
+  const { outDir, noEmit } = configOf(project).compilerOptions;
+  return outDir !== undefined && !noEmit;
+}
+
+/** @param {string} project */
+export const sourcesOf = (project) =>
+  filesUnder(project, isProject).filter((path) => /(?<!\.test)\.(tsx?|json)$/.test(path));
+
+/**
+ * @param {string} project
+ * @param {RegExp} suffix
+ */
+export const outputsOf = (project, suffix) =>
+  filesUnder(`dist/${project}`, (folder) => isProject(withoutDist(folder))).filter((path) =>
+    suffix.test(path),
+  );
 
 /**
  * These projects and all that they refer to, each after its references.

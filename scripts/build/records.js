@@ -5,7 +5,6 @@
 import { createHash } from 'node:crypto';
 import {
   existsSync,
-  mkdirSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -13,7 +12,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import lockfile from 'proper-lockfile';
+import { lockFolder } from './lock.js';
 
 /** @typedef {Record<string, { size: number, mtimeMs: number, ctimeMs?: number }>} Snapshot */
 
@@ -53,7 +52,8 @@ export function snapshot(paths, { withCtime = false } = {}) {
   return files;
 }
 
-const readIfPresent = (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined);
+/** @param {string} path */
+export const readIfPresent = (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined);
 
 /** What every step depends on. This reads contents, because npm rewrites files that did not change. */
 export function toolchainDigest() {
@@ -90,16 +90,4 @@ export async function runUnlessFresh({ name, inputs, outputs, run }) {
   writeRecord(name, { state: state() });
 }
 
-/**
- * Waits for any other build. The lock is released when this process ends, or expires if it is killed.
- * @returns {Promise<() => Promise<void>>} Releases it earlier.
- */
-export function lockBuild() {
-  mkdirSync(recordsFolder, { recursive: true });
-  const retries = { retries: 6000, factor: 1, minTimeout: 100 };
-  const notice = 'Waiting for another build. The lock of a killed build expires after 30 seconds.';
-  const timer = setTimeout(() => console.error(notice), 5000);
-  return lockfile
-    .lock(recordsFolder, { stale: 30_000, update: 2000, retries })
-    .finally(() => clearTimeout(timer));
-}
+export const lockBuild = () => lockFolder(recordsFolder, 'build');

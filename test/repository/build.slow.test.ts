@@ -46,7 +46,7 @@ const bundleConfig = (project: string, folder: string): string => `[{
   plugins: [{ buildStart: () => ${logStep(folder)} }],
 }]`;
 
-const allSteps = ['compile', 'bundle', 'bundle-triad', 'list'];
+const allSteps = ['bundle', 'bundle-triad', 'declare', 'list'];
 
 beforeAll(() => {
   cpSync(join(repository, 'scripts'), join(root, 'scripts'), { recursive: true });
@@ -57,16 +57,26 @@ beforeAll(() => {
      export const triadBundles = ${bundleConfig('src', 'bundle-triad')};`,
   );
   const compiler = 'node_modules/typescript7/bin/tsc';
-  write(compiler, `${logStep('compile')}; import(${JSON.stringify(join(repository, compiler))});`);
+  write(compiler, `${logStep('declare')}; import(${JSON.stringify(join(repository, compiler))});`);
   for (const name of ['proper-lockfile', 'rolldown', 'signal-exit'])
     symlinkSync(join(repository, 'node_modules', name), join(root, 'node_modules', name));
   write('package.json', { type: 'module' });
-  write('tsconfig.json', { files: [], references: [{ path: 'conformance' }, { path: 'src' }] });
+  write('tsconfig.json', {
+    compilerOptions: { target: 'ES2023' },
+    files: [],
+    references: [{ path: 'conformance' }, { path: 'src' }],
+  });
   for (const project of ['conformance', 'src']) {
     const outDir = `../dist/${project}`;
     const tsBuildInfoFile = `${outDir}/.tsbuildinfo`;
     write(`${project}/tsconfig.json`, {
-      compilerOptions: { composite: true, lib: ['ES5'], outDir, tsBuildInfoFile },
+      compilerOptions: {
+        composite: true,
+        emitDeclarationOnly: true,
+        lib: ['ES5'],
+        outDir,
+        tsBuildInfoFile,
+      },
     });
     write(`${project}/index.ts`, 'export const value = 1;');
   }
@@ -81,7 +91,7 @@ it('runs each step once for two concurrent builds', async () => {
 it('repeats only the steps that an edit affects', async () => {
   write('src/index.ts', 'export const value = 2;');
   expect(await build('conformance')).toEqual([]);
-  expect(await build('--package')).toEqual(['compile', 'bundle-triad', 'list']);
+  expect(await build('--package')).toEqual(['bundle-triad', 'declare', 'list']);
   expect(read('dist/bundle-triad/index.js')).toContain('value = 2');
 });
 
@@ -89,30 +99,32 @@ it('compiles an edit that is older than the build, even with the same size and t
   for (const value of [9, 3]) {
     write('src/index.ts', `export const value = ${value};`);
     utimesSync(join(root, 'src/index.ts'), 1, 1);
-    await build();
-    expect(read('dist/src/index.js')).toContain(`value = ${value}`);
+    await build('--types');
+    for (const suffix of ['js', 'd.ts'])
+      expect(read(`dist/src/index.${suffix}`)).toContain(`value = ${value}`);
   }
 });
 
 it('replaces an edited declaration, in a project named by its absolute path', async () => {
   write('dist/src/index.d.ts', 'export declare const value: any;');
-  await build(realpathSync(join(root, 'src')));
+  await build('--types', realpathSync(join(root, 'src')));
   expect(read('dist/src/index.d.ts')).toContain('value = 3');
 });
 
 it('compiles an added source, and removes the output of a deleted one', async () => {
+  const outputs = ['js', 'js.map', 'd.ts'].map((suffix) => join(root, `dist/src/added.${suffix}`));
   write('src/added.ts', 'export {};');
-  await build();
-  expect(existsSync(join(root, 'dist/src/added.js'))).toBe(true);
+  await build('--types');
+  expect(outputs.filter(existsSync)).toEqual(outputs);
   rmSync(join(root, 'src/added.ts'));
-  await build();
-  expect(existsSync(join(root, 'dist/src/added.js'))).toBe(false);
+  await build('--types');
+  expect(outputs.filter(existsSync)).toEqual([]);
 });
 
 it('replaces output that is missing or half written', async () => {
   write('dist/src/index.js', 'export const');
   rmSync(join(root, 'dist/bundle/index.js'));
-  expect(await build()).toEqual(['compile', 'bundle']);
+  expect(await build()).toEqual(['bundle']);
   expect(read('dist/src/index.js')).toContain('value = 3');
 });
 
@@ -124,14 +136,33 @@ it.each(['package-lock.json', 'scripts/added.js', 'node_modules/.package-lock.js
   },
 );
 
+it.each([
+  ['ci', 'the clone', ['bundle-triad']],
+  ['exec', 'the clone', ['bundle-triad']],
+  ['install', 'the clone', ['bundle-triad', 'declare', 'list']],
+  ['ci', 'a project that depends on it', ['bundle-triad', 'declare', 'list']],
+])('prepares for npm %s in %s with %j', async (command, place, expected) => {
+  write('src/index.ts', `export const value = '${command}';`);
+  write('steps', '');
+  const project = place === 'the clone' ? realpathSync(root) : tmpdir();
+  const env = { npm_command: command, npm_config_local_prefix: project };
+  await execa(process.execPath, ['scripts/build.js', '--prepare'], { cwd: root, env });
+  expect(steps()).toEqual(expected);
+});
+
+it('refuses syntax that would need a helper at run time', async () => {
+  write('src/index.ts', 'using value = null;');
+  await expect(build()).rejects.toThrow('es2023');
+});
+
 it('fails again after a failed build', async () => {
   write('src/index.ts', 'export const value = ;');
-  await expect(build()).rejects.toThrow('TS1109');
-  await expect(build()).rejects.toThrow('TS1109');
+  await expect(build()).rejects.toThrow('src/index.ts cannot be compiled');
+  await expect(build()).rejects.toThrow('src/index.ts cannot be compiled');
 });
 
 it('leaves a type error to the check, which leaves the build fresh', async () => {
-  const compiledMs = (): number => statSync(join(root, 'dist/src/.tsbuildinfo')).mtimeMs;
+  const compiledMs = (): number => statSync(join(root, 'dist/src/.compiled')).mtimeMs;
   write('src/index.ts', 'export const value: string = 4;');
   await build('--package');
   const before = compiledMs();
@@ -147,7 +178,7 @@ it('ends the compiler when it is interrupted', async () => {
     `process.kill(process.ppid, 'SIGINT'); setTimeout(() => ${logStep('survived')}, 20_000);`,
   );
   write('src/index.ts', 'export const value = 5;');
-  await expect(build()).rejects.toThrow('scripts/build.js');
+  await expect(build('--types')).rejects.toThrow('scripts/build.js');
   expect(steps()).toEqual([]);
   expect(existsSync(join(root, 'dist/.build.lock'))).toBe(false);
 });

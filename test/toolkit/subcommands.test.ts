@@ -32,6 +32,10 @@ beforeAll(async () => {
   const cluster = (commit: string): string =>
     `export default { name: 'idle', start: ({ name }) => name, receive() {}, view: (name) => ({ commit: ${commit} }) };`;
   project.write({ 'test/idle.ts': cluster('0'), 'test/diverged.ts': cluster('name') });
+  // Otherwise `init` would build the whole package, to add it. The slow tests of `init` cover that.
+  project.write({
+    'made/package.json': { type: 'module', devDependencies: { bisim: 'file:bisim.tgz' } },
+  });
   const recorder = createRecorder({ file: `${project.root}/run.ndjson`, process: 'p' });
   recorder.record('Invoke', { c: 'c1' }, { call: { c1: 'open', c2: 'idle' } });
   // This event omits `call`, which the spec's Apply also changes, so the recording is rejected.

@@ -225,9 +225,8 @@ export function waitForExit(child: ChildProcess): Promise<CliResult> {
 /** Throws if the build is stale. The tests run the built command line, and would test old code. */
 export function assertBuildIsFresh(): void {
   const folder = join(repository, 'conformance');
-  const buildInfoPath = join(repository, 'dist/conformance/.tsbuildinfo');
-  const builtAt =
-    existsSync(cli) && existsSync(buildInfoPath) ? statSync(buildInfoPath).mtimeMs : 0;
+  const stampPath = join(repository, 'dist/conformance/.compiled');
+  const builtAt = existsSync(cli) && existsSync(stampPath) ? statSync(stampPath).mtimeMs : 0;
   // Templates are not compiled.
   const templates = join(folder, 'templates');
   const sources = listFilesUnder(

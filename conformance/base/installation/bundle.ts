@@ -20,8 +20,8 @@ export function preferBundle(module: URL): URL {
   if (!module.href.startsWith(toolkitUrl.href)) return module;
   const name = module.href.slice(toolkitUrl.href.length).replaceAll('/', '-');
   const entry = new URL(`../bundle/${name}`, toolkitUrl);
-  // An installed package has no .tsbuildinfo, and never changes.
-  const compiledMs = modifiedMs(new URL('.tsbuildinfo', toolkitUrl)) ?? 0;
+  // An installed package has no .compiled, and never changes.
+  const compiledMs = modifiedMs(new URL('.compiled', toolkitUrl)) ?? 0;
   return (modifiedMs(entry) ?? -1) >= compiledMs ? entry : module;
 }
 

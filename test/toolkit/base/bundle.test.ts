@@ -22,9 +22,9 @@ it('uses a bundle only if it exists and nothing was compiled after it', async ()
   expect(preferBundle(worker)).toEqual(worker);
   project.write({ 'dist/bundle/suites-verify-worker.js': '' });
   expect(preferBundle(worker)).toEqual(bundled);
-  project.write({ 'dist/conformance/.tsbuildinfo': '' });
+  project.write({ 'dist/conformance/.compiled': '' });
   utimesSync(bundled, 2, 2);
   expect(preferBundle(worker)).toEqual(worker);
-  utimesSync(url('dist/conformance/.tsbuildinfo'), 1, 1);
+  utimesSync(url('dist/conformance/.compiled'), 1, 1);
   expect(preferBundle(worker)).toEqual(bundled);
 });

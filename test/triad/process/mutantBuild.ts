@@ -33,7 +33,7 @@ function assertBundleIsFresh(): void {
   const modifiedMs = (path: string): number =>
     statSync(join(dist, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const projects = ['.', ...readdirSync(join(dist, 'src')).filter((name) => !name.includes('.'))];
-  const compiledMs = Math.max(...projects.map((name) => modifiedMs(`src/${name}/.tsbuildinfo`)));
+  const compiledMs = Math.max(...projects.map((name) => modifiedMs(`src/${name}/.compiled`)));
   if (modifiedMs(`${bundle}/commandLine.js`) < compiledMs)
     throw new Error('run npm run bundle first');
 }

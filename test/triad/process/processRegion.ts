@@ -20,19 +20,17 @@ export const main = join(repository, 'dist/src/main.js');
 
 /** The processes run the build, so a stale build would test old code. */
 function assertBuildIsFresh(): void {
-  const buildInfoFile = join(repository, 'dist/src/.tsbuildinfo');
-  const builtAt =
-    existsSync(main) && existsSync(buildInfoFile) ? statSync(buildInfoFile).mtimeMs : 0;
+  const stampFile = join(repository, 'dist/src/.compiled');
+  const builtAt = existsSync(main) && existsSync(stampFile) ? statSync(stampFile).mtimeMs : 0;
   const sources = readdirSync(join(repository, 'src'), { recursive: true, encoding: 'utf8' });
   for (const directory of ['protocol', 'platform', 'storage', 'services']) {
-    const directoryBuildInfo = join(repository, 'dist/src', directory, '.tsbuildinfo');
-    if (!existsSync(directoryBuildInfo)) throw new Error('run npm run build first');
+    const directoryStamp = join(repository, 'dist/src', directory, '.compiled');
+    if (!existsSync(directoryStamp)) throw new Error('run npm run build first');
     const directorySources = sources.filter(
       (path) => path.startsWith(`${directory}/`) && path.endsWith('.ts'),
     );
     const changedSources = directorySources.filter(
-      (path) =>
-        statSync(join(repository, 'src', path)).mtimeMs > statSync(directoryBuildInfo).mtimeMs,
+      (path) => statSync(join(repository, 'src', path)).mtimeMs > statSync(directoryStamp).mtimeMs,
     );
     if (changedSources.length > 0)
       throw new Error(`run npm run build first: ${changedSources.join(', ')}`);

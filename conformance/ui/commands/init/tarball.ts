@@ -1,7 +1,8 @@
 /**
  * Packs the running copy of bisim into a tarball, however it was installed. `npm pack` is not used,
- * because it would rebuild a cloned repository and npm may not be installed.
+ * because it would rebuild the running command in a clone, and npm may not be installed.
  */
+import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -45,13 +46,24 @@ function packedFiles(root: string): string[] {
   return [...new Set(paths)].sort();
 }
 
+/** Whether a file of `dist` is as new as the compiled toolkit. In an installed package, all are. */
+function isFresh(root: string, path: string): boolean {
+  const modifiedMs = (file: string): number =>
+    statSync(join(root, 'dist', file), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  return modifiedMs(path) >= modifiedMs('conformance/.compiled');
+}
+
+/** A clone builds the declarations and the lists of files, which come last, when it is first packed. */
+function completeBuild(root: string): void {
+  const script = join(root, 'scripts/build.js');
+  if (isFresh(root, '.npmignore') || !existsSync(script)) return;
+  // A build that fails prints why, and leaves the lists stale.
+  spawnSync(process.execPath, [script, '--modules', '--package'], { stdio: ['ignore', 2, 2] });
+}
+
 /** An installed package trusts its bundles, so it would run old code under the new code's cache keys. */
 function rejectStaleBundles(root: string): void {
-  const modifiedMs = (path: string): number | undefined =>
-    statSync(join(root, 'dist', path), { throwIfNoEntry: false })?.mtimeMs;
-  const compiledMs = modifiedMs('conformance/.tsbuildinfo') ?? 0;
-  // `npm run build` renews the toolkit's bundle, but not triad's or the lists, which are written last.
-  if ((modifiedMs('.npmignore') ?? modifiedMs('bundle/index.js') ?? Infinity) >= compiledMs) return;
+  if (isFresh(root, '.npmignore') && isFresh(root, 'bundle/index.js')) return;
   throw new UsageError(
     'no-package',
     `${root} cannot be packed: its bundles are older than its build`,
@@ -86,6 +98,7 @@ function tarEntry(path: string, content: Buffer): Buffer[] {
 
 /** An npm tarball of the package in the folder `root`. */
 export function packTarball(root: string): Buffer {
+  completeBuild(root);
   rejectStaleBundles(root);
   const entries = packedFiles(root).flatMap((path) =>
     tarEntry(`package/${path}`, readFileSync(join(root, path))),

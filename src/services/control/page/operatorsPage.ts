@@ -43,7 +43,7 @@ export function operatorsPage(overview: Overview): Page {
   const page = markup`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
 <title>${verdict.text} · ${region} · triad</title><link rel="icon" href="${faviconUrl(verdict.tone)}">
-<style>${new Markup(pageStyle)}</style><script>${new Markup(pageScript)}</script></head>
+<style>${new Markup(pageStyle)}</style>${new Markup(`<script>${pageScript}</script>`)}</head>
 <body><nav><div><svg viewBox="0 0 24 24" aria-hidden="true">${logo}</svg><b>triad</b><span class="region">${region}</span>
 <span class="clock"><i class="dot good"></i>${time}</span></div>
 <p class="connection-lost" role="alert">The control plane is unreachable. Last updated at ${time}.</p></nav>
