@@ -4,7 +4,7 @@
 
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile, stat, utimes, writeFile } from 'node:fs/promises';
+import { readFile, realpath, stat, utimes, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
@@ -42,12 +42,22 @@ export const noArchive: ClassArchive = {
 };
 
 /**
+ * An archive records the class path that wrote it, and Java ignores it once one of those paths is gone.
+ * Real paths let it serve every link to the same jars, and outlive them.
+ */
+async function withoutLinks(path: string): Promise<string> {
+  const realPath = await realpath(path).catch(() => path);
+  return realPath.includes(delimiter) ? path : realPath;
+}
+
+/**
  * The path of the cached archive. It depends on everything that Java validates an archive against,
  * such as the jar's modification time, so that Java is never given one that it would reject.
  */
 async function archivePath(jar: Jar, java: Java, environment: NodeJS.ProcessEnv): Promise<string> {
   const { mtimeMs } = await stat(jar.path);
-  const key = [jar.sha256, jar.path, mtimeMs, java.path, java.version, crc32(launcherJar())].join(
+  const jarPath = await withoutLinks(jar.path);
+  const key = [jar.sha256, jarPath, mtimeMs, java.path, java.version, crc32(launcherJar())].join(
     '\n',
   );
   const name = createHash('sha256').update(key).digest('hex').slice(0, 32);
@@ -95,7 +105,7 @@ export async function classPathOf(jar: Jar, folder: string): Promise<string> {
       ? cachedPath
       : join(folder, 'launcher.jar');
   if (path !== cachedPath) await writeFile(path, bytes);
-  return [jar.path, path].join(delimiter);
+  return [await withoutLinks(jar.path), await withoutLinks(path)].join(delimiter);
 }
 
 /** Returns the JVM flags for this run, which either use the archive or write it into `folder`. */

@@ -1,10 +1,18 @@
 // Tests the JVM's class data sharing archive, which Bisim caches so that TLC starts faster.
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { classArchive } from '../../../../conformance/tla/tlc/classArchive.ts';
+import { classArchive, classPathOf } from '../../../../conformance/tla/tlc/classArchive.ts';
 import { findJava } from '../../../../conformance/tla/tlc/java.ts';
 import { runTlc, type TlcOptions } from '../../../../conformance/tla/tlc/run.ts';
 import { hasJava, testJar, specs } from '../../tlcPresent.ts';
@@ -55,6 +63,22 @@ exec '${(await findJava()).path}' "$@"`;
 
   it('does not break a run that allows Java overrides', async () => {
     expect(await runTlc({ ...model, allowOverrides: true })).toMatchObject({ verdict: 'ok' });
+  });
+
+  it('serves every link to the same jar and cache, with the same class path', async () => {
+    const java = { path: 'java', version: '17.0.1', major: 17 };
+    const jar = await testJar();
+    writeFileSync(join(folder, 'classes.jsa'), 'classes');
+    await (await classArchive({ jar, java, folder, write: true })).saveToCache();
+    const classPath = await classPathOf(jar, folder);
+
+    const linkedJar = { ...jar, path: join(folder, 'linked.jar') };
+    symlinkSync(jar.path, linkedJar.path);
+    symlinkSync(join(folder, 'cache'), join(folder, 'linked'));
+    vi.stubEnv('BISIM_CACHE', join(folder, 'linked'));
+
+    expect((await classArchive({ jar: linkedJar, java, folder, write: true })).writes).toBe(false);
+    expect(await classPathOf(linkedJar, folder)).toBe(classPath);
   });
 
   it('is used while intact and rewritten once damaged', async () => {
