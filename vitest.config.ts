@@ -1,9 +1,11 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import type { Plugin, TestProjectConfiguration } from 'vitest/config';
 import { parseCLI, type Reporter } from 'vitest/node';
 import { cacheFolder } from './conformance/base/cache/cacheFolder.ts';
+import { CostSequencer } from './test/costSequencer.ts';
 
 const root = import.meta.dirname;
 const compiled = /^(src|conformance|test\/simulation)\//;
@@ -181,6 +183,15 @@ const modes: Readonly<Record<string, (path: string) => boolean>> = {
   node24: (path) => path === onNode24,
 };
 
+/**
+ * Each worker loads and optimizes the same modules again. More workers than CI has cores therefore
+ * pay off only for the slow tests of triad's processes, which mostly wait.
+ */
+function workersFor(mode: string): number {
+  if (mode === 'first') return Math.min(3, availableParallelism());
+  return mode === 'toolkit' ? 2 : 3;
+}
+
 /** Vitest's own summary does not say that files were left out. */
 function omissionReporter(count: number): Reporter {
   const note = `${count} test files of other tiers or stages did not run. To run everything: npm run test:all`;
@@ -197,11 +208,12 @@ export default defineConfig(({ mode }) => {
   const report = mode in modes && mode !== 'first' ? `vitest-${mode}` : 'vitest';
   return {
     test: {
-      // One more than CI has cores, except for the toolkit: tests of triad's processes mostly wait.
-      maxWorkers: mode === 'toolkit' ? 2 : 3,
+      maxWorkers: workersFor(mode),
       reporters: ['default', 'json', ...(omitted > 0 ? [omissionReporter(omitted)] : [])],
       outputFile: { json: `reports/${report}.json` },
       globalSetup: ['test/provideJava.ts', 'test/prepareSlowTests.ts'],
+      // The recorded costs say nothing about the long tier.
+      ...(mode in modes && { sequence: { sequencer: CostSequencer } }),
       projects: projectsFor(files, mode),
     },
   };

@@ -12,15 +12,33 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: true
 
+# A job should end within ten minutes. If one takes longer, refresh .ci/costs.json or add a shard.
 jobs:
-  stage:
+  tests:
     strategy:
       fail-fast: false
       matrix:
-        # `code` reads the reports of `verify` and `models`, so they share a job.
-        stage: [lint, test, package, toolkit, store, verify models code]
+        stage:
+          - lint
+          - test
+          - package
+          - toolkit:1/8
+          - toolkit:2/8
+          - toolkit:3/8
+          - toolkit:4/8
+          - toolkit:5/8
+          - toolkit:6/8
+          - toolkit:7/8
+          - toolkit:8/8
+          - store:1/7
+          - store:2/7
+          - store:3/7
+          - store:4/7
+          - store:5/7
+          - store:6/7
+          - store:7/7
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 20
     steps:
       - uses: actions/checkout@v6
         with:
@@ -31,6 +49,9 @@ jobs:
         with:
           node-version: 20
           cache: npm
+          cache-dependency-path: |
+            package-lock.json
+            test/tools/package-lock.json
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
@@ -41,32 +62,84 @@ jobs:
       - if: always()
         uses: actions/upload-artifact@v6
         with:
-          name: reports-${{ matrix.stage }}
+          # The name of an artifact cannot contain a colon or a slash.
+          name: tests-${{ strategy.job-index }}
           path: reports/
           if-no-files-found: ignore
+
+  models:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage:
+          - verify
+          - models:1/6
+          - models:2/6
+          - models:3/6
+          - models:4/6
+          - models:5/6
+          - models:6/6
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20
+          cache: npm
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 21
+      - run: .ci/run ${{ matrix.stage }}
+      - if: always()
+        uses: actions/upload-artifact@v6
+        with:
+          name: models-${{ strategy.job-index }}
+          path: reports/
+          # A job that is run again replaces the report of its failure.
+          overwrite: true
+
+  code:
+    needs: models
+    # GitHub counts a skipped job as passed, so this one runs, and fails, if a shard has failed.
+    if: ${{ !cancelled() }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20
+          cache: npm
+      - uses: actions/download-artifact@v6
+        with:
+          pattern: models-*
+          merge-multiple: true
+          path: reports/
+      - run: .ci/run code
 
   first-tiers:
     strategy:
       fail-fast: false
       matrix:
-        include:
+        script: [verify, test]
+        platform:
           - { os: ubuntu-latest, node: 22 }
           - { os: ubuntu-latest, node: 24 }
           - { os: macos-latest, node: 24 }
           - { os: windows-latest, node: 24 }
-    runs-on: ${{ matrix.os }}
-    timeout-minutes: 45
+    runs-on: ${{ matrix.platform.os }}
+    timeout-minutes: 20
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
+          node-version: ${{ matrix.platform.node }}
           cache: npm
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 21
       - run: npm ci
-      - run: npm run verify
-      - if: ${{ !cancelled() }}
-        run: npm test
+      - run: npm run ${{ matrix.script }}

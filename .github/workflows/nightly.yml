@@ -54,6 +54,9 @@ jobs:
         with:
           node-version: 20
           cache: npm
+          cache-dependency-path: |
+            package-lock.json
+            test/tools/package-lock.json
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
@@ -76,6 +79,9 @@ jobs:
         with:
           node-version: 20
           cache: npm
+          cache-dependency-path: |
+            package-lock.json
+            test/tools/package-lock.json
       - uses: actions/setup-java@v5
         with:
           distribution: temurin

@@ -4,6 +4,7 @@ import {
   cpSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
   utimesSync,
@@ -12,23 +13,20 @@ import {
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import vitestConfig from '../../vitest.config.ts';
 
 const root = join(import.meta.dirname, '../..');
-const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
-  scripts: Record<string, string>;
-};
+const report = JSON.stringify({ testResults: [{ assertionResults: [{ status: 'passed' }] }] });
 
-/** Each script that runs Vitest reports one passed test, in the file that its mode really writes. */
-const reportCases = Object.entries(scripts).flatMap(([name, command]) => {
-  const mode = /--mode (\w+)/.exec(command)?.[1];
-  if (mode === undefined) return [];
-  const { json } = vitestConfig({ mode, command: 'serve' }).test!.outputFile as { json: string };
-  const report = { testResults: [{ name, assertionResults: [{ status: 'passed' }] }] };
-  return `${name}) echo '${JSON.stringify(report)}' >${json} ;;`;
-});
+/** It reports one passed test in the file that it is given. */
+const npmScript = (failing: string): string => `#!/bin/sh
+[ "$1" = run ] && shift
+echo "$*" >>calls
+[ "$1" = '${failing}' ] && exit 1
+for word; do
+  case $word in *json=*) echo '${report}' >"\${word#*=}" ;; esac
+done`;
 
-function runCi(args: readonly string[], failing = '') {
+function runCi(args: readonly string[], failing = '', oldReports: readonly string[] = []) {
   const folder = mkdtempSync(join(tmpdir(), 'bisim ci-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(join(root, '.ci'), join(folder, '.ci'), { recursive: true });
@@ -39,7 +37,8 @@ function runCi(args: readonly string[], failing = '') {
     'node_modules/.package-lock.json': '',
     calls: '',
     'bin/apt-get': '#!/bin/sh\n',
-    'bin/npm': `#!/bin/sh\n[ "$1" = run ] && shift\necho "$1" >>calls\ncase $1 in ${reportCases.join(' ')} esac\n[ "$1" != '${failing}' ]`,
+    'bin/npm': npmScript(failing),
+    ...Object.fromEntries(oldReports.map((name) => [`reports/${name}`, report])),
   };
   for (const [name, text] of Object.entries(files))
     writeFileSync(join(folder, name), text, { mode: 0o755 });
@@ -49,8 +48,16 @@ function runCi(args: readonly string[], failing = '') {
     env,
     encoding: 'utf8',
   });
-  const calls = readFileSync(join(folder, 'calls'), 'utf8').split('\n').filter(Boolean).join(' ');
-  return { status, calls, stdout, stderr, lastLine: stdout.trimEnd().split('\n').at(-1) };
+  const commands = readFileSync(join(folder, 'calls'), 'utf8').split('\n').filter(Boolean);
+  return {
+    status,
+    stdout,
+    stderr,
+    commands,
+    calls: commands.map((command) => command.split(' ')[0]).join(' '),
+    reports: readdirSync(join(folder, 'reports')).sort(),
+    lastLine: stdout.trimEnd().split('\n').at(-1),
+  };
 }
 
 const allCalls = 'ci lint verify test test:node24 test:toolkit test:store verify:rest verify:code';
@@ -85,4 +92,37 @@ it('lists the stages instead of running any, if one is unknown', () => {
   const { status, calls, stderr } = runCi(['lint', 'tests']);
   expect([status, calls]).toEqual([2, '']);
   expect(stderr).toMatch(/no stage "tests"[^]*toolkit/);
+});
+
+it('runs shards, each with a report of its own', () => {
+  expect(runCi(['store:1/3', 'store:3/3', 'models:2/4'])).toMatchObject({
+    status: 0,
+    commands: [
+      'test:store -- --shard 1/3 --outputFile.json=reports/vitest-store-1-of-3.json',
+      'test:store -- --shard 3/3 --outputFile.json=reports/vitest-store-3-of-3.json',
+      'verify:rest -- --checker engine --shard 2/4 --reporter json=reports/verify-rest-2-of-4.json',
+    ],
+    lastLine: '5 passed, 0 failed',
+  });
+});
+
+it.each([
+  ['models', []],
+  ['models:2/2', ['verify-rest-1-of-2.json']],
+])('leaves no earlier report that could hide a failure of %s', (stage, kept) => {
+  const old = ['', '-1-of-2', '-2-of-2', '-1-of-12'].map((shard) => `verify-rest${shard}.json`);
+  const { reports, stdout } = runCi([stage], 'verify:rest', ['verify-first.json', ...old]);
+  expect(reports).toEqual(['verify-first.json', ...kept]);
+  expect(stdout).toContain(`To continue: .ci/run ${stage}\n`);
+});
+
+it.each([
+  ['lint:1/2', 'The stage lint has no shards.'],
+  ...['', '2', '0/2', '3/2', '1/0', '1/2/3', 'a/b'].map((shard) => [
+    `store:${shard}`,
+    `"${shard}" is not a shard. For four shards, use store:1/4 to store:4/4.`,
+  ]),
+])('rejects %s before it runs anything', (stage, message) => {
+  const { status, calls, stderr } = runCi(['lint', stage]);
+  expect([status, calls, stderr.split('\n')[0]]).toEqual([2, '', message]);
 });

@@ -13,6 +13,8 @@ import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
 import { plan } from '../../conformance/suites/verify/plan.ts';
 import type { Task } from '../../conformance/suites/verify/task.ts';
 import vitestConfig from '../../vitest.config.ts';
+import { filesInShard, secondsOf } from '../costSequencer.ts';
+import { shardsOf } from './workflowJobs.ts';
 
 const root = join(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -33,6 +35,19 @@ describe('the test files', () => {
     expect([...filesOf('first'), ...filesOf('rest'), ...longFiles].sort()).toEqual(allFiles);
     expect(['toolkit', 'store', 'node24'].flatMap(filesOf).sort()).toEqual(filesOf('rest').sort());
     expect(filesOf('test').sort()).toEqual(allFiles);
+  });
+
+  it.each(['toolkit', 'store'])('of %s each run in one shard, of about equal cost', (stage) => {
+    const files = filesOf(stage);
+    // Machines may list the files in different orders.
+    const shards = shardsOf(stage).map((shard) => [
+      ...filesInShard(shard.index % 2 === 0 ? files : files.toReversed(), shard),
+    ]);
+    expect(shards.flat().sort()).toEqual(files.toSorted());
+    const costs = shards
+      .filter((paths) => paths.length > 1)
+      .map((paths) => paths.reduce((total, path) => total + secondsOf(path), 0));
+    expect(Math.max(...costs) / Math.min(...costs)).toBeLessThan(1.1);
   });
 
   it('include every subcommand in the first tier', () => {
@@ -71,6 +86,21 @@ describe('the checks of verify', () => {
   it('each run once, in either the first tier or the rest', () => {
     const checks = (tier: TierSelection): string[] => tasksOf(tier).flatMap(checksOf);
     expect([...checks('first'), ...checks('rest')].sort()).toEqual(checks('fast').sort());
+  });
+
+  it('each run in one shard of the workflow, with the other models of their directory', () => {
+    const plans = shardsOf('models').map((shard) =>
+      plan(project, { tier: 'rest', java: true, shard }),
+    );
+    const shards = plans.map(({ tasks }) => tasks.map(({ task }) => task));
+    const namesOf = (tasks: Task[]): string[] =>
+      tasks.flatMap((task) => (task.kind === 'harness' ? task.name : checksOf(task))).sort();
+    expect(namesOf(shards.flat())).toEqual(namesOf(tasksOf('rest')));
+    // Only a run with all of them can tell that none takes an action, or satisfies a premise.
+    const directories = shards.flatMap((tasks) => [
+      ...new Set(tasks.flatMap((task) => (task.kind === 'model' ? task.model.specDirectory : []))),
+    ]);
+    expect(directories).toEqual([...new Set(directories)]);
   });
 
   it('divide the runs of every harness between the tiers', () => {

@@ -15,7 +15,7 @@ function report(file: string, ran: boolean): string {
   const blocks = [body, { ...body, id: '1:9', parent: body.id, ran }];
   const code = { blocks, files: { [file]: 'source' }, unmeasured: [] };
   const path = join(folder, 'verify.json');
-  writeFileSync(path, JSON.stringify({ verdict: 'ok', code }));
+  writeFileSync(path, JSON.stringify({ verdict: 'ok', code, skipped: [] }));
   return path;
 }
 

@@ -1,35 +1,36 @@
 /** Tests that the repository's GitHub workflows name scripts, flags and shards that exist. */
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { parse } from 'yaml';
 import { verifyCommand } from '../../conformance/ui/commands/verify.ts';
-
-interface Job {
-  readonly strategy?: {
-    readonly matrix: { readonly shard?: readonly number[]; readonly stage?: readonly string[] };
-  };
-  readonly steps: readonly { readonly run?: string }[];
-}
+import { ciStages, commandsOf, jobsOf, shardsOf, stagesOf } from './workflowJobs.ts';
 
 const root = join(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-const commandsOf = ({ steps }: Job): string[] => steps.flatMap(({ run }) => run ?? []);
 
-const jobs = readdirSync(join(root, '.github/workflows')).flatMap((name) =>
-  Object.values((parse(read(`.github/workflows/${name}`)) as { jobs: Record<string, Job> }).jobs),
-);
-const commands = jobs.flatMap(commandsOf);
+const ci = jobsOf('ci.yml');
+const commands = readdirSync(join(root, '.github/workflows'))
+  .flatMap((name) => Object.values(jobsOf(name)))
+  .flatMap(commandsOf);
 
-it('runs every stage of .ci/run, which is executable', () => {
-  expect(commands).toContain('.ci/run ${{ matrix.stage }}');
-  const usage = execFileSync('bash', [join(root, '.ci/run'), '--help'], { encoding: 'utf8' });
-  const stages = jobs.flatMap(({ strategy }) => strategy?.matrix.stage ?? []);
-  expect(stages.flatMap((names) => names.split(' ')).toSorted()).toEqual(
-    usage.match(/(?<=^ {2})\w+/gm)?.toSorted(),
+it('runs every stage of .ci/run exactly once, whole or in shards', () => {
+  // This also fails if the script is not executable, or rejects a shard.
+  const usage = execFileSync(join(root, '.ci/run'), [...ciStages, '--help'], { encoding: 'utf8' });
+  const expected = usage.match(/(?<=^ {2})\w+/gm)!.flatMap((name) => {
+    const shards = shardsOf(name);
+    return shards.length > 1
+      ? shards.map(({ index, count }) => `${name}:${index + 1}/${count}`)
+      : name;
+  });
+  expect(ciStages.toSorted()).toEqual(expected.toSorted());
+});
+
+it('runs the stage code after the stages whose reports it reads', () => {
+  const job = Object.values(ci).find((each) => stagesOf(each).includes('code'))!;
+  expect(stagesOf(ci[job.needs!]!)).toEqual(
+    ciStages.filter((name) => /^(verify|models)/.test(name)),
   );
-  expect(statSync(join(root, '.ci/run')).mode & 0o100).not.toBe(0);
 });
 
 it('runs the scripts of the first tiers and of the long tier', () => {
@@ -37,22 +38,25 @@ it('runs the scripts of the first tiers and of the long tier', () => {
   const names = commands.flatMap(
     (command) => /^npm (?:run |(?=test))(\S+)/.exec(command)?.[1] ?? [],
   );
-  expect(names.toSorted()).toEqual(['case-studies', 'long', 'test', 'test:all', 'verify']);
+  expect([...new Set(names)].sort()).toEqual([
+    'case-studies',
+    'long',
+    'test',
+    'test:all',
+    'verify',
+  ]);
   expect(Object.keys(scripts)).toEqual(expect.arrayContaining(names));
 });
 
-const commandOf = (script: string): string =>
-  commands.find((each) => each.startsWith(`npm run ${script}`))!;
-
 it.each(['long', 'test:all'])('runs every shard of %s', (script) => {
-  const command = commandOf(script);
-  const job = jobs.find((each) => commandsOf(each).includes(command))!;
-  const count = Number(/--shard \$\{\{ matrix\.shard \}\}\/(\d+)/.exec(command)?.[1]);
-  expect(job.strategy?.matrix.shard).toEqual(Array.from({ length: count }, (_, i) => i + 1));
+  const shards = commands
+    .filter((command) => command.startsWith(`npm run ${script} `))
+    .map((command) => /--shard (\S+)/.exec(command)?.[1]);
+  expect(shards).toEqual(shards.map((_, index) => `${index + 1}/${shards.length}`));
 });
 
 it('runs the long tier with flags that verify has', () => {
-  const command = commandOf('long');
+  const command = commands.find((each) => each.startsWith('npm run long'))!;
   const flags = [...command.matchAll(/--(\w+)/g)].map(([, name]) => name!);
   expect(flags.filter((name) => !verifyCommand.usesFlag(name, 'allow-kebab-for-camel'))).toEqual(
     [],

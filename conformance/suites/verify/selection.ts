@@ -170,7 +170,8 @@ const mutantSeconds = 2;
 
 /**
  * The replayed models of a directory stay together, because each action must be reached by one of
- * them. Those of the long tier are too large for that.
+ * them. So do its other models if possible, because a premise that holds in none of them is a gap.
+ * Those of the long tier are too large for that.
  */
 function shardedCheckOf({ models, mutants }: Project): (check: Selectable) => ShardedCheck {
   return (check) => {
@@ -182,6 +183,7 @@ function shardedCheckOf({ models, mutants }: Project): (check: Selectable) => Sh
     return {
       name,
       group: staysTogether ? `directory ${specDirectory}` : `check ${name}`,
+      ...(model.row.tier !== 'long' && { preferredGroup: `directory ${specDirectory}` }),
       seconds: estimateSeconds(model) + mutantCount * mutantSeconds,
     };
   };

@@ -9,15 +9,23 @@ export interface ShardedCheck {
   readonly name: string;
   /** Checks of the same group run in the same shard. */
   readonly group: string;
+  /** A larger group, which replaces `group` unless that would leave a shard empty. */
+  readonly preferredGroup?: string;
   /** A rough estimate. */
   readonly seconds: number;
 }
 
 /** Gives each group, longest first, to the shard with the least work. Returns the names in `shard`. */
 export function namesInShard(
-  checks: readonly ShardedCheck[],
+  allChecks: readonly ShardedCheck[],
   { index, count }: Shard,
 ): Set<string> {
+  const preferred = allChecks.map((each) => ({
+    ...each,
+    group: each.preferredGroup ?? each.group,
+  }));
+  const hasEnoughGroups = new Set(preferred.map(({ group }) => group)).size >= count;
+  const checks = hasEnoughGroups ? preferred : allChecks;
   const secondsByGroup = new Map<string, number>();
   for (const { group, seconds } of checks)
     secondsByGroup.set(group, (secondsByGroup.get(group) ?? 0) + seconds);

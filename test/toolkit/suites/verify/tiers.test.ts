@@ -251,6 +251,17 @@ describe('shards', () => {
     expect(verdicts.filter((verdict) => verdict === 'violation')).toHaveLength(1);
   });
 
+  it('divide the unreplayed models of a directory only if a shard would be empty', () => {
+    const models = [tiny, usual, queue].map((each) => ({
+      ...each,
+      row: { ...each.row, replay: false },
+    }));
+    const others = { mutants: [], proofs: [], combinations: [], harnesses: [], clusters: [] };
+    const firstOf = (count: number): string[] =>
+      namesOf({ tier: 'fast', shard: { index: 0, count } }, { ...project, ...others, models });
+    expect([firstOf(2), firstOf(3)]).toEqual([['Tiny', 'Usual'], ['Tiny']]);
+  });
+
   it('cannot outnumber the checks', () => {
     expect(() => namesIn({ index: 0, count: 99 })).toThrow('cannot be divided into 99 shards');
   });
