@@ -13,7 +13,12 @@ const runsPerCell = isLong ? scaled(100) : 1;
 const seedsMax = 2 * runsPerCell + 3;
 const timeoutMs = 60_000 * seedsMax;
 
-it.each(Object.keys(cells))(
+/** Two adjacent cells differ only in the size of their groups. CI takes the two sizes in turn. */
+const selectedCells = Object.keys(cells).filter(
+  (_, index) => isLong || index % 2 === (Math.floor(index / 2) + firstSeed) % 2,
+);
+
+it.each(selectedCells)(
   'the cell %s loses nothing and makes progress',
   async (cell) => {
     let counted = 0;
