@@ -107,7 +107,7 @@ export const extensions = {
 
 export type FileKind = keyof typeof extensions;
 
-export function badInputProject(): ToyProject {
+export function badInputProject(noiseFileBytes: number = noiseBytes): ToyProject {
   const toy = new ToyProject({ ...files, 'specs/models.json': { models: [] } });
   mkdirSync(join(toy.root, 'bad'));
   toy.write({ 'endless/bin/java': endlessJava });
@@ -115,7 +115,7 @@ export function badInputProject(): ToyProject {
   for (const extension of Object.values(extensions)) {
     mkdirSync(join(toy.root, `bad/folder${extension}`));
     toy.write({ [`bad/empty${extension}`]: '', [`-x${extension}`]: 'x' });
-    writeNoise(join(toy.root, `bad/noise${extension}`), noiseBytes);
+    writeNoise(join(toy.root, `bad/noise${extension}`), noiseFileBytes);
   }
   return toy;
 }

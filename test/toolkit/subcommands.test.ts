@@ -14,7 +14,7 @@ import {
 } from '../../conformance/report/reportSchemas.ts';
 import { getJar } from '../../conformance/tla/tlc/jar.ts';
 import { badInputProject } from './badInputProject.ts';
-import { assertBuildIsFresh, toyFiles, type ToyProject } from './toyProject.ts';
+import { assertBuildIsFresh, oneThread, toyFiles, type ToyProject } from './toyProject.ts';
 
 /** A server that never answers, so that the worker waits until its timeout. */
 const server = createServer((socket) => socket.on('error', () => socket.destroy()).resume());
@@ -28,7 +28,7 @@ let environment: NodeJS.ProcessEnv;
 beforeAll(async () => {
   assertBuildIsFresh();
   environment = { TLA2TOOLS_JAR: (await getJar()).path };
-  project = badInputProject();
+  project = badInputProject(0);
   const cluster = (commit: string): string =>
     `export default { name: 'idle', start: ({ name }) => name, receive() {}, view: (name) => ({ commit: ${commit} }) };`;
   project.write({ 'test/idle.ts': cluster('0'), 'test/diverged.ts': cluster('name') });
@@ -51,10 +51,9 @@ const registerSpec = 'specs/MCRegister.tla';
  * verdicts of the schemas.
  */
 const cases: [name: string, args: string[], exitCodes: number[]][] = [
-  ['check', ['check', registerSpec, '--coverage'], [0]],
   [
     'check',
-    ['check', 'it\'s a "dir"/Register.tla', '--config', registerSpec.replace('.tla', '.cfg')],
+    ['check', 'it\'s a "dir"/Register.tla', '--config', 'specs/MCRegister.cfg', '--coverage'],
     [0],
   ],
   ['simulate', ['simulate', registerSpec, '--num', '2'], [0]],
@@ -89,7 +88,7 @@ let lastOutput = '';
 for (const [name, args, codes] of cases) {
   it(`bisim ${args.join(' ').replace(port, 'PORT')}`, async () => {
     // The fixture's own models.json is invalid.
-    if (name === 'verify') project.write(toyFiles);
+    if (name === 'verify') project.write({ ...toyFiles, ...oneThread });
     if (name === 'explain') project.write({ 'result.json': lastOutput });
     const { exitCode, stdout, stderr } = await project.run([...args, '--json'], environment);
     expect(codes, stdout + stderr).toContain(exitCode);

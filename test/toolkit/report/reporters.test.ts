@@ -14,13 +14,14 @@ import { formatVerifyReport } from './verifyTerminal.ts';
 import { printOutcome } from '../../../conformance/ui/reporters/reporters.ts';
 import type { VerifyReport } from '../../../conformance/report/schemas/verifyReport.ts';
 import { fullOutcome } from './pages.ts';
+import { anyCodePoint } from '../../anyCodePoint.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-reporters-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const pathTo = (name: string): string => join(folder, name);
 
 const hostileText = fc.oneof(
-  fc.string({ unit: 'binary' }),
+  fc.string({ unit: anyCodePoint }),
   fc.constantFrom(
     '</script><img src=x onerror=alert(1)>',
     '"><svg onload=alert(1)>',

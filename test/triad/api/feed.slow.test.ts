@@ -3,7 +3,7 @@
  * workers that copy a table's changes to its indexes, may crash, groups may fail to respond, and a
  * write may arrive long after its feeder has stopped.
  */
-import { fc, it } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { expect } from 'vitest';
 import { IndexFeed } from '../../../src/api/indexes/feed.ts';
 import { entryKey, indexingOf } from '../../../src/api/indexes/indexing.ts';
@@ -17,6 +17,7 @@ import type { ChangeResult, RangeRequest } from '../../../src/services/requests/
 import { itemGroupOf } from '../../../src/storage/placement.ts';
 import { realClock } from '../../../src/platform/clock.ts';
 import { randomName } from '../../../src/platform/random.ts';
+import { forAll } from '../../forAll.ts';
 
 const groupCount = 2;
 const index: Index = {
@@ -118,7 +119,7 @@ const write = fc.record({
   isDeleted: fc.boolean(),
 });
 
-it.prop(
+forAll(
   [
     fc.scheduler(),
     fc.array(write, { minLength: 1, maxLength: 12 }),

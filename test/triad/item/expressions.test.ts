@@ -1,12 +1,13 @@
 /** Checks condition and update expressions against a simple reference model. */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import { encodeChange, prepareChange, evaluateChange } from '../../../src/item/change.ts';
 import { evaluateCondition } from '../../../src/item/expressions/evaluate.ts';
 import { Expressions } from '../../../src/item/expressions/expressions.ts';
 import { attributesToJson, parseAttributeMap } from '../../../src/item/json.ts';
 import { decodeStoredItem, encodeStoredItem } from '../../../src/item/storedText.ts';
 import type { Attributes } from '../../../src/item/value.ts';
+import { forAll } from '../../forAll.ts';
 
 const noNames = new Map<string, string>();
 
@@ -62,7 +63,7 @@ const numberValues = parseAttributeMap({
   ':n3': { N: '3' },
 });
 
-it.prop([condition, plainItem])(
+forAll([condition, plainItem])(
   'a condition evaluates as the reference model does',
   (generated, numbers) => {
     const parsed = new Expressions(noNames, numberValues).condition(
@@ -80,7 +81,7 @@ describe('an update', () => {
     fc.tuple(names, fc.constantFrom('set', 'plus', 'add', 'remove'), fc.nat(3)),
     { selector: ([name]) => name, minLength: 1 },
   );
-  it.prop([clauses, plainItem])(
+  forAll([clauses, plainItem])(
     'changes an item as the reference model does',
     (actions, numbers) => {
       const model: Record<string, number> = { ...numbers };

@@ -1,7 +1,7 @@
 /** Tests the text encoding of items and keys: values round-trip, and keys keep their order. */
 import { Buffer } from 'node:buffer';
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import { fromBase64, toBase64 } from '../../../src/item/base64.ts';
 import { attributesToJson, parseAttributeMap } from '../../../src/item/json.ts';
 import { encodeKeyValue } from '../../../src/item/keyText.ts';
@@ -13,9 +13,10 @@ import { compareValues, equalAttributes } from '../../../src/item/value.ts';
 import type { Value } from '../../../src/item/value.ts';
 import { valueBytesMax } from '../../../src/services/requests/requestLimits.ts';
 import { bytes, items, keysOf, texts } from './values.ts';
+import { forAll } from '../../forAll.ts';
 
 describe('an item', () => {
-  it.prop([items])('is read back as it was stored', (item) => {
+  forAll([items])('is read back as it was stored', (item) => {
     expect(equalAttributes(decodeStoredItem(encodeStoredItem(item)), item)).toBe(true);
   });
 
@@ -27,7 +28,7 @@ describe('an item', () => {
     expect(equalAttributes(decodeStoredItem(encodeStoredItem(item)), item)).toBe(true);
   });
 
-  it.prop([items])('round-trips through JSON with any attribute names', (item) => {
+  forAll([items])('round-trips through JSON with any attribute names', (item) => {
     const json = JSON.parse(JSON.stringify(attributesToJson(item))) as unknown;
     expect(equalAttributes(parseAttributeMap(json), item)).toBe(true);
   });
@@ -79,7 +80,7 @@ describe('the stored format', () => {
 });
 
 describe('a key', () => {
-  it.prop([
+  forAll([
     fc
       .constantFrom('S' as const, 'N' as const, 'B' as const)
       .chain((type) => fc.tuple(keysOf(type), keysOf(type))),
@@ -92,13 +93,13 @@ describe('a key', () => {
   });
 });
 
-it.prop([bytes])('base64 encoding and decoding agree with Node', (binary) => {
+forAll([bytes])('base64 encoding and decoding agree with Node', (binary) => {
   const text = Buffer.from(binary, 'latin1').toString('base64');
   expect(toBase64(binary)).toBe(text);
   expect(fromBase64(text)).toBe(binary);
 });
 
-it.prop([texts])('the size of a string is its UTF-8 length', (text) => {
+forAll([texts])('the size of a string is its UTF-8 length', (text) => {
   expect(textBytes(text)).toBe(Buffer.byteLength(text));
 });
 

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { composeNumber, normalizeNumber } from '../../../src/item/number.ts';
 import type { KeyValue } from '../../../src/item/keyText.ts';
 import type { Attributes, Value } from '../../../src/item/value.ts';
+import { anyCodePoint } from '../../anyCodePoint.ts';
 
 const digits = fc
   .tuple(
@@ -19,7 +20,7 @@ export const numbers: fc.Arbitrary<string> = fc.oneof(
 );
 
 /** Includes control characters and surrogate pairs. */
-export const texts = fc.string({ unit: 'binary', maxLength: 6 });
+export const texts = fc.string({ unit: anyCodePoint, maxLength: 6 });
 export const bytes = fc
   .uint8Array({ maxLength: 8 })
   .map((array) => [...array].map((byte) => String.fromCharCode(byte)).join(''));

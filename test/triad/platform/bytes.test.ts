@@ -2,20 +2,23 @@
  * Tests that strings of any length and alphabet round-trip when several writers are used at the
  * same time.
  */
-import { fc, it } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { expect } from 'vitest';
 import { ByteReader, ByteWriter } from '../../../src/platform/bytes.ts';
+import { forAll } from '../../forAll.ts';
+import { isLong } from '../../tier.ts';
+import { anyCodePoint } from '../../anyCodePoint.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const text = fc.oneof(
   fc.string({ maxLength: 90 }),
-  fc.string({ unit: 'binary', maxLength: 90 }),
+  fc.string({ unit: anyCodePoint, maxLength: 90 }),
   fc.string({ minLength: 5_000, maxLength: 40_000 }),
 );
 // In each step, one of four writers appends a text, and may then hand out its finished buffer.
 const step = fc.record({ writer: fc.nat(3), text, finishesBuffer: fc.boolean() });
 
-it.prop([fc.array(step, { maxLength: 60 })], { seed, numRuns: 200 })(
+forAll([fc.array(step, { maxLength: 60 })], { seed, numRuns: isLong ? 200 : 60 })(
   'writers that share a buffer never overwrite each other’s bytes',
   (steps) => {
     const writers = Array.from({ length: 4 }, () => new ByteWriter());

@@ -1,10 +1,11 @@
 /**
  * Tests that frames are decoded intact and in order, however the byte stream is split into chunks.
  */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import { Malformed } from '../../../src/platform/bytes.ts';
 import { frame, frameBytesMax, FrameReader } from '../../../src/platform/frames.ts';
+import { forAll } from '../../forAll.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const contents = fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 1, maxLength: 8 });
@@ -29,7 +30,7 @@ function readInChunks(bytes: Buffer, chunkBoundaries: readonly number[]): Buffer
 }
 
 describe('frames', () => {
-  it.prop([contents, fc.array(fc.nat())], { seed, numRuns: 500 })(
+  forAll([contents, fc.array(fc.nat())], { seed, numRuns: 500 })(
     'are decoded intact and in order',
     (sent, chunkBoundaries) => {
       const received = readInChunks(Buffer.concat(sent.map(frame)), chunkBoundaries);
@@ -37,7 +38,7 @@ describe('frames', () => {
     },
   );
 
-  it.prop([contents, fc.nat(), fc.integer({ min: 1, max: 255 })], { seed, numRuns: 500 })(
+  forAll([contents, fc.nat(), fc.integer({ min: 1, max: 255 })], { seed, numRuns: 500 })(
     'are rejected or remain incomplete from the first corrupted byte onwards',
     (sent, position, mask) => {
       const bytes = Buffer.concat(sent.map(frame));

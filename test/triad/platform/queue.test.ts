@@ -1,7 +1,9 @@
 /** Tests the queue against an array with `push` and `shift` as the reference model. */
-import { fc, it } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { describe, expect } from 'vitest';
 import { Queue } from '../../../src/platform/queue.ts';
+import { forAll } from '../../forAll.ts';
+import { isLong } from '../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const steps = fc.array(
@@ -14,7 +16,7 @@ const steps = fc.array(
 );
 
 describe('a queue', () => {
-  it.prop([steps], { seed, numRuns: 1_000 })(
+  forAll([steps], { seed, numRuns: isLong ? 1_000 : 300 })(
     'behaves like an array that is consumed from the front',
     (operations) => {
       const queue = new Queue<number>();

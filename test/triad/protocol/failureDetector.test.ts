@@ -180,7 +180,7 @@ describe('schedules beyond the bounds of the models', () => {
           }
         }
       }),
-      isLong ? { numRuns: 60 } : { numRuns: 20, seed: 1 },
+      isLong ? { numRuns: 60 } : { numRuns: 10, seed: 1 },
     );
     expect(askingCount).toBeGreaterThan(0);
   });

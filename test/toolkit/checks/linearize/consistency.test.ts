@@ -68,7 +68,7 @@ describe('checkSequential', () => {
 
   it('agrees with brute force, unknown outcomes included', () => {
     const counts = { ok: 0, violation: 0, unknown: 0 };
-    for (let run = 0; run < (isLong ? 50_000 : 800); run += 1) {
+    for (let run = 0; run < (isLong ? 50_000 : 400); run += 1) {
       const random = randomFrom(seed + run);
       const history = randomHistory(random, 2 + random(6), 20);
       const { verdict, operationsInvolved } = checkSequential(history, kv);

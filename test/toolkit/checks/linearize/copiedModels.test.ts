@@ -25,6 +25,7 @@ import {
 } from '../../../../conformance/history.ts';
 import { generate, randomFrom, type Random } from './generator.ts';
 import { isLinearizableUnder } from './oracle.ts';
+import { isLong } from '../../../tier.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-copies-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -131,7 +132,10 @@ describe.each(modelNames)('a copy of %s', (name) => {
       const model = copiers[seed % copiers.length]!(original, fields);
       const history = randomHistory(seed % 2 === 0 ? model : original, alphabet, randomFrom(seed));
       const expected = bruteForce(model, history);
-      if (expected !== bruteForce(original, history)) differences += 1;
+      const differs = expected !== bruteForce(original, history);
+      if (differs) differences += 1;
+      // Six seeds cover each copier with both kinds of history. Only a difference can expose an ignored field.
+      if (!isLong && seed >= 6 && !differs) continue;
       const options = { explainMs: 0 };
       const results = [
         checkLinearizable(history, model, options),

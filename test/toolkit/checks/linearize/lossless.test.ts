@@ -4,7 +4,6 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { operationsOf } from '../../../../conformance/checks/linearize/columns.ts';
 import { readingGaps } from '../../../../conformance/checks/linearize/evidence.ts';
@@ -162,21 +161,22 @@ describe.each(formats)('%s', (_name, groups, lines, template) => {
   const same = (value: string): string => template.replaceAll(/\$[WR]/g, value);
 
   it('changes the parsed history, or reports it, if any part of a reply changes', async () => {
-    const changes = fc
-      .constantFrom(...groups)
-      .chain(([first, ...others]) => fc.tuple(fc.constant(first!), fc.constantFrom(...others)));
-    const places = fc.constantFrom(...[...template.matchAll(/\$R/g)].map(({ index }) => index));
-    const property = fc.asyncProperty(changes, places, async ([value, other], place) => {
-      const text = template.replaceAll(/\$[WR]/g, (_, at) => (at === place ? other : value));
+    const places = [...template.matchAll(/\$R/g)].map(({ index }) => index);
+    for (const [value = '', ...others] of groups) {
       const original = await read(same(value));
-      const changed = await read(text).catch((error: unknown) => {
-        expect(error).toBeInstanceOf(HistoryFileError);
-      });
-
-      expect(original.gaps).toEqual([]);
-      expect(changed).not.toEqual(original);
-    });
-    await fc.assert(property, { seed: 1, numRuns: 150 });
+      expect(original.gaps, value).toEqual([]);
+      const texts = others.flatMap((other) =>
+        places.map((place) =>
+          template.replaceAll(/\$[WR]/g, (_, at) => (at === place ? other : value)),
+        ),
+      );
+      for (const text of texts) {
+        const changed = await read(text).catch((error: unknown) => {
+          expect(error, text).toBeInstanceOf(HistoryFileError);
+        });
+        expect(changed, text).not.toEqual(original);
+      }
+    }
   });
 
   it('keeps the line of each call, however the text is chunked', async () => {

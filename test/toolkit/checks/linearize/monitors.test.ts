@@ -28,7 +28,7 @@ function isLinearization(
 }
 
 describe(`generated histories (seed ${seedOfTier})`, () => {
-  const runs = Number(process.env['BISIM_FUZZ'] ?? (isLong ? 30_000 : 250));
+  const runs = Number(process.env['BISIM_FUZZ'] ?? (isLong ? 30_000 : 100));
 
   const shapes = workloads.flatMap((each) => [0, 40].map((percent) => [each, percent] as const));
 

@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { change, createRecorder, modelValue } from '../../../../conformance/recorder.ts';
 import type { TlaValue } from '../../../../conformance/recorder.ts';
@@ -28,6 +28,7 @@ import { UsageError } from '../../../../conformance/base/errors/usageError.ts';
 import { ValueTable } from '../../../../conformance/tla/value/table.ts';
 import { header, Recordings } from '../../checks/validate/voting.ts';
 import { isLong } from '../../../tier.ts';
+import { forAll } from '../../../forAll.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());
@@ -250,7 +251,7 @@ describe('values in recordings', () => {
     [new Map(), 2],
   ]);
 
-  test.prop([value], { examples: [[withEqualKeys]] })(
+  forAll([value], { examples: [[withEqualKeys]] })(
     'round-trip through encoding and decoding, unless a function repeats a key',
     (original) => {
       const table = new ValueTable();
@@ -262,7 +263,7 @@ describe('values in recordings', () => {
     },
   );
 
-  test.prop([fc.json()])('decode to a value or throw BadValueError, for any JSON', (json) => {
+  forAll([fc.json()])('decode to a value or throw BadValueError, for any JSON', (json) => {
     const recorded = JSON.parse(json) as unknown;
     try {
       decodeValue(recorded, 'x', { modelValues });
@@ -349,7 +350,7 @@ describe('readRecording', () => {
   });
   const runs = isLong ? 1_000_000 : 500;
 
-  test.prop([fc.array(corruption, { maxLength: 4 })], { numRuns: runs })(
+  forAll([fc.array(corruption, { maxLength: 4 })], { numRuns: runs })(
     'returns events or throws a usage error, however the bytes are corrupted',
     (changes) => {
       let corrupted = text;

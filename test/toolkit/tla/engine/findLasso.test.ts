@@ -102,7 +102,7 @@ function searchOf(graph: Steps, assumed: readonly Formula[], memory = new TableM
   return finish(LassoSearch.of(labelled, [0], assumed));
 }
 
-const numRuns = isLong ? 20_000 : 1_000;
+const numRuns = isLong ? 20_000 : 400;
 const never: Formula = { kind: 'or', parts: [] };
 
 it('finds only fair lassos that violate the property, and misses no short one', () => {

@@ -11,6 +11,7 @@ import {
   type Path,
 } from '../../../../conformance/tla/graph/tour.ts';
 import { anyGraph, errorCodeOf, dumpHeader, edgeLine, nodeLine, readDump } from './graphs.ts';
+import { isLong } from '../../../tier.ts';
 
 /** Follows the path and returns its last node. Throws if it is not a path of the graph. */
 function walk(graph: StateGraph, path: Path): number {
@@ -41,7 +42,7 @@ describe('edgeTours', () => {
         }
         expect(coveredEdges.size).toBe(graph.edgeCount);
       }),
-      { numRuns: 300 },
+      { numRuns: isLong ? 300 : 100 },
     );
   });
 

@@ -1,9 +1,10 @@
 // Tests the parser and writer of cfg files, which configure a model for TLC.
 
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatCfg, parseCfg, type Cfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { cfgForJar } from '../../../../conformance/tla/tlc/cfgSections.ts';
+import { forAll } from '../../../forAll.ts';
 
 describe('parseCfg', () => {
   it('reads every section, with comments and values of every form', () => {
@@ -96,7 +97,7 @@ CHECK_DEADLOCK FALSE
     },
     { requiredKeys: ['constants', 'invariants', 'properties', 'constraints', 'actionConstraints'] },
   );
-  property.prop([anyCfg])('round-trips with formatCfg', (cfg) => {
+  forAll([anyCfg])('round-trips with formatCfg', (cfg) => {
     expect(parseCfg(formatCfg(cfg as Cfg))).toEqual(cfg);
   });
 });

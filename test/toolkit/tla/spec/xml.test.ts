@@ -1,7 +1,8 @@
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readExport } from '../../../../conformance/tla/spec/loadSpec.ts';
 import { childText, parseXml, XmlError } from '../../../../conformance/tla/spec/xml.ts';
+import { forAll } from '../../../forAll.ts';
 
 describe('parseXml', () => {
   it('reads elements, text and entities', () => {
@@ -89,7 +90,7 @@ describe('parseXml', () => {
   const cdata = (text: string): string =>
     `<![CDATA[${text.replaceAll(']]>', ']]]]><![CDATA[>')}]]>`;
 
-  property.prop([fc.array(fc.tuple(fc.string({ unit: 'grapheme' }), fc.boolean()))])(
+  forAll([fc.array(fc.tuple(fc.string({ unit: 'grapheme' }), fc.boolean()))])(
     'round-trips any text, whether escaped or in CDATA',
     (parts) => {
       const xml = parts
@@ -99,7 +100,7 @@ describe('parseXml', () => {
     },
   );
 
-  property.prop([
+  forAll([
     fc.array(
       fc.constantFrom(
         '<a>',

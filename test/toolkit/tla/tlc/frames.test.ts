@@ -2,9 +2,10 @@
 // markers `@!@!@STARTMSG code:severity @!@!@` and `@!@!@ENDMSG code @!@!@`. Its `reasons` are the
 // codes of the messages nested in it, and it is `closed` if its end marker was seen.
 
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FrameReader, type FrameEvent } from '../../../../conformance/tla/tlc/frames.ts';
+import { forAll } from '../../../forAll.ts';
 
 function read(...chunks: (string | Uint8Array)[]): FrameEvent[] {
   const events: FrameEvent[] = [];
@@ -97,7 +98,7 @@ describe('FrameReader', () => {
           '',
         ].join('\n');
 
-  property.prop([fc.array(anyEvent), fc.array(fc.nat(40))])(
+  forAll([fc.array(anyEvent), fc.array(fc.nat(40))])(
     'round-trips events, however the bytes are split into chunks',
     (events, chunkSizes) => {
       const bytes = Buffer.from(events.map(formatEvent).join(''));
@@ -111,7 +112,7 @@ describe('FrameReader', () => {
     },
   );
 
-  property.prop([fc.array(fc.uint8Array({ maxLength: 60 }))])(
+  forAll([fc.array(fc.uint8Array({ maxLength: 60 }))])(
     'accepts arbitrary bytes without losing a line',
     (chunks) => {
       const whole = Buffer.concat(chunks).toString('utf8');

@@ -1,11 +1,12 @@
 // Tests the parser of TLC's output. The numbers in messages are TLC's message codes, followed by
 // the severity (0 is information, 1 an error and 4 a state).
 
-import { fc, test as property } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FrameReader } from '../../../../conformance/tla/tlc/frames.ts';
 import { TlcReader } from '../../../../conformance/tla/tlc/outputParser.ts';
 import type { TlcProgress, TlcOutput } from '../../../../conformance/tla/tlc/result.ts';
+import { forAll } from '../../../forAll.ts';
 
 /** Formats one message as TLC prints it. */
 const message = (code: number, severity: number, text: string): string =>
@@ -333,7 +334,7 @@ describe('TlcReader', () => {
     severity: fc.nat(4),
     text: fc.string({ maxLength: 80 }),
   });
-  property.prop([fc.array(anyMessage), fc.option(fc.nat(255), { nil: undefined })])(
+  forAll([fc.array(anyMessage), fc.option(fc.nat(255), { nil: undefined })])(
     'accepts arbitrary messages, and reports ok only if TLC exited with 0',
     (messages, exitCode) => {
       const text = messages.map((each) => message(each.code, each.severity, each.text)).join('');

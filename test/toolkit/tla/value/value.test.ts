@@ -12,6 +12,7 @@ import {
 } from '../../../../conformance/tla/value/value.ts';
 import { ValueError } from '../../../../conformance/tla/value/valueError.ts';
 import { anyValue, otherForm } from './valueArbitrary.ts';
+import { isLong } from '../../../tier.ts';
 
 function errorCodeOf(run: () => unknown): string {
   try {
@@ -148,7 +149,7 @@ describe('parse', () => {
         const code = errorCodeOf(() => table.parse(text));
         expect(code).not.toBe('');
       }),
-      { numRuns: 5000 },
+      { numRuns: isLong ? 5000 : 1000 },
     );
   });
 

@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import { modelValue, type TlaValue } from '../../../../conformance/tla/value/value.ts';
+import { anyCodePoint } from '../../../anyCodePoint.ts';
 
 const integer = fc.oneof(
   fc.integer({ min: -6000, max: 6000 }),
@@ -23,7 +24,7 @@ const text = fc.oneof(
     'é€😀',
     '__proto__',
   ),
-  fc.string({ unit: 'binary', maxLength: 8 }).filter((s) => !/\p{Surrogate}/u.test(s)),
+  fc.string({ unit: anyCodePoint, maxLength: 8 }).filter((s) => !/\p{Surrogate}/u.test(s)),
 );
 const anyModelValue = fc.constantFrom('a1', 'a2', 'Null', 'n_0').map(modelValue);
 

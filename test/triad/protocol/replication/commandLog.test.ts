@@ -1,8 +1,9 @@
 /** Compares `CommandLog` with a plain array, with and without a truncated prefix. */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import { CommandLog, noop, sameCommand } from '../../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';
+import { forAll } from '../../../forAll.ts';
 
 const write = (call: string): Command => ({ kind: 'write', call, key: 'k', value: call });
 const operationArbitrary = fc.oneof(
@@ -36,7 +37,7 @@ describe('CommandLog', () => {
     expect(() => log.at(2)).toThrow(RangeError);
   });
 
-  it.prop([fc.array(operationArbitrary, { maxLength: 60 })])(
+  forAll([fc.array(operationArbitrary, { maxLength: 60 })])(
     'holds the same commands as an array',
     (operations) => {
       let log = CommandLog.empty;

@@ -1,7 +1,8 @@
 /** An idle group is not ticked until its deadline, or until an event wakes it. */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import { TimerWheel } from '../../../../src/services/node/hosting/timerWheel.ts';
+import { forAll } from '../../../forAll.ts';
 
 const roundMs = 100;
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
@@ -28,7 +29,7 @@ describe('the timer wheel', () => {
     woken: fc.array(fc.nat(4), { maxLength: 3 }),
     sleepMs: fc.array(fc.oneof(fc.nat(500), fc.nat(20_000)), { minLength: 5, maxLength: 5 }),
   });
-  it.prop([fc.array(stepArbitrary, { maxLength: 60 })], { seed, numRuns: 300 })(
+  forAll([fc.array(stepArbitrary, { maxLength: 60 })], { seed, numRuns: 300 })(
     'misses no deadline, however late a round runs and whichever groups are woken',
     (steps) => {
       const wheel = new TimerWheel(roundMs);

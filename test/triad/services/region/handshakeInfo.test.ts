@@ -3,8 +3,8 @@
  * with a node's data. The last argument of `buildHandshakeInfo` is the history ID, which tells
  * apart two regions with the same name.
  */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import {
   findLegacyConfigMismatch,
   findConfigMismatch,
@@ -22,6 +22,7 @@ import {
 } from '../../../../src/services/region/handshakeInfo.ts';
 import type { Identity } from '../../../../src/storage/identity.ts';
 import { threeNodes } from './threeNodes.ts';
+import { forAll } from '../../../forAll.ts';
 
 const leaseSettings = { leaseMs: 2_000, driftMs: 100 };
 const region = threeNodes(leaseSettings, 2);
@@ -94,7 +95,7 @@ describe('two nodes', () => {
     leaseMs: fc.integer({ min: 100, max: 10_000 }),
     driftMs: msArbitrary,
   });
-  it.prop([leaseArbitrary, leaseArbitrary, msArbitrary, msArbitrary])(
+  forAll([leaseArbitrary, leaseArbitrary, msArbitrary, msArbitrary])(
     'never let a leader rely on a lease for longer than its grantor honours it',
     (leader, grantor, latencyMs, fraction) => {
       // The grantor counts from the arrival of the request, on a clock that runs as fast as the

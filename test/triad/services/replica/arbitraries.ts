@@ -10,10 +10,11 @@ import type { Command } from '../../../../src/protocol/replication/commandLog.ts
 import type { GroupMessage } from '../../../../src/services/replica/messageCodec.ts';
 import type { Request, Response } from '../../../../src/services/requests/requestCodec.ts';
 import { statuses } from '../../../../src/services/requests/requestCodec.ts';
+import { anyCodePoint } from '../../../anyCodePoint.ts';
 
 const count = fc.oneof(fc.nat(200), fc.maxSafeNat());
 const text = fc
-  .string({ unit: 'binary', maxLength: 12 })
+  .string({ unit: anyCodePoint, maxLength: 12 })
   .filter((value) => !/\p{Surrogate}/u.test(value));
 const value = fc.option(text, { nil: null });
 /** The idempotency token of a write, which is never empty. */

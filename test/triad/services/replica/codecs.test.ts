@@ -1,6 +1,6 @@
 /** Messages and requests decode to exactly what was encoded, and invalid bytes are rejected. */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import { readHello, writeHello } from '../../../../src/services/requests/hello.ts';
 import { readMessage, writeMessage } from '../../../../src/services/replica/messageCodec.ts';
 import {
@@ -12,6 +12,7 @@ import {
 import { ByteReader, ByteWriter, Malformed } from '../../../../src/platform/bytes.ts';
 import { anyMessage, anyRequest, anyResponse } from './arbitraries.ts';
 import { isLong } from '../../../tier.ts';
+import { forAll } from '../../../forAll.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const propertyOptions = { seed, numRuns: isLong ? 1_000_000 : 200 };
@@ -35,7 +36,7 @@ function readAll(bytes: Uint8Array, read: (from: ByteReader) => unknown): void {
 const readers = { readMessage, readRequest, readResponse };
 
 describe('codecs', () => {
-  it.prop([fc.array(fc.tuple(fc.nat(), anyMessage))], propertyOptions)(
+  forAll([fc.array(fc.tuple(fc.nat(), anyMessage))], propertyOptions)(
     'round-trip a sequence of messages',
     (messages) => {
       const bytes = encode((writer) => {
@@ -49,7 +50,7 @@ describe('codecs', () => {
     },
   );
 
-  it.prop([anyRequest, anyResponse], propertyOptions)(
+  forAll([anyRequest, anyResponse], propertyOptions)(
     'round-trip requests and responses',
     (request, response) => {
       expect(
@@ -60,7 +61,7 @@ describe('codecs', () => {
     },
   );
 
-  it.prop([fc.constantFrom('peer', 'client'), fc.string(), fc.string()], propertyOptions)(
+  forAll([fc.constantFrom('peer', 'client'), fc.string(), fc.string()], propertyOptions)(
     'round-trip a hello message',
     (role, region, from) => {
       const toValidUtf8 = (text: string): string => Buffer.from(text).toString();
@@ -79,7 +80,7 @@ describe('codecs', () => {
     );
   });
 
-  it.prop(
+  forAll(
     [fc.array(anyMessage, { minLength: 1 }), fc.nat(), fc.integer({ min: 1, max: 255 })],
     propertyOptions,
   )('decode corrupted messages as other messages, or reject them', (messages, position, mask) => {

@@ -3,8 +3,8 @@
  * have evicted. A table's `forgotten` is the last evicted slot, and `tokensThrough(slot)` lists its
  * tokens up to a slot. `trackLog` takes the replica's log and its commit index.
  */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect, vi } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it, vi } from 'vitest';
 import type { State } from '../../../../src/protocol/membership/state.ts';
 import { CommandLog } from '../../../../src/protocol/replication/commandLog.ts';
 import { CallTracker } from '../../../../src/services/replica/calls.ts';
@@ -16,6 +16,7 @@ import {
 } from '../../../../src/services/replica/deduplicationTable.ts';
 import { ByteWriter } from '../../../../src/platform/bytes.ts';
 import { write } from '../../protocol/replication/replicas.ts';
+import { forAll } from '../../../forAll.ts';
 
 const { tokens: tokensMax } = defaultLimits;
 const commands = Array.from({ length: tokensMax + 10 }, (_, i) => write(`t${i + 1}`));
@@ -120,7 +121,7 @@ describe('the deduplication tables of groups that split', () => {
     return bytes.take();
   };
 
-  it.prop([steps], { seed, numRuns: 50 })(
+  forAll([steps], { seed, numRuns: 50 })(
     'behave like full copies of the parent’s table',
     (operations) => {
       const [tokens, fullCopy] = [new DeduplicationTable([], max), new DeduplicationTable([], max)];

@@ -2,8 +2,8 @@
  * Encoding idempotency tokens incrementally, page by page, yields the same bytes as encoding them
  * all at once. `tokensThrough(slot)` lists a table's tokens up to a slot.
  */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import { CommandLog } from '../../../../src/protocol/replication/commandLog.ts';
 import {
   DeduplicationTable,
@@ -14,6 +14,7 @@ import { EncodedTokens } from '../../../../src/services/replica/encodedTokens.ts
 import { ByteWriter } from '../../../../src/platform/bytes.ts';
 import { Queue } from '../../../../src/platform/queue.ts';
 import { write } from '../../protocol/replication/replicas.ts';
+import { forAll } from '../../../forAll.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 /** Small enough that tokens are evicted, and large enough that a page holds several. */
@@ -31,7 +32,7 @@ const steps = fc.array(
 );
 
 describe('the idempotency tokens in a checkpoint', () => {
-  it.prop([steps], { seed, numRuns: 500 })(
+  forAll([steps], { seed, numRuns: 500 })(
     'are encoded exactly as a full encoding would be',
     (operations) => {
       const tokens = new DeduplicationTable([], tokensMax);

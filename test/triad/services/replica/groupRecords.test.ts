@@ -2,8 +2,8 @@
  * Replaying a group's log records reproduces its image (the durable state of a replica: its ballots
  * and its log), after any sequence of protocol changes.
  */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import { compareBallots, noBallot } from '../../../../src/protocol/replication/ballot.ts';
 import { CommandLog, noop } from '../../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';
@@ -22,6 +22,7 @@ import { DeduplicationTable } from '../../../../src/services/replica/deduplicati
 import { Malformed } from '../../../../src/platform/bytes.ts';
 import { anyBallot, anyCommand } from './arbitraries.ts';
 import { isLong } from '../../../tier.ts';
+import { forAll } from '../../../forAll.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const group = { id: 'a', members: ['a'], storage: ['a'], leaseMs: 0, driftMs: 0 };
@@ -54,7 +55,7 @@ const comparable = ({ promised, logBallot, log }: Image) => ({
 });
 
 describe('the records of a group', () => {
-  it.prop([fc.array(changeArbitrary, { maxLength: 30 })], { seed, numRuns: isLong ? 500 : 150 })(
+  forAll([fc.array(changeArbitrary, { maxLength: 30 })], { seed, numRuns: isLong ? 500 : 150 })(
     'reproduce its image',
     (changes) => {
       const reader = new ImageReader();
@@ -112,7 +113,7 @@ describe('the records of a group', () => {
 });
 
 describe('idempotency tokens', () => {
-  it.prop([fc.array(changeArbitrary, { maxLength: 30 })], { seed, numRuns: isLong ? 500 : 150 })(
+  forAll([fc.array(changeArbitrary, { maxLength: 30 })], { seed, numRuns: isLong ? 500 : 150 })(
     'map to the slots of their writes in the log, and to no others',
     (changes) => {
       const tokens = new DeduplicationTable();

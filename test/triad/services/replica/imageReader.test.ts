@@ -4,8 +4,8 @@
  * idempotency tokens. In the records, `base` is the last truncated slot and `kept` is the durable
  * commit index.
  */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import { compareBallots, noBallot } from '../../../../src/protocol/replication/ballot.ts';
 import { CommandLog, noop } from '../../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';
@@ -24,6 +24,7 @@ import { DeduplicationTable } from '../../../../src/services/replica/deduplicati
 import { Malformed } from '../../../../src/platform/bytes.ts';
 import { anyBallot, anyCommand } from './arbitraries.ts';
 import { isLong } from '../../../tier.ts';
+import { forAll } from '../../../forAll.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const numRuns = isLong ? 100_000 : 100;
@@ -150,7 +151,7 @@ class StoredReplica {
 }
 
 describe('the records of a group after truncation', () => {
-  it.prop([fc.array(operation, { maxLength: 40 })], { seed, numRuns })(
+  forAll([fc.array(operation, { maxLength: 40 })], { seed, numRuns })(
     'reproduce its image, and the idempotency tokens of the truncated slots',
     (operations) => {
       const stored = new StoredReplica();

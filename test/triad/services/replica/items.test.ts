@@ -3,7 +3,7 @@
  * entries are batched. The result of a checksum request is `read` if it was computed, `passed` if
  * the replica is already beyond the slot, and `dropped` if the request was cancelled or replaced.
  */
-import { fc, it as prop } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';
 import { ChecksumMarker } from '../../../../src/services/replica/checksumMarker.ts';
@@ -11,6 +11,7 @@ import { Items } from '../../../../src/services/replica/items.ts';
 import { memoryEngine } from '../../../../src/storage/items/memoryEngine.ts';
 import type { ItemSnapshot } from '../../../../src/storage/items/itemSnapshot.ts';
 import { ItemStore } from '../../../../src/storage/items/itemStore.ts';
+import { forAll } from '../../../forAll.ts';
 
 const group = 3;
 const write = (slot: number): Command => {
@@ -46,10 +47,10 @@ it('applying an entry writes all of its keys', () => {
 });
 
 describe('a checksum at a slot', () => {
-  prop.prop(
-    [fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 8 }), fc.nat(40)],
-    { seed: Number(process.env['BISIM_SEED'] ?? 1), numRuns: 60 },
-  )(
+  forAll([fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 8 }), fc.nat(40)], {
+    seed: Number(process.env['BISIM_SEED'] ?? 1),
+    numRuns: 60,
+  })(
     'is computed at exactly that slot, although slots are applied in batches',
     async (batches, targetSlot) => {
       await openStore();

@@ -3,10 +3,11 @@
  * leader's heartbeats sends its peers a numbered question: do they still hear the leader?
  * `holdBackMs` is the extra delay before a replica with a slow disk campaigns.
  */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import type { Answer, Question } from '../../../../src/services/replica/messageCodec.ts';
 import { LeaderFailureDetector } from '../../../../src/services/replica/leaderFailureDetector.ts';
+import { forAll } from '../../../forAll.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const timeouts = { suspectMs: 600, staggerMs: 25, retryMs: 300, startupStaggerMs: 600 };
@@ -62,7 +63,7 @@ function firstCampaignMs(
 
 describe('two followers', () => {
   const lastHeard = fc.tuple(fc.nat(3_000), fc.nat(3_000));
-  it.prop([lastHeard], { seed, numRuns: 300 })(
+  forAll([lastHeard], { seed, numRuns: 300 })(
     'start an election once neither hears the leader, whenever each last heard it',
     ([b, c]) => {
       const campaignMs = firstCampaignMs([b, c], 0, 3_000 + timeoutMs);

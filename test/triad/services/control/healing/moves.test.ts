@@ -3,11 +3,12 @@
  * numbers of them, and then stop moving. A group's `writes` is its write rate in capacity units per
  * second.
  */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import { planMoves, movesMax } from '../../../../../src/services/control/healing/moves.ts';
 import type { GroupPlacement } from '../../../../../src/services/control/healing/moves.ts';
 import type { NodeEntry } from '../../../../../src/services/region/regionConfig.ts';
+import { forAll } from '../../../../forAll.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const address = { host: '127.0.0.1', port: 1 };
@@ -53,7 +54,7 @@ describe('moves', () => {
       return fc.tuple(fc.constant(nodes), fc.array(holders, { minLength: 1, maxLength: 30 }));
     });
 
-  it.prop([regionArbitrary], { seed, numRuns: 200 })(
+  forAll([regionArbitrary], { seed, numRuns: 200 })(
     'terminate, and never reduce the number of zones of a group',
     ([nodes, holders]) => {
       const groupsBefore = holders.map((groupNodes, i) => ({

@@ -7,14 +7,15 @@
  * node "pins" a format by recording it on disk, after which no version that cannot read that format
  * may run on the node.
  */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import { Handshakes } from '../../../../../src/services/node/links/handshakes.ts';
 import { NodeIdentity } from '../../../../../src/services/node/disk/nodeIdentity.ts';
 import { newHistoryId, readIdentity } from '../../../../../src/storage/identity.ts';
 import { realClock } from '../../../../../src/platform/clock.ts';
 import { memoryDisk } from '../../../../../src/platform/memoryDisk.ts';
 import { ids, threeNodes } from '../../region/threeNodes.ts';
+import { forAll } from '../../../../forAll.ts';
 
 const leaseSettings = { leaseMs: 2_000, driftMs: 100 };
 const region = threeNodes(leaseSettings);
@@ -59,7 +60,7 @@ const historyOf = ({ handshakes }: Node): string => handshakes.terms.history;
 
 describe('nodes that exchange handshakes', () => {
   const pairArbitrary = fc.tuple(fc.nat({ max: 2 }), fc.nat({ max: 2 }));
-  it.prop([fc.boolean(), fc.array(pairArbitrary, { maxLength: 8 })], { numRuns: 25 })(
+  forAll([fc.boolean(), fc.array(pairArbitrary, { maxLength: 8 })], { numRuns: 25 })(
     'agree on one history ID in any order, whether the region is new or predates history IDs',
     async (fresh, order) => {
       const nodes = await Promise.all(ids.map((node) => startNode(node, fresh)));

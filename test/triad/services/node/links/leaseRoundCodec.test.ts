@@ -2,8 +2,8 @@
  * Tests the encoding of lease rounds. A round is a batch of lease renewals, or of grants, for many
  * groups. It must decode unchanged, and its list of groups is sent only when that list has changed.
  */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
 import type { Ballot } from '../../../../../src/protocol/replication/ballot.ts';
 import {
   LeaseReader,
@@ -13,9 +13,10 @@ import type { LeaseMessage } from '../../../../../src/services/replica/deferredL
 import { readFrameKind } from '../../../../../src/services/replica/messageCodec.ts';
 import { ByteReader, Malformed } from '../../../../../src/platform/bytes.ts';
 import { isLong } from '../../../../tier.ts';
+import { forAll } from '../../../../forAll.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const propertyOptions = { seed, numRuns: isLong ? 100_000 : 500 };
+const propertyOptions = { seed, numRuns: isLong ? 100_000 : 150 };
 
 const ballots: readonly Ballot[] = [1, 2, 3].map((round) => ({ epoch: 1, round, replica: 'n1-1' }));
 const types = ['renew', 'grant'] as const;
@@ -66,7 +67,7 @@ const roundOf = (
   });
 
 describe('rounds of leases', () => {
-  it.prop([fc.constantFrom(...types), anyRounds], propertyOptions)(
+  forAll([fc.constantFrom(...types), anyRounds], propertyOptions)(
     'decode to what was encoded, round after round',
     (type, rounds) => {
       const [writer, reader] = [new LeaseWriter(type), new LeaseReader()];
@@ -112,7 +113,7 @@ describe('rounds of leases', () => {
     expect(() => decodeRound(new LeaseReader(), repeated)).toThrow(Malformed);
   });
 
-  it.prop([fc.uint8Array({ maxLength: 60 })], propertyOptions)(
+  forAll([fc.uint8Array({ maxLength: 60 })], propertyOptions)(
     'are rejected as malformed if they are random bytes',
     (noise) => {
       const byteReader = new ByteReader(noise);

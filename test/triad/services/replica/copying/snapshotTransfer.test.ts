@@ -3,8 +3,8 @@
  * whichever messages are lost. In a chunk, `copy` identifies the transfer, `base` is the slot after
  * which the receiver's log continues, and `from` is the sender's epoch.
  */
-import { fc, it } from '@fast-check/vitest';
-import { describe, expect, vi } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it, vi } from 'vitest';
 import { SnapshotReceiver } from '../../../../../src/services/replica/copying/snapshotReceiver.ts';
 import type { ReceivedSnapshot } from '../../../../../src/services/replica/copying/snapshotReceiver.ts';
 import {
@@ -16,6 +16,7 @@ import { CopySemaphore } from '../../../../../src/services/replica/copying/copyS
 import { memoryEngine } from '../../../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../../../src/storage/items/itemStore.ts';
 import { isLong } from '../../../../tier.ts';
+import { forAll } from '../../../../forAll.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const epochStart = { epoch: 1, members: ['a'], storage: ['a'], opened: 0 };
@@ -146,7 +147,7 @@ async function transferWithDelay(
 }
 
 describe('a snapshot transfer', () => {
-  it.prop([fc.array(fc.boolean(), { minLength: 1, maxLength: 8 })], {
+  forAll([fc.array(fc.boolean(), { minLength: 1, maxLength: 8 })], {
     seed,
     numRuns: isLong ? 15 : 5,
   })('delivers all items over a network that loses messages', async (losses) => {
