@@ -78,7 +78,7 @@ async function exportInNewJvm(stage: Stage, source: SpecSource, name: string): P
  * Asks the resident parser, if there is one. Only a complete export or an error at a location in
  * the spec is taken from it. Any other failure may be its own, so a new JVM decides.
  */
-export async function exportXml(source: SpecSource): Promise<string> {
+export async function exportXml(source: SpecSource, key?: string): Promise<string> {
   await assertSpecExists(source.module);
   const java = await getJava({ signal: source.signal });
   const jar = await jarFor(source);
@@ -87,7 +87,8 @@ export async function exportXml(source: SpecSource): Promise<string> {
   try {
     const name = basename(source.module, '.tla');
     const { folder, specs } = stage;
-    const result = await askResidentParser({ jar, java, folder, specs, name }, source.signal);
+    const request = { jar, java, folder, specs, name, contentKey: key };
+    const result = await askResidentParser(request, source.signal);
     if (result === 'timeout') throw await findParseError(stage, source, name, '');
     if (result !== undefined && hasErrors(result.messages)) {
       const problem = firstProblem(result.messages);
@@ -129,7 +130,7 @@ async function loadCachedExport(source: SpecSource, key: string): Promise<SpecSy
   const cached = await cache.get(exportKey);
   const maps = await algorithmMaps(source);
   if (cached !== undefined) return readExport(inflateRawSync(cached).toString('utf8'), maps);
-  const xml = await exportXml(source);
+  const xml = await exportXml(source, key);
   const syntax = readExport(xml, maps);
   if (await isContentUnchanged(source, key))
     await cache.put(exportKey, deflateRawSync(xml, { level: 3 }));

@@ -4,7 +4,7 @@
 
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile, realpath, stat, utimes, writeFile } from 'node:fs/promises';
+import { readFile, realpath, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
@@ -23,6 +23,8 @@ const archiveJavaMajorMin = 17;
  * always written with this time.
  */
 const fixedMtime = new Date('2020-01-01T00:00:00Z');
+/** After this long, a run that has begun to write the archive is assumed to have been killed. */
+const claimMs = 60_000;
 
 export interface ClassArchive {
   readonly flags: readonly string[];
@@ -32,6 +34,8 @@ export interface ClassArchive {
   saveToCache(): Promise<void>;
   /** Records that this Java cannot write an archive, so that later runs do not try. */
   disable(): Promise<void>;
+  /** Lets another run write the archive, if this one has not. */
+  release(): Promise<void>;
 }
 
 export const noArchive: ClassArchive = {
@@ -39,6 +43,7 @@ export const noArchive: ClassArchive = {
   writes: false,
   saveToCache: () => Promise.resolve(),
   disable: () => Promise.resolve(),
+  release: () => Promise.resolve(),
 };
 
 /**
@@ -108,6 +113,22 @@ export async function classPathOf(jar: Jar, folder: string): Promise<string> {
   return [await withoutLinks(jar.path), await withoutLinks(path)].join(delimiter);
 }
 
+/**
+ * Chooses one writer among the runs that start together, because writing costs more than a small
+ * search. Two writers would only waste time, so replacing an expired claim need not be atomic.
+ */
+async function claimWriting(path: string): Promise<boolean> {
+  try {
+    makeFolder(dirname(path));
+    const claim = await stat(path).catch(() => undefined);
+    if (claim !== undefined && Math.abs(Date.now() - claim.mtimeMs) > claimMs) await rm(path);
+    await writeFile(path, '', { flag: 'wx' });
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** Returns the JVM flags for this run, which either use the archive or write it into `folder`. */
 export async function classArchive(options: {
   jar: Jar;
@@ -136,6 +157,8 @@ export async function classArchive(options: {
   }
   const disabledMarkerPath = `${cachedPath}.disabled`;
   if (!options.write || existsSync(disabledMarkerPath)) return noArchive;
+  const claimPath = `${cachedPath}.writing`;
+  if (!(await claimWriting(claimPath))) return noArchive;
   const outputPath = join(options.folder, 'classes.jsa');
   return {
     flags: [`-XX:ArchiveClassesAtExit=${outputPath}`, quietFlag],
@@ -147,5 +170,6 @@ export async function classArchive(options: {
       await store(`${cachedPath}.crc`, String(crc32(bytes)));
     },
     disable: () => store(disabledMarkerPath, ''),
+    release: () => rm(claimPath).catch(() => undefined),
   };
 }

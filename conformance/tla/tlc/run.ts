@@ -261,17 +261,18 @@ export async function runTlc(options: TlcOptions): Promise<TlcResult> {
   const sideEffectRefusal = checkSideEffects(options, cfg, jar);
   if (sideEffectRefusal !== undefined) return sideEffectRefusal;
   const stage = await makeStage(options, jar);
+  let archive = noArchive;
   try {
     const root = await stageRoot(stage, options, cfg, jar);
     // Java's class data archive, which speeds up startup, cannot cover a class path that includes a
     // folder, and overrides require one.
-    const archive = options.allowOverrides
-      ? noArchive
-      : await classArchive({ jar, java, folder: stage.folder, write: true });
+    if (!options.allowOverrides)
+      archive = await classArchive({ jar, java, folder: stage.folder, write: true });
     // Overrides next to the spec come first, so that they take precedence.
     const classPath = [...stage.jars, await classPathOf(jar, stage.folder)].join(delimiter);
     return await runStaged(options, { jar, java: java.path, stage, root, archive, classPath });
   } finally {
+    await archive.release();
     await stage.remove();
   }
 }

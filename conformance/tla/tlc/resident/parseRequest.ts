@@ -8,6 +8,8 @@ export interface ParseRequest extends Pick<Stage, 'folder' | 'specs'> {
   readonly java: Java;
   /** The module's name, without .tla. */
   readonly name: string;
+  /** Requests with the same key are for the same text, and may share one parse. */
+  readonly contentKey?: string | undefined;
 }
 
 interface ParserOutput {

@@ -21,7 +21,7 @@ import type { ParseRequest, ParseResult } from './parseRequest.ts';
 import type { ParserProcess } from './parserProcess.ts';
 
 const channelKey = 'bisim-resident-parser';
-/** How long a request waits for its turn, behind a slow parse or while the owner's thread is busy. */
+/** How long a request waits for the queue to move, behind a slow parse or while the owner's thread is busy. */
 const queueTimeoutMs = 5_000;
 
 /** `id` names the channel for the replies. A message without a request withdraws the earlier one. */
@@ -30,7 +30,16 @@ interface ClientMessage {
   readonly request?: ParseRequest;
 }
 
-type Reply = 'started' | { readonly result: ParseResult };
+/** `queued` says that the parse of another spec has started. */
+type Reply = 'queued' | 'started' | { readonly result: ParseResult };
+
+interface PendingRequest {
+  readonly request: ParseRequest;
+  readonly controller: AbortController;
+}
+
+const isSameSpec = (a: ParseRequest, b: ParseRequest): boolean =>
+  a === b || (a.contentKey !== undefined && a.contentKey === b.contentKey);
 
 function onMessage<Message>(channel: BroadcastChannel, handle: (message: Message) => void): void {
   channel.onmessage = (event) => handle((event as { data: Message }).data);
@@ -46,35 +55,50 @@ class ParserServer {
   readonly name = `${channelKey}-${randomUUID()}`;
   readonly #channel = new BroadcastChannel(this.name);
   readonly #temporaryFolder = tmpdir();
-  readonly #pending = new Map<string, AbortController>();
+  readonly #pending = new Map<string, PendingRequest>();
+  #current: ParseRequest | undefined;
   #queue = Promise.resolve();
   #process: ParserProcess | undefined;
 
   constructor() {
     onMessage(this.#channel, ({ id, request }: ClientMessage) => {
-      if (request === undefined) return this.#pending.get(id)?.abort();
-      const controller = new AbortController();
-      this.#pending.set(id, controller);
-      this.#queue = this.#queue.then(async () => {
-        const result = await this.#parse(id, request, controller.signal).catch(() => undefined);
-        this.#pending.delete(id);
-        send(id, { result });
-      });
+      if (request === undefined) return this.#pending.get(id)?.controller.abort();
+      this.#pending.set(id, { request, controller: new AbortController() });
+      if (this.#current !== undefined && isSameSpec(this.#current, request)) send(id, 'started');
+      this.#queue = this.#queue.then(() => this.#serve(id));
     });
     this.#channel.unref();
   }
 
-  async #parse(id: string, request: ParseRequest, signal: AbortSignal): Promise<ParseResult> {
+  /** An export also answers the other requests for its spec, which tasks make when they start together. */
+  async #serve(id: string): Promise<void> {
+    const pending = this.#pending.get(id);
+    if (pending === undefined) return;
+    const { request, controller } = pending;
+    const result = await this.#parse(request, controller.signal).catch(() => undefined);
+    this.#current = undefined;
+    const isExport = typeof result === 'object' && result.xml !== undefined;
+    for (const [waitingId, waiting] of this.#pending) {
+      const isAnswered = isExport ? isSameSpec(waiting.request, request) : waitingId === id;
+      if (!isAnswered) continue;
+      this.#pending.delete(waitingId);
+      send(waitingId, { result });
+    }
+  }
+
+  async #parse(request: ParseRequest, signal: AbortSignal): Promise<ParseResult> {
     const { ParserProcess } = await import('./parserProcess.ts');
     if (signal.aborted) return undefined;
-    send(id, 'started');
+    this.#current = request;
+    for (const [id, waiting] of this.#pending)
+      send(id, isSameSpec(waiting.request, request) ? 'started' : 'queued');
     this.#process ??= new ParserProcess(this.#temporaryFolder);
     return this.#process.parse(request, signal);
   }
 
   async close(): Promise<void> {
     this.#channel.close();
-    for (const controller of this.#pending.values()) controller.abort();
+    for (const { controller } of this.#pending.values()) controller.abort();
     await this.#process?.close();
     await this.#queue;
   }
@@ -135,10 +159,11 @@ export async function askResidentParser(
     let timer = realTimers.setTimeout(withdraw, queueTimeoutMs);
     signal?.addEventListener('abort', withdraw, { once: true });
     onMessage(replies, (reply: Reply) => {
-      if (reply !== 'started') return finish(reply.result);
+      if (typeof reply === 'object') return finish(reply.result);
       // The owner enforces the time limit. This one matters only if its thread has stopped.
       realTimers.clearTimeout(timer);
-      timer = realTimers.setTimeout(withdraw, toolTimeoutMs + queueTimeoutMs);
+      const parseMs = reply === 'started' ? toolTimeoutMs : 0;
+      timer = realTimers.setTimeout(withdraw, parseMs + queueTimeoutMs);
     });
     send(serverName, { id, request });
   });

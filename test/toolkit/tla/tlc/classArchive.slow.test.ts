@@ -34,6 +34,7 @@ describe.skipIf(!hasJava)('the class archive, with an empty cache', () => {
   });
   afterEach(() => {
     vi.unstubAllEnvs();
+    vi.useRealTimers();
     rmSync(folder, { recursive: true });
   });
 
@@ -69,7 +70,9 @@ exec '${(await findJava()).path}' "$@"`;
     const java = { path: 'java', version: '17.0.1', major: 17 };
     const jar = await testJar();
     writeFileSync(join(folder, 'classes.jsa'), 'classes');
-    await (await classArchive({ jar, java, folder, write: true })).saveToCache();
+    const written = await classArchive({ jar, java, folder, write: true });
+    await written.saveToCache();
+    await written.release();
     const classPath = await classPathOf(jar, folder);
 
     const linkedJar = { ...jar, path: join(folder, 'linked.jar') };
@@ -81,11 +84,22 @@ exec '${(await findJava()).path}' "$@"`;
     expect(await classPathOf(linkedJar, folder)).toBe(classPath);
   });
 
+  it('is written by one of the runs that start together, and by another if that is killed', async () => {
+    const java = { path: 'java', version: '17.0.1', major: 17 };
+    const options = { jar: await testJar(), java, folder, write: true };
+    const archives = await Promise.all(Array.from({ length: 8 }, () => classArchive(options)));
+    expect(archives.filter(({ writes }) => writes)).toHaveLength(1);
+    vi.setSystemTime(Date.now() + 3_600_000);
+    expect((await classArchive(options)).writes).toBe(true);
+  });
+
   it('is used while intact and rewritten once damaged', async () => {
     const java = { path: 'java', version: '17.0.1', major: 17 };
     const options = { jar: await testJar(), java, folder, write: true };
     writeFileSync(join(folder, 'classes.jsa'), 'classes');
-    await (await classArchive(options)).saveToCache();
+    const written = await classArchive(options);
+    await written.saveToCache();
+    await written.release();
     const [flag = ''] = (await classArchive(options)).flags;
     expect(flag).toContain('-XX:SharedArchiveFile=');
     truncateSync(flag.replace('-XX:SharedArchiveFile=', ''), 3);
