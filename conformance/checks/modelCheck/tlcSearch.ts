@@ -2,7 +2,7 @@
  * Runs one TLC search, optionally producing the graph or behaviours, and then confirms and explains
  * any failure.
  */
-import { constantValues } from '../../tla/engine/entry/terms.ts';
+import { argumentValues, constantValues } from '../../tla/engine/entry/terms.ts';
 import { readDot } from '../../tla/graph/readDot.ts';
 import { assertComplete, type StateGraph } from '../../tla/graph/graph.ts';
 import { SimulationReader } from '../../tla/graph/traces/simulation.ts';
@@ -91,7 +91,7 @@ const jarAndSignal = ({ jar, signal }: ModelCheck): Pick<TlcOptions, 'jar' | 'si
 
 type SearchOptions = GraphOptions & TlcOptions & { readonly omitsGraph?: boolean };
 
-export function tlcOptions({ options, model, jar }: CheckContext): SearchOptions {
+export function tlcOptions({ options, model, jar, checker }: CheckContext): SearchOptions {
   const { mode, workers = 1, timeoutMs, memoryMb, liveness, dataFiles } = options;
   return {
     ...options.tlcDefaults,
@@ -104,6 +104,8 @@ export function tlcOptions({ options, model, jar }: CheckContext): SearchOptions
     cfg: `${model.cfgText}\n`,
     jar: { ...options.jar, jar: jar.path },
     constantsBy: constantValues,
+    // A Java override may differ from the definition that the engine would evaluate.
+    ...(checker !== 'tlc' && !options.allowOverrides && { argumentsBy: argumentValues }),
     ...(mode && { mode }),
     ...(liveness && liveness !== 'off' && { liveness }),
     ...(dataFiles && { dataFiles }),

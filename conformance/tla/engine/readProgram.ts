@@ -2,7 +2,9 @@
 // TLC would see them. Everything that needs the compiler or the syntax tree of SANY, the TLA+
 // parser, is imported through this file, because a cached program needs neither.
 
+import type { Disjunct } from '../spec/actions.ts';
 import { parseCfg } from '../spec/cfg.ts';
+import { leavesOf, type BehaviourSource } from '../spec/declarations.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import { getJar } from '../tlc/jar.ts';
 import { moduleTexts, specOrder, type ModuleTexts } from '../tlc/stringOrder/specOrder.ts';
@@ -26,6 +28,7 @@ import { parseState } from './tlaValues.ts';
 import { FirstSeenOrder, type OrderRules } from './value/tlcOrder.ts';
 import type { TlcOrder, Value } from './value/value.ts';
 import { writeMemoized } from './memo/writeMemoized.ts';
+import { writeArguments } from './writeArguments.ts';
 import { writeProbedActions } from './writeProbed.ts';
 import { writeConstants, writeProgram, writeProperties, type WriteOptions } from './write.ts';
 
@@ -51,6 +54,32 @@ export async function readConstants(
   const compiled = writeConstants(syntax, parseCfg(source.cfgText), constants);
   const { functions } = instantiateCode(compiled, { order });
   return () => new Map(constants.map((name, i) => [name, functions[`constant${i}`]!() as Value]));
+}
+
+interface CompiledArguments {
+  readonly assumptionsHold: () => boolean;
+  /** Visits the arguments of the disjunct with this index, in TLC's order. */
+  readonly forEachCombination: (index: number, visit: (values: readonly Value[]) => void) => void;
+}
+
+/** Like `readConstants`, for the constant arguments of the disjuncts of Next. */
+export async function readArguments(
+  source: ModelSource & BehaviourSource,
+  syntax: SpecSyntax,
+  disjuncts: readonly Disjunct[],
+): Promise<CompiledArguments> {
+  const order = new FirstSeenOrder(await orderRules(source));
+  const texts = moduleTexts(source, await getJar(source.jar));
+  const compiled = writeArguments(syntax, parseCfg(source.cfgText), {
+    disjuncts,
+    leaves: leavesOf(syntax, source),
+    assumptions: checkedAssumptions(syntax, texts, false),
+  });
+  const { functions } = instantiateCode(compiled, { order });
+  return {
+    assumptionsHold: () => functions['assumptionsHold']!() === true,
+    forEachCombination: (index, visit) => void functions[`arguments${index}`]!(visit),
+  };
 }
 
 /**

@@ -1,5 +1,5 @@
-// Enumerates the constant arguments of each action, either directly from the cfg or with one short
-// TLC run that explores no states.
+// Enumerates the constant arguments of each action: directly from the cfg, with the engine, or else
+// with one short TLC run that explores no states.
 //
 // Invariant: the result contains exactly the combinations that the quantifiers of Next allow, once
 // each.
@@ -10,7 +10,7 @@ import type { TlaValue } from '../value/value.ts';
 import { ValueError } from '../value/valueError.ts';
 import type { Disjunct } from './actions.ts';
 import type { Cfg } from './cfg.ts';
-import type { SpecBehaviour } from './declarations.ts';
+import type { BehaviourSource, SpecBehaviour } from './declarations.ts';
 import { type ActionInstance, InstanceCollector } from './instances.ts';
 import { SpecError } from './specError.ts';
 import { queryTlc, queryInitAndNext, type TlcQueryOptions } from './tlcQuery.ts';
@@ -23,6 +23,8 @@ export interface EvaluatedArguments {
   readonly modelValues: readonly string[];
   /** The warnings of TLC and SANY, if TLC was run. */
   readonly warnings?: readonly string[];
+  /** Set if the engine evaluated the quantifiers. TLC's search then runs `confirmationLines`. */
+  readonly needsConfirmation?: true;
 }
 
 const printPrefix = '"@bisim ';
@@ -32,6 +34,8 @@ const printPrefix = '"@bisim ';
  * with more is too large to replay, and would make TLC very slow.
  */
 const instancesMax = 20_000;
+/** The limit for the engine, so that confirming its result uses few of the lines that a search may print. */
+const confirmedInstancesMax = 2_000;
 
 function printingAssumption(disjunct: Disjunct, index: number): string {
   const quantifiers = disjunct.binders.map(({ text }) => `\\A ${text} :\n`).join('');
@@ -43,14 +47,16 @@ function printingAssumption(disjunct: Disjunct, index: number): string {
 export const printValueFormula = (text: string): string =>
   `PrintT("@bisim value") /\\ PrintT(${text})`;
 
+const valueConstantsOf = ({ declarations }: SpecBehaviour): string[] =>
+  declarations.constants.filter((name) => !declarations.operatorConstants.includes(name));
+
 function definitionsFor(spec: SpecBehaviour): string[] {
   const { declarations, disjuncts } = spec;
-  const { variables, constants, operatorConstants } = declarations;
-  const valueConstants = constants.filter((name) => !operatorConstants.includes(name));
+  const { variables } = declarations;
   const init = variables.map((name) => `${name} = 0`).join(' /\\ ');
   return [
     ...disjuncts.map(printingAssumption),
-    ...valueConstants.map(
+    ...valueConstantsOf(spec).map(
       (name) => `ASSUME PrintT("@bisim constant ${name}") /\\ ${printValueFormula(name)}`,
     ),
     `BisimInit == ${init || 'TRUE'}`,
@@ -98,11 +104,62 @@ function readArguments(spec: SpecBehaviour, prints: readonly string[]): Evaluate
   return { instances: collector.all, constants, modelValues: collector.modelValues };
 }
 
+const confirmationStart = `${printPrefix}arguments"`;
+const confirmationEnd = `${printPrefix}end"`;
+
+/**
+ * Makes a search print the arguments before it starts. TLC searches only the listed instances, so
+ * it would otherwise share a mistake that the engine had made in listing them.
+ */
+export const confirmationLines = ({ disjuncts }: SpecBehaviour): string[] => [
+  `ASSUME PrintT(${confirmationStart})`,
+  ...disjuncts.map(printingAssumption),
+  `ASSUME PrintT(${confirmationEnd})`,
+];
+
+/** Removes the output of `confirmationLines`, and withdraws the verdict if it has other arguments. */
+export function confirmArguments(
+  tlc: TlcResult,
+  spec: SpecBehaviour,
+  evaluated: EvaluatedArguments,
+): TlcResult {
+  if (!evaluated.needsConfirmation) return tlc;
+  const prints = [...tlc.prints];
+  const start = prints.indexOf(confirmationStart);
+  const end = prints.indexOf(confirmationEnd);
+  const printed = start < 0 ? [] : prints.splice(start, end < 0 ? Infinity : end + 1 - start);
+  if (end < 0 && tlc.verdict !== 'ok') return { ...tlc, prints };
+  const callsOf = ({ instances }: EvaluatedArguments): Set<string> =>
+    new Set(instances.flatMap(({ calls }) => calls));
+  const byEngine = callsOf(evaluated);
+  const byTlc = callsOf(readArguments(spec, printed));
+  const call = [...byEngine, ...byTlc].find((each) => byEngine.has(each) !== byTlc.has(each));
+  if (call === undefined) return { ...tlc, prints };
+  const finder = byTlc.has(call) ? 'TLC' : 'the engine';
+  const message = `The two evaluators disagree: only ${finder} finds ${call} in ${spec.next}.`;
+  return { ...tlc, prints, verdict: 'unknown', kind: 'disagreement', message };
+}
+
 /** Evaluates constants under the cfg, as TLA+ text. Returns undefined if TLC is needed for that. */
 export type ConstantEvaluator = (
   options: TlcQueryOptions,
   names: readonly string[],
 ) => Promise<ReadonlyMap<string, string> | undefined>;
+
+/**
+ * For each disjunct, lists the combinations of its arguments as TLA+ text, in TLC's order. Returns
+ * undefined if TLC is needed for that, or to report an error or a false ASSUME.
+ */
+export type ArgumentEvaluator = (
+  source: BehaviourSource,
+  disjuncts: readonly Disjunct[],
+  combinationsMax: number,
+) => Promise<string[][][] | undefined>;
+
+interface EvaluationOptions extends TlcQueryOptions, Pick<BehaviourSource, 'bound'> {
+  readonly constantsBy?: ConstantEvaluator | undefined;
+  readonly argumentsBy?: ArgumentEvaluator | undefined;
+}
 
 /**
  * The arguments, or TLC's unchanged result if its run failed, for example on an ASSUME of the spec.
@@ -113,14 +170,11 @@ type EvaluationOutcome =
 
 export async function evaluateArguments(
   spec: SpecBehaviour,
-  {
-    constantsBy: evaluateConstants,
-    ...options
-  }: TlcQueryOptions & { readonly constantsBy?: ConstantEvaluator | undefined },
+  options: EvaluationOptions,
 ): Promise<EvaluationOutcome> {
   const evaluatedArguments =
     evaluateArgumentsWithoutTlc(spec, options.cfg, instancesMax) ??
-    (await argumentsFromEvaluator(spec, options, evaluateConstants));
+    (await argumentsFromEvaluator(spec, options));
   if (evaluatedArguments === undefined) return evaluateArgumentsWithTlc(spec, options);
   requireSomeInstance(evaluatedArguments, spec);
   return { evaluatedArguments };
@@ -128,13 +182,30 @@ export async function evaluateArguments(
 
 async function argumentsFromEvaluator(
   spec: SpecBehaviour,
-  options: TlcQueryOptions,
-  evaluateConstants: ConstantEvaluator | undefined,
+  { constantsBy, argumentsBy, ...options }: EvaluationOptions,
 ): Promise<EvaluatedArguments | undefined> {
-  const { constants, operatorConstants } = spec.declarations;
-  if (evaluateConstants === undefined || operatorConstants.length > 0) return undefined;
-  const values = await evaluateConstants(options, constants);
-  return values && evaluateArgumentsWithoutTlc(spec, options.cfg, instancesMax, values);
+  const constants = await constantsBy?.(options, valueConstantsOf(spec));
+  if (constants === undefined) return undefined;
+  if (spec.declarations.operatorConstants.length === 0) {
+    const literal = evaluateArgumentsWithoutTlc(spec, options.cfg, instancesMax, constants);
+    if (literal !== undefined) return literal;
+  }
+  const argumentsByDisjunct = await argumentsBy?.(options, spec.disjuncts, confirmedInstancesMax);
+  if (argumentsByDisjunct === undefined) return undefined;
+  const table = new ValueTable();
+  const collector = new InstanceCollector(table);
+  for (const [index, disjunct] of spec.disjuncts.entries()) {
+    for (const args of argumentsByDisjunct[index]!) {
+      const values = args.map((arg) => table.parse(arg));
+      collector.add(disjunct, values);
+    }
+  }
+  return {
+    instances: collector.all,
+    constants: Object.fromEntries(constants),
+    modelValues: collector.modelValues,
+    needsConfirmation: true,
+  };
 }
 
 /** Evaluates the arguments with TLC, which starts one JVM. */

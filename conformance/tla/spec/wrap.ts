@@ -8,7 +8,7 @@ import type { GeneratedModule } from '../tlc/stage.ts';
 import { ValueTable } from '../value/table.ts';
 import { definitionsOf } from './actions.ts';
 import { modulesForValues, undeclaredModelValues } from './modelValueDeclarations.ts';
-import type { EvaluatedArguments } from './arguments.ts';
+import { confirmationLines, type EvaluatedArguments } from './arguments.ts';
 import { formatCfg, withoutChecks, withoutSearchSections, type Cfg } from './cfg.ts';
 import type { SpecBehaviour } from './declarations.ts';
 import type { ActionInstance } from './instances.ts';
@@ -106,7 +106,10 @@ export function wrap(
     const variables = spec.declarations.variables.join(', ');
     actions.push(`${boundMarker} == (${isWithinBound} = FALSE) /\\ UNCHANGED <<${variables}>>`);
   }
-  const standardModules = modulesForValues(evaluated.instances.flatMap(({ args }) => args));
+  const standardModules = new Set(modulesForValues(evaluated.instances.flatMap(({ args }) => args)));
+  // TLC evaluates no ASSUME in a simulation.
+  const confirms = evaluated.needsConfirmation && !options.simulation;
+  if (confirms) standardModules.add('TLC');
   const text = [
     `---- MODULE ${moduleName} ----`,
     `EXTENDS ${[spec.declarations.module, ...standardModules].join(', ')}`,
@@ -120,6 +123,7 @@ export function wrap(
       ? `BisimInit == ${spec.init}`
       : `BisimInit == ${spec.init} /\\ ${stepVariableName} = ${initialStep}`,
     ...specLines(spec, stepVariableName),
+    ...(confirms ? confirmationLines(spec) : []),
     '====',
     '',
   ].join('\n');

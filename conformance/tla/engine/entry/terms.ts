@@ -20,7 +20,7 @@ export {
 } from '../compile/probes.ts';
 export { rootScope } from '../compile/scope.ts';
 export { isJavaOnly, isStandard } from '../compile/standard.ts';
-export { constantValues } from '../constantValues.ts';
+export { argumentValues, constantValues } from '../constantValues.ts';
 export { byPrecedence, overriddenDefinitions } from '../overrides.ts';
 export {
   checkedAssumptions,
