@@ -38,6 +38,13 @@ const stepVariable = 'bisimStep';
 /** With `crossesBound`: the action of the self-loop that marks each state beyond the bound. */
 export const boundMarker = 'BisimBeyondBound';
 /**
+ * One worker of TLC tries all actions on a state, in order. The marker comes first, and leaves the
+ * value of the constraints in this register of the worker, so that hundreds of actions need not
+ * evaluate them again. The number is far above those that specs use.
+ */
+const boundRegister = 99_991;
+const isWithinBound = `BisimTlc!TLCGet(${boundRegister})`;
+/**
  * The value of the step variable in an initial state. It has no argument tuple, so it differs from
  * every action.
  */
@@ -85,8 +92,6 @@ export function wrap(
   options: { simulation?: boolean; crossesBound?: boolean } = {},
 ): Wrapper {
   const constraints = options.crossesBound ? [...cfg.constraints, ...cfg.actionConstraints] : [];
-  // The comparison keeps TLC from generating a step once for each true disjunct of a constraint.
-  const isWithinBound = `(${constraints.join(' /\\ ')})`;
   const guard = options.crossesBound ? `(${isWithinBound} = TRUE) /\\ ` : '';
   const names = labelNames(spec, evaluated.instances);
   const modelValues = undeclaredModelValues(spec.declarations, cfg, evaluated.modelValues);
@@ -104,7 +109,13 @@ export function wrap(
   });
   if (options.crossesBound) {
     const variables = spec.declarations.variables.join(', ');
-    actions.push(`${boundMarker} == (${isWithinBound} = FALSE) /\\ UNCHANGED <<${variables}>>`);
+    actions.unshift(
+      'BisimTlc == INSTANCE TLC',
+      `${boundMarker} ==`,
+      `  /\\ BisimTlc!TLCSet(${boundRegister}, ${constraints.join(' /\\ ')})`,
+      `  /\\ ${isWithinBound} = FALSE`,
+      `  /\\ UNCHANGED <<${variables}>>`,
+    );
   }
   const standardModules = new Set(modulesForValues(evaluated.instances.flatMap(({ args }) => args)));
   // TLC evaluates no ASSUME in a simulation.
@@ -118,7 +129,7 @@ export function wrap(
     ...definitionsOf(spec.disjuncts),
     ...actions,
     'BisimNext ==',
-    ...[...names, ...(options.crossesBound ? [boundMarker] : [])].map((name) => `  \\/ ${name}`),
+    ...[...(options.crossesBound ? [boundMarker] : []), ...names].map((name) => `  \\/ ${name}`),
     stepVariableName === undefined
       ? `BisimInit == ${spec.init}`
       : `BisimInit == ${spec.init} /\\ ${stepVariableName} = ${initialStep}`,
