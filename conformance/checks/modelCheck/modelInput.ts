@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { newTranslationOf, readModule, specBytesMax } from '../../tla/modules/readModule.ts';
 import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
 import { cacheKey } from '../../base/cache/cache.ts';
-import { specClosure } from '../../tla/modules/specClosure.ts';
+import { specClosure, wordsOf } from '../../tla/modules/specClosure.ts';
 import { checkDirectories, hashToolkitSources } from '../../base/installation/toolkitHash.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { isSelfNamedModelValue, parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
@@ -101,11 +101,13 @@ function unknownConstantGaps(cfg: Cfg, files: ModelFiles, closure: readonly stri
   const texts = closure
     .filter((path) => statSync(path).size <= specBytesMax)
     .map((path) => readModule(path));
-  const words = new Set(texts.flatMap((text) => text.match(/\w+/g) ?? []));
+  const wordsByModule = texts.map((text) => wordsOf(text));
   // Names are not always single words: an operator such as `_|_` has none, and `Queue!Size` has
   // two.
   const isMentioned = (part: string): boolean =>
-    /^\w+$/.test(part) ? words.has(part) : texts.some((text) => text.includes(part));
+    /^\w+$/.test(part)
+      ? wordsByModule.some((words) => words.has(part))
+      : texts.some((text) => text.includes(part));
   const unmentionedConstants = cfg.constants.filter(
     ({ name }) => !name.split('!').every(isMentioned),
   );

@@ -145,6 +145,8 @@ let lambdaCount = 0;
 export class TermReader {
   readonly #operators = new Map<string, Operator>();
   readonly #overrides: Overrides;
+  /** All definitions of an INSTANCE share one element with its substitutions. */
+  readonly #substitutes = new Map<XmlElement, Term>();
   readonly #letOperatorIds = new Set<string>();
 
   /** With no `constants` from a cfg, the terms are those of the spec as it is written. */
@@ -352,8 +354,10 @@ export class TermReader {
     const substitutions = new Map<string, Term>();
     for (const { children } of child(element, 'substs')?.children ?? []) {
       const [declared, substitute] = children;
-      if (declared && substitute)
-        substitutions.set(childText(declared, 'UID'), this.term(substitute));
+      if (!declared || !substitute) continue;
+      const term = this.#substitutes.get(substitute) ?? this.term(substitute);
+      this.#substitutes.set(substitute, term);
+      substitutions.set(childText(declared, 'UID'), term);
     }
     const body = this.term(this.#requireChild(element, 'body', span));
     return this.resolveInstance({ kind: 'instance', substitutions, body, span }, (id) =>

@@ -16,7 +16,7 @@ export interface SpecClosure {
   readonly files: readonly string[];
 }
 
-const wordsOf = cachedByText((text) => new Set(text.match(/\w+/g)));
+export const wordsOf = cachedByText((text): ReadonlySet<string> => new Set(text.match(/\w+/g)));
 
 export function requireSpec(module: string): void {
   if (!existsSync(module))

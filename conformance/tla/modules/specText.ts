@@ -26,10 +26,18 @@ export function replaceComments(text: string, replace: (comment: string) => stri
 }
 
 /** Replaces comments with spaces, so that all other text keeps its line and column. */
-export const blankComments = (text: string): string =>
-  replaceComments(text, (comment) => comment.replace(/[^\r\n]/g, ' '));
+export const blankComments = cachedByText((text): string =>
+  replaceComments(text, (comment) => comment.replace(/[^\r\n]/g, ' ')),
+);
 
-export function withoutComments(text: string, replacement = ''): string {
+const commentRemoverFor = cached((replacement: string) =>
+  cachedByText((text) => removeComments(text, replacement)),
+);
+
+export const withoutComments = (text: string, replacement = ''): string =>
+  commentRemoverFor(replacement)(text);
+
+function removeComments(text: string, replacement: string): string {
   const lines = replaceComments(text, () => replacement).split(/\r?\n/);
   const first = lines.findIndex((line) => /^\s*-{4,}\s*MODULE\b/.test(line));
   const moduleLines = lines.slice(Math.max(0, first)).map((line) => line.trimEnd());

@@ -117,7 +117,9 @@ export function wrap(
       `  /\\ UNCHANGED <<${variables}>>`,
     );
   }
-  const standardModules = new Set(modulesForValues(evaluated.instances.flatMap(({ args }) => args)));
+  const standardModules = new Set(
+    modulesForValues(evaluated.instances.flatMap(({ args }) => args)),
+  );
   // TLC evaluates no ASSUME in a simulation.
   const confirms = evaluated.needsConfirmation && !options.simulation;
   if (confirms) standardModules.add('TLC');

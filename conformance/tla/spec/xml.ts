@@ -48,9 +48,12 @@ interface OpenElement {
 
 /**
  * SANY repeats the substitutions of an INSTANCE for each of its definitions, which can be most of
- * the document. Each distinct element of this name is therefore parsed once, and shared.
+ * the document. Most other elements are the parts of locations, which have few distinct values.
+ * Each distinct element with one of these names is therefore parsed once, and shared.
  */
-const repeatedName = 'substs';
+const closingTagsOfRepeated: ReadonlyMap<string, string> = new Map(
+  ['substs', 'column', 'line', 'filename', 'level', 'UID'].map((name) => [name, `</${name}>`]),
+);
 
 class RepeatedElements {
   readonly #parsed = new Map<string, XmlElement>();
@@ -58,13 +61,16 @@ class RepeatedElements {
   constructor(private readonly source: string) {}
 
   /** Returns the element that starts at this offset and its end, unless it contains another. */
-  at(start: number): { element: XmlElement; end: number } | undefined {
-    const closingTag = `</${repeatedName}>`;
+  at(start: number, name: string): { element: XmlElement; end: number } | undefined {
+    const closingTag = closingTagsOfRepeated.get(name);
+    if (closingTag === undefined) return undefined;
     const end = this.source.indexOf(closingTag, start) + closingTag.length;
     if (end < start + closingTag.length) return undefined;
     const text = this.source.slice(start, end);
-    if (text.includes(`<${repeatedName}`, 1) || text.includes('<!')) return undefined;
-    const element = this.#parsed.get(text) ?? parseElements(text, undefined);
+    const known = this.#parsed.get(text);
+    if (known !== undefined) return { element: known, end };
+    if (text.includes(`<${name}`, 1) || text.includes('<!')) return undefined;
+    const element = parseElements(text, undefined);
     this.#parsed.set(text, element);
     return { element, end };
   }
@@ -91,7 +97,7 @@ function parseElements(source: string, repeated: RepeatedElements | undefined): 
     }
     position = tagEnd(source, start);
     const tag = source.slice(start + 1, position - 1);
-    const shared = tag === repeatedName ? repeated?.at(start) : undefined;
+    const shared = repeated?.at(start, tag);
     if (shared !== undefined) {
       top.children.push(shared.element);
       position = shared.end;
@@ -148,12 +154,10 @@ function documentTypeEnd(source: string, start: number): number {
   return close.lastIndex;
 }
 
+const tagPattern = /[^"'>]*(?:(?:"[^"]*"|'[^']*')[^"'>]*)*>/y;
+
 /** The offset just after the `>` that ends the tag. An attribute value may also contain `>`. */
 function tagEnd(source: string, start: number): number {
-  const end = source.indexOf('>', start);
-  if (end < 0) throw new XmlError(`a tag at ${start} never ends`);
-  if (!/["']/.test(source.slice(start, end))) return end + 1;
-  const tagPattern = /(?:[^"'>]|"[^"]*"|'[^']*')*>/y;
   tagPattern.lastIndex = start;
   if (!tagPattern.test(source)) throw new XmlError(`a tag at ${start} never ends`);
   return tagPattern.lastIndex;

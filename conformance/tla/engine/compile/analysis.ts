@@ -40,12 +40,19 @@ const noDependencies: Dependencies = {
   variables: 0,
 };
 
+/** Most unions add nothing to their first set, which is then shared. */
+function union(first: ReadonlySet<string>, second: ReadonlySet<string>): ReadonlySet<string> {
+  if (first.size === 0) return second;
+  for (const id of second) if (!first.has(id)) return new Set([...first, ...second]);
+  return first;
+}
+
 function merge(parts: readonly Dependencies[]): Dependencies {
   const nonEmpty = parts.filter((each) => each !== noDependencies);
   if (nonEmpty.length < 2) return nonEmpty[0] ?? noDependencies;
   return {
-    free: new Set(nonEmpty.flatMap(({ free }) => [...free])),
-    primed: new Set(nonEmpty.flatMap(({ primed }) => [...primed])),
+    free: nonEmpty.reduce((ids, { free }) => union(ids, free), noIds),
+    primed: nonEmpty.reduce((ids, { primed }) => union(ids, primed), noIds),
     readsState: nonEmpty.some((each) => each.readsState),
     primes: nonEmpty.some((each) => each.primes),
     callsParameter: nonEmpty.some((each) => each.callsParameter),

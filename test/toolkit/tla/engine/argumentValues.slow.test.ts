@@ -4,7 +4,10 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { listFilesUnder } from '../../../../conformance/base/cache/contentHash.ts';
-import { argumentValues, constantValues } from '../../../../conformance/tla/engine/constantValues.ts';
+import {
+  argumentValues,
+  constantValues,
+} from '../../../../conformance/tla/engine/constantValues.ts';
 import {
   evaluateArguments,
   evaluateArgumentsWithTlc,
@@ -14,7 +17,11 @@ import {
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { readSpecBehaviour } from '../../../../conformance/tla/spec/declarations.ts';
 import { readEffectiveCfg } from '../../../../conformance/tla/spec/effectiveCfg.ts';
-import { checkWithoutGraph, graphOfModel, prepareModel } from '../../../../conformance/tla/spec/graphOf.ts';
+import {
+  checkWithoutGraph,
+  graphOfModel,
+  prepareModel,
+} from '../../../../conformance/tla/spec/graphOf.ts';
 import type { TlcQueryOptions } from '../../../../conformance/tla/spec/tlcQuery.ts';
 import { ValueTable } from '../../../../conformance/tla/value/table.ts';
 import { isLong } from '../../../tier.ts';
@@ -44,7 +51,10 @@ ${definitions}`,
 
 function comparable({ instances, modelValues, constants }: EvaluatedArguments): unknown {
   const table = new ValueTable();
-  const values = Object.entries(constants).map(([name, text]) => [name, table.format(table.parse(text))]);
+  const values = Object.entries(constants).map(([name, text]) => [
+    name,
+    table.format(table.parse(text)),
+  ]);
   return { instances, modelValues, values };
 }
 
@@ -113,7 +123,14 @@ Next ==
       'Confirmed',
       'ASSUME PrintT("own")\nNext == \\E c \\in Colour : Act(c, 0)',
     );
-    const options = { module, cfg: cfgText, timeoutMs: 120_000, memoryMb: 256, tiny: true, ...engine };
+    const options = {
+      module,
+      cfg: cfgText,
+      timeoutMs: 120_000,
+      memoryMb: 256,
+      tiny: true,
+      ...engine,
+    };
     const correct = await prepareModel(options, 'replay');
     const { tlc } = await graphOfModel(correct.model!, options);
     expect(tlc).toMatchObject({ verdict: 'ok', prints: ['"own"'] });
@@ -127,19 +144,25 @@ Next ==
     }
   });
 
-  it.runIf(isLong)('are those of TLC in every model of the first tier', async () => {
-    const specs = fileURLToPath(new URL('../../../../specs', import.meta.url));
-    const manifests = listFilesUnder(specs, (path) => path.endsWith('models.json'));
-    const libraryPaths = [join(specs, 'library'), ...manifests.map((path) => dirname(path))];
-    let comparedCount = 0;
-    for (const path of manifests) {
-      const models = JSON.parse(readFileSync(path, 'utf8')) as Record<string, string>[];
-      for (const model of models.filter(({ tier }) => tier === 'first')) {
-        const source = { module: join(dirname(path), `${model['module']}.tla`), libraryPaths };
-        const cfg = readEffectiveCfg({ ...source, cfg: join(dirname(path), model['cfg']!) });
-        if (await compareWithTlc({ ...source, cfg })) comparedCount += 1;
+  it.runIf(isLong)(
+    'are those of TLC in every model of the first tier',
+    async () => {
+      const specs = fileURLToPath(new URL('../../../../specs', import.meta.url));
+      const manifests = listFilesUnder(specs, (path) => path.endsWith('models.json'));
+      const libraryPaths = [join(specs, 'library'), ...manifests.map((path) => dirname(path))];
+      let comparedCount = 0;
+      for (const path of manifests) {
+        const { models } = JSON.parse(readFileSync(path, 'utf8')) as {
+          models: Record<string, string>[];
+        };
+        for (const model of models.filter(({ tier }) => tier === 'first')) {
+          const source = { module: join(dirname(path), `${model['module']}.tla`), libraryPaths };
+          const cfg = readEffectiveCfg({ ...source, cfg: join(dirname(path), model['cfg']!) });
+          if (await compareWithTlc({ ...source, cfg })) comparedCount += 1;
+        }
       }
-    }
-    expect(comparedCount).toBeGreaterThan(0);
-  }, 600_000);
+      expect(comparedCount).toBeGreaterThan(0);
+    },
+    600_000,
+  );
 });

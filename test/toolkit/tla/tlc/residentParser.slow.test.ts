@@ -199,6 +199,16 @@ ${script}`;
     await expect.poll(() => leftBy(keeper), ending).toEqual([]);
   });
 
+  it('parses once for concurrent requests with the same key', async () => {
+    // The modules differ, so that each answer shows which of them was parsed.
+    const sources = JSON.stringify([spec('A == 1'), spec('A == 2'), spec('A == 3')]);
+    const keeper = await start(`
+      const keys = ['shared', 'shared', 'other'];
+      const exports = await Promise.all(${sources}.map((source, i) => exportXml(source, keys[i])));
+      console.log(exports[0] === exports[1], exports[0] === exports[2]);`);
+    expect(await text(keeper.child.stdout!)).toBe('true false\n');
+  });
+
   it('replaces it when it dies, and has stopped it once it is released', async () => {
     const keeper = await start(`
       await parse();
