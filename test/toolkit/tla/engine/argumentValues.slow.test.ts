@@ -109,7 +109,7 @@ Next ==
     ['Infinite', '', 'Nat'],
     ['Large', '', '1 .. 30000'],
     ['LazyUnion', '', String.raw`(SUBSET {2}) \cup (SUBSET {1})`],
-    ['ComputedStrings', '', '{ToString(20), ToString(10)}'],
+    ['ComputedStrings', '', '{ToString(7 * 11), ToString(7 * 9)}'],
     ['Random', '', '{RandomElement(Colour)}'],
   ])('are left to TLC: %s', async (name, assumption, set) => {
     const module = await writeSpec(name, `${assumption}\nNext == \\E v \\in ${set} : Act(v, 0)`);
@@ -156,8 +156,14 @@ Next ==
           models: Record<string, string>[];
         };
         for (const model of models.filter(({ tier }) => tier === 'first')) {
-          const source = { module: join(dirname(path), `${model['module']}.tla`), libraryPaths };
-          const cfg = readEffectiveCfg({ ...source, cfg: join(dirname(path), model['cfg']!) });
+          const source = {
+            module: join(dirname(path), `${model['module'] ?? model['model']!.split('-')[0]}.tla`),
+            libraryPaths,
+          };
+          const cfg = readEffectiveCfg({
+            ...source,
+            cfg: join(dirname(path), model['cfg'] ?? `${model['model']}.cfg`),
+          });
           if (await compareWithTlc({ ...source, cfg })) comparedCount += 1;
         }
       }
