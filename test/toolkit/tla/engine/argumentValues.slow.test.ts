@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { listFilesUnder } from '../../../../conformance/base/cache/contentHash.ts';
+import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import {
   argumentValues,
   constantValues,
@@ -142,6 +143,16 @@ Next ==
       expect(result.tlc).toMatchObject({ verdict: 'unknown', kind: 'disagreement' });
       expect(result.graph).toBeUndefined();
     }
+  });
+
+  it('raise no alarm if TLC cannot name their set in another module', async () => {
+    const module = await writeSpec(
+      'Hidden',
+      'LOCAL Own == Colour\nNext == \\E c \\in Own : Act(c, 0)',
+    );
+    const options = { timeoutMs: 120_000, memoryMb: 256, output: 'graph' } as const;
+    const result = await checkModel({ module, cfg: cfgText, libraryPaths: [] }, options);
+    expect(result).toMatchObject({ verdict: 'ok', secondOpinion: { compared: 'counts' } });
   });
 
   it.runIf(isLong)(
