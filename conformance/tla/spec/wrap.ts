@@ -153,12 +153,25 @@ const graphOnlyCfg = (cfg: Cfg): Cfg => ({
   checkDeadlock: false,
 });
 
+/**
+ * For `WF_v(Next)`, TLC evaluates Next and ENABLED Next again on every edge. Under `[][Next]_v`,
+ * each step that changes v is a step of Next, so one ENABLED for each state is enough.
+ */
+function cheaperFairness(text: string, { next, subscript }: SpecBehaviour): string {
+  if (text !== `WF_${subscript}(${next})`) return text;
+  return `([]<>(~ENABLED <<${next}>>_${subscript})) \\/ ([]<><<TRUE>>_${subscript})`;
+}
+
 function specLines(spec: SpecBehaviour, stepVariableName: string | undefined): string[] {
   if (spec.fairness.length === 0 || spec.subscript === undefined) return [];
   // TLC warns of variables that the subscript lacks.
   const variables =
     stepVariableName === undefined ? spec.subscript : `<<${spec.subscript}, ${stepVariableName}>>`;
-  const fairnessLines = spec.fairness.map((text) => `  /\\ (${text})`);
+  const fairness =
+    stepVariableName === undefined
+      ? spec.fairness.map((text) => cheaperFairness(text, spec))
+      : spec.fairness;
+  const fairnessLines = fairness.map((text) => `  /\\ (${text})`);
   return [
     'BisimSpec ==',
     '  /\\ BisimInit',

@@ -151,6 +151,24 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     });
   });
 
+  it.each([
+    ['Progresses', "x < 2 /\\ x' = x + 1", 'ok'],
+    ['Stutters', "x < 2 /\\ x' \\in {x, x + 1}", 'ok'],
+    ['Stops', "x' = 1", 'violation'],
+    ['Cycles', "x < 2 /\\ x' \\in {1 - x, 2}", 'violation'],
+  ])('keeps the meaning of weak fairness of Next: %s', async (name, step, verdict) => {
+    const module = await writeModule(
+      name,
+      String.raw`EXTENDS Naturals
+VARIABLE x
+Next == ${step}
+Spec == x = 0 /\ [][Next]_x /\ WF_x(Next)
+Arrives == <>(x = 2)`,
+    );
+    const cfg = 'SPECIFICATION Spec\nPROPERTY Arrives\nCHECK_DEADLOCK FALSE\n';
+    expect((await stateGraph({ ...limits, module, cfg })).tlc.verdict).toBe(verdict);
+  });
+
   it('rejects a model that has no actions', async () => {
     const run = stateGraph({ ...limits, module: shapesModule, cfg: cfgWithNext('EmptyNext') });
     await expect(run).rejects.toMatchObject({ code: 'no-actions' });
