@@ -8,7 +8,7 @@ import type { TlcResult } from '../tlc/result.ts';
 import { ValueTable, type ValueId } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
 import { ValueError } from '../value/valueError.ts';
-import type { Disjunct } from './actions.ts';
+import { formatDisjunctCall, type Disjunct } from './actions.ts';
 import type { Cfg } from './cfg.ts';
 import type { BehaviourSource, SpecBehaviour } from './declarations.ts';
 import { type ActionInstance, InstanceCollector } from './instances.ts';
@@ -129,14 +129,18 @@ export function confirmArguments(
   const end = prints.indexOf(confirmationEnd);
   const printed = start < 0 ? [] : prints.splice(start, end < 0 ? Infinity : end + 1 - start);
   if (end < 0 && tlc.verdict !== 'ok') return { ...tlc, prints };
-  const callsOf = ({ instances }: EvaluatedArguments): Set<string> =>
-    new Set(instances.flatMap(({ calls }) => calls));
-  const byEngine = callsOf(evaluated);
-  const byTlc = callsOf(readArguments(spec, printed));
-  const call = [...byEngine, ...byTlc].find((each) => byEngine.has(each) !== byTlc.has(each));
-  if (call === undefined) return { ...tlc, prints };
+  const instancesByCall = ({ instances }: EvaluatedArguments): Map<string, ActionInstance> =>
+    new Map(instances.flatMap((instance) => instance.calls.map((call) => [call, instance])));
+  const byEngine = instancesByCall(evaluated);
+  const byTlc = instancesByCall(readArguments(spec, printed));
+  const difference = [...byEngine, ...byTlc].find(
+    ([call]) => byEngine.has(call) !== byTlc.has(call),
+  );
+  if (difference === undefined) return { ...tlc, prints };
+  const [call, instance] = difference;
   const finder = byTlc.has(call) ? 'TLC' : 'the engine';
-  const message = `The two evaluators disagree: only ${finder} finds ${call} in ${spec.next}.`;
+  const step = formatDisjunctCall(instance, instance.args);
+  const message = `The two evaluators disagree: only ${finder} finds ${step} in ${spec.next}.`;
   return { ...tlc, prints, verdict: 'unknown', kind: 'disagreement', message };
 }
 

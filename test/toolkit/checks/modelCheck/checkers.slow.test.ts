@@ -121,22 +121,28 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
     expect(await warningsAt(3)).not.toContain('but not each step');
   });
 
-  it('disagree if the actions of a graph lack a step of Next', async () => {
-    class CacheWithoutLook extends Cache {
-      override async getJson(key: string): Promise<unknown> {
-        const entry = (await super.getJson(key)) as Partial<PreparedModel> | undefined;
-        if (entry?.arguments === undefined) return entry;
-        const instances = entry.arguments.instances.filter(({ action }) => action !== 'Look');
-        return { ...entry, arguments: { ...entry.arguments, instances } };
+  it.each([
+    ['the engine', false, 'Next and its listed actions take different steps'],
+    ['TLC', true, 'only TLC finds Look("west") in Next'],
+  ])(
+    'disagree if %s finds a step that the actions lack',
+    async (finder, needsConfirmation, text) => {
+      class CacheWithoutLook extends Cache {
+        override async getJson(key: string): Promise<unknown> {
+          const entry = (await super.getJson(key)) as Partial<PreparedModel> | undefined;
+          if (entry?.arguments === undefined) return entry;
+          const instances = entry.arguments.instances.filter(({ action }) => action !== 'Look');
+          return { ...entry, arguments: { ...entry.arguments, instances, needsConfirmation } };
+        }
       }
-    }
-    const cache = new CacheWithoutLook({ folder: join(folder, 'incomplete') });
-    // The first check fills the cache, from which both checkers then get the incomplete actions.
-    expect((await check('', { ...graphOptions, cache, checker: 'engine' })).verdict).toBe('ok');
-    const result = await check('', { ...graphOptions, cache });
-    expect([result.verdict, result.kind]).toEqual(['unknown', 'disagreement']);
-    expect(result.tlc.message).toContain('Next and its listed actions take different steps');
-  });
+      const cache = new CacheWithoutLook({ folder: join(folder, 'incomplete', finder) });
+      // The first check fills the cache, from which both checkers then get the incomplete actions.
+      expect((await check('', { ...graphOptions, cache, checker: 'engine' })).verdict).toBe('ok');
+      const result = await check('', { ...graphOptions, cache });
+      expect([result.verdict, result.kind]).toEqual(['unknown', 'disagreement']);
+      expect(result.tlc.message).toContain(text);
+    },
+  );
 
   it('report the engine’s violation if TLC reaches no verdict', async () => {
     const timeout = { verdict: 'unknown', kind: 'timeout' } as const;
