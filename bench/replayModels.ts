@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util';
 import type * as modelGraph from '../conformance/checks/modelCheck/modelGraph.ts';
 import { delayOptimization } from '../conformance/ui/commands/v8Tuning.ts';
 import type * as config from '../conformance/config.ts';
-import type * as projects from '../conformance/project/config/project.ts';
+import type * as projects from '../conformance/project/config/bindModels.ts';
 import type { RunContext } from '../conformance/project/tasks/runContext.ts';
 import type * as replays from '../conformance/checks/replay/replay.ts';
 import type * as shards from '../conformance/checks/replay/shards/shard.ts';
@@ -37,14 +37,14 @@ function load<T>(checkout: string, module: string): Promise<T> {
   return import(pathToFileURL(join(checkout, `dist/conformance/${module}.js`)).href) as Promise<T>;
 }
 
-// The older checkout provides the graphs, because it is the more likely to have them cached.
-const root = checkouts.at(-1)!;
+// This checkout provides the models and their graphs.
+const root = checkouts[0]!;
 const { explore, findTlcIfAvailable } = await load<typeof modelGraph>(
   root,
   'checks/modelCheck/modelGraph',
 );
 const { findConfig, loadConfig } = await load<typeof config>(root, 'config');
-const { loadProject } = await load<typeof projects>(root, 'project/config/project');
+const { loadProject } = await load<typeof projects>(root, 'project/config/bindModels');
 const { Cache } = await load<typeof caches>(root, 'base/cache/cache');
 const transpiled = cacheFolder('transpiled');
 const project = await loadProject(await loadConfig(findConfig(root), transpiled), transpiled);
