@@ -1,10 +1,10 @@
 /**
- * Runs before each test file. The toolkit's tests parse many hundreds of specs, so those that share
+ * Runs before each test file. The tests in these folders parse many hundreds of specs, so those that share
  * a process also share a resident parser, which ends with that process.
  */
 import { expect } from 'vitest';
 
-if (/[\\/]test[\\/]toolkit[\\/]/.test(expect.getState().testPath ?? '')) {
+if (/[\\/]test[\\/](toolkit|repository|released)[\\/]/.test(expect.getState().testPath ?? '')) {
   const { keepParser } = await import('../conformance/tla/tlc/resident/residentParser.ts');
   keepParser();
 }
