@@ -129,6 +129,7 @@ describe.each(modelNames)('a copy of %s', (name) => {
   ])('with %s agrees with brute force', async (_, fields, changesVerdicts) => {
     let differences = 0;
     for (let seed = 0; seed < (changesVerdicts ? 90 : 12); seed += 1) {
+      if (!isLong && differences >= 12) break;
       const model = copiers[seed % copiers.length]!(original, fields);
       const history = randomHistory(seed % 2 === 0 ? model : original, alphabet, randomFrom(seed));
       const expected = bruteForce(model, history);
