@@ -5,7 +5,7 @@ import { defineConfig } from 'vitest/config';
 import type { Plugin, TestProjectConfiguration } from 'vitest/config';
 import { parseCLI, type Reporter } from 'vitest/node';
 import { cacheFolder } from './conformance/base/cache/cacheFolder.ts';
-import { CostSequencer } from './test/costSequencer.ts';
+import { CostSequencer } from './.ci/costSequencer.ts';
 
 const root = import.meta.dirname;
 const compiled = /^(src|conformance|test\/simulation)\//;

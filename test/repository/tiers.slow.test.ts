@@ -13,7 +13,7 @@ import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
 import { plan } from '../../conformance/suites/verify/plan.ts';
 import type { Task } from '../../conformance/suites/verify/task.ts';
 import vitestConfig from '../../vitest.config.ts';
-import { filesInShard, secondsOf } from '../costSequencer.ts';
+import { filesInShard, secondsOf } from '../../.ci/costSequencer.ts';
 import { shardsOf } from './workflowJobs.ts';
 
 const root = join(import.meta.dirname, '../..');
