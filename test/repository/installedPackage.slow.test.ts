@@ -16,13 +16,13 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { packTarball } from '../../conformance/ui/commands/init/tarball.ts';
 import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 import {
   copyExample,
   installTimeoutMs,
   installWithNpm,
-  packRepository,
   repository,
   run,
   type ProcessResult,
@@ -44,7 +44,10 @@ beforeAll(() => {
   // Node 22 and later then compile each module once for all the processes below.
   vi.stubEnv('NODE_COMPILE_CACHE', join(folder, 'compiled'));
   productionProject = join(folder, 'production install');
-  installWithNpm(productionProject, packRepository(folder));
+  // package.slow.test.ts checks that the slower `npm pack` gives the same files.
+  const tarball = join(folder, 'bisim.tgz');
+  writeFileSync(tarball, packTarball(repository));
+  installWithNpm(productionProject, tarball);
   copyExample('twoPhase', join(productionProject, 'twoPhase'));
 }, installTimeoutMs);
 

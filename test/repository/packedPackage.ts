@@ -3,7 +3,6 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { assertBuildIsFresh } from '../toolkit/toyProject.ts';
 
 export const repository = fileURLToPath(new URL('../..', import.meta.url));
 export const installTimeoutMs = 300_000;
@@ -45,8 +44,6 @@ export function run(
 
 /** Writes the tarball to `folder`, and returns its path. */
 export function packRepository(folder: string): string {
-  assertBuildIsFresh();
-  execFileSync(process.execPath, ['scripts/build.js', '--package'], { cwd: repository });
   const packed = execFileSync(
     'npm',
     ['pack', '--ignore-scripts', '--json', '--pack-destination', folder],
