@@ -37,15 +37,18 @@ const instancesMax = 20_000;
 /** The limit for the engine, so that confirming its result uses few of the lines that a search may print. */
 const confirmedInstancesMax = 2_000;
 
-function printingAssumption(disjunct: Disjunct, index: number): string {
+function printingAssumption(disjunct: Disjunct, index: number, print: string): string {
   const quantifiers = disjunct.binders.map(({ text }) => `\\A ${text} :\n`).join('');
-  const prints = [`PrintT("@bisim ${index}")`, ...disjunct.args.map(printValueFormula)];
+  const values = disjunct.args.map((text) => valueFormula(text, print));
+  const prints = [`${print}("@bisim ${index}")`, ...values];
   return `ASSUME ${quantifiers} ${prints.join('\n  /\\ ')}`;
 }
 
+const valueFormula = (text: string, print: string): string =>
+  `${print}("@bisim value") /\\ ${print}(${text})`;
+
 /** A TLA+ formula that prints a value in the form that `parsePrintedRecords` parses. */
-export const printValueFormula = (text: string): string =>
-  `PrintT("@bisim value") /\\ PrintT(${text})`;
+export const printValueFormula = (text: string): string => valueFormula(text, 'PrintT');
 
 const valueConstantsOf = ({ declarations }: SpecBehaviour): string[] =>
   declarations.constants.filter((name) => !declarations.operatorConstants.includes(name));
@@ -55,7 +58,7 @@ function definitionsFor(spec: SpecBehaviour): string[] {
   const { variables } = declarations;
   const init = variables.map((name) => `${name} = 0`).join(' /\\ ');
   return [
-    ...disjuncts.map(printingAssumption),
+    ...disjuncts.map((disjunct, index) => printingAssumption(disjunct, index, 'PrintT')),
     ...valueConstantsOf(spec).map(
       (name) => `ASSUME PrintT("@bisim constant ${name}") /\\ ${printValueFormula(name)}`,
     ),
@@ -109,12 +112,13 @@ const confirmationEnd = `${printPrefix}end"`;
 
 /**
  * Makes a search print the arguments before it starts. TLC searches only the listed instances, so
- * it would otherwise share a mistake that the engine had made in listing them.
+ * it would otherwise share a mistake that the engine had made in listing them. `print` is the
+ * module's name for PrintT.
  */
-export const confirmationLines = ({ disjuncts }: SpecBehaviour): string[] => [
-  `ASSUME PrintT(${confirmationStart})`,
-  ...disjuncts.map(printingAssumption),
-  `ASSUME PrintT(${confirmationEnd})`,
+export const confirmationLines = ({ disjuncts }: SpecBehaviour, print: string): string[] => [
+  `ASSUME ${print}(${confirmationStart})`,
+  ...disjuncts.map((disjunct, index) => printingAssumption(disjunct, index, print)),
+  `ASSUME ${print}(${confirmationEnd})`,
 ];
 
 /** Removes the output of `confirmationLines`, and withdraws the verdict if it has other arguments. */

@@ -110,7 +110,6 @@ export function wrap(
   if (options.crossesBound) {
     const variables = spec.declarations.variables.join(', ');
     actions.unshift(
-      'BisimTlc == INSTANCE TLC',
       `${boundMarker} ==`,
       `  /\\ BisimTlc!TLCSet(${boundRegister}, ${constraints.join(' /\\ ')})`,
       `  /\\ ${isWithinBound} = FALSE`,
@@ -122,12 +121,13 @@ export function wrap(
   );
   // TLC evaluates no ASSUME in a simulation.
   const confirms = evaluated.needsConfirmation && !options.simulation;
-  if (confirms) standardModules.add('TLC');
   const text = [
     `---- MODULE ${moduleName} ----`,
     `EXTENDS ${[spec.declarations.module, ...standardModules].join(', ')}`,
     ...(modelValues.length > 0 ? [`CONSTANTS ${modelValues.join(', ')}`] : []),
     ...(stepVariableName === undefined ? [] : [`VARIABLE ${stepVariableName}`]),
+    // Extending TLC would conflict with a spec that has its own `Any` or `ToString`.
+    ...(confirms || options.crossesBound ? ['BisimTlc == INSTANCE TLC'] : []),
     ...definitionsOf(spec.disjuncts),
     ...actions,
     'BisimNext ==',
@@ -136,7 +136,7 @@ export function wrap(
       ? `BisimInit == ${spec.init}`
       : `BisimInit == ${spec.init} /\\ ${stepVariableName} = ${initialStep}`,
     ...specLines(spec, stepVariableName),
-    ...(confirms ? confirmationLines(spec) : []),
+    ...(confirms ? confirmationLines(spec, 'BisimTlc!PrintT') : []),
     '====',
     '',
   ].join('\n');
