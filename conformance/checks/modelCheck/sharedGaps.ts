@@ -15,6 +15,7 @@ import { SpecError } from '../../tla/spec/specError.ts';
 import { terminatingName } from '../../tla/spec/terminating.ts';
 import type { TlcCoverage } from '../../tla/tlc/result.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { isAccepted, type GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { CheckContext, SharedGap } from './checkTypes.ts';
 
 interface ListedModel {
@@ -31,15 +32,18 @@ export function gapOfOneModel({ gap: found, models }: SharedGap): Gap {
 
 /**
  * The gaps that no model has closed, each once. `shared` has those of all models that were checked.
- * A gap is accepted if one of the `unsearched` models may yet close it.
+ * A gap is accepted if one of the `unsearched` models may yet close it. It is reported under the
+ * first model that has it, or under the one whose name `policy` uses to accept it.
  */
 export function gapsOfAllModels(
   shared: readonly SharedGap[],
   unsearched: ReadonlySet<string> = new Set(),
+  policy?: GapPolicy,
 ): Gap[] {
   return shared.flatMap((each) => {
     const same = shared.filter(({ key }) => key === each.key);
-    if (same[0] !== each) return [];
+    const reported = same.find((other) => isAccepted(other.gap, policy)) ?? same[0];
+    if (reported !== each) return [];
     if (same.length >= each.models) return each.gap;
     const { length: pending } = each.names.filter((name) => unsearched.has(name));
     const what = each.gap.id === 'false-premise' ? 'a premise never held' : 'never taken';

@@ -21,6 +21,7 @@ import type {
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude, verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { gap, mergeFindings, type Claim, type Findings } from '../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { directoryFindings, skipGaps } from './projectFindings.ts';
 import { judgesSample } from './plan.ts';
 import type { TaskResult } from './task.ts';
@@ -39,6 +40,7 @@ export interface Run extends Checks {
   /** False if `--only` was given. */
   readonly complete: boolean;
   readonly interrupted: boolean;
+  readonly policy?: GapPolicy | undefined;
 }
 
 type RunSoFar = Pick<Run, 'project' | 'results' | 'tier'>;
@@ -120,12 +122,12 @@ export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<t
 
 const noFindings: Findings = { claims: [], gaps: [] };
 
-function sharedFindings({ project, models, results }: Run): Findings {
+function sharedFindings({ project, models, results, policy }: Run): Findings {
   const unsearched = new Set(project.models.map(({ name }) => name));
   for (const { name, mode, verdict } of models)
     if (verdict === 'ok' && (mode === 'check' || mode === 'liveness')) unsearched.delete(name);
   const shared = results.flatMap(({ sharedGaps = [] }) => sharedGaps);
-  return { claims: [], gaps: gapsOfAllModels(shared, unsearched) };
+  return { claims: [], gaps: gapsOfAllModels(shared, unsearched, policy) };
 }
 
 function violated(kind: Claim['kind'], name: string, subject: string, text: string): Findings {

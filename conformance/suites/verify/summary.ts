@@ -8,7 +8,6 @@ import type { ModelReport, OmittedTier, VerifyReport } from '../../report/schema
 import { sum } from '../../report/views/verifyPage.ts';
 import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
-import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { checkProblems, judgeRun, type Run } from './runFindings.ts';
 
 export interface SummaryInput extends Omit<Run, keyof Checks> {
@@ -17,14 +16,14 @@ export interface SummaryInput extends Omit<Run, keyof Checks> {
   readonly omitted: OmittedTier[];
   readonly environment: VerifyReport['environment'];
   readonly shard?: Shard | undefined;
-  readonly policy?: GapPolicy | undefined;
   readonly times?: VerifyReport['tasks'];
   readonly seconds: number;
 }
 
 export function summarize(input: SummaryInput): VerifyReport {
   const { project, results, tier, shard, policy = {} } = input;
-  const sharedGaps = gapsOfAllModels(results.flatMap((result) => result.sharedGaps ?? []));
+  const shared = results.flatMap((result) => result.sharedGaps ?? []);
+  const sharedGaps = gapsOfAllModels(shared, new Set(), policy);
   const models = inOrderOf(project.models, results, (result) => result.models)
     .map((model) => withPremiseWarnings(model, sharedGaps))
     .map((model) => (input.complete ? model : withNeverEnabledWarnings(model)));
