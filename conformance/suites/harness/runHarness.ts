@@ -10,6 +10,7 @@
  * Invariant: the runs are counted in the order of their seeds, whenever they ended, so the result
  * does not depend on the number of threads.
  */
+import { parallelMax } from '../../base/limits/limits.ts';
 import { includesTier } from '../../base/limits/tiers.ts';
 import type { RunContext } from '../../project/tasks/runContext.ts';
 import type { PlannedRuns } from './behaviours.ts';
@@ -43,6 +44,8 @@ export interface HarnessHost {
 
 /** The harness stops after this many failures, because further ones usually have the same cause. */
 const failuresMax = 3;
+/** Enough to keep every thread busy. It bounds the results that pile up behind one slow run. */
+const stepsAheadMax = 4 * parallelMax;
 const loading = 'loading';
 
 /** Returns undefined if all runs of the harness belong to another tier. */
@@ -111,6 +114,9 @@ interface Batch {
 class Runner {
   readonly #parts: RunnerParts;
   readonly #counted = [loading];
+  readonly #unstarted = new Set<Pending<unknown>>();
+  /** The steps that have started, although their results have not been asked for. */
+  readonly #ahead = new Set<Pending<unknown>>();
   #endedRuns = 0;
 
   constructor(parts: RunnerParts) {
@@ -174,22 +180,39 @@ class Runner {
     });
   }
 
-  /** A step of a concurrent harness starts at once. Any other starts when its result is asked for. */
+  /** A step starts when its result is asked for, or earlier if the harness is concurrent. */
   #pending<T>(
     name: string,
     after: readonly string[],
     start: (step: HarnessStep) => Promise<T>,
   ): Pending<T> {
     const { host, signal, description } = this.#parts;
-    const started = description.concurrent ? start({ name, after, signal }) : undefined;
-    // Its error matters only if the harness has not stopped at an earlier step.
-    started?.catch(() => undefined);
+    let started: Promise<T> | undefined;
+    const step: Pending<T> = () => {
+      const awaited = description.concurrent ? after : this.#counted.slice(-1);
+      return (started ??= start({ name, after: awaited, signal }));
+    };
+    if (description.concurrent) this.#unstarted.add(step);
+    this.#startAhead();
     return () => {
-      const previous = this.#counted.slice(-1);
+      const result = step();
       this.#counted.push(name);
       host.onCounted(name);
-      return started ?? start({ name, after: previous, signal });
+      this.#unstarted.delete(step);
+      this.#ahead.delete(step);
+      this.#startAhead();
+      return result;
     };
+  }
+
+  #startAhead(): void {
+    for (const step of this.#unstarted) {
+      if (this.#ahead.size >= stepsAheadMax) return;
+      this.#unstarted.delete(step);
+      this.#ahead.add(step);
+      // Its error matters only if the harness has not stopped at an earlier step.
+      step().catch(() => undefined);
+    }
   }
 
   #reportProgress(): void {

@@ -9,7 +9,7 @@ import { runHarness, type HarnessHost, type HarnessStep } from '../harness/runHa
 import type { BehaviourSource } from '../harness/runSlots.ts';
 import { estimateMemoryMb } from './estimates.ts';
 import { namesOf, secondsSince, type Execution, type TimedResult } from './execution.ts';
-import type { Job, Scheduled } from './schedule.ts';
+import { Scheduler, type Job, type Scheduled } from './schedule.ts';
 import { directoryOf, emptyResult, errorResult, noAttachments } from './task.ts';
 import type { BehavioursTask, HarnessTask, TaskResult } from './task.ts';
 
@@ -23,7 +23,33 @@ class PlanningFailed extends Error {
   }
 }
 
-export async function runHarnessTask(
+/**
+ * With one thread, tasks may share a port or a database. A harness then keeps that thread from its
+ * loading to its end, because its system may stay up between its steps.
+ */
+export function runHarnessTask(
+  scheduled: Scheduled<HarnessTask>,
+  execution: Execution,
+): Promise<TimedResult> {
+  const { scheduler, signal, tasks } = execution;
+  if (scheduler.capacity.threads > 1) return runInSteps(scheduled, execution);
+  const { task } = scheduled;
+  const after = [...task.models.map(({ name }) => name), ...specMutantIds(task, tasks)];
+  return scheduler.run({ ...scheduled, after }, signal, () =>
+    runInSteps(scheduled, { ...execution, scheduler: new Scheduler(scheduler.capacity) }),
+  );
+}
+
+/** The tasks that put the counterexamples of the harness's spec directory into the cache. */
+function specMutantIds({ harness }: HarnessTask, tasks: Execution['tasks']): string[] {
+  return tasks
+    .filter(
+      ({ task }) => task.kind === 'spec-mutants' && directoryOf(task) === harness.specDirectory,
+    )
+    .map(({ id }) => id);
+}
+
+async function runInSteps(
   scheduled: Scheduled<HarnessTask>,
   execution: Execution,
 ): Promise<TimedResult> {
@@ -90,7 +116,7 @@ class Host implements HarnessHost {
 
   readonly planRuns = async (step: HarnessStep, source: BehaviourSource): Promise<PlannedRuns> => {
     const { task } = this.#scheduled;
-    const { pool, progress, context } = this.#execution;
+    const { pool, progress, context, tasks } = this.#execution;
     const planning: BehavioursTask = { kind: 'behaviours', name: task.name, source };
     const tools = {
       signal: step.signal,
@@ -98,7 +124,7 @@ class Host implements HarnessHost {
       warn: (text: string) => progress.warn(task, text),
     };
     const work = this.schedule(step, () => pool.run(planning, tools), {
-      after: this.#producersOf(source),
+      after: source.kind === 'tours' ? [source.model.name] : specMutantIds(task, tasks),
       memoryMb: estimateMemoryMb(planning, context.limits),
     });
     this.#plannings.push(
@@ -129,14 +155,5 @@ class Host implements HarnessHost {
     const steps = this.#counted.flatMap((name) => this.#times.get(name) ?? []);
     const milliseconds = steps.reduce((sum, step) => sum + step.seconds * 1_000, 0);
     return { name: this.#scheduled.task.name, seconds: Math.round(milliseconds) / 1_000, steps };
-  }
-
-  /** The tasks that put the graph or the counterexamples into the cache. */
-  #producersOf(source: BehaviourSource): string[] {
-    if (source.kind === 'tours') return [source.model.name];
-    const { specDirectory } = this.#scheduled.task.harness;
-    return this.#execution.tasks
-      .filter(({ task }) => task.kind === 'spec-mutants' && directoryOf(task) === specDirectory)
-      .map(({ id }) => id);
   }
 }

@@ -112,7 +112,9 @@ export async function judgeGuards(
       continue;
     }
     if (guards !== undefined) unmeasured.push({ model: name, reason: guards });
-    const last = (await cachedMeasurement(model, context, cache)) ?? recorded.get(name);
+    // An omitted model is first read here. If its files have gone meanwhile, it has no measurement.
+    const cached = await cachedMeasurement(model, context, cache).catch(() => undefined);
+    const last = cached ?? recorded.get(name);
     if (last !== undefined) others.set(name, last);
   }
   if (measured.size + unmeasured.length === 0) return undefined;

@@ -49,14 +49,14 @@ interface WaitingJob extends Job {
 const estimateMargin = 2;
 
 export class Scheduler {
-  readonly #capacity: Capacity;
+  readonly capacity: Capacity;
   readonly #waiting = new Set<WaitingJob>();
   readonly #running = new Set<Job>();
   readonly #unfinishedIds = new Set<string>();
   #isChoicePending = false;
 
   constructor(capacity: Capacity) {
-    this.#capacity = capacity;
+    this.capacity = capacity;
   }
 
   /** Calls `work` when it is the job's turn. Rejects without doing so if `signal` is aborted first. */
@@ -91,7 +91,7 @@ export class Scheduler {
 
   #startJobs(): void {
     for (const job of this.#waiting) if (job.signal.aborted) this.#wake(job);
-    while (this.#running.size < this.#capacity.threads) {
+    while (this.#running.size < this.capacity.threads) {
       const job = this.#choose();
       // Smaller jobs do not overtake one that lacks memory, or it would start last.
       if (job === undefined || !this.#hasMemoryFor(job)) return;
@@ -114,7 +114,7 @@ export class Scheduler {
     const steps = ready.filter(({ series }) => series !== undefined);
     const stepOfIdleSeries = steps.find(({ series }) => !busySeries.includes(series!));
     if (stepOfIdleSeries !== undefined) return stepOfIdleSeries;
-    if (steps.length > 0 && busySeries.length + 1 <= this.#capacity.threads / 2) return steps[0];
+    if (steps.length > 0 && busySeries.length + 1 <= this.capacity.threads / 2) return steps[0];
     const others = ready.filter(({ series }) => series === undefined);
     return this.#chooseByLength(others) ?? steps[0];
   }
@@ -127,7 +127,7 @@ export class Scheduler {
 
   #hasMemoryFor(job: Job): boolean {
     const neededMb = [job, ...this.#running].reduce((sum, { memoryMb }) => sum + memoryMb, 0);
-    return this.#running.size === 0 || neededMb <= this.#capacity.memoryMb;
+    return this.#running.size === 0 || neededMb <= this.capacity.memoryMb;
   }
 
   /** `ready` must be sorted by rank. */
@@ -139,7 +139,7 @@ export class Scheduler {
     const [longest] = chains;
     if (longest === undefined) return undefined;
     // It would end alone if the remaining work could not keep the other threads busy meanwhile.
-    const otherThreads = this.#capacity.threads - 1;
+    const otherThreads = this.capacity.threads - 1;
     const remainingSeconds = totalSeconds(waiting) - longest.seconds;
     if (remainingSeconds < estimateMargin * longest.seconds * otherThreads) return longest.job;
     return chains.find(({ job }) => job.rank === ready[0]!.rank)!.job;

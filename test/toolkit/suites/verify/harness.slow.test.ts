@@ -193,6 +193,34 @@ describe.skipIf(!hasJava)('a harness', () => {
     expect(report.harnesses).toMatchObject([{ verdict: 'ok', seeds: 3 }]);
   });
 
+  it('counts every seed of a concurrent harness with more seeds than it starts ahead', async () => {
+    const { report } = await verify(
+      'concurrent: true, fast: { tours: 1, seeds: 600 },',
+      onlyHarness(2),
+    );
+    expect(report.harnesses).toMatchObject([{ verdict: 'ok', counts: { restarts: 600 } }]);
+  });
+
+  it('has ended before another harness is loaded, if there is one thread', async () => {
+    const log = join(project.root, 'order.log');
+    const note = (text: string) =>
+      `process.getBuiltinModule('node:fs').appendFileSync(${JSON.stringify(log)}, '${text} ')`;
+    const environment = await writeHarness(
+      `controls: { last: async () => (${note('ended')}, { failure: 'lost', counts: {} }) },`,
+    );
+    project.write({
+      'bisim.config.ts': configWith()
+        .replace('}], ', "}, { specs: 'other', harness: 'test/other.ts' }], ")
+        .replace('libraries: []', "libraries: ['specs']"),
+      'other/Other.tla': '---- MODULE Other ----\nEXTENDS Register\n====\n',
+      'other/Other.cfg': toyFiles['specs/MCRegister.cfg'],
+      'other/models.json': { models: [{ model: 'Other', cfg: 'Other.cfg', mode: 'check' }] },
+      'test/other.ts': `${harnessWith()}\n${note('loaded')};`,
+    });
+    await verifyInProcess(project, ['--checker', 'engine'], environment);
+    expect(readFileSync(log, 'utf8')).toBe('ended loaded ');
+  });
+
   it.each(['throw new Error("late")', 'process.exit(1)'])(
     'is inconclusive if a timer that a run left behind does %s',
     async (statement) => {
