@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import type { Plugin, TestProjectConfiguration } from 'vitest/config';
 import { parseCLI, type Reporter } from 'vitest/node';
 import { cacheFolder } from './conformance/base/cache/cacheFolder.ts';
+import { machine } from './conformance/base/limits/machine.ts';
 import { CostSequencer } from './.ci/costSequencer.ts';
 
 const root = import.meta.dirname;
@@ -188,7 +188,7 @@ const modes: Readonly<Record<string, (path: string) => boolean>> = {
  * pay off only for the slow tests of triad's processes, which mostly wait.
  */
 function workersFor(mode: string): number {
-  if (mode === 'first') return Math.min(3, availableParallelism());
+  if (mode === 'first') return Math.min(3, machine().cores);
   return mode === 'toolkit' ? 2 : 3;
 }
 

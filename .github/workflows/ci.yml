@@ -66,6 +66,7 @@ jobs:
           name: tests-${{ strategy.job-index }}
           path: reports/
           if-no-files-found: ignore
+          overwrite: true
 
   models:
     strategy:

@@ -13,7 +13,7 @@ const runsPerCell = isLong ? scaled(100) : 1;
 const seedsMax = 2 * runsPerCell + 3;
 const timeoutMs = 60_000 * seedsMax;
 
-/** Two adjacent cells differ only in the size of their groups. CI takes the two sizes in turn. */
+/** Two adjacent cells differ only in the size of their groups. CI runs one of each pair. */
 const selectedCells = Object.keys(cells).filter(
   (_, index) => isLong || index % 2 === (Math.floor(index / 2) + firstSeed) % 2,
 );
