@@ -176,6 +176,8 @@ function withoutUnreachedActions(findings: Findings, models: readonly ModelRepor
 }
 
 function actionFindings(run: Run): Part[] {
+  // The model that reaches an action may not have started.
+  if (run.interrupted) return [];
   const { models, project, tier, complete, skipped } = run;
   const unfinished = models.filter(
     ({ verdict, mode }) =>

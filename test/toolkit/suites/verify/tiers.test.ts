@@ -122,6 +122,7 @@ function reportOf(
   unreached: Readonly<Record<string, string>> = {},
   of = project,
   shard?: Shard,
+  interrupted = false,
 ): VerifyReport {
   const { tasks, skipped, omitted } = plan(of, { tier, java: true, shard });
   const models = tasks
@@ -148,12 +149,19 @@ function reportOf(
     omitted,
     environment: { node: '20', java: '17', tlc: '2.18' },
     complete: true,
-    interrupted: false,
+    interrupted,
     seconds: 1,
   });
 }
 
 describe('the report', () => {
+  it('calls no action unreached if the run was interrupted', () => {
+    const problemsIf = (interrupted: boolean) =>
+      reportOf('first', { Tiny: tiny.bound![0]! }, project, undefined, interrupted).problems;
+    expect(problemsIf(false)).toHaveLength(1);
+    expect(problemsIf(true)).toEqual([]);
+  });
+
   it('warns once of a premise that holds in none of the models that check it', () => {
     const shared = { place: 'Lock.tla:9:3', models: 2, warning: 'in neither' };
     const partly = { place: 'Lock.tla:12:3', models: 2, warning: 'in one' };
