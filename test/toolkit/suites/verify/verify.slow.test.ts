@@ -64,7 +64,11 @@ describe('a project that conforms', () => {
     expect(report.skipped).toEqual([]);
     expect(leftoverFiles(project)).toEqual([]);
     expect(stderr).not.toContain('\u001b');
-    expect(report.tasks).toContainEqual({ name: 'MCRegister', seconds: expect.any(Number) });
+    expect(report.tasks).toContainEqual({
+      name: 'MCRegister',
+      seconds: expect.any(Number),
+      after: [],
+    });
   });
 
   it('is reported from the cache if nothing changed, and marked as cached', async () => {
