@@ -97,7 +97,10 @@ export async function download(options: {
   try {
     options.signal?.throwIfAborted();
     const dispatcher = agent.compose(interceptors.redirect({ maxRedirections: redirectsMax }));
-    const response = await request(options.url, { dispatcher });
+    // undici throws an uncaught error if a connection ends while the response is paused. With room
+    // for the whole file, it never is.
+    const highWaterMark = 2 * downloadBytesMax;
+    const response = await request(options.url, { dispatcher, highWaterMark });
     if (response.statusCode !== 200) {
       await response.body.dump();
       throw downloadError(options.url, `the server answered ${response.statusCode}`);
