@@ -155,31 +155,29 @@ Next ==
     expect(result).toMatchObject({ verdict: 'ok', secondOpinion: { compared: 'counts' } });
   });
 
-  it.runIf(isLong)(
-    'are those of TLC in every model of the first tier',
-    async () => {
-      const specs = fileURLToPath(new URL('../../../../specs', import.meta.url));
-      const manifests = listFilesUnder(specs, (path) => path.endsWith('models.json'));
-      const libraryPaths = [join(specs, 'library'), ...manifests.map((path) => dirname(path))];
-      let comparedCount = 0;
-      for (const path of manifests) {
-        const { models } = JSON.parse(readFileSync(path, 'utf8')) as {
-          models: Record<string, string>[];
+  it('are those of TLC in the models of the first tier', async () => {
+    const specs = fileURLToPath(new URL('../../../../specs', import.meta.url));
+    const manifests = listFilesUnder(specs, (path) => path.endsWith('models.json'));
+    const libraryPaths = [join(specs, 'library'), ...manifests.map((path) => dirname(path))];
+    const comparedMax = isLong ? Infinity : 1;
+    let comparedCount = 0;
+    for (const path of manifests) {
+      const { models } = JSON.parse(readFileSync(path, 'utf8')) as {
+        models: Record<string, string>[];
+      };
+      for (const model of models.filter(({ tier }) => tier === 'first')) {
+        if (comparedCount >= comparedMax) break;
+        const source = {
+          module: join(dirname(path), `${model['module'] ?? model['model']!.split('-')[0]}.tla`),
+          libraryPaths,
         };
-        for (const model of models.filter(({ tier }) => tier === 'first')) {
-          const source = {
-            module: join(dirname(path), `${model['module'] ?? model['model']!.split('-')[0]}.tla`),
-            libraryPaths,
-          };
-          const cfg = readEffectiveCfg({
-            ...source,
-            cfg: join(dirname(path), model['cfg'] ?? `${model['model']}.cfg`),
-          });
-          if (await compareWithTlc({ ...source, cfg })) comparedCount += 1;
-        }
+        const cfg = readEffectiveCfg({
+          ...source,
+          cfg: join(dirname(path), model['cfg'] ?? `${model['model']}.cfg`),
+        });
+        if (await compareWithTlc({ ...source, cfg })) comparedCount += 1;
       }
-      expect(comparedCount).toBeGreaterThan(0);
-    },
-    600_000,
-  );
+    }
+    expect(comparedCount).toBeGreaterThan(0);
+  }, 600_000);
 });
