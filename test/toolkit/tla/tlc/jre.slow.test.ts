@@ -1,4 +1,4 @@
-// Tests the download of a JRE from a local server. A shell script stands in for Java.
+// Tests the download of a JRE from a local server. A shell script is the fake Java.
 
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
