@@ -1,6 +1,6 @@
 /**
  * Derives the claims and gaps of a replay from its merged result. The claims are the binding, each
- * action of the spec, each goal and each known-bad case. Their subject is the model's name.
+ * action of the spec, each goal and each negative control. Their subject is the model's name.
  */
 import { unknownSettings } from '../../project/binding/fields.ts';
 import { unreachedGoalsText } from '../../report/text/goalText.ts';

@@ -1,6 +1,6 @@
 /**
  * The goals of a replay. The code reaches a goal only in a state or step that was compared with the
- * model's, and known-bad cases never count.
+ * model's, and negative controls never count.
  */
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import { unreachedGoalsText } from '../../report/text/goalText.ts';

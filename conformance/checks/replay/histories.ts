@@ -14,7 +14,7 @@ import type { HistorySample, HistoryView } from '../../report/views/reportPage.t
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { driverFor, type PathResult } from './driver.ts';
 import { recordTrace } from './goals.ts';
-import { type KnownBadCase, knownBadCase } from './knownBad.ts';
+import { type NegativeControl, negativeControl } from './negativeControls.ts';
 import type { Awaitable } from './running/callTimeLimit.ts';
 import type { ShardResult } from './shards/shard.ts';
 import type { ReplayContext } from './strategies.ts';
@@ -70,7 +70,7 @@ class HistoryCheck {
   /** By their text. */
   readonly #gaps = new Map<string, Gap>();
   #sample: HistorySample | undefined;
-  /** A history with a read, for the known-bad case. */
+  /** A history with a read, for the negative control. */
   #historyWithRead: readonly Operation[] | undefined;
 
   constructor(private readonly context: ReplayContext) {}
@@ -145,22 +145,22 @@ class HistoryCheck {
         ...(this.#comparedCount > 0 ? [] : [gap('histories-not-checked', 'no history has a read')]),
         ...this.#gaps.values(),
       ],
-      knownBad: failed ? [] : this.#knownBad(),
+      knownBad: failed ? [] : this.#negativeControls(),
       histories: { count, problems, shown: this.#timelines, sample: this.#sample },
     };
   }
 
   /**
-   * Builds a known-bad case by making the first read of a real history return a value that was
+   * Builds a negative control by making the first read of a real history return a value that was
    * never written.
    */
-  #knownBad(): KnownBadCase[] {
+  #negativeControls(): NegativeControl[] {
     const history = this.#historyWithRead;
     if (history === undefined) return [];
     const readIndex = history.findIndex(isRead);
     const corrupted = history.with(readIndex, { ...history[readIndex]!, result: 'never written' });
     const what = `${this.context.settings.histories} with a read of a value that was never written`;
-    return [knownBadCase(what, checkRunHistory(corrupted), 'history')];
+    return [negativeControl(what, checkRunHistory(corrupted), 'history')];
   }
 }
 

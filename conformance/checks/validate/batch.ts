@@ -191,7 +191,7 @@ function modelRejectedError(tlc: TlcResult): Error {
 }
 
 /**
- * The number of known-bad cases per validation: corrupted copies of traces, which must be rejected.
+ * The number of negative controls per validation: corrupted copies of traces, which must be rejected.
  * The engine and TLC each get at least one.
  */
 const corruptedTraceCount = 3;
@@ -212,7 +212,7 @@ export interface CorruptedCopy {
 }
 
 /**
- * Creates known-bad cases: prefixes of the shortest traces and of the longest one, each with its
+ * Creates negative controls: prefixes of the shortest traces and of the longest one, each with its
  * last event corrupted.
  */
 export function corruptedCopies(
@@ -245,17 +245,17 @@ export interface TlcContext {
 
 interface BatchOptions extends TlcContext {
   /** The number of corrupted copies that the engine has already checked. */
-  readonly engineKnownBadCount: number;
+  readonly engineControlCount: number;
 }
 
 export async function runBatch(
   batch: readonly PlannedTrace[],
-  { plan, model, limits, stepsMax, engineKnownBadCount }: BatchOptions,
+  { plan, model, limits, stepsMax, engineControlCount }: BatchOptions,
 ): Promise<BatchRun> {
   const corrupted = corruptedCopies(
     batch,
     plan,
-    Math.max(1, corruptedTraceCount - engineKnownBadCount),
+    Math.max(1, corruptedTraceCount - engineControlCount),
   );
   const allTraces: readonly ModuleTrace[] = [...batch, ...corrupted.map(({ trace }) => trace)];
   const progress = await checkBatchWithRetries(allTraces.length, (traceIndexes) =>

@@ -45,7 +45,7 @@ import {
   type TracePlan,
 } from './tracePlan.ts';
 import {
-  boundedKnownBadNote,
+  boundedControlNote,
   silentLimitText,
   stepLimitText,
   TooManyOrders,
@@ -131,7 +131,7 @@ export class EngineValidator {
       // In a second round, traces that exceeded their time share get the time that the others did
       // not use.
       await this.#validateWithTimeShares(await this.#validateWithTimeShares(traces, endMs), endMs);
-      const knownBad = await this.#runKnownBadCases();
+      const knownBad = await this.#runNegativeControls();
       for (const [original, result] of this.#decided) {
         if (result.matched < original.events.length) continue;
         const gaps = await this.#tryStricterReadings(result.trace);
@@ -256,7 +256,7 @@ export class EngineValidator {
   }
 
   /** Runs corrupted copies of some traces. If none of them can be decided, all traces are left to TLC. */
-  async #runKnownBadCases(): Promise<EngineResults['knownBad']> {
+  async #runNegativeControls(): Promise<EngineResults['knownBad']> {
     const decided = [...this.#decided];
     const batch = decided.map(([, { trace }]) => trace);
     const knownBad = { rejected: 0, total: 0 };
@@ -268,7 +268,7 @@ export class EngineValidator {
       knownBad.total += 1;
       knownBad.rejected += Number(corrupted.verdict === 'rejected');
       if (corrupted.isBounded)
-        this.#decided.set(original, { ...result, knownBadNote: boundedKnownBadNote });
+        this.#decided.set(original, { ...result, controlNote: boundedControlNote });
     }
     if (knownBad.total === 0) this.#decided.clear();
     return knownBad;

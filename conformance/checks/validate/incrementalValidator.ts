@@ -39,7 +39,7 @@ import {
   type ValidateOutcome,
 } from './validateTraces.ts';
 import {
-  boundedKnownBadNote,
+  boundedControlNote,
   concludeValidation,
   describeSpecError,
   doubtGaps,
@@ -98,7 +98,7 @@ export class IncrementalValidator {
   readonly #limits: TlcLimits & Limits;
   readonly #stepsMax: number;
   readonly #coverage: CoverageCounter;
-  readonly #knownBad = { rejected: 0, total: 0 };
+  readonly #negativeControls = { rejected: 0, total: 0 };
   #runModel!: RunModel;
   #decoder: RunDecoder | undefined;
   #name = '';
@@ -175,7 +175,7 @@ export class IncrementalValidator {
   }
 
   #advance(event: ResolvedEvent): void {
-    if (this.#knownBad.total === 0) this.#runKnownBadCase(event);
+    if (this.#negativeControls.total === 0) this.#runNegativeControl(event);
     const stepsMax = this.#stepsMax;
     const beamSize = Math.min(beamMax, stepsMax);
     // Once states have been dropped, no rejection is possible, so a few matches are enough.
@@ -213,17 +213,17 @@ export class IncrementalValidator {
     return { candidates: distinct(candidates, candidateKey), stepper };
   }
 
-  #runKnownBadCase(event: ResolvedEvent): void {
+  #runNegativeControl(event: ResolvedEvent): void {
     const { system, rules, eventOf } = this.#runModel;
     const stepper = new Stepper(system, rules, Math.min(this.#stepsMax, corruptedStepsMax));
     const matches = stepper.matchEvent(
       eventOf(this.plan.corrupt(event)),
       statesOf(this.#candidates),
     );
-    this.#knownBad.rejected = Number(matches.length === 0);
-    this.#knownBad.total = 1;
+    this.#negativeControls.rejected = Number(matches.length === 0);
+    this.#negativeControls.total = 1;
     if (stepper.isTruncated)
-      this.#gaps = [...this.#gaps, gap('bounded-control', boundedKnownBadNote)];
+      this.#gaps = [...this.#gaps, gap('bounded-control', boundedControlNote)];
   }
 
   #stopAtSilentLimit(event: RecordedEvent): void {
@@ -318,7 +318,7 @@ export class IncrementalValidator {
       ...(rejection && options.keepRuns && { run: rejectedRun(this.#constants) }),
       judgedBy: 'engine',
     };
-    const knownBad = { ...this.#knownBad };
+    const knownBad = { ...this.#negativeControls };
     const findings = describeFindings(
       { target, plan, options, counter: this.#coverage, constants: [this.#constants] },
       { traces: [{ ...counts, ...(violation && { rejection: violation }) }], knownBad, gaps },

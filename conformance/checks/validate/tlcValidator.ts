@@ -1,5 +1,5 @@
 // Validates with TLC the recorded runs that the engine could not decide. Many traces share one JVM,
-// together with corrupted copies of some of them, which serve as known-bad cases. A run may start
+// together with corrupted copies of some of them, which serve as negative controls. A run may start
 // from a snapshot, a recorded state that replaces Init.
 
 import { LimitReached } from '../../tla/engine/entry/values.ts';
@@ -20,7 +20,7 @@ import { propertyOf, type ViolatedProperty } from './rejection.ts';
 import type { PlannedTrace } from './tracePlan.ts';
 import {
   TooManyOrders,
-  boundedKnownBadNote,
+  boundedControlNote,
   describeSpecError,
   engineReason,
   silentLimitText,
@@ -66,7 +66,7 @@ export interface TraceProgress {
   /** Whether the step limit cut off the silent steps before the trace had matched. */
   readonly isTruncated: boolean;
   /** Whether it cut off those of the trace's corrupted copy. */
-  readonly isKnownBadTruncated: boolean;
+  readonly isControlTruncated: boolean;
 }
 
 function findProgress(runs: readonly BatchRun[], trace: PlannedTrace): TraceProgress | undefined {
@@ -82,7 +82,7 @@ function findProgress(runs: readonly BatchRun[], trace: PlannedTrace): TraceProg
       violated: batchProgress.violated.get(i),
       interruption,
       isTruncated: truncated.has(i) && matched[i]! < trace.events.length,
-      isKnownBadTruncated: corrupted.some(
+      isControlTruncated: corrupted.some(
         ({ originalIndex }, k) => originalIndex === i && truncated.has(batch.length + k),
       ),
     };
@@ -91,10 +91,10 @@ function findProgress(runs: readonly BatchRun[], trace: PlannedTrace): TraceProg
 }
 
 /**
- * Counts the known-bad cases. A corrupted copy counts as rejected if TLC did not match its last,
+ * Counts the negative controls. A corrupted copy counts as rejected if TLC did not match its last,
  * corrupted event.
  */
-export function countKnownBad(runs: readonly BatchRun[]): {
+export function countNegativeControls(runs: readonly BatchRun[]): {
   rejected: number;
   total: number;
 } {
@@ -111,7 +111,7 @@ export function countKnownBad(runs: readonly BatchRun[]): {
 
 interface TlcValidatorOptions extends TlcContext {
   /** The number of corrupted copies that the engine has already checked. */
-  readonly engineKnownBadCount: number;
+  readonly engineControlCount: number;
   /** Why the engine left each trace undecided. */
   readonly errors: ReadonlyMap<PlannedTrace, Error>;
   readonly explain?: boolean | undefined;
@@ -180,7 +180,7 @@ export class TlcValidator {
         ...interruptionResult,
         ...hinted,
         ...reason,
-        ...(progress.isKnownBadTruncated && { knownBadNote: boundedKnownBadNote }),
+        ...(progress.isControlTruncated && { controlNote: boundedControlNote }),
         matched: progress.matched,
         judgedBy: 'tlc',
       });
@@ -274,7 +274,7 @@ async function passesWithoutProperties(
   const { reached: batchProgress } = await runBatch([prefix], {
     ...options,
     model,
-    engineKnownBadCount: 0,
+    engineControlCount: 0,
   });
   return batchProgress.matched[0]! >= count;
 }

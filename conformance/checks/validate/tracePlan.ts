@@ -83,7 +83,7 @@ export interface ResolvedEvent {
   /** One entry for each variable. */
   readonly columns: readonly ColumnShape[];
   /**
-   * Marks a known-bad case: a copy of an event in which one variable has a value that matches
+   * Marks a negative control: a copy of an event in which one variable has a value that matches
    * nothing.
    */
   readonly isCorrupted?: true;

@@ -3,7 +3,7 @@
  * TLC checks the runs that it cannot decide.
  *
  * Invariant: The verdict is `ok` only if at least one trace with at least one event was checked,
- * every trace matched to its end, and all corrupted copies (the known-bad cases) were rejected.
+ * every trace matched to its end, and all corrupted copies (the negative controls) were rejected.
  */
 import { resolve } from 'node:path';
 import { HeapLimit } from '../../base/limits/heapLimit.ts';
@@ -27,7 +27,7 @@ import { gap, mergeFindings, type Claim, type Gap } from '../../base/verdict/fin
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { judgeWithSecondAttempts } from './secondAttempts.ts';
 import type { TlcLimits } from './batch.ts';
-import { countKnownBad, TlcValidator } from './tlcValidator.ts';
+import { countNegativeControls, TlcValidator } from './tlcValidator.ts';
 import { decodeRun } from './decodeRun.ts';
 import { EngineValidator } from './engineValidator.ts';
 import { isModelCacheable, loadModel, type LoadedModel } from './loadModel.ts';
@@ -132,7 +132,7 @@ export interface ValidateOutcome {
   /** Variables of the spec that were not compared: the binding hides them, or no recording names them. */
   readonly hidden: readonly string[];
   /**
-   * The known-bad cases: deliberately corrupted traces, each of which must be rejected at the
+   * The negative controls: deliberately corrupted traces, each of which must be rejected at the
    * corruption.
    */
   readonly knownBad: { readonly rejected: number; readonly total: number };
@@ -354,7 +354,7 @@ async function judgeTraces(
   const tlc = new TlcValidator({
     ...validatorOptions,
     errors: engine.errors,
-    engineKnownBadCount: engine.knownBad.total,
+    engineControlCount: engine.knownBad.total,
   });
   const tlcResults = await tlc.judge(undecidedTraces);
   const results = traces.map(
@@ -394,7 +394,7 @@ async function runValidators(
       rejected: rejected + engine.knownBad.rejected,
       total: total + engine.knownBad.total,
     }),
-    countKnownBad(tlcRuns),
+    countNegativeControls(tlcRuns),
   );
   const counter = new CoverageCounter(plan);
   const matchedSteps = listMatches(results, counter);
@@ -415,14 +415,14 @@ async function runValidators(
 
 /** A fatal gap among the result keeps the trace from being accepted even if all events match. */
 function remarksOn(plan: TracePlan, result: TraceResult): Required<Remarks> {
-  const { trace: planned, matched, note, knownBadNote, rejection, undecidedReason } = result;
+  const { trace: planned, matched, note, controlNote, rejection, undecidedReason } = result;
   const { name, events, rejectionNotes = [], starts, doubts = [] } = planned.trace;
   const { notes, gaps } = joinRemarks([
     planned.trace,
     ...(rejection ? rejectionNotes : []),
     ...snapshotGaps(starts),
     ...(note === undefined ? [] : [note]),
-    ...(knownBadNote === undefined ? [] : [gap('bounded-control', knownBadNote)]),
+    ...(controlNote === undefined ? [] : [gap('bounded-control', controlNote)]),
   ]);
   const isMatched = matched === events.length;
   const isConstraining = planned.events.some((event) => constrainsSpec(plan, event));

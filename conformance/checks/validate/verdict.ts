@@ -27,7 +27,7 @@ export interface TraceResult {
   readonly judgedBy?: 'engine' | 'tlc';
   readonly note?: string;
   /** Why the search of this trace's corrupted copy was not complete. */
-  readonly knownBadNote?: string;
+  readonly controlNote?: string;
   /** What the trace's acceptance relies on. */
   readonly gaps?: readonly Gap[];
   readonly rejection?: Rejection;
@@ -92,7 +92,7 @@ export class TooManyOrders extends LimitReached {
 export const unmatchedText = (event: RecordedEvent, reason: string): string =>
   `${citation(event)}: no match was found, but the run is not rejected: ${reason}`;
 
-export const boundedKnownBadNote =
+export const boundedControlNote =
   'it allows so many silent steps that its corrupted copy was rejected only for a bounded number of them';
 
 /** The reasons why the trace cannot be accepted even if all of its events match. */
@@ -161,17 +161,17 @@ export function traceFindings({
     return { kind: 'trace', name, subject, evidence: matched, scope: 'exhaustive', ...violation };
   });
   const problems = [...new Set(gaps.filter(({ isFatal }) => isFatal).map(({ text }) => text))];
-  // A search that was stopped may not have come to its known-bad cases.
-  const needsKnownBad = problems.length === 0 && !traces.some(({ rejection }) => rejection);
-  const isKnownBadAccepted = rejected < Math.max(needsKnownBad && traces.length > 0 ? 1 : 0, total);
+  // A search that was stopped may not have come to its negative controls.
+  const needsControl = problems.length === 0 && !traces.some(({ rejection }) => rejection);
+  const isControlAccepted = rejected < Math.max(needsControl && traces.length > 0 ? 1 : 0, total);
   const claim = { kind: 'control', name: 'corrupted copies', subject, scope: 'sampled' } as const;
   return {
-    claims: [...claims, { ...claim, evidence: isKnownBadAccepted ? 0 : rejected }],
+    claims: [...claims, { ...claim, evidence: isControlAccepted ? 0 : rejected }],
     gaps: gaps.map((each) => ({ ...each, subject })),
-    errors: isKnownBadAccepted ? ['evaluation'] : [],
-    problems: isKnownBadAccepted ? [...problems, acceptedKnownBadText] : problems,
+    errors: isControlAccepted ? ['evaluation'] : [],
+    problems: isControlAccepted ? [...problems, acceptedControlText] : problems,
   };
 }
 
-const acceptedKnownBadText =
+const acceptedControlText =
   'a corrupted copy of a trace was not rejected, so this check cannot detect violations';

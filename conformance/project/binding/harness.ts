@@ -76,7 +76,7 @@ export interface Harness {
   /** Starts the system and checks it under its own schedule. Seeds are consecutive. */
   readonly run?: (seed: number) => Promise<HarnessRun>;
   /**
-   * Known-bad cases: runs with a deliberate fault, keyed by description. Each must report a
+   * Negative controls: runs with a deliberate fault, keyed by description. Each must report a
    * failure.
    */
   readonly controls: Readonly<Record<string, () => Promise<HarnessRun>>>;

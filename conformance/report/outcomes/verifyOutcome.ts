@@ -58,7 +58,7 @@ function casesOf(report: VerifyReport): ReportCase[] {
   ];
   return [
     ...cases.map((it) => ({ ...it, warnings: otherThanGaps(it.warnings ?? [], report.gaps) })),
-    ...(knownBad.total === 0 ? [] : [knownBadReportCase(knownBad)]),
+    ...(knownBad.total === 0 ? [] : [negativeControlsCase(knownBad)]),
     ...otherProblems.map(({ text, diagnostic }): ReportCase => {
       const [message = ''] = text.split('\n');
       const place = diagnostic && { diagnostics: [diagnostic] };
@@ -151,7 +151,7 @@ function mutantCase(mutant: MutantReport, checks: (ModelReport | VerifiedProof)[
   };
 }
 
-function knownBadReportCase({ rejected, total }: VerifyReport['knownBad']): ReportCase {
+function negativeControlsCase({ rejected, total }: VerifyReport['knownBad']): ReportCase {
   const message = `${rejected} of ${total} negative controls rejected`;
   const verdict = rejected === total ? 'passed' : 'failed';
   return { group: 'verify', name: 'known-bad cases', verdict, message };

@@ -178,7 +178,7 @@ export const replayReportSchema = z.object({
   failureCounts: z
     .array(z.object({ kind: z.string(), action: z.string().optional(), count }))
     .optional(),
-  /** The known-bad cases: deliberately wrong cases that the check must reject. */
+  /** The negative controls: deliberately wrong cases that the check must reject. */
   knownBad: z.array(z.object({ check: z.string(), what: z.string(), rejected: z.boolean() })),
   /** The warnings of TLC and SANY, advice, and the text of the gaps that used to be warnings. */
   warnings: z.array(z.string()).optional(),

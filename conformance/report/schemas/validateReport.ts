@@ -116,7 +116,7 @@ export const validateReportSchema = z.object({
   uncheckedProperties: z.array(z.string()).optional(),
   /** Variables of the spec that were not compared. */
   hidden: z.array(z.string()).optional(),
-  /** The known-bad cases: corrupted copies of the traces, each of which must be rejected. */
+  /** The negative controls: corrupted copies of the traces, each of which must be rejected. */
   knownBad: z.object({ rejected: count, total: count }),
   problems: z.array(z.string()),
   cached: z.boolean(),

@@ -236,7 +236,7 @@ export const verifyReportSchema = z.object({
   mutants: z.object({ killed: count, total: count, list: z.array(mutantReport) }),
   /** The generated mutants that the config's `sampleMutants` asks for. A survivor is a `hole`. */
   sampledMutants: mutateReportSchema.shape.mutants.optional(),
-  /** The known-bad cases: deliberately wrong cases that the checks must reject. */
+  /** The negative controls: deliberately wrong cases that the checks must reject. */
   knownBad: z.object({ rejected: count, total: count }),
   skipped: z.array(
     z.object({
@@ -246,7 +246,7 @@ export const verifyReportSchema = z.object({
       cause: z.enum(['tier', 'only', 'shard']).optional(),
     }),
   ),
-  /** Human-readable descriptions of the failures of models, mutants and known-bad cases. */
+  /** Human-readable descriptions of the failures of models, mutants and negative controls. */
   problems: z.array(z.string()),
   /** Those of the problems that are not in the report of a check or of a mutant. */
   otherProblems: z.array(otherProblem).optional(),

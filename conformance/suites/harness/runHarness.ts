@@ -3,7 +3,7 @@
  * harness steers the system along tours of the models (paths through their state graphs) and along
  * the counterexamples of spec mutants, and also runs it freely from random seeds. A run has
  * "followed" a behaviour if the system took all of its steps, and otherwise reports a deviation.
- * Finally, the harness's known-bad cases show that it can detect a failure.
+ * Finally, the harness's negative controls show that it can detect a failure.
  *
  * Results are never cached, because a whole system reads files that its imports do not reveal.
  *

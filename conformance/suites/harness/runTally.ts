@@ -4,7 +4,7 @@ import { formatDisjunctCall } from '../../tla/spec/actions.ts';
 import type { HarnessRun, ModelBehaviour } from '../../project/binding/harness.ts';
 import { CombinedEvidence, recordingGaps } from '../../checks/linearize/evidence.ts';
 import type { DeclaredHarness } from '../../project/config/project.ts';
-import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
+import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
 import { deviationText } from '../../report/text/harnessText.ts';
 import { sampleHistory, violationView } from '../../checks/linearize/historyView.ts';
 import type { HistorySample, HistoryView } from '../../report/views/reportPage.ts';
@@ -32,7 +32,7 @@ export interface PlannedRun {
 export interface HarnessResult {
   readonly report: Omit<HarnessReport, 'seconds'>;
   readonly findings: Findings;
-  readonly knownBad: readonly KnownBadCase[];
+  readonly knownBad: readonly NegativeControl[];
   /** The timelines of the histories that are not linearizable. */
   readonly histories: readonly HistoryView[];
   readonly sample: HistorySample | undefined;
@@ -55,7 +55,7 @@ export class RunTally {
   readonly #tourDeviations: HarnessReport['deviations'] = [];
   readonly #counts = new Map<string, number>();
   readonly #timelines: HistoryView[] = [];
-  readonly #knownBad: KnownBadCase[] = [];
+  readonly #negativeControls: NegativeControl[] = [];
   /** The claims about goals and controls. */
   readonly #claims: Claim[] = [];
   readonly #gaps: Gap[] = [];
@@ -130,7 +130,7 @@ export class RunTally {
   addControl(name: string, { failure }: HarnessRun): void {
     const rejected = failure !== undefined;
     const what = `${this.#harness.name} with ${name}`;
-    this.#knownBad.push({ check: 'harness', what, rejected });
+    this.#negativeControls.push({ check: 'harness', what, rejected });
     const violation = rejected ? undefined : `harness did not reject a negative control: ${what}`;
     this.#claims.push({ ...this.#claim('control', name, 1), ...(violation && { violation }) });
   }
@@ -164,7 +164,7 @@ export class RunTally {
   result(): HarnessResult {
     const findings = this.#findings();
     const drawn = { histories: this.#timelines, sample: this.#sample };
-    return { report: this.#report(findings), findings, knownBad: this.#knownBad, ...drawn };
+    return { report: this.#report(findings), findings, knownBad: this.#negativeControls, ...drawn };
   }
 
   get #runCount(): number {
@@ -197,7 +197,7 @@ export class RunTally {
 
   #report(findings: Findings): HarnessResult['report'] {
     const { tours, counterexamples, seeds } = this.#runs;
-    // A control that passes is a problem of the project's known-bad cases, which are listed apart.
+    // A control that passes is a problem of the project's negative controls, which are listed apart.
     const claims = findings.claims.filter(({ kind }) => kind !== 'control');
     const { verdict, gaps } = conclude({ ...findings, claims });
     const shares = this.#shares.filter(({ runs }) => runs > 0);

@@ -33,7 +33,7 @@ export type HarnessJob =
  *   in each tier.
  * - `follows` is true if the harness has a `follow` function, which steers the system along a
  *   model's behaviour.
- * - `controls` names its known-bad cases, which are runs that must fail.
+ * - `controls` names its negative controls, which are runs that must fail.
  * - `required` names the counters that some run must increment.
  * - `followedMin` is the fraction of tours that the system must follow to the end.
  */

@@ -41,7 +41,7 @@ import {
 import { guidedSummary } from '../../report/text/guidedText.ts';
 import { sampleSummary } from '../../report/text/sampleText.ts';
 import { hasLockfile } from '../../project/config/environmentHash.ts';
-import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
+import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import {
   gap,
@@ -150,7 +150,7 @@ async function checkExhaustively(
     code: coverageOf(codeRun?.result),
     sharedGaps: exploration.sharedGaps ?? [],
     models: [{ ...report, cached, ...(secondOpinion && { secondOpinion }) }],
-    knownBad: knownBadOf(codeRun?.result),
+    knownBad: negativeControlsOf(codeRun?.result),
     skipped: exploration.source === 'recording' ? skippedModelChecks(task.model) : [],
     errors: explorationError === undefined ? [] : [explorationError],
     pictures: await collectAttachments(taskContext, {
@@ -354,7 +354,7 @@ async function withResultCache(
   const cacheKey = hashParts([...parts, JSON.stringify(model.row)]);
   const isReusable = (result: CodeResults): boolean =>
     [result.replayed, result.histories].every((each) => !each?.problems.length) &&
-    knownBadOf(result).every(({ rejected }) => rejected) &&
+    negativeControlsOf(result).every(({ rejected }) => rejected) &&
     // The key does not cover what prevented a measurement, such as another coverage tool.
     !coverageOf(result)?.unmeasured.length &&
     isModelUnchanged(context, model) &&
@@ -364,7 +364,7 @@ async function withResultCache(
   return { result, cached };
 }
 
-function knownBadOf(result: CodeResults | undefined): KnownBadCase[] {
+function negativeControlsOf(result: CodeResults | undefined): NegativeControl[] {
   return [...(result?.replayed?.knownBad ?? []), ...(result?.histories?.knownBad ?? [])];
 }
 

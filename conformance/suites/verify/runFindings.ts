@@ -1,6 +1,6 @@
 /**
  * Gathers the findings of a whole `verify` run: those of its tasks, and those that only the run as a
- * whole can have, about mutants, known-bad cases, the project and the actions that no model reaches.
+ * whole can have, about mutants, negative controls, the project and the actions that no model reaches.
  */
 import { resolve } from 'node:path';
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
@@ -8,7 +8,7 @@ import { hasBinding } from '../../project/config/bindModels.ts';
 import type { Project } from '../../project/config/project.ts';
 import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
 import type { TaskError } from '../../project/tasks/runContext.ts';
-import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
+import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
 import { checkFailures, mutantProblem } from '../../report/text/verifyFailures.ts';
 import { checksOf, type Check, type Checks } from '../../report/outcomes/protocolChecks.ts';
 import type {
@@ -65,7 +65,7 @@ export function judgeRun(
     sharedFindings(run),
     ...run.mutants.map((mutant) => mutantFindings(mutant, run)),
     unsampledFindings(run),
-    ...knownBadFindings(run),
+    ...negativeControlFindings(run),
     ...results.flatMap(({ errors, directory, findings }) =>
       errors.map((each) => errorFindings(each, directory, findings)),
     ),
@@ -230,8 +230,8 @@ function hasTaskError({ id, file }: MutantReport, { results }: Run): boolean {
   return results.some(({ errors }) => errors.some(({ what }) => what === `mutant ${id} (${file})`));
 }
 
-/** Without a known-bad case, a passing check proves nothing, because it might be unable to fail. */
-function knownBadFindings({ results, models }: Run): Part[] {
+/** Without a negative control, a passing check proves nothing, because it might be unable to fail. */
+function negativeControlFindings({ results, models }: Run): Part[] {
   const cases = results.flatMap(({ knownBad }) => knownBad);
   if (cases.length === 0 && models.some(({ verdict }) => verdict === 'ok')) {
     const text = 'no negative control was run, so nothing shows that the checks can fail';
@@ -241,7 +241,7 @@ function knownBadFindings({ results, models }: Run): Part[] {
   const couldRun =
     results.every(({ errors }) => errors.length === 0) &&
     models.every(({ verdict }) => verdict !== 'unknown');
-  const accepted = ({ check, what }: KnownBadCase): Part => {
+  const accepted = ({ check, what }: NegativeControl): Part => {
     const text = `${check} did not reject a negative control: ${what}`;
     return {
       ...(couldRun ? violated('control', what, check, text) : noFindings),

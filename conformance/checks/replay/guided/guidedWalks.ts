@@ -21,7 +21,7 @@ import { createCaseRunner, newProcessHint, toSavedFailure } from '../failingCase
 import type { FailingCase, Failure } from '../../../report/replay/failure.ts';
 import { FailureLocator } from '../failureLocator.ts';
 import { emptyFailure, withHint, withText } from '../../../report/replay/failureText.ts';
-import { runGuidedKnownBad } from '../knownBad.ts';
+import { runGuidedControls } from '../negativeControls.ts';
 import { RowReader } from '../rows.ts';
 import type { ShardFailure, ShardResult } from '../shards/shard.ts';
 import { withNotReproducedHint, Shrinker } from '../shrink.ts';
@@ -334,7 +334,7 @@ async function walkModel(model: SteppedModel, context: ReplayContext): Promise<S
   if (finding === undefined && walker.steps === 0 && !signal.aborted)
     failures.push({ failure: emptyFailure('no walk took a step') });
   const failed = failures.length > 0;
-  const knownBad = failed || signal.aborted ? [] : await runGuidedKnownBad(walker);
+  const knownBad = failed || signal.aborted ? [] : await runGuidedControls(walker);
   const isStopped = !failed && signal.aborted;
   const endedBy = failed
     ? 'failure'

@@ -12,7 +12,7 @@ import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import { Random } from '../../../base/runtime/random.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { adapterOf } from '../adapter/adapterDriver.ts';
-import { runGuidedKnownBad } from '../knownBad.ts';
+import { runGuidedControls } from '../negativeControls.ts';
 import { emptyResult, type ShardResult } from '../shards/shard.ts';
 import type { ReplayContext } from '../strategies.ts';
 import { initialStatesOf, shrinkMismatch } from './guidedWalks.ts';
@@ -92,7 +92,7 @@ async function walkTraces(context: ReplayContext): Promise<ShardResult> {
         failures: [await shrinkMismatch(setting, finding)],
       };
   }
-  const knownBad = walker.isFinished ? [] : await runGuidedKnownBad(walker, 'simulated walks');
+  const knownBad = walker.isFinished ? [] : await runGuidedControls(walker, 'simulated walks');
   const reason = 'the run was stopped before the disabled actions were tried along every trace';
   return walker.isFinished
     ? { ...emptyResult, verdict: 'unknown', reason }

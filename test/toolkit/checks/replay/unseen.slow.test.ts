@@ -11,7 +11,7 @@ import type { BoundModel } from '../../../../conformance/project/config/bindingF
 import { mergeResults } from '../../../../conformance/checks/replay/replay.ts';
 import { traceOf } from '../../../../conformance/checks/replay/pure/behaviours.ts';
 import { replayGraph } from '../../../../conformance/checks/replay/library.ts';
-import { corruptedGraphs } from '../../../../conformance/checks/replay/knownBad.ts';
+import { corruptedGraphs } from '../../../../conformance/checks/replay/negativeControls.ts';
 import { buildReplayReport } from '../../../../conformance/checks/replay/replayReport.ts';
 import { packTraces } from '../../../../conformance/checks/replay/shards/packedTraces.ts';
 import type { ShardJob } from '../../../../conformance/checks/replay/shards/shard.ts';

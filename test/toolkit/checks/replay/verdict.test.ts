@@ -1,6 +1,6 @@
 /**
  * Tests how the results of replay shards are merged. A replay passes only if some paths ran and all
- * known-bad cases were rejected. A known-bad case is a deliberately corrupted input that proves
+ * negative controls were rejected. A negative control is a deliberately corrupted input that proves
  * that the checker can fail.
  */
 import { describe, expect, it } from 'vitest';

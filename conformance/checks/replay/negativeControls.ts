@@ -1,5 +1,5 @@
 /**
- * The known-bad cases of replay. After a replay has passed, it is repeated on corrupted copies of
+ * The negative controls of replay. After a replay has passed, it is repeated on corrupted copies of
  * the model. A replay that accepts one of them checks nothing.
  *
  * A variable is "visible" if the code exposes it, and otherwise "hidden". A "guided walk" evaluates
@@ -26,18 +26,18 @@ import type { ReplayContext } from './strategies.ts';
 import { toursOf } from './tours.ts';
 
 /** A negative control: a deliberately wrong input to a check, which the check must reject. */
-export interface KnownBadCase {
+export interface NegativeControl {
   readonly check: string;
   readonly rejected: boolean;
   /** A description of the wrong input. */
   readonly what: string;
 }
 
-export function knownBadCase(
+export function negativeControl(
   what: string,
   { verdict }: { readonly verdict: string },
   check = 'replay',
-): KnownBadCase {
+): NegativeControl {
   return { check, what, rejected: verdict === 'violation' };
 }
 
@@ -53,7 +53,7 @@ const corruptedStepsMax = 10;
  * Runs the cases that suit the kind of code and the replay's mode. The result is empty if none
  * can be built.
  */
-export async function runKnownBadCases(context: ReplayContext): Promise<KnownBadCase[]> {
+export async function runNegativeControls(context: ReplayContext): Promise<NegativeControl[]> {
   const { graph, traces, binding, settings } = context;
   const { name, hidden, ignored } = binding;
   // Omits the abort signal, because a case that was stopped early would seem to be accepted.
@@ -71,14 +71,14 @@ export async function runKnownBadCases(context: ReplayContext): Promise<KnownBad
     modelGraph: StateGraph,
     follow: (driver: Driver) => ReturnType<Driver['follow']>,
     tries = 1,
-  ): Promise<KnownBadCase[]> => {
+  ): Promise<NegativeControl[]> => {
     const driver = driverFor(modelGraph, binding, options);
     const oneEntryPerTry = Array.from({ length: tries }, () => driver);
     // `lanes` is the number of paths that run at once.
     const limits = { ...options, lanes: 1, maxFailures: 1 };
-    return [knownBadCase(what, await runPaths(driver, limits, oneEntryPerTry, follow))];
+    return [negativeControl(what, await runPaths(driver, limits, oneEntryPerTry, follow))];
   };
-  const withCorruptedState = async (noun: string, trace: Trace): Promise<KnownBadCase[]> => {
+  const withCorruptedState = async (noun: string, trace: Trace): Promise<NegativeControl[]> => {
     const prefix = tracePrefix(trace, corruptedStepsMax, ignored);
     const corrupted = corruptStates(prefix, [prefix.length - 1], hidden);
     const what = `a ${noun} of ${name} with a corrupted state`;
@@ -92,7 +92,7 @@ export async function runKnownBadCases(context: ReplayContext): Promise<KnownBad
     const limits = { stopAfter: 1, mayStandStill: true };
     return corruptedGraphs(graph, binding, boundedLeaves).map(({ what, graph: corrupted }) => {
       const driver = driverFor(corrupted, binding, options);
-      return knownBadCase(`${name} ${what}`, runToEnd(driver.replayEdges!(limits)));
+      return negativeControl(`${name} ${what}`, runToEnd(driver.replayEdges!(limits)));
     });
   }
   if (refines) {
@@ -127,10 +127,10 @@ export async function runKnownBadCases(context: ReplayContext): Promise<KnownBad
  * or missing. That step is `witness`, which the code took earlier and which visibly changed its
  * state.
  */
-export async function runGuidedKnownBad(
+export async function runGuidedControls(
   { setting, stateChangingStep: witness }: Walker,
   noun = 'guided walks',
-): Promise<KnownBadCase[]> {
+): Promise<NegativeControl[]> {
   if (witness === undefined) return [];
   const { model, binding, options, random } = setting;
   const { action } = model.labels[witness.label]!;
@@ -141,7 +141,10 @@ export async function runGuidedKnownBad(
       uniformStrategy(random).next(at, successors, steps),
   };
   const limits = { steps: Infinity, budgetMs: Infinity, depth: witness.depth + 10 };
-  const runCase = async (what: string, change: (step: Visit) => Visit[]): Promise<KnownBadCase> => {
+  const runCase = async (
+    what: string,
+    change: (step: Visit) => Visit[],
+  ): Promise<NegativeControl> => {
     const corrupt = (step: Visit): Visit[] =>
       step.label === witness.label ? change(step) : [step];
     const walker = new Walker({ ...setting, strategy, limits, corrupt, onProgress: undefined });

@@ -1,5 +1,5 @@
 /**
- * Known-bad cases that do not depend on the project. TLC must reject a spec whose invariant, action
+ * Negative controls that do not depend on the project. TLC must reject a spec whose invariant, action
  * property and liveness property are false, and the history checker must reject a stale read.
  * Otherwise the run fails.
  */
@@ -10,13 +10,13 @@ import type { Operation } from '../../project/binding/operation.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import { runTlc } from '../../tla/tlc/run.ts';
 import { graphReaderHash } from '../../project/config/environmentHash.ts';
-import { type KnownBadCase, knownBadCase } from './knownBad.ts';
+import { type NegativeControl, negativeControl } from './negativeControls.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 
-const moduleText = `---- MODULE BisimKnownBad ----
+const moduleText = `---- MODULE BisimNegativeControl ----
 EXTENDS Naturals
 VARIABLE x
 Init == x = 0
@@ -37,13 +37,13 @@ const falseProperties = [
   { line: 'PROPERTY BackProp', kind: 'liveness' },
 ];
 
-export async function runCheckerKnownBad(
+export async function runCheckerControls(
   context: RunContext,
   tools: TaskTools,
-): Promise<KnownBadCase[]> {
+): Promise<NegativeControl[]> {
   const key = hashParts(['known-bad', moduleText, context.tlc?.sha256 ?? '', graphReaderHash()]);
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
-  let cases = (await cache.getJson(key)) as KnownBadCase[] | undefined;
+  let cases = (await cache.getJson(key)) as NegativeControl[] | undefined;
   if (cases === undefined) {
     cases = [];
     for (const each of falseProperties) cases.push(await runTlcCase(each, context, tools));
@@ -56,10 +56,10 @@ async function runTlcCase(
   { line, kind }: (typeof falseProperties)[number],
   context: RunContext,
   tools: TaskTools,
-): Promise<KnownBadCase> {
+): Promise<NegativeControl> {
   const folder = join(context.temporary, 'known-bad');
   makeFolder(folder);
-  const module = join(folder, 'BisimKnownBad.tla');
+  const module = join(folder, 'BisimNegativeControl.tla');
   writeFileSync(module, moduleText);
   const result = await runTlc({
     module,
@@ -78,7 +78,7 @@ async function runTlcCase(
 }
 
 /** A read that began after a write had completed, but did not see it. */
-function runStaleReadCase(): KnownBadCase {
+function runStaleReadCase(): NegativeControl {
   const put: Operation = {
     process: 1,
     op: 'put',
@@ -90,5 +90,5 @@ function runStaleReadCase(): KnownBadCase {
     status: 'ok',
   };
   const stale = { ...put, process: 2, op: 'get', value: null, invoke: 2, return: 3 };
-  return knownBadCase('a stale read', checkLinearizable([put, stale], kv), 'history');
+  return negativeControl('a stale read', checkLinearizable([put, stale], kv), 'history');
 }
