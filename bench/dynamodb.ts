@@ -7,7 +7,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import type { ReplayReport } from '../conformance/report/schemas/replayReport.ts';
+import type { ReplayReport } from '../conformance/results/schemas/replayReport.ts';
 import { childrenSeconds } from './engine/childrenSeconds.ts';
 
 const [steps = '30000'] = process.argv.slice(2);

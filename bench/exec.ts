@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readTemplate } from '../conformance/ui/commands/init/templates.ts';
-import type { ReplayReport } from '../conformance/report/schemas/replayReport.ts';
+import type { ReplayReport } from '../conformance/results/schemas/replayReport.ts';
 import { childrenSeconds } from './engine/childrenSeconds.ts';
 
 const source = (path: string): string => fileURLToPath(new URL(path, import.meta.url));

@@ -21,7 +21,8 @@ import { loadProject } from '../conformance/project/config/bindModels.ts';
 import type { Model, Mutant } from '../conformance/project/config/project.ts';
 import { patchedFile } from '../conformance/suites/mutate/seeded.ts';
 import { withStagedCode } from '../conformance/base/userCode/stageCode.ts';
-import { formatColumns, formatInteger } from '../conformance/report/text/columns.ts';
+import { formatColumns } from '../conformance/report/text/columns.ts';
+import { formatInteger } from '../conformance/base/text/quantities.ts';
 import { cacheFolder } from '../conformance/base/cache/cacheFolder.ts';
 import { type Kill, type Race, prepareRace, strategies } from './guided/race.ts';
 

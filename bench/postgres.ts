@@ -10,7 +10,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { ReplayReport } from '../conformance/report/schemas/replayReport.ts';
+import type { ReplayReport } from '../conformance/results/schemas/replayReport.ts';
 import { startPostgres } from './postgres/server.ts';
 
 const [steps = '10000'] = process.argv.slice(2);

@@ -11,7 +11,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { formatColumns, formatInteger } from '../conformance/report/text/columns.ts';
+import { formatColumns } from '../conformance/report/text/columns.ts';
+import { formatInteger } from '../conformance/base/text/quantities.ts';
 import { synodCfg, synodSpec } from './search/synod.ts';
 
 interface Model {

@@ -15,7 +15,7 @@ import { findConfig, loadConfig } from '../conformance/config.ts';
 import { loadProject } from '../conformance/project/config/bindModels.ts';
 import type { Model } from '../conformance/project/config/project.ts';
 import { formatColumns } from '../conformance/report/text/columns.ts';
-import type { CheckReport } from '../conformance/report/schemas/checkReport.ts';
+import type { CheckReport } from '../conformance/results/schemas/checkReport.ts';
 import { childrenSeconds } from './engine/childrenSeconds.ts';
 
 const [runs = '3', ...named] = process.argv.slice(2);

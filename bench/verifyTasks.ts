@@ -6,7 +6,7 @@
  * Usage: npm run bench -- verifyTasks REPORT.json [cores]
  */
 import { readFileSync } from 'node:fs';
-import { verifyReportSchema, type TaskTime } from '../conformance/report/schemas/verifyReport.ts';
+import { verifyReportSchema, type TaskTime } from '../conformance/results/schemas/verifyReport.ts';
 
 interface Chain {
   readonly names: readonly string[];

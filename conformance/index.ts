@@ -3,8 +3,8 @@ export { defineConfig } from './config.ts';
 export type { Config, ConfigInput } from './config.ts';
 export { verify } from './suites/verify/verify.ts';
 export type { VerifyOptions, VerifyResult } from './suites/verify/verify.ts';
-export { verifyReportSchema } from './report/schemas/verifyReport.ts';
-export type { ModelReport, MutantReport, VerifyReport } from './report/schemas/verifyReport.ts';
+export { verifyReportSchema } from './results/schemas/verifyReport.ts';
+export type { ModelReport, MutantReport, VerifyReport } from './results/schemas/verifyReport.ts';
 export { defineHarness } from './project/binding/harness.ts';
 export type {
   Deviation,
@@ -14,7 +14,7 @@ export type {
   ModelBehaviour,
   ModelStep,
 } from './project/binding/harness.ts';
-export type { HarnessReport } from './report/schemas/harnessReport.ts';
+export type { HarnessReport } from './results/schemas/harnessReport.ts';
 export { defineBinding } from './project/binding/binding.ts';
 export type { Binding, BoundAction, BoundChoices, Constants } from './project/binding/binding.ts';
 export { defineView, perNode, setOf } from './project/binding/view.ts';
@@ -34,8 +34,8 @@ export { defineCluster } from './checks/fuzz/cluster.ts';
 export type { Cluster, ClusterNetwork, NodeContext, ClientReply } from './checks/fuzz/cluster.ts';
 export { fuzzCluster } from './checks/fuzz/fuzzCluster.ts';
 export type { ClusterSource, FuzzClusterOptions } from './checks/fuzz/fuzzCluster.ts';
-export { fuzzReportSchema } from './report/schemas/fuzzReport.ts';
-export type { FuzzReport } from './report/schemas/fuzzReport.ts';
+export { fuzzReportSchema } from './results/schemas/fuzzReport.ts';
+export type { FuzzReport } from './results/schemas/fuzzReport.ts';
 export type { InterleaveOptions } from './base/runtime/runtime.ts';
 export type {
   ErrorPattern,
@@ -89,11 +89,11 @@ export type {
   TypedRunningBinding,
   TypedSpec,
 } from './checks/types/typedBinding.ts';
-export { typesReportSchema } from './report/schemas/typesReport.ts';
+export { typesReportSchema } from './results/schemas/typesReport.ts';
 export { mutateBinding } from './suites/mutate/mutateBinding.ts';
 export type { MutateBindingOptions } from './suites/mutate/mutateBinding.ts';
-export { mutateReportSchema } from './report/schemas/mutateReport.ts';
-export type { MutateReport } from './report/schemas/mutateReport.ts';
+export { mutateReportSchema } from './results/schemas/mutateReport.ts';
+export type { MutateReport } from './results/schemas/mutateReport.ts';
 /** Generated types import zod from here, so that they work wherever the toolkit is installed. */
 export { z } from 'zod';
 export { readRecording } from './project/recording/readRecording.ts';

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { replayReportSchema } from '../../conformance/report/schemas/replayReport.ts';
+import { replayReportSchema } from '../../conformance/results/schemas/replayReport.ts';
 import { hasToolchain } from '../toolkit/toolchains.ts';
 import { buildAdapter } from './etcd-raft/study.ts';
 import { checkConforms, checkFinds, raceNames } from './job-queue/study.ts';

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { execa, execaSync } from 'execa';
-import { fuzzReportSchema } from '../../conformance/report/schemas/fuzzReport.ts';
+import { fuzzReportSchema } from '../../conformance/results/schemas/fuzzReport.ts';
 import { templatePath } from '../../conformance/ui/commands/init/templates.ts';
 import { hasToolchain } from '../toolkit/toolchains.ts';
 import type { Check } from './checks.ts';

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ReplayFailure } from '../../conformance/report/schemas/replayReport.ts';
+import type { ReplayFailure } from '../../conformance/results/schemas/replayReport.ts';
 
 export const npmFolder: string = join(import.meta.dirname, 'npm');
 

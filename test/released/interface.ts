@@ -136,7 +136,7 @@ async function mapValues<T>(
 
 const configSchemas = {
   'bisim.config.ts': ['conformance/config.js', 'configSchema'],
-  scenario: ['conformance/report/schemas/scenario.js', 'scenarioFileSchema'],
+  scenario: ['conformance/results/schemas/scenario.js', 'scenarioFileSchema'],
 } as const;
 
 export async function describeInterface(root: string): Promise<Interface> {

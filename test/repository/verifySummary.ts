@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import type { VerifyReport } from '../../conformance/report/schemas/verifyReport.ts';
+import type { VerifyReport } from '../../conformance/results/schemas/verifyReport.ts';
 import { formatVerifyReport } from '../toolkit/report/verifyTerminal.ts';
 
 const report = JSON.parse(readFileSync(process.argv[2]!, 'utf8')) as VerifyReport;

@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import type { VerifyReport } from '../../conformance/report/schemas/verifyReport.ts';
+import type { VerifyReport } from '../../conformance/results/schemas/verifyReport.ts';
 
 export class UnusableReport extends Error {
   override readonly name = 'UnusableReport';

@@ -6,8 +6,8 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import type { CheckReport } from '../../conformance/report/schemas/checkReport.ts';
-import type { ReplayReport } from '../../conformance/report/schemas/replayReport.ts';
+import type { CheckReport } from '../../conformance/results/schemas/checkReport.ts';
+import type { ReplayReport } from '../../conformance/results/schemas/replayReport.ts';
 import { runInProcess } from './runInProcess.ts';
 import { hasJava, testJar } from './tlcPresent.ts';
 import { createEmptyCache, type CliResult } from './toyProject.ts';

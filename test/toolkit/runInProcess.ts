@@ -3,7 +3,7 @@
  * separate process, such as signals and exiting. Calls must not overlap, because each replaces the
  * process's working directory, environment and output streams.
  */
-import type { VerifyReport } from '../../conformance/report/schemas/verifyReport.ts';
+import type { VerifyReport } from '../../conformance/results/schemas/verifyReport.ts';
 import { runCommandLine } from '../../conformance/ui/commands/runCommandLine.ts';
 import type { CliResult, ToyProject } from './toyProject.ts';
 

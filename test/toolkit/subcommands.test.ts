@@ -11,7 +11,7 @@ import {
   isReportingCommand,
   reportingCommands,
   reportSchema,
-} from '../../conformance/report/reportSchemas.ts';
+} from '../../conformance/results/reportSchemas.ts';
 import { getJar } from '../../conformance/tla/tlc/jar.ts';
 import { badInputProject } from './badInputProject.ts';
 import { assertBuildIsFresh, oneThread, toyFiles, type ToyProject } from './toyProject.ts';

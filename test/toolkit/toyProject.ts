@@ -18,7 +18,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { VerifyReport } from '../../conformance/report/schemas/verifyReport.ts';
+import type { VerifyReport } from '../../conformance/results/schemas/verifyReport.ts';
 import { listFilesUnder } from '../../conformance/base/cache/contentHash.ts';
 import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
 

@@ -10,3 +10,8 @@ export function groupBy<K, T>(items: Iterable<T>, keyOf: (item: T) => K): Map<K,
   for (const item of items) pushTo(groups, keyOf(item), item);
   return groups;
 }
+
+/** The groups of items whose keys are equal as JSON, in the order of their first items. */
+export function groupedBy<Item>(items: readonly Item[], keyOf: (item: Item) => unknown): Item[][] {
+  return [...groupBy(items, (item) => JSON.stringify(keyOf(item) ?? null)).values()];
+}

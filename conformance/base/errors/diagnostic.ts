@@ -8,7 +8,7 @@
  *     next: Sequences start at index 1: write queue[1].
  *
  * A diagnostic is plain data, so it can be cached, sent to a worker and printed as JSON. Its schema
- * is in `report/schemas/diagnostic.ts`, and `ui/reporters/annotations.ts` places it in a file.
+ * is in `results/schemas/diagnostic.ts`, and `ui/reporters/annotations.ts` places it in a file.
  */
 import { shorten } from '../text/shorten.ts';
 

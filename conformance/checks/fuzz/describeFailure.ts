@@ -1,7 +1,7 @@
 /** Shrinks a failed run of a cluster, and describes it for the report. */
 import { Shrinker } from '../replay/shrink.ts';
 import { withThrowingLine } from '../replay/sourceLines.ts';
-import type { FuzzFailure } from '../../report/schemas/fuzzReport.ts';
+import type { FuzzFailure } from '../../results/schemas/fuzzReport.ts';
 import type { Decision } from '../../base/runtime/scheduler.ts';
 import { ClusterRun, type RunSetup } from './clusterRun.ts';
 import { locateViolation } from './judge/locateViolation.ts';

@@ -2,8 +2,8 @@
  * The claims and gaps of a search. The claims follow from the cluster's description: its rules, its
  * goals, its client operations, and the judges that these call for. The totals supply the evidence.
  */
-import { formatInteger } from '../../report/text/columns.ts';
-import type { FuzzFailure, FuzzReport } from '../../report/schemas/fuzzReport.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
+import type { FuzzFailure, FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import { gap, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, ClaimKind, Findings, Gap } from '../../base/verdict/findings.ts';
 import type { RunSetup } from './clusterRun.ts';

@@ -5,8 +5,8 @@
  * `findings.ts` lists what the search established, and what it did not.
  */
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
-import type { FuzzFailure, FuzzReport } from '../../report/schemas/fuzzReport.ts';
-import type { SavedSchedule } from '../../report/schemas/schedule.ts';
+import type { FuzzFailure, FuzzReport } from '../../results/schemas/fuzzReport.ts';
+import type { SavedSchedule } from '../../results/schemas/schedule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { conclude, preventsPass } from '../../base/verdict/conclude.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';

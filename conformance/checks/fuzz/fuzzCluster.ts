@@ -22,8 +22,8 @@ import {
   scheduleExtension,
   serializeSchedule,
 } from '../replay/schedules/savedSchedule.ts';
-import type { FuzzReport } from '../../report/schemas/fuzzReport.ts';
-import type { SavedSchedule } from '../../report/schemas/schedule.ts';
+import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
+import type { SavedSchedule } from '../../results/schemas/schedule.ts';
 import { defaultLimits } from '../../base/limits/limits.ts';
 import { realTimers } from '../../base/runtime/realTimers.ts';
 import { shellWord } from '../../base/text/shellWord.ts';

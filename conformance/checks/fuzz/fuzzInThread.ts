@@ -8,7 +8,7 @@
 import { clearInterval, setInterval } from 'node:timers';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { resolveWorkerPath, ThreadEnded, WorkerPool } from '../../project/tasks/workerPool.ts';
-import type { FuzzReport } from '../../report/schemas/fuzzReport.ts';
+import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { Search } from './fuzzNodes.ts';
 

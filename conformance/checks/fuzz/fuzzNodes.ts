@@ -1,6 +1,6 @@
 /** Fuzzes open nodes with the rules that they or the user name. It runs in the nodes' thread. */
 import { resolve } from 'node:path';
-import type { FuzzReport } from '../../report/schemas/fuzzReport.ts';
+import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { fuzz, type FuzzOptions } from './fuzz.ts';
 import type { Nodes } from './protocol.ts';

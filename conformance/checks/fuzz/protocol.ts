@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { isObject } from '../../base/collections/isObject.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
-import type { FieldsOf } from '../../report/schemas/fields.ts';
+import type { FieldsOf } from '../../results/schemas/fields.ts';
 import type { ClusterNetwork } from './cluster.ts';
 import type { View } from './rules.ts';
 

@@ -1,6 +1,6 @@
 /** Describes the events of a cluster's run for a reader, with a lane per node. */
-import type { FuzzFailure } from '../../report/schemas/fuzzReport.ts';
-import type { ScheduleReport } from '../../report/schemas/schedule.ts';
+import type { FuzzFailure } from '../../results/schemas/fuzzReport.ts';
+import type { ScheduleReport } from '../../results/schemas/schedule.ts';
 import type { Operation } from '../../project/binding/operation.ts';
 import { isObject } from '../../base/collections/isObject.ts';
 import { shorten } from '../../base/text/shorten.ts';

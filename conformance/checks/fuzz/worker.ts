@@ -1,7 +1,7 @@
 /** The worker thread that loads a cluster's file and fuzzes it. See fuzzInThread.ts. */
 import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
 import { createJobHandler } from '../../project/tasks/workerJob.ts';
-import type { FuzzReport } from '../../report/schemas/fuzzReport.ts';
+import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { loadModule } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';

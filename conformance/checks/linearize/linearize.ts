@@ -11,7 +11,7 @@ import { combineFileResults, linearizeText, type FileResult } from './linearizeF
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { readLine } from '../../base/io/readHead.ts';
-import { counted } from '../../report/text/columns.ts';
+import { counted } from '../../base/text/quantities.ts';
 import { historyLines, historyNotes } from '../../report/text/historyText.ts';
 import { inputsSummary, inputsText, quotedLines } from '../../report/text/inputsText.ts';
 import type { CheckedInput, Place } from '../../report/text/inputsText.ts';
@@ -162,7 +162,7 @@ async function withUsageErrors<T>(work: () => T | Promise<T>): Promise<T> {
 }
 
 async function writeTimeline(path: string, results: readonly FileResult[]): Promise<void> {
-  const { writeReport } = await import('../../report/reportFile.ts');
+  const { writeReport } = await import('../../base/io/reportFile.ts');
   const selected = ['violation', 'unknown', 'ok']
     .map((wanted) => results.find(({ verdict, timeline }) => verdict === wanted && timeline))
     .find((each) => each !== undefined);

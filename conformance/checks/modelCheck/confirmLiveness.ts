@@ -1,6 +1,6 @@
 /** Compares TLC's pass with the engine's verdict on liveness. TLC has bugs that hide violations. */
 import { AssertFailed } from '../../tla/engine/entry/values.ts';
-import type { SecondOpinion } from '../../report/schemas/secondOpinion.ts';
+import type { SecondOpinion } from '../../results/schemas/secondOpinion.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { SearchOutcome } from './checkTypes.ts';

@@ -18,7 +18,7 @@ import {
 } from '../../tla/transitions/divergence.ts';
 import { shouldFallBackToTlc, textOf } from '../../tla/engine/entry/values.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
-import { formatInteger } from '../../report/text/columns.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
 import type { GraphOptions } from '../../tla/spec/graphOf.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';

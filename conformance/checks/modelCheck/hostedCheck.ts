@@ -22,7 +22,7 @@ import { CfgMismatch, LimitReached, UnsupportedError } from '../../tla/engine/en
 import { budgetOf, withinBudget } from '../../tla/engine/entry/values.ts';
 import { runYielding, type Program, type State } from '../../tla/engine/entry/programs.ts';
 import { profileStates } from '../../tla/engine/entry/searches.ts';
-import { formatInteger } from '../../report/text/columns.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
 import { entryLocation, matchedText } from '../../report/text/rejectionText.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
 import { checkCfg } from '../../tla/spec/checkCfg.ts';

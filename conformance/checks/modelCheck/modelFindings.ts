@@ -3,7 +3,7 @@
  * one that the options or the checker drop has no evidence.
  */
 import { basename } from 'node:path';
-import type { Sample } from '../../report/schemas/sample.ts';
+import type { Sample } from '../../results/schemas/sample.ts';
 import { nextStep } from '../../report/text/nextStep.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import {

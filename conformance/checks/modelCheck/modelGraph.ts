@@ -19,7 +19,7 @@ import type { SpecFiles } from '../../project/config/specFiles.ts';
 import { behaviourText } from '../../report/text/behaviourText.ts';
 import { nextStep } from '../../report/text/nextStep.ts';
 import type { BehaviourView } from '../../report/views/reportPage.ts';
-import type { SecondOpinion } from '../../report/schemas/secondOpinion.ts';
+import type { SecondOpinion } from '../../results/schemas/secondOpinion.ts';
 import { secondOpinionText } from '../../report/text/secondOpinionText.ts';
 import { toBehaviourView } from '../../report/views/behaviourView.ts';
 import { Cache } from '../../base/cache/cache.ts';

@@ -14,7 +14,7 @@ import {
   textOf,
   type Value,
 } from '../../tla/engine/entry/values.ts';
-import type { ProofReport } from '../../report/schemas/proveReport.ts';
+import type { ProofReport } from '../../results/schemas/proveReport.ts';
 import { Untranslatable } from '../../tla/smt/translation.ts';
 import { formatCfg, type Cfg } from '../../tla/spec/cfg.ts';
 import { Evaluator, tryWithEngine } from './counterexample/evaluator.ts';

@@ -1,6 +1,6 @@
 // Finds counterexamples to proof obligations, by a short model check or with the SMT solver.
 
-import type { ProofCounterexample } from '../../report/schemas/proveReport.ts';
+import type { ProofCounterexample } from '../../results/schemas/proveReport.ts';
 import type { Model, Obligation, Query } from '../../tla/smt/translation.ts';
 import { formatCfg } from '../../tla/spec/cfg.ts';
 import { confirmCounterexample } from './counterexample/counterexample.ts';

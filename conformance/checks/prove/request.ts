@@ -3,7 +3,7 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import type { SourceLocation } from '../../report/schemas/proveReport.ts';
+import type { SourceLocation } from '../../results/schemas/proveReport.ts';
 import type { Translation } from '../../tla/smt/translation.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { behaviourSpec } from '../../tla/spec/behaviourSpec.ts';

@@ -2,8 +2,8 @@
 // fixed by the cfg. Each proof obligation consists of SMT queries that must all be unsatisfiable.
 // They are tried in rounds with increasing resource limits (`rlimit`).
 
-import { formatInteger } from '../../report/text/columns.ts';
-import type { ObligationReport, ProofReport } from '../../report/schemas/proveReport.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
+import type { ObligationReport, ProofReport } from '../../results/schemas/proveReport.ts';
 import type { Obligation, Query } from '../../tla/smt/translation.ts';
 import { proveByImport } from './imports.ts';
 import { attemptsAt, decide, type Attempt, type FoundHints } from './portfolio.ts';

@@ -6,7 +6,7 @@ import { staticLints, type StaticLint } from '../modelCheck/lint/staticLints.ts'
 import type { Lint } from '../modelCheck/checkTypes.ts';
 import { repeatedConstants } from '../modelCheck/warnings.ts';
 import { operandsOf, type Term } from '../../tla/engine/entry/terms.ts';
-import type { ProofReport } from '../../report/schemas/proveReport.ts';
+import type { ProofReport } from '../../results/schemas/proveReport.ts';
 import { requirementsOf } from '../../tla/spec/requirements.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { ProofRequest } from './request.ts';

@@ -2,7 +2,7 @@
 // predicate and invariant are satisfiable, and that some action is enabled. The solver is asked
 // first, because its model also shows that the translation has added no contradiction.
 
-import type { ProofProblem, SatisfiabilityReport } from '../../report/schemas/proveReport.ts';
+import type { ProofProblem, SatisfiabilityReport } from '../../results/schemas/proveReport.ts';
 import type { Satisfiability } from '../../tla/smt/translation.ts';
 import type { ModelCheck } from './counterexample/shortModelCheck.ts';
 import { decide } from './portfolio.ts';

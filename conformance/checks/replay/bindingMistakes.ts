@@ -14,7 +14,7 @@ import { hasSpec } from '../../project/binding/specFreeBinding.ts';
 import { adviceFor } from '../../report/replay/advice.ts';
 import { adapterOf } from './adapter/adapterDriver.ts';
 import { createCaseRunner, probeOf } from './failingCase.ts';
-import type { Failure } from '../../report/replay/failure.ts';
+import type { Failure } from '../../results/replay/failure.ts';
 import { thrownAt, withText } from '../../report/replay/failureText.ts';
 import type { ShardFailure, ShardResult } from './shards/shard.ts';
 import type { ReplayContext } from './strategies.ts';

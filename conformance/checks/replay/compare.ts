@@ -10,7 +10,7 @@
 import type { EdgeLabel, StateGraph } from '../../tla/graph/graph.ts';
 import { callText, labelText } from './coverage.ts';
 import { withAttemptedStep } from './failure.ts';
-import type { FailureKind, FailureReport } from '../../report/replay/failure.ts';
+import type { FailureKind, FailureReport } from '../../results/replay/failure.ts';
 import type { FailureLocator } from './failureLocator.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Collects the failures of a replay, and their exceptions. */
-import type { Failure, FailureKind, FailureReport } from '../../report/replay/failure.ts';
+import type { Failure, FailureKind, FailureReport } from '../../results/replay/failure.ts';
 import { withText } from '../../report/replay/failureText.ts';
 
 export interface FailureCount {

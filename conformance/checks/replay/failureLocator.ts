@@ -21,7 +21,7 @@ import {
   rowDifferences,
   type VariableDifference,
 } from '../../tla/value/rowDifference.ts';
-import type { FailureReport, FailureStep } from '../../report/replay/failure.ts';
+import type { FailureReport, FailureStep } from '../../results/replay/failure.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 
 /**

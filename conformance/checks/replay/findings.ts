@@ -9,7 +9,7 @@ import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts'
 import type { Claim, Findings, Gap, Scope } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import { neverEnabledMessage } from '../../report/text/tlcOutputText.ts';
-import { unnamedAction } from '../../report/replay/failure.ts';
+import { unnamedAction } from '../../results/replay/failure.ts';
 import { capabilitiesOf, type CodeBinding } from './driver.ts';
 import { unreachedGoalAdvice } from './goals.ts';
 import type { Comparison } from './replay.ts';

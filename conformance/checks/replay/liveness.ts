@@ -29,7 +29,7 @@ import { SpecError } from '../../tla/spec/specError.ts';
 import { edgesOf } from './compare.ts';
 import { ignoredLabels, labelText } from './coverage.ts';
 import type { Driver, DriverOptions, Execution } from './driver.ts';
-import type { Failure } from '../../report/replay/failure.ts';
+import type { Failure } from '../../results/replay/failure.ts';
 import { FailureLocator } from './failureLocator.ts';
 import { withText } from '../../report/replay/failureText.ts';
 import { RowReader } from './rows.ts';

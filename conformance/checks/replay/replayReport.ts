@@ -10,7 +10,7 @@
 import { join, relative } from 'node:path';
 import { capabilitiesOf } from './driver.ts';
 import type { BoundCode, BoundModel } from '../../project/config/bindingFiles.ts';
-import type { ReplayFailure, ReplayReport } from '../../report/schemas/replayReport.ts';
+import type { ReplayFailure, ReplayReport } from '../../results/schemas/replayReport.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';

@@ -10,7 +10,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { HistoryEvent } from '../../project/binding/operation.ts';
 import type { ActionCoverage, EdgeCoverage } from './coverage.ts';
 import type { Driver, DriverOptions, PathResult } from './driver.ts';
-import type { Failure } from '../../report/replay/failure.ts';
+import type { Failure } from '../../results/replay/failure.ts';
 import { emptyFailure } from '../../report/replay/failureText.ts';
 import type { Awaitable } from './running/callTimeLimit.ts';
 

@@ -10,7 +10,7 @@ import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 import { argumentTexts } from './coverage.ts';
 import type { Probe } from './driver.ts';
-import type { Failure } from '../../report/replay/failure.ts';
+import type { Failure } from '../../results/replay/failure.ts';
 
 const metadataKey = 'bisim';
 

@@ -5,7 +5,7 @@
  * Invariant: `best` is either the original case or one that has failed in a run.
  */
 import { performance } from 'node:perf_hooks';
-import type { Failure } from '../../report/replay/failure.ts';
+import type { Failure } from '../../results/replay/failure.ts';
 import { withHint } from '../../report/replay/failureText.ts';
 import type { Awaitable } from './running/callTimeLimit.ts';
 

@@ -25,7 +25,7 @@ import { diagnoseRuns } from '../validate/validateTraces.ts';
 import { ValueTable } from '../../tla/value/table.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import { isJavaPresent } from '../../tla/tlc/java.ts';
-import type { Failure } from '../../report/replay/failure.ts';
+import type { Failure } from '../../results/replay/failure.ts';
 
 const explainedFailuresMax = 3;
 

@@ -23,8 +23,8 @@ import { escapeControlCharacters, locationPrefix } from '../../base/errors/diagn
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
-import type { TypesReport } from '../../report/schemas/typesReport.ts';
-import { counted } from '../../report/text/columns.ts';
+import type { TypesReport } from '../../results/schemas/typesReport.ts';
+import { counted } from '../../base/text/quantities.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { hasLegacyHeader, readHeader, stalenessReason } from './staleTypes.ts';

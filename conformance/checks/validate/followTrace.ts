@@ -21,7 +21,7 @@ import { unreadArguments } from '../../project/recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../../project/recording/recording.ts';
 import { joinRemarks } from '../../project/recording/remarks.ts';
 import { holdsStates, traceFormat } from '../../project/recording/traceFormat.ts';
-import { counted } from '../../report/text/columns.ts';
+import { counted } from '../../base/text/quantities.ts';
 import { isLive, makeProgress, type ProgressOptions } from '../../report/text/progress.ts';
 import { detectSpecialEncoding } from '../../base/io/textEncoding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';

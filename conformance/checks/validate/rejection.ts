@@ -7,7 +7,7 @@ import type {
   Rejection,
   VariableDiff,
   ViolatedProperty,
-} from '../../report/schemas/validateReport.ts';
+} from '../../results/schemas/validateReport.ts';
 import type { Requirement } from '../../tla/spec/requirements.ts';
 import { spanLocation, spanOf } from '../../tla/spec/syntax.ts';
 import { argumentTexts, type ResolvedEvent, type TraceRules } from './tracePlan.ts';

@@ -1,6 +1,6 @@
 /** Converts the report on a cluster to the cases and the page that the reporters consume. */
 import type { StepText } from '../../tla/value/stepText.ts';
-import { formatSeconds } from '../text/columns.ts';
+import { formatSeconds } from '../../base/text/quantities.ts';
 import { concludeAgain } from '../../base/verdict/conclude.ts';
 import {
   eventsText,
@@ -12,7 +12,7 @@ import {
 } from '../text/fuzzText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import type { BehaviourView, ReportPage, StepView } from '../views/reportPage.ts';
-import type { FuzzFailure, FuzzReport } from '../schemas/fuzzReport.ts';
+import type { FuzzFailure, FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import { entryTables } from '../views/entryTables.ts';
 import { toStepViews } from '../views/stepView.ts';
 

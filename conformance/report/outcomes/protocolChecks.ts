@@ -3,10 +3,10 @@
  * cluster) and gives each a verdict. The terminal and the HTML page share this, so that they agree.
  */
 import { preventsPass } from '../../base/verdict/conclude.ts';
-import { groupedBy } from '../text/conclusionText.ts';
-import { counted } from '../text/columns.ts';
-import type { CombinationsReport } from '../schemas/combinationsReport.ts';
-import type { HarnessReport, HarnessShare } from '../schemas/harnessReport.ts';
+import { groupedBy } from '../../base/collections/groupBy.ts';
+import { counted } from '../../base/text/quantities.ts';
+import type { CombinationsReport } from '../../results/schemas/combinationsReport.ts';
+import type { HarnessReport, HarnessShare } from '../../results/schemas/harnessReport.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -14,7 +14,7 @@ import type {
   VerifiedCluster,
   VerifiedProof,
   VerifyReport,
-} from '../schemas/verifyReport.ts';
+} from '../../results/schemas/verifyReport.ts';
 import type { Status } from '../views/reportPage.ts';
 import { sharesOf } from './systemRuns.ts';
 

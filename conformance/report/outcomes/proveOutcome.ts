@@ -1,10 +1,10 @@
 /** Converts the result of `bisim prove` to the outcome that every reporter consumes. */
 import { basename } from 'node:path';
-import { formatSeconds } from '../text/columns.ts';
+import { formatSeconds } from '../../base/text/quantities.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
-import { proofFindings, type ProofContext } from './proofFindings.ts';
+import { proofFindings, type ProofContext } from '../../checks/prove/proofFindings.ts';
 import {
   failedObligations,
   failureText,
@@ -22,8 +22,12 @@ import {
   type SourceAt,
 } from '../text/proofText.ts';
 import type { BehaviourView } from '../views/reportPage.ts';
-import type { ObligationReport, ProofReport, ProveReport } from '../schemas/proveReport.ts';
-import type { FailureOrigin } from './failureOrigin.ts';
+import type {
+  ObligationReport,
+  ProofReport,
+  ProveReport,
+} from '../../results/schemas/proveReport.ts';
+import type { FailureOrigin } from '../../results/failureOrigin.ts';
 
 const caseVerdicts = {
   proved: 'passed',

@@ -3,10 +3,10 @@
  * case for each item that was checked, and the sections of the HTML page.
  */
 import { combinationsSummary, combinationsWarnings } from '../text/combinationsText.ts';
-import type { CombinationsReport } from '../schemas/combinationsReport.ts';
+import type { CombinationsReport } from '../../results/schemas/combinationsReport.ts';
 import { fuzzCase } from './fuzzOutcome.ts';
 import { countsSummary, runsSummary } from '../text/harnessText.ts';
-import type { HarnessReport } from '../schemas/harnessReport.ts';
+import type { HarnessReport } from '../../results/schemas/harnessReport.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import { allChecks } from './protocolChecks.ts';
 import { unusedAcceptanceText, verifyText, type PageOptions } from '../text/verifyText.ts';
@@ -18,7 +18,7 @@ import type {
   MutantReport,
   VerifiedProof,
   VerifyReport,
-} from '../schemas/verifyReport.ts';
+} from '../../results/schemas/verifyReport.ts';
 import { otherThanGaps } from '../text/tlcOutputText.ts';
 import { verifyOnlyCommand } from '../text/verifyOnly.ts';
 import { verifyPage } from '../views/verifyPage.ts';

@@ -3,8 +3,8 @@
  * how to correct the binding. The advice is part of the failure's text, which every report shows.
  */
 import type { TypeMismatch, ValueType } from '../../tla/value/typeMismatch.ts';
-import type { ReplayFailure } from '../schemas/replayReport.ts';
-import type { FailureReport } from './failure.ts';
+import type { ReplayFailure } from '../../results/schemas/replayReport.ts';
+import type { FailureReport } from '../../results/replay/failure.ts';
 
 const setRefines = "set `refines: true` in the binding (or in an adapter's greeting)";
 const outsideState =

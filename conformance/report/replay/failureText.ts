@@ -1,11 +1,12 @@
 /** Formats a replay failure (a mismatch between code and model) as plain text. */
 import { shorten } from '../../base/text/shorten.ts';
-import { formatColumns, listOf } from '../text/columns.ts';
+import { formatColumns } from '../text/columns.ts';
+import { listOf } from '../../base/text/quantities.ts';
 import { scheduleLines } from '../text/scheduleText.ts';
 import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import { afterInitialState } from '../viewer/diagramLayout.ts';
 import { adviceFor } from './advice.ts';
-import type { Failure, FailureReport, FailureStep } from './failure.ts';
+import type { Failure, FailureReport, FailureStep } from '../../results/replay/failure.ts';
 
 const lineMax = 160;
 const changesShownMax = 20;

@@ -3,10 +3,10 @@
  * model diverge, and the diverging step with the result on each side.
  */
 import type { BehaviourView, StepView } from '../views/reportPage.ts';
-import type { ReplayReport } from '../schemas/replayReport.ts';
+import type { ReplayReport } from '../../results/schemas/replayReport.ts';
 import { toStepViews } from '../views/stepView.ts';
 import type { GivenStep } from '../../tla/value/stepText.ts';
-import { extraInitialState, type Failure } from './failure.ts';
+import { extraInitialState, type Failure } from '../../results/replay/failure.ts';
 
 /** A failure as replay returns it, or as it appears in the JSON report. */
 type FailedReplay = Failure | Omit<ReplayReport['failures'][number], 'repeat'>;

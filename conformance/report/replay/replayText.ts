@@ -1,14 +1,15 @@
 /** Formats the report of a replay as text. */
-import type { ReplayReport } from '../schemas/replayReport.ts';
-import { counted, formatColumns, formatInteger, formatSeconds } from '../text/columns.ts';
+import type { ReplayReport } from '../../results/schemas/replayReport.ts';
+import { formatColumns } from '../text/columns.ts';
+import { counted, formatInteger, formatSeconds } from '../../base/text/quantities.ts';
 import { caveatFor } from '../text/conclusionText.ts';
 import type { Ending } from '../outcomes/outcome.ts';
 import { actionRemark, guidedLines } from '../text/guidedText.ts';
 import { scheduleCoverageLine } from '../text/scheduleText.ts';
 import { warningText } from '../text/tlcOutputText.ts';
 import { nextStepFor } from './advice.ts';
-import { groupByCause } from './causes.ts';
-import { unnamedAction } from './failure.ts';
+import { groupByCause } from '../../results/replay/causes.ts';
+import { unnamedAction } from '../../results/replay/failure.ts';
 
 const uncoveredPrintedMax = 10;
 

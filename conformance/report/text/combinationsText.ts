@@ -5,12 +5,13 @@
  * searched. The "narrowest" model uses the first alternative of each constant.
  */
 import { gap, type Gap } from '../../base/verdict/findings.ts';
-import { formatColumns, formatInteger } from './columns.ts';
+import { formatColumns } from './columns.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
 import type {
   CombinationsReport,
   GeneratedModel,
   TupleCoverage,
-} from '../schemas/combinationsReport.ts';
+} from '../../results/schemas/combinationsReport.ts';
 import { isSearchedWithout, symmetryText } from './symmetryText.ts';
 
 const tuplesShownMax = 20;

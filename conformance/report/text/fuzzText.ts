@@ -1,12 +1,13 @@
 /** Formats the report of `bisim fuzz` for the terminal. */
 import { shorten } from '../../base/text/shorten.ts';
-import { counted, formatColumns, formatInteger, formatSeconds } from './columns.ts';
+import { formatColumns } from './columns.ts';
+import { counted, formatInteger, formatSeconds } from '../../base/text/quantities.ts';
 import { caveatFor } from './conclusionText.ts';
 import type { Ending } from '../outcomes/outcome.ts';
 import { falseConjunctLines } from './conjunctText.ts';
 import { entryTables, type EntryTable } from '../views/entryTables.ts';
 import { scheduleLines } from './scheduleText.ts';
-import type { FuzzFailure, FuzzReport } from '../schemas/fuzzReport.ts';
+import type { FuzzFailure, FuzzReport } from '../../results/schemas/fuzzReport.ts';
 
 const viewLengthMax = 600;
 /** One event may change many fields, and the decisive one may come last. */

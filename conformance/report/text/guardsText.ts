@@ -1,7 +1,7 @@
 /** Formats the guards that forbid no step of the replayed models. */
-import type { GuardsReport } from '../schemas/verifyReport.ts';
-import { listOf } from './columns.ts';
-import { groupedBy } from './conclusionText.ts';
+import type { GuardsReport } from '../../results/schemas/verifyReport.ts';
+import { listOf } from '../../base/text/quantities.ts';
+import { groupedBy } from '../../base/collections/groupBy.ts';
 
 const guardsShownMax = 10;
 const modelsShownMax = 3;

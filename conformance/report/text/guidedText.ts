@@ -2,8 +2,9 @@
  * Formats the coverage of guided walks, which test code on sampled paths through a model too large
  * to enumerate. The text always states that the walks are not exhaustive.
  */
-import { formatColumns, formatInteger } from './columns.ts';
-import type { GuidedCoverage } from '../schemas/guidedCoverage.ts';
+import { formatColumns } from './columns.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
+import type { GuidedCoverage } from '../../results/schemas/guidedCoverage.ts';
 
 const gapsShownMax = 10;
 

@@ -4,8 +4,8 @@
  * behaviour is "followed" if the system took all its steps; otherwise the first other step is its
  * "deviation".
  */
-import { formatInteger } from './columns.ts';
-import type { HarnessReport } from '../schemas/harnessReport.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
+import type { HarnessReport } from '../../results/schemas/harnessReport.ts';
 
 export function runsSummary({ tours, counterexamples, seeds }: HarnessReport): string {
   const parts = [

@@ -4,7 +4,7 @@ import { printable } from '../../base/text/printable.ts';
 import { preventsPass } from '../../base/verdict/conclude.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
-import { counted, listOf } from './columns.ts';
+import { counted, listOf } from '../../base/text/quantities.ts';
 
 /** A trace or a history. */
 export interface CheckedInput {

@@ -1,7 +1,9 @@
 /** The text of a report of `bisim mutate`. */
-import type { MutantRow, MutateReport } from '../schemas/mutateReport.ts';
-import { counted, formatColumns, listOf } from './columns.ts';
-import { caveatFor, groupedBy } from './conclusionText.ts';
+import type { MutantRow, MutateReport } from '../../results/schemas/mutateReport.ts';
+import { formatColumns } from './columns.ts';
+import { counted, listOf } from '../../base/text/quantities.ts';
+import { caveatFor } from './conclusionText.ts';
+import { groupedBy } from '../../base/collections/groupBy.ts';
 import type { Ending } from '../outcomes/outcome.ts';
 import { mutateGaps } from '../../base/verdict/gaps/mutate.ts';
 

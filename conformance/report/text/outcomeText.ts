@@ -9,7 +9,7 @@
 import { isOpen } from '../../base/verdict/conclude.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { Outcome } from '../outcomes/outcome.ts';
-import { counted } from './columns.ts';
+import { counted } from '../../base/text/quantities.ts';
 import { briefConclusionText, conclusionText } from './conclusionText.ts';
 import { terminalText } from './terminalText.ts';
 

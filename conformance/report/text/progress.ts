@@ -4,7 +4,7 @@
  * Invariant: Control characters are written only to a terminal, and colour is used only if NO_COLOR
  * is unset.
  */
-import { formatInteger } from './columns.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
 import { openLiveArea, type ProgressSink } from './liveArea.ts';
 import { taskListLines, type RunningTask } from './taskList.ts';
 import { terminalText } from './terminalText.ts';

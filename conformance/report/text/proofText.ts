@@ -4,10 +4,11 @@
  */
 import type { NamedArgument } from '../../tla/value/stepText.ts';
 import { behaviourText } from './behaviourText.ts';
-import { counted, formatColumns, formatInteger, formatSeconds } from './columns.ts';
+import { formatColumns } from './columns.ts';
+import { counted, formatInteger, formatSeconds } from '../../base/text/quantities.ts';
 import { detailLines, type Diagnostic } from '../../base/errors/diagnostic.ts';
 import type { Ending, ReportCase } from '../outcomes/outcome.ts';
-import { fixedValue, vacuityGaps } from '../outcomes/proofFindings.ts';
+import { fixedValue, vacuityGaps } from '../../checks/prove/proofFindings.ts';
 import type { BehaviourView } from '../views/reportPage.ts';
 import type {
   ObligationReport,
@@ -16,8 +17,8 @@ import type {
   ProofReport,
   ProveReport,
   SourceLocation,
-} from '../schemas/proveReport.ts';
-import type { Suggestion } from '../schemas/suggestion.ts';
+} from '../../results/schemas/proveReport.ts';
+import type { Suggestion } from '../../results/schemas/suggestion.ts';
 import { toStepViews } from '../views/stepView.ts';
 
 const maxCounterexamples = 3;

@@ -10,7 +10,7 @@ import type {
   Rejection,
   ValidateReport,
   VariableDiff,
-} from '../schemas/validateReport.ts';
+} from '../../results/schemas/validateReport.ts';
 import { witnessText } from './conjunctText.ts';
 import type { Place } from './inputsText.ts';
 

@@ -1,7 +1,7 @@
 /** Words what a search within a budget reached. */
 import { shellWord } from '../../base/text/shellWord.ts';
-import type { Sample, VerifiedSample } from '../schemas/sample.ts';
-import { counted, formatInteger } from './columns.ts';
+import type { Sample, VerifiedSample } from '../../results/schemas/sample.ts';
+import { counted, formatInteger } from '../../base/text/quantities.ts';
 
 export function sampleSummary(sample: Sample & Partial<VerifiedSample>): string {
   const { steps, states, depth, actions, seeds = 1, paths = 0, mutants = [] } = sample;

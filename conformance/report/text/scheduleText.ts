@@ -2,8 +2,8 @@
 import { isWithin } from '../../base/runtime/scheduler.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { columnCount, scheduleLayout } from '../viewer/diagramLayout.ts';
-import { counted, formatInteger } from './columns.ts';
-import type { ScheduleCoverage, ScheduleReport } from '../schemas/schedule.ts';
+import { counted, formatInteger } from '../../base/text/quantities.ts';
+import type { ScheduleCoverage, ScheduleReport } from '../../results/schemas/schedule.ts';
 
 type ScheduleEvent = ScheduleReport['events'][number];
 

@@ -1,8 +1,8 @@
 // Describes whether a result comes from TLC alone, or is confirmed by a second opinion from the
 // engine.
 
-import { formatInteger } from './columns.ts';
-import type { SecondOpinion } from '../schemas/secondOpinion.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
+import type { SecondOpinion } from '../../results/schemas/secondOpinion.ts';
 
 const comparisons = {
   verdict: 'the same verdict',

@@ -1,5 +1,5 @@
 /** Lays out the running tasks of a command and how much is left, for a terminal. */
-import { counted, formatInteger } from './columns.ts';
+import { counted, formatInteger } from '../../base/text/quantities.ts';
 
 export interface RunningTask {
   readonly name: string;

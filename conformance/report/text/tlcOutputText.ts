@@ -1,6 +1,6 @@
 /** Formats the output of a TLC run other than its result, in the same way for every command. */
 import type { Gap } from '../../base/verdict/findings.ts';
-import { formatInteger } from './columns.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
 
 const defaultLinesMax = 40;
 

@@ -1,6 +1,7 @@
 /** Describes how far an unfinished search came, and which variables make the model large. */
 import type { StateProfile, VariableGrowth } from '../../tla/tlc/result.ts';
-import { formatColumns, formatInteger } from './columns.ts';
+import { formatColumns } from './columns.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
 
 const rowsMax = 10;
 const namedVariablesMax = 5;

@@ -5,9 +5,13 @@
 import type { Claim } from '../../base/verdict/findings.ts';
 import type { Ending } from '../outcomes/outcome.ts';
 import { allChecks, type Checks } from '../outcomes/protocolChecks.ts';
-import type { ModelReport, MutantReport, VerifyReport } from '../schemas/verifyReport.ts';
-import { listOf } from './columns.ts';
-import { groupedBy } from './conclusionText.ts';
+import type {
+  ModelReport,
+  MutantReport,
+  VerifyReport,
+} from '../../results/schemas/verifyReport.ts';
+import { listOf } from '../../base/text/quantities.ts';
+import { groupedBy } from '../../base/collections/groupBy.ts';
 import { fuzzProblems } from './fuzzText.ts';
 import { proofProblem } from './proofText.ts';
 import { verifyOnlyCommand } from './verifyOnly.ts';

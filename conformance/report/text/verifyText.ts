@@ -1,12 +1,14 @@
 /** The text that `bisim verify` prints: its failures, what it checked, and what it left out. */
 import type { Ending } from '../outcomes/outcome.ts';
-import { counted, formatColumns, formatInteger, formatSeconds, listOf } from './columns.ts';
+import { formatColumns } from './columns.ts';
+import { counted, formatInteger, formatSeconds, listOf } from '../../base/text/quantities.ts';
 import {
   combinationsDetails,
   combinationsSummary,
   combinationsWarnings,
 } from './combinationsText.ts';
-import { caveatFor, groupedBy } from './conclusionText.ts';
+import { caveatFor } from './conclusionText.ts';
+import { groupedBy } from '../../base/collections/groupBy.ts';
 import { fuzzWork } from './fuzzText.ts';
 import { countsSummary, deviationText, runsSummary } from './harnessText.ts';
 import {
@@ -20,7 +22,11 @@ import {
   titleOf,
   unselectedChecks,
 } from '../outcomes/protocolChecks.ts';
-import type { ModelReport, MutantReport, VerifyReport } from '../schemas/verifyReport.ts';
+import type {
+  ModelReport,
+  MutantReport,
+  VerifyReport,
+} from '../../results/schemas/verifyReport.ts';
 import type { Fact } from '../views/reportPage.ts';
 import { protocolFacts, sum } from '../views/verifyPage.ts';
 import { neverEnabledMessage, otherThanGaps, warningText } from './tlcOutputText.ts';

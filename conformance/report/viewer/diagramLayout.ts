@@ -2,7 +2,7 @@
  * The layout of a space-time diagram: time runs downwards with a row per event, each process or call
  * has a lane (a vertical line), and each message an arrow. Pages and the terminal draw it.
  */
-import type { ScheduleReport } from '../schemas/schedule.ts';
+import type { ScheduleReport } from '../../results/schemas/schedule.ts';
 import type { StepView } from '../views/reportPage.ts';
 
 export type TraceStep = Omit<StepView, 'state'> & { readonly problem?: string | undefined };

@@ -6,7 +6,7 @@
  */
 import type { VNode } from 'preact';
 import { shorten } from '../../base/text/shorten.ts';
-import type { ScheduleReport } from '../schemas/schedule.ts';
+import type { ScheduleReport } from '../../results/schemas/schedule.ts';
 import { colourOf, Diagram, gridColumn } from './diagram.tsx';
 import { columnCount, scheduleLayout } from './diagramLayout.ts';
 

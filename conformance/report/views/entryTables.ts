@@ -1,7 +1,7 @@
 /** Aligns the logs in a cluster's last views by index, and marks the entries that differ. */
 import { isObject } from '../../base/collections/isObject.ts';
 import { shorten } from '../../base/text/shorten.ts';
-import type { FuzzFailure } from '../schemas/fuzzReport.ts';
+import type { FuzzFailure } from '../../results/schemas/fuzzReport.ts';
 
 export interface EntryTable {
   /** The field of the views, and how to read its cells. */

@@ -8,13 +8,13 @@ import type { LogRejection, QuotedConjunct } from '../../tla/value/conjunct.ts';
 import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import type { GivenStep, StepText } from '../../tla/value/stepText.ts';
 import type { ReportVerdict } from '../outcomes/outcome.ts';
-import type { CombinationsReport } from '../schemas/combinationsReport.ts';
-import type { FuzzReport } from '../schemas/fuzzReport.ts';
-import type { HarnessReport } from '../schemas/harnessReport.ts';
-import type { ProofReport } from '../schemas/proveReport.ts';
-import type { ScheduleReport } from '../schemas/schedule.ts';
-import type { FalseGuard } from '../schemas/validateReport.ts';
-import type { FailureOrigin } from '../outcomes/failureOrigin.ts';
+import type { CombinationsReport } from '../../results/schemas/combinationsReport.ts';
+import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
+import type { HarnessReport } from '../../results/schemas/harnessReport.ts';
+import type { ProofReport } from '../../results/schemas/proveReport.ts';
+import type { ScheduleReport } from '../../results/schemas/schedule.ts';
+import type { FalseGuard } from '../../results/schemas/validateReport.ts';
+import type { FailureOrigin } from '../../results/failureOrigin.ts';
 
 export type Fact = readonly [label: string, value: string];
 

@@ -6,7 +6,7 @@
  * - A figure counts as exhaustive only if its search was completed.
  * - A protocol is "ok" only if none of the run's problems can concern it.
  */
-import { counted, formatInteger, formatSeconds } from '../text/columns.ts';
+import { counted, formatInteger, formatSeconds } from '../../base/text/quantities.ts';
 import { eventsText, fuzzWork } from '../text/fuzzText.ts';
 import { reachedGoalsText } from '../text/goalText.ts';
 import { guidedSummary } from '../text/guidedText.ts';
@@ -39,7 +39,7 @@ import type {
 } from './reportPage.ts';
 import { failuresByCause } from '../text/verifyFailures.ts';
 import { scheduleFacts } from '../text/scheduleText.ts';
-import type { ModelReport, OmittedTier, VerifyReport } from '../schemas/verifyReport.ts';
+import type { ModelReport, OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
 
 /** The most names that the overview lists in one place. */
 const namesMax = 3;

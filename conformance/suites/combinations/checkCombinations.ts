@@ -9,13 +9,13 @@ import type { DeclaredCombinations } from '../../project/config/declaredCombinat
 import type { Model } from '../../project/config/project.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { behaviourText } from '../../report/text/behaviourText.ts';
-import { formatInteger } from '../../report/text/columns.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
 import type { BehaviourView } from '../../report/views/reportPage.ts';
 import type {
   CombinationsReport,
   GeneratedModel,
   TupleCoverage,
-} from '../../report/schemas/combinationsReport.ts';
+} from '../../results/schemas/combinationsReport.ts';
 import { Cache, cacheKey } from '../../base/cache/cache.ts';
 import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';

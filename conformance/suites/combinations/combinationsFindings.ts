@@ -1,9 +1,9 @@
 /** The claims and gaps of a `combinations` entry: its cfg's properties, in the generated models. */
 import { propertyNames } from '../../checks/modelCheck/modelFindings.ts';
 import { gapsAmong } from '../../checks/modelCheck/warnings.ts';
-import { formatInteger } from '../../report/text/columns.ts';
+import { formatInteger } from '../../base/text/quantities.ts';
 import { combinationsCaveats } from '../../report/text/combinationsText.ts';
-import type { CombinationsReport } from '../../report/schemas/combinationsReport.ts';
+import type { CombinationsReport } from '../../results/schemas/combinationsReport.ts';
 import type { Cfg } from '../../tla/spec/cfg.ts';
 import { gap, withSubject, type Claim, type Findings } from '../../base/verdict/findings.ts';
 

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { checkModel } from '../../checks/modelCheck/checkModel.ts';
 import type { ModelResult } from '../../checks/modelCheck/checkTypes.ts';
-import type { GeneratedModel } from '../../report/schemas/combinationsReport.ts';
+import type { GeneratedModel } from '../../results/schemas/combinationsReport.ts';
 import { toBehaviourView } from '../../report/views/behaviourView.ts';
 import type { BehaviourView } from '../../report/views/reportPage.ts';
 import type { Limits } from '../../tla/engine/entry/programs.ts';

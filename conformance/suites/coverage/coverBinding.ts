@@ -20,7 +20,7 @@ import { readHead } from '../../base/io/readHead.ts';
 import { EdgeCoverage, labelText } from '../../checks/replay/coverage.ts';
 import { modelValuesIn, readTraceFiles } from '../../checks/replay/modelTraces.ts';
 import { replayBinding, type ReplayBindingOptions } from '../../checks/replay/replayBinding.ts';
-import type { CoveredBinding } from '../../report/schemas/coverageReport.ts';
+import type { CoveredBinding } from '../../results/schemas/coverageReport.ts';
 import { defaultLimits } from '../../base/limits/limits.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import { GraphSystem } from '../../tla/transitions/graphSystem.ts';

@@ -8,7 +8,7 @@ import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
 import { deviationText } from '../../report/text/harnessText.ts';
 import { sampleHistory, violationView } from '../../checks/linearize/historyView.ts';
 import type { HistorySample, HistoryView } from '../../report/views/reportPage.ts';
-import type { HarnessReport, HarnessShare } from '../../report/schemas/harnessReport.ts';
+import type { HarnessReport, HarnessShare } from '../../results/schemas/harnessReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import {

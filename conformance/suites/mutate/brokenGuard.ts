@@ -8,8 +8,8 @@
 
 import { exactly, isSame, parseValue, shouldFallBackToTlc } from '../../tla/engine/entry/values.ts';
 import type { ModelSource } from '../../tla/engine/entry/programs.ts';
-import type { FailureReport } from '../../report/replay/failure.ts';
-import type { Breach } from '../../report/schemas/verifyReport.ts';
+import type { FailureReport } from '../../results/replay/failure.ts';
+import type { Breach } from '../../results/schemas/verifyReport.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
 import { readSpecBehaviour } from '../../tla/spec/declarations.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';

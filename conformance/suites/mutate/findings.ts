@@ -1,7 +1,7 @@
 /** The claims and gaps of mutation testing. Each mutant claims that some check detects it. */
 import { relative, resolve } from 'node:path';
 import { mutantDiffText } from '../../report/text/mutateText.ts';
-import type { MutantRow } from '../../report/schemas/mutateReport.ts';
+import type { MutantRow } from '../../results/schemas/mutateReport.ts';
 import {
   gap,
   withSubject,

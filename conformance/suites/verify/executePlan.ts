@@ -7,7 +7,7 @@
 import { join } from 'node:path';
 import type { Project } from '../../project/config/project.ts';
 import { writeCounts } from '../../project/config/writeCounts.ts';
-import type { TaskTime } from '../../report/schemas/verifyReport.ts';
+import type { TaskTime } from '../../results/schemas/verifyReport.ts';
 import { namesOf, secondsSince, type Execution, type TimedResult } from './execution.ts';
 import { openPool } from './pool.ts';
 import { judgeRunCode } from './runFindings.ts';

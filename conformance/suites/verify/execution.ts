@@ -1,6 +1,6 @@
 /** What the main thread's side of every task shares while a plan is executed. */
 import type { RunContext } from '../../project/tasks/runContext.ts';
-import type { TaskTime } from '../../report/schemas/verifyReport.ts';
+import type { TaskTime } from '../../results/schemas/verifyReport.ts';
 import type { TaskPool } from './pool.ts';
 import type { Scheduled, Scheduler } from './schedule.ts';
 import type { Task, TaskResult } from './task.ts';

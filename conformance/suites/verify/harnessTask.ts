@@ -2,7 +2,7 @@
  * Runs a harness as a task of `verify`. The task itself only waits, in the main thread. Each of its
  * steps is a job of the scheduler, so that its runs share the threads with other tasks.
  */
-import type { TaskTime } from '../../report/schemas/verifyReport.ts';
+import type { TaskTime } from '../../results/schemas/verifyReport.ts';
 import { runsSummary } from '../../report/text/harnessText.ts';
 import type { PlannedRuns } from '../harness/behaviours.ts';
 import { runHarness, type HarnessHost, type HarnessStep } from '../harness/runHarness.ts';

@@ -19,7 +19,7 @@ import {
 import { recordedStatesMax } from '../../checks/modelCheck/recordedGraph.ts';
 import type { Model, Project } from '../../project/config/project.ts';
 import type { RunContext } from '../../project/tasks/runContext.ts';
-import type { GuardsReport } from '../../report/schemas/verifyReport.ts';
+import type { GuardsReport } from '../../results/schemas/verifyReport.ts';
 import { idleGuardText } from '../../report/text/guardsText.ts';
 import { significantLines } from '../../tla/modules/significantText.ts';
 import {

@@ -9,7 +9,7 @@ import {
 } from '../../checks/modelCheck/modelGraph.ts';
 import { loadGuidedModel } from '../../checks/replay/guided/guidedModel.ts';
 import { loadSteppedModel } from '../../checks/replay/guided/steppedModel.ts';
-import { groupedBy } from '../../report/text/conclusionText.ts';
+import { groupedBy } from '../../base/collections/groupBy.ts';
 import { graphStateReader } from '../../tla/engine/entry/values.ts';
 import { isOnBound } from '../../tla/graph/boundedLeaves.ts';
 import { writtenSpan } from '../../tla/modules/origin.ts';

@@ -16,7 +16,7 @@ import { basename, dirname, join, relative } from 'node:path';
 import { Cache } from '../../base/cache/cache.ts';
 import { drawnStatesMax, toGraphView } from '../../report/views/graphView.ts';
 import type { ReportAttachments } from '../../report/views/reportPage.ts';
-import type { ModelReport } from '../../report/schemas/verifyReport.ts';
+import type { ModelReport } from '../../results/schemas/verifyReport.ts';
 import { verifyOnlyCommand } from '../../report/text/verifyOnly.ts';
 import { readCfg } from '../../tla/spec/cfg.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
@@ -55,7 +55,7 @@ import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { judgeWithCache } from '../mutate/judge/verdict.ts';
 import { guardsOfModel } from './idleGuards.ts';
 import { constraintText } from '../../checks/modelCheck/warnings.ts';
-import { counted, formatInteger } from '../../report/text/columns.ts';
+import { counted, formatInteger } from '../../base/text/quantities.ts';
 import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {

@@ -1,7 +1,7 @@
 /** Describes the tiers that a run of `verify` leaves out. */
 import { includesTier, tiers, type Tier } from '../../base/limits/tiers.ts';
 import type { Project } from '../../project/config/project.ts';
-import type { OmittedTier } from '../../report/schemas/verifyReport.ts';
+import type { OmittedTier } from '../../results/schemas/verifyReport.ts';
 import type { Scheduled } from './schedule.ts';
 import {
   hasFirstTierModel,

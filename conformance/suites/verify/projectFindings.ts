@@ -7,10 +7,10 @@ import type { Model, Project, SpecDirectory } from '../../project/config/project
 import { hasBinding } from '../../project/config/bindModels.ts';
 import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
 import { unusedSiblingBindings } from '../../project/config/siblingBindings.ts';
-import { counted } from '../../report/text/columns.ts';
-import { groupedBy } from '../../report/text/conclusionText.ts';
+import { counted } from '../../base/text/quantities.ts';
+import { groupedBy } from '../../base/collections/groupBy.ts';
 import { omittedChecksText } from '../../report/outcomes/protocolChecks.ts';
-import type { ModelReport, OmittedTier, VerifyReport } from '../../report/schemas/verifyReport.ts';
+import type { ModelReport, OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { includesModule, specClosure, type SpecClosure } from '../../tla/modules/specClosure.ts';
 import { gap, mergeFindings, type Findings, type Gap } from '../../base/verdict/findings.ts';

@@ -17,7 +17,7 @@ import type {
   OmittedTier,
   OtherProblem,
   VerifyReport,
-} from '../../report/schemas/verifyReport.ts';
+} from '../../results/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude, verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { gap, mergeFindings, type Claim, type Findings } from '../../base/verdict/findings.ts';

@@ -12,7 +12,7 @@ import type {
   Mutant,
   Project,
 } from '../../project/config/project.ts';
-import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
+import type { VerifyReport } from '../../results/schemas/verifyReport.ts';
 import { estimateSeconds } from './estimates.ts';
 import { namesInShard, type ShardedCheck } from './shards.ts';
 

@@ -4,7 +4,7 @@ import { isWarningOf, neverEnabledMessage } from '../../report/text/tlcOutputTex
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import { applyControlVerdicts } from '../mutate/judge/verdict.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
-import type { ModelReport, OmittedTier, VerifyReport } from '../../report/schemas/verifyReport.ts';
+import type { ModelReport, OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
 import { sum } from '../../report/views/verifyPage.ts';
 import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';
 import type { Gap } from '../../base/verdict/findings.ts';

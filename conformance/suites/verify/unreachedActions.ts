@@ -5,7 +5,7 @@
 import { basename } from 'node:path';
 import type { Model, Project } from '../../project/config/project.ts';
 import { neverEnabledMessage } from '../../report/text/tlcOutputText.ts';
-import type { ModelReport } from '../../report/schemas/verifyReport.ts';
+import type { ModelReport } from '../../results/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 
 export interface UnreachedAction {

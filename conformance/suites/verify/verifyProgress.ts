@@ -5,8 +5,8 @@ import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { Project } from '../../project/config/project.ts';
 import { checksOf, plainVerdict, verdictWord } from '../../report/outcomes/protocolChecks.ts';
-import type { OmittedTier } from '../../report/schemas/verifyReport.ts';
-import { formatSeconds } from '../../report/text/columns.ts';
+import type { OmittedTier } from '../../results/schemas/verifyReport.ts';
+import { formatSeconds } from '../../base/text/quantities.ts';
 import {
   makeProgress,
   type ProgressOptions,

@@ -4,8 +4,9 @@
 import { dirname, resolve } from 'node:path';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { bindingFiles } from '../../project/config/bindingFiles.ts';
-import type { CoverageReport, CoveredBinding } from '../../report/schemas/coverageReport.ts';
-import { formatColumns, formatInteger, listOf } from '../../report/text/columns.ts';
+import type { CoverageReport, CoveredBinding } from '../../results/schemas/coverageReport.ts';
+import { formatColumns } from '../../report/text/columns.ts';
+import { formatInteger, listOf } from '../../base/text/quantities.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { caveatFor } from '../../report/text/conclusionText.ts';
 import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';

@@ -16,11 +16,11 @@ import { specClosure } from '../../tla/modules/specClosure.ts';
 import { holdsStates, traceFormat } from '../../project/recording/traceFormat.ts';
 import { inputsSummary, inputsText, quotedLines } from '../../report/text/inputsText.ts';
 import type { CheckedInput, Place } from '../../report/text/inputsText.ts';
-import { counted } from '../../report/text/columns.ts';
+import { counted } from '../../base/text/quantities.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
 import type { ReportPage, BehaviourView, StepView } from '../../report/views/reportPage.ts';
-import type { Rejection, ValidateReport } from '../../report/schemas/validateReport.ts';
+import type { Rejection, ValidateReport } from '../../results/schemas/validateReport.ts';
 import { createFollowProgress, followTrace } from '../../checks/validate/followTrace.ts';
 import { rejectionAdvice, rejectionLine, rejectionLines } from '../../report/text/rejectionText.ts';
 import { coverageLines } from '../../report/text/rejectionText.ts';
@@ -31,7 +31,7 @@ import {
   type ValidateOptions,
   type ValidateOutcome,
 } from '../../checks/validate/validateTraces.ts';
-import { originOf, type FailureOrigin } from '../../report/outcomes/failureOrigin.ts';
+import { originOf, type FailureOrigin } from '../../results/failureOrigin.ts';
 import { rejectedSteps } from '../../checks/validate/rejectedRun.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import type { ValidateFlags } from './validate.ts';

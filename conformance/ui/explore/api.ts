@@ -3,7 +3,7 @@
 // implements it locally. All data is JSON, and values are TLA+ text.
 
 import type { StepView } from '../../report/views/reportPage.ts';
-import type { ScheduleReport } from '../../report/schemas/schedule.ts';
+import type { ScheduleReport } from '../../results/schemas/schedule.ts';
 import type { Span } from '../../tla/spec/syntax.ts';
 import type { Conjunct } from '../../tla/value/conjunct.ts';
 import type { StateText } from '../../tla/value/stepText.ts';

@@ -1,5 +1,6 @@
 /** Writes the coverage of the code as an LCOV tracefile. A count is 1 for anything that ran. */
-import { groupedBy, type Concluded } from '../../report/text/conclusionText.ts';
+import { type Concluded } from '../../report/text/conclusionText.ts';
+import { groupedBy } from '../../base/collections/groupBy.ts';
 
 export function formatLcov({ code }: Concluded): string {
   const records = groupedBy(code?.blocks ?? [], ({ file }) => file).flatMap((blocks) => {

@@ -99,7 +99,7 @@ export async function printOutcome(
   const save = async ({ kind, file }: Reporter): Promise<void> => {
     if (file === undefined) return;
     const content = kind === 'text' ? data || textFor() : await format(kind);
-    (await import('../../report/reportFile.ts')).writeReport(file, content);
+    (await import('../../base/io/reportFile.ts')).writeReport(file, content);
   };
   try {
     for (const each of reporters) if (!endsWithExitCode(each)) await save(each).catch(onWriteError);
@@ -128,7 +128,7 @@ async function reportToGithubActions(
   const summary = environment['GITHUB_STEP_SUMMARY'] ?? '';
   if (summary === '' || (!inActions && !isRequested)) return;
   const { githubSummary } = await import('./github.ts');
-  const { appendReport } = await import('../../report/reportFile.ts');
+  const { appendReport } = await import('../../base/io/reportFile.ts');
   appendReport(summary, githubSummary(outcome));
 }
 

@@ -7,7 +7,7 @@ import {
   type ClusterSource,
   type FuzzClusterOptions,
 } from '../../checks/fuzz/fuzzCluster.ts';
-import type { FuzzReport } from '../../report/schemas/fuzzReport.ts';
+import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import { assertOk } from '../library/assertOk.ts';
 import { requireAwait } from './requireAwait.ts';
 import { testFile } from './testFile.ts';

@@ -18,7 +18,7 @@ import {
   scheduleExtension,
 } from '../../checks/replay/schedules/savedSchedule.ts';
 import { replaySettings } from '../../checks/replay/shards/shard.ts';
-import type { SavedSchedule } from '../../report/schemas/schedule.ts';
+import type { SavedSchedule } from '../../results/schemas/schedule.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { replayReportSchema } from '../../../conformance/report/schemas/replayReport.ts';
+import { replayReportSchema } from '../../../conformance/results/schemas/replayReport.ts';
 import { runInProcess } from '../../toolkit/runInProcess.ts';
 import { hasJava, testJar } from '../../toolkit/tlcPresent.ts';
 import { hasToolchain } from '../../toolkit/toolchains.ts';

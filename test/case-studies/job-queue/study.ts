@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import type { ReplayBindingOptions } from '../../../conformance/index.ts';
 import type * as BindingFiles from '../../../conformance/project/config/bindingFiles.ts';
 import type * as ReplayBinding from '../../../conformance/checks/replay/replayBinding.ts';
-import type { ReplayReport } from '../../../conformance/report/schemas/replayReport.ts';
+import type { ReplayReport } from '../../../conformance/results/schemas/replayReport.ts';
 
 /**
  * For each file in races/, a pattern for the decisions of its shrunk schedule, so that an unrelated

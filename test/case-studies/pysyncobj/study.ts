@@ -6,7 +6,7 @@ import {
   fuzzReportSchema,
   type FuzzFailure,
   type FuzzReport,
-} from '../../../conformance/report/schemas/fuzzReport.ts';
+} from '../../../conformance/results/schemas/fuzzReport.ts';
 
 type ScheduleEvent = FuzzFailure['schedule']['events'][number];
 

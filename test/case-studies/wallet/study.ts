@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { defineRunningBinding, replayBinding } from '../../../conformance/index.ts';
 import { scratchDatabase } from '../../../conformance/postgres.ts';
-import type { ReplayReport } from '../../../conformance/report/schemas/replayReport.ts';
+import type { ReplayReport } from '../../../conformance/results/schemas/replayReport.ts';
 import { startPostgres, type PostgresServer } from '../../../bench/postgres/server.ts';
 import { Cache, Provider, schema, Wallet, type Bug } from './wallet.ts';
 

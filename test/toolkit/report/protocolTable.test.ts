@@ -11,7 +11,7 @@ import type {
   ModelReport,
   MutantReport,
   VerifyReport,
-} from '../../../conformance/report/schemas/verifyReport.ts';
+} from '../../../conformance/results/schemas/verifyReport.ts';
 import { verifyPage } from '../../../conformance/report/views/verifyPage.ts';
 import { verifyOutcome } from '../../../conformance/report/outcomes/verifyOutcome.ts';
 import { annotationsOf } from '../../../conformance/ui/reporters/annotations.ts';

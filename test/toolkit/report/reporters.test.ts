@@ -12,7 +12,7 @@ import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts
 import { formatJunit } from '../../../conformance/ui/reporters/junit.ts';
 import { formatVerifyReport } from './verifyTerminal.ts';
 import { printOutcome } from '../../../conformance/ui/reporters/reporters.ts';
-import type { VerifyReport } from '../../../conformance/report/schemas/verifyReport.ts';
+import type { VerifyReport } from '../../../conformance/results/schemas/verifyReport.ts';
 import { fullOutcome } from './pages.ts';
 import { anyCodePoint } from '../../anyCodePoint.ts';
 

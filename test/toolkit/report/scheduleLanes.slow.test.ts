@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { scheduleFacts } from '../../../conformance/report/text/scheduleText.ts';
 import { pageShell } from '../../../conformance/report/viewer/pageShell.tsx';
 import { ScheduleLanes, scheduleStyle } from '../../../conformance/report/viewer/scheduleLanes.tsx';
-import type { ScheduleReport } from '../../../conformance/report/schemas/schedule.ts';
+import type { ScheduleReport } from '../../../conformance/results/schemas/schedule.ts';
 import { Diagram, diagramStyle, rowHeight } from '../../../conformance/report/viewer/diagram.tsx';
 import { scheduleLayout } from '../../../conformance/report/viewer/diagramLayout.ts';
 import { executablePath, launchChromium, seriousFindings } from './chromium.ts';

@@ -4,7 +4,7 @@ import { modelRow } from '../../../conformance/project/config/manifests.ts';
 import { sampleHistory } from '../../../conformance/checks/linearize/historyView.ts';
 import type { Outcome } from '../../../conformance/report/outcomes/outcome.ts';
 import type { ReportAttachments } from '../../../conformance/report/views/reportPage.ts';
-import type { HarnessReport } from '../../../conformance/report/schemas/harnessReport.ts';
+import type { HarnessReport } from '../../../conformance/results/schemas/harnessReport.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -12,7 +12,7 @@ import type {
   VerifiedCluster,
   VerifiedProof,
   VerifyReport,
-} from '../../../conformance/report/schemas/verifyReport.ts';
+} from '../../../conformance/results/schemas/verifyReport.ts';
 import { verifyOutcome } from '../../../conformance/report/outcomes/verifyOutcome.ts';
 import type { Findings } from '../../../conformance/base/verdict/findings.ts';
 import { emptyReport, noAttachments } from '../../../conformance/suites/verify/task.ts';

@@ -1,4 +1,4 @@
-import type { VerifyReport } from '../../../conformance/report/schemas/verifyReport.ts';
+import type { VerifyReport } from '../../../conformance/results/schemas/verifyReport.ts';
 import { outcomeText } from '../../../conformance/report/text/outcomeText.ts';
 import { verifyText, type PageOptions } from '../../../conformance/report/text/verifyText.ts';
 

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { verifyReportSchema } from '../../../conformance/report/schemas/verifyReport.ts';
+import { verifyReportSchema } from '../../../conformance/results/schemas/verifyReport.ts';
 import { testTranscripts } from './runner/testTranscripts.ts';
 
 const verdictOfExitCode = ['ok', 'violation', 'error', 'error', 'unknown'];

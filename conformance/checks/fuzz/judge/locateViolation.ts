@@ -1,5 +1,5 @@
 /** Says where a rule is violated: at which nodes and at which index, according to its false conjunct. */
-import type { FuzzFailure } from '../../../report/schemas/fuzzReport.ts';
+import type { FuzzFailure } from '../../../results/schemas/fuzzReport.ts';
 import { Atom, elements, Fcn, SetValue, type Value } from '../../../tla/engine/entry/values.ts';
 import type { RuleCause } from '../rules.ts';
 

@@ -16,7 +16,7 @@ import {
   type Value,
 } from '../../../tla/engine/entry/values.ts';
 import type { ReachedStates } from '../../../tla/engine/entry/searches.ts';
-import { formatInteger } from '../../../report/text/columns.ts';
+import { formatInteger } from '../../../base/text/quantities.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import type { Lint } from '../checkTypes.ts';
 import {

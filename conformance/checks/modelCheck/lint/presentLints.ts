@@ -1,5 +1,5 @@
 /** Locates the lints of a search, which may be a cached one, in the user's files. */
-import type { ModelReport } from '../../../report/schemas/verifyReport.ts';
+import type { ModelReport } from '../../../results/schemas/verifyReport.ts';
 import {
   escapeControlCharacters,
   locationPrefix,

@@ -26,8 +26,8 @@ import {
   type ReachedStates,
 } from '../../../tla/engine/entry/searches.ts';
 import type { Program } from '../../../tla/engine/entry/programs.ts';
-import { formatInteger } from '../../../report/text/columns.ts';
-import type { SymmetryResult } from '../../../report/schemas/symmetry.ts';
+import { formatInteger } from '../../../base/text/quantities.ts';
+import type { SymmetryResult } from '../../../results/schemas/symmetry.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import type { VisitedStates, Lint } from '../checkTypes.ts';

@@ -7,8 +7,8 @@
  * - A pass covers only the properties that were evaluated, and none with a temporal part.
  */
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
-import type { Sample } from '../../../report/schemas/sample.ts';
-import { counted } from '../../../report/text/columns.ts';
+import type { Sample } from '../../../results/schemas/sample.ts';
+import { counted } from '../../../base/text/quantities.ts';
 import { checkCfg } from '../../../tla/engine/entry/hosted.ts';
 import { loadProgram, type ModelSource } from '../../../tla/engine/entry/programs.ts';
 import {

@@ -32,7 +32,7 @@ import {
   type OrderRules,
   type Value,
 } from '../../../tla/engine/entry/values.ts';
-import type { ProofCounterexample } from '../../../report/schemas/proveReport.ts';
+import type { ProofCounterexample } from '../../../results/schemas/proveReport.ts';
 import { assumptionScript } from '../../../tla/smt/translate.ts';
 import {
   Untranslatable,

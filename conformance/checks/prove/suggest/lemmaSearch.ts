@@ -9,8 +9,8 @@
 
 import { isTemporal, type Term } from '../../../tla/engine/entry/terms.ts';
 import { parseValue, StateTable, type OrderRules } from '../../../tla/engine/entry/values.ts';
-import type { ProofCounterexample } from '../../../report/schemas/proveReport.ts';
-import type { Suggestion } from '../../../report/schemas/suggestion.ts';
+import type { ProofCounterexample } from '../../../results/schemas/proveReport.ts';
+import type { Suggestion } from '../../../results/schemas/suggestion.ts';
 import type { TranslationInput } from '../../../tla/smt/translation.ts';
 import { isSelfNamedModelValue, type CfgConstant } from '../../../tla/spec/cfg.ts';
 import { constantText } from '../counterexample/counterexample.ts';

@@ -11,8 +11,8 @@ import {
   obligationTitle,
   proofSummary,
 } from '../../../report/text/proofText.ts';
-import type { ProofReport } from '../../../report/schemas/proveReport.ts';
-import type { Suggestion } from '../../../report/schemas/suggestion.ts';
+import type { ProofReport } from '../../../results/schemas/proveReport.ts';
+import type { Suggestion } from '../../../results/schemas/suggestion.ts';
 import { formatCfg } from '../../../tla/spec/cfg.ts';
 import { SpecError } from '../../../tla/spec/specError.ts';
 import { isEngineError } from '../counterexample/evaluator.ts';

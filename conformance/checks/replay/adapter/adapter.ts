@@ -15,7 +15,7 @@ import { UsageError } from '../../../base/errors/usageError.ts';
 import { withPickedNames } from '../../../tla/spec/parameterNames.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
-import type { Failure } from '../../../report/replay/failure.ts';
+import type { Failure } from '../../../results/replay/failure.ts';
 import { withText } from '../../../report/replay/failureText.ts';
 import { modelValuesIn } from '../modelTraces.ts';
 import type { ReplayTarget } from '../replay.ts';

@@ -1,5 +1,5 @@
 import { UsageError } from '../../../base/errors/usageError.ts';
-import type { FailureReport } from '../../../report/replay/failure.ts';
+import type { FailureReport } from '../../../results/replay/failure.ts';
 
 /**
  * Reports that an adapter (the external program that runs the code under test) failed a step,

@@ -18,7 +18,7 @@ import { UsageError } from '../../../base/errors/usageError.ts';
 import { edgesOf } from '../compare.ts';
 import { adapterOf } from '../adapter/adapterDriver.ts';
 import { createCaseRunner, newProcessHint, toSavedFailure } from '../failingCase.ts';
-import type { FailingCase, Failure } from '../../../report/replay/failure.ts';
+import type { FailingCase, Failure } from '../../../results/replay/failure.ts';
 import { FailureLocator } from '../failureLocator.ts';
 import { emptyFailure, withHint, withText } from '../../../report/replay/failureText.ts';
 import { runGuidedControls } from '../negativeControls.ts';

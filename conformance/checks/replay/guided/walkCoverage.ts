@@ -2,7 +2,7 @@
  * Counts the states, actions, guards and branches that guided walks have covered. These walks evaluate the
  * model on demand, so its size is unknown, and states are never reported as a percentage.
  */
-import type { GuidedCoverage } from '../../../report/schemas/guidedCoverage.ts';
+import type { GuidedCoverage } from '../../../results/schemas/guidedCoverage.ts';
 import { spanLocation } from '../../../tla/spec/syntax.ts';
 import type { SteppedModel, Successors, Visit } from './steppedModel.ts';
 

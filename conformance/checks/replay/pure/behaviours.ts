@@ -24,7 +24,7 @@ import {
 } from '../compare.ts';
 import type { DriverOptions, PathResult, Probe } from '../driver.ts';
 import { errorOf } from '../failure.ts';
-import type { Failure } from '../../../report/replay/failure.ts';
+import type { Failure } from '../../../results/replay/failure.ts';
 import { FailureLocator } from '../failureLocator.ts';
 import { withText } from '../../../report/replay/failureText.ts';
 import { ViewError } from '../rows.ts';

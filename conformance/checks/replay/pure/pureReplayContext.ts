@@ -16,8 +16,8 @@ import {
 import { thrownKind } from './seal.ts';
 import { EdgeCoverage, ignoredLabels } from '../coverage.ts';
 import { errorOf, FailureLog, withAttemptedStep } from '../failure.ts';
-import type { Failure, FailureReport } from '../../../report/replay/failure.ts';
-import { extraInitialState, missingInitialState } from '../../../report/replay/failure.ts';
+import type { Failure, FailureReport } from '../../../results/replay/failure.ts';
+import { extraInitialState, missingInitialState } from '../../../results/replay/failure.ts';
 import { ActionInvoker, BindingCallError } from '../actionInvoker.ts';
 import type { ParameterNames } from '../../../tla/spec/parameterNames.ts';
 import { ViewError } from '../rows.ts';

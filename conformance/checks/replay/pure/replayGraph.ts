@@ -21,7 +21,7 @@ import type { TlaValue } from '../../../tla/value/value.ts';
 import { BindingCallError } from '../actionInvoker.ts';
 import type { ActionCoverage, LabelCoverage, UncoveredEdge } from '../coverage.ts';
 import type { FailureCount } from '../failure.ts';
-import type { Failure } from '../../../report/replay/failure.ts';
+import type { Failure } from '../../../results/replay/failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
 import { emptyFailure } from '../../../report/replay/failureText.ts';
 import { Expansion } from './expansion.ts';
@@ -30,7 +30,7 @@ import type { LazyLocation, PureReplayContext } from './pureReplayContext.ts';
 import { StateGrowth } from './stateGrowth.ts';
 
 export type { ReplayOptions } from './pureReplayContext.ts';
-export type { Failure } from '../../../report/replay/failure.ts';
+export type { Failure } from '../../../results/replay/failure.ts';
 
 const defaultPairsMax = 5_000_000;
 /** Faulty code may have endless states, so a failed replay ends this many pairs past the graph's size. */

@@ -6,7 +6,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { performance } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
-import type { Failure } from '../../../report/replay/failure.ts';
+import type { Failure } from '../../../results/replay/failure.ts';
 import type { Rejection } from '../compare.ts';
 import type { Session } from './session.ts';
 

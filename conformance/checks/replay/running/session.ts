@@ -27,7 +27,7 @@ import {
   extraInitialState,
   type Failure,
   missingInitialState,
-} from '../../../report/replay/failure.ts';
+} from '../../../results/replay/failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
 import { withText } from '../../../report/replay/failureText.ts';
 import { ViewError } from '../rows.ts';

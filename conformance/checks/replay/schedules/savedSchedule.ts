@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { z } from 'zod';
 import { requireFile } from '../../../project/config/specFiles.ts';
-import { savedScheduleSchema, type SavedSchedule } from '../../../report/schemas/schedule.ts';
+import { savedScheduleSchema, type SavedSchedule } from '../../../results/schemas/schedule.ts';
 import { decodeText } from '../../../base/io/textEncoding.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 

@@ -1,9 +1,9 @@
 /** Describes a failed run: the path to the failing episode, what went wrong, and the schedule. */
-import type { OverlapReport } from '../../../report/schemas/replayReport.ts';
-import type { SavedSchedule, ScheduleReport } from '../../../report/schemas/schedule.ts';
+import type { OverlapReport } from '../../../results/schemas/replayReport.ts';
+import type { SavedSchedule, ScheduleReport } from '../../../results/schemas/schedule.ts';
 import { edgesOf, forbiddenStep, missingEdge, reportOf, type Rejection } from '../compare.ts';
 import { callText } from '../coverage.ts';
-import type { Failure, FailureReport } from '../../../report/replay/failure.ts';
+import type { Failure, FailureReport } from '../../../results/replay/failure.ts';
 import { withHint, withText } from '../../../report/replay/failureText.ts';
 import { replyText } from '../specFree/transcript.ts';
 import type { ScheduledCall } from './callControl.ts';

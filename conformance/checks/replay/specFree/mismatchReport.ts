@@ -5,7 +5,7 @@ import { rowDifferences, type VariableDifference } from '../../../tla/value/rowD
 import type { ValueTable } from '../../../tla/value/table.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
 import { errorOf } from '../failure.ts';
-import type { FailureReport } from '../../../report/replay/failure.ts';
+import type { FailureReport } from '../../../results/replay/failure.ts';
 import type { ScheduledCall } from '../schedules/callControl.ts';
 import { thrownBy } from '../schedules/expectedOutcomes.ts';
 import type { SearchContext } from '../schedules/scheduledRun.ts';

@@ -3,7 +3,7 @@
  * it, and otherwise survives.
  */
 import type { Mutant, Project } from '../../../project/config/project.ts';
-import type { Breach, ModelReport, MutantReport } from '../../../report/schemas/verifyReport.ts';
+import type { Breach, ModelReport, MutantReport } from '../../../results/schemas/verifyReport.ts';
 import type { Cache } from '../../../base/cache/cache.ts';
 import { verdictWord } from '../../../report/outcomes/protocolChecks.ts';
 

@@ -6,7 +6,7 @@
  *
  * Invariant: a rate or an estimate comes from two samples of one search by one checker.
  */
-import { formatInteger } from '../../../report/text/columns.ts';
+import { formatInteger } from '../../../base/text/quantities.ts';
 import {
   isLive,
   makeProgress,

@@ -7,10 +7,10 @@ import type {
   SearchOutcome,
 } from '../../../checks/modelCheck/checkTypes.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
-import { counted, formatInteger, formatSeconds } from '../../../report/text/columns.ts';
+import { counted, formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import { withRepeat } from '../../../report/text/sampleText.ts';
 import type { TlcTraceStep } from '../../../tla/tlc/result.ts';
-import type { CheckRun } from '../../../report/schemas/checkReport.ts';
+import type { CheckRun } from '../../../results/schemas/checkReport.ts';
 import { failedInputGap, type Gap } from '../../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../../base/verdict/gapPolicy.ts';
 import type { ChecksProgress } from './checkProgress.ts';

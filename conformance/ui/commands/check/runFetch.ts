@@ -1,6 +1,6 @@
 /** Implements `bisim fetch`: obtains the TLC jar, verifies it and prints its path. */
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
-import type { FetchReport } from '../../../report/schemas/fetchReport.ts';
+import type { FetchReport } from '../../../results/schemas/fetchReport.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { featuresOf } from '../../../tla/tlc/features.ts';
 import { getJar } from '../../../tla/tlc/jar.ts';

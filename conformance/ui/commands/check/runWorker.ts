@@ -3,7 +3,7 @@ import { machine } from '../../../base/limits/machine.ts';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import type { ProgressSink } from '../../../report/text/progress.ts';
-import type { WorkerReport } from '../../../report/schemas/workerReport.ts';
+import type { WorkerReport } from '../../../results/schemas/workerReport.ts';
 import { defaultLimits } from '../../../base/limits/limits.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { joinServer, portDefault } from '../../../tla/tlc/distributed.ts';

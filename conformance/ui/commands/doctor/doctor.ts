@@ -10,7 +10,7 @@ import type { Project } from '../../../project/config/project.ts';
 import { findSolver, pinnedZ3Version } from '../../../checks/prove/solver/findSolver.ts';
 import { exitCodes, type ExitCode } from '../../../base/verdict/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
-import type { DoctorReport } from '../../../report/schemas/doctorReport.ts';
+import type { DoctorReport } from '../../../results/schemas/doctorReport.ts';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import { makeFolder } from '../../../base/io/makeFolder.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';

@@ -4,7 +4,7 @@
  * reproduces it (`repeat`). An explanation's `next` is advice on what to do next.
  */
 import { behaviourText } from '../../../report/text/behaviourText.ts';
-import { counted } from '../../../report/text/columns.ts';
+import { counted } from '../../../base/text/quantities.ts';
 import { guidedSummary } from '../../../report/text/guidedText.ts';
 import {
   failureParagraphs,
@@ -12,18 +12,18 @@ import {
   proofSummary,
   proofWarnings,
 } from '../../../report/text/proofText.ts';
-import type { ReportingCommand } from '../../../report/reportSchemas.ts';
-import type { CheckReport, CheckRun } from '../../../report/schemas/checkReport.ts';
-import type { DoctorReport } from '../../../report/schemas/doctorReport.ts';
-import type { ErrorReport } from '../../../report/schemas/errorReport.ts';
-import type { ExplainReport, Finding } from '../../../report/schemas/explainReport.ts';
-import type { LinearizeReport } from '../../../report/schemas/linearizeReport.ts';
-import type { MutateReport } from '../../../report/schemas/mutateReport.ts';
-import type { ProveReport } from '../../../report/schemas/proveReport.ts';
-import type { ReplayReport } from '../../../report/schemas/replayReport.ts';
-import type { SimulateReport } from '../../../report/schemas/simulateReport.ts';
-import type { ValidateReport } from '../../../report/schemas/validateReport.ts';
-import type { VerifyReport } from '../../../report/schemas/verifyReport.ts';
+import type { ReportingCommand } from '../../../results/reportSchemas.ts';
+import type { CheckReport, CheckRun } from '../../../results/schemas/checkReport.ts';
+import type { DoctorReport } from '../../../results/schemas/doctorReport.ts';
+import type { ErrorReport } from '../../../results/schemas/errorReport.ts';
+import type { ExplainReport, Finding } from '../../../results/schemas/explainReport.ts';
+import type { LinearizeReport } from '../../../results/schemas/linearizeReport.ts';
+import type { MutateReport } from '../../../results/schemas/mutateReport.ts';
+import type { ProveReport } from '../../../results/schemas/proveReport.ts';
+import type { ReplayReport } from '../../../results/schemas/replayReport.ts';
+import type { SimulateReport } from '../../../results/schemas/simulateReport.ts';
+import type { ValidateReport } from '../../../results/schemas/validateReport.ts';
+import type { VerifyReport } from '../../../results/schemas/verifyReport.ts';
 import { toBehaviourView } from '../../../report/views/behaviourView.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
 import type { Rejection } from '../../../checks/validate/rejection.ts';

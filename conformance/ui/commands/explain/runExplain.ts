@@ -9,8 +9,8 @@ import {
   isReportingCommand,
   reportSchema,
   type ReportingCommand,
-} from '../../../report/reportSchemas.ts';
-import type { ExplainReport } from '../../../report/schemas/explainReport.ts';
+} from '../../../results/reportSchemas.ts';
+import type { ExplainReport } from '../../../results/schemas/explainReport.ts';
 import { decodeText, readDecompressed } from '../../../base/io/textEncoding.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { describeVerdict, explainSavedReport } from './explanations.ts';

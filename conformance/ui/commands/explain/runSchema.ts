@@ -6,7 +6,7 @@ import {
   isReportingCommand,
   reportingCommands,
   reportSchema,
-} from '../../../report/reportSchemas.ts';
+} from '../../../results/reportSchemas.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 
 /** A later release may add fields to a report without changing the id of its schema. */

@@ -19,7 +19,7 @@ import {
 } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
-import type { InitReport } from '../../../report/schemas/initReport.ts';
+import type { InitReport } from '../../../results/schemas/initReport.ts';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { EnvironmentError } from '../../../base/errors/environmentError.ts';

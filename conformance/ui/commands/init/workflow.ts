@@ -8,7 +8,7 @@ import { basename, dirname, join, relative, sep } from 'node:path';
 import { findGitRoot } from '../../../base/io/gitRoot.ts';
 import { printable } from '../../../base/text/printable.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
-import type { InitReport } from '../../../report/schemas/initReport.ts';
+import type { InitReport } from '../../../results/schemas/initReport.ts';
 import type { PackageManager } from './projectSetup.ts';
 import { readTemplate } from './templates.ts';
 

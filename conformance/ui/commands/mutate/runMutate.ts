@@ -14,7 +14,7 @@ import {
   scoreText,
 } from '../../../report/text/mutateText.ts';
 import { concludeAgain } from '../../../base/verdict/conclude.ts';
-import type { MutateReport } from '../../../report/schemas/mutateReport.ts';
+import type { MutateReport } from '../../../results/schemas/mutateReport.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import { makeProgress, type Progress } from '../../../report/text/progress.ts';
 import type { ReportPage } from '../../../report/views/reportPage.ts';

@@ -16,7 +16,7 @@ import { Solver } from '../../../checks/prove/solver/solver.ts';
 import { specGaps } from '../../../checks/prove/specGaps.ts';
 import { proveWithStoredHints } from '../../../checks/prove/storedHints.ts';
 import { suggest } from '../../../checks/prove/suggest/suggest.ts';
-import { originOf } from '../../../report/outcomes/failureOrigin.ts';
+import { originOf } from '../../../results/failureOrigin.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { openLiveArea } from '../../../report/text/liveArea.ts';
 import { isLive } from '../../../report/text/progress.ts';

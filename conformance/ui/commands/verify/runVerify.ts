@@ -5,7 +5,7 @@
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
 import { verifyOutcome } from '../../../report/outcomes/verifyOutcome.ts';
-import type { VerifyReport } from '../../../report/schemas/verifyReport.ts';
+import type { VerifyReport } from '../../../results/schemas/verifyReport.ts';
 import type { TaskError } from '../../../project/tasks/runContext.ts';
 import { taskError } from '../../../project/tasks/taskError.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';

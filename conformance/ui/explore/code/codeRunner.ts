@@ -12,7 +12,7 @@ import { getOwn } from '../../../checks/replay/actionInvoker.ts';
 import type { CodeBinding, CodeCalls, Driver, Observation } from '../../../checks/replay/driver.ts';
 import type { driverFor } from '../../../checks/replay/driver.ts';
 import type { PickedLabels } from '../../../checks/replay/adapter/pickedLabels.ts';
-import { missingInitialState } from '../../../report/replay/failure.ts';
+import { missingInitialState } from '../../../results/replay/failure.ts';
 import { FailureLocator } from '../../../checks/replay/failureLocator.ts';
 import { traceToGraph } from '../../../checks/replay/pure/behaviours.ts';
 import { RowReader } from '../../../checks/replay/rows.ts';

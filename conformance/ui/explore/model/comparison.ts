@@ -4,7 +4,7 @@
 
 import { ValueIds } from '../../../tla/engine/entry/values.ts';
 import { forbiddenStep, missingStep } from '../../../checks/replay/compare.ts';
-import { extraInitialState, missingInitialState } from '../../../report/replay/failure.ts';
+import { extraInitialState, missingInitialState } from '../../../results/replay/failure.ts';
 import type { StepView } from '../../../report/views/reportPage.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
 import { messageOf, type StateText } from '../api.ts';

@@ -1,6 +1,6 @@
 // Paths that the explorer reads from elsewhere, such as saved traces and counterexamples.
 
-import type { ScheduleReport } from '../../../report/schemas/schedule.ts';
+import type { ScheduleReport } from '../../../results/schemas/schedule.ts';
 import type { GivenStep } from '../../../tla/value/stepText.ts';
 import type { ExplorerPath } from '../api.ts';
 

@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { ScheduleReport } from '../../../report/schemas/schedule.ts';
+import type { ScheduleReport } from '../../../results/schemas/schedule.ts';
 import { ScheduleLanes } from '../../../report/viewer/scheduleLanes.tsx';
 import { afterInitialState } from '../../../report/viewer/diagramLayout.ts';
 import { messageOf, type ExplorerApi, type Rerun } from '../api.ts';

@@ -5,10 +5,10 @@
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { writeAtomicallySync } from '../../../base/io/writeAtomically.ts';
-import type { FailureOrigin } from '../../../report/outcomes/failureOrigin.ts';
+import type { FailureOrigin } from '../../../results/failureOrigin.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import type { BehaviourView } from '../../../report/views/reportPage.ts';
-import type { SavedScenario } from '../../../report/schemas/scenario.ts';
+import type { SavedScenario } from '../../../results/schemas/scenario.ts';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import { hashParts } from '../../../base/cache/contentHash.ts';
 import { makeFolder } from '../../../base/io/makeFolder.ts';

@@ -6,13 +6,13 @@ import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import { requireFile } from '../../../project/config/specFiles.ts';
-import { fuzzReportSchema, type FuzzReport } from '../../../report/schemas/fuzzReport.ts';
+import { fuzzReportSchema, type FuzzReport } from '../../../results/schemas/fuzzReport.ts';
 import {
   exploreField,
   scenarioFileSchema,
   type SavedScenario,
-} from '../../../report/schemas/scenario.ts';
-import type { ScheduleReport } from '../../../report/schemas/schedule.ts';
+} from '../../../results/schemas/scenario.ts';
+import type { ScheduleReport } from '../../../results/schemas/schedule.ts';
 import { decodeText, readDecompressed } from '../../../base/io/textEncoding.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { ValueTable } from '../../../tla/value/table.ts';

@@ -1,7 +1,7 @@
 // Converts steps to and from their saved form, which stores only the variables that changed, so
 // that long paths stay small.
 
-import type { SavedStep } from '../../../report/schemas/scenario.ts';
+import type { SavedStep } from '../../../results/schemas/scenario.ts';
 import type { StateText } from '../api.ts';
 import type { GivenStep } from '../model/importedPath.ts';
 

@@ -1,4 +1,4 @@
-import type { SavedModel } from '../../../report/schemas/scenario.ts';
+import type { SavedModel } from '../../../results/schemas/scenario.ts';
 import type { Scenario as ModelScenario } from '../model/importedPath.ts';
 
 /** The spec or binding that the explorer loads, with its settings. */

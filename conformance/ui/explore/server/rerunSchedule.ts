@@ -4,7 +4,7 @@ import { errorText } from '../../../project/tasks/taskError.ts';
 import { warningsOf } from '../../../checks/replay/findings.ts';
 import { replay } from '../../../checks/replay/replay.ts';
 import { scheduleReplay } from '../../../checks/replay/replayBinding.ts';
-import type { SavedSchedule } from '../../../report/schemas/schedule.ts';
+import type { SavedSchedule } from '../../../results/schemas/schedule.ts';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import type { Rerun } from '../api.ts';
 import type { OpenModel } from './openModel.ts';

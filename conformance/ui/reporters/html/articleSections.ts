@@ -3,7 +3,7 @@
  * harnesses and histories.
  */
 import { embeddedTimeline } from '../../../checks/linearize/timeline/timelineHtml.tsx';
-import { formatInteger } from '../../../report/text/columns.ts';
+import { formatInteger } from '../../../base/text/quantities.ts';
 import {
   combinationsSummary,
   modelLabel,
@@ -21,9 +21,9 @@ import type {
   CombinationsReport,
   GeneratedModel,
   TupleCoverage,
-} from '../../../report/schemas/combinationsReport.ts';
-import type { HarnessReport } from '../../../report/schemas/harnessReport.ts';
-import type { ObligationReport } from '../../../report/schemas/proveReport.ts';
+} from '../../../results/schemas/combinationsReport.ts';
+import type { HarnessReport } from '../../../results/schemas/harnessReport.ts';
+import type { ObligationReport } from '../../../results/schemas/proveReport.ts';
 import { Markup, markup, noMarkup, truncateText } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
 import { badge, factList, table } from './tables.ts';

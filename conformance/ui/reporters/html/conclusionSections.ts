@@ -5,9 +5,9 @@ import {
   establishedOf,
   gapAdvice,
   gapSentence,
-  groupedBy,
   type Concluded,
 } from '../../../report/text/conclusionText.ts';
+import { groupedBy } from '../../../base/collections/groupBy.ts';
 import { markup, truncateText, type Markup } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
 import { badge, table } from './tables.ts';

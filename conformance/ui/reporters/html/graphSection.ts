@@ -3,7 +3,7 @@
  * states. A large graph is summarized by its edges per action and its out-degrees.
  */
 import { shorten } from '../../../base/text/shorten.ts';
-import { formatInteger } from '../../../report/text/columns.ts';
+import { formatInteger } from '../../../base/text/quantities.ts';
 import { drawnStatesMax } from '../../../report/views/graphView.ts';
 import type { GraphView, GraphNode } from '../../../report/views/reportPage.ts';
 import { markup, noMarkup, truncateText, type Markup } from '../../../report/viewer/markup.ts';

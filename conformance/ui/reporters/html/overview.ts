@@ -5,7 +5,7 @@
 import { showValue } from '../../../base/text/showValue.ts';
 import { kv } from '../../../checks/linearize/models/kv.ts';
 import { compactTimeline } from '../../../checks/linearize/timeline/timelineHtml.tsx';
-import { formatInteger } from '../../../report/text/columns.ts';
+import { formatInteger } from '../../../base/text/quantities.ts';
 import { checkRunHistory, sampleLabel } from '../../../checks/linearize/historyView.ts';
 import {
   figureTitles,

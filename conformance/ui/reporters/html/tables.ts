@@ -3,7 +3,7 @@
  * checks, problems and warnings.
  */
 import { groupBy } from '../../../base/collections/groupBy.ts';
-import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
+import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import { plainVerdict } from '../../../report/outcomes/protocolChecks.ts';
 import type { CoverageRow, Fact, ModelRow, MutantView } from '../../../report/views/reportPage.ts';
 import { markup, noMarkup, truncateText, type Markup } from '../../../report/viewer/markup.ts';

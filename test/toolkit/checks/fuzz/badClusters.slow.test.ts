@@ -7,7 +7,7 @@ import {
   fuzzCluster,
   type FuzzClusterOptions,
 } from '../../../../conformance/checks/fuzz/fuzzCluster.ts';
-import type { FuzzReport } from '../../../../conformance/report/schemas/fuzzReport.ts';
+import type { FuzzReport } from '../../../../conformance/results/schemas/fuzzReport.ts';
 import { assertBuildIsFresh, ToyProject, waitForExit } from '../../toyProject.ts';
 import { casesFolder } from '../../transcripts/runner/inputs.ts';
 import { primaryBackup } from './toyClusters.ts';

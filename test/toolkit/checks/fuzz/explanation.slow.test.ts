@@ -8,7 +8,7 @@ import { fuzzOutcome } from '../../../../conformance/report/outcomes/fuzzOutcome
 import {
   fuzzReportSchema,
   type FuzzReport,
-} from '../../../../conformance/report/schemas/fuzzReport.ts';
+} from '../../../../conformance/results/schemas/fuzzReport.ts';
 import { fuzzText } from '../../../../conformance/report/text/fuzzText.ts';
 import { terminalJson, terminalLines } from '../../../../conformance/report/text/terminalText.ts';
 import { entryTables } from '../../../../conformance/report/views/entryTables.ts';

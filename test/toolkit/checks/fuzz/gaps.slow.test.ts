@@ -5,7 +5,7 @@ import {
   type FuzzClusterOptions,
 } from '../../../../conformance/checks/fuzz/fuzzCluster.ts';
 import { fuzzOutcome } from '../../../../conformance/report/outcomes/fuzzOutcome.ts';
-import type { FuzzReport } from '../../../../conformance/report/schemas/fuzzReport.ts';
+import type { FuzzReport } from '../../../../conformance/results/schemas/fuzzReport.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 import { primaryBackup, type Replica, type ToyCluster } from './toyClusters.ts';

@@ -3,7 +3,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { fuzzCluster } from '../../../../conformance/checks/fuzz/fuzzCluster.ts';
 import { gapsText } from '../../../../conformance/report/text/conclusionText.ts';
 import { fuzzText } from '../../../../conformance/report/text/fuzzText.ts';
-import { fuzzReportSchema } from '../../../../conformance/report/schemas/fuzzReport.ts';
+import { fuzzReportSchema } from '../../../../conformance/results/schemas/fuzzReport.ts';
 import { checkCluster } from '../../../../conformance/ui/vitest/checkCluster.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { leases, primaryBackup, stream, type Replica } from './toyClusters.ts';

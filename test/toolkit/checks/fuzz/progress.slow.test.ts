@@ -12,7 +12,7 @@ import {
 import { LocalNodes, type AnyCluster } from '../../../../conformance/checks/fuzz/localNodes.ts';
 import { isTolerable } from '../../../../conformance/checks/fuzz/outages.ts';
 import type { View } from '../../../../conformance/checks/fuzz/rules.ts';
-import type { FuzzReport } from '../../../../conformance/report/schemas/fuzzReport.ts';
+import type { FuzzReport } from '../../../../conformance/results/schemas/fuzzReport.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { load } from './scriptedRuns.ts';
 import { primaryBackup, stream, type ToyCluster } from './toyClusters.ts';

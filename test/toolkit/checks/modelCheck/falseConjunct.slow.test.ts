@@ -7,8 +7,8 @@ import type { CheckFlags } from '../../../../conformance/ui/commands/check.ts';
 import { runCheck } from '../../../../conformance/ui/commands/check/runCheck.ts';
 import { runSimulate } from '../../../../conformance/ui/commands/check/runSimulate.ts';
 import { githubAnnotations } from '../../../../conformance/ui/reporters/github.ts';
-import { checkReportSchema } from '../../../../conformance/report/schemas/checkReport.ts';
-import { simulateReportSchema } from '../../../../conformance/report/schemas/simulateReport.ts';
+import { checkReportSchema } from '../../../../conformance/results/schemas/checkReport.ts';
+import { simulateReportSchema } from '../../../../conformance/results/schemas/simulateReport.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 

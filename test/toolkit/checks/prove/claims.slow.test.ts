@@ -14,7 +14,7 @@ import { githubSummary } from '../../../../conformance/ui/reporters/github.ts';
 import { formatJunit } from '../../../../conformance/ui/reporters/junit.ts';
 import { proofSummary, suggestionText } from '../../../../conformance/report/text/proofText.ts';
 import { proveOutcome } from '../../../../conformance/report/outcomes/proveOutcome.ts';
-import { proveReportSchema } from '../../../../conformance/report/schemas/proveReport.ts';
+import { proveReportSchema } from '../../../../conformance/results/schemas/proveReport.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';

@@ -14,7 +14,7 @@ import {
   proveWithStoredHints,
 } from '../../../../conformance/checks/prove/storedHints.ts';
 import { failureParagraphs } from '../../../../conformance/report/text/proofText.ts';
-import { proofSchema } from '../../../../conformance/report/schemas/proveReport.ts';
+import { proofSchema } from '../../../../conformance/results/schemas/proveReport.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 

@@ -8,7 +8,7 @@ import { listedRequest } from '../../../../conformance/checks/prove/listedReques
 import { openSolver } from '../../../../conformance/checks/prove/solver/solver.ts';
 import { proveWithStoredHints } from '../../../../conformance/checks/prove/storedHints.ts';
 import { findImport } from '../../../../conformance/project/config/declaredProof.ts';
-import type { ProofReport } from '../../../../conformance/report/schemas/proveReport.ts';
+import type { ProofReport } from '../../../../conformance/results/schemas/proveReport.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 

@@ -6,7 +6,7 @@ import { prove } from '../../../../conformance/checks/prove/prove.ts';
 import type { ProofRequest } from '../../../../conformance/checks/prove/request.ts';
 import { openSolver } from '../../../../conformance/checks/prove/solver/solver.ts';
 import { proveOutcome } from '../../../../conformance/report/outcomes/proveOutcome.ts';
-import type { ProveReport } from '../../../../conformance/report/schemas/proveReport.ts';
+import type { ProveReport } from '../../../../conformance/results/schemas/proveReport.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 

@@ -13,7 +13,7 @@ import { proveOutcome } from '../../../../conformance/report/outcomes/proveOutco
 import {
   proveReportSchema,
   type ProveReport,
-} from '../../../../conformance/report/schemas/proveReport.ts';
+} from '../../../../conformance/results/schemas/proveReport.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';

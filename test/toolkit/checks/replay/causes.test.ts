@@ -3,7 +3,7 @@
  * one that only the code can take, and a 'missing' step is one that only the model can take.
  */
 import { expect, it } from 'vitest';
-import { groupByCause, causesFirst } from '../../../../conformance/report/replay/causes.ts';
+import { groupByCause, causesFirst } from '../../../../conformance/results/replay/causes.ts';
 
 const failure = (kind: string, action: string, pathLength: number, summary = kind) => ({
   ...{ kind, action, summary },

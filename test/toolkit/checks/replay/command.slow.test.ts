@@ -15,7 +15,7 @@ import {
 import {
   type ReplayReport,
   replayReportSchema,
-} from '../../../../conformance/report/schemas/replayReport.ts';
+} from '../../../../conformance/results/schemas/replayReport.ts';
 import { blockForever } from '../../blockForever.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { type CliResult, assertBuildIsFresh, toyFiles, ToyProject } from '../../toyProject.ts';

@@ -8,7 +8,7 @@ import { graphOf } from '../../../../bench/modelGraph.ts';
 import { outcome } from '../../../../conformance/project/binding/outcome.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
 import { edgeTours } from '../../../../conformance/tla/graph/tour.ts';
-import type { Failure } from '../../../../conformance/report/replay/failure.ts';
+import type { Failure } from '../../../../conformance/results/replay/failure.ts';
 import { replayRunning, walkRunning } from '../../../../conformance/checks/replay/library.ts';
 import { createCaseRunner } from '../../../../conformance/checks/replay/failingCase.ts';
 

@@ -13,7 +13,7 @@ import {
   type ReplayBindingOptions,
 } from '../../../../conformance/checks/replay/replayBinding.ts';
 import type { AnyRunningBinding } from '../../../../conformance/project/binding/loadBinding.ts';
-import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
+import type { ReplayReport } from '../../../../conformance/results/schemas/replayReport.ts';
 import { races, tables } from '../../examples/stores/dynamodb/races.ts';
 import { Shop, shopTable, usersTable, type Bug } from '../../examples/stores/dynamodb/shop.ts';
 

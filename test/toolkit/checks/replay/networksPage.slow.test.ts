@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
+import type { ReplayReport } from '../../../../conformance/results/schemas/replayReport.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';

@@ -10,7 +10,7 @@ import { graphOf } from '../../../../bench/modelGraph.ts';
 import type { AnyRunningBinding } from '../../../../conformance/project/binding/loadBinding.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
 import type { StateGraph } from '../../../../conformance/tla/graph/graph.ts';
-import type { Failure } from '../../../../conformance/report/replay/failure.ts';
+import type { Failure } from '../../../../conformance/results/replay/failure.ts';
 import { searchSchedules } from '../../../../conformance/checks/replay/schedules/searchSchedules.ts';
 import { EdgeCoverage } from '../../../../conformance/checks/replay/coverage.ts';
 import { runStrategies } from '../../../../conformance/checks/replay/strategies.ts';

@@ -20,7 +20,7 @@ import {
   replayBinding,
   type ReplayBindingOptions,
 } from '../../../../conformance/checks/replay/replayBinding.ts';
-import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
+import type { ReplayReport } from '../../../../conformance/results/schemas/replayReport.ts';
 import { verifyInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { assertBuildIsFresh, ToyProject } from '../../toyProject.ts';

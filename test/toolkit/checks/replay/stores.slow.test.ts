@@ -9,7 +9,7 @@ import {
   replayBinding,
   type ReplayBindingOptions,
 } from '../../../../conformance/checks/replay/replayBinding.ts';
-import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
+import type { ReplayReport } from '../../../../conformance/results/schemas/replayReport.ts';
 import { dynamodb } from '../../examples/stores/dynamodb/binding.ts';
 import * as dynamodbBugs from '../../examples/stores/dynamodb/bugs.ts';
 import * as postgresBugs from '../../examples/stores/postgres/bugs.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { replayBinding } from '../../../../conformance/checks/replay/replayBinding.ts';
 import type { SpecFreeBinding } from '../../../../conformance/project/binding/specFreeBinding.ts';
-import { replayReportSchema } from '../../../../conformance/report/schemas/replayReport.ts';
+import { replayReportSchema } from '../../../../conformance/results/schemas/replayReport.ts';
 import { scheduleCoverageLine } from '../../../../conformance/report/text/scheduleText.ts';
 
 class Store {

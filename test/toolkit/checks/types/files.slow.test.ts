@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { format } from 'prettier';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
-import { typesReportSchema } from '../../../../conformance/report/schemas/typesReport.ts';
+import { typesReportSchema } from '../../../../conformance/results/schemas/typesReport.ts';
 import { findGeneratedFiles, staleTypes } from '../../../../conformance/checks/types/staleTypes.ts';
 import { renderDoc } from '../../../../conformance/checks/types/layout.ts';
 import { inferTypes } from '../../../../conformance/checks/types/typesOf.ts';

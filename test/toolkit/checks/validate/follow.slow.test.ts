@@ -13,7 +13,7 @@ import { exampleFiles } from '../../lockExample.ts';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
 import { followFile } from '../../../../conformance/project/recording/followLog.ts';
 import { LineSplitter } from '../../../../conformance/project/recording/readRecording.ts';
-import { validateReportSchema } from '../../../../conformance/report/schemas/validateReport.ts';
+import { validateReportSchema } from '../../../../conformance/results/schemas/validateReport.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
 import {
   followTrace,

@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { change, createRecorder, modelValue } from '../../../../conformance/recorder.ts';
-import { validateReportSchema } from '../../../../conformance/report/schemas/validateReport.ts';
+import { validateReportSchema } from '../../../../conformance/results/schemas/validateReport.ts';
 import { runValidate } from '../../../../conformance/ui/commands/runValidate.ts';
 import type { ValidateFlags } from '../../../../conformance/ui/commands/validate.ts';
 import { validateTraces } from '../../../../conformance/checks/validate/validateTraces.ts';

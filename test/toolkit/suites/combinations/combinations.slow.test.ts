@@ -19,7 +19,7 @@ import { loadConfig } from '../../../../conformance/config.ts';
 import { loadProject } from '../../../../conformance/project/config/bindModels.ts';
 import type { RunContext } from '../../../../conformance/project/tasks/runContext.ts';
 import { combinationsWarnings } from '../../../../conformance/report/text/combinationsText.ts';
-import type { CombinationsReport } from '../../../../conformance/report/schemas/combinationsReport.ts';
+import type { CombinationsReport } from '../../../../conformance/results/schemas/combinationsReport.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';

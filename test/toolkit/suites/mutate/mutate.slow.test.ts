@@ -20,7 +20,7 @@ import { runMutate } from '../../../../conformance/ui/commands/mutate/runMutate.
 import {
   mutateReportSchema,
   type MutateReport,
-} from '../../../../conformance/report/schemas/mutateReport.ts';
+} from '../../../../conformance/results/schemas/mutateReport.ts';
 import type { Outcome } from '../../../../conformance/report/outcomes/outcome.ts';
 import { testJar } from '../../tlcPresent.ts';
 import { casesFolder } from '../../transcripts/runner/inputs.ts';

@@ -1,6 +1,6 @@
 /** Tests what `bisim verify` says about the parts of a project that no check runs. */
 import { afterAll, describe, expect, it } from 'vitest';
-import { verifyReportSchema } from '../../../../conformance/report/schemas/verifyReport.ts';
+import { verifyReportSchema } from '../../../../conformance/results/schemas/verifyReport.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { toyFiles, toyModel, ToyProject } from '../../toyProject.ts';

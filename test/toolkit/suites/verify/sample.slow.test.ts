@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
-import { mutateReportSchema } from '../../../../conformance/report/schemas/mutateReport.ts';
+import { mutateReportSchema } from '../../../../conformance/results/schemas/mutateReport.ts';
 import { runInProcess, verifyInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { verifyReportSchema } from '../../../../conformance/report/schemas/verifyReport.ts';
+import { verifyReportSchema } from '../../../../conformance/results/schemas/verifyReport.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';

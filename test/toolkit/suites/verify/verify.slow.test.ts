@@ -5,7 +5,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { verifyReportSchema } from '../../../../conformance/report/schemas/verifyReport.ts';
+import { verifyReportSchema } from '../../../../conformance/results/schemas/verifyReport.ts';
 import { getJar } from '../../../../conformance/tla/tlc/jar.ts';
 import { listFilesUnder } from '../../../../conformance/base/cache/contentHash.ts';
 import { verifyInProcess } from '../../runInProcess.ts';

@@ -13,7 +13,7 @@ import { buildCheckOutcome } from '../../../../conformance/ui/commands/check/run
 import { taskError } from '../../../../conformance/project/tasks/taskError.ts';
 import { formatError } from '../../../../conformance/report/text/formatError.ts';
 import { githubAnnotations } from '../../../../conformance/ui/reporters/github.ts';
-import { checkReportSchema } from '../../../../conformance/report/schemas/checkReport.ts';
+import { checkReportSchema } from '../../../../conformance/results/schemas/checkReport.ts';
 import {
   excerptAt,
   formatDiagnostic,

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
-import { checkReportSchema } from '../../../../conformance/report/schemas/checkReport.ts';
+import { checkReportSchema } from '../../../../conformance/results/schemas/checkReport.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';

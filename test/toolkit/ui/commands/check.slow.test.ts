@@ -21,10 +21,10 @@ import { parseSimulate, parseWorkers } from '../../../../conformance/ui/commands
 import {
   checkReportSchema,
   type CheckReport,
-} from '../../../../conformance/report/schemas/checkReport.ts';
-import { fetchReportSchema } from '../../../../conformance/report/schemas/fetchReport.ts';
-import { graphReportSchema } from '../../../../conformance/report/schemas/graphReport.ts';
-import { simulateReportSchema } from '../../../../conformance/report/schemas/simulateReport.ts';
+} from '../../../../conformance/results/schemas/checkReport.ts';
+import { fetchReportSchema } from '../../../../conformance/results/schemas/fetchReport.ts';
+import { graphReportSchema } from '../../../../conformance/results/schemas/graphReport.ts';
+import { simulateReportSchema } from '../../../../conformance/results/schemas/simulateReport.ts';
 import { UsageError } from '../../../../conformance/base/errors/usageError.ts';
 import { hasJava, testJar, specs } from '../../tlcPresent.ts';
 import { waitForExit, assertBuildIsFresh, ToyProject, type CliResult } from '../../toyProject.ts';

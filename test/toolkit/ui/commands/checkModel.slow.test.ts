@@ -10,7 +10,7 @@ import { toCheckRun } from '../../../../conformance/ui/commands/check/checkRun.t
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { openCheckpoints } from '../../../../conformance/checks/modelCheck/checkpoints.ts';
 import type { SpecFiles } from '../../../../conformance/project/config/specFiles.ts';
-import { checkReportSchema } from '../../../../conformance/report/schemas/checkReport.ts';
+import { checkReportSchema } from '../../../../conformance/results/schemas/checkReport.ts';
 import { hasJava, testJar, specs } from '../../tlcPresent.ts';
 
 let folder: string;

@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { runExplain } from '../../../../conformance/ui/commands/explain/runExplain.ts';
 import { runSchema } from '../../../../conformance/ui/commands/explain/runSchema.ts';
-import { explainReportSchema } from '../../../../conformance/report/schemas/explainReport.ts';
-import { reportingCommands, reportSchema } from '../../../../conformance/report/reportSchemas.ts';
+import { explainReportSchema } from '../../../../conformance/results/schemas/explainReport.ts';
+import { reportingCommands, reportSchema } from '../../../../conformance/results/reportSchemas.ts';
 import { casesFolder } from '../../transcripts/runner/inputs.ts';
 
 describe('bisim explain', () => {

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { doctorReportSchema } from '../../../../conformance/report/schemas/doctorReport.ts';
+import { doctorReportSchema } from '../../../../conformance/results/schemas/doctorReport.ts';
 import { toolConfigFiles } from '../../../../conformance/ui/commands/init/projectSetup.ts';
 import { exampleFiles } from '../../lockExample.ts';
 import {

@@ -4,7 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { exitCodes } from '../../../../conformance/base/verdict/exitCodes.ts';
-import { initReportSchema } from '../../../../conformance/report/schemas/initReport.ts';
+import { initReportSchema } from '../../../../conformance/results/schemas/initReport.ts';
 import { relativeLinksOf } from '../../../repository/rules/links.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { ToyProject } from '../../toyProject.ts';

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { initReportSchema } from '../../../../conformance/report/schemas/initReport.ts';
+import { initReportSchema } from '../../../../conformance/results/schemas/initReport.ts';
 import { init, writeProject } from '../../../../conformance/ui/commands/init/init.ts';
 import { readTemplate } from '../../../../conformance/ui/commands/init/templates.ts';
 import { workflowPath } from '../../../../conformance/ui/commands/init/workflow.ts';

@@ -10,8 +10,8 @@ import {
   type ClusterLanguage,
 } from '../../../../conformance/ui/commands/init/examples.ts';
 import { commandWords } from '../../../../conformance/checks/replay/adapter/commandWords.ts';
-import { fuzzReportSchema } from '../../../../conformance/report/schemas/fuzzReport.ts';
-import { initReportSchema } from '../../../../conformance/report/schemas/initReport.ts';
+import { fuzzReportSchema } from '../../../../conformance/results/schemas/fuzzReport.ts';
+import { initReportSchema } from '../../../../conformance/results/schemas/initReport.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { hasToolchain, noOptimizationEnvironment } from '../../toolchains.ts';

@@ -17,7 +17,7 @@ import {
 } from '../../../../conformance/checks/linearize/linearizeFiles.ts';
 import { checkLinearizableYielding } from '../../../../conformance/checks/linearize/linearizability.ts';
 import { allOn } from '../../../../conformance/checks/linearize/search/switches.ts';
-import { linearizeReportSchema } from '../../../../conformance/report/schemas/linearizeReport.ts';
+import { linearizeReportSchema } from '../../../../conformance/results/schemas/linearizeReport.ts';
 
 const histories = fileURLToPath(new URL('../../checks/linearize/histories/', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'bisim-linearize-'));

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { CheckReport } from '../../../../conformance/report/schemas/checkReport.ts';
+import type { CheckReport } from '../../../../conformance/results/schemas/checkReport.ts';
 import { cacheFolder } from '../../../../conformance/base/cache/cache.ts';
 import { compareTranslations } from '../../../../conformance/tla/modules/pluscal.ts';
 import { runInProcess } from '../../runInProcess.ts';

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { cacheFolder } from '../../../../conformance/base/cache/cache.ts';
 import { findProcessIdError } from '../../../../conformance/checks/modelCheck/pluscal/processIds.ts';
 import { loadInput } from '../../../../conformance/checks/prove/loadInput.ts';
-import type { CheckReport } from '../../../../conformance/report/schemas/checkReport.ts';
+import type { CheckReport } from '../../../../conformance/results/schemas/checkReport.ts';
 import {
   AlgorithmMap,
   placeTranslation,

@@ -13,7 +13,7 @@ import {
   checkWithTlc,
   seededVerdict,
 } from '../../../../conformance/suites/mutate/judge/spec.ts';
-import { checkReportSchema } from '../../../../conformance/report/schemas/checkReport.ts';
+import { checkReportSchema } from '../../../../conformance/results/schemas/checkReport.ts';
 import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';

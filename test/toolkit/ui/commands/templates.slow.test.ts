@@ -8,7 +8,7 @@ import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { listFilesUnder } from '../../../../conformance/base/cache/contentHash.ts';
-import { initReportSchema } from '../../../../conformance/report/schemas/initReport.ts';
+import { initReportSchema } from '../../../../conformance/results/schemas/initReport.ts';
 import { configText } from '../../../../conformance/ui/commands/init/configText.ts';
 import { modelsAreComplete, mutantsApply } from '../../../repository/rules/specs.ts';
 import { runInProcess } from '../../runInProcess.ts';

@@ -9,7 +9,7 @@ import { runCheck } from '../../../../conformance/ui/commands/check/runCheck.ts'
 import type { CheckFlags } from '../../../../conformance/ui/commands/check.ts';
 import { stateGraph } from '../../../../conformance/checks/modelCheck/library.ts';
 import { withTlcInputs } from '../../../../conformance/checks/modelCheck/tlcInputs.ts';
-import { checkReportSchema } from '../../../../conformance/report/schemas/checkReport.ts';
+import { checkReportSchema } from '../../../../conformance/results/schemas/checkReport.ts';
 import { checkSideEffects } from '../../../../conformance/tla/tlc/run.ts';
 import { hasIoCode } from '../../../../conformance/tla/tlc/sideEffects.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';

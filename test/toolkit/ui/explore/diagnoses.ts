@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { ExplorerApi } from '../../../../conformance/ui/explore/api.ts';
-import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
+import type { ReplayReport } from '../../../../conformance/results/schemas/replayReport.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { mailCode, mailKinds, mailProject, walk } from './mailProject.ts';
 import { startExplorer } from './server.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../../../conformance/ui/explore/model/explorer.ts';
 import { loadExplorerModel } from '../../../../conformance/ui/explore/model/loadModel.ts';
 import { readItf } from '../../../../conformance/tla/graph/traces/itf.ts';
-import { extraInitialState } from '../../../../conformance/report/replay/failure.ts';
+import { extraInitialState } from '../../../../conformance/results/replay/failure.ts';
 import { failureView } from '../../../../conformance/report/replay/failureView.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';

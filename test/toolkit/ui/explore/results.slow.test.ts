@@ -15,7 +15,7 @@ import {
 import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import { openTargets } from '../../../../conformance/ui/explore/results/openTargets.ts';
 import { packSteps, unpackSteps } from '../../../../conformance/ui/explore/results/savedSteps.ts';
-import type { FailureOrigin } from '../../../../conformance/report/outcomes/failureOrigin.ts';
+import type { FailureOrigin } from '../../../../conformance/results/failureOrigin.ts';
 import type { Outcome } from '../../../../conformance/report/outcomes/outcome.ts';
 import { ToyProject, toyFiles } from '../../toyProject.ts';
 

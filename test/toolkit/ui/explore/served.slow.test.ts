@@ -10,7 +10,7 @@ import { join, relative } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ExplorerApi } from '../../../../conformance/ui/explore/api.ts';
 import { httpClient } from '../../../../conformance/ui/explore/server/httpClient.ts';
-import { exploreReportSchema } from '../../../../conformance/report/schemas/exploreReport.ts';
+import { exploreReportSchema } from '../../../../conformance/results/schemas/exploreReport.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { waitForExit, type ToyProject } from '../../toyProject.ts';

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { replayReportSchema } from '../../../../../conformance/report/schemas/replayReport.ts';
+import { replayReportSchema } from '../../../../../conformance/results/schemas/replayReport.ts';
 import { shellWord } from '../../../../../conformance/base/text/shellWord.ts';
 import { runInProcess } from '../../../runInProcess.ts';
 import { testJar } from '../../../tlcPresent.ts';

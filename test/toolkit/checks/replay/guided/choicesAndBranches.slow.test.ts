@@ -15,7 +15,7 @@ import {
 } from '../../../../../conformance/checks/replay/replayBinding.ts';
 import { replayText } from '../../../../../conformance/report/replay/replayText.ts';
 import { replaySettings } from '../../../../../conformance/checks/replay/shards/shard.ts';
-import type { ReplayReport } from '../../../../../conformance/report/schemas/replayReport.ts';
+import type { ReplayReport } from '../../../../../conformance/results/schemas/replayReport.ts';
 import { hasJava, testJar } from '../../../tlcPresent.ts';
 import { ToyProject } from '../../../toyProject.ts';
 

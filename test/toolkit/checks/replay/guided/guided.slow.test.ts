@@ -20,8 +20,8 @@ import { replayEnding, replayText } from '../../../../../conformance/report/repl
 import {
   type ReplayReport,
   replayReportSchema,
-} from '../../../../../conformance/report/schemas/replayReport.ts';
-import { verifyReportSchema } from '../../../../../conformance/report/schemas/verifyReport.ts';
+} from '../../../../../conformance/results/schemas/replayReport.ts';
+import { verifyReportSchema } from '../../../../../conformance/results/schemas/verifyReport.ts';
 import { runInProcess } from '../../../runInProcess.ts';
 import { hasJava, testJar } from '../../../tlcPresent.ts';
 import { ToyProject } from '../../../toyProject.ts';

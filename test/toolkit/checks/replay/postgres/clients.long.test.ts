@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { hasPostgres, needsPostgres } from '../../../../../bench/postgres/server.ts';
-import { replayReportSchema } from '../../../../../conformance/report/schemas/replayReport.ts';
+import { replayReportSchema } from '../../../../../conformance/results/schemas/replayReport.ts';
 import { useServer } from './fixtures.ts';
 
 const server = useServer(afterAll);

@@ -6,7 +6,7 @@ import {
   type Findings,
   type Gap,
 } from '../../base/verdict/findings.ts';
-import type { ObligationReport, ProofReport } from '../schemas/proveReport.ts';
+import type { ObligationReport, ProofReport } from '../../results/schemas/proveReport.ts';
 
 export interface ProofContext {
   readonly subject: string;

@@ -8,9 +8,9 @@
  */
 import { appendFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { makeFolder } from '../base/io/makeFolder.ts';
-import { writeAtomicallySync } from '../base/io/writeAtomically.ts';
-import { EnvironmentError } from '../base/errors/environmentError.ts';
+import { makeFolder } from './makeFolder.ts';
+import { writeAtomicallySync } from './writeAtomically.ts';
+import { EnvironmentError } from '../errors/environmentError.ts';
 
 export function writeReport(file: string, text: string): void {
   const path = resolve(file);

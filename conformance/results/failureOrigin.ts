@@ -1,4 +1,4 @@
-import type { SavedModel } from '../schemas/scenario.ts';
+import type { SavedModel } from './schemas/scenario.ts';
 
 /** The model and code in which a failure was found. Paths are absolute. */
 export interface FailureOrigin extends SavedModel {
