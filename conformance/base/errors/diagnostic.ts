@@ -8,7 +8,7 @@
  *     next: Sequences start at index 1: write queue[1].
  *
  * A diagnostic is plain data, so it can be cached, sent to a worker and printed as JSON. Its schema
- * is in `results/schemas/diagnostic.ts`, and `ui/reporters/annotations.ts` places it in a file.
+ * is in `results/schemas/diagnostic.ts`, and reporters receive it as a problem (`results/problem.ts`).
  */
 import { shorten } from '../text/shorten.ts';
 
@@ -20,10 +20,7 @@ export interface SourceRange {
   readonly endColumn?: number | undefined;
 }
 
-export interface Diagnostic {
-  readonly severity: 'error' | 'warning' | 'note';
-  /** What is wrong, without the location. */
-  readonly message: string;
+export interface Excerpt {
   readonly file?: string | undefined;
   readonly line?: number | undefined;
   readonly column?: number | undefined;
@@ -31,18 +28,27 @@ export interface Diagnostic {
   readonly endColumn?: number | undefined;
   /** The text of `line`, with its tabs expanded. */
   readonly source?: string | undefined;
+}
+
+/** A part of a spec, of code or of a recording, with what is known about it. */
+export interface Place extends Excerpt {
+  /** Why the place matters, as in "the spec defines Acquire here". */
+  readonly label?: string | undefined;
   /** The expressions involved and their values, both as TLA+ text. */
   readonly values?: readonly { readonly name: string; readonly value: string }[] | undefined;
   /** Further facts, such as a related location or the original text of SANY or TLC. */
   readonly notes?: readonly string[] | undefined;
+}
+
+export type Severity = 'error' | 'warning' | 'note';
+
+export interface Diagnostic extends Omit<Place, 'label'> {
+  readonly severity: Severity;
+  /** What is wrong, without the location. */
+  readonly message: string;
   /** The likely correction. */
   readonly fix?: string | undefined;
 }
-
-export type Excerpt = Pick<
-  Diagnostic,
-  'file' | 'line' | 'column' | 'endLine' | 'endColumn' | 'source'
->;
 
 const tabWidth = 8;
 const sourceWidthMax = 160;
@@ -96,10 +102,10 @@ export function exceptionMessage(diagnostic: Diagnostic): string {
 }
 
 /** The source line, its marker, the values and the notes, for a caller with a heading of its own. */
-export function detailLines(diagnostic: Diagnostic): string[] {
-  const { values = [], notes = [] } = diagnostic;
+export function detailLines(place: Place): string[] {
+  const { values = [], notes = [] } = place;
   return [
-    ...excerptLines(diagnostic),
+    ...excerptLines(place),
     ...values.map(({ name, value }) => `${name} = ${shorten(value, valueLengthMax)}`),
     ...notes.flatMap((note) => note.split('\n')),
   ].map((line) => `  ${escapeControlCharacters(line)}`);

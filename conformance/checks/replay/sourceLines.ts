@@ -90,8 +90,7 @@ function sourceLineOf(path: string, line: number, column: number): number | unde
   return (new SourceMap(map.payload).findOrigin(line, column) as SourceOrigin).lineNumber;
 }
 
-const quoted = (at: Excerpt): string[] =>
-  detailLines({ ...at, values: [], severity: 'error', message: '' });
+const quoted = (at: Excerpt): string[] => detailLines({ ...at, values: [] });
 
 const isAboutStep = ({ kind }: Failure): boolean => kind === 'forbidden' || kind === 'missing';
 

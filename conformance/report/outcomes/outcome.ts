@@ -3,6 +3,7 @@
  * individual cases that JUnit and GitHub annotations list, and the sections of the HTML page.
  */
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
+import type { Problem } from '../../results/problem.ts';
 import type { Concluded } from '../text/conclusionText.ts';
 import type { ReportPage } from '../views/reportPage.ts';
 
@@ -17,6 +18,8 @@ export interface ReportCase {
   /** The case is an error only because another case did not pass. */
   readonly isBlocked?: boolean;
   readonly seconds?: number;
+  /** Why the case did not pass, with the most important reason first, and its warnings. */
+  readonly problems?: readonly Problem[];
   /** A one-line summary. */
   readonly message?: string;
   /** The full description, including the command that reproduces the case. */

@@ -21,8 +21,6 @@ export function falseConjunctLines(conjunct: QuotedConjunct): string[] {
   const message = `${text} is false${witnessText(conjunct)}`;
   const details = detailLines({
     ...conjunct,
-    severity: 'error',
-    message,
     values: Object.entries(values).map(([name, value]) => ({ name, value })),
     notes: [
       ...(outlier === undefined ? [] : [`out of range: ${shorten(outlier, valueLengthMax)}`]),

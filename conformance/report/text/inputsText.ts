@@ -83,5 +83,5 @@ export function quotedLines(
 ): string[] {
   const endColumn = column && column + text.length - 1;
   const excerpt = { source: source && expandTabs(source), line, column, endColumn };
-  return detailLines({ severity: 'note', message: '', ...excerpt }).slice(0, column ? 2 : 1);
+  return detailLines({ ...excerpt }).slice(0, column ? 2 : 1);
 }

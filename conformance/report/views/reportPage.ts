@@ -2,6 +2,7 @@
  * The content of the HTML report, as plain data. Each command fills in the sections that apply to
  * it. Values are TLA+ text, and the renderer escapes everything.
  */
+import type { Place } from '../../base/errors/diagnostic.ts';
 import type { EntryTable } from './entryTables.ts';
 import type { Operation } from '../../project/binding/operation.ts';
 import type { LogRejection, QuotedConjunct } from '../../tla/value/conjunct.ts';
@@ -194,6 +195,8 @@ export interface BehaviourView {
   readonly title: string;
   readonly reason: string;
   readonly steps: readonly StepView[];
+  /** The places of the problem that the behaviour shows. */
+  readonly places?: readonly Place[];
   /** The innermost false part of the violated property, in the last step. */
   readonly falseConjunct?: QuotedConjunct;
   /** The guard that forbids the last event of a recorded trace. */

@@ -11,6 +11,7 @@ const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> =
     ['base'],
     ['tla'],
     ['project'],
+    ['results'],
     ['report'],
     ['checks'],
     ['suites'],

@@ -1,0 +1,56 @@
+/** Writes a problem as text. Every reporter that shows a problem's text gets it from here. */
+import {
+  detailLines,
+  escapeControlCharacters,
+  locationPrefix,
+  type Place,
+} from '../../base/errors/diagnostic.ts';
+import type { Problem } from '../../results/problem.ts';
+
+export interface ProblemParts {
+  /** The summary, as the terminal introduces it. A reporter with a title of its own omits this. */
+  readonly heading: string;
+  /** The places and the evidence, without the advice and the command. */
+  readonly body: readonly string[];
+}
+
+export function problemParts(problem: Problem): ProblemParts {
+  const { severity, summary, places, detail } = problem;
+  switch (detail?.type) {
+    case undefined:
+      return { heading: summary, body: places.flatMap(placeLines) };
+    case 'diagnostic': {
+      const [place = {}, ...others] = places;
+      return {
+        heading: escapeControlCharacters(`${locationPrefix(place)}${severity}: ${summary}`),
+        body: [...detailLines(place), ...others.flatMap(placeLines)],
+      };
+    }
+    case 'quoted':
+      return { heading: summary, body: [detail.text, ...places.flatMap(placeLines)] };
+    case 'saved': {
+      const [heading = '', ...body] = detail.text.split('\n');
+      return { heading, body };
+    }
+  }
+}
+
+/** A place without a label only locates the problem, and adds nothing to its text. */
+export function placeLines(place: Place): string[] {
+  if (place.label === undefined) return [];
+  return [locationPrefix(place) + place.label, ...detailLines(place)];
+}
+
+export function problemText(problem: Problem): string {
+  const { heading, body } = problemParts(problem);
+  return [heading, ...body].join('\n');
+}
+
+export function adviceLines({ next = [], repeat }: Pick<Problem, 'next' | 'repeat'>): string[] {
+  const lines = next.map((advice) => `next: ${advice}`);
+  return repeat === undefined ? lines : [...lines, `repeat: ${repeat}`];
+}
+
+export function problemTextWithAdvice(problem: Problem): string {
+  return [problemText(problem), ...adviceLines(problem)].join('\n');
+}

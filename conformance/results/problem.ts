@@ -1,0 +1,63 @@
+/**
+ * The one record in which every check describes what went wrong, or what deserves a warning. The
+ * terminal, JSON, JUnit, GitHub, editors, the HTML report, the explorer and `explain` all read it.
+ *
+ * Invariants:
+ * - A problem is plain data, so it can be cached and sent between threads.
+ * - No field repeats another as text: a summary has no place, advice or command in it.
+ * - Any string may quote a user's exception or value, so no code searches or edits one.
+ */
+import type { Diagnostic, Place, Severity } from '../base/errors/diagnostic.ts';
+import type { FailureOrigin } from './failureOrigin.ts';
+
+export interface Problem {
+  /** A stable word for programs, such as `invariant`, `forbidden` or `usage`. */
+  readonly kind: string;
+  readonly severity: Severity;
+  /** The model, binding, file or mutant that has the problem. */
+  readonly subject?: string | undefined;
+  /** What is wrong, in one sentence. */
+  readonly summary: string;
+  /** The most useful place comes first. Files are absolute, or relative to the working directory. */
+  readonly places: readonly Place[];
+  readonly detail?: ProblemDetail | undefined;
+  /** What the user should do. */
+  readonly next?: readonly string[] | undefined;
+  /** The command that reproduces the problem. */
+  readonly repeat?: string | undefined;
+  /** Present if the explorer can open the problem's steps. */
+  readonly origin?: FailureOrigin | undefined;
+  /** The warning says the same as one of the result's gaps, so reporters show only the gap. */
+  readonly restatesGap?: boolean | undefined;
+}
+
+/** The evidence of a problem. `report/text/problemText.ts` has a case for each type. */
+export type ProblemDetail =
+  /** The problem is a message about a spec or a cfg, and reads like a compiler's. */
+  | { readonly type: 'diagnostic' }
+  /** Text of another program or of the user's code, which is shown as it is. */
+  | { readonly type: 'quoted'; readonly text: string }
+  /** The whole text of a problem that was read from a saved report. */
+  | { readonly type: 'saved'; readonly text: string };
+
+export const isError = ({ severity }: Problem): boolean => severity === 'error';
+
+/** A diagnostic is a problem with one place, in the spelling that reports and exceptions released. */
+export function diagnosticProblem(kind: string, diagnostic: Diagnostic): Problem {
+  const { severity, message, fix, ...place } = diagnostic;
+  return {
+    kind,
+    severity,
+    summary: message,
+    places: [place],
+    detail: { type: 'diagnostic' },
+    ...(fix !== undefined && { next: [fix] }),
+  };
+}
+
+/** The fields of a problem for a message of any number of lines, such as an exception's. */
+export function quoting(message: string): Pick<Problem, 'summary' | 'detail'> {
+  const [summary = '', ...rest] = message.split('\n');
+  if (rest.length === 0) return { summary };
+  return { summary, detail: { type: 'quoted', text: rest.join('\n') } };
+}
