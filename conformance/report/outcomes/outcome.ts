@@ -20,6 +20,8 @@ export interface ReportCase {
   readonly seconds?: number;
   /** Why the case did not pass, with the most important reason first, and its warnings. */
   readonly problems?: readonly Problem[];
+  /** What a case without an error has to say, after its `message`. */
+  readonly output?: string;
   /** A one-line summary. */
   readonly message?: string;
   /** The full description, including the command that reproduces the case. */

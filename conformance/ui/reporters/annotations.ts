@@ -5,6 +5,16 @@ import { preventsPass } from '../../base/verdict/conclude.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { gapAdvice, gapSentence, type Concluded } from '../../report/text/conclusionText.ts';
+import {
+  listedProblems,
+  needsAttention,
+  ownProblems,
+  placesOf,
+  type ListedProblem,
+} from '../../report/outcomes/listedProblems.ts';
+import { caseText } from '../../report/text/caseText.ts';
+import { adviceLines, problemParts } from '../../report/text/problemText.ts';
+import { isError } from '../../results/problem.ts';
 
 export interface Annotation {
   readonly severity: Diagnostic['severity'];
@@ -24,7 +34,11 @@ export type ShownCase = Omit<ReportCase, 'verdict'> & {
 /** Cases have JUnit's verdicts, in which an inconclusive or a blocked check is an error too. */
 export function shownCases({ cases, exitCode }: Outcome): ShownCase[] {
   const error = exitCode === exitCodes.inconclusive ? 'unknown' : 'error';
-  return cases.map(({ verdict, warnings = [], ...each }) => ({
+  const described = cases.map((each) => {
+    const { message, details } = caseText(each);
+    return { ...each, ...(message && { message }), ...(details && { details }) };
+  });
+  return described.map(({ verdict, warnings = [], ...each }) => ({
     ...each,
     verdict: verdict !== 'error' ? verdict : each.isBlocked ? 'skipped' : error,
     warnings: warnings.filter((text) => text !== each.constraintNote),
@@ -36,13 +50,24 @@ export const pageOf = ({ page, report }: Outcome): NonNullable<Outcome['page']> 
 
 export function annotationsOf(outcome: Outcome): Annotation[] {
   const cases = shownCases(outcome);
+  const listed = listedProblems(outcome).filter(needsAttention);
+  const unconverted = cases.filter((_, i) => !ownProblems(outcome.cases[i]!).some(isError));
   return [
-    ...cases.filter(isFailure).map(failureAnnotation),
+    ...listed.filter(({ problem }) => isError(problem)).map(problemAnnotation),
+    ...unconverted.filter(isFailure).map(failureAnnotation),
     ...skippedAnnotations(cases),
     ...gapAnnotations(outcome.report),
+    ...listed.filter(({ problem }) => !isError(problem)).map(problemAnnotation),
     ...cases.flatMap(warningAnnotations),
     ...cases.flatMap(diagnosticAnnotations),
   ];
+}
+
+function problemAnnotation(listed: ListedProblem): Annotation {
+  const { problem, reportCase } = listed;
+  const lines = [problem.summary, ...problemParts(problem).body, ...adviceLines(problem)];
+  const [place = {}] = placesOf(listed);
+  return { severity: problem.severity, title: titleOf(reportCase), text: lines.join('\n'), place };
 }
 
 export function isFailure({ verdict }: ShownCase): boolean {

@@ -20,6 +20,8 @@ import { plainVerdict } from '../../report/outcomes/protocolChecks.ts';
 import { verdictWordOf } from '../../report/text/outcomeText.ts';
 import { withoutControlCharacters } from '../../report/text/terminalText.ts';
 import { figureTitles, type Overview, type ProtocolView } from '../../report/views/reportPage.ts';
+import { listedProblems, type ListedProblem } from '../../report/outcomes/listedProblems.ts';
+import { problemTextWithAdvice } from '../../report/text/problemText.ts';
 import { annotationsOf, isFailure, pageOf, shownCases, titleOf } from './annotations.ts';
 import type { Annotation, ShownCase } from './annotations.ts';
 
@@ -88,6 +90,7 @@ export function githubSummary(outcome: Outcome): string {
     ...factTable([['Checks', counts], ...facts]),
     ...(overview ? overviewLines(overview) : []),
     ...cases.flatMap(warningLines),
+    ...listedProblems(outcome).flatMap(remarkLines),
     ...failed.slice(0, failuresInSummaryMax).flatMap(failureLines),
   ];
   if (failed.length > failuresInSummaryMax)
@@ -139,6 +142,12 @@ function protocolLines({ title, verdict, figures, facts }: ProtocolView): string
     `**${escapeMarkdown(title)}**: ${escapeMarkdown(plainVerdict(verdict))}`,
     ...factTable([...rows, ...facts]),
   ];
+}
+
+function remarkLines({ problem, reportCase }: ListedProblem): string[] {
+  if (problem.severity !== 'warning') return [];
+  const text = escapeMarkdown(problemTextWithAdvice(problem));
+  return ['', `${escapeMarkdown(titleOf(reportCase))}: warning: ${text}`];
 }
 
 function warningLines(reportCase: ShownCase): string[] {

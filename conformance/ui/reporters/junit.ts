@@ -14,6 +14,9 @@ import {
   type Concluded,
 } from '../../report/text/conclusionText.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
+import { ownProblems, placesOf } from '../../report/outcomes/listedProblems.ts';
+import { caseText } from '../../report/text/caseText.ts';
+import { isError } from '../../results/problem.ts';
 
 export function formatJunit(outcome: Outcome): string {
   const cases = [...outcome.cases, ...conclusionCases(outcome.report)];
@@ -69,7 +72,10 @@ function totals(list: readonly ReportCase[]): Record<string, string> {
 const elementByVerdict = { failed: 'failure', error: 'error', skipped: 'skipped' } as const;
 
 function caseLines(reportCase: ReportCase): string[] {
-  const { group, name, verdict, seconds = 0, message = '', details = '', file, line } = reportCase;
+  const { group, name, verdict, seconds = 0 } = reportCase;
+  const { message, details, remarks } = caseText(reportCase);
+  const problem = ownProblems(reportCase).find(isError);
+  const { file, line } = (problem && placesOf({ problem, reportCase })[0]) ?? reportCase;
   const opening = `    <testcase${formatAttributes({
     name,
     classname: group,
@@ -77,7 +83,9 @@ function caseLines(reportCase: ReportCase): string[] {
     ...(file === undefined ? {} : { file }),
     ...(line === undefined ? {} : { line: String(line) }),
   })}`;
-  const warningText = reportCase.warnings?.map((text) => `warning: ${text}\n`).join('') ?? '';
+  const warningText =
+    reportCase.warnings?.map((text) => `warning: ${text}\n`).join('') ??
+    remarks.map((text) => `${text}\n`).join('');
   const systemErr =
     warningText === '' ? [] : [`      <system-err>${escapeXml(warningText)}</system-err>`];
   if (verdict === 'passed') {

@@ -12,6 +12,9 @@ import { h } from 'preact';
 import { renderToString } from 'preact-render-to-string';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import { verdictWordOf } from '../../../report/text/outcomeText.ts';
+import { listedProblems } from '../../../report/outcomes/listedProblems.ts';
+import { problemTextWithAdvice } from '../../../report/text/problemText.ts';
+import { isError } from '../../../results/problem.ts';
 import { pageOf, shownCases } from '../annotations.ts';
 import { browserScript } from '../../../report/viewer/browserScript.ts';
 import { InlineScript, scriptHash } from '../../../report/viewer/pageShell.tsx';
@@ -116,11 +119,20 @@ function warningSections(outcome: Outcome): Section[] {
     for (const text of warnings)
       namesByText.set(text, (namesByText.get(text) ?? new Set()).add(name));
   }
+  for (const { problem, reportCase } of listedProblems(outcome)) {
+    if (problem.severity !== 'warning') continue;
+    const text = problemTextWithAdvice(problem);
+    namesByText.set(text, (namesByText.get(text) ?? new Set()).add(reportCase.name));
+  }
   const texts = [...namesByText].map(([text, names]) => `${[...names].join(', ')}: ${text}`);
   return optionalSection(texts, warningSection);
 }
 
-function failureSections({ problems, counterexamples = [], histories }: PageSections): Section[] {
+function failureSections(page: PageSections, outcome: Outcome): Section[] {
+  const errors = listedProblems(outcome)
+    .map(({ problem }) => problem)
+    .filter(isError);
+  const { problems = errors.map(problemTextWithAdvice), counterexamples = [], histories } = page;
   const traceTitles = counterexamples.map(({ title }) => title);
   return [
     ...optionalSection(counterexamples, traceSection),
@@ -154,7 +166,7 @@ function navigation(sections: readonly Pick<Section, 'id' | 'title' | 'count'>[]
 async function flatLayout(page: ReportPage, outcome: Outcome): Promise<Layout> {
   const { report, ending } = outcome;
   const sections = [
-    ...failureSections(page),
+    ...failureSections(page, outcome),
     ...conclusionSections(report),
     ...warningSections(outcome),
     ...(await resultSections(page)),
@@ -174,7 +186,7 @@ async function overviewLayout(
   { scope, lead, protocols, notChecked, sample }: Overview,
   outcome: Outcome,
 ): Promise<Layout> {
-  const failures = failureSections(page);
+  const failures = failureSections(page, outcome);
   const notes = [...optionalSection(notChecked, omissionSection), ...warningSections(outcome)];
   const conclusion = conclusionSections(outcome.report);
   const details: Section[][] = [];
