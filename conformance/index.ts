@@ -1,8 +1,8 @@
 /** The main package entry: configuration, bindings, and the toolkit's checks as functions. */
 export { defineConfig } from './config.ts';
 export type { Config, ConfigInput } from './config.ts';
-export { verify } from './suites/verify/verify.ts';
-export type { VerifyOptions, VerifyResult } from './suites/verify/verify.ts';
+export { verify } from './ui/library/verify.ts';
+export type { VerifyOptions, VerifyResult } from './ui/library/verify.ts';
 export { verifyReportSchema } from './results/schemas/verifyReport.ts';
 export type { ModelReport, MutantReport, VerifyReport } from './results/schemas/verifyReport.ts';
 export { defineHarness } from './project/binding/harness.ts';

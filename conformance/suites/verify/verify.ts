@@ -74,7 +74,7 @@ export interface VerifyResult {
 }
 
 /** Runs all checks in the project configuration, like `bisim verify`. */
-export async function verify(options: VerifyOptions): Promise<VerifyResult> {
+export async function verifyProject(options: VerifyOptions): Promise<VerifyResult> {
   const startMs = performance.now();
   rejectInvalidOptions('verify', { parallel: options.parallel });
   const transpileCacheFolder = cacheFolder('transpiled');

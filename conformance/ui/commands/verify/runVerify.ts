@@ -9,7 +9,7 @@ import type { VerifyReport } from '../../../results/schemas/verifyReport.ts';
 import type { TaskError } from '../../../project/tasks/runContext.ts';
 import { taskError } from '../../../project/tasks/taskError.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import { verify, type VerifyResult } from '../../../suites/verify/verify.ts';
+import { verifyProject, type VerifyResult } from '../../../suites/verify/verify.ts';
 import type { CommandContext } from '../command.ts';
 import { rejectContradictedChecker } from '../options.ts';
 import type { VerifyFlags } from '../verify.ts';
@@ -38,7 +38,7 @@ function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult>
   const { cache, record, tier, config, only, jar } = flags;
   const { cwd, ...rest } = context;
   rejectConflictingFlags(flags);
-  return verify({
+  return verifyProject({
     ...rest,
     pictures: flags.reporter?.some(({ kind }) => kind === 'html') ?? false,
     cache,
