@@ -9,6 +9,7 @@
  */
 import type { Diagnostic, Place, Severity } from '../base/errors/diagnostic.ts';
 import type { FailureOrigin } from './failureOrigin.ts';
+import type { SearchDetail } from './model/searchProblem.ts';
 
 export interface Problem {
   /** A stable word for programs, such as `invariant`, `forbidden` or `usage`. */
@@ -35,6 +36,8 @@ export interface Problem {
 export type ProblemDetail =
   /** The problem is a message about a spec or a cfg, and reads like a compiler's. */
   | { readonly type: 'diagnostic' }
+  /** The search of a model did not pass. */
+  | SearchDetail
   /** Text of another program or of the user's code, which is shown as it is. */
   | { readonly type: 'quoted'; readonly text: string }
   /** The whole text of a problem that was read from a saved report. */

@@ -16,7 +16,7 @@ import {
   type Program,
 } from '../../tla/engine/entry/programs.ts';
 import { readProgram } from '../../tla/engine/entry/terms.ts';
-import { nextStep } from '../../report/text/nextStep.ts';
+import { nextStep } from '../../results/model/nextStep.ts';
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import { macroCallNote } from '../../tla/modules/moduleDiagnostic.ts';
 import { isUntranslated } from '../../tla/modules/pluscal.ts';

@@ -23,7 +23,7 @@ import { budgetOf, withinBudget } from '../../tla/engine/entry/values.ts';
 import { runYielding, type Program, type State } from '../../tla/engine/entry/programs.ts';
 import { profileStates } from '../../tla/engine/entry/searches.ts';
 import { formatInteger } from '../../base/text/quantities.ts';
-import { entryLocation, matchedText } from '../../report/text/rejectionText.ts';
+import { entryLocation, matchedText } from '../../results/model/logText.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
 import { checkCfg } from '../../tla/spec/checkCfg.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';

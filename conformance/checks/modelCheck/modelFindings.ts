@@ -4,7 +4,7 @@
  */
 import { basename } from 'node:path';
 import type { Sample } from '../../results/schemas/sample.ts';
-import { nextStep } from '../../report/text/nextStep.ts';
+import { nextStep } from '../../results/model/nextStep.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import {
   formatConstant,
@@ -14,7 +14,7 @@ import {
   type CfgConstant,
 } from '../../tla/spec/cfg.ts';
 import type { TlcResult, TlcVerdict } from '../../tla/tlc/result.ts';
-import { matchedText } from '../../report/text/rejectionText.ts';
+import { matchedText } from '../../results/model/logText.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import {
   gap,

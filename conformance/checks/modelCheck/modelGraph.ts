@@ -17,11 +17,13 @@ import { modelHash, type Model } from '../../project/config/project.ts';
 import type { RunContext, TaskError, TaskTools } from '../../project/tasks/runContext.ts';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
 import { behaviourText } from '../../report/text/behaviourText.ts';
-import { nextStep } from '../../report/text/nextStep.ts';
+import { nextStep } from '../../results/model/nextStep.ts';
 import type { BehaviourView } from '../../report/views/reportPage.ts';
 import type { SecondOpinion } from '../../results/schemas/secondOpinion.ts';
-import { secondOpinionText } from '../../report/text/secondOpinionText.ts';
+import { secondOpinionText } from '../../results/model/secondOpinionText.ts';
 import { toBehaviourView } from '../../report/views/behaviourView.ts';
+import { searchProblem, type SearchProblem } from '../../results/model/searchProblem.ts';
+import { quoting, type Problem } from '../../results/problem.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import { hashParts, isHashUnchanged } from '../../base/cache/contentHash.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
@@ -36,7 +38,7 @@ import { jarFor } from '../../tla/tlc/jar.ts';
 import { javaIfAvailable } from '../../tla/tlc/java.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { gap, withSubject, type Findings } from '../../base/verdict/findings.ts';
-import { specKindText } from '../../report/text/specKindText.ts';
+import { specKindText } from '../../results/model/specKindText.ts';
 import type { CheckedAs } from '../../base/verdict/specKinds.ts';
 import { checkModel, isCached } from './checkModel.ts';
 import type { FullCheckOptions, ModelResult, SharedGap } from './checkTypes.ts';
@@ -60,6 +62,8 @@ export interface ModelFacts {
   /** Which states without outgoing edges lie on the bound of a constraint, and are not deadlocks. */
   readonly boundedLeaves: BoundedLeaves;
   readonly warnings?: readonly string[];
+  /** The warnings and notes about the model. */
+  readonly problems?: readonly Problem[];
 }
 
 /** The part of a `ModelResult` that is passed between threads and stored in a recording. */
@@ -80,6 +84,8 @@ export interface ModelCheckResult
   readonly log?: NonNullable<TlcResult['log']> & { readonly isComplete: boolean };
   readonly specKind?: CheckedAs;
   readonly next?: string;
+  /** Present unless the verdict is ok. */
+  readonly failure?: SearchProblem;
   /** The failure and its counterexample, as text. */
   readonly message?: string;
   /** The same failure as structured data, for HTML reports. */
@@ -448,6 +454,8 @@ export function summarizeResult(result: ModelResult): ModelCheckResult {
     ...(kind !== null && { kind }),
     ...(property !== null && { property }),
     ...(failureView && { message: [behaviourText(failureView), ...notes].join('\n') }),
+    ...(failureView && { failure: searchProblem(result.tlc, { parameterNames, notes }) }),
+    problems: toProblems(warnings, result.findings),
     ...(result.tlc.log && { log: { ...result.tlc.log, isComplete: result.tlc.queue === 0 } }),
     ...(specKind && { specKind }),
     ...(result.tlc.next && { next: result.tlc.next }),
@@ -463,6 +471,15 @@ export function summarizeResult(result: ModelResult): ModelCheckResult {
     ...(warnings.length > 0 && { warnings }),
   };
 }
+
+const toProblems = (warnings: readonly string[], { gaps }: Findings): Problem[] =>
+  warnings.map((text) => ({
+    kind: 'model',
+    severity: 'warning',
+    places: [],
+    ...quoting(text),
+    restatesGap: gaps.some((each) => text.startsWith(each.text)),
+  }));
 
 const notExplored = (notCheckedReason: string): Exploration => ({
   source: 'none',
@@ -499,7 +516,11 @@ async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
     cached: false,
     key: hashParts(['recording', bytes]),
     findings: withSubject(findings, files.name),
-    facts: { ...facts, ...(warnings.length > 0 && { warnings }) },
+    facts: {
+      ...facts,
+      problems: toProblems(warnings, findings),
+      ...(warnings.length > 0 && { warnings }),
+    },
     graph: () => Promise.resolve(decodeGraph(recording.graph)),
   };
 }

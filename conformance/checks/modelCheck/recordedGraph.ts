@@ -117,7 +117,7 @@ export async function writeRecording(
   const header = JSON.stringify({
     hash: model.hash,
     positionedHash: facts.warnings && model.positionedHash,
-    facts: { ...facts, seconds: 0 },
+    facts: { ...facts, problems: undefined, seconds: 0 },
   });
   const bytes = Buffer.concat([
     magic,

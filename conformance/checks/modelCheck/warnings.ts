@@ -7,7 +7,7 @@
 import { existsSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import type { SymmetryResult } from '../../results/schemas/symmetry.ts';
-import { isSearchedWithout, symmetryText } from '../../report/text/symmetryText.ts';
+import { isSearchedWithout, symmetryText } from '../../results/model/symmetryText.ts';
 import { withFix } from '../../report/text/tlcOutputText.ts';
 import {
   detailLines,

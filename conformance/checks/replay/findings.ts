@@ -3,7 +3,7 @@
  * action of the spec, each goal and each negative control. Their subject is the model's name.
  */
 import { unknownSettings } from '../../project/binding/fields.ts';
-import { unreachedGoalsText } from '../../report/text/goalText.ts';
+import { unreachedGoalsText } from '../../results/model/goalText.ts';
 import { scheduleBoundsText } from '../../report/text/scheduleText.ts';
 import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, Findings, Gap, Scope } from '../../base/verdict/findings.ts';

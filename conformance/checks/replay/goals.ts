@@ -3,7 +3,7 @@
  * model's, and negative controls never count.
  */
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
-import { unreachedGoalsText } from '../../report/text/goalText.ts';
+import { unreachedGoalsText } from '../../results/model/goalText.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import type { Goals, GoalSpec } from '../../tla/transitions/goals.ts';
 import { gap } from '../../base/verdict/findings.ts';

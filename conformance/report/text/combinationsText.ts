@@ -12,7 +12,7 @@ import type {
   GeneratedModel,
   TupleCoverage,
 } from '../../results/schemas/combinationsReport.ts';
-import { isSearchedWithout, symmetryText } from './symmetryText.ts';
+import { isSearchedWithout, symmetryText } from '../../results/model/symmetryText.ts';
 
 const tuplesShownMax = 20;
 

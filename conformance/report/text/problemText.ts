@@ -6,6 +6,7 @@ import {
   type Place,
 } from '../../base/errors/diagnostic.ts';
 import type { Problem } from '../../results/problem.ts';
+import { searchParts } from './searchText.ts';
 
 export interface ProblemParts {
   /** The summary, as the terminal introduces it. A reporter with a title of its own omits this. */
@@ -26,6 +27,8 @@ export function problemParts(problem: Problem): ProblemParts {
         body: [...detailLines(place), ...others.flatMap(placeLines)],
       };
     }
+    case 'search':
+      return searchParts(detail);
     case 'quoted':
       return { heading: summary, body: [detail.text, ...places.flatMap(placeLines)] };
     case 'saved': {

@@ -1,8 +1,9 @@
 /** Formats the result of validating a trace, and the reason for a rejection. */
+import { elementText } from '../../results/model/logText.ts';
 import { escapeControlCharacters } from '../../base/errors/diagnostic.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { citation } from '../../project/recording/recording.ts';
-import type { Conjunct, LogEntry, LogProgress, LogRejection } from '../../tla/value/conjunct.ts';
+import type { Conjunct, LogEntry, LogRejection } from '../../tla/value/conjunct.ts';
 import type {
   EventLocation,
   FalseGuard,
@@ -150,15 +151,6 @@ export function rejectionLines(
     ...(tlc === undefined ? [] : [`TLC: ${truncate(tlc.replace(/\s+/g, ' '))}`]),
   ];
 }
-
-const elementText = ({ array, number }: LogEntry): string =>
-  array === undefined ? `element ${number}` : `element ${number} of ${array}`;
-
-export const entryLocation = (entry: LogEntry): string =>
-  entry.line === undefined ? `${entry.file}, ${elementText(entry)}` : `${entry.file}:${entry.line}`;
-
-export const matchedText = ({ matched, lines }: LogProgress): string =>
-  `matched ${matched} of ${lines} lines`;
 
 /** Formats the rejection by a trace spec as that of a recording, whose events are the log's entries. */
 export function logRejectionLines(rejection: LogRejection): string[] {

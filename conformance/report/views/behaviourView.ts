@@ -7,43 +7,29 @@ import { stateText } from '../../tla/graph/graph.ts';
 import type { NamedTrace } from '../../tla/graph/traces/traceFile.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import { formatDiagnostic } from '../../base/errors/diagnostic.ts';
-import type { TlcResult, TlcTraceStep } from '../../tla/tlc/result.ts';
+import type { TlcTraceStep } from '../../tla/tlc/result.ts';
+import { failureTitle, type SearchFailure } from '../../results/model/searchProblem.ts';
 import type { StepText } from '../../tla/value/stepText.ts';
 import type { BehaviourView } from './reportPage.ts';
 import { toStepViews } from './stepView.ts';
 
 interface BehaviourViewOptions {
   /** The parameter names of each action. */
-  readonly parameterNames?: Readonly<Record<string, readonly string[]>>;
+  readonly parameterNames?: Readonly<Record<string, readonly string[]>> | undefined;
   readonly title?: string;
   readonly reason?: string;
   /** The command that reproduces the behaviour. */
   readonly repeat?: string;
 }
 
-type TlcFinding = Pick<
-  TlcResult,
-  | 'verdict'
-  | 'kind'
-  | 'property'
-  | 'message'
-  | 'location'
-  | 'diagnostic'
-  | 'trace'
-  | 'lasso'
-  | 'back'
-  | 'falseConjunct'
-  | 'rejection'
->;
-
 /**
  * Converts TLC's counterexample. If TLC was not run with named arguments, call `labelCounterexample` first.
  */
 export function toBehaviourView(
-  tlc: TlcFinding,
+  failure: SearchFailure,
   options: BehaviourViewOptions = {},
 ): BehaviourView {
-  const { trace = [] } = tlc;
+  const { trace = [] } = failure;
   const steps = trace.map(({ state, reads, handler, ...call }) => ({
     ...(handler ?? namedCall(call, options)),
     state,
@@ -57,19 +43,21 @@ export function toBehaviourView(
     state: step.unaliased ?? step.state,
   }));
   return {
-    title: options.title ?? titleOf(tlc),
-    reason: options.reason ?? reasonOf(tlc),
+    title: options.title ?? failureTitle(failure) ?? failure.kind ?? failure.verdict,
+    reason: options.reason ?? reasonOf(failure),
     steps: toStepViews(steps),
-    ...(tlc.falseConjunct && { falseConjunct: tlc.falseConjunct }),
+    ...(failure.falseConjunct && { falseConjunct: failure.falseConjunct }),
     ...(trace.some((step) => step.unaliased ?? step.handler) && { modelSteps }),
-    ...(tlc.rejection && {
-      rejection: tlc.rejection,
-      modelSteps: [...modelSteps, { state: {}, problem: logRejectionLines(tlc.rejection)[0] }],
+    ...(failure.rejection && {
+      rejection: failure.rejection,
+      modelSteps: [...modelSteps, { state: {}, problem: logRejectionLines(failure.rejection)[0] }],
     }),
     // For a liveness violation, `lasso` is where the behaviour loops back to, and `back` is the
     // step that closes the loop.
-    ...(tlc.lasso === undefined ? {} : { lasso: tlc.lasso }),
-    ...(tlc.back === undefined ? {} : { back: tlc.back.handler ?? namedCall(tlc.back, options) }),
+    ...(failure.lasso === undefined ? {} : { lasso: failure.lasso }),
+    ...(failure.back === undefined
+      ? {}
+      : { back: failure.back.handler ?? namedCall(failure.back, options) }),
     ...(options.repeat === undefined ? {} : { repeat: options.repeat }),
   };
 }
@@ -87,35 +75,7 @@ function namedCall(
   };
 }
 
-function titleOf({ kind, property, verdict, diagnostic, rejection }: TlcFinding): string {
-  if (rejection) return 'The log is rejected';
-  if (diagnostic && verdict !== 'violation') return diagnostic.message.split('\n')[0]!;
-  switch (kind) {
-    case 'invariant':
-      return `${property ?? 'An invariant'} does not hold`;
-    case 'action-property':
-      return `${property ?? 'An action property'} does not hold`;
-    case 'liveness':
-      return `${property ?? 'A temporal property'} does not hold`;
-    // TLC reported a liveness counterexample that could not be confirmed.
-    case 'doubtful':
-      return `${property ?? 'A temporal property'} may well hold`;
-    case 'excluded':
-      return 'A conjunct of the specification was ignored';
-    case 'deadlock':
-      return 'A state has no successor';
-    case 'postcondition':
-      return `${property ?? 'A postcondition'} does not hold`;
-    case 'assume':
-      return 'An ASSUME is false';
-    case 'assert':
-      return 'An Assert failed';
-    default:
-      return property ?? kind ?? verdict;
-  }
-}
-
-function reasonOf(finding: TlcFinding): string {
+function reasonOf(finding: SearchFailure): string {
   const { message, location, property, kind, verdict, diagnostic } = finding;
   const text = message ?? `TLC: ${property ?? kind ?? verdict}`;
   if (finding.rejection) return [...logRejectionLines(finding.rejection), text].join('\n');

@@ -8,7 +8,7 @@
  */
 import { counted, formatInteger, formatSeconds } from '../../base/text/quantities.ts';
 import { eventsText, fuzzWork } from '../text/fuzzText.ts';
-import { reachedGoalsText } from '../text/goalText.ts';
+import { reachedGoalsText } from '../../results/model/goalText.ts';
 import { guidedSummary } from '../text/guidedText.ts';
 import { sampleSummary } from '../text/sampleText.ts';
 import { proofSummary, solverText } from '../text/proofText.ts';

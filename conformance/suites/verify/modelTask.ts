@@ -10,7 +10,7 @@
  * - A part that did not run is reported as skipped.
  * - An empty state graph is a failure.
  */
-import { matchedText } from '../../report/text/rejectionText.ts';
+import { matchedText } from '../../results/model/logText.ts';
 import { pathOfModule } from '../../tla/modules/specClosure.ts';
 import { basename, dirname, join, relative } from 'node:path';
 import { Cache } from '../../base/cache/cache.ts';

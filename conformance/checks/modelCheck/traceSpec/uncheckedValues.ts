@@ -1,7 +1,7 @@
 /** Finds the parts of an accepted log that could have had other values. */
 import { groupBy } from '../../../base/collections/groupBy.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
-import { entryLocation } from '../../../report/text/rejectionText.ts';
+import { entryLocation } from '../../../results/model/logText.ts';
 import {
   Logged,
   type HostedPath,

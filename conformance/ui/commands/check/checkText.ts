@@ -1,21 +1,21 @@
 /** Formats the result of a check as text: the verdict, the counterexample and the coverage. */
-import { matchedText } from '../../../report/text/rejectionText.ts';
+import { matchedText } from '../../../results/model/logText.ts';
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { shorten } from '../../../base/text/shorten.ts';
 import { behaviourText } from '../../../report/text/behaviourText.ts';
 import { gapsText } from '../../../report/text/conclusionText.ts';
-import { reachedGoalsLines } from '../../../report/text/goalText.ts';
-import { nextStep, violationAdvice } from '../../../report/text/nextStep.ts';
+import { reachedGoalsLines } from '../../../results/model/goalText.ts';
+import { nextStep, violationAdvice } from '../../../results/model/nextStep.ts';
 import { otherThanGaps, printedText } from '../../../report/text/tlcOutputText.ts';
 import { formatColumns } from '../../../report/text/columns.ts';
 import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import type { CheckRun } from '../../../results/schemas/checkReport.ts';
 import { evaluationRows, sampleSummary } from '../../../report/text/sampleText.ts';
 import { isStopped } from '../../../tla/tlc/result.ts';
-import { secondOpinionText } from '../../../report/text/secondOpinionText.ts';
+import { secondOpinionText } from '../../../results/model/secondOpinionText.ts';
 import { profileLines } from '../../../report/text/unfinishedText.ts';
-import { isSearchedWithout, symmetryText } from '../../../report/text/symmetryText.ts';
+import { isSearchedWithout, symmetryText } from '../../../results/model/symmetryText.ts';
 import { toBehaviourView } from '../../../report/views/behaviourView.ts';
 import { missingModuleHint } from '../../../tla/tlc/missingModule.ts';
 import { isUntranslated } from '../../../tla/modules/pluscal.ts';

@@ -18,7 +18,7 @@ import { defaultLimits } from '../../../base/limits/limits.ts';
 import { formatDiagnostic, type Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { pathOfModule } from '../../../tla/modules/specClosure.ts';
 import { behaviourText } from '../../../report/text/behaviourText.ts';
-import { nextStep, violationAdvice } from '../../../report/text/nextStep.ts';
+import { nextStep, violationAdvice } from '../../../results/model/nextStep.ts';
 import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import type { TlcKind, TlcVerdict } from '../../../tla/tlc/result.ts';
 import type { CommandEnvironment } from '../command.ts';

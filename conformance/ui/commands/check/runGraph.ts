@@ -13,7 +13,7 @@ import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import { fixLine } from '../../../report/text/formatError.ts';
 import { toGraphView } from '../../../report/views/graphView.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
-import { secondOpinionText } from '../../../report/text/secondOpinionText.ts';
+import { secondOpinionText } from '../../../results/model/secondOpinionText.ts';
 import { printedText, warningText } from '../../../report/text/tlcOutputText.ts';
 import type { GraphReport } from '../../../results/schemas/graphReport.ts';
 import { Cache } from '../../../base/cache/cache.ts';

@@ -2,7 +2,7 @@
 // advice must not tell the user to correct the spec.
 
 import { describe, expect, it } from 'vitest';
-import { nextStep } from '../../../../conformance/report/text/nextStep.ts';
+import { nextStep } from '../../../../conformance/results/model/nextStep.ts';
 import { classifyError } from '../../../../conformance/tla/tlc/codes.ts';
 
 const tautology = 'Temporal formula is a tautology (its negation is unsatisfiable).';

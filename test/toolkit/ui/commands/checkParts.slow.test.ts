@@ -19,7 +19,7 @@ import {
   failureFindings,
   passedClaims,
 } from '../../../../conformance/checks/modelCheck/modelFindings.ts';
-import { nextStep } from '../../../../conformance/report/text/nextStep.ts';
+import { nextStep } from '../../../../conformance/results/model/nextStep.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { requireHost } from '../../../../conformance/ui/commands/check/runWorker.ts';

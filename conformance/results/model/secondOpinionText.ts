@@ -2,7 +2,7 @@
 // engine.
 
 import { formatInteger } from '../../base/text/quantities.ts';
-import type { SecondOpinion } from '../../results/schemas/secondOpinion.ts';
+import type { SecondOpinion } from '../schemas/secondOpinion.ts';
 
 const comparisons = {
   verdict: 'the same verdict',

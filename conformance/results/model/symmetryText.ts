@@ -1,4 +1,4 @@
-import type { SymmetryResult } from '../../results/schemas/symmetry.ts';
+import type { SymmetryResult } from '../schemas/symmetry.ts';
 
 /** Whether the verdict is that of a second search, without the SYMMETRY. */
 export const isSearchedWithout = ({ status }: SymmetryResult): boolean =>

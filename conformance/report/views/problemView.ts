@@ -1,0 +1,20 @@
+/** Turns a problem into the steps that the HTML report and the explorer show. */
+import type { Problem } from '../../results/problem.ts';
+import { toBehaviourView } from './behaviourView.ts';
+import type { BehaviourView } from './reportPage.ts';
+
+/** Undefined if the problem has no steps to show. */
+export function counterexampleOf(problem: Problem): BehaviourView | undefined {
+  const { places, repeat, origin } = problem;
+  const view = viewOf(problem);
+  return view && { ...view, places, origin, ...(repeat !== undefined && { repeat }) };
+}
+
+function viewOf({ detail }: Problem): BehaviourView | undefined {
+  switch (detail?.type) {
+    case 'search':
+      return detail.failure.trace?.length ? toBehaviourView(detail.failure, detail) : undefined;
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,136 @@
+/** Turns a search of a model that did not pass, or any trace of a model, into a problem. */
+import type { Diagnostic, Place } from '../../base/errors/diagnostic.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
+import type { TlcOutput } from '../../tla/tlc/result.ts';
+import { quoting, type Problem } from '../problem.ts';
+import { nextStep, violationAdvice } from './nextStep.ts';
+
+const failureFields = [
+  'verdict',
+  'kind',
+  'property',
+  'message',
+  'location',
+  'next',
+  'diagnostic',
+  'trace',
+  'lasso',
+  'back',
+  'falseConjunct',
+  'rejection',
+] as const;
+
+export type SearchFailure = Pick<TlcOutput, (typeof failureFields)[number]>;
+
+export interface SearchDetail {
+  readonly type: 'search';
+  readonly failure: SearchFailure;
+  readonly parameterNames?: ParameterNames | undefined;
+  /** Precedes the text, as in `TLC rejects the model: `. */
+  readonly introduction?: string | undefined;
+  /** The definition of the violated property, which is quoted if its false part is unknown. */
+  readonly definition?: Diagnostic | undefined;
+  /** Sentences about the search, which follow the trace. */
+  readonly notes?: readonly string[] | undefined;
+}
+
+export interface SearchProblem extends Problem {
+  readonly detail: SearchDetail;
+}
+
+interface SearchProblemOptions extends Omit<SearchDetail, 'type' | 'failure'> {
+  readonly subject?: string;
+  /** Finds a module's file, which a checker names without its folder. */
+  readonly pathOf?: (file: string) => string | undefined;
+  /** The place of a failure that has none of its own. */
+  readonly file?: string;
+}
+
+export function searchProblem(
+  search: SearchFailure,
+  { subject, pathOf, file, ...detail }: SearchProblemOptions = {},
+): SearchProblem {
+  // The rest of a search's result is large, and not all of it is plain data.
+  const entries = failureFields.flatMap((name) => (name in search ? [[name, search[name]]] : []));
+  const failure = Object.fromEntries(entries) as SearchFailure;
+  const place = placeOf(failure, pathOf) ?? (file === undefined ? undefined : { file });
+  return {
+    kind: failure.kind ?? failure.verdict,
+    severity: 'error',
+    subject,
+    summary: failureTitle(failure) ?? messageSummary(failure),
+    places: place ? [place] : [],
+    detail: { type: 'search', failure, ...detail },
+    next: [failureAdvice(failure)],
+  };
+}
+
+/** Says in which context a search failed, in both the summary and the text of its problem. */
+export function introduced(introduction: string, problem: SearchProblem): SearchProblem {
+  const { summary, detail } = problem;
+  return { ...problem, summary: introduction + summary, detail: { ...detail, introduction } };
+}
+
+/** Code cannot be checked against a model that fails. The error's `problem` has the trace. */
+export function modelFailsError(problem: SearchProblem, next: string): UsageError {
+  return Object.assign(new UsageError('model-fails', problem.summary, next), {
+    problem: { ...problem, next: [next] },
+    diagnostic: problem.detail.failure.diagnostic,
+  });
+}
+
+export function failureAdvice(failure: SearchFailure): string {
+  const { verdict, kind = '', message, diagnostic, rejection, next } = failure;
+  const known = diagnostic?.fix ?? next;
+  if (known !== undefined) return known;
+  if (verdict === 'violation') return violationAdvice(rejection ? 'rejected' : kind);
+  return nextStep(kind, message);
+}
+
+function placeOf(
+  { diagnostic, falseConjunct, rejection, location }: SearchFailure,
+  pathOf: SearchProblemOptions['pathOf'],
+): Place | undefined {
+  if (diagnostic?.file !== undefined) {
+    const { severity: _severity, message: _message, fix: _fix, ...place } = diagnostic;
+    return place;
+  }
+  const found = falseConjunct ?? rejection?.falseGuards[0] ?? location;
+  const file = found && pathOf?.(found.file);
+  return found && file ? { file, line: found.line, column: found.column } : undefined;
+}
+
+function messageSummary({ message, kind, verdict }: SearchFailure): string {
+  return quoting(message ?? kind ?? verdict).summary.split(/\.(?: |$)/, 1)[0]!;
+}
+
+/** Undefined if only the failure's message describes it. */
+export function failureTitle(failure: SearchFailure): string | undefined {
+  const { kind, property, verdict, diagnostic, rejection } = failure;
+  if (rejection) return 'The log is rejected';
+  if (diagnostic && verdict !== 'violation') return quoting(diagnostic.message).summary;
+  switch (kind) {
+    case 'invariant':
+      return `${property ?? 'An invariant'} does not hold`;
+    case 'action-property':
+      return `${property ?? 'An action property'} does not hold`;
+    case 'liveness':
+      return `${property ?? 'A temporal property'} does not hold`;
+    // TLC reported a liveness counterexample that could not be confirmed.
+    case 'doubtful':
+      return `${property ?? 'A temporal property'} may well hold`;
+    case 'excluded':
+      return 'A conjunct of the specification was ignored';
+    case 'deadlock':
+      return 'A state has no successor';
+    case 'postcondition':
+      return `${property ?? 'A postcondition'} does not hold`;
+    case 'assume':
+      return 'An ASSUME is false';
+    case 'assert':
+      return 'An Assert failed';
+    default:
+      return property;
+  }
+}
