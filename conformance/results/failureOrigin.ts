@@ -2,7 +2,7 @@ import type { SavedModel } from './schemas/scenario.ts';
 
 /** The model and code in which a failure was found. Paths are absolute. */
 export interface FailureOrigin extends SavedModel {
-  /** The command of the adapter, if the code under test is an external program. */
+  /** The command of the adapter, if the code under test runs in one. */
   readonly exec?: string | undefined;
   /** The directory in which the adapter runs, if it is not the working directory. */
   readonly execDirectory?: string | undefined;

@@ -1,4 +1,4 @@
-/** Serves the fuzzer's requests from an adapter: a process, in any language, that hosts all nodes. */
+/** Serves the fuzzer's requests from an adapter that hosts all nodes. */
 import { z } from 'zod';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { AdapterError, noGreeting } from '../replay/adapter/adapterError.ts';

@@ -19,7 +19,7 @@ import { withLearnersByRole } from './learnersByRole.ts';
 import { Network } from './network.ts';
 import type { Nodes } from './protocol.ts';
 import type { Rules, View } from './rules.ts';
-import { Search, type SearchOptions } from './search.ts';
+import { FuzzSearch, type SearchOptions } from './search.ts';
 
 export interface FuzzOptions extends SearchOptions {
   /** Loads the property spec, given the fields of the views. Absent if there is none. */
@@ -55,7 +55,7 @@ export async function fuzz(given: Nodes, options: FuzzOptions): Promise<FuzzRepo
     checkConverge(nodes, fields);
   }
 
-  const search = new Search(setup, options);
+  const search = new FuzzSearch(setup, options);
   const report = (failure?: FuzzFailure): FuzzReport =>
     reportOf(search, options, { setup, firstView, failure, startedMs });
   const publish = async (run: ClusterRun): Promise<void> =>
@@ -79,7 +79,7 @@ export async function fuzz(given: Nodes, options: FuzzOptions): Promise<FuzzRepo
 
 type Outcome = Pick<SearchResult, 'setup' | 'firstView' | 'failure'> & { startedMs: number };
 
-function reportOf(search: Search, options: FuzzOptions, outcome: Outcome): FuzzReport {
+function reportOf(search: FuzzSearch, options: FuzzOptions, outcome: Outcome): FuzzReport {
   const { schedules, shard, signal, waivers: reasons = {} } = options;
   const { setup, failure, startedMs } = outcome;
   const { nodes, rules, constantFields } = setup;
@@ -140,7 +140,7 @@ async function firstStart(given: Nodes, network: Network): Promise<ClusterRun> {
   return nodes === given ? run : start(nodes);
 }
 
-function searchGapsOf(search: Search, shard: string | null, isUnfinished: boolean): Gap[] {
+function searchGapsOf(search: FuzzSearch, shard: string | null, isUnfinished: boolean): Gap[] {
   const { nondeterminism, inapplicableEvents: count } = search;
   const accepted = 'requested with --shard';
   return [

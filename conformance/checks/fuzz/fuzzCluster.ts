@@ -36,7 +36,7 @@ import { AdapterNodes, NoGreetingYet } from './adapterNodes.ts';
 import type { Cluster } from './cluster.ts';
 import { concludeReport } from './fuzz.ts';
 import { fuzzInThread } from './fuzzInThread.ts';
-import { fuzzNodes, type Search } from './fuzzNodes.ts';
+import { fuzzNodes, type FuzzRequest } from './fuzzNodes.ts';
 import { LocalNodes } from './localNodes.ts';
 import { judgeCodeOf } from '../../project/config/codeScope.ts';
 import { inCallersThread, inOtherProcess } from '../../base/codeCoverage/codeCoverage.ts';
@@ -141,7 +141,7 @@ export async function fuzzSource<Node, Message>(
   const limit = new AbortController();
   const timer = realTimers.setTimeout(() => limit.abort(), Math.min(timeoutMs, timerMsMax));
   const limitText = `the time limit of ${timeoutMs / 1000} s was exceeded`;
-  const search: Search = {
+  const search: FuzzRequest = {
     ...rest,
     from,
     schedules,
@@ -201,7 +201,11 @@ async function runKeepingFailure(
   }
 }
 
-async function run(source: ClusterSource, search: Search, timeoutMs: number): Promise<FuzzReport> {
+async function run(
+  source: ClusterSource,
+  search: FuzzRequest,
+  timeoutMs: number,
+): Promise<FuzzReport> {
   const { from, signal } = search;
   if ('exec' in source) {
     const { exec: command, onOutput } = source;

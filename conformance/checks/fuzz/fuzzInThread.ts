@@ -10,7 +10,7 @@ import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { resolveWorkerPath, ThreadEnded, WorkerPool } from '../../project/tasks/workerPool.ts';
 import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import { gap } from '../../base/verdict/findings.ts';
-import type { Search } from './fuzzNodes.ts';
+import type { FuzzRequest } from './fuzzNodes.ts';
 
 export interface FatalRequest {
   /** A hash of the run's seed and of its requests up to this one. */
@@ -24,7 +24,7 @@ export const cell = { serial: 0, key: 1, stepMs: 2 } as const;
 
 export interface FuzzJob {
   readonly path: string;
-  readonly search: Omit<Search, 'signal' | 'onProgress' | 'onFailure'>;
+  readonly search: Omit<FuzzRequest, 'signal' | 'onProgress' | 'onFailure'>;
   readonly fatal: readonly FatalRequest[];
   readonly cells: Float64Array;
 }
@@ -35,7 +35,7 @@ const tickMs = 100;
 const cancelMs = 2_000;
 
 /** The caller must conclude the report again, because this may add a gap. */
-export async function fuzzInThread(path: string, search: Search): Promise<FuzzReport> {
+export async function fuzzInThread(path: string, search: FuzzRequest): Promise<FuzzReport> {
   const fatal: FatalRequest[] = [];
   while (fatal.length < lostThreadsMax) {
     const result = await attempt(path, search, fatal);
@@ -58,7 +58,7 @@ export async function fuzzInThread(path: string, search: Search): Promise<FuzzRe
 
 async function attempt(
   path: string,
-  { signal, onProgress, onFailure, ...search }: Search,
+  { signal, onProgress, onFailure, ...search }: FuzzRequest,
   fatal: readonly FatalRequest[],
 ): Promise<FuzzReport | FatalRequest> {
   const cells = new Float64Array(new SharedArrayBuffer(3 * Float64Array.BYTES_PER_ELEMENT));

@@ -6,7 +6,7 @@ import { fuzz, type FuzzOptions } from './fuzz.ts';
 import type { Nodes } from './protocol.ts';
 import type { Rules } from './rules.ts';
 
-export interface Search extends Omit<FuzzOptions, 'loadRules'> {
+export interface FuzzRequest extends Omit<FuzzOptions, 'loadRules'> {
   readonly from: string;
   /** The base of a path in the cluster's own `rules`. Default: `from`. */
   readonly clusterFolder?: string;
@@ -16,7 +16,7 @@ export interface Search extends Omit<FuzzOptions, 'loadRules'> {
 }
 
 /** Closes the nodes, however the search ends. */
-export async function fuzzNodes(nodes: Nodes, search: Search): Promise<FuzzReport> {
+export async function fuzzNodes(nodes: Nodes, search: FuzzRequest): Promise<FuzzReport> {
   try {
     return await fuzz(nodes, { ...search, loadRules: rulesLoader(nodes, search) });
   } finally {
@@ -24,7 +24,7 @@ export async function fuzzNodes(nodes: Nodes, search: Search): Promise<FuzzRepor
   }
 }
 
-function rulesLoader({ description }: Nodes, search: Search): FuzzOptions['loadRules'] {
+function rulesLoader({ description }: Nodes, search: FuzzRequest): FuzzOptions['loadRules'] {
   const { from, clusterFolder = from, rules, signal, jar, reach = [] } = search;
   const name = rules ?? description.rules ?? undefined;
   if (name === undefined) {

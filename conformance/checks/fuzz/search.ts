@@ -103,7 +103,7 @@ function interjectionsOf(run: ClusterRun, random: Random, hasCrashes = false): I
   ];
 }
 
-export class Search {
+export class FuzzSearch {
   readonly guidance: Guidance;
   readonly totals: Totals;
   /** What the probes found after a search that passed. */

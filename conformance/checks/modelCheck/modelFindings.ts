@@ -21,7 +21,7 @@ import {
   type Claim,
   type Findings,
   type Gap,
-  type Scope,
+  type ClaimScope,
 } from '../../base/verdict/findings.ts';
 import type { CheckContext } from './checkTypes.ts';
 import type { ModelFiles } from './modelInput.ts';
@@ -65,7 +65,7 @@ export function propertyNames(cfg: Cfg): string[] {
   return names.size > 0 ? [...names] : [evaluationClaim];
 }
 
-const scopeOf = ({ constraints, actionConstraints }: Cfg): Scope =>
+const scopeOf = ({ constraints, actionConstraints }: Cfg): ClaimScope =>
   constraints.length + actionConstraints.length > 0 ? 'bounded' : 'exhaustive';
 
 /** The claims of a complete search that passed with this many distinct states. */
@@ -133,7 +133,7 @@ function reachOf(
   { options: { mode, budget }, original }: CheckContext,
   gaps: readonly Gap[],
 ): Pick<Claim, 'scope' | 'bounds'> {
-  const within = (scope: Scope, limit?: string): Pick<Claim, 'scope' | 'bounds'> => ({
+  const within = (scope: ClaimScope, limit?: string): Pick<Claim, 'scope' | 'bounds'> => ({
     scope,
     bounds: [boundsOf(original.cfg), limit].filter(Boolean).join(', '),
   });

@@ -4,7 +4,7 @@
 
 import type { Obligation } from '../../tla/smt/translation.ts';
 import type { ProofRun } from './run.ts';
-import type { Scope } from './scope.ts';
+import type { ProofScope } from './scope.ts';
 import type { Core } from './solver/unsatCore.ts';
 
 /** The same in every round, so that each core is computed once. */
@@ -33,7 +33,7 @@ async function coreOf(
  */
 export async function* smallInstanceCores(
   run: ProofRun,
-  scope: Scope,
+  scope: ProofScope,
   { id, goal }: Obligation,
 ): AsyncGenerator<readonly string[]> {
   for await (const { translation } of run.scopes.smallInstances(scope)) {

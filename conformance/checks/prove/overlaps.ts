@@ -1,7 +1,7 @@
 // Finds the assumptions that exclude a counterexample in which open constants overlap each other, or
 // contain a literal, although they do not in the cfg.
 
-import type { Sample } from '../../tla/smt/translation.ts';
+import type { ConstantSample } from '../../tla/smt/translation.ts';
 import { canonicalText } from '../../tla/value/table.ts';
 import { isModelValue, type TlaValue } from '../../tla/value/value.ts';
 import type { Refutation } from './refute.ts';
@@ -20,7 +20,7 @@ function atomsOf(value: TlaValue): string[] {
   return typeof value === 'string' || isModelValue(value) ? [canonicalText(value)] : [];
 }
 
-function operand(name: string, { depth, atoms }: Sample, chosen?: TlaValue): Operand {
+function operand(name: string, { depth, atoms }: ConstantSample, chosen?: TlaValue): Operand {
   return {
     text: depth > 1 ? `(${'UNION '.repeat(depth - 1)}${name})` : name,
     isSet: depth > 0,

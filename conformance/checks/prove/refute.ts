@@ -6,13 +6,13 @@ import { formatCfg } from '../../tla/spec/cfg.ts';
 import { confirmCounterexample } from './counterexample/counterexample.ts';
 import { shortModelCheck, type ModelCheck } from './counterexample/shortModelCheck.ts';
 import type { ProofRun } from './run.ts';
-import type { Scope } from './scope.ts';
+import type { ProofScope } from './scope.ts';
 
 export interface Refutation {
   /**
    * The scope (the choice of arbitrary constants and size limit) in which the model was found.
    */
-  readonly scope: Scope;
+  readonly scope: ProofScope;
   readonly obligation: Obligation;
   readonly query: Pick<Query, 'undefinedAt'>;
   readonly model: Model;
@@ -25,7 +25,7 @@ const isUnsatisfiableIn =
     (await answers.check(script, { rlimit: limits.at(-1)! })) === 'unsat';
 
 /** Checks the special case of the scope that has the cfg's constants, once for each run. */
-export function modelCheckOf(run: ProofRun, scope: Scope): Promise<ModelCheck> {
+export function modelCheckOf(run: ProofRun, scope: ProofScope): Promise<ModelCheck> {
   const { request, scopes, modelChecks, signal } = run;
   const restored = scopes.restoredDefinitions(scope);
   const constants = request.cfg.constants.filter(({ name }) => !restored.includes(name));
@@ -40,7 +40,7 @@ export function modelCheckOf(run: ProofRun, scope: Scope): Promise<ModelCheck> {
 /** Returns a confirmed counterexample to one of the obligations, from an initial state. */
 export async function refuteByModelCheck(
   run: ProofRun,
-  scope: Scope,
+  scope: ProofScope,
   obligations: readonly Obligation[],
 ): Promise<Refutation | undefined> {
   const { source, syntax, cfg } = run.request;
@@ -92,7 +92,7 @@ async function modelOf(
  */
 export async function refute(
   run: ProofRun,
-  generalScope: Scope,
+  generalScope: ProofScope,
   obligationId: string,
   rlimit: number,
 ): Promise<Refutation | undefined> {

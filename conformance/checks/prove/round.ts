@@ -4,7 +4,7 @@ import type { Obligation } from '../../tla/smt/translation.ts';
 import { smallInstanceCores } from './cores.ts';
 import type { Attempt, Round } from './portfolio.ts';
 import type { ProofRun } from './run.ts';
-import type { Scope } from './scope.ts';
+import type { ProofScope } from './scope.ts';
 import { strategyCount } from './solver/strategies.ts';
 
 /** An attempt that ended just in time when it was stored must not be abandoned in a later run. */
@@ -12,7 +12,7 @@ const storedAttemptPatience = 3;
 
 export function roundOf(
   run: ProofRun,
-  scope: Scope,
+  scope: ProofScope,
   obligation: Obligation,
   rlimit: number,
 ): Round {

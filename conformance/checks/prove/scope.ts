@@ -7,7 +7,7 @@ import { openableConstants, translate } from '../../tla/smt/translate.ts';
 import { Untranslatable, type SortMerges, type Translation } from '../../tla/smt/translation.ts';
 import { requireKnown, type ProofRequest } from './request.ts';
 
-export interface Scope {
+export interface ProofScope {
   readonly open: readonly string[];
   readonly maxSize: number | undefined;
   /** Set if this size-limited scope lets open sets overlap. */
@@ -16,14 +16,14 @@ export interface Scope {
 }
 
 export interface WidestScope {
-  readonly scope: Scope;
+  readonly scope: ProofScope;
   /**
    * The constants that had to stay fixed, each with the translation error that opening it causes.
    */
   readonly obstacles: ReadonlyMap<string, Untranslatable>;
 }
 
-type Translate = (open: readonly string[]) => Promise<Scope | Untranslatable>;
+type Translate = (open: readonly string[]) => Promise<ProofScope | Untranslatable>;
 
 const sizeLimitWithCfgConstants = 3;
 const sizeLimitsWithOpenConstants = [1, 2, 3, 4];
@@ -32,7 +32,7 @@ const sizeLimitsWithOverlaps = [1, 2, 4];
 export class Scopes {
   readonly #request: ProofRequest;
   readonly #signal: AbortSignal | undefined;
-  readonly #translated = new Map<string, Scope | Untranslatable>();
+  readonly #translated = new Map<string, ProofScope | Untranslatable>();
   #openable: readonly string[] | undefined;
 
   constructor(request: ProofRequest, signal?: AbortSignal) {
@@ -50,7 +50,7 @@ export class Scopes {
     open: readonly string[],
     maxSize?: number,
     merges?: SortMerges,
-  ): Promise<Scope | Untranslatable> {
+  ): Promise<ProofScope | Untranslatable> {
     // Translation is synchronous, so yield to the event loop for Ctrl-C and timers.
     await setImmediate();
     this.#signal?.throwIfAborted();
@@ -98,7 +98,7 @@ export class Scopes {
    * original meaning in this scope. If there are any, the cfg's instance is a different spec and
    * not a special case of this scope.
    */
-  restoredDefinitions({ open }: Scope): string[] {
+  restoredDefinitions({ open }: ProofScope): string[] {
     return open.filter((name) => this.#request.syntax.named(name)?.kind !== 'constant');
   }
 
@@ -107,8 +107,8 @@ export class Scopes {
    * then small sizes, then small sets that overlap, then `scope` itself. A counterexample thus has
    * an overlap only if it needs one.
    */
-  async *specialCases(scope: Scope): AsyncGenerator<Scope> {
-    const seen = new Set<Scope>();
+  async *specialCases(scope: ProofScope): AsyncGenerator<ProofScope> {
+    const seen = new Set<ProofScope>();
     const restored = this.restoredDefinitions(scope);
     const { merges } = scope.translation;
     const overlapSizes = merges.sorts.size > 0 ? sizeLimitsWithOverlaps : [];
@@ -129,7 +129,7 @@ export class Scopes {
   }
 
   /** Yields the special cases of `scope` that are small enough to be decided quickly. */
-  async *smallInstances(scope: Scope): AsyncGenerator<Scope> {
+  async *smallInstances(scope: ProofScope): AsyncGenerator<ProofScope> {
     const cases = [
       [this.restoredDefinitions(scope), sizeLimitWithCfgConstants],
       [scope.open, 2],
@@ -161,7 +161,7 @@ export class Scopes {
     open: readonly string[],
     maxSize: number | undefined,
     merges: SortMerges | undefined,
-  ): Scope | Untranslatable {
+  ): ProofScope | Untranslatable {
     const { syntax, cfg, invariants, lemmas, properties } = this.#request;
     const input = { syntax, cfg, invariants, lemmas, properties, open, maxSize, merges };
     try {

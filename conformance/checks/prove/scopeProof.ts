@@ -11,7 +11,7 @@ import { refute, refuteByModelCheck, type Refutation } from './refute.ts';
 import { locate } from './request.ts';
 import { roundOf } from './round.ts';
 import { forEachInParallel, type ProofProgress, type ProofRun } from './run.ts';
-import type { Scope } from './scope.ts';
+import type { ProofScope } from './scope.ts';
 import { anySatisfiable, VacuityCheck } from './vacuity.ts';
 
 interface Goal {
@@ -45,14 +45,14 @@ const isRefuted = ({ refutation }: Goal): boolean => refutation?.counterexample.
 
 /** The proof in one scope. Its results can be read at any time, such as after a timeout. */
 export class ScopeProof {
-  readonly scope: Scope;
+  readonly scope: ProofScope;
   readonly vacuity: VacuityCheck;
   readonly #run: ProofRun;
   readonly #goals: readonly Goal[];
   readonly #general: ScopeProof | undefined;
 
   /** If `scope` is a special case of that of `general`, what `general` imports holds here too. */
-  constructor(run: ProofRun, scope: Scope, general?: ScopeProof) {
+  constructor(run: ProofRun, scope: ProofScope, general?: ScopeProof) {
     if (scope.maxSize !== undefined) throw new Error('a size-limited scope proves nothing');
     this.#run = run;
     this.#general = general;

@@ -9,7 +9,7 @@ import { decide } from './portfolio.ts';
 import { modelCheckOf } from './refute.ts';
 import { locate } from './request.ts';
 import type { ProofRun } from './run.ts';
-import type { Scope } from './scope.ts';
+import type { ProofScope } from './scope.ts';
 import type { Answer } from './solver/solver.ts';
 import { modelStrategy } from './solver/strategies.ts';
 
@@ -77,7 +77,7 @@ export class VacuityCheck {
 
   constructor(
     private readonly run: ProofRun,
-    private readonly scope: Scope,
+    private readonly scope: ProofScope,
     private readonly onActivity: (activity: string) => void,
   ) {}
 

@@ -6,7 +6,7 @@ import { unknownSettings } from '../../project/binding/fields.ts';
 import { unreachedGoalsText } from '../../results/model/goalText.ts';
 import { scheduleBoundsText } from '../../report/text/scheduleText.ts';
 import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts';
-import type { Claim, Findings, Gap, Scope } from '../../base/verdict/findings.ts';
+import type { Claim, Findings, Gap, ClaimScope } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import { neverEnabledMessage } from '../../report/text/tlcOutputText.ts';
 import { unnamedAction } from '../../results/replay/failure.ts';
@@ -139,7 +139,7 @@ function mainClaim(run: Comparison, { settings }: FindingsRequest, common: Claim
 }
 
 /** Running code has more state than the model, so no replay of it is exhaustive. */
-function scopeOf(run: Comparison, { settings, shard }: FindingsRequest): Scope {
+function scopeOf(run: Comparison, { settings, shard }: FindingsRequest): ClaimScope {
   const { coverage, schedules } = run;
   if (coverage === undefined || shard.count > 1 || settings.histories !== undefined)
     return 'sampled';

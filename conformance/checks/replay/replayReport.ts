@@ -133,7 +133,7 @@ function toReportedFailure(
 }
 
 /**
- * The start of the command that reproduces a failure. An adapter is an external program under test.
+ * The start of the command that reproduces a failure.
  */
 function baseCommandWords({ binding, path, files }: BoundModel | BoundCode): string[] {
   const adapter = adapterOf(binding);

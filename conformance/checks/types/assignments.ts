@@ -5,7 +5,7 @@
 
 import { UnsupportedError } from '../../tla/engine/entry/values.ts';
 import type { Term } from '../../tla/engine/entry/terms.ts';
-import { isApplication, Scope, type Closure, type ExpressionTypes } from './expressionType.ts';
+import { isApplication, TypeScope, type Closure, type ExpressionTypes } from './expressionType.ts';
 import { areEqual, join, noType, type TlaType } from './tlaType.ts';
 
 /** The formulas that assign variables. Empty if the spec's Init and Next could not be determined. */
@@ -35,7 +35,7 @@ export function inferFromAssignments(
   for (let round = 0, hasChanged = true; hasChanged; round += 1) {
     const search = new AssignmentSearch(types, new Set(names), round >= roundsMax);
     // A scope caches types, which are out of date after a round.
-    const scope = new Scope();
+    const scope = new TypeScope();
     for (const term of initials) search.visit({ term, scope }, false, 0);
     if (next) search.visit({ term: next, scope }, true, 0);
     const { failure } = search;
@@ -64,7 +64,7 @@ export function variableOf(
 export function constrainedType(
   types: ExpressionTypes,
   { name, args }: Extract<Term, { kind: 'builtin' }>,
-  scope: Scope,
+  scope: TypeScope,
 ): TlaType {
   if (name === '=') return types.typeOf(args[1]!, scope);
   const set = types.setTypeOf(args[1]!, scope);
@@ -130,7 +130,7 @@ class AssignmentSearch {
     this.visit({ term: body.term, scope: inner }, isPrimed, depth);
   }
 
-  private widen(name: string, term: Extract<Term, { kind: 'builtin' }>, scope: Scope): void {
+  private widen(name: string, term: Extract<Term, { kind: 'builtin' }>, scope: TypeScope): void {
     const { types } = this;
     const old = types.variables.get(name)!;
     if (old.kind === 'unknown') return;

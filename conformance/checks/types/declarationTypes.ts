@@ -27,7 +27,7 @@ import {
   variableOf,
   type BehaviourFormulas,
 } from './assignments.ts';
-import { Scope, type Closure, type ExpressionTypes, type Overrides } from './expressionType.ts';
+import { TypeScope, type Closure, type ExpressionTypes, type Overrides } from './expressionType.ts';
 import {
   booleanType,
   integerType,
@@ -71,7 +71,7 @@ export function cfgOverrides(reader: TermReader, cfg: Cfg): Overrides {
 
 export function constantType(types: ExpressionTypes, constant: Definition): TlaType {
   const { id, name, span } = constant;
-  return types.typeOf({ kind: 'constant', id, name, args: [], span }, new Scope());
+  return types.typeOf({ kind: 'constant', id, name, args: [], span }, new TypeScope());
 }
 
 function typeOfCfgValue(table: ValueTable, { name, value }: CfgConstant): TlaType {
@@ -176,7 +176,7 @@ export function variableTypes(
   const typeSources = new Map<string, string>();
   for (const invariant of invariants) {
     const declaredTypes = new Map<string, TlaType>();
-    const formula = { term: reader.term(callOf(invariant)), scope: new Scope() };
+    const formula = { term: reader.term(callOf(invariant)), scope: new TypeScope() };
     orElse(
       () => collectDeclaredTypes(types, formula, declaredTypes),
       () => undefined,
@@ -236,7 +236,7 @@ export function argumentType(
   { path }: Leaf,
   argument: XmlElement,
 ): TlaType {
-  const enter = (scope: Scope, context: Leaf['path'][number]): Scope => {
+  const enter = (scope: TypeScope, context: Leaf['path'][number]): TypeScope => {
     const term: Term | false = context.kind !== 'siblings' && reader.term(context.expression);
     if (term && term.kind === 'binding') return types.bind(term.binders, scope);
     return term && term.kind === 'call'
@@ -244,7 +244,7 @@ export function argumentType(
       : scope;
   };
   return orElse(
-    () => types.typeOf(reader.term(argument), path.reduce(enter, new Scope())),
+    () => types.typeOf(reader.term(argument), path.reduce(enter, new TypeScope())),
     unknownType,
   );
 }

@@ -26,7 +26,7 @@ import {
 /** An expression with the scope in which it was written. */
 export interface Closure {
   readonly term: Term;
-  readonly scope: Scope;
+  readonly scope: TypeScope;
 }
 
 /** What a name stands for. If it has a source, its type is inferred when it is first needed. */
@@ -43,14 +43,14 @@ interface Activation {
 }
 
 /** Binds names by their SANY node IDs. A call extends the scope of its caller. */
-export class Scope {
-  readonly #parent: Scope | undefined;
+export class TypeScope {
+  readonly #parent: TypeScope | undefined;
   readonly names = new Map<string, Meaning>();
   readonly #activations = new Map<string, Activation>();
   /** The scope of the innermost INSTANCE, in which top-level definitions have their meaning. */
-  readonly module: Scope;
+  readonly module: TypeScope;
 
-  constructor(parent?: Scope, isModule = false) {
+  constructor(parent?: TypeScope, isModule = false) {
     this.#parent = parent;
     this.module = parent === undefined || isModule ? this : parent.module;
   }
@@ -59,8 +59,8 @@ export class Scope {
     return this.names.get(id) ?? this.#parent?.lookUp(id);
   }
 
-  with(id: string, type: TlaType): Scope {
-    const inner = new Scope(this);
+  with(id: string, type: TlaType): TypeScope {
+    const inner = new TypeScope(this);
     inner.names.set(id, { type });
     return inner;
   }
@@ -102,7 +102,7 @@ export class ExpressionTypes {
     return unknownType(`${file} line ${line}: ${reason}`);
   }
 
-  typeOf(term: Term, scope: Scope): TlaType {
+  typeOf(term: Term, scope: TypeScope): TlaType {
     if (this.#depth === 0) this.#stepLimit = this.steps + stepsPerExpressionMax;
     if (this.#depth >= depthMax) return this.unknown(term, 'definitions nest too deeply');
     if (++this.steps > this.#stepLimit) return this.unknown(term, 'the expression is too large');
@@ -121,7 +121,7 @@ export class ExpressionTypes {
     return limitSize(type, () => this.unknown(term, 'values nest too deeply'));
   }
 
-  #inferType(term: Term, scope: Scope): TlaType {
+  #inferType(term: Term, scope: TypeScope): TlaType {
     switch (term.kind) {
       case 'number':
         return { kind: 'integer', min: term.value, max: term.value };
@@ -142,7 +142,7 @@ export class ExpressionTypes {
     }
   }
 
-  #typeOfApplication(term: Application, scope: Scope): TlaType {
+  #typeOfApplication(term: Application, scope: TypeScope): TlaType {
     const id = term.kind === 'call' ? term.operator.id : term.id;
     const meaning = term.args.length === 0 ? scope.lookUp(id) : undefined;
     if (meaning !== undefined) return this.#typeOfMeaning(meaning);
@@ -178,8 +178,8 @@ export class ExpressionTypes {
    */
   calleeOf(
     term: Application,
-    scope: Scope,
-  ): { readonly operator: Operator; readonly scope: Scope } | undefined {
+    scope: TypeScope,
+  ): { readonly operator: Operator; readonly scope: TypeScope } | undefined {
     const id = term.kind === 'call' ? term.operator.id : term.id;
     const meaning = scope.lookUp(id);
     if (meaning !== undefined) {
@@ -194,9 +194,9 @@ export class ExpressionTypes {
   }
 
   #typeOfCall(
-    { operator, scope: outer }: { readonly operator: Operator; readonly scope: Scope },
+    { operator, scope: outer }: { readonly operator: Operator; readonly scope: TypeScope },
     call: Application,
-    scope: Scope,
+    scope: TypeScope,
   ): TlaType {
     const { params } = operator;
     const argumentTypes = (): TlaType[] =>
@@ -234,18 +234,18 @@ export class ExpressionTypes {
   bindParameters(
     { params }: Operator,
     args: readonly Term[],
-    scope: Scope,
-    outer: Scope = scope,
-  ): Scope {
-    const inner = new Scope(outer);
+    scope: TypeScope,
+    outer: TypeScope = scope,
+  ): TypeScope {
+    const inner = new TypeScope(outer);
     for (const [i, term] of args.entries())
       inner.names.set(params[i]!.id, { source: { term, scope } });
     return inner;
   }
 
   /** Returns the scope of the body of a LET, or of an expression under an INSTANCE. */
-  enter(term: Extract<Term, { kind: 'let' | 'instance' }>, scope: Scope): Scope {
-    const inner = new Scope(scope, term.kind === 'instance');
+  enter(term: Extract<Term, { kind: 'let' | 'instance' }>, scope: TypeScope): TypeScope {
+    const inner = new TypeScope(scope, term.kind === 'instance');
     if (term.kind === 'instance') {
       for (const [id, substitute] of term.substitutions)
         inner.names.set(id, { source: { term: substitute, scope } });
@@ -259,8 +259,8 @@ export class ExpressionTypes {
   }
 
   /** Extends the scope with the names that a quantifier, CHOOSE or function constructor binds. */
-  bind(binders: readonly Binder[], scope: Scope): Scope {
-    const inner = new Scope(scope);
+  bind(binders: readonly Binder[], scope: TypeScope): TypeScope {
+    const inner = new TypeScope(scope);
     for (const { params, isTuple, domain } of binders) {
       if (domain === undefined) continue;
       const element = this.setTypeOf(domain, scope).of;
@@ -271,7 +271,7 @@ export class ExpressionTypes {
   }
 
   /** Returns an expression's type as a set. Where a set is needed, TLC fails on other values. */
-  setTypeOf(term: Term, scope: Scope): SetType {
+  setTypeOf(term: Term, scope: TypeScope): SetType {
     return asSet(this.typeOf(term, scope));
   }
 

@@ -6,7 +6,7 @@
 //   be `unknown`: the operand may gain the field in a later round, but `unknown` is final.
 
 import { operandsOf, type Binder, type Operator, type Term } from '../../tla/engine/entry/terms.ts';
-import type { ExpressionTypes, Scope } from './expressionType.ts';
+import type { ExpressionTypes, TypeScope } from './expressionType.ts';
 import {
   areEqual,
   asSet,
@@ -34,7 +34,7 @@ class Use {
   constructor(
     readonly types: ExpressionTypes,
     readonly term: Operation,
-    readonly scope: Scope,
+    readonly scope: TypeScope,
   ) {}
 
   get args(): readonly Term[] {
@@ -58,7 +58,7 @@ class Use {
   }
 
   /** The type of the body of a binding operator. */
-  body(scope: Scope = this.scope): TlaType {
+  body(scope: TypeScope = this.scope): TlaType {
     return this.types.typeOf(this.args[0]!, this.types.bind(this.binders, scope));
   }
 
@@ -162,7 +162,7 @@ export function typeByRule(
   types: ExpressionTypes,
   name: string,
   term: Operation,
-  scope: Scope,
+  scope: TypeScope,
 ): TlaType {
   return Object.hasOwn(rules, name)
     ? rules[name]!(new Use(types, term, scope))

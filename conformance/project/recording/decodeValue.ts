@@ -7,6 +7,7 @@
  * - Numbers are never rounded, and integers beyond TLC's 32 bits are rejected.
  * - A `#map` has no key twice.
  */
+import { addIfNew } from '../../base/collections/addIfNew.ts';
 import { canonicalText } from '../../tla/value/table.ts';
 import {
   entriesOf,
@@ -68,7 +69,7 @@ export function mapOf(entries: Entries, at: string): ReadonlyMap<TlaValue, TlaVa
   for (const [key, value] of entries) {
     const isRepeated =
       typeof key === 'object' && !isModelValue(key)
-        ? (compositeKeys ??= new Set()).size === compositeKeys.add(identityOf(key)).size
+        ? !addIfNew((compositeKeys ??= new Set()), identityOf(key))
         : map.has(key);
     if (isRepeated)
       throwBadValue(

@@ -7,6 +7,7 @@
  * tick of the clock. Unless the user declares which, their times decide.
  */
 import { hash } from 'node:crypto';
+import { addIfNew } from '../../base/collections/addIfNew.ts';
 import { isObject } from '../../base/collections/isObject.ts';
 import type { GapDetails } from '../../base/verdict/findings.ts';
 import type { LocatedRecord, OtlpRecord } from './otlp.ts';
@@ -131,10 +132,7 @@ export class ResentRecords {
   #addIfNew(text: string): boolean {
     if (this.#seen.size > digestsMax)
       for (const old of [...this.#seen].slice(0, digestsMax / 2)) this.#seen.delete(old);
-    const digest = hash('sha1', text, 'base64');
-    if (this.#seen.has(digest)) return false;
-    this.#seen.add(digest);
-    return true;
+    return addIfNew(this.#seen, hash('sha1', text, 'base64'));
   }
 }
 

@@ -9,9 +9,9 @@
  * states; choosing any other one widens the dimension.
  */
 
-export type Choice = readonly [dimension: number, alternative: number];
+export type DimensionChoice = readonly [dimension: number, alternative: number];
 /** Choices in different dimensions, in the order of the dimensions. */
-export type Tuple = readonly Choice[];
+export type Tuple = readonly DimensionChoice[];
 /** The chosen alternative of each dimension. */
 export type Assignment = readonly number[];
 /** Excludes every assignment that has one of the given alternatives in each of the given dimensions. */

@@ -4,7 +4,7 @@
 import { Int32List } from '../../base/collections/int32List.ts';
 import { EvaluationError, UnsupportedError } from './errors.ts';
 import type { Program } from './program.ts';
-import { RecordTable } from './search/recordTable.ts';
+import { addRecordIfNew, RecordTable } from './search/recordTable.ts';
 import { Canonicalizer, type Permutation } from './search/symmetry.ts';
 import { ValueCodec } from './search/valueCodec.ts';
 import { asFunction } from './value/functions.ts';
@@ -87,7 +87,7 @@ export function createClassFilter(program: Program): (() => boolean) | undefined
   return () => {
     key.length = 0;
     canonicalizer.write(program.next, key);
-    return classes.size === classes.add(key.items, 0, key.length);
+    return addRecordIfNew(classes, key.items, 0, key.length);
   };
 }
 

@@ -11,7 +11,7 @@ import { deserialize, serialize } from 'node:v8';
 import { Script } from 'node:vm';
 import type { Span } from '../spec/syntax.ts';
 import type { ArgumentFilter } from './actionSteps.ts';
-import type { Branch, Probe, ProbeListener } from './compile/probes.ts';
+import type { ProbedBranch, Probe, ProbeListener } from './compile/probes.ts';
 import { decodeLiterals, encodeLiterals, type PlainLiterals } from './literals.ts';
 import {
   AssertFailed,
@@ -120,7 +120,7 @@ export interface CompiledSpec extends CompiledCode {
   readonly exceptSpans: readonly Span[];
   /** The guards that the program reports, by number. */
   readonly guards: readonly Span[];
-  readonly branches: readonly Branch[];
+  readonly branches: readonly ProbedBranch[];
   /** For each action, whether it is known never to change the state. */
   readonly readOnly: readonly boolean[];
   /** For each action, the bit mask of the variables that it is known to leave unchanged. */
@@ -211,7 +211,7 @@ export interface Program {
    */
   readonly guards: readonly Span[];
   /** Like `guards`, for the alternatives inside the actions: of IF, CASE and disjunctions. */
-  readonly branches: readonly Branch[];
+  readonly branches: readonly ProbedBranch[];
   /** The branches that led to the step that an action has just found, possibly with repeats. */
   takenBranches(): number[];
   readonly readOnly: CompiledSpec['readOnly'];

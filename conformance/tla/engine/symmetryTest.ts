@@ -7,6 +7,7 @@
 // choice among values that are interchangeable in the state, or that the cfg's VIEW hides. The
 // constraints count as one conjunction, so each may be about one of the permuted values.
 
+import { addIfNew } from '../../base/collections/addIfNew.ts';
 import { Int32List } from '../../base/collections/int32List.ts';
 import { symmetryGroup } from './equivalenceClasses.ts';
 import { isEvaluationFailure } from './errors.ts';
@@ -81,7 +82,7 @@ export class SymmetryTest {
     for (const permutation of permutations) {
       const image = this.#image(state, permutation);
       this.work++;
-      if (tested.size === tested.add(this.#stateKey(image)).size) continue;
+      if (!addIfNew(tested, this.#stateKey(image))) continue;
       const formula = this.#findDifference(this.#conductOf(image), expected, permutation);
       if (formula) return { formula, state, permutation: this.group[permutation]! };
     }
@@ -114,7 +115,7 @@ export class SymmetryTest {
     const keys = new Set(states.map((state) => this.#stateKey(state)));
     const classes = new Set<string>();
     for (const state of states) {
-      if (classes.size === classes.add(this.#classKey(state)).size) continue;
+      if (!addIfNew(classes, this.#classKey(state))) continue;
       for (let i = 1; i < this.group.length; i++)
         if (!keys.has(this.#stateKey(this.#image(state, i)))) return false;
       yield;

@@ -1,6 +1,7 @@
 // Profiles the variables of an unfinished search, to show why the model is large or infinite: how
 // many values each variable takes, and whether its values keep growing with the depth.
 
+import { addIfNew } from '../../base/collections/addIfNew.ts';
 import type { VariableProfile, VariableGrowth, StateProfile } from '../tlc/result.ts';
 import { isStackOverflow } from './errors.ts';
 import { asFunction } from './value/functions.ts';
@@ -43,7 +44,7 @@ export function profileStates(variables: readonly string[], states: FoundStates)
     for (const state of sample(start, end, count)) {
       const ids = states.valueIds(state);
       for (const [i, known] of seen.entries())
-        if (known.size < known.add(ids[i]!).size) fresh[i]!.push(ids[i]!);
+        if (addIfNew(known, ids[i]!)) fresh[i]!.push(ids[i]!);
     }
     for (const [i, ids] of fresh.entries())
       magnitudes[i]!.push(largestOf(ids, states, magnitudes[i]!.at(-1)));

@@ -26,7 +26,7 @@ import { isEnumerated, maxListSize, type SetValue, type Value } from './symbolic
 import {
   Untranslatable,
   type ConstantScope,
-  type Sample,
+  type ConstantSample,
   type State,
   type TranslationInput,
 } from './translation.ts';
@@ -174,7 +174,7 @@ export class Constants {
   readonly values: ReadonlyMap<string, Value>;
   readonly assumptions: Expr;
   readonly scopes: readonly ConstantScope[];
-  readonly samples: ReadonlyMap<string, Sample>;
+  readonly samples: ReadonlyMap<string, ConstantSample>;
   readonly notes: string[] = [];
   /** The indexes of the assumptions that simplify to TRUE. */
   readonly trivialAssumptions = new Set<number>();

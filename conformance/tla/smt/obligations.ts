@@ -20,7 +20,7 @@ import {
   Brancher,
   emptyBranch,
   skolemWitnesses,
-  type Branch,
+  type GuardedBranch,
 } from './evaluate/branches.ts';
 import type { ResultWithConditions, Condition } from './evaluate/definedness.ts';
 import { Evaluator, withLocation, type Environment } from './evaluate/evaluator.ts';
@@ -44,7 +44,7 @@ import {
 
 // One branch of the initial predicate or of an action, which assigns every variable.
 
-interface Step extends Branch {
+interface Step extends GuardedBranch {
   /** The action's arguments, which are evaluated only to show a counterexample. */
   readonly args: () => readonly Value[];
 }
@@ -110,7 +110,7 @@ export function readActions(
    * `from` is the branch that leads to the formula. If there is none, `visit` only finds the names
    * of actions that are never enabled.
    */
-  const visit = (formula: Closure, call: Call, from: Branch | undefined): void => {
+  const visit = (formula: Closure, call: Call, from: GuardedBranch | undefined): void => {
     const { term } = formula;
     const definition = names.unfold(formula);
     const operands = operandsOf(formula);
@@ -137,7 +137,7 @@ export function readActions(
     return result;
   };
 
-  const addAction = (formula: Closure, call: Call, from: Branch | undefined): void => {
+  const addAction = (formula: Closure, call: Call, from: GuardedBranch | undefined): void => {
     const { name, span } = call;
     const action = actions.get(name) ?? { name, span, steps: [], conditions: [] };
     actions.set(name, action);

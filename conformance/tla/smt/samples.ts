@@ -6,7 +6,7 @@ import type { Comparisons, Representation } from './symbolic/comparisons.ts';
 import { union, wholeSort } from './symbolic/sets.ts';
 import { powerSet } from './symbolic/typeSets.ts';
 import { maxListSize, type SetValue, type Value } from './symbolic/value.ts';
-import type { Sample } from './translation.ts';
+import type { ConstantSample } from './translation.ts';
 
 export const atomText = (value: Value): string | undefined =>
   value.kind === 'scalar' && typeof value.expr.literal === 'string'
@@ -61,7 +61,7 @@ function innermost(
     : { values, depth };
 }
 
-export function describeSample(sample: Value): Sample {
+export function describeSample(sample: Value): ConstantSample {
   const { values, depth } = innermost([sample]);
   return { atoms: values.flatMap((each) => atomText(each) ?? []), depth };
 }

@@ -43,7 +43,7 @@ export interface SortMerges {
 }
 
 /** The strings and model values that the cfg gives a constant, as TLA+ text. */
-export interface Sample {
+export interface ConstantSample {
   readonly atoms: readonly string[];
   /** The number of sets around them: 0 for `a`, 1 for `{a}` and 2 for `{{a}}`. */
   readonly depth: number;
@@ -158,7 +158,7 @@ export interface Translation {
   /** Whether the obligations depend on the lemmas about counting, which are incomplete. */
   readonly countsOpenSets: boolean;
   /** For each entry of the cfg, whether open or fixed. */
-  readonly samples: ReadonlyMap<string, Sample>;
+  readonly samples: ReadonlyMap<string, ConstantSample>;
   readonly init: Named;
   readonly actions: readonly Named[];
   /** The conjuncts of the invariants, and then the intermediate lemmas. */

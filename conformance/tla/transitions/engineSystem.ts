@@ -108,7 +108,7 @@ const stepFoundSignal = new Error('a step was found');
  * Calls `found` for each step from the state `current`. During the call, `program.next` holds the next
  * state.
  */
-export type Search = (program: Program, current: State, onStep: () => void) => void;
+export type StepSearch = (program: Program, current: State, onStep: () => void) => void;
 
 const indexesOf = (actions: readonly Action[]): ReadonlyMap<Action, number> =>
   new Map(actions.map((action, i) => [action, i]));
@@ -271,7 +271,7 @@ export class EngineSystem implements TransitionSystem {
    * Resolves a call once, for use in many states. Errors get a source location only within
    * `evaluate`.
    */
-  search(call: Call): Search | undefined {
+  search(call: Call): StepSearch | undefined {
     const action = this.table.resolve(call);
     if (action === undefined) return undefined;
     const index = this.#indexOf(action);
@@ -323,7 +323,7 @@ export class EngineSystem implements TransitionSystem {
     };
   }
 
-  #collect(program: Program, action: string, current: State, search: Search): State[] {
+  #collect(program: Program, action: string, current: State, search: StepSearch): State[] {
     const states: State[] = [];
     try {
       search(program, current, () => {

@@ -43,8 +43,10 @@ function delimiterFor(header: string, keys: readonly string[]): string | undefin
 
 function findHeaderProblem(header: readonly string[], keys: readonly string[]): string | undefined {
   const seen = new Set<string>();
-  const duplicate = header.find((name) => name !== '' && seen.size === seen.add(name).size);
-  if (duplicate !== undefined) return `the header has the column ${quoted(duplicate)} twice`;
+  for (const name of header) {
+    if (name !== '' && seen.has(name)) return `the header has the column ${quoted(name)} twice`;
+    seen.add(name);
+  }
   const key = keys.find((name) => !seen.has(name));
   if (key === undefined) return undefined;
   const problem = `the header has no column for the key ${quoted(key)}`;

@@ -11,7 +11,7 @@ import { isSet, nestingDepthOf, nestingMax, nestingTooDeepMessage } from '../val
 import type { Attributes, Value } from '../value.ts';
 import { Draft, invalidPathMessage } from './draft.ts';
 import { valueAt } from './paths.ts';
-import type { Scope, SetOperand, Update } from './tree.ts';
+import type { ExpressionScope, SetOperand, Update } from './tree.ts';
 
 export const incorrectTypeMessage =
   'An operand in the update expression has an incorrect data type';
@@ -19,7 +19,7 @@ export const updateTooLargeMessage = 'Item size to update has exceeded the maxim
 const missingAttributeMessage =
   'The provided expression refers to an attribute that does not exist in the item';
 
-function evaluateSetOperand(operand: SetOperand, scope: Scope): Value {
+function evaluateSetOperand(operand: SetOperand, scope: ExpressionScope): Value {
   switch (operand.op) {
     case 'value':
       return scope.values.get(operand.name)!;
@@ -87,7 +87,7 @@ export function checkParentsExist({ remove, delete: deletions }: Update, item: A
  * Rejects a SET that would nest the item too deeply. Without this check, many small updates could
  * nest an item without limit.
  */
-export function checkNesting({ set }: Update, scope: Scope): void {
+export function checkNesting({ set }: Update, scope: ExpressionScope): void {
   for (const { path, to: assignedValue } of set)
     if (path.length - 1 + nestingDepthOf(evaluateSetOperand(assignedValue, scope)) > nestingMax)
       throw new ValidationError(nestingTooDeepMessage);
@@ -114,7 +114,7 @@ export function checkOperandSize({ set }: Update, values: Attributes): void {
 
 export function applyUpdate(
   { set, remove, add, delete: deletions }: Update,
-  scope: Scope,
+  scope: ExpressionScope,
 ): Attributes {
   const draft = new Draft(scope.item);
   for (const { path, to: assignedValue } of set)

@@ -8,7 +8,7 @@
 import { compareValues, equalValues, isSet } from '../value.ts';
 import type { Value } from '../value.ts';
 import { valueAt } from './paths.ts';
-import type { Comparator, Condition, Operand, Scope } from './tree.ts';
+import type { Comparator, Condition, Operand, ExpressionScope } from './tree.ts';
 
 /** Implements the expression function `size`. */
 function sizeOf(value: Value | undefined): Value | undefined {
@@ -18,7 +18,7 @@ function sizeOf(value: Value | undefined): Value | undefined {
   return { type: 'N', value: String(size) };
 }
 
-export function evaluateOperand(operand: Operand, scope: Scope): Value | undefined {
+export function evaluateOperand(operand: Operand, scope: ExpressionScope): Value | undefined {
   if (operand.op === 'path') return valueAt(scope.item, operand.path);
   if (operand.op === 'value') return scope.values.get(operand.name);
   return sizeOf(evaluateOperand(operand.of, scope));
@@ -51,7 +51,7 @@ function beginsWith(value: Value, prefix: Value): boolean {
 }
 
 /** The parser limits nesting, which bounds this recursion: see syntax.ts. */
-export function evaluateCondition(condition: Condition, scope: Scope): boolean {
+export function evaluateCondition(condition: Condition, scope: ExpressionScope): boolean {
   switch (condition.op) {
     case 'and':
       return condition.of.every((each) => evaluateCondition(each, scope));

@@ -57,7 +57,7 @@ export interface Update {
 }
 
 /** The item and the placeholder values against which an expression is evaluated. */
-export interface Scope {
+export interface ExpressionScope {
   readonly item: Attributes;
   readonly values: Attributes;
 }

@@ -31,8 +31,12 @@ export const zonesOf = ({ nodes }: Pick<RegionConfig, 'nodes'>): readonly string
 
 const findDuplicates = (values: readonly string[]): string[] => {
   const seen = new Set<string>();
-  const duplicates = values.filter((each) => seen.size === seen.add(each).size);
-  return [...new Set(duplicates)];
+  const duplicates = new Set<string>();
+  for (const value of values) {
+    if (seen.has(value)) duplicates.add(value);
+    seen.add(value);
+  }
+  return [...duplicates];
 };
 
 function groupConfigErrors(

@@ -44,7 +44,11 @@ export function bindQueue(Queue: typeof JobQueue): RunningBinding<Subject> {
       const db = await emptyDatabase();
       const delivered = new Set<string>();
       const broker: Broker = {
-        publish: (message) => Promise.resolve(delivered.size < delivered.add(message).size),
+        publish: (message) => {
+          const isNew = !delivered.has(message);
+          delivered.add(message);
+          return Promise.resolve(isNew);
+        },
       };
       const queue = new Queue(runtime.interleave(db), runtime.interleave(broker), {
         leaseMs: Number(LeaseTicks) * tickMs,

@@ -6,7 +6,7 @@
 import { FAIL, INFO, type Columns } from '../columns.ts';
 import type { PartitionDecision } from '../search/decidePartition.ts';
 import { buildPartition, sortByTimeYielding } from '../search/partition.ts';
-import { Search, type SearchVerdict } from '../search/search.ts';
+import { LinearizationSearch, type SearchVerdict } from '../search/search.ts';
 import { registerMachine } from '../models/kvMachine.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import { allOn } from '../search/switches.ts';
@@ -45,7 +45,12 @@ export function* findFrontier(
   const machine = unrestrictedMachine ?? decision.machine;
   // Turn off `lastMaker`, the rule that prunes orders that cannot be completed, because one of
   // those orders may get furthest. The number is an arbitrary hash seed.
-  const search = yield* Search.create(partition, machine, { ...allOn, lastMaker: false }, 11);
+  const search = yield* LinearizationSearch.create(
+    partition,
+    machine,
+    { ...allOn, lastMaker: false },
+    11,
+  );
   const isExhausted = (yield* runWithinBudget(search, partition)) !== 'paused';
   const frontier = frontierOf({ partition, machine }, search);
   if (isExhausted) return frontier;
@@ -55,14 +60,17 @@ export function* findFrontier(
 /** The furthest point that a search has reached. */
 export function frontierOf(
   { partition, machine }: Pick<Frontier, 'partition' | 'machine'>,
-  search: Search,
+  search: LinearizationSearch,
 ): Frontier {
   const order = search.best.slice();
   const [blocked = 0] = nextCandidates(partition, order);
   return { partition, machine, order, blocked };
 }
 
-function* runWithinBudget(search: Search, { rows }: Partition): Coroutine<SearchVerdict> {
+function* runWithinBudget(
+  search: LinearizationSearch,
+  { rows }: Partition,
+): Coroutine<SearchVerdict> {
   const stepLimit = stepsMax + 4 * rows.length;
   let verdict: SearchVerdict = 'paused';
   for (let steps = 0; steps < stepLimit && verdict === 'paused'; steps += stepsPerYield) {
@@ -137,7 +145,7 @@ function* findOrderUpTo(
   );
   const prefixPartition = yield* buildPartition(prefixColumns, key, rowsByCall);
   const machine = yield* compileMachine(prefixColumns, prefixPartition, model);
-  const search = yield* Search.create(prefixPartition, machine, allOn, 13);
+  const search = yield* LinearizationSearch.create(prefixPartition, machine, allOn, 13);
   if ((yield* runWithinBudget(search, prefixPartition)) !== 'ok') return undefined;
   return search.best.map((op) => opOfRow.get(prefixPartition.rows[op] as number) as number);
 }

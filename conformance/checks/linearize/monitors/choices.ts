@@ -8,11 +8,11 @@
 import type { ElementViolation } from './decision.ts';
 
 export interface Conflict {
-  readonly causes: readonly Choice[];
+  readonly causes: readonly MonitorChoice[];
   readonly proof: readonly ElementViolation[];
 }
 
-export interface Choice {
+export interface MonitorChoice {
   readonly row: number;
   readonly optionCount: number;
   /** One conflict for each rejected option, so the length is the index of the current option. */
@@ -21,10 +21,10 @@ export interface Choice {
 
 /** Moves on to the next combination. If none is left, returns violations that refute them all. */
 export function backtrack(
-  choices: readonly Choice[],
+  choices: readonly MonitorChoice[],
   conflicts: readonly Conflict[],
 ): Conflict['proof'] | undefined {
-  const changed = new Set<Choice>();
+  const changed = new Set<MonitorChoice>();
   const isOutdated = ({ causes }: Conflict): boolean => causes.some((each) => changed.has(each));
   for (let conflict of conflicts.toSorted((a, b) => a.causes.length - b.causes.length)) {
     while (!isOutdated(conflict)) {

@@ -29,7 +29,7 @@ import { INFO, type Columns } from '../columns.ts';
 import { yieldMask, type Coroutine } from '../coroutine.ts';
 import type { Partition } from '../model.ts';
 import { sortedIndexes } from '../search/partition.ts';
-import { backtrack, type Choice, type Conflict } from './choices.ts';
+import { backtrack, type MonitorChoice, type Conflict } from './choices.ts';
 import { nameAt, noRow, phantom, repeatsMax, resultAt, violation } from './decision.ts';
 import type { Decision, ElementViolation, Wording } from './decision.ts';
 
@@ -65,7 +65,7 @@ export function* decideQueue(
 ): Coroutine<Decision> {
   const calls = yield* classify(columns, partition);
   if ('verdict' in calls) return calls;
-  const choices = new Map<number, Choice[]>();
+  const choices = new Map<number, MonitorChoice[]>();
   for (let matchings = 1; ; matchings += 1) {
     const dequeueOf = yield* matchDequeues(columns, calls, choices);
     if ('verdict' in dequeueOf) return dequeueOf;
@@ -117,7 +117,7 @@ function* classify(columns: Columns, { rows }: Partition): Coroutine<Calls | Dec
 function* matchDequeues(
   { result, invoke, end }: Columns,
   { enqueues, dequeues }: Calls,
-  choices: Map<number, Choice[]>,
+  choices: Map<number, MonitorChoice[]>,
 ): Coroutine<Map<number, number> | ElementViolation> {
   const dequeueOf = new Map<number, number>();
   for (const dequeue of dequeues) {
@@ -152,9 +152,9 @@ function* matchDequeues(
 function causeFinder(
   columns: Columns,
   { enqueues }: Calls,
-  choices: ReadonlyMap<number, Choice[]>,
+  choices: ReadonlyMap<number, MonitorChoice[]>,
   dequeueOf: ReadonlyMap<number, number>,
-): (row: number) => Choice[] {
+): (row: number) => MonitorChoice[] {
   const { value, result, status, end } = columns;
   const rivals = [...choices]
     .filter(([, ofValue]) => ofValue.some(({ rejected }) => rejected.length > 0))
@@ -224,7 +224,7 @@ function* findOverlooked(
   columns: Columns,
   { empties }: Calls,
   elements: Elements,
-  causesOf: (row: number) => Choice[],
+  causesOf: (row: number) => MonitorChoice[],
 ): Coroutine<Conflict[]> {
   const conflicts: Conflict[] = [];
   const note = (found: ElementViolation): number =>

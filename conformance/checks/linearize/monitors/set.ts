@@ -12,11 +12,12 @@
  * reads and removals, these conditions are only necessary, and the construction in setOrder.ts may
  * fail. An ambiguous element (setElements.ts) is searched on its own.
  */
+import { addIfNew } from '../../../base/collections/addIfNew.ts';
 import type { Columns } from '../columns.ts';
 import { yieldMask, type Coroutine } from '../coroutine.ts';
 import type { Partition } from '../model.ts';
 import { buildPartition, sortByTime, sortedIndexes } from '../search/partition.ts';
-import { Search } from '../search/search.ts';
+import { LinearizationSearch } from '../search/search.ts';
 import { allOn } from '../search/switches.ts';
 import { noRow, phantom, repeatsMax, violation } from './decision.ts';
 import type { Decision, ElementViolation, Wording } from './decision.ts';
@@ -73,7 +74,12 @@ function* searchElement(
   const next = (state: number, id: number): number =>
     [state, 2, 3, 5 - state].includes(id) ? id % 2 : -1;
   const machine = { initial: 0, effect, pure: Uint8Array.of(1, 1, 0, 0, 0, 0), next, show: String };
-  const search = yield* Search.create(projection, machine, { ...allOn, hashedMemory: false }, 1);
+  const search = yield* LinearizationSearch.create(
+    projection,
+    machine,
+    { ...allOn, hashedMemory: false },
+    1,
+  );
   const verdict = search.run(elementStepsMax);
   const order = Array.from(search.best, (op) => rows[op]!);
   if (verdict === 'ok') {
@@ -146,7 +152,7 @@ function* findIncompleteRead(
   for (const { row, members } of reads) {
     yield;
     const listed = new Set<Element>();
-    const repeated = members.find((member) => listed.size === listed.add(member).size);
+    const repeated = members.find((member) => !addIfNew(listed, member));
     if (repeated !== undefined) {
       const evidence = ({ operation }: Wording): string => `${operation(row)} lists it twice`;
       return violation('duplicated', repeated.id, [repeated.add, row], evidence);

@@ -7,7 +7,7 @@
  */
 import type { Machine, Partition } from '../model.ts';
 import { narrowIntervals, type NarrowedPartition } from './narrow.ts';
-import { Search, type SearchVerdict } from './search.ts';
+import { LinearizationSearch, type SearchVerdict } from './search.ts';
 import { findStaleRead, type StaleRead } from './staleReads.ts';
 import type { Switches } from './switches.ts';
 import type { Coroutine } from '../coroutine.ts';
@@ -23,7 +23,7 @@ export class PartitionDecision {
   readonly #switches: Switches;
   readonly #seed: number;
   #verdict: SearchVerdict | undefined;
-  #search: Search | undefined;
+  #search: LinearizationSearch | undefined;
   #narrowed: NarrowedPartition | undefined;
   #isConfirming = false;
   #earlierSteps = 0;
@@ -59,7 +59,7 @@ export class PartitionDecision {
   }
 
   /** The search, or undefined if it has not been needed. */
-  get search(): Search | undefined {
+  get search(): LinearizationSearch | undefined {
     return this.#search;
   }
 
@@ -76,7 +76,7 @@ export class PartitionDecision {
    * The search, if it has found a violation without pruning any legal order. Its best order then
    * reaches as far as any can. Pruning needs `machine.known`.
    */
-  get exhaustedSearch(): Search | undefined {
+  get exhaustedSearch(): LinearizationSearch | undefined {
     const isExhausted = this.#verdict === 'violation' && this.machine.known === undefined;
     return isExhausted ? this.#search : undefined;
   }
@@ -108,12 +108,12 @@ export class PartitionDecision {
     return yield* this.run(steps);
   }
 
-  *#startSearch(seed: number): Coroutine<Search> {
+  *#startSearch(seed: number): Coroutine<LinearizationSearch> {
     const { partition, machine } = this;
     this.#narrowed ??= this.#switches.narrowing
       ? yield* narrowIntervals(partition, machine)
       : { partition, machine };
-    return yield* Search.create(
+    return yield* LinearizationSearch.create(
       this.#narrowed.partition,
       this.#narrowed.machine,
       this.#switches,

@@ -9,7 +9,7 @@ import type { CompiledModel, Partition } from '../model.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import type { Coroutine } from '../coroutine.ts';
 import { monitorOf } from '../monitors/monitor.ts';
-import { Search } from './search.ts';
+import { LinearizationSearch } from './search.ts';
 import { allOn } from './switches.ts';
 
 const stepsPerYield = 1000;
@@ -51,7 +51,7 @@ function* searchOrder(
   const machine = yield* compileMachine(columns, partition, model);
   // An order exists, so a violation comes from a hash collision. Retry with another seed.
   for (let seed = 17; ; seed += 1) {
-    const search = yield* Search.create(partition, machine, allOn, seed);
+    const search = yield* LinearizationSearch.create(partition, machine, allOn, seed);
     for (let verdict = 'paused'; verdict === 'paused';) {
       verdict = search.run(stepsPerYield);
       if (verdict === 'ok') return Array.from(search.best, (op) => partition.rows[op] as number);

@@ -24,7 +24,7 @@ export type SearchVerdict = 'ok' | 'violation' | 'paused';
 /** The number of integers in a stack frame. */
 const frameSize = 5;
 
-export class Search {
+export class LinearizationSearch {
   readonly #partition: Partition;
   readonly #machine: Machine;
   readonly #callList: CallList;
@@ -69,14 +69,14 @@ export class Search {
     machine: Machine,
     switches: Switches,
     seed: number,
-  ): Coroutine<Search> {
+  ): Coroutine<LinearizationSearch> {
     const list = yield* CallList.create(partition);
     const keys = yield* createZobristKeys(partition.rows.length, seed);
     const tracksProducers = switches.lastMaker && machine.known !== undefined;
     const producers = tracksProducers
       ? yield* ProducerTracker.create(partition, machine, machine.known)
       : undefined;
-    return new Search(partition, machine, switches, { list, keys, producers });
+    return new LinearizationSearch(partition, machine, switches, { list, keys, producers });
   }
 
   private constructor(

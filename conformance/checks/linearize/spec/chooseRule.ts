@@ -29,7 +29,7 @@ export interface Candidates {
   readonly passesResultByPosition: (rule: Rule) => boolean;
 }
 
-export interface Choice {
+export interface RuleChoice {
   readonly rule: Rule | undefined;
   /** The other rules that the values allow. */
   readonly alternatives: readonly Rule[];
@@ -42,7 +42,7 @@ export function chooseRule(
   operations: readonly Operation[],
   { preferred, isExplicit, withProcess, passesResultByPosition }: Candidates,
   probe: SpecProbe,
-): Choice {
+): RuleChoice {
   if (preferred !== undefined && !passesResultByPosition(preferred))
     return { rule: preferred, alternatives: [] };
   const plausible = withProcess.filter((rule) => !readsStaleVariable(rule, probe));

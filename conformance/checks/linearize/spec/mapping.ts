@@ -13,7 +13,7 @@ import type { Operation } from '../../../project/binding/operation.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { printable } from '../../../base/text/printable.ts';
-import { chooseRule, type Candidates, type Choice, type SpecProbe } from './chooseRule.ts';
+import { chooseRule, type Candidates, type RuleChoice, type SpecProbe } from './chooseRule.ts';
 import { actionFlags, fieldArgument, isField, ruleExample, ruleText, usesField } from './rules.ts';
 import type { Field, FieldArgument, Rule } from './rules.ts';
 
@@ -156,7 +156,7 @@ const recordedFields = (operations: readonly Operation[]): Field[] =>
   (['key', 'value', 'result'] as const).filter((field) => hasField(operations, field));
 
 /** The rules for the operations with one name. There are none if no rule could be inferred. */
-interface OperationRules extends Omit<Choice, 'rule'> {
+interface OperationRules extends Omit<RuleChoice, 'rule'> {
   readonly op: string;
   readonly rules: readonly Rule[];
 }

@@ -2,6 +2,7 @@
  * Explains a liveness counterexample that ends by stuttering although an action is enabled. The
  * counterexample satisfies the spec's fairness conditions, so none of them covers that action.
  */
+import { addIfNew } from '../../../base/collections/addIfNew.ts';
 import type { Program } from '../../../tla/engine/entry/programs.ts';
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { order, parseState } from '../../../tla/engine/entry/values.ts';
@@ -125,7 +126,7 @@ function fairnessOf(
     const operator = model.callee(term);
     if (operator === undefined)
       return operandsOf(term).flatMap((each) => search(each, bounds, ids));
-    if (visited.size === visited.add(operator.id).size) return [];
+    if (!addIfNew(visited, operator.id)) return [];
     // An argument that has the name of its parameter means the same inside the operator.
     const passed = operator.params.filter(({ name }, i) => {
       const argument = operandsOf(term)[i];

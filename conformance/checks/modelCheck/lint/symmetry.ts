@@ -9,6 +9,7 @@
  *
  * Invariant: a SYMMETRY is called false only with a state or a violation that shows it.
  */
+import { addIfNew } from '../../../base/collections/addIfNew.ts';
 import type { Subformula, Term } from '../../../tla/engine/entry/terms.ts';
 import {
   EvaluationError,
@@ -207,7 +208,7 @@ function* findConstant(
     const isName = 'args' in term && term.args.length === 0 && term.kind !== 'binding';
     const identity = isName && 'id' in term ? term.id : spanKey(term.span);
     const key = [term.kind, identity, ...instances.map(({ span }) => spanKey(span))].join();
-    if (visited.size === visited.add(key).size) continue;
+    if (!addIfNew(visited, key)) continue;
     const result = testConstant(model, test, withinInstances({ term, instances }));
     if (result === 'symmetric') continue;
     if (result === 'unknown') {

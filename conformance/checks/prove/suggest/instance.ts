@@ -24,7 +24,7 @@ import { cartesianProduct, smallSet, type Shape, type Shapes, type Sort } from '
 import { rereadWith } from './terms.ts';
 import { Random } from '../../../base/runtime/random.ts';
 
-export interface Sample {
+export interface InstanceState {
   readonly instance: Instance;
   readonly state: StateVector;
 }

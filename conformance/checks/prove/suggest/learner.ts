@@ -14,7 +14,7 @@ import { multisets } from '../../../base/collections/multisets.ts';
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { spend, type Value } from '../../../tla/engine/entry/values.ts';
 import type { Atom } from './atoms.ts';
-import type { Instance, Sample } from './instance.ts';
+import type { Instance, InstanceState } from './instance.ts';
 import { headOf } from './printTerm.ts';
 import { cartesianProduct, type Shapes, type Variable } from './shapes.ts';
 import { atRoot, op, quantified, reference, subterms, type TermBuilder } from './terms.ts';
@@ -108,9 +108,9 @@ interface Clause {
 const rowsMax = 1_000;
 const clausesPerRow = 12;
 
-const truthTableCache = new WeakMap<Sample, Map<Atom, readonly (Value | undefined)[]>>();
+const truthTableCache = new WeakMap<InstanceState, Map<Atom, readonly (Value | undefined)[]>>();
 
-function truthTableOf(sample: Sample, atom: Atom): readonly (Value | undefined)[] {
+function truthTableOf(sample: InstanceState, atom: Atom): readonly (Value | undefined)[] {
   if (!truthTableCache.has(sample)) truthTableCache.set(sample, new Map());
   const tablesByAtom = truthTableCache.get(sample)!;
   if (!tablesByAtom.has(atom))
@@ -121,12 +121,12 @@ function truthTableOf(sample: Sample, atom: Atom): readonly (Value | undefined)[
 const isVariableEquality = (term: Term): boolean =>
   headOf(term) === '=' && operandsOf(term).every(({ kind }) => kind === 'parameter');
 
-const excludes = ({ prefix, row, columns }: Clause, sample: Sample): boolean =>
+const excludes = ({ prefix, row, columns }: Clause, sample: InstanceState): boolean =>
   prefix.rows(sample).some((other) => columns.every((i) => hasBit(row, i) === hasBit(other, i)));
 
 class Prefix {
   readonly #columns: readonly Column[];
-  readonly #rows = new WeakMap<Sample, readonly Bits[]>();
+  readonly #rows = new WeakMap<InstanceState, readonly Bits[]>();
   readonly #allowedRows = new Map<string, Bits>();
   #examplesRead = 0;
 
@@ -143,7 +143,7 @@ class Prefix {
       .filter(({ atom, args }) => !isVariableEquality(atom.term) || args[0]! < args[1]!);
   }
 
-  rows(sample: Sample): readonly Bits[] {
+  rows(sample: InstanceState): readonly Bits[] {
     const cachedRows = this.#rows.get(sample);
     if (cachedRows !== undefined) return cachedRows;
     const ranges = this.variables.map(({ sort }) => [...sample.instance.elements(sort).keys()]);
@@ -167,7 +167,11 @@ class Prefix {
    * Returns clauses that exclude `sample` but none of the `examples`. Between calls, the caller may
    * only append to `examples`.
    */
-  separatingClauses(sample: Sample, examples: readonly Sample[], size: number): readonly Clause[] {
+  separatingClauses(
+    sample: InstanceState,
+    examples: readonly InstanceState[],
+    size: number,
+  ): readonly Clause[] {
     for (; this.#examplesRead < examples.length; this.#examplesRead++)
       for (const row of this.rows(examples[this.#examplesRead]!))
         this.#allowedRows.set(row.join(), row);
@@ -234,14 +238,14 @@ const initialExampleCount = 30;
 const probeCount = 300;
 const rankingProbeCount = 100;
 
-export const satisfies = ({ instance, state }: Sample, term: Term): boolean =>
+export const satisfies = ({ instance, state }: InstanceState, term: Term): boolean =>
   instance.value(term, state) === true;
 
 /**
  * Returns probes: random well-typed states at various distances from the reachable ones, on which
  * atoms and clauses are compared.
  */
-export function randomProbes(instance: Instance, types: Term): readonly Sample[] {
+export function randomProbes(instance: Instance, types: Term): readonly InstanceState[] {
   return Array.from({ length: probeCount }, (_, i) => {
     let state = instance.pick(instance.reachable.states)!;
     for (let changes = (i % 10) * state.length; changes > 0; changes--) {
@@ -255,7 +259,7 @@ export function randomProbes(instance: Instance, types: Term): readonly Sample[]
 /** Drops the atoms that are undefined, constant or equivalent to an earlier one on the probes. */
 export function* usefulAtoms(
   atoms: readonly Atom[],
-  probes: readonly Sample[],
+  probes: readonly InstanceState[],
 ): Generator<void, Atom[]> {
   const sorts = [...new Set(atoms.flatMap(({ params }) => params.map(({ sort }) => sort)))];
   const useful = new Map<string, Atom>();
@@ -287,14 +291,14 @@ export class Learner {
   /** The texts of clauses that must not be proposed again. */
   readonly rejected = new Set<string>();
   readonly #prefixes: Prefix[] = [];
-  readonly #allowed: Sample[] = [];
-  readonly #examples: Sample[] = [];
+  readonly #allowed: InstanceState[] = [];
+  readonly #examples: InstanceState[] = [];
 
   constructor(
     private readonly shapes: Shapes,
     allAtoms: readonly Atom[],
     private readonly grammar: Grammar,
-    private readonly probes: readonly Sample[],
+    private readonly probes: readonly InstanceState[],
   ) {
     const atoms = allAtoms.filter(({ isDerived }) => grammar.hasExistentials || !isDerived);
     for (let size = 0; size <= grammar.variables; size++)
@@ -308,7 +312,7 @@ export class Learner {
   }
 
   /** Requires all later clauses to hold in these samples. A few of them also become examples. */
-  allow(samples: readonly Sample[]): void {
+  allow(samples: readonly InstanceState[]): void {
     const stride = Math.ceil(samples.length / initialExampleCount);
     for (const [i, sample] of samples.entries()) {
       this.#allowed.push(sample);
@@ -321,7 +325,10 @@ export class Learner {
    * clauses, prefers one that also excludes many of the `others`. Yields regularly, so that the
    * caller can enforce its limits.
    */
-  *exclude(sample: Sample, others: readonly Sample[]): Generator<void, Candidate | undefined> {
+  *exclude(
+    sample: InstanceState,
+    others: readonly InstanceState[],
+  ): Generator<void, Candidate | undefined> {
     const { literals, variables } = this.grammar;
     for (let cost = 1; cost <= literals + variables; cost++) {
       const literalCountFor = (prefix: Prefix): number => cost - prefix.variables.length;
@@ -353,9 +360,12 @@ export class Learner {
    * Returns the first clause that holds in all allowed states. A state that refutes one becomes an
    * example.
    */
-  *#firstValid(clauses: readonly Clause[], sample: Sample): Generator<void, Candidate | undefined> {
+  *#firstValid(
+    clauses: readonly Clause[],
+    sample: InstanceState,
+  ): Generator<void, Candidate | undefined> {
     const { terms } = this.shapes;
-    const newExamples: Sample[] = [];
+    const newExamples: InstanceState[] = [];
     for (const clause of clauses) {
       if (newExamples.some((each) => excludes(clause, each))) continue;
       const term = clause.prefix.formula(clause, terms);
@@ -378,8 +388,8 @@ export class Learner {
  */
 function rankClauses(
   clauses: readonly Clause[],
-  samples: readonly Sample[],
-  probes: readonly Sample[],
+  samples: readonly InstanceState[],
+  probes: readonly InstanceState[],
 ): readonly Clause[] {
   return clauses
     .map((clause) => ({

@@ -16,7 +16,7 @@ import { isSelfNamedModelValue, type CfgConstant } from '../../../tla/spec/cfg.t
 import { constantText } from '../counterexample/counterexample.ts';
 import { conjunction, Evaluator, termOf, type StateVector } from '../counterexample/evaluator.ts';
 import { collectAtoms, type Atom } from './atoms.ts';
-import { Instance, type Sample } from './instance.ts';
+import { Instance, type InstanceState } from './instance.ts';
 import { largerConstants } from './largerConstants.ts';
 import {
   Learner,
@@ -40,9 +40,9 @@ interface Goals {
  * A counterexample to induction. An inductive invariant must exclude `before` or include `after`.
  */
 interface InductionCounterexample {
-  readonly before: Sample;
+  readonly before: InstanceState;
   /** Undefined if `before` must be excluded in any case. */
-  readonly after: Sample | undefined;
+  readonly after: InstanceState | undefined;
 }
 
 const batchSize = 40;
@@ -50,7 +50,7 @@ const walkLengths = [1, 1, 1, 2, 2, 3, 5, 8, 13, 60];
 const quickWalkCount = 400;
 const thoroughWalkCount = 6_000;
 
-const allHold = (lemmas: readonly Candidate[], sample: Sample): boolean =>
+const allHold = (lemmas: readonly Candidate[], sample: InstanceState): boolean =>
   lemmas.every(({ term }) => satisfies(sample, term));
 
 const refutes = (
@@ -83,7 +83,7 @@ class Strengthening {
     this.#knownCounterexamples.push(step);
   }
 
-  allow(samples: readonly Sample[]): void {
+  allow(samples: readonly InstanceState[]): void {
     this.learner.allow(samples);
     this.lemmas = this.lemmas.filter(({ term }) => samples.every((each) => satisfies(each, term)));
   }
@@ -122,7 +122,7 @@ class Strengthening {
    * Marks the states of a random behaviour from the sample as allowed, so that no lemma may exclude
    * them. Returns false if one of them violates the user's invariant.
    */
-  #allowFrom(sample: Sample): boolean {
+  #allowFrom(sample: InstanceState): boolean {
     const { instance } = sample;
     const path = [sample];
     while (path.length < 10) {
@@ -174,7 +174,7 @@ class Strengthening {
     return found;
   }
 
-  #pickWalkStart(): Sample | undefined {
+  #pickWalkStart(): InstanceState | undefined {
     const first = this.#instances[0]!;
     // The next counterexample is often a predecessor or a variant of an earlier one.
     if (this.#knownCounterexamples.length > 0 && first.randomBelow(3) === 0)
@@ -191,7 +191,7 @@ class Strengthening {
    * and the lemmas.
    */
   #walk(
-    start: Sample,
+    start: InstanceState,
     length: number,
     lemmas: readonly Candidate[],
     visited: StateTable,
@@ -261,7 +261,7 @@ export class LemmaSearch {
   readonly #instances = new Map<string, Instance>();
   readonly #solverCounterexamples: InductionCounterexample[] = [];
   #atoms: readonly Atom[] = [];
-  #probes: readonly Sample[] = [];
+  #probes: readonly InstanceState[] = [];
   #grammarIndex = 0;
   #strengthening: Strengthening | undefined;
 

@@ -1,7 +1,7 @@
 /**
- * The replay driver for an adapter: a program in any language that runs the code under test in
- * another process. A round trip costs far more than a step, so the driver announces (queues) its
- * calls as far ahead as the model determines them, and they are sent in one batch.
+ * The replay driver for an adapter. A round trip costs far more than a step, so the driver
+ * announces (queues) its calls as far ahead as the model determines them, and they are sent in one
+ * batch.
  */
 import { edgesOf, type Nodes, targetNodes } from '../compare.ts';
 import type { PlannedStep } from '../driver.ts';

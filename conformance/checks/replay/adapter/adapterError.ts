@@ -2,8 +2,7 @@ import { UsageError } from '../../../base/errors/usageError.ts';
 import type { FailureReport } from '../../../results/replay/failure.ts';
 
 /**
- * Reports that an adapter (the external program that runs the code under test) failed a step,
- * crashed, hung or broke the protocol.
+ * Reports that an adapter failed a step, crashed, hung or broke the protocol.
  */
 export class AdapterError extends Error {
   override readonly name = 'AdapterError';

@@ -1,6 +1,6 @@
 /**
- * Runs one path of a replay in an adapter, an external program that runs the code under test. To
- * replay, this is a "subject" like any other: one instance of that code.
+ * Runs one path of a replay in an adapter. To replay, this is a "subject" like any other: one
+ * instance of that code.
  *
  * Replay announces the calls that it is about to make. They are sent as one batch, and their
  * results are handed to replay one at a time. A batch does not show which step crashed or hung, so

@@ -1,8 +1,7 @@
 /**
  * Adds "picks", the values that actions choose with `\E`, to the labels (actions with their
- * arguments) of a graph or a trace. An adapter, the external program under test, needs them as
- * arguments, but TLC does not report them. The engine finds them, and must find exactly the steps
- * that TLC did.
+ * arguments) of a graph or a trace. An adapter needs them as arguments, but TLC does not report
+ * them. The engine finds them, and must find exactly the steps that TLC did.
  */
 import { type BoundedLeaves, isOnBound } from '../../../tla/graph/boundedLeaves.ts';
 import { setImmediate } from 'node:timers/promises';

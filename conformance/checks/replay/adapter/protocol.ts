@@ -1,7 +1,6 @@
 /**
- * The JSON messages that Bisim exchanges with an adapter, an external program that runs the code
- * under test. The adapter's first reply, its "greeting", lists its actions.
- * docs/bisim/reference/adapters.md specifies the protocol.
+ * The JSON messages that Bisim exchanges with an adapter. The adapter's first reply, its
+ * "greeting", lists its actions. docs/bisim/reference/adapters.md specifies the protocol.
  */
 
 import { z } from 'zod';

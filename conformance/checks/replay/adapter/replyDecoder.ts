@@ -1,6 +1,6 @@
 /**
- * Decodes the reply lines of an adapter, the external program under test. Replay visits the same
- * states many times, so the result of each distinct line is cached.
+ * Decodes the reply lines of an adapter. Replay visits the same states many times, so the result of
+ * each distinct line is cached.
  */
 import type { CodeView } from '../../../project/binding/binding.ts';
 import { BadValueError } from '../../../project/recording/decodeValue.ts';

@@ -1,8 +1,8 @@
 /**
- * Decodes the plain JSON of an adapter (an external program under test), in which sets look like
- * sequences and model values look like strings. The ambiguity is resolved by the kinds of value
- * that the model has at each position. The state expected after a step is never consulted, so
- * decoding cannot make a wrong state look right.
+ * Decodes the plain JSON of an adapter, in which sets look like sequences and model values look
+ * like strings. The ambiguity is resolved by the kinds of value that the model has at each
+ * position. The state expected after a step is never consulted, so decoding cannot make a wrong
+ * state look right.
  */
 import { BadValueError, decodeValue } from '../../../project/recording/decodeValue.ts';
 import { entriesOf, isModelValue, modelValue, type TlaValue } from '../../../tla/value/value.ts';

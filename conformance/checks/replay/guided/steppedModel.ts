@@ -11,7 +11,7 @@ import {
   type Program,
   type State,
 } from '../../../tla/engine/entry/programs.ts';
-import type { Branch } from '../../../tla/engine/entry/terms.ts';
+import type { ProbedBranch } from '../../../tla/engine/entry/terms.ts';
 import {
   hashOf,
   LimitReached,
@@ -33,7 +33,7 @@ import {
   EngineSystem,
   exactCall,
   fixedTable,
-  type Search,
+  type StepSearch,
 } from '../../../tla/transitions/engineSystem.ts';
 import { type Picks, unpickableArgumentsAdvice } from '../../../tla/transitions/picks.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
@@ -48,7 +48,7 @@ export interface ModelCall {
 }
 
 /** One of the candidates that a running binding lists for an action's nondeterminism. */
-export interface Choice {
+export interface ListedChoice {
   readonly index: number;
   /** See `choiceText`. */
   readonly text: string;
@@ -77,7 +77,7 @@ export interface Visit extends ModelCall {
    * Set once the code has taken the last step: the nondeterministic choice that it made and, for
    * pure code, its resulting state.
    */
-  taken?: { readonly state?: unknown; readonly choice?: unknown; readonly chosen?: Choice };
+  taken?: { readonly state?: unknown; readonly choice?: unknown; readonly chosen?: ListedChoice };
 }
 
 export interface Successors {
@@ -238,14 +238,14 @@ export class SteppedModel {
   /** Every action that a binding implements, with every combination of constant arguments. */
   readonly labels: readonly ActionInstance[];
   readonly guards: readonly Span[];
-  readonly branches: readonly Branch[];
+  readonly branches: readonly ProbedBranch[];
   readonly #system: EngineSystem;
   /**
    * For each label, one search per disjunct of Next in which it appears. After the entries for
    * `labels` come the actions that the binding does not implement, which only keep a finished model
    * from deadlocking.
    */
-  readonly #searches: readonly (readonly Search[])[];
+  readonly #searches: readonly (readonly StepSearch[])[];
   readonly #checksDeadlock: boolean;
   readonly #limits: Allowance;
   #trail: Pick<GuardTrail, 'branch' | 'recordOutcome'> = new GuardTrail(false);
@@ -407,7 +407,7 @@ export class SteppedModel {
     const trail = (this.#trail = new GuardTrail(true));
     const steps: Preview['steps'][number][] = [];
     const nearMisses: Preview['nearMisses'][number][] = [];
-    const evaluate = (label: number, search: Search): void => {
+    const evaluate = (label: number, search: StepSearch): void => {
       trail.beginAction();
       try {
         search(this.#system.program, state, () => {

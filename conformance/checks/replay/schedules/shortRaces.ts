@@ -9,6 +9,7 @@
  * instead of multiplying. The states that promise a new kind of race are required. The other states
  * follow, nearest first, and the pairs of unrelated calls come last.
  */
+import { addIfNew } from '../../../base/collections/addIfNew.ts';
 import type { Scheduler } from '../../../base/runtime/scheduler.ts';
 import { Dependencies, type RaceModel, type RacePath, type RaceStep } from './dependencies.ts';
 import type { SearchContext } from './scheduledRun.ts';
@@ -93,7 +94,7 @@ export class ShortRaces<S> {
   }
 
   private isNew(...parts: unknown[]): boolean {
-    return this.kinds.size < this.kinds.add(JSON.stringify(parts)).size;
+    return addIfNew(this.kinds, JSON.stringify(parts));
   }
 
   /** How often these parts have occurred before in the group of a call. */

@@ -19,7 +19,7 @@ export interface Provenance {
   readonly ids: ReadonlySet<string>;
 }
 
-export interface Sample {
+export interface DataSample {
   readonly data: Data;
   readonly run: Provenance;
   /** The data is a single id that the call got from its store. */
@@ -29,7 +29,7 @@ export interface Sample {
 type Leaf = null | boolean | number | string;
 
 /** The data of two runs at one place. */
-export type Pair = readonly [place: string, a: Sample, b: Sample];
+export type Pair = readonly [place: string, a: DataSample, b: DataSample];
 
 const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/;
 const timestamp = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d(?::?\d\d)?)?/;
@@ -68,7 +68,7 @@ export class Likeness {
   constructor(private readonly argumentText: string) {}
 
   /** Returns the places at which differences were tolerated, or undefined if the data differ. */
-  compare(place: string, a: Sample, b: Sample): string[] | undefined {
+  compare(place: string, a: DataSample, b: DataSample): string[] | undefined {
     if (a.data === b.data) return [];
     return a.isId === true && b.isId === true ? [place] : this.match(place, a.data, b.data, a, b);
   }
@@ -119,7 +119,7 @@ export class Likeness {
    * Learns from two runs of the same calls where the data are random. With equal seeds, state that
    * `start` failed to reset could be the cause too, so only tokens count.
    */
-  learn(place: string, a: Sample, b: Sample, hasOtherSeed: boolean): void {
+  learn(place: string, a: DataSample, b: DataSample, hasOtherSeed: boolean): void {
     const others = leavesOf(place, b.data);
     for (const [at, leaves] of leavesOf(place, a.data)) {
       const other = others.get(at) ?? [];
@@ -137,7 +137,7 @@ export class Likeness {
   }
 
   /** Learns from two runs of the same calls with different seeds which values are not generated. */
-  learnConstants(place: string, a: Sample, b: Sample, isInitial: boolean): void {
+  learnConstants(place: string, a: DataSample, b: DataSample, isInitial: boolean): void {
     const others = leavesOf(place, b.data);
     for (const [at, leaves] of leavesOf(place, a.data)) {
       const other = new Set(others.get(at));
@@ -156,7 +156,13 @@ export class Likeness {
     return text.length >= tokenLengthMin / 2 && !this.constants.has(valueAt(place, text));
   }
 
-  private match(place: string, x: Data, y: Data, a: Sample, b: Sample): string[] | undefined {
+  private match(
+    place: string,
+    x: Data,
+    y: Data,
+    a: DataSample,
+    b: DataSample,
+  ): string[] | undefined {
     if (x === y) return [];
     if (x === null || y === null || typeof x !== typeof y) return undefined;
     if (typeof x !== 'object' && typeof y !== 'object')
@@ -176,8 +182,8 @@ export class Likeness {
     place: string,
     xs: readonly Data[],
     ys: readonly Data[],
-    a: Sample,
-    b: Sample,
+    a: DataSample,
+    b: DataSample,
   ): string[] | undefined {
     if (xs.length !== ys.length) return undefined;
     const inOrder = all([...xs.keys()], (i) => this.match(place, xs[i]!, ys[i]!, a, b));
@@ -194,12 +200,18 @@ export class Likeness {
     return tolerated && [...tolerated, `the order of ${place}`];
   }
 
-  private areLeavesAlike(place: string, x: string, y: string, a: Sample, b: Sample): boolean {
+  private areLeavesAlike(
+    place: string,
+    x: string,
+    y: string,
+    a: DataSample,
+    b: DataSample,
+  ): boolean {
     if (this.isRandom(place, x) && this.isRandom(place, y)) return true;
     const isSeeded = [x, y].some((text) => this.initialValues.has(valueAt(place, text)));
     const [xs, ys] = [x.split(token), y.split(token)];
     const isText = xs.length > 3 || xs[0] !== '' || xs[2] !== '';
-    const isId = (text: string, part: string, { run: { ids } }: Sample): boolean =>
+    const isId = (text: string, part: string, { run: { ids } }: DataSample): boolean =>
       (!isSeeded && !place.endsWith('.id') && ids.has(namedId(place, text))) ||
       ((isText || idPlace.test(place)) && (ids.has(part) || ids.has(part.replace(/^0+/, ''))));
     const areTokensAlike = (p: string, q: string): boolean => {

@@ -6,10 +6,10 @@ import type { ScheduledCall } from '../schedules/callControl.ts';
 import type { RunEvent } from '../schedules/callRunner.ts';
 import type { RaceStep } from '../schedules/dependencies.ts';
 import { thrownBy } from '../schedules/expectedOutcomes.ts';
-import { namedId, type Provenance, type Sample } from './likeness.ts';
+import { namedId, type Provenance, type DataSample } from './likeness.ts';
 import { dataText, errorSnapshot, fingerprint, type Data } from './snapshot.ts';
 
-export interface StoredState extends Sample {
+export interface StoredState extends DataSample {
   /** The tables of each adapter and the fields of `observe`, by name. */
   readonly data: Readonly<Record<string, Data>>;
   readonly keys: Map<string, readonly string[] | undefined>;
@@ -17,7 +17,7 @@ export interface StoredState extends Sample {
   readonly rowOrder: string;
 }
 
-export interface Reply extends Sample, Pick<RaceStep, 'requests' | 'results'> {
+export interface Reply extends DataSample, Pick<RaceStep, 'requests' | 'results'> {
   readonly threw: boolean;
   /** The kind of each store call, which shows the branch that the code took. */
   readonly steps: readonly string[];

@@ -378,7 +378,7 @@ export class Guards {
   }
 }
 
-export interface Branch {
+export interface ProbedBranch {
   readonly kind: 'THEN' | 'ELSE' | 'CASE arm' | 'disjunct';
   readonly span: Span;
 }
@@ -389,14 +389,14 @@ export interface Branch {
  */
 export class Branches {
   /** Indexed by branch number. */
-  readonly all: Branch[] = [];
+  readonly all: ProbedBranch[] = [];
   readonly #numbers = new Map<string, number>();
 
   /**
    * Emits the statement that records entry into `arm`. A condition that depends only on constants
    * leaves no choice, and no step can pass through FALSE, so neither counts.
    */
-  enter(c: Compiler, kind: Branch['kind'], arm: Term, condition: Term = arm): void {
+  enter(c: Compiler, kind: ProbedBranch['kind'], arm: Term, condition: Term = arm): void {
     const { free, readsState } = c.analysis.dependencies(condition);
     if ((free.size === 0 && !readsState) || (arm.kind === 'builtin' && arm.name === 'FALSE'))
       return;

@@ -12,7 +12,7 @@ export type { Declared } from '../compile/compiler.ts';
 export {
   Probes,
   type ActionListener,
-  type Branch,
+  type ProbedBranch,
   type BoundValues,
   type LazyArguments,
   type Probe,

@@ -77,7 +77,7 @@ function withoutQueueEnds(part: Read): Read {
   return end < 0 ? part : { ...part, path: part.path.slice(0, end) };
 }
 
-export class Branch {
+export class FootprintBranch {
   /** The variables, followed by the elements that quantifiers have chosen. */
   roots: PartialValue[];
   next: (Place | undefined)[];
@@ -93,8 +93,8 @@ export class Branch {
     this.next = state.map(() => undefined);
   }
 
-  fork(): Branch {
-    const copy = new Branch(this.roots);
+  fork(): FootprintBranch {
+    const copy = new FootprintBranch(this.roots);
     [copy.next, copy.reads] = [[...this.next], [...this.reads]];
     [copy.writes, copy.needs] = [[...this.writes], [...this.needs]];
     copy.isHypothetical = this.isHypothetical;
@@ -102,8 +102,10 @@ export class Branch {
   }
 
   /** Explores a condition apart from this branch, which then depends on whatever that has read. */
-  suppose(explore: (copy: Branch) => readonly Branch[]): readonly Branch[] {
-    const copy = new Branch(this.roots);
+  suppose(
+    explore: (copy: FootprintBranch) => readonly FootprintBranch[],
+  ): readonly FootprintBranch[] {
+    const copy = new FootprintBranch(this.roots);
     [copy.next, copy.isHypothetical] = [this.next, true];
     const found = explore(copy);
     for (const read of new Set(found.flatMap(({ reads }) => reads)))

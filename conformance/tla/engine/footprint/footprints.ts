@@ -10,7 +10,7 @@ import { instantiateCode } from '../program.ts';
 import { operandsOf, type Term } from '../term.ts';
 import type { TlcOrder, Value } from '../value/value.ts';
 import { searchWriterFor, writeTerm } from '../write.ts';
-import type { Branch } from './branch.ts';
+import type { FootprintBranch } from './branch.ts';
 import { PartialEvaluator } from './partialEvaluator.ts';
 import type { PartialValue } from './partialValue.ts';
 
@@ -20,7 +20,7 @@ export interface Footprints {
     action: Action,
     args: readonly PartialValue[],
     state: readonly PartialValue[],
-  ): readonly Branch[];
+  ): readonly FootprintBranch[];
   /** Grows with the time that has been spent. */
   readonly work: number;
 }

@@ -5,7 +5,14 @@ import { ifEvaluable } from '../filters.ts';
 import { append, domainSet, mergeFunctions, tail } from '../value/functions.ts';
 import { intersectOrSubtract, isIn, union } from '../value/sets.ts';
 import { setOf, SetValue, type Value } from '../value/value.ts';
-import { BoundedSet, isEditable, Place, type Branch, type Result, type Write } from './branch.ts';
+import {
+  BoundedSet,
+  isEditable,
+  Place,
+  type FootprintBranch,
+  type Result,
+  type Write,
+} from './branch.ts';
 import {
   back,
   front,
@@ -17,7 +24,7 @@ import {
   type PartialValue,
 } from './partialValue.ts';
 
-type Operation = (operands: readonly Result[], branch: Branch) => Result | undefined;
+type Operation = (operands: readonly Result[], branch: FootprintBranch) => Result | undefined;
 
 /** Applies a function of the engine if all its operands are known. */
 const exactly = (
@@ -42,12 +49,12 @@ const membersChanged = (
 /** `k :> v` for a key that is not known, of which `@@` needs only the key. */
 class SingleEntry extends BoundedSet {}
 
-function equals([left, right]: readonly Result[], branch: Branch): PartialValue {
+function equals([left, right]: readonly Result[], branch: FootprintBranch): PartialValue {
   const [a, b] = [branch.read(left!), branch.read(right!)];
   return mayEqual(a, b) && (isKnown(a) && isKnown(b) ? true : unknown);
 }
 
-function contains([element, set]: readonly Result[], branch: Branch): PartialValue {
+function contains([element, set]: readonly Result[], branch: FootprintBranch): PartialValue {
   const value = branch.read(element!);
   if (set instanceof BoundedSet)
     return set.candidates.some((each) => mayEqual(each, value)) && unknown;

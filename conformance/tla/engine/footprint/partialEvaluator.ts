@@ -24,7 +24,7 @@ import { operandsOf, type Binder, type Term } from '../term.ts';
 import { spend } from '../value/budget.ts';
 import { elements } from '../value/sets.ts';
 import { emptyTuple, SetLike, SetValue, string, type Value } from '../value/value.ts';
-import { BoundedSet, Branch, isEditable, Place, Table, type Result } from './branch.ts';
+import { BoundedSet, FootprintBranch, isEditable, Place, Table, type Result } from './branch.ts';
 import { bind, isClosedTerm, lookUp, unfold, type Closure, type Names } from './names.ts';
 import { operations, setOfCandidates } from './operations.ts';
 import {
@@ -52,7 +52,7 @@ export interface Exact {
 }
 
 type Binding = Extract<Term, { kind: 'binding' }>;
-type Body = (names: Names, branch: Branch, chosen: number) => readonly Branch[];
+type Body = (names: Names, branch: FootprintBranch, chosen: number) => readonly FootprintBranch[];
 
 const branchesMax = 256;
 /** An action is evaluated for each element of a set up to this size, and otherwise for an unknown one. */
@@ -110,13 +110,13 @@ export class PartialEvaluator {
     action: ActionSteps,
     args: readonly PartialValue[],
     state: readonly PartialValue[],
-  ): readonly Branch[] {
+  ): readonly FootprintBranch[] {
     [this.#workMax, this.#isPrimed] = [this.work + workPerActionMax, false];
     const names = action.filters.reduce<Names>(
       (all, { id }, i) => bind(all, id, { result: args[i] ?? unknown }),
       undefined,
     );
-    const branches = this.#assume(action.term, true, names, new Branch(state));
+    const branches = this.#assume(action.term, true, names, new FootprintBranch(state));
     if (branches.some(({ next }) => next.includes(undefined)))
       throw new UnsupportedError('the footprint of an action that leaves a variable unassigned');
     return branches;
@@ -131,12 +131,20 @@ export class PartialEvaluator {
   }
 
   /** Returns the ways in which the formula may have this truth value. It may change `branch`. */
-  #assume(formula: Term, holds: boolean, outer: Names, branch: Branch): readonly Branch[] {
+  #assume(
+    formula: Term,
+    holds: boolean,
+    outer: Names,
+    branch: FootprintBranch,
+  ): readonly FootprintBranch[] {
     const { term, names } = this.#unfold(formula, outer);
     const name = operatorName(term);
     const args = operandsOf(term);
     const [first, second, third] = args as [Term, Term, Term];
-    const all = (parts: readonly (readonly [Term, boolean])[], from: Branch): readonly Branch[] =>
+    const all = (
+      parts: readonly (readonly [Term, boolean])[],
+      from: FootprintBranch,
+    ): readonly FootprintBranch[] =>
       this.#inTurn(parts, from, ([part, value], each) => this.#assume(part, value, names, each));
     const isAction = (): boolean => this.exact.analysis.dependencies(term).primes;
     switch (name) {
@@ -194,10 +202,10 @@ export class PartialEvaluator {
 
   #inTurn<T>(
     items: readonly T[],
-    start: Branch,
-    step: (item: T, branch: Branch) => readonly Branch[],
+    start: FootprintBranch,
+    step: (item: T, branch: FootprintBranch) => readonly FootprintBranch[],
   ) {
-    let branches: readonly Branch[] = [start];
+    let branches: readonly FootprintBranch[] = [start];
     for (const item of items) {
       branches = branches.flatMap((each) => step(item, each));
       if (branches.length > branchesMax)
@@ -206,7 +214,7 @@ export class PartialEvaluator {
     return branches;
   }
 
-  #assumeEqual(left: Result, right: Result, branch: Branch): readonly Branch[] {
+  #assumeEqual(left: Result, right: Result, branch: FootprintBranch): readonly FootprintBranch[] {
     const [a, b] = [branch.read(left), branch.read(right)];
     if (!mayEqual(a, b)) return [];
     branch.refine(left, b);
@@ -214,7 +222,7 @@ export class PartialEvaluator {
     return [branch];
   }
 
-  #assumeMember(element: Result, set: Result, branch: Branch): readonly Branch[] {
+  #assumeMember(element: Result, set: Result, branch: FootprintBranch): readonly FootprintBranch[] {
     const value = branch.read(element);
     if (operations['\\in']!([value, set], branch) === false) return [];
     if (set instanceof Place) branch.readMember(set, value, true);
@@ -227,7 +235,7 @@ export class PartialEvaluator {
     args: readonly Term[],
     holds: boolean,
     names: Names,
-    branch: Branch,
+    branch: FootprintBranch,
   ) {
     const [left, right] = args as [Term, Term];
     const evaluate = (term: Term): Result => this.#evaluate(term, names, branch);
@@ -264,7 +272,7 @@ export class PartialEvaluator {
     args: readonly Term[],
     holds: boolean,
     outer: Names,
-    branch: Branch,
+    branch: FootprintBranch,
   ) {
     const bounds: Record<string, number> = holds ? { '/=': 0, above: 0, atLeast: 1 } : { '=': 0 };
     if (!Object.hasOwn(bounds, name)) return undefined;
@@ -279,18 +287,22 @@ export class PartialEvaluator {
   }
 
   /** The variable that a term such as `x'` would assign, or -1. */
-  #target(primed: Term, outer: Names, branch: Branch): number {
+  #target(primed: Term, outer: Names, branch: FootprintBranch): number {
     const { term, names } = this.#unfold(primed, outer);
     if (operatorName(term) !== "'") return -1;
     return this.#unassigned(this.#unfold(operandsOf(term)[0]!, names).term, branch);
   }
 
-  #unassigned(term: Term, { next, isHypothetical }: Branch): number {
+  #unassigned(term: Term, { next, isHypothetical }: FootprintBranch): number {
     const index = term.kind === 'variable' ? this.exact.variables.get(term.id) : undefined;
     return index !== undefined && next[index] === undefined && !isHypothetical ? index : -1;
   }
 
-  #assumeUnchanged(operand: Term, outer: Names, branch: Branch): readonly Branch[] {
+  #assumeUnchanged(
+    operand: Term,
+    outer: Names,
+    branch: FootprintBranch,
+  ): readonly FootprintBranch[] {
     const { term, names } = this.#unfold(operand, outer);
     if (operatorName(term) === '$Tuple')
       return this.#inTurn(operandsOf(term), branch, (part, each) =>
@@ -308,8 +320,8 @@ export class PartialEvaluator {
   }
 
   /** Undefined if the quantifier is better evaluated as a value. */
-  #assumeQuantifier(term: Binding, holds: boolean, names: Names, branch: Branch) {
-    const body = (inner: Names, each: Branch): readonly Branch[] =>
+  #assumeQuantifier(term: Binding, holds: boolean, names: Names, branch: FootprintBranch) {
+    const body = (inner: Names, each: FootprintBranch): readonly FootprintBranch[] =>
       this.#assume(term.args[0]!, holds, inner, each);
     const isExistential = holds === (term.name === '$BoundedExists');
     const isAction = this.exact.analysis.dependencies(term).primes;
@@ -324,9 +336,9 @@ export class PartialEvaluator {
   #choose(
     [binder, ...others]: readonly Binder[],
     names: Names,
-    branch: Branch,
+    branch: FootprintBranch,
     body: Body,
-  ): readonly Branch[] {
+  ): readonly FootprintBranch[] {
     const { domain, params, isTuple } = binder!;
     const [filter, setTerm] =
       operatorName(domain!) === '$Narrowed' ? operandsOf(domain!) : [undefined, domain];
@@ -359,7 +371,7 @@ export class PartialEvaluator {
   }
 
   /** The scopes for all values of the bound names, if their sets are known and small. */
-  #enumerate({ binders }: Binding, names: Names, branch: Branch): Names[] | undefined {
+  #enumerate({ binders }: Binding, names: Names, branch: FootprintBranch): Names[] | undefined {
     let scopes = [names];
     for (const { domain, params, isTuple } of splitBinders(binders)) {
       if (operatorName(domain!) === '$Narrowed') return undefined;
@@ -377,18 +389,18 @@ export class PartialEvaluator {
     return scopes;
   }
 
-  #value(term: Term, names: Names, branch: Branch): PartialValue {
+  #value(term: Term, names: Names, branch: FootprintBranch): PartialValue {
     return branch.read(this.#evaluate(term, names, branch));
   }
 
-  #primed(term: Term, names: Names, branch: Branch): Result {
+  #primed(term: Term, names: Names, branch: FootprintBranch): Result {
     this.#isPrimed = true;
     const result = this.#evaluate(term, names, branch);
     this.#isPrimed = false;
     return result;
   }
 
-  #variable(id: string, branch: Branch): Result {
+  #variable(id: string, branch: FootprintBranch): Result {
     const index = this.exact.variables.get(id) ?? -1;
     const result = this.#isPrimed || index < 0 ? branch.next[index] : branch.place(index);
     if (result === undefined)
@@ -396,7 +408,7 @@ export class PartialEvaluator {
     return result;
   }
 
-  #evaluate(expression: Term, outer: Names, branch: Branch): Result {
+  #evaluate(expression: Term, outer: Names, branch: FootprintBranch): Result {
     const { term, names } = this.#unfold(expression, outer);
     if (term.kind === 'number') return term.value;
     if (term.kind === 'string') return string(term.value);
@@ -411,7 +423,7 @@ export class PartialEvaluator {
     return this.#evaluateOperator(term, names, branch);
   }
 
-  #evaluateOperator(term: Term, names: Names, branch: Branch): Result {
+  #evaluateOperator(term: Term, names: Names, branch: FootprintBranch): Result {
     const name = operatorName(term);
     const args = operandsOf(term);
     const evaluate = (each: Term): Result => this.#evaluate(each, names, branch);
@@ -457,7 +469,7 @@ export class PartialEvaluator {
     return (values.every(isKnown) ? this.exact.apply(term, values) : undefined) ?? unknown;
   }
 
-  #except(base: Result, pair: Term, names: Names, branch: Branch): Result {
+  #except(base: Result, pair: Term, names: Names, branch: FootprintBranch): Result {
     const [selectors, replacement] = pairOf(pair);
     const keys = operandsOf(selectors).map((each) => this.#value(each, names, branch));
     const old = keys.reduce<Result>((each, key) => branch.entry(each, key), base);
@@ -473,7 +485,7 @@ export class PartialEvaluator {
     return base.edited(putAt(base.value, keys, value), writes);
   }
 
-  #evaluateBinding(term: Binding, names: Names, branch: Branch): Result {
+  #evaluateBinding(term: Binding, names: Names, branch: FootprintBranch): Result {
     const { name, binders, args } = term;
     const isSingle =
       binders.length === 1 && binders[0]!.params.length === 1 && !binders[0]!.isTuple;
@@ -498,7 +510,7 @@ export class PartialEvaluator {
   }
 
   /** Reads only the elements that may be a witness, or a counterexample to `\A`. */
-  #evaluateOverUnknownSet(term: Binding, names: Names, branch: Branch): Result {
+  #evaluateOverUnknownSet(term: Binding, names: Names, branch: FootprintBranch): Result {
     const { name, binders, args } = term;
     if (name === '$FcnConstructor') return this.#readAll(term, names, branch);
     const candidates: PartialValue[] = [];
@@ -520,7 +532,7 @@ export class PartialEvaluator {
   }
 
   /** Reads everything that a term mentions. */
-  #readAll(term: Term, names: Names, branch: Branch): PartialValue {
+  #readAll(term: Term, names: Names, branch: FootprintBranch): PartialValue {
     const { analysis } = this.exact;
     const { free, primes, primed } = analysis.dependencies(term);
     if (primes || primed.size > 0)

@@ -21,6 +21,17 @@ export interface RecordSet {
   read(index: number, target: Int32List): void;
 }
 
+/** Adds the record to the set. Returns false if the set already had it. */
+export function addRecordIfNew(
+  set: RecordSet,
+  words: Int32Array,
+  start: number,
+  end: number,
+): boolean {
+  const nextIndex = set.size;
+  return set.add(words, start, end) === nextIndex;
+}
+
 /** A table at one moment. It omits the arrays that the reader already has. */
 export interface TableSnapshot {
   readonly size: number;

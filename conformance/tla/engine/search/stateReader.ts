@@ -6,7 +6,7 @@ import type { Layout } from '../flat/layout.ts';
 import { packBits, recordLengthMax, unpackBits } from '../flat/packBits.ts';
 import type { Value } from '../value/value.ts';
 import type { FoundStates } from '../variableProfile.ts';
-import { RecordTable, type RecordSet } from './recordTable.ts';
+import { addRecordIfNew, RecordTable, type RecordSet } from './recordTable.ts';
 
 const projectionsMax = 100_000;
 
@@ -40,7 +40,7 @@ export class StateReader {
       unpackBits(record.items, record.length, words, wordCount);
       for (let i = 0; i < wordCount; i++) words[i]! &= mask[i]!;
       if (seen.size === projectionsMax) seen.clear();
-      return seen.size === seen.add(record.items, 0, packBits(words, wordCount, record.items));
+      return addRecordIfNew(seen, record.items, 0, packBits(words, wordCount, record.items));
     };
   }
 

@@ -1,6 +1,7 @@
 // Checks a program's temporal properties on the steps that a search records. Each step is labelled
 // with the truth values of the formulas' atoms. lassoSearch.ts explains the algorithm.
 
+import { addIfNew } from '../../../base/collections/addIfNew.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import type { Program, State } from '../program.ts';
 import type { TableMemory } from '../search/tableMemory.ts';
@@ -109,7 +110,7 @@ export class TemporalCheck {
     if (!isRepeated) graph.startState(from, graph.alphabet.letterOf(bits));
     const seen = new Set([from]);
     for (const { to, state, isMerged } of successors) {
-      if (!isMerged && seen.size === seen.add(to).size) continue;
+      if (!isMerged && !addIfNew(seen, to)) continue;
       program.setStep(current, state);
       for (let i = 0; i < atoms.length; i++)
         if (atoms[i]!.isAction) setBit(bits, i, atoms[i]!.holds());

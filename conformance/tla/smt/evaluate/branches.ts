@@ -33,7 +33,7 @@ import {
 } from './evaluator.ts';
 import { builtinOf, operandsOf, type Closure } from './scope.ts';
 
-export interface Branch {
+export interface GuardedBranch {
   readonly guard: Expr;
   readonly assigned: ReadonlyMap<string, Value>;
   /**
@@ -42,14 +42,14 @@ export interface Branch {
   readonly variables: readonly Expr[];
 }
 
-export const emptyBranch: Branch = { guard: TRUE, assigned: new Map(), variables: [] };
+export const emptyBranch: GuardedBranch = { guard: TRUE, assigned: new Map(), variables: [] };
 
 const maxBranches = 1000;
 
 class UnassignedVariableError extends Untranslatable {}
 
 export const assignedState =
-  ({ assigned }: Branch): StateReader =>
+  ({ assigned }: GuardedBranch): StateReader =>
   (name) => {
     const value = assigned.get(name);
     if (value !== undefined) return value;
@@ -59,7 +59,7 @@ export const assignedState =
     );
   };
 
-function restrict(branch: Branch, condition: Expr): readonly Branch[] {
+function restrict(branch: GuardedBranch, condition: Expr): readonly GuardedBranch[] {
   const guard = and(branch.guard, condition);
   return guard === FALSE ? [] : [{ ...branch, guard }];
 }
@@ -99,7 +99,7 @@ export const skolemWitnesses =
   };
 
 export class Brancher {
-  readonly #evaluators = new WeakMap<Branch['assigned'], Evaluator>();
+  readonly #evaluators = new WeakMap<GuardedBranch['assigned'], Evaluator>();
 
   constructor(
     readonly environment: Environment,
@@ -111,7 +111,7 @@ export class Brancher {
   /**
    * Returns branches whose disjunction is equivalent to the conjunction of `baseBranch` and `formula`.
    */
-  branches(formula: Closure, baseBranch: Branch): readonly Branch[] {
+  branches(formula: Closure, baseBranch: GuardedBranch): readonly GuardedBranch[] {
     return withLocation(formula.term.span, () => {
       try {
         return restrict(
@@ -129,8 +129,8 @@ export class Brancher {
     });
   }
 
-  conjunction(formulas: readonly Closure[], baseBranch: Branch): readonly Branch[] {
-    let branches: readonly Branch[] = [baseBranch];
+  conjunction(formulas: readonly Closure[], baseBranch: GuardedBranch): readonly GuardedBranch[] {
+    let branches: readonly GuardedBranch[] = [baseBranch];
     for (const formula of formulas) {
       branches = branches.flatMap((each) => this.branches(formula, each));
       if (branches.length > maxBranches)
@@ -142,8 +142,8 @@ export class Brancher {
   /** Returns the body of an `\E` once for each combination of witnesses for its variables. */
   instantiateExists(
     formula: Closure,
-    baseBranch: Branch,
-  ): readonly { body: Closure; branch: Branch }[] {
+    baseBranch: GuardedBranch,
+  ): readonly { body: Closure; branch: GuardedBranch }[] {
     return this.evaluateIn(baseBranch, (e) => quantifierBoundsOf(e, formula)).reduce(
       (found, bound) =>
         found.flatMap(({ body, branch }) =>
@@ -157,7 +157,7 @@ export class Brancher {
   }
 
   /** Runs `evaluate` with the branch's assignments as the new state, and under its guard. */
-  evaluateIn<T>(branch: Branch, evaluate: (e: Evaluator) => T): T {
+  evaluateIn<T>(branch: GuardedBranch, evaluate: (e: Evaluator) => T): T {
     const { environment, state } = this;
     const next = assignedState(branch);
     const e =
@@ -170,8 +170,8 @@ export class Brancher {
   #pickElement(
     set: SetValue,
     name: string,
-    baseBranch: Branch,
-  ): readonly (readonly [Value, Branch])[] {
+    baseBranch: GuardedBranch,
+  ): readonly (readonly [Value, GuardedBranch])[] {
     return this.witnesses(set, name).flatMap(({ variables, guard, value }) =>
       restrict({ ...baseBranch, variables: [...baseBranch.variables, ...variables] }, guard).map(
         (branch) => [value, branch] as const,
@@ -180,11 +180,14 @@ export class Brancher {
   }
 
   /** Splits a formula that assigns variables. Undefined if the formula cannot assign any. */
-  #assigningBranches(formula: Closure, baseBranch: Branch): readonly Branch[] | undefined {
+  #assigningBranches(
+    formula: Closure,
+    baseBranch: GuardedBranch,
+  ): readonly GuardedBranch[] | undefined {
     const { term } = formula;
     const definition = this.environment.names.unfold(formula);
     if (definition !== undefined) {
-      const enter = (): readonly Branch[] => this.branches(definition, baseBranch);
+      const enter = (): readonly GuardedBranch[] => this.branches(definition, baseBranch);
       return term.kind === 'call' ? limitRecursion(term.operator.name, enter) : enter();
     }
     const operands = operandsOf(formula);
@@ -221,7 +224,7 @@ export class Brancher {
     }
   }
 
-  #forAll(formula: Closure, baseBranch: Branch): readonly Branch[] | undefined {
+  #forAll(formula: Closure, baseBranch: GuardedBranch): readonly GuardedBranch[] | undefined {
     let bodies = operandsOf(formula);
     for (const bound of this.evaluateIn(baseBranch, (e) => quantifierBoundsOf(e, formula))) {
       const elements = constantElements(bound.set, maxTableSize);
@@ -234,9 +237,9 @@ export class Brancher {
   #conditionalBranches(
     condition: Closure,
     then: Closure,
-    baseBranch: Branch,
-    otherwise: (baseBranch: Branch) => readonly Branch[],
-  ): readonly Branch[] {
+    baseBranch: GuardedBranch,
+    otherwise: (baseBranch: GuardedBranch) => readonly GuardedBranch[],
+  ): readonly GuardedBranch[] {
     const holds = this.evaluateIn(baseBranch, (e) => armCondition(e, condition));
     return [
       ...restrict(baseBranch, holds).flatMap((each) => this.branches(then, each)),
@@ -247,8 +250,8 @@ export class Brancher {
   #cases(
     [arm, ...others]: readonly Closure[],
     whole: Closure,
-    baseBranch: Branch,
-  ): readonly Branch[] {
+    baseBranch: GuardedBranch,
+  ): readonly GuardedBranch[] {
     if (arm === undefined) {
       this.evaluateIn(baseBranch, (e) => e.require(whole, noCaseAppliesMessage, () => FALSE));
       return [];
@@ -259,7 +262,7 @@ export class Brancher {
     );
   }
 
-  #unchanged(operand: Closure, baseBranch: Branch): readonly Branch[] | undefined {
+  #unchanged(operand: Closure, baseBranch: GuardedBranch): readonly GuardedBranch[] | undefined {
     const resolved = this.environment.names.resolve(operand);
     if (builtinOf(resolved) === '$Tuple')
       return this.conjunction(operandsOf(resolved).map(unchangedFormula), baseBranch);
@@ -279,7 +282,7 @@ export class Brancher {
     return resolved.term.kind === 'variable' ? resolved.term.name : undefined;
   }
 
-  #assignment(formula: Closure, baseBranch: Branch): readonly Branch[] | undefined {
+  #assignment(formula: Closure, baseBranch: GuardedBranch): readonly GuardedBranch[] | undefined {
     const operator = builtinOf(formula);
     if (operator !== '=' && operator !== '\\in' && operator !== '\\subseteq') return undefined;
     const [left, right] = operandsOf(formula);
@@ -294,7 +297,7 @@ export class Brancher {
   }
 }
 
-function assign(branch: Branch, name: string, value: Value): Branch {
+function assign(branch: GuardedBranch, name: string, value: Value): GuardedBranch {
   return { ...branch, assigned: new Map(branch.assigned).set(name, value) };
 }
 

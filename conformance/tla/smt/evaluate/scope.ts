@@ -17,7 +17,7 @@ import type { Value } from '../symbolic/value.ts';
 /** A term with the scope in which its names are resolved. */
 export interface Closure {
   readonly term: Term;
-  readonly scope: Scope;
+  readonly scope: SymbolicScope;
 }
 
 export type Binding = Closure | Value;
@@ -29,7 +29,7 @@ interface Instance {
   readonly definitions: Map<Operator, Closure>;
 }
 
-export interface Scope {
+export interface SymbolicScope {
   /**
    * The bindings of parameters and LET names, keyed by id. `@` is the value that EXCEPT replaces.
    */
@@ -37,7 +37,10 @@ export interface Scope {
   readonly instance: Instance;
 }
 
-export const bind = (scope: Scope, names: Iterable<readonly [string, Binding]>): Scope => ({
+export const bind = (
+  scope: SymbolicScope,
+  names: Iterable<readonly [string, Binding]>,
+): SymbolicScope => ({
   instance: scope.instance,
   names: new Map([...scope.names, ...names]),
 });
@@ -62,7 +65,11 @@ export const builtinOf = ({ term }: Closure): string | undefined =>
 const isPrimitive = (operator: Operator): boolean =>
   isJavaOnly(operator) || isStandard(operator.name, operator.module);
 
-export const invoke = (operator: Operator, scope: Scope, args: readonly Binding[]): Closure => ({
+export const invoke = (
+  operator: Operator,
+  scope: SymbolicScope,
+  args: readonly Binding[],
+): Closure => ({
   term: operator.body,
   scope: bind(
     scope,
@@ -70,13 +77,16 @@ export const invoke = (operator: Operator, scope: Scope, args: readonly Binding[
   ),
 });
 
-function enterInstance(instanceSubstitutions: ReadonlyMap<string, Term>, scope: Scope): Scope {
+function enterInstance(
+  instanceSubstitutions: ReadonlyMap<string, Term>,
+  scope: SymbolicScope,
+): SymbolicScope {
   const substitutions = new Map(scope.instance.substitutions);
   for (const [id, term] of instanceSubstitutions) substitutions.set(id, { term, scope });
   return { names: scope.names, instance: { substitutions, definitions: new Map() } };
 }
 
-function enterLet(operators: readonly Operator[], outer: Scope): Scope {
+function enterLet(operators: readonly Operator[], outer: SymbolicScope): SymbolicScope {
   const names = new Map(outer.names);
   const scope = { names, instance: outer.instance };
   for (const operator of operators) {
@@ -88,7 +98,7 @@ function enterLet(operators: readonly Operator[], outer: Scope): Scope {
 }
 
 export class NameResolver {
-  readonly root: Scope = {
+  readonly root: SymbolicScope = {
     names: new Map(),
     instance: { substitutions: new Map(), definitions: new Map() },
   };

@@ -15,7 +15,7 @@ import {
 } from '../../../report/text/progress.ts';
 import type { TlcProgress } from '../../../tla/tlc/result.ts';
 
-export interface Sample extends TlcProgress {
+export interface ProgressSample extends TlcProgress {
   /** Seconds since the search started. */
   readonly at: number;
 }
@@ -28,7 +28,7 @@ const sampleGapSecondsMin = 0.25;
  * Estimates the remaining time from the latest rate: of new states if their `total` is known, and
  * otherwise that at which the queue shrank. The result is empty if there is no such rate.
  */
-export function formatEstimate(samples: readonly Sample[], total?: number): string {
+export function formatEstimate(samples: readonly ProgressSample[], total?: number): string {
   const last = samples.at(-1);
   const previous = samples.at(-2);
   if (last === undefined || previous === undefined || last.phase !== 'search') return '';
@@ -51,7 +51,7 @@ export function formatElapsed(totalSeconds: number): string {
 }
 
 /** The rate between the last two samples. It is unknown when the search began, so one has none. */
-function formatSpeed(samples: readonly Sample[]): string[] {
+function formatSpeed(samples: readonly ProgressSample[]): string[] {
   const [last, previous] = [samples.at(-1), samples.at(-2)];
   if (last === undefined || previous === undefined) return [];
   const perSecond = (last.generated - previous.generated) / (last.at - previous.at);
@@ -59,7 +59,11 @@ function formatSpeed(samples: readonly Sample[]): string[] {
 }
 
 /** `total` is the number of distinct states that the engine found, if it has finished. */
-export function progressText(samples: readonly Sample[], elapsed: number, total?: number): string {
+export function progressText(
+  samples: readonly ProgressSample[],
+  elapsed: number,
+  total?: number,
+): string {
   const last = samples.at(-1);
   const elapsedText = formatElapsed(elapsed);
   if (last === undefined) return total === undefined ? elapsedText : `TLC, ${elapsedText}`;
@@ -81,7 +85,7 @@ export function progressText(samples: readonly Sample[], elapsed: number, total?
 }
 
 /** Returns the new sample, after an earlier one of the same search if there is a suitable one. */
-function withSample(samples: readonly Sample[], sample: Sample): Sample[] {
+function withSample(samples: readonly ProgressSample[], sample: ProgressSample): ProgressSample[] {
   const last = samples.at(-1);
   if (!last || last.checker !== sample.checker || last.generated > sample.generated)
     return [sample];
@@ -114,7 +118,7 @@ function trackRun(progress: Progress, name: string, options: Options): RunProgre
   const isLiveLine = isLive(options);
   const now = options.now ?? ((): number => performance.now());
   const startedAt = now();
-  let samples: Sample[] = [];
+  let samples: ProgressSample[] = [];
   let total: number | undefined;
   const elapsed = (): number => (now() - startedAt) / 1000;
   const text = (): string => progressText(samples, elapsed(), total);

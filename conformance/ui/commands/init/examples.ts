@@ -22,7 +22,7 @@ export interface StandaloneExample {
   readonly filesIfAbsent?: readonly TemplateFile[];
 }
 
-/** An example with an adapter: a program that acts on the code at Bisim's request. */
+/** An example with an adapter. */
 export interface AdapterExample extends StandaloneExample {
   /** The argument of `--exec`, run from the project's directory. */
   readonly command: string;

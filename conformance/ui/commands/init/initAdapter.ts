@@ -1,6 +1,6 @@
 /**
  * Implements `bisim init --language`, which writes the example lock in another language, with an
- * adapter: a program that performs spec actions on the code at Bisim's request.
+ * adapter.
  */
 import { join, resolve } from 'node:path';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';

@@ -1,4 +1,4 @@
-// Runs an external program in any language (`--exec`) alongside the model.
+// Runs an adapter (`--exec`) alongside the model.
 
 import { setImmediate } from 'node:timers/promises';
 import { driverFor } from '../../../checks/replay/driver.ts';

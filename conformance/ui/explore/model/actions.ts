@@ -1,6 +1,7 @@
 // Determines which steps each action allows in one state, enumerating no more successors than
 // needed.
 
+import { addIfNew } from '../../../base/collections/addIfNew.ts';
 import type { ActionStatus, FalseGuard } from '../api.ts';
 import type { Call, CandidateCall } from './codeUnderTest.ts';
 import { Trail, type CompiledFormula, type State, type Model, type ExplorerStep } from './model.ts';
@@ -98,7 +99,7 @@ export function successorPage(
   const { error } = tryEvaluate(() =>
     model.eachStep(from, { actions: [action] }, (step) => {
       const index = seen.size;
-      if (seen.add(resultHash(step)).size === index) return true;
+      if (!addIfNew(seen, resultHash(step))) return true;
       if (index < sortedMax) sortableSteps.push(step);
       if (index >= offset && index < end) page.push(step);
       return index < Math.max(end, sortedMax);

@@ -71,8 +71,8 @@ export interface RunningTraits {
   /** Whether the code may implement only some of the spec's steps. */
   readonly refines: boolean;
   /**
-   * The parameters of each action. For an external program, they include the values that the action
-   * picks with `\E`.
+   * The parameters of each action. For an adapter, they include the values that the action picks
+   * with `\E`.
    */
   readonly parameterNames: ModelSignature['parameterNames'];
 }

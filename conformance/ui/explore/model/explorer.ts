@@ -40,7 +40,7 @@ import {
 } from './matchPath.ts';
 import { pathItf } from './pathItf.ts';
 import { Presenter } from './presenter.ts';
-import { Search } from './search.ts';
+import { ExplorerSearch } from './search.ts';
 import { findStep, isOutsideSpecKey } from './stepKey.ts';
 import { Tree, treeKey, type TreeNode } from './tree.ts';
 
@@ -80,7 +80,7 @@ export class Explorer implements ExplorerApi {
   readonly #timedOutProperties = new Set<string>();
   /** The last nodes of saved failures that only their schedules reproduce. */
   readonly #scheduleEnds = new WeakSet<TreeNode>();
-  #search: { readonly request: string; readonly run: Search } | undefined;
+  #search: { readonly request: string; readonly run: ExplorerSearch } | undefined;
 
   constructor(private readonly options: ExplorerOptions) {
     this.#model = new Model(options.model);
@@ -238,7 +238,7 @@ export class Explorer implements ExplorerApi {
     if (this.#search?.request !== request)
       this.#search = {
         request,
-        run: new Search(this.#model, { start, before, checksStartStep, goal, statesMax }),
+        run: new ExplorerSearch(this.#model, { start, before, checksStartStep, goal, statesMax }),
       };
     const end = this.#search.run.resume();
     const { stateCount: states } = this.#search.run;

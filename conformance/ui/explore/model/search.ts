@@ -38,7 +38,7 @@ export interface SearchOptions {
 const sliceMs = 40;
 const noState = -1;
 
-export class Search {
+export class ExplorerSearch {
   readonly #table: StateTable;
   readonly #parents: number[] = [];
   /** Why some reachable states were not examined. */

@@ -15,7 +15,7 @@ import {
   type Successor,
 } from '../api.ts';
 
-export interface Branch extends ExplorerPath {
+export interface PathBranch extends ExplorerPath {
   /**
    * The branch as it is stored in the URL. It retains steps that an edit of the spec made
    * impossible, so that undoing the edit restores them.
@@ -36,8 +36,8 @@ export interface SuccessorPage {
 
 interface Position {
   readonly overview: Overview;
-  readonly branches: readonly Branch[];
-  readonly branch: Branch;
+  readonly branches: readonly PathBranch[];
+  readonly branch: PathBranch;
   /** An index into the branch's steps, or -1 before the initial state. */
   readonly current: number;
 }
@@ -220,7 +220,7 @@ export class Navigation {
   }
 
   /** Resolves a route in the current model. The result replaces `outdated`, or is a new branch. */
-  private async load(route: Route, current: number, outdated?: Branch): Promise<void> {
+  private async load(route: Route, current: number, outdated?: PathBranch): Promise<void> {
     const { scenario: index, from, keys } = route;
     const scenario = index === undefined ? { steps: [] } : await this.api.scenario({ index });
     const overview = await this.api.overview({});
@@ -231,7 +231,7 @@ export class Navigation {
         : await this.api.follow({ from: start.at(-1)?.node ?? root, keys });
     const steps = [...start, ...(continuation?.steps ?? [])];
     const ending = continuation ?? (start.length === scenario.steps.length ? scenario : {});
-    const branch: Branch = {
+    const branch: PathBranch = {
       ...ending,
       steps,
       route,
@@ -291,7 +291,7 @@ export class Navigation {
     const keys = steps.slice(scenarioSteps).map(({ key }) => key);
     const route = scenario === undefined ? { keys } : { scenario, from: scenarioSteps, keys };
     const isAtEnd = index >= 0 && prefixLength === oldBranch.steps.length;
-    const branch: Branch = {
+    const branch: PathBranch = {
       steps,
       note: path.note,
       route,

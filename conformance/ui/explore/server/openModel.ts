@@ -1,6 +1,6 @@
 // Loads a model for the explorer, together with the code to compare it with, if any. The code is
-// attached by a binding (a TypeScript module) or by an adapter (the external program that `--exec`
-// starts). The explorer loads the model again whenever its files change.
+// attached by a binding (a TypeScript module) or by an adapter (`--exec`). The explorer loads the
+// model again whenever its files change.
 
 import { resolve } from 'node:path';
 import { isFile } from '../../../base/io/isFile.ts';

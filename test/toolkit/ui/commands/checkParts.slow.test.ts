@@ -13,7 +13,7 @@ import {
   formatElapsed,
   formatEstimate,
   progressText,
-  type Sample,
+  type ProgressSample,
 } from '../../../../conformance/ui/commands/check/checkProgress.ts';
 import {
   failureFindings,
@@ -30,7 +30,11 @@ import type { TlcOutput } from '../../../../conformance/tla/tlc/result.ts';
 import { watch } from '../../../../conformance/tla/tlc/watchdog.ts';
 
 /** A progress report at `at` seconds into the search, with this many states on the queue. */
-const sample = (at: number, queue: number, overrides: Partial<Sample> = {}): Sample => ({
+const sample = (
+  at: number,
+  queue: number,
+  overrides: Partial<ProgressSample> = {},
+): ProgressSample => ({
   ...{ phase: 'search', depth: 9, generated: at * 1000, distinct: at * 100 },
   ...{ at, queue },
   ...overrides,
@@ -76,7 +80,7 @@ describe('the progress of a check', () => {
   const engine = { checker: 'engine' } as const;
 
   /** The lines for reports that arrive ten seconds apart. A number is the engine's final count. */
-  function linesFor(...events: (Sample | number)[]): string[] {
+  function linesFor(...events: (ProgressSample | number)[]): string[] {
     const lines: string[] = [];
     const sink = { write: (text: string) => lines.push(text.trim()) };
     let nowMs = 0;
