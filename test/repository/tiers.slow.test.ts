@@ -78,7 +78,7 @@ describe('the checks of verify', () => {
 
   /** Every run has its own known-bad cases, and a harness divides its runs between the tiers. */
   function checksOf(task: Task): string[] {
-    if (task.kind === 'known-bad' || task.kind === 'harness') return [];
+    if (task.kind === 'negative-controls' || task.kind === 'harness') return [];
     if (task.kind === 'proof') return [task.name, ...task.mutants.map((m) => JSON.stringify(m))];
     return 'mutants' in task ? task.mutants.map(({ row }) => JSON.stringify(row)) : [task.name];
   }

@@ -6,8 +6,7 @@ import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import type { Problem } from '../../results/problem.ts';
 import type { Concluded } from '../text/conclusionText.ts';
 import type { ReportPage } from '../views/reportPage.ts';
-
-export type ReportVerdict = 'ok' | 'violation' | 'error' | 'unknown' | 'skipped' | 'interrupted';
+import type { ReportVerdict } from '../../results/status.ts';
 
 /** One item that was checked, such as a model, a tour, a trace, a history or a mutant. */
 export interface ReportCase {

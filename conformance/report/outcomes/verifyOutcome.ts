@@ -8,7 +8,7 @@ import { fuzzCase } from './fuzzOutcome.ts';
 import { countsSummary, runsSummary } from '../text/harnessText.ts';
 import type { HarnessReport } from '../../results/schemas/harnessReport.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
-import { allChecks } from './protocolChecks.ts';
+import { allChecks } from '../../results/verify/protocolChecks.ts';
 import { unusedAcceptanceText, verifyText, type PageOptions } from '../text/verifyText.ts';
 import { failedObligations, proofCaseText, proofProblem } from '../text/proofText.ts';
 import { scheduleCaseText } from '../text/scheduleText.ts';
@@ -20,7 +20,7 @@ import type {
   VerifyReport,
 } from '../../results/schemas/verifyReport.ts';
 import { otherThanGaps } from '../text/tlcOutputText.ts';
-import { verifyOnlyCommand } from '../text/verifyOnly.ts';
+import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 import { verifyPage } from '../views/verifyPage.ts';
 
 export function verifyOutcome(

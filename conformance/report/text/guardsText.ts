@@ -2,16 +2,9 @@
 import type { GuardsReport } from '../../results/schemas/verifyReport.ts';
 import { listOf } from '../../base/text/quantities.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
+import { idleGuardText, modelsShownMax } from '../../results/verify/labels.ts';
 
 const guardsShownMax = 10;
-const modelsShownMax = 3;
-
-export function idleGuardText(guard: GuardsReport['idle'][number]): string {
-  const { file, line, definition, text, decidesIn } = guard;
-  const elsewhere =
-    decidesIn.length === 0 ? '' : ` (needed in ${listOf(decidesIn, modelsShownMax)})`;
-  return `${file}:${line}: ${definition}: ${text}${elsewhere}`;
-}
 
 /** New guards are among the gaps, and recorded ones are only counted, so that they hide no other. */
 export function guardLines({ total, idle, unmeasured }: GuardsReport, verbose: boolean): string[] {

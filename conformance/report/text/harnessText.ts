@@ -22,13 +22,3 @@ export function countsSummary(counts: HarnessReport['counts']): string {
     .map(([name, count]) => `${formatInteger(count)} ${name}`)
     .join(', ');
 }
-
-export function deviationText({
-  behaviour,
-  step,
-  action,
-  reason,
-}: HarnessReport['deviations'][number]): string {
-  // `step` counts actions, whereas reports number the initial state 1.
-  return `${behaviour}, step ${step + 1} (${action}): ${reason}`;
-}

@@ -4,7 +4,7 @@
  */
 import type { Claim } from '../../base/verdict/findings.ts';
 import type { Ending } from '../outcomes/outcome.ts';
-import { allChecks, type Checks } from '../outcomes/protocolChecks.ts';
+import { allChecks, type Checks } from '../../results/verify/protocolChecks.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -14,7 +14,7 @@ import { listOf } from '../../base/text/quantities.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { fuzzProblems } from './fuzzText.ts';
 import { proofProblem } from './proofText.ts';
-import { verifyOnlyCommand } from './verifyOnly.ts';
+import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 
 interface Failure {
   readonly name: string;

@@ -10,25 +10,27 @@ import {
 import { caveatFor } from './conclusionText.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { fuzzWork } from './fuzzText.ts';
-import { countsSummary, deviationText, runsSummary } from './harnessText.ts';
+import { countsSummary, runsSummary } from './harnessText.ts';
+import { deviationText, nonZeroCounts } from '../../results/verify/labels.ts';
 import {
   allChecks,
   cacheNoteOf,
   checksByDirectory,
   checksByName,
   isSampled,
-  omittedChecksText,
   plainVerdict,
   titleOf,
   unselectedChecks,
-} from '../outcomes/protocolChecks.ts';
+} from '../../results/verify/protocolChecks.ts';
+import { omittedChecksText } from '../../results/verify/labels.ts';
 import type {
   ModelReport,
   MutantReport,
   VerifyReport,
 } from '../../results/schemas/verifyReport.ts';
 import type { Fact } from '../views/reportPage.ts';
-import { protocolFacts, sum } from '../views/verifyPage.ts';
+import { protocolFacts } from '../views/verifyPage.ts';
+import { sum } from '../../base/collections/sum.ts';
 import { neverEnabledMessage, otherThanGaps, warningText } from './tlcOutputText.ts';
 import { guardLines } from './guardsText.ts';
 import { describeFailures } from './verifyFailures.ts';
@@ -252,11 +254,10 @@ function omittedRows(report: VerifyReport, verbose: boolean): Fact[] {
     (group) => `${counted(group.length, 'check')} ${group[0]!.reason}`,
   );
   const tiers = (report.omitted ?? []).map((each, index) => {
-    const checks = omittedChecksText(each).split(', ');
-    if (!verbose && checks.length > omittedKindsMax) checks.splice(omittedKindsMax, Infinity, '…');
+    const checks = omittedChecksText(each, verbose ? Infinity : omittedKindsMax);
     const { length } = index === 0 && unselected.length === 0 ? each.directories : [];
     const note = ` (${counted(length, 'whole spec directory', 'whole spec directories')})`;
-    return `${each.command}: ${checks.join(', ')}${length === 0 ? '' : note}`;
+    return `${each.command}: ${checks}${length === 0 ? '' : note}`;
   });
   const actions = (report.gaps ?? [])
     .filter(({ id, accepted }) => id === 'unchecked-action' && accepted !== undefined)
@@ -290,11 +291,11 @@ function warningList(report: VerifyReport, verbose: boolean): string {
 function scopeSummary(report: VerifyReport): string {
   const { models, proofs = [], harnesses = [], clusters = [], tier, omitted: [rest] = [] } = report;
   const systems = new Set([...harnesses, ...clusters].map(({ name }) => name)).size;
-  const counts = [
-    counted(models.filter(({ verdict }) => verdict !== 'skipped').length, 'model'),
-    counted(proofs.length, 'proof'),
-    counted(systems, 'whole system'),
-  ].filter((part) => !part.startsWith('0 '));
+  const counts = nonZeroCounts([
+    [models.filter(({ verdict }) => verdict !== 'skipped').length, 'model'],
+    [proofs.length, 'proof'],
+    [systems, 'whole system'],
+  ]);
   if (counts.length === 0 && report.combinations?.length) counts.push('generated models');
   const isSelection = unselectedChecks(report).length > 0;
   const isPartial = (tier === 'first' || tier === 'rest') && !isSelection;

@@ -8,7 +8,7 @@ import type { Operation } from '../../project/binding/operation.ts';
 import type { LogRejection, QuotedConjunct } from '../../tla/value/conjunct.ts';
 import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import type { GivenStep, StepText } from '../../tla/value/stepText.ts';
-import type { ReportVerdict } from '../outcomes/outcome.ts';
+import type { Status } from '../../results/status.ts';
 import type { CombinationsReport } from '../../results/schemas/combinationsReport.ts';
 import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import type { HarnessReport } from '../../results/schemas/harnessReport.ts';
@@ -16,14 +16,9 @@ import type { ProofReport } from '../../results/schemas/proveReport.ts';
 import type { ScheduleReport } from '../../results/schemas/schedule.ts';
 import type { FalseGuard } from '../../results/schemas/validateReport.ts';
 import type { FailureOrigin } from '../../results/failureOrigin.ts';
+import type { GraphView } from '../../results/graphView.ts';
 
 export type Fact = readonly [label: string, value: string];
-
-export interface Status {
-  readonly kind: ReportVerdict;
-  /** The kind, or a more exact text such as "ok, sampled". */
-  readonly verdict: string;
-}
 
 export interface ReportPage extends PageSections {
   readonly title: string;
@@ -116,29 +111,6 @@ export interface ModelRow extends Status {
   readonly replayed?: number;
   readonly histories?: number;
   readonly seconds: number;
-}
-
-/** A state graph. The page draws a small graph, and summarises a large one. */
-export interface GraphView {
-  readonly name: string;
-  readonly states: number;
-  readonly edges: number;
-  readonly actions: readonly { readonly action: string; readonly edges: number }[];
-  /** The number of states with each out-degree. */
-  readonly degrees?: readonly { readonly degree: number; readonly states: number }[];
-  /** Present only for graphs of at most 300 states and 1,200 edges. */
-  readonly nodes?: readonly GraphNode[];
-  readonly arrows?: readonly {
-    readonly from: number;
-    readonly to: number;
-    readonly label: string;
-  }[];
-}
-
-export interface GraphNode {
-  readonly id: number;
-  readonly initial: boolean;
-  readonly state: Readonly<Record<string, string>>;
 }
 
 export interface CoverageRow {

@@ -19,14 +19,14 @@ import {
   hasOnlyChangedCounts,
   verdictWord,
   isSampled,
-  omittedChecksText,
   onlyReplayed,
   scopeOf,
   titleOf,
   unselectedChecks,
   type Checks,
   type ProtocolChecks,
-} from '../outcomes/protocolChecks.ts';
+} from '../../results/verify/protocolChecks.ts';
+import { omittedChecksText } from '../../results/verify/labels.ts';
 import type {
   Fact,
   Figure,
@@ -40,6 +40,7 @@ import type {
 import { failuresByCause } from '../text/verifyFailures.ts';
 import { scheduleFacts } from '../text/scheduleText.ts';
 import type { ModelReport, OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
+import { sum } from '../../base/collections/sum.ts';
 
 /** The most names that the overview lists in one place. */
 const namesMax = 3;
@@ -60,10 +61,6 @@ export function verifyPage(report: VerifyReport, attachments: ReportAttachments)
       sample: attachments.sample,
     },
   };
-}
-
-export function sum<T>(list: readonly T[], valueOf: (item: T) => number): number {
-  return list.reduce((total, item) => total + valueOf(item), 0);
 }
 
 /** The titles of these spec directories, except those of which another directory was checked. */

@@ -5,7 +5,7 @@ import type { HarnessRun, ModelBehaviour } from '../../project/binding/harness.t
 import { CombinedEvidence, recordingGaps } from '../../checks/linearize/evidence.ts';
 import type { DeclaredHarness } from '../../project/config/project.ts';
 import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
-import { deviationText } from '../../report/text/harnessText.ts';
+import { deviationText } from '../../results/verify/labels.ts';
 import { sampleHistory, violationView } from '../../checks/linearize/historyView.ts';
 import type { HistorySample, HistoryView } from '../../report/views/reportPage.ts';
 import type { HarnessReport, HarnessShare } from '../../results/schemas/harnessReport.ts';
@@ -32,7 +32,7 @@ export interface PlannedRun {
 export interface HarnessResult {
   readonly report: Omit<HarnessReport, 'seconds'>;
   readonly findings: Findings;
-  readonly knownBad: readonly NegativeControl[];
+  readonly negativeControls: readonly NegativeControl[];
   /** The timelines of the histories that are not linearizable. */
   readonly histories: readonly HistoryView[];
   readonly sample: HistorySample | undefined;
@@ -164,7 +164,12 @@ export class RunTally {
   result(): HarnessResult {
     const findings = this.#findings();
     const drawn = { histories: this.#timelines, sample: this.#sample };
-    return { report: this.#report(findings), findings, knownBad: this.#negativeControls, ...drawn };
+    return {
+      report: this.#report(findings),
+      findings,
+      negativeControls: this.#negativeControls,
+      ...drawn,
+    };
   }
 
   get #runCount(): number {

@@ -5,7 +5,6 @@
 import { fuzzSource } from '../../checks/fuzz/fuzzCluster.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { fuzzCounterexamples } from '../../report/outcomes/fuzzOutcome.ts';
-import { fuzzWork } from '../../report/text/fuzzText.ts';
 import { withSubject } from '../../base/verdict/findings.ts';
 import { emptyResult, noAttachments, type ClusterTask, type TaskResult } from './task.ts';
 
@@ -39,6 +38,5 @@ export async function runClusterTask(
     code,
     clusters: [{ name, ...fields }],
     pictures: { ...noAttachments, counterexamples: fuzzCounterexamples(report) },
-    line: fuzzWork(report),
   };
 }

@@ -1,7 +1,6 @@
 /** Runs a `combinations` entry of models.json as a task of `verify`. */
 import { checkCombinations } from '../combinations/checkCombinations.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
-import { combinationsSummary } from '../../report/text/combinationsText.ts';
 import { noAttachments, emptyResult, type CombinationsTask, type TaskResult } from './task.ts';
 
 export async function runCombinations(
@@ -18,6 +17,5 @@ export async function runCombinations(
     findings,
     combinations: [report],
     pictures: { ...noAttachments, counterexamples },
-    line: combinationsSummary([report]),
   };
 }

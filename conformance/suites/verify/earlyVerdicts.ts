@@ -9,7 +9,7 @@ import {
   checksByDirectory,
   titleOf,
   type ProtocolChecks,
-} from '../../report/outcomes/protocolChecks.ts';
+} from '../../results/verify/protocolChecks.ts';
 import { summarize, type SummaryInput } from './summary.ts';
 import { directoryOf, type Task, type TaskResult } from './task.ts';
 

@@ -46,7 +46,7 @@ export function estimateTaskSeconds(task: Task): number {
       return proofSeconds;
     case 'harness':
       return harnessSeconds;
-    case 'known-bad':
+    case 'negative-controls':
       return 1;
   }
 }
@@ -86,7 +86,7 @@ function isSmall(task: Task | WorkerTask): boolean {
       return false;
     case 'cluster':
     case 'harness':
-    case 'known-bad':
+    case 'negative-controls':
       return true;
   }
 }

@@ -99,7 +99,7 @@ function resultIfModelFailed(task: Task, results: readonly TaskResult[]): TaskRe
   const reports = results.flatMap(({ models }) => models);
   const passed = reports.filter(({ verdict }) => verdict === 'ok').map(({ name }) => name);
   if (task.kind === 'sample' && task.models.some(({ name }) => !passed.includes(name)))
-    return { ...emptyResult, line: 'not judged: one of its models did not pass' };
+    return { ...emptyResult, stopReason: 'not judged: one of its models did not pass' };
   if (task.kind !== 'code-mutants') return undefined;
   const report = reports.find(({ name }) => name === task.model.name);
   return report?.verdict === 'ok' ? undefined : uncheckedMutantsResult(task, report);

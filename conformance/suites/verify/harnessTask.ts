@@ -3,7 +3,6 @@
  * steps is a job of the scheduler, so that its runs share the threads with other tasks.
  */
 import type { TaskTime } from '../../results/schemas/verifyReport.ts';
-import { runsSummary } from '../../report/text/harnessText.ts';
 import type { PlannedRuns } from '../harness/behaviours.ts';
 import { runHarness, type HarnessHost, type HarnessStep } from '../harness/runHarness.ts';
 import type { BehaviourSource } from '../harness/runSlots.ts';
@@ -18,7 +17,7 @@ class PlanningFailed extends Error {
   readonly result: TaskResult;
 
   constructor(result: TaskResult) {
-    super(result.errors[0]?.message ?? result.line);
+    super(result.errors[0]?.message ?? result.stopReason);
     this.result = result;
   }
 }
@@ -61,18 +60,17 @@ async function runInSteps(
       const reason = `all of its runs are in the ${task.tier === 'first' ? 'fast' : 'first'} tier`;
       return { result: { ...emptyResult, skipped: [{ what: task.name, reason, cause: 'tier' }] } };
     }
-    const { report: untimed, findings, knownBad, ...drawn } = outcome;
+    const { report: untimed, findings, negativeControls, ...drawn } = outcome;
     const time = host.time();
     const report = { ...untimed, seconds: time.seconds };
     const pictures = { ...noAttachments, ...drawn };
-    const line = runsSummary(report);
     return {
-      result: { ...emptyResult, findings, harnesses: [report], knownBad, pictures, line },
+      result: { ...emptyResult, findings, harnesses: [report], negativeControls, pictures },
       time,
     };
   } catch (error) {
     const time = host.time();
-    if (host.signal.aborted) return { result: { ...emptyResult, line: 'interrupted' }, time };
+    if (host.signal.aborted) return { result: { ...emptyResult, stopReason: 'interrupted' }, time };
     const result = error instanceof PlanningFailed ? error.result : errorResult(task, error);
     return { result, time };
   }

@@ -20,7 +20,7 @@ import { recordedStatesMax } from '../../checks/modelCheck/recordedGraph.ts';
 import type { Model, Project } from '../../project/config/project.ts';
 import type { RunContext } from '../../project/tasks/runContext.ts';
 import type { GuardsReport } from '../../results/schemas/verifyReport.ts';
-import { idleGuardText } from '../../report/text/guardsText.ts';
+import { idleGuardText } from '../../results/verify/labels.ts';
 import { significantLines } from '../../tla/modules/significantText.ts';
 import {
   definitionOf,

@@ -2,14 +2,13 @@
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { hasCurrentRecording } from '../../checks/modelCheck/recordedGraph.ts';
 import type { Project } from '../../project/config/project.ts';
-import type { ProgressSink } from '../../report/text/progress.ts';
 import { getJava, javaIfAvailable, type Java } from '../../tla/tlc/java.ts';
 import { plan, type PlanOptions } from './plan.ts';
 import type { Task } from './task.ts';
 
 interface RunOptions extends Omit<PlanOptions, 'java'> {
   readonly signal: AbortSignal;
-  readonly progress: ProgressSink;
+  readonly onNotice: (text: string) => void;
 }
 
 /**
@@ -17,8 +16,7 @@ interface RunOptions extends Omit<PlanOptions, 'java'> {
  * too old is an error, and so is a missing one in the first tier, which uses nothing precomputed.
  */
 export async function javaForRun(project: Project, options: RunOptions): Promise<Java | undefined> {
-  const { signal, progress } = options;
-  const onNotice = (text: string): void => void progress.write(`${text}\n`);
+  const { signal, onNotice } = options;
   if (options.tier !== 'first')
     return javaIfAvailable(() => needsJava(project, options), { signal, onNotice });
   try {
@@ -34,7 +32,7 @@ export async function javaForRun(project: Project, options: RunOptions): Promise
 /** Whether there is something to check, and all of it would be skipped without Java. */
 function needsJava(project: Project, options: RunOptions): boolean {
   const { tasks } = plan(project, { ...options, java: true });
-  const hasChecks = tasks.some(({ task }) => task.kind !== 'known-bad');
+  const hasChecks = tasks.some(({ task }) => task.kind !== 'negative-controls');
   return hasChecks && !tasks.some(({ task }) => startsWithoutJava(task, project));
 }
 

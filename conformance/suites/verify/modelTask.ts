@@ -10,14 +10,13 @@
  * - A part that did not run is reported as skipped.
  * - An empty state graph is a failure.
  */
-import { matchedText } from '../../results/model/logText.ts';
 import { pathOfModule } from '../../tla/modules/specClosure.ts';
 import { basename, dirname, join, relative } from 'node:path';
 import { Cache } from '../../base/cache/cache.ts';
-import { drawnStatesMax, toGraphView } from '../../report/views/graphView.ts';
+import { drawnStatesMax, toGraphView } from '../../results/graphView.ts';
 import type { ReportAttachments } from '../../report/views/reportPage.ts';
 import type { ModelReport } from '../../results/schemas/verifyReport.ts';
-import { verifyOnlyCommand } from '../../report/text/verifyOnly.ts';
+import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 import { readCfg } from '../../tla/spec/cfg.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import {
@@ -38,8 +37,6 @@ import {
   type ModelReplayResult,
   type ReplayTaskContext,
 } from './replayTask.ts';
-import { guidedSummary } from '../../report/text/guidedText.ts';
-import { sampleSummary } from '../../report/text/sampleText.ts';
 import { hasLockfile } from '../../project/config/environmentHash.ts';
 import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
@@ -55,7 +52,6 @@ import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { judgeWithCache } from '../mutate/judge/verdict.ts';
 import { guardsOfModel } from './idleGuards.ts';
 import { constraintText } from '../../checks/modelCheck/warnings.ts';
-import { counted, formatInteger } from '../../base/text/quantities.ts';
 import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {
@@ -150,7 +146,7 @@ async function checkExhaustively(
     code: coverageOf(codeRun?.result),
     sharedGaps: exploration.sharedGaps ?? [],
     models: [{ ...report, cached, ...(secondOpinion && { secondOpinion }) }],
-    knownBad: negativeControlsOf(codeRun?.result),
+    negativeControls: negativeControlsOf(codeRun?.result),
     skipped: exploration.source === 'recording' ? skippedModelChecks(task.model) : [],
     errors: explorationError === undefined ? [] : [explorationError],
     pictures: await collectAttachments(taskContext, {
@@ -158,7 +154,8 @@ async function checkExhaustively(
       facts: checkResult,
       codeResults: codeRun?.result,
     }),
-    line: progressLine({ ...report, cached }, task.model, checkResult.log),
+    expectsViolation: task.model.row.expect.verdict === 'violation',
+    log: checkResult.log,
   };
 }
 
@@ -183,7 +180,12 @@ async function exploreForExpectation(
 
 function skippedModelResult({ name, specDirectory, row }: Model, reason: string): TaskResult {
   const report = { ...emptyReport({ name, specDirectory, row }), verdict: 'skipped' as const };
-  return { ...emptyResult, models: [report], skipped: [{ what: name, reason }], line: reason };
+  return {
+    ...emptyResult,
+    models: [report],
+    skipped: [{ what: name, reason }],
+    stopReason: reason,
+  };
 }
 
 function skippedModelChecks({ name, row: { reach = [] } }: Model): TaskResult['skipped'] {
@@ -365,7 +367,10 @@ async function withResultCache(
 }
 
 function negativeControlsOf(result: CodeResults | undefined): NegativeControl[] {
-  return [...(result?.replayed?.knownBad ?? []), ...(result?.histories?.knownBad ?? [])];
+  return [
+    ...(result?.replayed?.negativeControls ?? []),
+    ...(result?.histories?.negativeControls ?? []),
+  ];
 }
 
 /**
@@ -466,23 +471,6 @@ function buildModelReport(
   };
 }
 
-function progressLine(report: ModelReport, { row }: Model, log?: ModelCheckResult['log']): string {
-  const { verdict, distinct, edges, replayed, histories, search, guided, cached } = report;
-  const share = replayed < edges ? `${formatInteger(replayed)} of ` : '';
-  const isExpectedFailure = verdict === 'ok' && row.expect.verdict === 'violation';
-  const parts = [
-    isExpectedFailure ? 'violated as expected' : '',
-    search ? sampleSummary(search) : guided ? guidedSummary(guided) : '',
-    distinct > 0 ? counted(distinct, 'state') + (report.constraintNote ? ' (bounded)' : '') : '',
-    row.mode === 'simulate' ? counted(report.behaviours, 'random behaviour') : '',
-    log ? matchedText(log) : '',
-    edges > 0 ? share + counted(edges, 'transition') : '',
-    histories > 0 ? counted(histories, 'history', 'histories') : '',
-    cached ? 'cached' : '',
-  ];
-  return parts.filter((part) => part !== '').join(', ');
-}
-
 async function sample(
   { searchMutants }: ModelTask,
   taskContext: ModelTaskContext,
@@ -519,7 +507,7 @@ async function checkBySampling(
   const { result, cached } = await withResultCache(taskContext, key, async () => ({
     replayed: await sample(task, taskContext),
   }));
-  const { verdict, paths, seconds, histories, guided, search, knownBad, ...rest } =
+  const { verdict, paths, seconds, histories, guided, search, negativeControls, ...rest } =
     result.replayed!;
   const report: ModelReport = {
     ...emptyReport(model),
@@ -546,8 +534,7 @@ async function checkBySampling(
     findings: withSubject(mergeFindings(codeFindings(result)), model.name),
     code: rest.code,
     models: [report],
-    knownBad,
+    negativeControls,
     pictures: attachments,
-    line: progressLine(report, model),
   };
 }

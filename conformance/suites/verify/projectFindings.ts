@@ -9,7 +9,7 @@ import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
 import { unusedSiblingBindings } from '../../project/config/siblingBindings.ts';
 import { counted } from '../../base/text/quantities.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
-import { omittedChecksText } from '../../report/outcomes/protocolChecks.ts';
+import { omittedChecksText } from '../../results/verify/labels.ts';
 import type { ModelReport, OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { includesModule, specClosure, type SpecClosure } from '../../tla/modules/specClosure.ts';

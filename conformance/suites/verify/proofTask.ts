@@ -16,7 +16,6 @@ import { openSolver } from '../../checks/prove/solver/solver.ts';
 import { specGaps } from '../../checks/prove/specGaps.ts';
 import { hintsPath, proveWithStoredHints } from '../../checks/prove/storedHints.ts';
 import { proofFindings } from '../../checks/prove/proofFindings.ts';
-import { proofSummary } from '../../report/text/proofText.ts';
 import type { VerifiedProof } from '../../results/schemas/verifyReport.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
@@ -87,11 +86,7 @@ async function proveWithMutants(
     tools,
     ({ row }) => judgeMutant(row, verifiedProof, taskContext),
   );
-  const killedCount = mutants.filter(({ verdict }) => verdict === 'killed').length;
-  const line =
-    proofSummary(report) +
-    (rows.length === 0 ? '' : `; ${killedCount} of ${rows.length} mutants killed`);
-  return { ...emptyResult, findings, proofs: [verifiedProof], mutants, errors, line };
+  return { ...emptyResult, findings, proofs: [verifiedProof], mutants, errors };
 }
 
 export function runProof(

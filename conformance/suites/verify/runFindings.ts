@@ -10,7 +10,7 @@ import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
 import type { TaskError } from '../../project/tasks/runContext.ts';
 import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
 import { checkFailures, mutantProblem } from '../../report/text/verifyFailures.ts';
-import { checksOf, type Check, type Checks } from '../../report/outcomes/protocolChecks.ts';
+import { checksOf, type Check, type Checks } from '../../results/verify/protocolChecks.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -232,7 +232,7 @@ function hasTaskError({ id, file }: MutantReport, { results }: Run): boolean {
 
 /** Without a negative control, a passing check proves nothing, because it might be unable to fail. */
 function negativeControlFindings({ results, models }: Run): Part[] {
-  const cases = results.flatMap(({ knownBad }) => knownBad);
+  const cases = results.flatMap(({ negativeControls }) => negativeControls);
   if (cases.length === 0 && models.some(({ verdict }) => verdict === 'ok')) {
     const text = 'no negative control was run, so nothing shows that the checks can fail';
     return [{ claims: [], gaps: [gap('unchecked-control', text)] }];

@@ -19,7 +19,7 @@ import { walkLimits } from '../../checks/replay/guided/walkLimits.ts';
 import { replayVerdict } from '../../checks/replay/replay.ts';
 import type { Mutant } from '../../project/config/project.ts';
 import { withRepeat } from '../../report/text/sampleText.ts';
-import { verifyOnlyCommand } from '../../report/text/verifyOnly.ts';
+import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 import { scoreSearch } from '../mutate/searchScore.ts';
 import { replayModel, type ModelReplayResult, type ReplayTaskContext } from './replayTask.ts';
 import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
@@ -32,7 +32,7 @@ const withoutCode = {
   paths: 0,
   histories: 0,
   actions: [],
-  knownBad: [],
+  negativeControls: [],
   timelines: [],
 };
 
@@ -117,7 +117,7 @@ export function followedBy(passed: ModelReplayResult, next: ModelReplayResult): 
     code: mergeCodeCoverage([passed.code, next.code]),
     findings: mergeFindings([passed.findings, next.findings]),
     warnings: [...new Set([...passed.warnings, ...next.warnings])],
-    knownBad: [...passed.knownBad, ...next.knownBad],
+    negativeControls: [...passed.negativeControls, ...next.negativeControls],
     paths: passed.paths + next.paths,
     histories: passed.histories + next.histories,
     seconds: passed.seconds + next.seconds,

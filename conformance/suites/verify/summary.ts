@@ -1,11 +1,11 @@
 /** Combines the results of all tasks into the `verify` report, and concludes from their findings. */
-import { checksOf, type Check, type Checks } from '../../report/outcomes/protocolChecks.ts';
+import { checksOf, type Check, type Checks } from '../../results/verify/protocolChecks.ts';
 import { isWarningOf, neverEnabledMessage } from '../../report/text/tlcOutputText.ts';
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import { applyControlVerdicts } from '../mutate/judge/verdict.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { ModelReport, OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
-import { sum } from '../../report/views/verifyPage.ts';
+import { sum } from '../../base/collections/sum.ts';
 import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import { checkProblems, judgeRun, type Run } from './runFindings.ts';
@@ -51,7 +51,7 @@ export function summarize(input: SummaryInput): VerifyReport {
     skipped,
   };
   const checks = checksOf(run);
-  const knownBad = results.flatMap((result) => result.knownBad);
+  const negativeControls = results.flatMap((result) => result.negativeControls);
   const diagnostics = results
     .flatMap(({ errors }) => errors)
     .flatMap(({ diagnostic }) => diagnostic ?? []);
@@ -92,8 +92,8 @@ export function summarize(input: SummaryInput): VerifyReport {
     },
     ...(sampledMutants.length > 0 && { sampledMutants }),
     knownBad: {
-      rejected: knownBad.filter(({ rejected }) => rejected).length,
-      total: knownBad.length,
+      rejected: negativeControls.filter(({ rejected }) => rejected).length,
+      total: negativeControls.length,
     },
     skipped,
     problems: [...checkProblems(run), ...otherProblems.map(({ text }) => text)],

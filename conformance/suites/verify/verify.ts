@@ -15,7 +15,6 @@ import { environmentHash } from '../../project/config/environmentHash.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import { originOf } from '../../results/failureOrigin.ts';
 import { betterSample } from '../../checks/linearize/historyView.ts';
-import type { ProgressSink } from '../../report/text/progress.ts';
 import { confirmedCounterexamples } from '../../report/outcomes/proveOutcome.ts';
 import type { BehaviourView, ReportAttachments } from '../../report/views/reportPage.ts';
 import type { VerifyReport } from '../../results/schemas/verifyReport.ts';
@@ -35,10 +34,10 @@ import { summarize, type SummaryInput } from './summary.ts';
 import type { TaskResult } from './task.ts';
 import { readGuardRecord } from './guardRecord.ts';
 import { judgeGuards } from './idleGuards.ts';
-import { makeVerifyProgress } from './verifyProgress.ts';
+import { makeVerifyProgress, type VerifyListener } from './verifyProgress.ts';
 
-/** Options for {@link verify}. Most correspond to flags of `bisim verify`. */
-export interface VerifyOptions {
+/** What to verify. Most fields correspond to flags of `bisim verify`. */
+export interface VerifyRequest {
   readonly from: string;
   readonly config?: string;
   readonly tier: TierSelection;
@@ -59,8 +58,6 @@ export interface VerifyOptions {
   readonly engineTimeoutMs?: number | undefined;
   readonly jar?: string;
   readonly signal: AbortSignal;
-  readonly progress: ProgressSink;
-  readonly environment: Readonly<Record<string, string | undefined>>;
   /** Collects state graph drawings for the HTML report. */
   readonly pictures: boolean;
 }
@@ -74,7 +71,10 @@ export interface VerifyResult {
 }
 
 /** Runs all checks in the project configuration, like `bisim verify`. */
-export async function verifyProject(options: VerifyOptions): Promise<VerifyResult> {
+export async function verifyProject(
+  options: VerifyRequest,
+  listener: VerifyListener,
+): Promise<VerifyResult> {
   const startMs = performance.now();
   rejectInvalidOptions('verify', { parallel: options.parallel });
   const transpileCacheFolder = cacheFolder('transpiled');
@@ -85,7 +85,7 @@ export async function verifyProject(options: VerifyOptions): Promise<VerifyResul
   const recordedGuards = new Map(
     project.directories.flatMap((each) => readGuardRecord(join(project.root, each.specDirectory))),
   );
-  const java = await javaForRun(project, options);
+  const java = await javaForRun(project, { ...options, onNotice: listener.notice });
   const jar = java === undefined ? undefined : await getJar(jarOption(options));
   const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
   const releaseParser = keepParser();
@@ -96,7 +96,7 @@ export async function verifyProject(options: VerifyOptions): Promise<VerifyResul
       temporary: temporaryFolder,
       transpiled: transpileCacheFolder,
     });
-    const completed = await runAll(project, titles, context, options);
+    const completed = await runAll({ project, titles, options }, context, listener);
     const report = summarize({
       project,
       titles,
@@ -152,12 +152,12 @@ function sampleOf({ models, pictures: { sample } }: TaskResult): ReportAttachmen
   return sample && models[0]?.cached ? { ...sample, source: `${sample.source} (cached)` } : sample;
 }
 
-function jarOption({ jar, signal }: VerifyOptions): JarOptions {
+function jarOption({ jar, signal }: VerifyRequest): JarOptions {
   return jar === undefined ? { signal } : { jar };
 }
 
 interface ContextInputs {
-  readonly options: VerifyOptions;
+  readonly options: VerifyRequest;
   readonly jar: Jar | undefined;
   readonly temporary: string;
   readonly transpiled: string;
@@ -191,15 +191,18 @@ function makeContext(project: Project, inputs: ContextInputs): RunContext {
 }
 
 async function runAll(
-  project: Project,
-  titles: ReadonlyMap<string, string>,
+  {
+    project,
+    titles,
+    options,
+  }: Pick<SummaryInput, 'project' | 'titles'> & { options: VerifyRequest },
   context: RunContext,
-  options: VerifyOptions,
+  listener: VerifyListener,
 ): Promise<Pick<SummaryInput, 'results' | 'skipped' | 'omitted' | 'times'>> {
   const planned = plan(project, { ...options, java: context.tlc !== undefined });
   const { tasks, skipped, omitted } = planned;
   const { signal } = options;
-  const progress = makeVerifyProgress({ project, titles, planned, options });
+  const progress = makeVerifyProgress({ project, titles, planned, options }, listener);
   const capacity = capacityOf(machine(), options.parallel ?? project.parallel);
   try {
     const executed = await executePlan(project, capacity, { tasks, context, progress, signal });

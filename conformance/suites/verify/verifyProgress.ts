@@ -1,17 +1,11 @@
-/** What `verify` prints while its tasks run. */
+/** Tells a listener how the tasks of `verify` proceed, and which verdicts they have reached so far. */
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { Project } from '../../project/config/project.ts';
-import { checksOf, plainVerdict, verdictWord } from '../../report/outcomes/protocolChecks.ts';
+import { checksOf, verdictWord } from '../../results/verify/protocolChecks.ts';
 import type { OmittedTier } from '../../results/schemas/verifyReport.ts';
-import { formatSeconds } from '../../base/text/quantities.ts';
-import {
-  makeProgress,
-  type ProgressOptions,
-  type WeightedTask,
-} from '../../report/text/progress.ts';
 import { EarlyVerdicts, type EarlyVerdict } from './earlyVerdicts.ts';
 import type { Plan } from './plan.ts';
 import { taskFindings } from './runFindings.ts';
@@ -23,8 +17,6 @@ export interface VerifyProgressInput {
   readonly titles: ReadonlyMap<string, string>;
   readonly planned: Plan & { readonly omitted: OmittedTier[] };
   readonly options: {
-    readonly progress: ProgressOptions['sink'];
-    readonly environment: ProgressOptions['environment'];
     readonly signal: AbortSignal;
     readonly tier: TierSelection;
     readonly only?: string;
@@ -44,9 +36,35 @@ export interface VerifyProgress {
   end(): void;
 }
 
-export function makeVerifyProgress(input: VerifyProgressInput): VerifyProgress {
+export interface VerifyListener {
+  /** Announces slow work before the tasks, such as a download. */
+  readonly notice: (text: string) => void;
+  readonly planned: (tasks: readonly PlannedTask[]) => TaskListener;
+}
+
+export interface PlannedTask {
+  readonly task: Task;
+  /** The title of its protocol, in a run of several. */
+  readonly protocol: string | undefined;
+  /** A rough estimate. */
+  readonly seconds: number;
+}
+
+export interface TaskListener extends Omit<VerifyProgress, 'finished'> {
+  /** Only a task that is a check, such as a model or a proof, has a verdict. */
+  finished(
+    task: Task,
+    ending: { result: TaskResult; verdict: string | undefined; seconds: number },
+  ): void;
+  judged(verdict: EarlyVerdict): void;
+}
+
+export function makeVerifyProgress(
+  input: VerifyProgressInput,
+  runListener: VerifyListener,
+): VerifyProgress {
   const { project, titles, planned, options } = input;
-  const { progress: sink, environment, signal, tier, shard } = options;
+  const { signal, tier, shard } = options;
   const { tasks, skipped, omitted } = planned;
   const policy = options.gaps ?? project.gaps;
   const complete = options.only === undefined;
@@ -54,47 +72,28 @@ export function makeVerifyProgress(input: VerifyProgressInput): VerifyProgress {
     { project, titles, skipped, omitted, tier, shard, policy, complete },
     tasks.map(({ task }) => task),
   );
-  const shown = new Map<Task, WeightedTask>();
-  let totalWeight = 0;
-  for (const { task, seconds: weight } of tasks) {
-    shown.set(task, { name: task.name, group: verdicts.protocolOf(task), weight });
-    totalWeight += weight;
-  }
-  const total = tasks.length;
-  const progress = makeProgress({ sink, environment, total, totalWeight, hasHeartbeat: true });
-  const printVerdicts = (task: Task, result: TaskResult): void => {
+  const listener = runListener.planned(
+    tasks.map(({ task, seconds }) => ({ task, seconds, protocol: verdicts.protocolOf(task) })),
+  );
+  const judge = (task: Task, result: TaskResult): void => {
     if (signal.aborted) return;
-    for (const verdict of verdicts.add(task, result))
-      progress.note(verdictLine(verdict), { isBold: true });
+    for (const verdict of verdicts.add(task, result)) listener.judged(verdict);
   };
   return {
-    started: (task) => progress.started(shown.get(task)!),
-    detail: (task, text) => progress.detail(shown.get(task)!, text),
-    warn(task, text) {
-      const protocol = verdicts.protocolOf(task);
-      progress.note(`warning: ${protocol === undefined ? '' : `${protocol}: `}${text}`);
-    },
+    ...listener,
     finished(task, result, seconds) {
-      const text = `${progressLine(result, policy)} (${formatSeconds(seconds)} s)`;
-      progress.finished(shown.get(task)!, text);
-      printVerdicts(task, result);
+      listener.finished(task, { result, verdict: taskVerdict(result, policy), seconds });
+      judge(task, result);
     },
     dropped(task, result) {
-      progress.dropped(shown.get(task)!);
-      printVerdicts(task, result);
+      listener.dropped(task, result);
+      judge(task, result);
     },
-    end: () => progress.end(),
   };
 }
 
 /** A check that found no failure is still inconclusive if the policy rejects one of its gaps. */
-function progressLine(result: TaskResult, policy: GapPolicy | undefined): string {
-  const [own = ''] = checksOf(result).map(verdictWord);
-  const verdict = own === 'ok' ? conclude(taskFindings(result), policy).verdict : own;
-  return [plainVerdict(verdict), result.line].filter((part) => part !== '').join(', ');
-}
-
-function verdictLine({ title, row, previous }: EarlyVerdict): string {
-  const change = previous === undefined ? '' : ` (was ${plainVerdict(previous)})`;
-  return `Verdict so far for ${title}: ${plainVerdict(row.verdict)}${change}`;
+function taskVerdict(result: TaskResult, policy: GapPolicy | undefined): string | undefined {
+  const [own] = checksOf(result).map(verdictWord);
+  return own === 'ok' ? conclude(taskFindings(result), policy).verdict : own;
 }

@@ -16,7 +16,7 @@ import {
   type Concluded,
 } from '../../report/text/conclusionText.ts';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
-import { plainVerdict } from '../../report/outcomes/protocolChecks.ts';
+import { plainVerdict } from '../../results/verify/protocolChecks.ts';
 import { verdictWordOf } from '../../report/text/outcomeText.ts';
 import { withoutControlCharacters } from '../../report/text/terminalText.ts';
 import { figureTitles, type Overview, type ProtocolView } from '../../report/views/reportPage.ts';

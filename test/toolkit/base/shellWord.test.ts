@@ -1,7 +1,7 @@
 /** Tests shell quoting. Users must be able to paste the commands that Bisim prints into a shell. */
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { verifyOnlyCommand } from '../../../conformance/report/text/verifyOnly.ts';
+import { verifyOnlyCommand } from '../../../conformance/results/verify/labels.ts';
 import { shellWord } from '../../../conformance/base/text/shellWord.ts';
 
 const words = [

@@ -5,7 +5,7 @@
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { toGraphView } from '../../../conformance/report/views/graphView.ts';
+import { toGraphView } from '../../../conformance/results/graphView.ts';
 import { graphDrawing } from '../../../conformance/ui/reporters/html/graphSection.ts';
 import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts';
 import { markup } from '../../../conformance/report/viewer/markup.ts';

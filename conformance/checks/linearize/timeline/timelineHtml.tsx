@@ -3,7 +3,7 @@
  * scripts.
  */
 import { renderToString } from 'preact-render-to-string';
-import { plainVerdict } from '../../../report/outcomes/protocolChecks.ts';
+import { plainVerdict } from '../../../results/verify/protocolChecks.ts';
 import { browserScript } from '../../../report/viewer/browserScript.ts';
 import { JsonData, pageShell } from '../../../report/viewer/pageShell.tsx';
 import { toColumns } from '../columns.ts';

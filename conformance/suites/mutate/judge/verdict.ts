@@ -5,7 +5,7 @@
 import type { Mutant, Project } from '../../../project/config/project.ts';
 import type { Breach, ModelReport, MutantReport } from '../../../results/schemas/verifyReport.ts';
 import type { Cache } from '../../../base/cache/cache.ts';
-import { verdictWord } from '../../../report/outcomes/protocolChecks.ts';
+import { verdictWord } from '../../../results/verify/protocolChecks.ts';
 
 /** The verdict on a generated mutant, which any check may kill. */
 export interface GeneratedVerdict {

@@ -11,7 +11,7 @@ import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { formatColumns } from '../../../report/text/columns.ts';
 import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import { fixLine } from '../../../report/text/formatError.ts';
-import { toGraphView } from '../../../report/views/graphView.ts';
+import { toGraphView } from '../../../results/graphView.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { secondOpinionText } from '../../../results/model/secondOpinionText.ts';
 import { printedText, warningText } from '../../../report/text/tlcOutputText.ts';

@@ -4,7 +4,8 @@ import { resolve } from 'node:path';
 import { requireFile } from '../../../project/config/specFiles.ts';
 import { isOpen } from '../../../base/verdict/conclude.ts';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
-import type { Outcome, ReportVerdict } from '../../../report/outcomes/outcome.ts';
+import type { Outcome } from '../../../report/outcomes/outcome.ts';
+import type { ReportVerdict } from '../../../results/status.ts';
 import {
   isReportingCommand,
   reportSchema,

@@ -9,10 +9,15 @@ import type { VerifyReport } from '../../../results/schemas/verifyReport.ts';
 import type { TaskError } from '../../../project/tasks/runContext.ts';
 import { taskError } from '../../../project/tasks/taskError.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import { verifyProject, type VerifyResult } from '../../../suites/verify/verify.ts';
+import {
+  verifyProject,
+  type VerifyResult,
+  type VerifyRequest,
+} from '../../../suites/verify/verify.ts';
 import type { CommandContext } from '../command.ts';
 import { rejectContradictedChecker } from '../options.ts';
 import type { VerifyFlags } from '../verify.ts';
+import { progressPrinter } from '../../../report/text/verifyProgressText.ts';
 
 export async function runVerify(flags: VerifyFlags, context: CommandContext): Promise<Outcome> {
   try {
@@ -36,9 +41,9 @@ function rejectConflictingFlags(flags: VerifyFlags): void {
 /** The option `pictures` asks for the attachments that only an HTML report shows. */
 function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult> {
   const { cache, record, tier, config, only, jar } = flags;
-  const { cwd, ...rest } = context;
+  const { cwd, progress: sink, environment, ...rest } = context;
   rejectConflictingFlags(flags);
-  return verifyProject({
+  const request: VerifyRequest = {
     ...rest,
     pictures: flags.reporter?.some(({ kind }) => kind === 'html') ?? false,
     cache,
@@ -54,7 +59,8 @@ function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult>
     ...(config === undefined ? {} : { config }),
     ...(only === undefined ? {} : { only }),
     ...(jar === undefined ? {} : { jar }),
-  });
+  };
+  return verifyProject(request, progressPrinter({ sink, environment }));
 }
 
 /** The outcome of a run that could not be completed, with a report in the schema of `verify`. */

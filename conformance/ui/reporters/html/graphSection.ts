@@ -4,8 +4,8 @@
  */
 import { shorten } from '../../../base/text/shorten.ts';
 import { formatInteger } from '../../../base/text/quantities.ts';
-import { drawnStatesMax } from '../../../report/views/graphView.ts';
-import type { GraphView, GraphNode } from '../../../report/views/reportPage.ts';
+import { drawnStatesMax } from '../../../results/graphView.ts';
+import type { GraphView, GraphNode } from '../../../results/graphView.ts';
 import { markup, noMarkup, truncateText, type Markup } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
 import { bar } from './tables.ts';

@@ -4,7 +4,7 @@
  */
 import { groupBy } from '../../../base/collections/groupBy.ts';
 import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
-import { plainVerdict } from '../../../report/outcomes/protocolChecks.ts';
+import { plainVerdict } from '../../../results/verify/protocolChecks.ts';
 import type { CoverageRow, Fact, ModelRow, MutantView } from '../../../report/views/reportPage.ts';
 import { markup, noMarkup, truncateText, type Markup } from '../../../report/viewer/markup.ts';
 import type { ShownCase } from '../annotations.ts';

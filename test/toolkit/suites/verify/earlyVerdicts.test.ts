@@ -14,6 +14,7 @@ import {
   type VerifyProgressInput,
 } from '../../../../conformance/suites/verify/verifyProgress.ts';
 import { passingFindings } from '../../report/verifyReports.ts';
+import { progressPrinter } from '../../../../conformance/report/text/verifyProgressText.ts';
 
 type Ending = readonly [Task, TaskResult];
 
@@ -60,12 +61,13 @@ function verdictsAfter(
   const lines: string[] = [];
   const controller = new AbortController();
   const sink = { write: (text: string) => lines.push(text.trimEnd()) };
-  const progress = makeVerifyProgress({
+  const input = {
     project,
     titles,
     planned: { tasks: endings.map(([task]) => ({ task, seconds: 1 })), skipped: [], omitted: [] },
-    options: { progress: sink, environment: {}, signal: controller.signal, tier: 'fast', gaps },
-  } as unknown as VerifyProgressInput);
+    options: { signal: controller.signal, tier: 'fast', gaps },
+  } as unknown as VerifyProgressInput;
+  const progress = makeVerifyProgress(input, progressPrinter({ sink, environment: {} }));
   const printed = endings.map(([task, result], index) => {
     if (index === interruptedAt) controller.abort();
     progress.finished(task, result, 1);
@@ -145,8 +147,8 @@ it("counts the failed run of another protocol's harness, whenever that ends", ()
 
 it('withdraws a pass if a negative control is not rejected', () => {
   const controls = ending(
-    { kind: 'known-bad', name: 'negative controls' },
-    { knownBad: [{ check: 'history', what: 'a stale read', rejected: false }] },
+    { kind: 'negative-controls', name: 'negative controls' },
+    { negativeControls: [{ check: 'history', what: 'a stale read', rejected: false }] },
   );
   expect(verdictsAfter([checked(lease), controls, checked(small)])).toEqual([
     'Failover: ok',

@@ -4,18 +4,16 @@
  */
 import { preventsPass } from '../../base/verdict/conclude.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
-import { counted } from '../../base/text/quantities.ts';
-import type { CombinationsReport } from '../../results/schemas/combinationsReport.ts';
-import type { HarnessReport, HarnessShare } from '../../results/schemas/harnessReport.ts';
+import type { CombinationsReport } from '../schemas/combinationsReport.ts';
+import type { HarnessReport, HarnessShare } from '../schemas/harnessReport.ts';
 import type {
   ModelReport,
   MutantReport,
-  OmittedTier,
   VerifiedCluster,
   VerifiedProof,
   VerifyReport,
-} from '../../results/schemas/verifyReport.ts';
-import type { Status } from '../views/reportPage.ts';
+} from '../schemas/verifyReport.ts';
+import type { Status } from '../status.ts';
 import { sharesOf } from './systemRuns.ts';
 
 export interface Checks {
@@ -164,18 +162,6 @@ export function cacheNoteOf(checks: Checks): string | undefined {
   const cached = listOf(checks).map((check) => 'cached' in check && check.cached);
   if (!cached.includes(true)) return undefined;
   return cached.includes(false) ? 'partly cached' : 'cached';
-}
-
-/** Lists what a tier that did not run would have checked. */
-export function omittedChecksText(omitted: OmittedTier): string {
-  const parts = [
-    counted(omitted.models, 'model'),
-    counted(omitted.mutants, 'mutant'),
-    counted(omitted.proofs, 'proof'),
-    counted(omitted.combinations, 'set of generated models', 'sets of generated models'),
-    counted(omitted.clusters, 'cluster'),
-  ].filter((part) => !part.startsWith('0 '));
-  return [...parts, ...(omitted.harnesses > 0 ? ['more whole-system runs'] : [])].join(', ');
 }
 
 /** The checks that `--only` or `--shard` left out. */

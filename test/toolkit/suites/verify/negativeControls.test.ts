@@ -1,6 +1,6 @@
 /**
- * Tests the negative controls, or known-bad cases: deliberately faulty inputs that prove that a
- * checker can fail. A run must fail if a known-bad case is accepted, or if none was run.
+ * Tests the negative controls: deliberately faulty inputs that prove that a
+ * checker can fail. A run must fail if one is accepted, or if none was run.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -36,9 +36,9 @@ const project = {
 };
 const environment = { node: '20', java: '17', tlc: '2.18', jar: null, jarSource: null };
 
-function reportWith(knownBad: TaskResult['knownBad']) {
+function reportWith(negativeControls: TaskResult['negativeControls']) {
   const findings = passingFindings('M');
-  const results = [{ ...emptyResult, models: [emptyReport(model)], findings, knownBad }];
+  const results = [{ ...emptyResult, models: [emptyReport(model)], findings, negativeControls }];
   const flags = { skipped: [], omitted: [], complete: true, interrupted: false, seconds: 1 };
   const input = {
     project,
@@ -50,19 +50,19 @@ function reportWith(knownBad: TaskResult['knownBad']) {
   return summarize(input);
 }
 
-function exitCodeAndProblems(knownBad: TaskResult['knownBad']) {
-  const { exitCode, problems, gaps = [] } = reportWith(knownBad);
+function exitCodeAndProblems(negativeControls: TaskResult['negativeControls']) {
+  const { exitCode, problems, gaps = [] } = reportWith(negativeControls);
   return [exitCode, [...problems, ...gaps.map(({ id }) => id)].join()];
 }
 
 describe('verify', () => {
   const staleReadCase = { check: 'history', what: 'a stale read', rejected: true };
 
-  it('passes if every known-bad case was rejected', () => {
+  it('passes if every negative control was rejected', () => {
     expect(exitCodeAndProblems([staleReadCase])).toEqual([0, '']);
   });
 
-  it('fails if a known-bad case was accepted or none was run', () => {
+  it('fails if a negative control was accepted or none was run', () => {
     expect(exitCodeAndProblems([staleReadCase, { ...staleReadCase, rejected: false }])).toEqual([
       1,
       'history did not reject a negative control: a stale read',
@@ -77,16 +77,16 @@ describe('verify', () => {
       counterexamples: [],
       histories: [],
     });
-    expect(text + ending!.summary).not.toContain('known-bad');
+    expect(text + ending!.summary).not.toContain('negative-controls');
     expect(cases.map(({ name }) => name)).toContain(
       'history did not reject a known-bad case: a stale read',
     );
   });
 });
 
-describe.skipIf(!hasJava)('known-bad cases that are interrupted', () => {
+describe.skipIf(!hasJava)('negative controls that are interrupted', () => {
   it('count as neither accepted nor rejected', async () => {
-    const temporary = mkdtempSync(join(tmpdir(), 'bisim-known-bad-'));
+    const temporary = mkdtempSync(join(tmpdir(), 'bisim-controls-'));
     onTestFinished(() => rmSync(temporary, { recursive: true, force: true }));
     const { path: jar, sha256 } = await testJar();
     const limits = { timeoutMs: 300_000, memoryMb: 256 };
@@ -94,14 +94,21 @@ describe.skipIf(!hasJava)('known-bad cases that are interrupted', () => {
     const context = { temporary, cache: temporary, limits, tlc } as RunContext;
     const tools = { signal: AbortSignal.abort(), detail: vi.fn(), warn: vi.fn() };
 
-    const result = await runTask({ kind: 'known-bad', name: 'negative controls' }, context, tools);
+    const result = await runTask(
+      { kind: 'negative-controls', name: 'negative controls' },
+      context,
+      tools,
+    );
 
-    expect(result).toMatchObject({ knownBad: [], errors: [], line: 'interrupted' });
+    expect(result).toMatchObject({ negativeControls: [], errors: [], stopReason: 'interrupted' });
   });
 });
 
 it('reports an error in the negative controls under their released name', () => {
-  const { errors } = errorResult({ kind: 'known-bad', name: 'negative controls' }, new Error('x'));
+  const { errors } = errorResult(
+    { kind: 'negative-controls', name: 'negative controls' },
+    new Error('x'),
+  );
   expect(JSON.stringify(errors)).toContain('known-bad cases');
 });
 

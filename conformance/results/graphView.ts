@@ -2,9 +2,31 @@
  * Converts a state graph to the data that the HTML report shows. Every graph gets its edge counts
  * by action and its distribution of out-degrees. A small graph also gets all its states and edges.
  */
-import { type EdgeLabel, type StateGraph, stateText } from '../../tla/graph/graph.ts';
-import { edgesByAction } from '../../tla/graph/graphSummary.ts';
-import type { GraphView, GraphNode } from './reportPage.ts';
+import { type EdgeLabel, type StateGraph, stateText } from '../tla/graph/graph.ts';
+import { edgesByAction } from '../tla/graph/graphSummary.ts';
+
+/** A state graph. The page draws a small graph, and summarises a large one. */
+export interface GraphView {
+  readonly name: string;
+  readonly states: number;
+  readonly edges: number;
+  readonly actions: readonly { readonly action: string; readonly edges: number }[];
+  /** The number of states with each out-degree. */
+  readonly degrees?: readonly { readonly degree: number; readonly states: number }[];
+  /** Present only for graphs of at most 300 states and 1,200 edges. */
+  readonly nodes?: readonly GraphNode[];
+  readonly arrows?: readonly {
+    readonly from: number;
+    readonly to: number;
+    readonly label: string;
+  }[];
+}
+
+export interface GraphNode {
+  readonly id: number;
+  readonly initial: boolean;
+  readonly state: Readonly<Record<string, string>>;
+}
 
 /** Graphs with more states or edges than this are summarised instead of drawn. */
 export const drawnStatesMax = 300;

@@ -1,5 +1,5 @@
 /** Divides the runs of the harnesses among the spec directories under which they count. */
-import type { HarnessReport, HarnessShare } from '../../results/schemas/harnessReport.ts';
+import type { HarnessReport, HarnessShare } from '../schemas/harnessReport.ts';
 
 /**
  * `shownDirectories` are those that have a check in the report. A run that names any other stays with

@@ -1,0 +1,113 @@
+/** What `verify` prints while its tasks run. */
+import { counted, formatInteger, formatSeconds } from '../../base/text/quantities.ts';
+import { sum } from '../../base/collections/sum.ts';
+import type { ModelReport } from '../../results/schemas/verifyReport.ts';
+import { plainVerdict } from '../../results/verify/protocolChecks.ts';
+import type { EarlyVerdict } from '../../suites/verify/earlyVerdicts.ts';
+import type { Task, TaskResult } from '../../suites/verify/task.ts';
+import type {
+  PlannedTask,
+  TaskListener,
+  VerifyListener,
+} from '../../suites/verify/verifyProgress.ts';
+import { combinationsSummary } from './combinationsText.ts';
+import { fuzzWork } from './fuzzText.ts';
+import { guidedSummary } from './guidedText.ts';
+import { runsSummary } from './harnessText.ts';
+import { makeProgress, type ProgressOptions, type WeightedTask } from './progress.ts';
+import { proofSummary } from './proofText.ts';
+import { matchedText } from '../../results/model/logText.ts';
+import { sampleSummary } from './sampleText.ts';
+
+type Output = Pick<ProgressOptions, 'sink' | 'environment'>;
+
+export function progressPrinter(output: Output): VerifyListener {
+  return {
+    notice: (text) => void output.sink.write(`${text}\n`),
+    planned: (tasks) => taskPrinter(tasks, output),
+  };
+}
+
+function taskPrinter(tasks: readonly PlannedTask[], output: Output): TaskListener {
+  const shown = new Map<Task, WeightedTask>();
+  for (const { task, protocol, seconds } of tasks)
+    shown.set(task, { name: task.name, group: protocol, weight: seconds });
+  const totalWeight = sum(tasks, ({ seconds }) => seconds);
+  const progress = makeProgress({
+    ...output,
+    total: tasks.length,
+    totalWeight,
+    hasHeartbeat: true,
+  });
+  return {
+    started: (task) => progress.started(shown.get(task)!),
+    detail: (task, text) => progress.detail(shown.get(task)!, text),
+    warn(task, text) {
+      const { group } = shown.get(task)!;
+      progress.note(`warning: ${group === undefined ? '' : `${group}: `}${text}`);
+    },
+    finished(task, { result, verdict = '', seconds }) {
+      const parts = [plainVerdict(verdict), result.stopReason ?? workText(task, result)];
+      const text = parts.filter((part) => part !== '').join(', ');
+      progress.finished(shown.get(task)!, `${text} (${formatSeconds(seconds)} s)`);
+    },
+    dropped: (task) => progress.dropped(shown.get(task)!),
+    judged: (verdict) => progress.note(verdictLine(verdict), { isBold: true }),
+    end: () => progress.end(),
+  };
+}
+
+function workText({ kind }: Task, result: TaskResult): string {
+  const { models, mutants, sampledMutants = [], negativeControls } = result;
+  switch (kind) {
+    case 'model':
+      return modelText(models[0]!, result);
+    case 'spec-mutants':
+    case 'code-mutants':
+    case 'sample': {
+      const all = [...mutants, ...sampledMutants];
+      const isCached = all.length > 0 && all.every(({ cached }) => cached);
+      return `${killedShare(all)} killed${isCached ? ', cached' : ''}`;
+    }
+    case 'combinations':
+      return combinationsSummary(result.combinations!);
+    case 'harness':
+      return runsSummary(result.harnesses![0]!);
+    case 'cluster':
+      return fuzzWork(result.clusters![0]!);
+    case 'proof': {
+      const summary = proofSummary(result.proofs![0]!);
+      return mutants.length === 0 ? summary : `${summary}; ${killedShare(mutants)} mutants killed`;
+    }
+    case 'negative-controls': {
+      const rejectedCount = negativeControls.filter(({ rejected }) => rejected).length;
+      return `${rejectedCount} of ${negativeControls.length} deliberately wrong inputs rejected`;
+    }
+  }
+}
+
+function killedShare(mutants: readonly { verdict: string }[]): string {
+  return `${mutants.filter(({ verdict }) => verdict === 'killed').length} of ${mutants.length}`;
+}
+
+function modelText(report: ModelReport, { expectsViolation, log }: TaskResult): string {
+  const { verdict, distinct, edges, replayed, histories, search, guided, cached } = report;
+  const share = replayed < edges ? `${formatInteger(replayed)} of ` : '';
+  const isExpectedFailure = verdict === 'ok' && expectsViolation;
+  const parts = [
+    isExpectedFailure ? 'violated as expected' : '',
+    search ? sampleSummary(search) : guided ? guidedSummary(guided) : '',
+    distinct > 0 ? counted(distinct, 'state') + (report.constraintNote ? ' (bounded)' : '') : '',
+    report.mode === 'simulate' ? counted(report.behaviours, 'random behaviour') : '',
+    log ? matchedText(log) : '',
+    edges > 0 ? share + counted(edges, 'transition') : '',
+    histories > 0 ? counted(histories, 'history', 'histories') : '',
+    cached ? 'cached' : '',
+  ];
+  return parts.filter((part) => part !== '').join(', ');
+}
+
+function verdictLine({ title, row, previous }: EarlyVerdict): string {
+  const change = previous === undefined ? '' : ` (was ${plainVerdict(previous)})`;
+  return `Verdict so far for ${title}: ${plainVerdict(row.verdict)}${change}`;
+}

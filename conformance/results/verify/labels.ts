@@ -1,0 +1,48 @@
+/** The phrases that both the gaps and problems of `verify` and its report use. */
+import { shellWord } from '../../base/text/shellWord.ts';
+import { counted, listOf } from '../../base/text/quantities.ts';
+import type { HarnessReport } from '../schemas/harnessReport.ts';
+import type { GuardsReport, OmittedTier } from '../schemas/verifyReport.ts';
+
+/**
+ * The `bisim verify` command that reruns one model or mutant, with its name quoted for the shell.
+ */
+export const verifyOnlyCommand = (name: string): string => `bisim verify --only ${shellWord(name)}`;
+
+export const modelsShownMax = 3;
+
+export function idleGuardText(guard: GuardsReport['idle'][number]): string {
+  const { file, line, definition, text, decidesIn } = guard;
+  const elsewhere =
+    decidesIn.length === 0 ? '' : ` (needed in ${listOf(decidesIn, modelsShownMax)})`;
+  return `${file}:${line}: ${definition}: ${text}${elsewhere}`;
+}
+
+export function deviationText({
+  behaviour,
+  step,
+  action,
+  reason,
+}: HarnessReport['deviations'][number]): string {
+  // `step` counts actions, whereas reports number the initial state 1.
+  return `${behaviour}, step ${step + 1} (${action}): ${reason}`;
+}
+
+type Count = readonly [count: number, singular: string, plural?: string];
+
+export function nonZeroCounts(counts: readonly Count[]): string[] {
+  return counts.filter(([count]) => count > 0).map((each) => counted(...each));
+}
+
+/** Lists what a tier that did not run would have checked. */
+export function omittedChecksText(omitted: OmittedTier, kindsMax = Infinity): string {
+  const kinds = nonZeroCounts([
+    [omitted.models, 'model'],
+    [omitted.mutants, 'mutant'],
+    [omitted.proofs, 'proof'],
+    [omitted.combinations, 'set of generated models', 'sets of generated models'],
+    [omitted.clusters, 'cluster'],
+  ]);
+  if (omitted.harnesses > 0) kinds.push('more whole-system runs');
+  return (kinds.length > kindsMax ? [...kinds.slice(0, kindsMax), '…'] : kinds).join(', ');
+}
