@@ -21,8 +21,8 @@ export type { InitByKey } from './checks/linearize/models/initByKey.ts';
 export type { HistoryForm } from './checks/linearize/file/form.ts';
 export { allOn } from './checks/linearize/search/switches.ts';
 export type { Switches } from './checks/linearize/search/switches.ts';
-export { operationText } from './report/text/operationText.ts';
-export type { LongestPrefix, Refused } from './report/text/historyText.ts';
+export { operationText } from './results/history/operationText.ts';
+export type { LongestPrefix, Refused } from './results/history/evidence.ts';
 export { toColumns, operationAt } from './checks/linearize/columns.ts';
 export type { Columns } from './checks/linearize/columns.ts';
 export { readHistory, readHistoryFile } from './checks/linearize/file/historyFile.ts';
@@ -37,7 +37,9 @@ export type {
   RecordedCall,
   RecorderOptions,
 } from './checks/linearize/file/recorder.ts';
-export { exitCodeOf, linearizeFiles, linearizeText } from './checks/linearize/linearizeFiles.ts';
+export { exitCodeOf } from './checks/linearize/linearizeFiles.ts';
+export { linearizeFiles } from './ui/library/linearizeFiles.ts';
+export { linearizeText } from './report/text/historyText.ts';
 export type {
   FileResult,
   LinearizeOptions,
@@ -45,9 +47,9 @@ export type {
 } from './checks/linearize/linearizeFiles.ts';
 export { checkStaleness } from './checks/linearize/weaker/staleness.ts';
 export type { StalenessBounds, StalenessReport } from './checks/linearize/weaker/staleness.ts';
-export { timelineHtml } from './checks/linearize/timeline/timelineHtml.tsx';
-export type { TimelineOptions } from './checks/linearize/timeline/timelineHtml.tsx';
-export type { Band } from './report/timeline/data.ts';
+export { timelineHtml } from './report/timeline/timelineHtml.tsx';
+export type { TimelineOptions } from './checks/linearize/timelineData.ts';
+export type { Band } from './results/history/timeline.ts';
 export { checkTransactions } from './checks/linearize/transactions/transactions.ts';
 export type {
   FoundAnomaly,

@@ -7,9 +7,12 @@
  * - No field repeats another as text: a summary has no place, advice or command in it.
  * - Any string may quote a user's exception or value, so no code searches or edits one.
  */
-import type { Diagnostic, Place, Severity } from '../base/errors/diagnostic.ts';
+import type { Diagnostic, Excerpt, Place, Severity } from '../base/errors/diagnostic.ts';
 import type { FailureOrigin } from './failureOrigin.ts';
 import type { SearchDetail } from './model/searchProblem.ts';
+import type { HistoryEvidence } from './history/evidence.ts';
+import type { FuzzFailure, FuzzReport } from './schemas/fuzzReport.ts';
+import type { ObligationReport } from './schemas/proveReport.ts';
 
 export interface Problem {
   /** A stable word for programs, such as `invariant`, `forbidden` or `usage`. */
@@ -38,6 +41,20 @@ export type ProblemDetail =
   | { readonly type: 'diagnostic' }
   /** The search of a model did not pass. */
   | SearchDetail
+  | ({ readonly type: 'history' } & HistoryEvidence)
+  | { readonly type: 'cluster'; readonly report: FuzzReport; readonly failure: FuzzFailure }
+  /** A statement that a proof needs. `culpritSource` quotes what is false in its counterexample. */
+  | {
+      readonly type: 'obligation';
+      readonly obligation: ObligationReport;
+      readonly culpritSource?: Excerpt | undefined;
+    }
+  /** Anything else that prevents a proof, with the obligations that it left open. */
+  | {
+      readonly type: 'obstacle';
+      readonly location?: Excerpt | undefined;
+      readonly open: readonly ObligationReport[];
+    }
   /** Text of another program or of the user's code, which is shown as it is. */
   | { readonly type: 'quoted'; readonly text: string }
   /** The whole text of a problem that was read from a saved report. */

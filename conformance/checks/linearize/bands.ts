@@ -4,7 +4,7 @@
  * "partition"}`, in the history's time unit.
  */
 import { readFileSync } from 'node:fs';
-import type { Band } from '../../report/timeline/data.ts';
+import type { Band } from '../../results/history/timeline.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 
 export function readBands(path: string): Band[] {

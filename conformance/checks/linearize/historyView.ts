@@ -6,8 +6,8 @@ import { showValue } from '../../base/text/showValue.ts';
 import { checkLinearizable, type CheckedHistory, type HistoryResult } from './linearizability.ts';
 import { kv } from './models/kv.ts';
 import type { Operation } from '../../project/binding/operation.ts';
-import { callText } from '../../report/text/operationText.ts';
-import type { HistorySample, HistoryView } from '../../report/views/reportPage.ts';
+import { callText } from '../../results/history/operationText.ts';
+import type { HistorySample, HistoryView } from '../../results/history/evidence.ts';
 
 /** The checker's step limit per history. The histories are short, so it should never be reached. */
 const historyStepsMax = 5_000_000;
@@ -31,10 +31,8 @@ export async function violationView(
   result: HistoryResult,
   timeUnit?: string,
 ): Promise<HistoryView> {
-  const { timelineHtml } = await import('./timeline/timelineHtml.tsx');
-  const { verdict, reason } = result;
-  const timeline = timelineHtml(operations, result, { title, model: kv, timeUnit });
-  return { title, verdict, ...(reason !== undefined && { reason }), timeline };
+  const { timelineView } = await import('./timelineData.ts');
+  return timelineView(operations, result, { title, model: kv, timeUnit });
 }
 
 /** A sample's caption names its only key. */

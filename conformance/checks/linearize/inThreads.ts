@@ -6,13 +6,13 @@
  * a thread is stuck in one call of a slow model. The thread's last partial result is then reported.
  */
 import { unfinishedResult } from './evidence.ts';
-import { collectResults, forFile, type FileResult } from './linearizeFiles.ts';
+import { collectResults, forFile, type CheckedFile } from './linearizeFiles.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { ThreadEnded, WorkerPool } from '../../project/tasks/workerPool.ts';
 import type { FileJob } from './checkFiles.ts';
 
 /** A worker's result. An invalid history yields an error message, and is not a worker failure. */
-export type FileJobResult = { readonly results: FileResult[] } | { readonly historyError: string };
+export type FileJobResult = { readonly results: CheckedFile[] } | { readonly historyError: string };
 
 interface ThreadOptions {
   readonly count: number;
@@ -25,12 +25,12 @@ interface ThreadOptions {
  * The worker reports a partial result before it starts to check a file, and again before and
  * after each part of a violation's explanation.
  */
-type FilePool = WorkerPool<FileJob, FileJobResult, FileResult>;
+type FilePool = WorkerPool<FileJob, FileJobResult, CheckedFile>;
 
 export async function checkInWorkerThreads(
   jobs: readonly FileJob[],
   { count, path, signal }: ThreadOptions,
-): Promise<FileResult[]> {
+): Promise<CheckedFile[]> {
   signal.throwIfAborted();
   const pool: FilePool = new WorkerPool({ path, threads: count });
   try {
@@ -44,11 +44,11 @@ async function runFileJobs(
   pool: FilePool,
   jobs: readonly FileJob[],
   signal: AbortSignal,
-): Promise<FileResult[]> {
+): Promise<CheckedFile[]> {
   const checks = jobs.map((job) => runFileJob(pool, job, signal));
   const settled = Promise.allSettled(checks);
-  const results: FileResult[] = [];
-  const isViolation = ({ verdict }: FileResult): boolean => verdict === 'violation';
+  const results: CheckedFile[] = [];
+  const isViolation = ({ verdict }: CheckedFile): boolean => verdict === 'violation';
   // Each error is handled in the order of the files, so that it cannot hide an earlier violation.
   // An abort ends all checks at once, and must not hide the violation of a later file either.
   for (const [at, { file }] of jobs.entries()) {
@@ -78,15 +78,15 @@ async function runFileJob(
   pool: FilePool,
   job: FileJob,
   signal: AbortSignal,
-): Promise<FileResult[]> {
+): Promise<CheckedFile[]> {
   const { limitMs = Infinity } = job;
   const timeout = new AbortController();
   let timer: NodeJS.Timeout | undefined;
-  let partialResult: FileResult | undefined;
+  let partialResult: CheckedFile | undefined;
   let reportedAtMs = 0;
   let deadlineMs = Infinity;
   let isSettled = false;
-  const onMessage = (partial: FileResult): void => {
+  const onMessage = (partial: CheckedFile): void => {
     const isViolation = partial.verdict === 'violation';
     if (!isViolation) deadlineMs = performance.now() + limitMs;
     const leftMs = Math.max(deadlineMs - performance.now(), Math.min(limitMs, explainMs.min));

@@ -10,7 +10,7 @@ import { edgeTours, pathTree } from '../../tla/graph/tour.ts';
 import { comparedResults, recordingGaps } from '../linearize/evidence.ts';
 import { historyOf, type Operation } from '../../project/binding/operation.ts';
 import { checkRunHistory, sampleHistory, violationView } from '../linearize/historyView.ts';
-import type { HistorySample, HistoryView } from '../../report/views/reportPage.ts';
+import type { HistorySample, HistoryView } from '../../results/history/evidence.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { driverFor, type PathResult } from './driver.ts';
 import { recordTrace } from './goals.ts';

@@ -21,7 +21,7 @@ import {
   type TraceEvent,
 } from './matchTrace.ts';
 import { statedSilentMax } from './rejection.ts';
-import { silentMaxLines } from '../../report/text/rejectionText.ts';
+import { silentMaxLines } from '../../results/rejectionSummary.ts';
 import { recordedStarts } from './runModel.ts';
 import { namedSteps, type TraceRules } from './tracePlan.ts';
 

@@ -8,7 +8,7 @@ import type { GivenStep } from '../../tla/value/stepText.ts';
 import { canonicalText, ValueTable } from '../../tla/value/table.ts';
 import type { MatchResult } from './matchTrace.ts';
 import type { EventLocation, Rejection } from './rejection.ts';
-import { rejectionLine } from '../../report/text/rejectionText.ts';
+import { rejectionLine } from '../../results/rejectionSummary.ts';
 import { argumentTexts, type ResolvedEvent } from './tracePlan.ts';
 import type { TraceResult } from './verdict.ts';
 import { updaterOf } from './matching.ts';

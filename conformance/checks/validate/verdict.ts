@@ -13,7 +13,7 @@ import { gap, type Claim, type Findings, type Gap } from '../../base/verdict/fin
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { Rejection } from './rejection.ts';
-import { rejectionLine } from '../../report/text/rejectionText.ts';
+import { rejectionLine } from '../../results/rejectionSummary.ts';
 import type { PlannedTrace } from './tracePlan.ts';
 import type { RejectedRun } from './rejectedRun.ts';
 import type { ValidatedTrace, ValidateOutcome } from './validateTraces.ts';

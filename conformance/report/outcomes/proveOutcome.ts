@@ -6,28 +6,19 @@ import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import { proofFindings, type ProofContext } from '../../checks/prove/proofFindings.ts';
 import {
-  failedObligations,
-  failureText,
   obligationCounts,
-  obligationTitle,
-  openObligationsText,
-  problemText,
   proofCaseText,
   proofEnding,
   proofText,
-  scopeText,
-  separationAdvice,
-  toCounterexampleView,
   solverText,
-  type SourceAt,
 } from '../text/proofText.ts';
+import { obligationTitle, scopeText } from '../../checks/prove/proofSummary.ts';
 import type { BehaviourView } from '../views/reportPage.ts';
-import type {
-  ObligationReport,
-  ProofReport,
-  ProveReport,
-} from '../../results/schemas/proveReport.ts';
+import type { ProofReport, ProveReport } from '../../results/schemas/proveReport.ts';
 import type { FailureOrigin } from '../../results/failureOrigin.ts';
+import { proofProblems, type ProofSource } from '../../checks/prove/proofProblems.ts';
+import { counterexampleOf } from '../views/problemView.ts';
+import type { Problem } from '../../results/problem.ts';
 
 const caseVerdicts = {
   proved: 'passed',
@@ -36,34 +27,27 @@ const caseVerdicts = {
   skipped: 'skipped',
 } as const;
 
-function obligationCase(group: string, obligation: ObligationReport): ReportCase {
-  const { file, line } = obligation.location;
+function problemCase(group: string, proofName: string, problem: Problem): ReportCase {
+  const { kind, detail } = problem;
+  const common = { group, problems: [problem] };
+  if (detail?.type !== 'obligation')
+    return { ...common, name: `${proofName}: ${kind}`, verdict: 'error' };
+  const { status, seconds } = detail.obligation;
   return {
-    group,
-    name: obligationTitle(obligation),
-    verdict: caseVerdicts[obligation.status],
-    seconds: obligation.seconds,
-    message: obligation.reason ?? obligation.status,
-    details: failureText(obligation),
-    file,
-    line,
+    ...common,
+    name: obligationTitle(detail.obligation),
+    verdict: caseVerdicts[status],
+    seconds,
   };
 }
 
-/** One case for the whole proof, and one for each failure, with its location in the spec. */
-function proofCases(group: string, name: string, proof: ProofReport): ReportCase[] {
-  const problems = proof.problems.map((problem): ReportCase => {
-    const { kind, message, location } = problem;
-    const sourcePosition = location && { file: location.file, line: location.line };
-    return {
-      group,
-      name: `${name}: ${kind}`,
-      verdict: 'error',
-      message,
-      details: problemText(problem),
-      ...sourcePosition,
-    };
-  });
+/** One case for the whole proof, and one for each of its problems. */
+function proofCases(
+  group: string,
+  name: string,
+  proof: ProofReport,
+  problems: readonly Problem[],
+): ReportCase[] {
   const overall: ReportCase = {
     group,
     name,
@@ -71,40 +55,18 @@ function proofCases(group: string, name: string, proof: ProofReport): ReportCase
     seconds: proof.seconds,
     ...proofCaseText(proof),
   };
-  return [
-    overall,
-    ...failedObligations(proof).map((each) => obligationCase(group, each)),
-    ...problems,
-  ];
+  return [overall, ...problems.map((each) => problemCase(group, name, each))];
 }
 
 export function confirmedCounterexamples(
   proof: ProofReport,
   model?: FailureOrigin,
 ): BehaviourView[] {
-  // The explorer checks these invariants through a cfg, which cannot list an unnamed conjunct such
-  // as Inv!2.
-  const { lemmas, intermediateLemmas = [] } = proof;
-  const names = new Set([
-    ...lemmas,
-    ...intermediateLemmas,
-    ...proof.invariants,
-    ...proof.properties,
-  ]);
-  const invariants = [...names].filter((name) => /^\w+$/.test(name));
-  return proof.obligations.flatMap(({ counterexample, chosenConstants = [] }) => {
-    if (!counterexample?.confirmed) return [];
-    const constants = Object.fromEntries(
-      Object.entries(counterexample.constants).filter(([name]) => chosenConstants.includes(name)),
-    );
-    const origin = model && { ...model, constants, invariants, isUnconstrained: true };
-    return [{ ...toCounterexampleView(counterexample), origin }];
-  });
+  return proofProblems(proof, { origin: model }).flatMap((each) => counterexampleOf(each) ?? []);
 }
 
-interface ProveOutcomeOptions extends Pick<ProofContext, 'sourceGaps'> {
-  readonly origin?: FailureOrigin;
-  readonly sourceAt?: SourceAt;
+interface ProveOutcomeOptions
+  extends Pick<ProofContext, 'sourceGaps'>, Omit<ProofSource, 'subject'> {
   readonly policy?: GapPolicy;
   /** Whether the user named the properties. */
   readonly hasPropertyFlag?: boolean;
@@ -133,13 +95,13 @@ export function proveOutcome(
     ...conclusion,
   };
   const name = proof.invariants.join(' /\\ ');
-  const undecided = proof.obligations.filter(({ status }) => status === 'undecided');
+  const problems = proofProblems(proof, { subject: module, origin, sourceAt });
   return {
     exitCode: report.exitCode,
     report,
-    text: proofText(report, sourceAt),
-    ending: proofEnding(report),
-    cases: proofCases(module, name, proof),
+    text: proofText(report, problems),
+    ending: proofEnding(report, problems),
+    cases: proofCases(module, name, proof, problems),
     page: {
       title: `bisim prove ${module}`,
       facts: [
@@ -147,12 +109,6 @@ export function proveOutcome(
         ['Obligations', obligationCounts(proof)],
         ['Solver', solverText(proof)],
         ['Seconds', formatSeconds(proof.seconds)],
-      ],
-      problems: [
-        ...proof.problems.map(problemText),
-        ...undecided.map((each) => failureText(each)),
-        ...[openObligationsText(proof)].filter(Boolean),
-        ...separationAdvice(proof),
       ],
       proofs: [{ name, ...proof }],
       counterexamples: confirmedCounterexamples(proof, origin),

@@ -10,7 +10,8 @@ import type { HarnessReport } from '../../results/schemas/harnessReport.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import { allChecks } from '../../results/verify/protocolChecks.ts';
 import { unusedAcceptanceText, verifyText, type PageOptions } from '../text/verifyText.ts';
-import { failedObligations, proofCaseText, proofProblem } from '../text/proofText.ts';
+import { proofCaseText, proofProblem } from '../text/proofText.ts';
+import { failedObligations } from '../../checks/prove/proofSummary.ts';
 import { scheduleCaseText } from '../text/scheduleText.ts';
 import type { ReportAttachments } from '../views/reportPage.ts';
 import type {

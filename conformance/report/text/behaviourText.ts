@@ -9,11 +9,19 @@ const stepsMax = 400;
 
 /** The text has no trailing newline. */
 export function behaviourText(behaviour: BehaviourView): string {
-  const { title, reason, steps, repeat, falseConjunct, rejection } = behaviour;
+  const { title, reason, repeat, falseConjunct, rejection } = behaviour;
   const lines = reason.includes(title) ? [reason] : [`${title}: ${reason}`];
   // The steps would only repeat the part of the log that matches.
   if (rejection) return reason;
   if (falseConjunct) lines.push(...falseConjunctLines(falseConjunct));
+  lines.push(...behaviourStepLines(behaviour));
+  if (repeat !== undefined) lines.push(`repeat: ${repeat}`);
+  return lines.join('\n');
+}
+
+export function behaviourStepLines(behaviour: BehaviourView): string[] {
+  const { steps } = behaviour;
+  const lines: string[] = [];
   const omitted = steps.length > stepsMax ? steps.length - stepsMax : 0;
   for (const [index, step] of steps.entries()) {
     // Omit the middle of a long behaviour, because its end is more informative.
@@ -23,8 +31,7 @@ export function behaviourText(behaviour: BehaviourView): string {
   }
   const end = loopLine(behaviour);
   if (end !== undefined) lines.push(end);
-  if (repeat !== undefined) lines.push(`repeat: ${repeat}`);
-  return lines.join('\n');
+  return lines;
 }
 
 /**

@@ -8,6 +8,9 @@ import { falseConjunctLines } from './conjunctText.ts';
 import { entryTables, type EntryTable } from '../views/entryTables.ts';
 import { scheduleLines } from './scheduleText.ts';
 import type { FuzzFailure, FuzzReport } from '../../results/schemas/fuzzReport.ts';
+import { clusterProblems, fuzzWork } from '../../checks/fuzz/fuzzProblems.ts';
+import { quoting } from '../../results/problem.ts';
+import type { ProblemParts } from './problemText.ts';
 
 const viewLengthMax = 600;
 /** One event may change many fields, and the decisive one may come last. */
@@ -33,12 +36,13 @@ function eventLines({ schedule, kind: failureKind }: FuzzFailure): string[] {
   return [...lines, `      (after healing, ${omitted} are omitted: ${count})`];
 }
 
-function failureText(failure: FuzzFailure): string {
-  const { kind, summary, details, views, events, foundEvents, notes, falseConjunct } = failure;
+export function clusterParts(failure: FuzzFailure): ProblemParts {
+  const { summary, detail } = quoting(failure.summary);
+  const { kind, details, views, events, foundEvents, notes, falseConjunct } = failure;
   const healing = kind === 'progress' || kind === 'history' ? ', then the healed network' : '';
   const explanation = details === undefined ? [] : [details];
-  return [
-    `${kind}: ${summary}`,
+  const body = [
+    ...(detail?.type === 'quoted' ? [detail.text] : []),
     ...(kind === 'progress' || kind === 'crash' ? explanation : []),
     ...(falseConjunct ? falseConjunctLines(falseConjunct) : []),
     `schedule (${counted(events, 'event')}, shrunk from ${foundEvents})${healing}, with a lane per node:`,
@@ -50,7 +54,13 @@ function failureText(failure: FuzzFailure): string {
     ...(kind === 'progress' || kind === 'crash' ? [] : explanation),
     ...notes,
     ...(failure.saved === undefined ? [] : [`saved to ${failure.saved}`]),
-  ].join('\n');
+  ];
+  return { heading: `${kind}: ${summary}`, body };
+}
+
+function failureText(failure: FuzzFailure): string {
+  const { heading, body } = clusterParts(failure);
+  return [heading, ...body].join('\n');
 }
 
 function entryTableLines({ title, indexes, rows, omittedCount }: EntryTable): string[] {
@@ -93,11 +103,6 @@ export function eventsText({ eventCounts }: FuzzReport): string {
     .join(', ');
 }
 
-export function fuzzWork({ runs, events, states, seed, shard }: FuzzReport): string {
-  const work = [counted(runs, 'run'), counted(events, 'event'), counted(states, 'abstract state')];
-  return `${work.join(', ')}, seed ${seed}${shard === null ? '' : `, shard ${shard}`}`;
-}
-
 const verdictTexts = { ok: 'ok (not exhaustive)', violation: 'failed', unknown: 'inconclusive' };
 
 export const fuzzSummary = (report: FuzzReport): string =>
@@ -108,18 +113,6 @@ function effortText(report: FuzzReport): string {
   return `${fuzzWork(report)}${waived}, ${formatSeconds(report.seconds)} s`;
 }
 
-/** Describes why the verdict is not ok. The list is empty if it is. */
-export function fuzzProblems({ failure, reason }: FuzzReport): string[] {
-  if (failure === undefined) return reason === null ? [] : [reason];
-  const repeat = failure.repeat === undefined ? '' : `\nrepeat: ${failure.repeat}`;
-  return [`${failureText(failure)}\nnext: ${nextStep(failure)}${repeat}`];
-}
-
-function nextStep({ name, saved }: FuzzFailure): string {
-  const saving = saved === undefined ? ' To save the failure, use bisim fuzz --save FOLDER.' : '';
-  return `Correct the nodes' code for this schedule.${saving}\n  To look past this failure, use --waive ${name}, or list it in waivers.`;
-}
-
 export function fuzzText(report: FuzzReport, verbose = false): string {
   const statistics = `search: ${fuzzWork(report)}\nevents: ${eventsText(report) || 'none'}\n`;
   return `${report.failure ? `${failureText(report.failure)}\n` : ''}${verbose ? statistics : ''}`;
@@ -128,7 +121,8 @@ export function fuzzText(report: FuzzReport, verbose = false): string {
 export function fuzzEnding(report: FuzzReport): Ending {
   const { cluster, failure } = report;
   if (!failure) return { summary: `${caveatFor(report)}${cluster}: sampled ${effortText(report)}` };
-  const { kind, name, summary, repeat } = failure;
-  const problem = kind === 'rule' ? `a run violates ${name}` : summary.split('\n')[0];
-  return { summary: `${cluster}: ${problem}`, next: nextStep(failure), repeat };
+  const { summary, next, repeat } = clusterProblems(report)[0]!;
+  // The summary of a violated rule quotes its whole description, which is too long for this line.
+  const brief = failure.kind === 'rule' ? `a run violates ${failure.name}` : summary;
+  return { summary: `${cluster}: ${brief}`, next, repeat };
 }

@@ -1,38 +1,11 @@
 /** Formats what the check of a history found, as lines of text. */
-import { operationText, withLocation } from './operationText.ts';
-import type { Operation } from '../../project/binding/operation.ts';
+import { operationText, withLocation } from '../../results/history/operationText.ts';
 import type { Place } from './inputsText.ts';
+import type { HistoryEvidence, LongestPrefix } from '../../results/history/evidence.ts';
+import { printable } from '../../base/text/printable.ts';
+import type { FileResult } from '../../checks/linearize/linearizeFiles.ts';
 
-/** An operation that cannot extend the longest legal prefix, and the reason. */
-export interface Refused {
-  readonly operation: Operation;
-  /** The operation as formatted by the model's `describe`. */
-  readonly told?: string;
-  readonly why: string;
-}
-
-/** The longest legal order that was found for a history with a violation. */
-export interface LongestPrefix {
-  /** The operations of the prefix, in order; only the last ones if it is long. */
-  readonly operations: readonly Operation[];
-  /** The full length of the prefix. */
-  readonly placed: number;
-  /** The operations as formatted by the model's `describe`. */
-  readonly told?: readonly string[];
-  /** The state after the prefix. */
-  readonly state: string;
-  /** The operations that real time allows next, and why each cannot extend the prefix. */
-  readonly refused: readonly Refused[];
-}
-
-interface Findings {
-  readonly reason?: string;
-  readonly operationsInvolved?: readonly Operation[];
-  readonly told?: readonly string[];
-  readonly longestPrefix?: LongestPrefix;
-  readonly plantedReads?: Readonly<Record<'planted' | 'exposed' | 'undecided', number>>;
-  readonly notes?: readonly string[];
-}
+type Findings = HistoryEvidence & Pick<FileResult, 'reason' | 'plantedReads' | 'notes'>;
 
 /**
  * The number of operations shown from the end of a long prefix, which is the most informative part.
@@ -81,4 +54,17 @@ export function prefixLines(prefix: LongestPrefix): string[] {
     `State after the prefix: ${state}. Candidates for the next operation:`,
     ...refused.map((each) => `  ${each.told ?? operationText(each.operation)}: ${each.why}`),
   ];
+}
+
+/** Formats the verdict on one file, with its reason, evidence and notes. */
+export function linearizeText(result: FileResult): string {
+  const { file, verdict, operations, seconds } = result;
+  const heading = `${file}: ${verdict} (${operations} operations, ${seconds.toFixed(3)} s)`;
+  const lines = [
+    heading,
+    ...historyLines(result),
+    ...historyNotes(result),
+    ...(result.advice === undefined ? [] : [result.advice]),
+  ];
+  return `${lines.map(printable).join('\n  ')}\n`;
 }

@@ -7,6 +7,9 @@ import {
 } from '../../base/errors/diagnostic.ts';
 import type { Problem } from '../../results/problem.ts';
 import { searchParts } from './searchText.ts';
+import { clusterParts } from './fuzzText.ts';
+import { historyLines } from './historyText.ts';
+import { obligationParts, obstacleParts } from './proofText.ts';
 
 export interface ProblemParts {
   /** The summary, as the terminal introduces it. A reporter with a title of its own omits this. */
@@ -29,6 +32,14 @@ export function problemParts(problem: Problem): ProblemParts {
     }
     case 'search':
       return searchParts(detail);
+    case 'history':
+      return { heading: summary, body: historyLines(detail) };
+    case 'cluster':
+      return clusterParts(detail.failure);
+    case 'obligation':
+      return obligationParts(detail.obligation, detail.culpritSource);
+    case 'obstacle':
+      return obstacleParts(summary, detail);
     case 'quoted':
       return { heading: summary, body: [detail.text, ...places.flatMap(placeLines)] };
     case 'saved': {

@@ -3,86 +3,42 @@
  * obligations, statements such as "this action preserves this lemma", which an SMT solver checks.
  */
 import type { NamedArgument } from '../../tla/value/stepText.ts';
-import { behaviourText } from './behaviourText.ts';
+import { behaviourStepLines, behaviourText } from './behaviourText.ts';
 import { formatColumns } from './columns.ts';
-import { counted, formatInteger, formatSeconds } from '../../base/text/quantities.ts';
-import { detailLines, type Diagnostic } from '../../base/errors/diagnostic.ts';
+import { formatInteger, formatSeconds } from '../../base/text/quantities.ts';
+import { detailLines, locationPrefix, type Excerpt } from '../../base/errors/diagnostic.ts';
 import type { Ending, ReportCase } from '../outcomes/outcome.ts';
 import { fixedValue, vacuityGaps } from '../../checks/prove/proofFindings.ts';
 import type { BehaviourView } from '../views/reportPage.ts';
 import type {
   ObligationReport,
   ProofCounterexample,
-  ProofProblem,
   ProofReport,
   ProveReport,
-  SourceLocation,
 } from '../../results/schemas/proveReport.ts';
 import type { Suggestion } from '../../results/schemas/suggestion.ts';
 import { toStepViews } from '../views/stepView.ts';
+import {
+  definitionsText,
+  importTexts,
+  locationText,
+  obligationTitle,
+  proofSummary,
+  scopeText,
+  statusWord,
+} from '../../checks/prove/proofSummary.ts';
+import {
+  obligationSummary,
+  proofProblems,
+  separationAdvice,
+} from '../../checks/prove/proofProblems.ts';
+import type { Problem } from '../../results/problem.ts';
+import type { ProblemParts } from './problemText.ts';
 
 const maxCounterexamples = 3;
 
-export function locationText({ file, line, column }: SourceLocation): string {
-  return `${file}:${line}:${column}`;
-}
-
-/** The statement that an obligation must prove. */
-export function obligationTitle({ kind, action, goal }: ObligationReport): string {
-  switch (kind) {
-    case 'definedness':
-      if (goal !== undefined && action !== undefined) return `${goal} is defined after ${action}`;
-      return `${goal ?? action} is defined`;
-    case 'initiation':
-      return `${action ?? 'Init'} establishes ${goal}`;
-    case 'consecution':
-      return `${action} preserves ${goal}`;
-    case 'implication':
-      return action === undefined ? `the invariant implies ${goal}` : `${action} satisfies ${goal}`;
-  }
-}
-
 export function solverText({ solver }: ProofReport): string {
   return `${solver.name} ${solver.version}${solver.build === 'wasm' ? ' (WebAssembly)' : ''}`;
-}
-
-/**
- * The scope of a proof, such as `for any Member that ASSUME allows, with Limit fixed`. An open
- * constant ranges over all allowed values, and a restored definition is the spec's original instead
- * of the cfg's override. Assumptions that the spec does not state come last. Empty if the spec has
- * no constants.
- */
-export function scopeText({ constants, assumed = [] }: ProofReport): string {
-  const names = (isOpen: boolean, isRestored = false): string =>
-    constants
-      .filter((each) => each.isOpen === isOpen && (each.isRestored ?? false) === isRestored)
-      .map(({ name }) => name)
-      .join(', ');
-  const [open, restored, fixed] = [names(true), names(true, true), names(false)];
-  return [
-    open && `for any ${open} that ASSUME allows`,
-    restored && `with the original ${restored}`,
-    fixed && `with ${fixed} fixed`,
-    assumed.length > 0 && `assuming that ${assumed.join(', and that ')}`,
-  ]
-    .filter(Boolean)
-    .join(', ');
-}
-
-function importTexts({ imports = [] }: ProofReport): string[] {
-  return imports.map(({ name, obligations, cached }) => {
-    if (obligations === 0) return `no obligation from ${name}`;
-    return `${counted(obligations, 'obligation')} from ${name} (${cached ? 'cached' : 'proved again'})`;
-  });
-}
-
-const statusWord = (status: string): string => (status === 'undecided' ? 'inconclusive' : status);
-
-/** The result in one line. */
-export function proofSummary(proof: ProofReport): string {
-  if (proof.result !== 'proved') return statusWord(proof.result);
-  const imported = proof.imports ? `; imported ${importTexts(proof).join(', ')}` : '';
-  return `proved ${scopeText(proof)}`.trimEnd() + imported;
 }
 
 export function constantText(constant: ProofReport['constants'][number]): string {
@@ -114,11 +70,6 @@ export function proofCaseText(proof: ProofReport): Pick<ReportCase, 'message' | 
   return { message, details: [message, ...separationAdvice(proof)].join('\n') };
 }
 
-export function problemText({ message, location, next }: ProofProblem): string {
-  const text = location === undefined ? message : `${locationText(location)}: ${message}`;
-  return next === undefined ? text : `${text}\nnext: ${next}`;
-}
-
 const suspectHeadings = {
   cycle: 'quantifiers whose instances lead to further instances without end',
   nonlinear: 'nonlinear arithmetic',
@@ -134,35 +85,30 @@ function suspectLines({ suspects }: ObligationReport): string[] {
 }
 
 function failureLine(obligation: ObligationReport): string {
-  const { location, status, reason } = obligation;
-  const text =
-    status === 'refuted'
-      ? reason
-      : `inconclusive whether ${obligationTitle(obligation)}: ${reason}`;
-  return [`${locationText(location)}: ${text}`, ...suspectLines(obligation)].join('\n');
+  return `${locationText(obligation.location)}: ${obligationSummary(obligation)}`;
 }
 
-export function failureText(obligation: ObligationReport, sourceAt?: SourceAt): string {
+export function obligationParts(obligation: ObligationReport, source?: Excerpt): ProblemParts {
   const { counterexample } = obligation;
-  if (counterexample === undefined) return failureLine(obligation);
-  const source = counterexample.culprit && sourceAt?.(counterexample.culprit.location);
-  const text = behaviourText(toCounterexampleView(counterexample, source));
-  return counterexample.confirmed ? text : `${failureLine(obligation)}\n${text}`;
+  const view = counterexample && toCounterexampleView(counterexample, source);
+  if (view && counterexample.confirmed)
+    return { heading: view.title, body: [view.reason, ...behaviourStepLines(view)] };
+  const body = [...suspectLines(obligation), ...(view ? [behaviourText(view)] : [])];
+  return { heading: failureLine(obligation), body };
 }
 
-/** Returns the refuted obligations, followed by the undecided ones. */
-export function failedObligations({ obligations }: ProofReport): ObligationReport[] {
-  return ['refuted', 'undecided'].flatMap((wanted) =>
-    obligations.filter(({ status }) => status === wanted),
-  );
+export function obstacleParts(
+  summary: string,
+  { location = {}, open }: { location?: Excerpt | undefined; open: readonly ObligationReport[] },
+): ProblemParts {
+  return { heading: locationPrefix(location) + summary, body: openObligationLines(open) };
 }
 
 /** Names what a timeout left open. The obligations that the solver had not begun are listed by action. */
-export function openObligationsText({ obligations, problems }: ProofReport): string {
-  if (!problems.some(({ kind }) => kind === 'timeout')) return '';
+function openObligationLines(open: readonly ObligationReport[]): string[] {
   const begun: string[] = [];
   const notBegun = new Map<string, string[]>();
-  for (const obligation of obligations.filter(({ status }) => status === 'skipped')) {
+  for (const obligation of open) {
     const { kind, action = 'the invariant', goal, location, lastRlimit } = obligation;
     const title = obligationTitle(obligation);
     if (lastRlimit !== undefined)
@@ -178,83 +124,47 @@ export function openObligationsText({ obligations, problems }: ProofReport): str
   const others = [...notBegun].map(
     ([action, goals]) => `not yet tried for ${action}: ${goals.join(', ')}`,
   );
-  return [...begun, ...others].join('\n');
+  return [...begun, ...others];
 }
 
-export type SourceAt = (location: SourceLocation) => Diagnostic | undefined;
-
-/** Everything that prevents the proof, as paragraphs. */
-export function failureParagraphs(proof: ProofReport, sourceAt?: SourceAt): string[] {
-  const failed = failedObligations(proof);
-  const shownInFull = failed
-    .filter(({ counterexample }) => counterexample)
-    .slice(0, maxCounterexamples);
-  const others = failed.filter((each) => !shownInFull.includes(each)).map(failureLine);
-  return [
-    ...shownInFull.map((each) => failureText(each, sourceAt)),
-    others.join('\n'),
-    openObligationsText(proof),
-    ...proof.problems.map(problemText),
-  ].filter(Boolean);
-}
-
-const separationOutcomes: Readonly<Record<ProofReport['result'], string>> = {
-  proved: 'The proof then succeeds.',
-  refuted: 'The proof then still fails, for another reason.',
-  undecided: 'The proof is then inconclusive.',
-};
-
-/** Names the ASSUME that keeps apart the constants that overlap in a counterexample. */
-export function separationAdvice({ separation }: ProofReport): string[] {
-  if (separation === undefined) return [];
-  const formula = separation.assumptions.join(' /\\ ');
-  return [
-    `No ASSUME keeps these constants apart. If they are meant to be, add \`ASSUME ${formula}\` to the spec, or pass that formula to --assume ("assume" in models.json). ${separationOutcomes[separation.result]}`,
-  ];
-}
-
-export function nextSteps(proof: ProofReport): string[] {
-  if (proof.separation !== undefined) return separationAdvice(proof);
-  const [first] = failedObligations(proof);
-  if (first === undefined || proof.problems.length > 0) return [];
-  if (first.counterexample === undefined) {
-    return [
-      ...(first.suspects?.cause === 'cycle'
-        ? [
-            'Break the cycle: add a lemma that states the needed consequence without one of these quantifiers.',
-          ]
-        : []),
-      'Raise --rlimit, name the lemmas that are needed with --uses, or keep constants --fixed.',
-    ];
+/** Everything that prevents a proof, as paragraphs. Only the first counterexamples are shown in full. */
+export function failureParagraphs(problems: readonly Problem[]): string[] {
+  const inFull: string[] = [];
+  const inBrief: string[] = [];
+  const obstacles: string[] = [];
+  for (const { summary, detail, next = [] } of problems) {
+    if (detail?.type === 'obstacle') {
+      const { heading, body } = obstacleParts(summary, detail);
+      obstacles.push(body.join('\n'), [heading, ...next.map((each) => `next: ${each}`)].join('\n'));
+    } else if (detail?.type === 'obligation') {
+      const { obligation, culpritSource } = detail;
+      const { counterexample } = obligation;
+      if (counterexample === undefined || inFull.length === maxCounterexamples) {
+        inBrief.push(failureLine(obligation), ...suspectLines(obligation));
+        continue;
+      }
+      const { heading, body } = obligationParts(obligation, culpritSource);
+      inFull.push(heading + (counterexample.confirmed ? ': ' : '\n') + body.join('\n'));
+    }
   }
-  const solverChosenConstants = (first.chosenConstants ?? []).join(',');
-  const restrictionAdvice = `If the spec is not meant for these constants, add an ASSUME or pass --fixed ${solverChosenConstants}.`;
-  return solverChosenConstants === '' ? [] : [restrictionAdvice];
+  return [...inFull, inBrief.join('\n'), ...obstacles].filter(Boolean);
 }
 
-function counterexampleAdvice({ obligations, suggestion }: ProofReport): string[] {
-  const reachabilities = obligations.flatMap(({ counterexample }) =>
-    counterexample?.confirmed ? [counterexample.reachability] : [],
-  );
-  if (reachabilities.length === 0 || suggestion?.definitions.length) return [];
-  if (reachabilities.includes('reachable')) return ['Correct the spec, or else the invariant.'];
-  return [`Add the missing lemmas${suggestion ? '' : ', or pass --suggest to search for them'}.`];
-}
-
-export function proofEnding(report: ProveReport): Ending {
+export function proofEnding(report: ProveReport, [first]: readonly Problem[]): Ending {
   const { invariants, properties, cached } = report;
   const invariant = invariants.join(' /\\ ');
   if (report.verdict !== 'ok') {
-    const refuted = report.obligations.find(({ status }) => status === 'refuted');
-    const summary = refuted?.counterexample?.title ?? `the proof of ${invariant} is incomplete`;
-    return { summary, next: [...nextSteps(report), ...counterexampleAdvice(report)] };
+    const summary =
+      first?.kind === 'refuted' ? first.summary : `the proof of ${invariant} is incomplete`;
+    // The advice on an obstacle is part of its paragraph.
+    return { summary, next: first?.detail?.type === 'obligation' ? first.next : [] };
   }
   const implied = properties.length === 0 ? '' : ` and implies ${properties.join(', ')}`;
   const statement = `${invariant} is inductive${implied} ${scopeText(report)}`.trimEnd();
   return { summary: `proved that ${statement}${cached ? ', cached' : ''}` };
 }
 
-export function proofText(report: ProveReport, sourceAt?: SourceAt): string {
+export function proofText(report: ProveReport, problems: readonly Problem[]): string {
   const { constants, lemmas, obligations, notes, instance, result, otherInstances = [] } = report;
   const { intermediateLemmas } = report;
   // Invariants and properties that were not proved are gaps.
@@ -286,7 +196,7 @@ export function proofText(report: ProveReport, sourceAt?: SourceAt): string {
   const paragraphs = [
     `bisim prove: ${report.spec} with ${report.cfg}, ${solverText(report)}, ${formatSeconds(report.seconds)} s`,
     formatColumns(rows, { indent: '' }).join('\n'),
-    ...failureParagraphs(report, sourceAt),
+    ...failureParagraphs(problems),
     report.suggestion && suggestionText(report.suggestion),
   ];
   return `${paragraphs.filter(Boolean).join('\n\n')}\n`;
@@ -312,7 +222,7 @@ function culpritLine(culprit: NonNullable<ProofCounterexample['culprit']>, path?
 /** Converts a failed proof obligation to a behaviour, for the text and HTML reports. */
 export function toCounterexampleView(
   counterexample: ProofCounterexample,
-  source?: Diagnostic,
+  source?: Excerpt,
 ): BehaviourView {
   const { title, culprit, unconfirmedReason, reachability } = counterexample;
   const constants = Object.entries(counterexample.constants)
@@ -345,9 +255,6 @@ const resultPhrases: Readonly<Record<Suggestion['result'], string>> = {
   violated: 'is false:',
 };
 
-export const definitionsText = (definitions: Suggestion['definitions']): string =>
-  definitions.map(({ name, body }) => `${name} == ${body}`).join('\n');
-
 function largerInstanceText(instance: Suggestion['largerInstance']): string {
   if (instance === undefined) return '';
   const count = formatInteger(instance.states);
@@ -378,5 +285,5 @@ export function suggestionText({
 
 /** Why a proof of `verify` did not pass. */
 export function proofProblem(proof: ProofReport & { readonly name: string }): string {
-  return `${proof.name}: ${[...failureParagraphs(proof), ...separationAdvice(proof), ...proofWarnings(proof)].join('\n')}`;
+  return `${proof.name}: ${[...failureParagraphs(proofProblems(proof)), ...separationAdvice(proof), ...proofWarnings(proof)].join('\n')}`;
 }

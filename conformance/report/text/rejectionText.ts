@@ -1,7 +1,6 @@
 /** Formats the result of validating a trace, and the reason for a rejection. */
 import { elementText } from '../../results/model/logText.ts';
 import { escapeControlCharacters } from '../../base/errors/diagnostic.ts';
-import { shorten } from '../../base/text/shorten.ts';
 import { citation } from '../../project/recording/recording.ts';
 import type { Conjunct, LogEntry, LogRejection } from '../../tla/value/conjunct.ts';
 import type {
@@ -14,58 +13,21 @@ import type {
 } from '../../results/schemas/validateReport.ts';
 import { witnessText } from './conjunctText.ts';
 import type { Place } from './inputsText.ts';
+import {
+  callText,
+  eventText,
+  rejectionLine,
+  silentMaxLines,
+  truncate,
+  valueLines,
+} from '../../results/rejectionSummary.ts';
 
 /** Returns the lines that show a place in the spec. */
 type Cite = (at: Place) => string[];
 const citeName: Cite = ({ file, line, column }) => [`${file}:${line}:${column}`];
 
-const valueCharsMax = 400;
 const callsMax = 12;
 const guardsMax = 3;
-
-const truncate = (text: string): string => shorten(text, valueCharsMax);
-
-export const silentMaxLines = (silentMax: number | undefined): string[] =>
-  silentMax === undefined
-    ? []
-    : [`silent steps: at most ${silentMax} per event, as stated by silentMax or --max-silent`];
-
-const valueLines = (values: NamedCall['args'] = {}): string[] =>
-  Object.entries(values).map(([name, value]) => `${name} = ${truncate(value)}`);
-
-function callText({ action, args }: NamedCall): string {
-  const argumentList = valueLines(args);
-  return argumentList.length === 0 ? action : `${action}(${argumentList.join(', ')})`;
-}
-
-function eventText({ actions, args }: EventLocation): string {
-  const name = actions.length === 0 ? 'a step without a name' : actions.join(' then ');
-  return callText({ action: name, args });
-}
-
-/** Summarizes a rejection in one line: its location and its cause. */
-export function rejectionLine(rejection: Rejection): string {
-  const { event, falseGuard, differences, tlc: tlcError, property } = rejection;
-  if (property !== undefined) {
-    const { source, name, file, line } = property;
-    const subject =
-      event === undefined ? 'the initial state' : `${citation(event)}: ${eventText(event)}`;
-    return `${subject} violates ${source} ${name} (${file}:${line})`;
-  }
-  const names = differences.map(({ variable }) => variable).join(', ');
-  const differenceText = names === '' ? '' : `: the spec expects a different value of ${names}`;
-  if (event === undefined)
-    return `no initial state of the spec matches the start of this recording${differenceText}`;
-  const subject = `${citation(event)}: ${eventText(event)} is not a step of the spec`;
-  if (falseGuard !== undefined) return `${subject}: ${falseGuard.text} is false`;
-  if (differences.length > 0) return subject + differenceText;
-  return tlcError === undefined
-    ? `${subject} there`
-    : `${subject}: TLC cannot compare the recorded values`;
-}
-
-export const falseGuardLine = ({ text, file, line }: Conjunct): string =>
-  `the guard that is false there: ${text} (${file}, line ${line})`;
 
 function callLines(title: string, calls: readonly NamedCall[]): string[] {
   if (calls.length === 0) return [];

@@ -12,9 +12,10 @@ import type {
 } from '../../results/schemas/verifyReport.ts';
 import { listOf } from '../../base/text/quantities.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
-import { fuzzProblems } from './fuzzText.ts';
 import { proofProblem } from './proofText.ts';
 import { verifyOnlyCommand } from '../../results/verify/labels.ts';
+import { clusterProblems } from '../../checks/fuzz/fuzzProblems.ts';
+import { problemTextWithAdvice } from './problemText.ts';
 
 interface Failure {
   readonly name: string;
@@ -38,7 +39,9 @@ export function checkFailures(checks: Checks): Failure[] {
     ...[...checks.combinations, ...checks.harnesses].map(({ name, problems, tier }) =>
       failure(name, problems, ` --tier ${tier}`),
     ),
-    ...checks.clusters.map((each) => failure(each.name, fuzzProblems(each))),
+    ...checks.clusters.map((each) =>
+      failure(each.name, clusterProblems(each).map(problemTextWithAdvice)),
+    ),
     ...checks.proofs
       .filter(({ verdict }) => verdict !== 'ok')
       .map((each) => ({ ...failure(each.name, []), problems: [proofProblem(each)] })),

@@ -11,11 +11,11 @@ import type {
   VerifyListener,
 } from '../../suites/verify/verifyProgress.ts';
 import { combinationsSummary } from './combinationsText.ts';
-import { fuzzWork } from './fuzzText.ts';
+import { fuzzWork } from '../../checks/fuzz/fuzzProblems.ts';
 import { guidedSummary } from './guidedText.ts';
 import { runsSummary } from './harnessText.ts';
 import { makeProgress, type ProgressOptions, type WeightedTask } from './progress.ts';
-import { proofSummary } from './proofText.ts';
+import { proofSummary } from '../../checks/prove/proofSummary.ts';
 import { matchedText } from '../../results/model/logText.ts';
 import { sampleSummary } from './sampleText.ts';
 

@@ -9,9 +9,9 @@ import {
 } from './combinationsText.ts';
 import { caveatFor } from './conclusionText.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
-import { fuzzWork } from './fuzzText.ts';
 import { countsSummary, runsSummary } from './harnessText.ts';
 import { deviationText, nonZeroCounts } from '../../results/verify/labels.ts';
+import { fuzzWork } from '../../checks/fuzz/fuzzProblems.ts';
 import {
   allChecks,
   cacheNoteOf,

@@ -3,7 +3,7 @@
  * per client, and joins their linearization points with a line.
  */
 import type { VNode } from 'preact';
-import type { Band } from './data.ts';
+import type { Band } from '../../results/history/timeline.ts';
 import { listedOffendersMax, formatClientAndTime, type TimelineAnalysis } from './explanation.tsx';
 import { characterWidth, firstEventFrom, positionOf, type Bar, type Layout } from './layout.ts';
 import { orderOf, outcomeOf } from './selection.ts';

@@ -4,7 +4,7 @@
  */
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { TimelineKey } from './data.ts';
+import type { TimelineKey } from '../../results/history/timeline.ts';
 import { leftRange, pan, scrollTo, zoomBy } from './viewport.ts';
 import type { UpdateViewport, Viewport } from './viewport.ts';
 

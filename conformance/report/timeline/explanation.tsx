@@ -5,7 +5,7 @@
  * with the reason for each.
  */
 import type { VNode } from 'preact';
-import type { KeyOrder, OperationOutcome, TimelineData } from './data.ts';
+import type { KeyOrder, OperationOutcome, TimelineData } from '../../results/history/timeline.ts';
 import { orderOf, outcomeOf, type Offenders, type LinearizationPoints } from './selection.ts';
 
 /** Timeline data, with the linearization points and offending operations derived from it. */

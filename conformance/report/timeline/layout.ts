@@ -4,7 +4,7 @@
  * then still overlap only if their operations were concurrent.
  */
 import { partitionPoint } from '../../base/collections/partitionPoint.ts';
-import type { TimelineData } from './data.ts';
+import type { TimelineData } from '../../results/history/timeline.ts';
 import type { Offenders, LinearizationPoints } from './selection.ts';
 
 export interface Bar {

@@ -3,7 +3,12 @@
  * and the offenders. An offender is an operation that is involved in the violation, or that cannot
  * extend the longest legal order.
  */
-import { outcomes, type KeyOrder, type OperationOutcome, type TimelineData } from './data.ts';
+import {
+  outcomes,
+  type KeyOrder,
+  type OperationOutcome,
+  type TimelineData,
+} from '../../results/history/timeline.ts';
 import type { Bar, Layout } from './layout.ts';
 
 export interface LinearizationPoints {

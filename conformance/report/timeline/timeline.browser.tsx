@@ -1,6 +1,6 @@
 /** Replaces each prerendered timeline that is followed by its data with an interactive one. */
 import { render } from 'preact';
-import type { TimelineData } from './data.ts';
+import type { TimelineData } from '../../results/history/timeline.ts';
 import { Timeline } from './timeline.tsx';
 
 document.querySelectorAll('.tl + script[type="application/json"]').forEach((script) => {

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { Chart } from './chart.tsx';
 import { SearchBox, KeySelector, ChartSurface, ZoomControls } from './controls.tsx';
-import { outcomes, type TimelineData } from './data.ts';
+import { outcomes, type TimelineData } from '../../results/history/timeline.ts';
 import { Legend, OffenderList, OperationDetails } from './explanation.tsx';
 import { stepAlongOrder, barAfterKeyPress, nextMatch, orderOf } from './selection.ts';
 import { useTimeline, type TimelineState } from './useTimeline.ts';

@@ -1,6 +1,6 @@
 /** The state of a timeline: what is shown, which operation is selected, and the viewport. */
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import type { TimelineData } from './data.ts';
+import type { TimelineData } from '../../results/history/timeline.ts';
 import type { TimelineAnalysis } from './explanation.tsx';
 import { characterWidth, layOut, type Bar, type Layout } from './layout.ts';
 import { filterOperations, offendersOf, pointsOf, type Filter } from './selection.ts';

@@ -2,6 +2,8 @@
 import type { Problem } from '../../results/problem.ts';
 import { toBehaviourView } from './behaviourView.ts';
 import type { BehaviourView } from './reportPage.ts';
+import { clusterView } from './clusterView.ts';
+import { toCounterexampleView } from '../text/proofText.ts';
 
 /** Undefined if the problem has no steps to show. */
 export function counterexampleOf(problem: Problem): BehaviourView | undefined {
@@ -14,6 +16,12 @@ function viewOf({ detail }: Problem): BehaviourView | undefined {
   switch (detail?.type) {
     case 'search':
       return detail.failure.trace?.length ? toBehaviourView(detail.failure, detail) : undefined;
+    case 'cluster':
+      return clusterView(detail.report, detail.failure);
+    case 'obligation': {
+      const { counterexample } = detail.obligation;
+      return counterexample?.confirmed ? toCounterexampleView(counterexample) : undefined;
+    }
     default:
       return undefined;
   }

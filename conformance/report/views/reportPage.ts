@@ -4,7 +4,6 @@
  */
 import type { Place } from '../../base/errors/diagnostic.ts';
 import type { EntryTable } from './entryTables.ts';
-import type { Operation } from '../../project/binding/operation.ts';
 import type { LogRejection, QuotedConjunct } from '../../tla/value/conjunct.ts';
 import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import type { GivenStep, StepText } from '../../tla/value/stepText.ts';
@@ -17,6 +16,7 @@ import type { ScheduleReport } from '../../results/schemas/schedule.ts';
 import type { FalseGuard } from '../../results/schemas/validateReport.ts';
 import type { FailureOrigin } from '../../results/failureOrigin.ts';
 import type { GraphView } from '../../results/graphView.ts';
+import type { HistorySample, HistoryView } from '../../results/history/evidence.ts';
 
 export type Fact = readonly [label: string, value: string];
 
@@ -198,28 +198,6 @@ export interface BehaviourView {
   readonly fuzzReport?: FuzzReport;
   /** The path for the explorer, if it differs from `steps`. */
   readonly modelSteps?: readonly GivenStep[];
-}
-
-export interface HistoryView {
-  readonly title: string;
-  readonly verdict: string;
-  readonly reason?: string;
-  /** A page from `timelineHtml`, whose content the report embeds; empty if there is none. */
-  readonly timeline: string;
-}
-
-/** An excerpt of a history that the linearizability checker accepted. */
-export interface HistorySample {
-  /** Names the run that produced the history. */
-  readonly source: string;
-  /** Consecutive operations on one key, without those that failed. */
-  readonly operations: readonly Operation[];
-  /** The number of operations in the whole history. */
-  readonly historyLength: number;
-  /** The unit of the operations' times, if it is known. */
-  readonly timeUnit?: string | undefined;
-  /** The report shows the sample with the highest value. */
-  readonly interest: number;
 }
 
 export interface MutantView {

@@ -7,11 +7,13 @@
  * - A protocol is "ok" only if none of the run's problems can concern it.
  */
 import { counted, formatInteger, formatSeconds } from '../../base/text/quantities.ts';
-import { eventsText, fuzzWork } from '../text/fuzzText.ts';
+import { eventsText } from '../text/fuzzText.ts';
+import { fuzzWork } from '../../checks/fuzz/fuzzProblems.ts';
 import { reachedGoalsText } from '../../results/model/goalText.ts';
 import { guidedSummary } from '../text/guidedText.ts';
 import { sampleSummary } from '../text/sampleText.ts';
-import { proofSummary, solverText } from '../text/proofText.ts';
+import { solverText } from '../text/proofText.ts';
+import { proofSummary } from '../../checks/prove/proofSummary.ts';
 import {
   cacheNoteOf,
   checksByName,

@@ -7,7 +7,7 @@ import type { DeclaredHarness } from '../../project/config/project.ts';
 import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
 import { deviationText } from '../../results/verify/labels.ts';
 import { sampleHistory, violationView } from '../../checks/linearize/historyView.ts';
-import type { HistorySample, HistoryView } from '../../report/views/reportPage.ts';
+import type { HistorySample, HistoryView } from '../../results/history/evidence.ts';
 import type { HarnessReport, HarnessShare } from '../../results/schemas/harnessReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude } from '../../base/verdict/conclude.ts';

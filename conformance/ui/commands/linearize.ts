@@ -120,7 +120,7 @@ export const linearizeCommand = defineCommand({
   positional: argumentList('FILE', 'History files, or - for standard input', 1),
   flags,
   load: async () => {
-    const { linearize } = await import('../../checks/linearize/linearize.ts');
+    const { linearize } = await import('./runLinearize.ts');
     return (flagValues, { signal, cwd }, ...files) => {
       const hasHtmlReporter = flagValues.reporter?.some(({ kind }) => kind === 'html') ?? false;
       return linearize({ ...flagValues, files, cwd, signal, rendersTimelines: hasHtmlReporter });

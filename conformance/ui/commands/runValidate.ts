@@ -22,7 +22,8 @@ import type { ProgressSink } from '../../report/text/progress.ts';
 import type { ReportPage, BehaviourView, StepView } from '../../report/views/reportPage.ts';
 import type { Rejection, ValidateReport } from '../../results/schemas/validateReport.ts';
 import { createFollowProgress, followTrace } from '../../checks/validate/followTrace.ts';
-import { rejectionAdvice, rejectionLine, rejectionLines } from '../../report/text/rejectionText.ts';
+import { rejectionAdvice, rejectionLines } from '../../report/text/rejectionText.ts';
+import { rejectionLine } from '../../results/rejectionSummary.ts';
 import { coverageLines } from '../../report/text/rejectionText.ts';
 import {
   validateTraces,

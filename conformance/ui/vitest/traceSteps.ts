@@ -17,7 +17,7 @@ import {
   type ObservedStep,
 } from '../../checks/validate/graphTrace.ts';
 import { stepsMaxDefault } from '../../checks/validate/matchTrace.ts';
-import { falseGuardLine } from '../../report/text/rejectionText.ts';
+import { falseGuardLine } from '../../results/rejectionSummary.ts';
 import type { TraceRules } from '../../checks/validate/tracePlan.ts';
 import { diagnoseRuns, bindingRules } from '../../checks/validate/validateTraces.ts';
 import { sameValue } from '../../checks/linearize/interner.ts';

@@ -9,7 +9,7 @@ import { toGraphView } from '../../../conformance/results/graphView.ts';
 import { graphDrawing } from '../../../conformance/ui/reporters/html/graphSection.ts';
 import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts';
 import { markup } from '../../../conformance/report/viewer/markup.ts';
-import { linearize } from '../../../conformance/checks/linearize/linearize.ts';
+import { linearize } from '../../../conformance/ui/commands/runLinearize.ts';
 import { anyGraph } from '../tla/graph/graphs.ts';
 import { fullOutcome } from './pages.ts';
 import { largeOutcome } from './verifyReports.ts';

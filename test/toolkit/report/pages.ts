@@ -2,11 +2,12 @@
  * Sample pages for the report tests. They fill every section, and can embed an arbitrary string in
  * all user-supplied text.
  */
-import { timelineHtml } from '../../../conformance/checks/linearize/timeline/timelineHtml.tsx';
 import type { HistoryResult } from '../../../conformance/checks/linearize/linearizability.ts';
 import type { Operation } from '../../../conformance/project/binding/operation.ts';
 import type { Outcome, ReportCase } from '../../../conformance/report/outcomes/outcome.ts';
 import type { ReportPage, BehaviourView } from '../../../conformance/report/views/reportPage.ts';
+import { timelineView } from '../../../conformance/checks/linearize/timelineData.ts';
+import type { HistoryView } from '../../../conformance/results/history/evidence.ts';
 
 const preparedMessage = (rm: string): string => `[type |-> "Prepared", rm |-> ${rm}]`;
 const commitMessage = '[type |-> "Commit"]';
@@ -73,7 +74,7 @@ export function inconsistentCommit(suffix = ''): BehaviourView {
 }
 
 /** A history in which a read does not see the preceding write. */
-function staleRead(suffix: string): { timeline: string; reason: string; verdict: 'violation' } {
+function staleRead(suffix: string): Omit<HistoryView, 'title'> {
   const key = `k${suffix}`;
   const common = { key, status: 'ok' } as const;
   const history: Operation[] = [
@@ -90,7 +91,7 @@ function staleRead(suffix: string): { timeline: string; reason: string; verdict:
   ];
   const reason = `c2 misses a write${suffix}`;
   const result = { verdict: 'violation', key, operationsInvolved: history, reason } as const;
-  const timeline = timelineHtml(history, result as unknown as HistoryResult, {
+  const { timeline } = timelineView(history, result as unknown as HistoryResult, {
     title: `A stale read${suffix}`,
   });
   return { timeline, reason, verdict: result.verdict };

@@ -20,8 +20,8 @@ import { partitionIds } from '../search/partitionIds.ts';
 import { runUntil, yieldMask, type Coroutine } from '../coroutine.ts';
 import { CoreFinder, tailMax, checkRows, type ViolationCore } from './violationCore.ts';
 import { nextCandidates, findFrontier, frontierOf, type Frontier } from './frontier.ts';
-import { operationText } from '../../../report/text/operationText.ts';
-import type { LongestPrefix, Refused } from '../../../report/text/historyText.ts';
+import { operationText } from '../../../results/history/operationText.ts';
+import type { LongestPrefix, Refused } from '../../../results/history/evidence.ts';
 import { describeShortcutViolation, type Describe } from './shortcutViolation.ts';
 import { initialValue } from '../models/initByKey.ts';
 

@@ -5,7 +5,7 @@
  * nondeterministic, the check stops with an error that names the model and the operation. It gives
  * no verdict.
  */
-import { operationText } from '../../../report/text/operationText.ts';
+import { operationText } from '../../../results/history/operationText.ts';
 import { Interner } from '../interner.ts';
 import type { Model } from '../model.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';

@@ -19,7 +19,7 @@ import { toModelOperation } from '../models/bigInts.ts';
 import { compared, write } from '../models/resultUse.ts';
 import { HistoryError, ModelLimit } from '../../../base/errors/historyError.ts';
 import { OperationError, type Operation } from '../../../project/binding/operation.ts';
-import { operationText } from '../../../report/text/operationText.ts';
+import { operationText } from '../../../results/history/operationText.ts';
 import { specFiles } from '../../../project/config/specFiles.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';

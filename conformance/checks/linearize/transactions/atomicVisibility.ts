@@ -22,7 +22,7 @@ import { partitionPoint } from '../../../base/collections/partitionPoint.ts';
 import type { IsolationLevel } from '../consistency.ts';
 import { showValue } from '../../../base/text/showValue.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
-import { operationText } from '../../../report/text/operationText.ts';
+import { operationText } from '../../../results/history/operationText.ts';
 import type { OrderSearchInput } from './transactionOrder.ts';
 import { sessionsOf } from './realTime.ts';
 import { pathBetween, shortestCycle } from './transactionCycles.ts';

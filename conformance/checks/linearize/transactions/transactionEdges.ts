@@ -23,7 +23,7 @@ import {
   type Write,
 } from './keyWriters.ts';
 import { InitByKey, initialValue } from '../models/initByKey.ts';
-import { timesOf, unknownTime } from '../../../report/text/operationText.ts';
+import { timesOf, unknownTime } from '../../../results/history/operationText.ts';
 
 /**
  * Why one transaction precedes another. The second overwrote the first's write (`ww`), read the

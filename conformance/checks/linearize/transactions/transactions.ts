@@ -22,7 +22,7 @@ import { withFindings, type GapOptions, type HistoryFindings } from '../evidence
 import { showValue } from '../../../base/text/showValue.ts';
 import { transactionUse } from '../models/transactionModel.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
-import { operationText } from '../../../report/text/operationText.ts';
+import { operationText } from '../../../results/history/operationText.ts';
 import { AtomicVisibility, isAtomicVisibility } from './atomicVisibility.ts';
 import { findAnyOrder, findOrderNearRealTime, type OrderSearchInput } from './transactionOrder.ts';
 import { findForbiddenCycle, isSnapshot } from './isolation.ts';

@@ -22,7 +22,7 @@ import type { CheckedHistory, HistoryResult } from '../linearizability.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
 import { shortestCycle } from '../transactions/transactionCycles.ts';
 import { runSync, type Coroutine } from '../coroutine.ts';
-import { operationText } from '../../../report/text/operationText.ts';
+import { operationText } from '../../../results/history/operationText.ts';
 import { sessionAccounting, versionsOf, type Versions } from './versions.ts';
 
 /** The memory limit for the vector clocks, in entries: operations times sessions. */

@@ -4,7 +4,7 @@
  * by the time the read ended.
  */
 import { FAIL, OK, locatedAt, type Columns } from '../columns.ts';
-import { operationText } from '../../../report/text/operationText.ts';
+import { operationText } from '../../../results/history/operationText.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import { commonInitialValue, initialValue } from '../models/initByKey.ts';
 

@@ -25,8 +25,8 @@ import { splitPartitions } from '../search/partition.ts';
 import { partitionIds } from '../search/partitionIds.ts';
 import { runSync, runYielding, type Coroutine } from '../coroutine.ts';
 import { explanationFailureNote } from '../explain/explainViolation.ts';
-import type { LongestPrefix } from '../../../report/text/historyText.ts';
-import { operationText } from '../../../report/text/operationText.ts';
+import type { LongestPrefix } from '../../../results/history/evidence.ts';
+import { operationText } from '../../../results/history/operationText.ts';
 import { findInvalidEventualRead } from './eventualReads.ts';
 import {
   searchOperationsOf,

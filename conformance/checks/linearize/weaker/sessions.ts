@@ -23,7 +23,7 @@ import { showValue } from '../../../base/text/showValue.ts';
 import type { CheckedHistory, HistoryResult } from '../linearizability.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
 import { pathBetween } from '../transactions/transactionCycles.ts';
-import { operationText } from '../../../report/text/operationText.ts';
+import { operationText } from '../../../results/history/operationText.ts';
 import { findViolatingPairs } from './violatingPairs.ts';
 import { SessionSearch, type KeyConstraints } from './sessionSearch.ts';
 import {

@@ -21,7 +21,7 @@ import {
 import type { ResultUse } from '../model.ts';
 import { ignoredRead, write } from '../models/resultUse.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
-import { operationText } from '../../../report/text/operationText.ts';
+import { operationText } from '../../../results/history/operationText.ts';
 import { findViolatingPairs, type ViolatingPair } from './violatingPairs.ts';
 import { findOrderViolation, searchAmbiguousKeys } from './sessions.ts';
 import {

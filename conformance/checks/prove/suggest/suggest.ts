@@ -10,7 +10,7 @@ import {
   failedObligations,
   obligationTitle,
   proofSummary,
-} from '../../../report/text/proofText.ts';
+} from '../proofSummary.ts';
 import type { ProofReport } from '../../../results/schemas/proveReport.ts';
 import type { Suggestion } from '../../../results/schemas/suggestion.ts';
 import { formatCfg } from '../../../tla/spec/cfg.ts';

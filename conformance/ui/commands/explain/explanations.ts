@@ -6,12 +6,9 @@
 import { behaviourText } from '../../../report/text/behaviourText.ts';
 import { counted } from '../../../base/text/quantities.ts';
 import { guidedSummary } from '../../../report/text/guidedText.ts';
-import {
-  failureParagraphs,
-  nextSteps,
-  proofSummary,
-  proofWarnings,
-} from '../../../report/text/proofText.ts';
+import { failureParagraphs, proofWarnings } from '../../../report/text/proofText.ts';
+import { nextSteps } from '../../../checks/prove/proofProblems.ts';
+import { proofSummary } from '../../../checks/prove/proofSummary.ts';
 import type { ReportingCommand } from '../../../results/reportSchemas.ts';
 import type { CheckReport, CheckRun } from '../../../results/schemas/checkReport.ts';
 import type { DoctorReport } from '../../../results/schemas/doctorReport.ts';
@@ -29,6 +26,7 @@ import { shellWord } from '../../../base/text/shellWord.ts';
 import type { Rejection } from '../../../checks/validate/rejection.ts';
 import { rejectionLines } from '../../../report/text/rejectionText.ts';
 import type { TlcKind, TlcTraceStep, TlcVerdict } from '../../../tla/tlc/result.ts';
+import { proofProblems } from '../../../checks/prove/proofProblems.ts';
 
 type Explanation = Pick<ExplainReport, 'summary' | 'findings' | 'next'>;
 
@@ -118,7 +116,7 @@ function explainCheck(report: CheckReport): Explanation {
 }
 
 function explainProof(report: ProveReport): Explanation {
-  const findings = failureParagraphs(report).map((paragraph) => {
+  const findings = failureParagraphs(proofProblems(report)).map((paragraph) => {
     const [title = '', ...lines] = paragraph.split('\n');
     return { title, text: lines.join('\n'), repeat: null };
   });

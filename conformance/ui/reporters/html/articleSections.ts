@@ -2,7 +2,7 @@
  * The sections of the HTML report that have one article per item: proofs, `combinations` entries,
  * harnesses and histories.
  */
-import { embeddedTimeline } from '../../../checks/linearize/timeline/timelineHtml.tsx';
+import { embeddedTimeline } from '../../../report/timeline/timelineHtml.tsx';
 import { formatInteger } from '../../../base/text/quantities.ts';
 import {
   combinationsSummary,
@@ -10,13 +10,10 @@ import {
   tupleSummary,
 } from '../../../report/text/combinationsText.ts';
 import { countsSummary, runsSummary } from '../../../report/text/harnessText.ts';
-import {
-  constantText,
-  obligationCounts,
-  obligationTitle,
-  suggestionText,
-} from '../../../report/text/proofText.ts';
-import type { HistoryView, ProofView } from '../../../report/views/reportPage.ts';
+import { constantText, obligationCounts, suggestionText } from '../../../report/text/proofText.ts';
+import { obligationTitle } from '../../../checks/prove/proofSummary.ts';
+import type { ProofView } from '../../../report/views/reportPage.ts';
+import type { HistoryView } from '../../../results/history/evidence.ts';
 import type {
   CombinationsReport,
   GeneratedModel,
@@ -166,8 +163,8 @@ const staticNote = markup`<p class="cut">This timeline is static because the rep
 
 export function historySection(histories: readonly HistoryView[]): Section {
   let bytesLeft = dataBytesMax;
-  const embed = (page: string): Markup => {
-    const { picture, data } = embeddedTimeline(page);
+  const embed = (view: HistoryView): Markup => {
+    const { picture, data } = embeddedTimeline(view);
     const bytes = Buffer.byteLength(data);
     if (bytes > bytesLeft) return markup`${Markup.trusted(picture)}${staticNote}`;
     bytesLeft -= bytes;
@@ -176,10 +173,11 @@ export function historySection(histories: readonly HistoryView[]): Section {
   const failuresFirst = [...histories].sort(
     (a, b) => Number(a.verdict === 'ok') - Number(b.verdict === 'ok'),
   );
-  const pieces = failuresFirst.map(({ title, verdict, reason, timeline }) => {
+  const pieces = failuresFirst.map((view) => {
+    const { title, verdict, reason, timeline } = view;
     const reasonMarkup = reason && markup`<p class="reason">${truncateText(reason, 4_000)}</p>`;
     return markup`<article class="history"><h3>${title} ${badge(verdict === 'ok' || verdict === 'violation' ? verdict : 'unknown', verdict)}</h3>${reasonMarkup}
-${timeline === '' ? noMarkup : embed(timeline)}</article>
+${timeline === undefined ? noMarkup : embed(view)}</article>
 `;
   });
   const [id, title] = ['histories', 'Histories'];

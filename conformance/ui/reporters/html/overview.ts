@@ -4,16 +4,16 @@
  */
 import { showValue } from '../../../base/text/showValue.ts';
 import { kv } from '../../../checks/linearize/models/kv.ts';
-import { compactTimeline } from '../../../checks/linearize/timeline/timelineHtml.tsx';
+import { compactTimeline } from '../../../report/timeline/timelineHtml.tsx';
 import { formatInteger } from '../../../base/text/quantities.ts';
 import { checkRunHistory, sampleLabel } from '../../../checks/linearize/historyView.ts';
 import {
   figureTitles,
   type Figure,
-  type HistorySample,
   type Omission,
   type ProtocolView,
 } from '../../../report/views/reportPage.ts';
+import { type HistorySample } from '../../../results/history/evidence.ts';
 import { Markup, markup, noMarkup, truncateText } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
 import { badge } from './tables.ts';

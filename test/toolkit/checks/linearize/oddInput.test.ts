@@ -9,8 +9,8 @@ import { afterAll, expect, it } from 'vitest';
 import {
   linearizeFile,
   type LinearizeOptions,
-  linearizeText,
 } from '../../../../conformance/checks/linearize/linearizeFiles.ts';
+import { linearizeText } from '../../../../conformance/report/text/historyText.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-odd-'));
 afterAll(() => rmSync(folder, { recursive: true }));

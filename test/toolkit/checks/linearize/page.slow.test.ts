@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { linearize } from '../../../../conformance/checks/linearize/linearize.ts';
+import { linearize } from '../../../../conformance/ui/commands/runLinearize.ts';
 import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 
 const pages = ['history.md', 'reference/histories.md']

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { linearize } from '../../../../conformance/checks/linearize/linearize.ts';
+import { linearize } from '../../../../conformance/ui/commands/runLinearize.ts';
 import {
   linearizeFiles,
   type LinearizeOptions,

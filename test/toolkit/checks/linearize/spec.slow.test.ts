@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { checkJob } from '../../../../conformance/checks/linearize/checkFiles.ts';
-import { linearize } from '../../../../conformance/checks/linearize/linearize.ts';
+import { linearize } from '../../../../conformance/ui/commands/runLinearize.ts';
 import { parseRule, ruleText } from '../../../../conformance/checks/linearize/spec/rules.ts';
 import { specModel } from '../../../../conformance/checks/linearize/spec/specModel.ts';
 import type { SpecFlags } from '../../../../conformance/checks/linearize/specFlags.ts';
@@ -23,7 +23,7 @@ import {
 } from '../../../../conformance/history.ts';
 import { toColumnsYielding } from '../../../../conformance/checks/linearize/columns.ts';
 import { runSync } from '../../../../conformance/checks/linearize/coroutine.ts';
-import { linearizeText } from '../../../../conformance/checks/linearize/linearizeFiles.ts';
+import { linearizeText } from '../../../../conformance/report/text/historyText.ts';
 import { corrupt, generate, randomFrom } from './generator.ts';
 import { isLong } from '../../../tier.ts';
 

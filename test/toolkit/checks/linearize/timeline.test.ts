@@ -6,15 +6,22 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { checkLinearizable, kv, timelineHtml } from '../../../../conformance/history.ts';
+import {
+  checkLinearizable,
+  kv,
+  linearizeFiles,
+  timelineHtml,
+} from '../../../../conformance/history.ts';
 import type { Model, Operation } from '../../../../conformance/history.ts';
 import { toColumns } from '../../../../conformance/checks/linearize/columns.ts';
 import { showValue } from '../../../../conformance/base/text/showValue.ts';
-import { linearizeFile } from '../../../../conformance/checks/linearize/linearizeFiles.ts';
-import type { TimelineData } from '../../../../conformance/report/timeline/data.ts';
+import type { TimelineData } from '../../../../conformance/results/history/timeline.ts';
 import { layOut } from '../../../../conformance/report/timeline/layout.ts';
 import { offendersOf, pointsOf } from '../../../../conformance/report/timeline/selection.ts';
-import { timelineData } from '../../../../conformance/checks/linearize/timeline/timelineData.ts';
+import {
+  timelineData,
+  timelineView,
+} from '../../../../conformance/checks/linearize/timelineData.ts';
 import { runSync } from '../../../../conformance/checks/linearize/coroutine.ts';
 import { historySection } from '../../../../conformance/ui/reporters/html/articleSections.ts';
 import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
@@ -182,9 +189,10 @@ describe('timeline page', () => {
         .map((each) => `${JSON.stringify(each)}\n`)
         .join(''),
     );
-    const linearizable = await linearizeFile(file, { timeline: {} });
+    const linearizable = (await linearizeFiles([file], { timeline: {} })).files[0]!;
     expect(linearizable.timeline?.match(/class="tl-dot" style/g)).toHaveLength(2);
-    const sequential = await linearizeFile(file, { timeline: {}, consistency: 'sequential' });
+    const sequential = (await linearizeFiles([file], { timeline: {}, consistency: 'sequential' }))
+      .files[0]!;
     expect(sequential.timeline).not.toContain('class="tl-dot"');
   });
 
@@ -204,7 +212,7 @@ describe('timeline page', () => {
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const file = join(folder, 'history.jsonl');
     writeFileSync(file, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
-    const { timeline } = await linearizeFile(file, { timeline: {} });
+    const { timeline } = (await linearizeFiles([file], { timeline: {} })).files[0]!;
     expect(timeline).toContain(`<small>${label} →</small>`);
   });
 
@@ -223,11 +231,7 @@ describe('timeline page', () => {
     const bands = [{ from: 90, to: 99, label: 'x'.repeat(4_000_000) }];
     const results = [[put], staleReadHistory].map((history) => {
       const result = checkLinearizable(history, kv);
-      return {
-        ...result,
-        title: 't',
-        timeline: timelineHtml(history, result, { title: 't', bands }),
-      };
+      return timelineView(history, result, { title: 't', bands });
     });
     const [failed, passed] = historySection(results).pieces;
     expect(failed?.text).toMatch(/failed[^]*application\/json/);

@@ -3,7 +3,7 @@
 
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { checkLinearizable, kv, timelineHtml } from '../../../../conformance/history.ts';
+import { checkLinearizable, kv } from '../../../../conformance/history.ts';
 import type { Operation } from '../../../../conformance/history.ts';
 import { htmlReport } from '../../../../conformance/ui/reporters/html/htmlReport.ts';
 import {
@@ -15,6 +15,9 @@ import {
 } from '../../report/chromium.ts';
 import { fullOutcome } from '../../report/pages.ts';
 import { generate, randomFrom } from './generator.ts';
+import { timelineView } from '../../../../conformance/checks/linearize/timelineData.ts';
+import { timelinePage } from '../../../../conformance/report/timeline/timelineHtml.tsx';
+import type { HistoryView } from '../../../../conformance/results/history/evidence.ts';
 
 const common = { key: 'k', status: 'ok' } as const;
 const staleReadHistory: Operation[] = [
@@ -26,10 +29,12 @@ const staleReadHistory: Operation[] = [
   { ...common, process: 5, op: 'put', key: 'other', value: 1, invoke: 2, return: 3 },
 ];
 
-function pageOf(history: Operation[], text = 'run'): string {
+function viewOf(history: Operation[], text = 'run'): HistoryView {
   const options = { title: text, command: text, bands: [{ from: 0, to: 7, label: text }] };
-  return timelineHtml(history, checkLinearizable(history, kv), { ...options, model: kv });
+  return timelineView(history, checkLinearizable(history, kv), { ...options, model: kv });
 }
+
+const pageOf = (history: Operation[]): string => timelinePage(viewOf(history));
 
 describe.skipIf(executablePath === undefined)(
   `a timeline in a browser (if skipped: ${noBrowserMessage})`,
@@ -137,9 +142,7 @@ describe.skipIf(executablePath === undefined)(
     it('escapes untrusted text, and keeps the timelines of a report independent', async () => {
       const text = '</script></main><img src=x><!--"&lt;';
       const hostile = [{ ...staleReadHistory[4]!, process: text, key: text, result: text }];
-      const histories = [pageOf(hostile, text), pageOf(staleReadHistory)].map((timeline) => {
-        return { title: 'run', verdict: 'violation' as const, timeline };
-      });
+      const histories = [viewOf(hostile, text), viewOf(staleReadHistory)];
       const report = { title: 'report', facts: [], histories } as const;
       await open(await htmlReport({ ...fullOutcome(), page: report }));
       await page.getByText('Offending only').last().click();

@@ -12,7 +12,8 @@ import { openSolver } from '../../../../conformance/checks/prove/solver/solver.t
 import { suggest } from '../../../../conformance/checks/prove/suggest/suggest.ts';
 import { githubSummary } from '../../../../conformance/ui/reporters/github.ts';
 import { formatJunit } from '../../../../conformance/ui/reporters/junit.ts';
-import { proofSummary, suggestionText } from '../../../../conformance/report/text/proofText.ts';
+import { suggestionText } from '../../../../conformance/report/text/proofText.ts';
+import { proofSummary } from '../../../../conformance/checks/prove/proofSummary.ts';
 import { proveOutcome } from '../../../../conformance/report/outcomes/proveOutcome.ts';
 import { proveReportSchema } from '../../../../conformance/results/schemas/proveReport.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';

@@ -17,6 +17,7 @@ import { failureParagraphs } from '../../../../conformance/report/text/proofText
 import { proofSchema } from '../../../../conformance/results/schemas/proveReport.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
+import { proofProblems } from '../../../../conformance/checks/prove/proofProblems.ts';
 
 const project = new ToyProject({
   'Jobs.tla': String.raw`---- MODULE Jobs ----
@@ -178,7 +179,7 @@ describe.skipIf(!hasJava)('a proof', () => {
     const invariants = ['TypeOK', 'Busy'];
     const report = await reportOf({ invariants, properties: ['Zero'], focus: 'Zero', rlimit: 1 });
     expect(proofSchema.parse(report)).toEqual(report);
-    const text = failureParagraphs(report).join('\n');
+    const text = failureParagraphs(proofProblems(report)).join('\n');
     expect(text).toContain(
       String.raw`Jobs.tla:17:27: \E j in Busy needs a new value for each instance of \A w`,
     );

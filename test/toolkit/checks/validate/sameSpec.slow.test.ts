@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
 import { createOracle } from '../../../../conformance/checks/validate/createOracle.ts';
-import { rejectionLine } from '../../../../conformance/report/text/rejectionText.ts';
+import { rejectionLine } from '../../../../conformance/results/rejectionSummary.ts';
 import {
   validateTraces,
   type ValidateOptions,

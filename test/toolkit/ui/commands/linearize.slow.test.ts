@@ -6,15 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { linearize } from '../../../../conformance/checks/linearize/linearize.ts';
-import type { LinearizeRequest } from '../../../../conformance/checks/linearize/linearize.ts';
+import { linearize } from '../../../../conformance/ui/commands/runLinearize.ts';
+import type { LinearizeRequest } from '../../../../conformance/ui/commands/runLinearize.ts';
 import { checkLinearizable, checkLinearizableAsync, kv } from '../../../../conformance/history.ts';
 import type { Model, Operation, Switches } from '../../../../conformance/history.ts';
 import { readHistoryFile } from '../../../../conformance/checks/linearize/file/historyFile.ts';
-import {
-  linearizeFile,
-  linearizeFiles,
-} from '../../../../conformance/checks/linearize/linearizeFiles.ts';
+import { linearizeFiles } from '../../../../conformance/ui/library/linearizeFiles.ts';
 import { checkLinearizableYielding } from '../../../../conformance/checks/linearize/linearizability.ts';
 import { allOn } from '../../../../conformance/checks/linearize/search/switches.ts';
 import { linearizeReportSchema } from '../../../../conformance/results/schemas/linearizeReport.ts';
@@ -78,7 +75,8 @@ describe('bisim linearize', () => {
       describe: ({ op }: Operation) => `${op}, said the model`,
     } as Model;
 
-    const { timeline } = await linearizeFile(path, { model: customModel, timeline: {} });
+    const { timeline } = (await linearizeFiles([path], { model: customModel, timeline: {} }))
+      .files[0]!;
 
     expect(timeline).toContain('<code>get, said the model</code>');
     expect(timeline).toContain('<code>put, said the model</code>');

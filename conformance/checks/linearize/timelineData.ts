@@ -1,38 +1,54 @@
 /** Converts a history and the result of its check into the data of a timeline. */
-import { operationAt, operationsOf, type Columns } from '../columns.ts';
-import { Interner } from '../interner.ts';
-import { showValue } from '../../../base/text/showValue.ts';
-import type { HistoryResult } from '../linearizability.ts';
-import type { CompiledModel, Model, Partition } from '../model.ts';
-import { restartIfStale } from '../models/fieldTracking.ts';
-import { toModelOperation } from '../models/bigInts.ts';
-import { compileMachine } from '../models/stepMachine.ts';
-import { HistoryError } from '../../../base/errors/historyError.ts';
-import { type Operation } from '../../../project/binding/operation.ts';
-import { printable } from '../../../base/text/printable.ts';
-import { monitorOf, type Monitor } from '../monitors/monitor.ts';
-import { prefixSearchRowsMax } from '../explain/elementViolation.ts';
-import { PartitionDecision } from '../search/decidePartition.ts';
-import { splitPartitions } from '../search/partition.ts';
-import { partitionIds } from '../search/partitionIds.ts';
-import { allOn } from '../search/switches.ts';
-import { nowMs, type Coroutine } from '../coroutine.ts';
-import { nextCandidates, findFrontier } from '../explain/frontier.ts';
+import { operationAt, operationsOf, toColumns, type Columns } from './columns.ts';
+import { Interner } from './interner.ts';
+import { showValue } from '../../base/text/showValue.ts';
+import type { HistoryResult } from './linearizability.ts';
+import type { CompiledModel, Model, Partition } from './model.ts';
+import { restartIfStale } from './models/fieldTracking.ts';
+import { toModelOperation } from './models/bigInts.ts';
+import { compileMachine } from './models/stepMachine.ts';
+import { HistoryError } from '../../base/errors/historyError.ts';
+import { type Operation } from '../../project/binding/operation.ts';
+import { printable } from '../../base/text/printable.ts';
+import { monitorOf, type Monitor } from './monitors/monitor.ts';
+import { prefixSearchRowsMax } from './explain/elementViolation.ts';
+import { PartitionDecision } from './search/decidePartition.ts';
+import { splitPartitions } from './search/partition.ts';
+import { partitionIds } from './search/partitionIds.ts';
+import { allOn } from './search/switches.ts';
+import { nowMs, runSync, type Coroutine } from './coroutine.ts';
+import { nextCandidates, findFrontier } from './explain/frontier.ts';
 import {
   callText,
   operationText,
   timesOf,
   withLocation,
-} from '../../../report/text/operationText.ts';
-import type { Describe } from '../explain/shortcutViolation.ts';
+} from '../../results/history/operationText.ts';
+import type { Describe } from './explain/shortcutViolation.ts';
 import {
   outcomes,
   type Band,
   type KeyOrder,
   type TimelineData,
-} from '../../../report/timeline/data.ts';
-import { compileModel } from '../models/compileModel.ts';
-import { initialValue } from '../models/initByKey.ts';
+} from '../../results/history/timeline.ts';
+import { compileModel } from './models/compileModel.ts';
+import { initialValue } from './models/initByKey.ts';
+import { describerFor } from './explain/explainViolation.ts';
+import type { HistoryView } from '../../results/history/evidence.ts';
+
+/** Options for {@link timelineHtml}. */
+export interface TimelineOptions {
+  readonly title: string;
+  readonly bands?: readonly Band[];
+  /** The unit of the history's times, such as `ms`, for the label of the axis. */
+  readonly timeUnit?: string | undefined;
+  /** Formats an operation. */
+  readonly describe?: Describe;
+  /** The command that repeats the check. */
+  readonly command?: string;
+  /** The model of a linearizability check. Adds linearization points and states. */
+  readonly model?: Model;
+}
 
 interface TimelineDataOptions {
   readonly bands?: readonly Band[];
@@ -50,6 +66,18 @@ interface TimelineDataOptions {
 export const orderLimitMs = 10_000;
 /** This many operations produce about 30 MB of HTML. */
 const defaultOperationsMax = 500_000;
+
+export function timelineView(
+  history: readonly Operation[],
+  result: HistoryResult,
+  options: TimelineOptions,
+): HistoryView {
+  const { title, command, model, describe = model?.describe && describerFor(model) } = options;
+  const input = model === undefined ? history : toColumns(history);
+  const timeline = runSync(timelineData(input, result, { ...options, describe }));
+  const { verdict, reason, longestPrefix } = result;
+  return { title, verdict, reason, longestPrefix, command, timeline };
+}
 
 export function* timelineData(
   history: Columns | readonly Operation[],

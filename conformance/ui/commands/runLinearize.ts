@@ -5,9 +5,10 @@
  * that cannot be read completely gets no verdict.
  */
 import { dirname, resolve } from 'node:path';
-import { consistencyNamed, isIsolationLevel } from './consistency.ts';
-import { concluded } from './evidence.ts';
-import { combineFileResults, linearizeText, type FileResult } from './linearizeFiles.ts';
+import { consistencyNamed, isIsolationLevel } from '../../checks/linearize/consistency.ts';
+import { concluded } from '../../checks/linearize/evidence.ts';
+import { combineFileResults, type CheckedFile } from '../../checks/linearize/linearizeFiles.ts';
+import { linearizeText } from '../../report/text/historyText.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { readLine } from '../../base/io/readHead.ts';
@@ -19,10 +20,10 @@ import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { conclude, isOpen } from '../../base/verdict/conclude.ts';
-import { durationMs } from './duration.ts';
-import { checkFiles, type FileFlags } from './checkFiles.ts';
-import { flagArguments, specFlagsOf, type SpecFlags } from './specFlags.ts';
-import { formFlags, parseForm } from './file/form.ts';
+import { durationMs } from '../../checks/linearize/duration.ts';
+import { checkFiles, type FileFlags } from '../../checks/linearize/checkFiles.ts';
+import { flagArguments, specFlagsOf, type SpecFlags } from '../../checks/linearize/specFlags.ts';
+import { formFlags, parseForm } from '../../checks/linearize/file/form.ts';
 import { printable } from '../../base/text/printable.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 
@@ -54,7 +55,7 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const form = await withUsageErrors(() => parseForm(request.form ?? [], request.field ?? []));
   const needsTimeline = request.html !== undefined || request.rendersTimelines === true;
   const faults = needsTimeline && request.faults !== undefined && resolve(cwd, request.faults);
-  const bands = faults ? (await import('./bands.ts')).readBands(faults) : [];
+  const bands = faults ? (await import('../../checks/linearize/bands.ts')).readBands(faults) : [];
   const timeline = needsTimeline ? { bands } : undefined;
   // A history is often a temporary file, and the project that checks it must stay strict.
   const policy = await readGapPolicy(dirname(resolve(cwd, files[0]!)), cwd);
@@ -70,11 +71,10 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const modelName =
     model ?? [...new Set(results.map((each) => each.model))].filter(Boolean).join(', ');
   const common = { schema: 'bisim.linearize.1', exitCode, model: modelName, consistency } as const;
-  const { files: fileResults, ...summary } = combined;
-  const fileReports = fileResults.map(
-    ({ timeline: _timeline, claims: _claims, gaps: _gaps, activity: _activity, ...rest }) => rest,
+  const fileReports = results.map(
+    ({ view: _view, claims: _claims, gaps: _gaps, activity: _activity, ...rest }) => rest,
   );
-  const report = { ...common, ...summary, strict, files: fileReports, repeat: repeat(files) };
+  const report = { ...common, ...combined, strict, files: fileReports, repeat: repeat(files) };
   const inputs = results.map((each) => toInput(withoutGapTexts(each), cwd));
   const failed = results.filter(({ verdict }) => verdict === 'violation').map(({ file }) => file);
   const scope = [modelName && `model ${modelName}`, counted(combined.operations, 'operation')];
@@ -95,9 +95,12 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
         ['model', modelName],
         ['operations', String(combined.operations)],
       ],
-      histories: results.map(({ file, verdict, reason, timeline: html = '' }) => {
-        return { title: file, verdict, timeline: html, ...(reason !== undefined && { reason }) };
-      }),
+      histories: results.map(({ file, verdict, reason, view }) => ({
+        ...view,
+        title: file,
+        verdict,
+        reason,
+      })),
     },
   };
 }
@@ -107,7 +110,7 @@ const violationAdvice =
   '  If it promises less, name that with --consistency. --html FILE draws a timeline.';
 
 /** A violation that an option may explain must not be blamed on the system first. */
-function adviceFor(results: readonly FileResult[]): string {
+function adviceFor(results: readonly CheckedFile[]): string {
   const violations = results.filter(({ verdict }) => verdict === 'violation');
   const doubts = violations.flatMap(({ gaps }) => gaps.filter(isOpenDoubt));
   const first = violations.find(({ advice }) => advice !== undefined)?.advice ?? doubts[0]?.next;
@@ -117,7 +120,7 @@ function adviceFor(results: readonly FileResult[]): string {
 const isOpenDoubt = (found: Gap): boolean => found.id === 'ambiguous-form' && isOpen(found);
 
 /** The flags that would declare what was inferred about a file. */
-function inferredLines({ inferredForm }: FileResult): string[] {
+function inferredLines({ inferredForm }: CheckedFile): string[] {
   if (inferredForm === undefined) return [];
   const { form, field } = formFlags(inferredForm);
   const flags = flagArguments({ form: form || undefined, field: field || undefined });
@@ -125,14 +128,14 @@ function inferredLines({ inferredForm }: FileResult): string[] {
 }
 
 /** What was checked, which for transactions can differ from what was requested. */
-function levelsOf(results: readonly FileResult[], requested: string): string {
+function levelsOf(results: readonly CheckedFile[], requested: string): string {
   const checked = new Set(results.flatMap(({ claims }) => claims[0]?.name ?? []));
   const names =
     requested === 'session' || checked.size === 0 ? requested : [...checked].join(' or ');
   return names === 'linearizable' ? 'linearizability' : `--consistency ${names}`;
 }
 
-function toInput(result: FileResult, cwd: string): CheckedInput {
+function toInput(result: CheckedFile, cwd: string): CheckedInput {
   const quote = (at: Place): string[] => quotedLines(readLine(resolve(cwd, at.file), at.line), at);
   return {
     name: result.file === '-' ? 'standard input' : result.file,
@@ -144,7 +147,7 @@ function toInput(result: FileResult, cwd: string): CheckedInput {
 }
 
 /** The text lists gaps at its end, and so omits the reason and the notes that repeat them. */
-function withoutGapTexts({ reason, notes = [], ...result }: FileResult): FileResult {
+function withoutGapTexts({ reason, notes = [], ...result }: CheckedFile): CheckedFile {
   const isGap = (text: string): boolean => result.gaps.some((each) => each.text === text);
   const reasonField = reason === undefined || isGap(reason) ? {} : { reason };
   return { ...result, ...reasonField, notes: notes.filter((note) => !isGap(note)) };
@@ -161,15 +164,16 @@ async function withUsageErrors<T>(work: () => T | Promise<T>): Promise<T> {
   }
 }
 
-async function writeTimeline(path: string, results: readonly FileResult[]): Promise<void> {
+async function writeTimeline(path: string, results: readonly CheckedFile[]): Promise<void> {
   const { writeReport } = await import('../../base/io/reportFile.ts');
+  const { timelinePage } = await import('../../report/timeline/timelineHtml.tsx');
   const selected = ['violation', 'unknown', 'ok']
-    .map((wanted) => results.find(({ verdict, timeline }) => verdict === wanted && timeline))
+    .map((wanted) => results.find(({ verdict, view }) => verdict === wanted && view)?.view)
     .find((each) => each !== undefined);
-  writeReport(path, selected?.timeline ?? '');
+  writeReport(path, selected ? timelinePage(selected) : '');
 }
 
-function toReportCase(result: FileResult, repeat: string): ReportCase {
+function toReportCase(result: CheckedFile, repeat: string): ReportCase {
   const { file, verdict, seconds, reason } = result;
   const caseVerdict = verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'error';
   const details = `${linearizeText(withoutGapTexts(result))}repeat: ${repeat}\n`;
