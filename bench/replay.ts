@@ -15,7 +15,7 @@ import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import type { ModelState } from '../conformance/project/binding/binding.ts';
 import type { StateGraph } from '../conformance/tla/graph/graph.ts';
-import { replayGraph } from '../conformance/checks/replay/library.ts';
+import { replayGraph } from '../conformance/ui/library/replayGraph.ts';
 import { ValueTable } from '../conformance/tla/value/table.ts';
 import type { TlaValue } from '../conformance/tla/value/value.ts';
 import { graphOf } from './modelGraph.ts';

@@ -84,7 +84,7 @@ async function measure(
   });
   const { user, system } = process.cpuUsage(start);
   if (run.verdict !== 'ok' || run.coverage?.replayed !== target.graph!.edgeCount)
-    throw new Error(`${checkout}: ${run.failures[0]?.failure.text ?? 'edges are missing'}`);
+    throw new Error(`${checkout}: ${run.failures[0]?.summary ?? 'edges are missing'}`);
   return (user + system) / 1e6;
 }
 

@@ -13,7 +13,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { Path } from '../conformance/tla/graph/tour.ts';
 import { Random } from '../conformance/base/runtime/random.ts';
 import { defineRunningBinding } from '../conformance/project/binding/runningBinding.ts';
-import { replayRunning } from '../conformance/checks/replay/library.ts';
+import { replayRunning } from '../conformance/ui/library/replayGraph.ts';
 import type { TlaValue } from '../conformance/tla/value/value.ts';
 import { graphOf, labelsOf, type Model } from './modelGraph.ts';
 

@@ -51,8 +51,8 @@ export type {
   Runtime,
   RuntimeOptions,
 } from './base/runtime/runtime.ts';
-export { BehaviourRunner, replayGraph, runBehaviour } from './checks/replay/library.ts';
-export type { Failure, ReplayOptions, ReplayResult } from './checks/replay/pure/replayGraph.ts';
+export { BehaviourRunner, replayGraph, runBehaviour } from './ui/library/replayGraph.ts';
+export type { Failure, ReplayOptions, ReplayResult } from './ui/library/replayGraph.ts';
 export { traceOf } from './checks/replay/pure/behaviours.ts';
 export { runTlc, stateGraph, simulate } from './checks/modelCheck/library.ts';
 export { readSpec } from './tla/spec/declarations.ts';
@@ -116,12 +116,13 @@ export type {
   ValidateOptions,
   ValidateOutcome,
 } from './checks/validate/validateTraces.ts';
-export { replayBinding } from './checks/replay/replayBinding.ts';
-export type { ReplayBindingOptions, ReplayOutcome } from './checks/replay/replayBinding.ts';
+export { replayBinding } from './ui/library/replayBinding.ts';
+export type { ReplayBindingOptions } from './checks/replay/replayBinding.ts';
+export type { ReplayOutcome } from './ui/library/replayBinding.ts';
 export type { BindingSource } from './project/config/bindingFiles.ts';
 export { assertOk } from './ui/library/assertOk.ts';
-export { replayRunning, walkRunning } from './checks/replay/library.ts';
-export type { ReplayFindings } from './checks/replay/library.ts';
+export { replayRunning, walkRunning } from './ui/library/replayGraph.ts';
+export type { ReplayFindings } from './ui/library/replayGraph.ts';
 export type { TraceCoverage } from './checks/validate/traceCoverage.ts';
 export { createOracle, StepRefused } from './checks/validate/createOracle.ts';
 export type {

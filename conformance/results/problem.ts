@@ -13,6 +13,7 @@ import type { SearchDetail } from './model/searchProblem.ts';
 import type { HistoryEvidence } from './history/evidence.ts';
 import type { FuzzFailure, FuzzReport } from './schemas/fuzzReport.ts';
 import type { ObligationReport } from './schemas/proveReport.ts';
+import type { ReplayFailure } from './replay/failure.ts';
 
 export interface Problem {
   /** A stable word for programs, such as `invariant`, `forbidden` or `usage`. */
@@ -57,6 +58,8 @@ export type ProblemDetail =
     }
   /** Text of another program or of the user's code, which is shown as it is. */
   | { readonly type: 'quoted'; readonly text: string }
+  /** The path on which code and model diverge. */
+  | { readonly type: 'replay'; readonly failure: ReplayFailure }
   /** The whole text of a problem that was read from a saved report. */
   | { readonly type: 'saved'; readonly text: string };
 

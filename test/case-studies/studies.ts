@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ReplayFailure } from '../../conformance/results/schemas/replayReport.ts';
+import type { ReportedFailure } from '../../conformance/results/schemas/replayReport.ts';
 
 export const npmFolder: string = join(import.meta.dirname, 'npm');
 
@@ -223,7 +223,7 @@ export function packageOf({ library, scopedName = library, version }: Study): st
 }
 
 /** The failing action and what differs, such as `Wait: state is "open", not "half"`. */
-export function symptomOf({ action, kind, differences }: ReplayFailure): string {
+export function symptomOf({ action, kind, differences }: ReportedFailure): string {
   const parts = differences
     .flatMap(({ parts }) => parts)
     .map(({ at, code = 'absent', model = 'absent' }) => {

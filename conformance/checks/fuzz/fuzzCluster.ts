@@ -15,7 +15,7 @@ import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { requireFile } from '../../project/config/specFiles.ts';
-import { relativeToCwd, saveTrace } from '../replay/replayReport.ts';
+import { relativeToCwd, saveTrace } from '../replay/concludeReplay.ts';
 import {
   parseSchedule,
   readSchedule,

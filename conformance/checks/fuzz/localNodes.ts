@@ -1,7 +1,7 @@
 /** Serves the fuzzer's requests from a TypeScript cluster, with a deterministic runtime per node. */
 import { inspect } from 'node:util';
 import { z } from 'zod';
-import { errorOf } from '../replay/failure.ts';
+import { errorOf } from '../replay/thrownError.ts';
 import { CallTimeLimit, isPromise, NoAnswer } from '../replay/running/callTimeLimit.ts';
 import { currentEnvironment } from '../../base/runtime/globals.ts';
 import { Random } from '../../base/runtime/random.ts';

@@ -11,14 +11,13 @@ import { describeValue, missingReturnAdvice } from '../../project/binding/contra
 import { declarationOf } from '../../project/binding/declaration.ts';
 import { isRunning } from '../../project/binding/loadBinding.ts';
 import { hasSpec } from '../../project/binding/specFreeBinding.ts';
-import { adviceFor } from '../../report/replay/advice.ts';
 import { adapterOf } from './adapter/adapterDriver.ts';
 import { createCaseRunner, probeOf } from './failingCase.ts';
-import type { Failure } from '../../results/replay/failure.ts';
-import { thrownAt, withText } from '../../report/replay/failureText.ts';
-import type { ShardFailure, ShardResult } from './shards/shard.ts';
+import type { ReplayFailure } from '../../results/replay/failure.ts';
+import type { ShardResult } from './shards/shard.ts';
 import type { ReplayContext } from './strategies.ts';
 import { type NameUse, watchCalls, type WatchedCall } from './watchedCalls.ts';
+import { frameText, throwingFrame } from '../../results/thrownError.ts';
 
 type Context = Pick<ReplayContext, 'graph' | 'binding' | 'options'>;
 
@@ -35,15 +34,16 @@ const reviewedKinds = new Set(['missing', 'forbidden', 'init', 'threw', 'view'])
 
 /** Code that never started has violated nothing, so this throws instead. */
 export async function rejectFailedStart(context: Context, result: ShardResult): Promise<void> {
-  const failures = result.failures.map(({ failure }) => failure);
-  const isStart = ({ error }: Failure): boolean => error?.during === 'start';
+  const { failures } = result;
+  const isStart = ({ error }: ReplayFailure): boolean => error?.during === 'start';
   const [first] = failures;
   if (first === undefined || result.steps > 0 || !failures.every(isStart)) return;
   if (adapterOf(context.binding) !== undefined) return;
   const mistake = await findMistake(context, first, undefined);
+  const frame = throwingFrame(first.error);
   throw new BindingError(
     'start',
-    [first.summary, ...thrownAt(first.error?.stack)].join('\n'),
+    frame ? `${first.summary}\nthrown by ${frameText(frame)}` : first.summary,
     mistake ? `${mistake.problem}: ${mistake.fix}` : 'correct `start`, or provide what it needs',
   );
 }
@@ -51,28 +51,27 @@ export async function rejectFailedStart(context: Context, result: ShardResult): 
 /** `taken` marks the edges that the code took during the replay. */
 export async function withBindingMistakes(
   context: Context,
-  failures: readonly ShardFailure[],
+  failures: readonly ReplayFailure[],
   taken: Uint8Array | undefined,
-): Promise<ShardFailure[]> {
+): Promise<ReplayFailure[]> {
   const reviewed = [...failures];
-  for (const [i, each] of failures.slice(0, reviewedFailuresMax).entries()) {
-    const { failure } = each;
+  for (const [i, failure] of failures.slice(0, reviewedFailuresMax).entries()) {
     const mistake = await findMistake(context, failure, taken);
     if (mistake === undefined) continue;
-    const { problem, fix, isCause } = mistake;
+    const { problem, fix, isCause = false } = mistake;
     // An invalid view is then only the symptom, and its advice would mislead.
     const explained =
       failure.kind === 'view' && isCause
-        ? withText({ ...failure, summary: problem }, [fix])
-        : withText(failure, [...(isCause ? [] : adviceFor(failure)), `${problem}: ${fix}`]);
-    reviewed[i] = { ...each, failure: explained };
+        ? { summary: problem, hints: [fix] }
+        : { hints: [`${problem}: ${fix}`] };
+    reviewed[i] = { ...failure, ...explained, isExplained: isCause };
   }
   return reviewed;
 }
 
 async function findMistake(
   context: Context,
-  failure: Failure,
+  failure: ReplayFailure,
   taken: Uint8Array | undefined,
 ): Promise<Mistake | undefined> {
   const { graph, binding, options } = context;
@@ -222,7 +221,7 @@ function wrongSignature(
 /** Explains an action that says "disabled" or "taken" in a way that means something else. */
 function wrongAnswer(
   { binding, graph }: Context,
-  { kind, failing, error }: Failure,
+  { kind, failing, error }: ReplayFailure,
   { name, state, returned }: WatchedCall,
   taken: Uint8Array | undefined,
 ): Mistake | undefined {
@@ -230,7 +229,7 @@ function wrongAnswer(
   const isDisabled = failing && probeOf(graph, failing, binding)?.allowed.length === 0;
   const refusal = `a disabled action must return ${isPure ? 'undefined' : 'false'}`;
   if (returned === undefined) {
-    const isCrash = /^(Type|Reference|Range)Error/.test(error?.stack ?? '');
+    const isCrash = ['TypeError', 'ReferenceError', 'RangeError'].includes(error?.name ?? '');
     if (kind !== 'threw' || !isDisabled || isCrash) return undefined;
     const fix = `${refusal}, so catch the exception in the binding if it is how the code refuses`;
     return { problem: `the model disables ${name} there`, fix };

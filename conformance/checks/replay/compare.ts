@@ -9,9 +9,10 @@
  */
 import type { EdgeLabel, StateGraph } from '../../tla/graph/graph.ts';
 import { callText, labelText } from './coverage.ts';
-import { withAttemptedStep } from './failure.ts';
-import type { FailureKind, FailureReport } from '../../results/replay/failure.ts';
+import { withAttemptedStep } from './failureLog.ts';
+import type { FailureKind, ReplayFailure } from '../../results/replay/failure.ts';
 import type { FailureLocator } from './failureLocator.ts';
+import type { ThrownError } from '../../results/thrownError.ts';
 
 /**
  * The nodes of the graph at which the code may be: one, or several if the code does not expose all
@@ -38,7 +39,7 @@ export function targetNodes({ graph }: HasGraph, edges: readonly number[]): Node
 }
 
 /** A failed step, before its path and differences are computed. */
-export interface Rejection {
+export interface RejectedStep {
   readonly kind: FailureKind;
   readonly summary: string;
   readonly label?: EdgeLabel | undefined;
@@ -56,14 +57,15 @@ export interface Rejection {
   readonly allowed?: readonly Int32Array[] | undefined;
   /** The calls that the code refused. */
   readonly refused?: readonly string[];
-  readonly error?: NonNullable<FailureReport['error']>;
+  readonly error?: ThrownError;
+  readonly isExtraInitial?: boolean;
 }
 
 /** Thrown to end the current path at a failed step. */
 export class RejectionError extends Error {
   override readonly name = 'RejectionError';
 
-  constructor(readonly rejection: Rejection) {
+  constructor(readonly rejection: RejectedStep) {
     super(rejection.summary);
   }
 }
@@ -75,7 +77,7 @@ export function missingStep(
   values: HasValueTable,
   label: EdgeLabel | undefined,
   rows: readonly Int32Array[],
-): Rejection {
+): RejectedStep {
   const name = label === undefined ? 'a step' : callText(values, label);
   const summary =
     rows.length === 0
@@ -88,7 +90,7 @@ export function missingEdge(
   graph: StateGraph,
   edge: number,
   rows: readonly Int32Array[] = [],
-): Rejection {
+): RejectedStep {
   const step = missingStep(graph, graph.labels[graph.edgeLabel[edge]!], rows);
   return { ...step, edge, expected: graph.edgeTarget[edge]! };
 }
@@ -102,7 +104,11 @@ interface CodeStep {
   readonly isStateUnchanged?: boolean;
 }
 
-export function forbiddenStep(values: HasValueTable, label: EdgeLabel, step: CodeStep): Rejection {
+export function forbiddenStep(
+  values: HasValueTable,
+  label: EdgeLabel,
+  step: CodeStep,
+): RejectedStep {
   const { choice, row, isEnabled, isStateUnchanged = false } = step;
   const name = callText(values, label);
   const hint = isStateUnchanged
@@ -118,18 +124,18 @@ export function forbiddenStep(values: HasValueTable, label: EdgeLabel, step: Cod
 
 /** Where the code was before the failed step. */
 interface Position {
-  readonly location: Partial<FailureReport>;
+  readonly location: Partial<ReplayFailure>;
   readonly nodes: Nodes;
   readonly row: Int32Array | undefined;
 }
 
 /** Completes a rejection with its path, and with the differences between code and model. */
-export function reportOf(
+export function failureOf(
   locator: FailureLocator,
   position: Position,
-  rejection: Rejection,
-): FailureReport {
-  const { kind, summary, label, choice, edge, refused, error } = rejection;
+  rejection: RejectedStep,
+): ReplayFailure {
+  const { kind, summary, label, choice, edge, refused, error, isExtraInitial } = rejection;
   const labelIndex = label === undefined ? -1 : locator.graph.labels.indexOf(label);
   const attemptedStep =
     edge !== undefined ? { edge } : labelIndex < 0 ? undefined : { probe: labelIndex };
@@ -144,15 +150,16 @@ export function reportOf(
     ...describeDifferences(locator, position, rejection, labelIndex),
     ...(refused !== undefined && { refused }),
     ...(error !== undefined && { error }),
+    ...(isExtraInitial && { isExtraInitial }),
   };
 }
 
 function describeDifferences(
   locator: FailureLocator,
   { nodes, row: before }: Position,
-  { kind, rows = [], expected, allowed }: Rejection,
+  { kind, rows = [], expected, allowed }: RejectedStep,
   label: number,
-): Pick<FailureReport, 'after' | 'differences' | 'comparedWith' | 'alike'> {
+): Pick<ReplayFailure, 'after' | 'differences' | 'comparedWith' | 'alike'> {
   const { graph } = locator;
   if (before === undefined) return { differences: [] };
   if (expected !== undefined) {

@@ -21,7 +21,7 @@ import {
   rowDifferences,
   type VariableDifference,
 } from '../../tla/value/rowDifference.ts';
-import type { FailureReport, FailureStep } from '../../results/replay/failure.ts';
+import type { FailureStep, ReplayFailure } from '../../results/replay/failure.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 
 /**
@@ -75,7 +75,7 @@ export class FailureLocator {
    * Reports the node, its state, the path to it and its enabled calls. Without `steps`, uses a
    * shortest path.
    */
-  describeNode(node: number, steps?: readonly PathEdge[]): Partial<FailureReport> {
+  describeNode(node: number, steps?: readonly PathEdge[]): Partial<ReplayFailure> {
     const path = steps ?? this.shortestPath(node);
     const first = path?.[0];
     const initial = first === undefined ? node : edgeSource(this.graph, first.edge);

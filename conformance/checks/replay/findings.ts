@@ -4,7 +4,7 @@
  */
 import { unknownSettings } from '../../project/binding/fields.ts';
 import { unreachedGoalsText } from '../../results/model/goalText.ts';
-import { scheduleBoundsText } from '../../report/text/scheduleText.ts';
+import { scheduleBoundsText } from '../../results/replay/scheduleCoverage.ts';
 import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, Findings, Gap, ClaimScope } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
@@ -16,6 +16,7 @@ import type { Comparison } from './replay.ts';
 import { controlVariables } from './rows.ts';
 import { conductGaps } from './running/conduct.ts';
 import type { ReplaySettings, Shard } from './shards/shard.ts';
+import { quoting, type Problem } from '../../results/problem.ts';
 
 /** What reports name as the model of a binding without a spec. */
 export const specFreeSubject = 'its own sequential runs';
@@ -71,8 +72,8 @@ export function replayFindings(run: Comparison, request: FindingsRequest): Findi
   const claims = [
     mainClaim(run, request, common),
     ...actions.map(({ action, taken }): Claim => {
-      const failed = run.failures.find(({ failure }) => failure.action === action);
-      const violation = failed && { violation: failed.failure.summary };
+      const failed = run.failures.find((failure) => failure.action === action);
+      const violation = failed && { violation: failed.summary };
       return { ...common, kind: 'action', name: action, evidence: taken, ...violation };
     }),
     ...(run.guided?.checked ?? []).map((name): Claim => ({
@@ -87,7 +88,7 @@ export function replayFindings(run: Comparison, request: FindingsRequest): Findi
       name,
       evidence: Number(reached),
     })),
-    ...run.knownBad.map(({ what, rejected }): Claim => {
+    ...run.negativeControls.map(({ what, rejected }): Claim => {
       const violation = !rejected && { violation: `the checker accepted ${what}` };
       return { ...common, kind: 'control', name: what, evidence: 1, ...violation };
     }),
@@ -123,7 +124,7 @@ type ClaimBase = Pick<Claim, 'subject' | 'scope' | 'bounds'>;
 function mainClaim(run: Comparison, { settings }: FindingsRequest, common: ClaimBase): Claim {
   const { binding, histories, schedules, failures, reason } = run;
   const name = binding?.name ?? 'the binding';
-  const problem = failures[0]?.failure.summary ?? histories?.problems[0] ?? reason;
+  const problem = failures[0]?.summary ?? histories?.problems[0]?.summary ?? reason;
   const violation = run.verdict === 'violation' && {
     violation: (problem ?? 'the code does not conform').split('\n')[0]!,
   };
@@ -297,10 +298,17 @@ const formerWarnings: ReadonlySet<GapId> = new Set([
 export function warningsOf(run: {
   readonly warning: readonly string[];
   readonly findings: Findings;
-}): string[] {
+}): Problem[] {
   const gaps = run.findings.gaps.filter(
     ({ id, accepted }) =>
       formerWarnings.has(id) && (id !== 'calls-not-overlapped' || accepted === undefined),
   );
-  return [...run.warning, ...gaps.map(({ text }) => text)];
+  return [
+    ...run.warning.map(replayWarning),
+    ...gaps.map(({ id, text }) => ({ ...replayWarning(text), kind: id, restatesGap: true })),
+  ];
+}
+
+export function replayWarning(text: string): Problem {
+  return { kind: 'replay', severity: 'warning', ...quoting(text), places: [] };
 }

@@ -18,6 +18,9 @@ import { type NegativeControl, negativeControl } from './negativeControls.ts';
 import type { Awaitable } from './running/callTimeLimit.ts';
 import type { ShardResult } from './shards/shard.ts';
 import type { ReplayContext } from './strategies.ts';
+import type { Problem } from '../../results/problem.ts';
+import { failureProblem, type ReplayFailure } from '../../results/replay/failure.ts';
+import { withLocatedFrames } from './sourceLines.ts';
 
 /** `historyOf` uses the position of each call and return as its time. */
 const timeUnit = 'event numbers';
@@ -25,7 +28,7 @@ const timeUnit = 'event numbers';
 export interface HistoryCheckResult {
   /** The number of behaviours with at least one client operation. */
   readonly count: number;
-  readonly problems: readonly string[];
+  readonly problems: readonly Problem[];
   /** The timelines of the violations, to be shown in the report. */
   readonly shown: readonly HistoryView[];
   readonly sample?: HistorySample | undefined;
@@ -65,7 +68,7 @@ class HistoryCheck {
   #undecidedCount = 0;
   /** The results of reads and of conditional writes. */
   #comparedCount = 0;
-  readonly #problems: string[] = [];
+  readonly #problems: Problem[] = [];
   readonly #timelines: HistoryView[] = [];
   /** By their text. */
   readonly #gaps = new Map<string, Gap>();
@@ -85,7 +88,7 @@ class HistoryCheck {
       const { events, failure, verdict } = await run(behaviour);
       this.#behaviourCount += 1;
       if (verdict === 'unknown') this.#undecidedCount += 1;
-      if (failure !== undefined) this.#addProblem(failure.text);
+      if (failure !== undefined) this.#addFailure({ ...failure, foundIn: this.#behaviour });
       const operations = historyOf(events);
       if (operations.length > 0) await this.#check(operations);
       if (this.#problems.length >= problemLimit || options.signal?.aborted === true) break;
@@ -110,25 +113,34 @@ class HistoryCheck {
     if (verdict !== 'violation') return;
     this.#timelines.push(await violationView(title, operations, result, timeUnit));
     const involved = operationsInvolved.map((operation) => JSON.stringify(operation));
-    this.#addProblem(['history is not linearizable', reason ?? '', ...involved].join('\n'));
-  }
-
-  #addProblem(problem: string): void {
-    const { seed } = this.context.settings;
-    this.#problems.push(`behaviour ${this.#behaviourCount} (seed ${seed}): ${problem}`);
-    const summary = this.#problems.at(-1)!;
+    const summary = `${this.#behaviour}: history is not linearizable`;
+    const text = [reason ?? '', ...involved].join('\n');
+    const next = 'Correct the spec and the code, or the events that `history` returns.';
+    this.#problems.push({ ...historyProblem(summary, next), detail: { type: 'quoted', text } });
     this.context.options.onFailure?.({
       kind: 'forbidden',
       summary,
-      text: summary,
       differences: [],
+      hints: [text],
     });
+  }
+
+  get #behaviour(): string {
+    return `behaviour ${this.#behaviourCount} (seed ${this.context.settings.seed})`;
+  }
+
+  #addFailure(failure: ReplayFailure): void {
+    this.#problems.push(failureProblem(withLocatedFrames(failure)));
+    this.context.options.onFailure?.(failure);
   }
 
   #result(): ShardResult {
     const [paths, count, problems] = [this.#behaviourCount, this.#historyCount, this.#problems];
     const isStopped = this.context.options.signal?.aborted === true;
-    if (count === 0 && !isStopped) problems.push(`no history among ${paths} behaviours`);
+    if (count === 0 && !isStopped) {
+      const next = "Return each call and its result from the binding's `history`.";
+      problems.push(historyProblem(`no history among ${paths} behaviours`, next));
+    }
     const failed = problems.length > 0;
     const reason = isStopped
       ? `the run was stopped after ${paths} behaviours`
@@ -145,7 +157,7 @@ class HistoryCheck {
         ...(this.#comparedCount > 0 ? [] : [gap('histories-not-checked', 'no history has a read')]),
         ...this.#gaps.values(),
       ],
-      knownBad: failed ? [] : this.#negativeControls(),
+      negativeControls: failed ? [] : this.#negativeControls(),
       histories: { count, problems, shown: this.#timelines, sample: this.#sample },
     };
   }
@@ -166,4 +178,8 @@ class HistoryCheck {
 
 function isRead({ op, status, eventual }: Operation): boolean {
   return op === 'get' && status === 'ok' && eventual !== true;
+}
+
+function historyProblem(summary: string, next: string): Problem {
+  return { kind: 'history', severity: 'error', summary, places: [], next: [next] };
 }

@@ -29,9 +29,8 @@ import { SpecError } from '../../tla/spec/specError.ts';
 import { edgesOf } from './compare.ts';
 import { ignoredLabels, labelText } from './coverage.ts';
 import type { Driver, DriverOptions, Execution } from './driver.ts';
-import type { Failure } from '../../results/replay/failure.ts';
+import type { ReplayFailure } from '../../results/replay/failure.ts';
 import { FailureLocator } from './failureLocator.ts';
-import { withText } from '../../report/replay/failureText.ts';
 import { RowReader } from './rows.ts';
 import { runAsOrigin } from './running/origins.ts';
 import { emptyResult, type ShardResult } from './shards/shard.ts';
@@ -72,10 +71,10 @@ export async function checkLiveness(
 }
 
 const undecided = (gap: string): ShardResult => ({ ...emptyResult, liveness: { gap } });
-const failed = (failure: Failure): ShardResult => ({
+const failed = (failure: ReplayFailure): ShardResult => ({
   ...emptyResult,
   verdict: 'violation',
-  failures: [{ failure }],
+  failures: [failure],
 });
 
 /** A lasso as nodes. The last node of `prefix` is the first of `cycle`. */
@@ -186,7 +185,7 @@ class LivenessCheck {
   async #execute(
     start: number,
     steer: (execution: Execution) => Promise<void>,
-  ): Promise<Failure | undefined> {
+  ): Promise<ReplayFailure | undefined> {
     const { failure } = await runAsOrigin(() =>
       this.driver.execute(start, async (execution) => {
         await execution.checkInitial();
@@ -197,7 +196,7 @@ class LivenessCheck {
   }
 
   /** Runs the lasso on a new instance. Returns undefined if the code leaves it. */
-  async #confirm(lasso: Lasso): Promise<Failure | undefined> {
+  async #confirm(lasso: Lasso): Promise<ReplayFailure | undefined> {
     let isConfirmed = false as boolean;
     const mismatch = await this.#execute(lasso.prefix[0]!, async (execution) => {
       isConfirmed = await this.#follow(execution, lasso);
@@ -256,7 +255,7 @@ class LivenessCheck {
     return step.edges;
   }
 
-  #describe({ property, prefix, cycle }: Lasso): Failure {
+  #describe({ property, prefix, cycle }: Lasso): ReplayFailure {
     const { graph, binding } = this.driver;
     const { columns } = new RowReader(graph.values, graph.variables, binding.hidden);
     const locator = new FailureLocator(graph, this.options.parameterNames, columns);
@@ -275,12 +274,12 @@ class LivenessCheck {
     const refusals = [...refusedInCycle].map((label) => labelText(graph, label)).join(', ');
     const cause = refusals === '' ? '' : `, refusing ${refusals}`;
     const summary = `the code violates ${property}: it can ${behaviour} for ever${cause}`;
-    return withText({
+    return {
       ...location,
       kind: 'liveness',
       summary,
       differences: [],
       refused: [...new Set(refused)],
-    });
+    };
   }
 }

@@ -10,8 +10,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { HistoryEvent } from '../../project/binding/operation.ts';
 import type { ActionCoverage, EdgeCoverage } from './coverage.ts';
 import type { Driver, DriverOptions, PathResult } from './driver.ts';
-import type { Failure } from '../../results/replay/failure.ts';
-import { emptyFailure } from '../../report/replay/failureText.ts';
+import { emptyFailure, type ReplayFailure } from '../../results/replay/failure.ts';
 import type { Awaitable } from './running/callTimeLimit.ts';
 
 export interface RunnerOptions extends DriverOptions {
@@ -27,7 +26,7 @@ export interface RunnerOptions extends DriverOptions {
   readonly onPath?: (path: number, result: PathResult) => void;
 }
 
-export interface GraphRun {
+export interface GraphRun<Failure = ReplayFailure> {
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly reason?: string;
   readonly paths: number;

@@ -10,7 +10,7 @@ import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 import { argumentTexts } from './coverage.ts';
 import type { Probe } from './driver.ts';
-import type { Failure } from '../../results/replay/failure.ts';
+import type { ReplayFailure } from '../../results/replay/failure.ts';
 
 const metadataKey = 'bisim';
 
@@ -35,7 +35,7 @@ export function serializeFailureTrace(
   trace: Trace,
   parameterNames: ParameterNames,
   binding: string,
-  { kind, action, summary }: Failure,
+  { kind, action, summary }: ReplayFailure,
   probe?: Probe,
 ): string {
   const saved: SavedFailureInfo = {

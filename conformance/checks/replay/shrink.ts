@@ -5,8 +5,7 @@
  * Invariant: `best` is either the original case or one that has failed in a run.
  */
 import { performance } from 'node:perf_hooks';
-import type { Failure } from '../../results/replay/failure.ts';
-import { withHint } from '../../report/replay/failureText.ts';
+import { withHint, type ReplayFailure } from '../../results/replay/failure.ts';
 import type { Awaitable } from './running/callTimeLimit.ts';
 
 const shrinkBudgetMs = 10_000;
@@ -80,7 +79,7 @@ const reproducibleKinds: ReadonlySet<string> = new Set([
   'no-answer',
 ]);
 
-export function withNotReproducedHint(failure: Failure): Failure {
+export function withNotReproducedHint(failure: ReplayFailure): ReplayFailure {
   if (failure.overlap === undefined && !reproducibleKinds.has(failure.kind)) return failure;
   const causes = failure.overlap
     ? 'real time, real I/O or unseeded randomness (see `deterministic` in the binding)'

@@ -1,4 +1,4 @@
-// Quotes the line of the spec that a failing step contradicts. A forbidden step is passed to trace
+// Finds the line of the spec that a failing step contradicts. A forbidden step is passed to trace
 // validation as a run of a single event, so it gets the same diagnosis as in `bisim validate`: a
 // false guard, or an assignment. Any other step gets the definition of its action. An exception
 // gets the line of the code that threw it.
@@ -25,15 +25,16 @@ import { diagnoseRuns } from '../validate/validateTraces.ts';
 import { ValueTable } from '../../tla/value/table.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import { isJavaPresent } from '../../tla/tlc/java.ts';
-import type { Failure } from '../../results/replay/failure.ts';
+import type { ReplayFailure } from '../../results/replay/failure.ts';
+import type { StackFrame } from '../../results/thrownError.ts';
 
 const explainedFailuresMax = 3;
 
-export async function withSourceLines(
-  failures: readonly Failure[],
+export async function withSpecPlaces(
+  failures: readonly ReplayFailure[],
   { files, jar, cache }: NonNullable<ReplayRequest['spec']>,
   signal: AbortSignal,
-): Promise<readonly Failure[]> {
+): Promise<readonly ReplayFailure[]> {
   const forbidden = failures
     .flatMap((failure) => runOf(failure).map((run) => ({ failure, run })))
     .slice(0, explainedFailuresMax);
@@ -44,13 +45,13 @@ export async function withSourceLines(
   const runs = forbidden.map(({ run }) => run);
   const diagnoses = runs.length === 0 ? [] : await diagnoseRuns({ files }, runs, options);
   return failures.map((failure) => {
-    const { action = '', summary, text } = failure;
+    const { action = '' } = failure;
     const { falseGuard: guard, differences: [wrong] = [] } =
       diagnoses[forbidden.findIndex((each) => each.failure === failure)]?.rejection ?? {};
-    const quoting = (part: Conjunct, message: string): Failure => ({
+    const quoting = (part: Conjunct, label: string): ReplayFailure => ({
       ...failure,
       ...(guard && { falseGuards: [guard.text] }),
-      text: text.replace(summary, () => [summary, ...quote(files, part, message)].join('\n')),
+      specPlace: { ...excerptOf(files, part), label },
     });
     if (guard) return quoting(guard, `the guard that is false there: ${guard.text}`);
     if (wrong?.assignedBy)
@@ -59,6 +60,29 @@ export async function withSourceLines(
     if (!span) return failure;
     return quoting({ ...spanLocation(span), text: action }, `the spec defines ${action} here`);
   });
+}
+
+/** Call this in the thread that loaded the code, which has its source maps. */
+export function withLocatedFrames(failure: ReplayFailure): ReplayFailure {
+  const { error } = failure;
+  if (error?.frames === undefined) return failure;
+  return { ...failure, error: { ...error, frames: error.frames.map(locateFrame) } };
+}
+
+/** Gives a frame in a file of the project its original line, and that line's text. */
+export function locateFrame(frame: StackFrame): StackFrame {
+  const { file: url, column, ...rest } = frame;
+  if (column === undefined) return frame;
+  try {
+    const file = url.startsWith('file:') ? fileURLToPath(url) : url;
+    const line = sourceLineOf(url, frame.line, column);
+    if (line === undefined || !isFile(file) || !isProjectFile(file)) return frame;
+    const { source } = excerptAt(file, readFileSync(file, 'utf8'), { line, column: 1 });
+    return { ...rest, file, line, ...(source !== undefined && { source }) };
+  } catch {
+    // The failure stands even if its file cannot be read.
+    return frame;
+  }
 }
 
 const frames =
@@ -92,18 +116,27 @@ function sourceLineOf(path: string, line: number, column: number): number | unde
 
 const quoted = (at: Excerpt): string[] => detailLines({ ...at, values: [] });
 
-const isAboutStep = ({ kind }: Failure): boolean => kind === 'forbidden' || kind === 'missing';
+const isAboutStep = ({ kind }: ReplayFailure): boolean =>
+  kind === 'forbidden' || kind === 'missing';
 
-function quote({ module, libraryPaths }: SpecFiles, part: Conjunct, message: string): string[] {
+function excerptOf({ module, libraryPaths }: SpecFiles, part: Conjunct): Excerpt {
   const folders = [dirname(module), ...libraryPaths];
   const path = folders.map((folder) => join(folder, part.file)).find(existsSync);
   const range = { ...part, endColumn: part.column + part.text.length - 1 };
-  const excerpt = path ? excerptAt(relative('', path), shownText(readModule(path)), range) : range;
-  return [`${excerpt.file}:${part.line}:${part.column}: ${message}`, ...quoted(excerpt)];
+  if (path === undefined) return excerptAt(part.file, undefined, range);
+  return excerptAt(relative('', path), shownText(readModule(path)), range);
 }
 
 /** Converts a forbidden step into a run of one event. Any other failure gives none. */
-function runOf({ kind, action, args = [], state, after = {}, enabled, overlap }: Failure): Run[] {
+function runOf({
+  kind,
+  action,
+  args = [],
+  state,
+  after = {},
+  enabled,
+  overlap,
+}: ReplayFailure): Run[] {
   if (kind !== 'forbidden' || action === undefined || !state || !enabled) return [];
   const table = new ValueTable();
   const parseValues = (texts: readonly (readonly [string, string])[]) =>

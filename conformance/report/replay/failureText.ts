@@ -5,8 +5,10 @@ import { listOf } from '../../base/text/quantities.ts';
 import { scheduleLines } from '../text/scheduleText.ts';
 import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import { afterInitialState } from '../viewer/diagramLayout.ts';
-import { adviceFor } from './advice.ts';
-import type { Failure, FailureReport, FailureStep } from '../../results/replay/failure.ts';
+import { bindingHints } from './bindingHints.ts';
+import type { FailureStep, ReplayFailure } from '../../results/replay/failure.ts';
+import { detailLines, locationPrefix } from '../../base/errors/diagnostic.ts';
+import { frameText, throwingFrame } from '../../results/thrownError.ts';
 
 const lineMax = 160;
 const changesShownMax = 20;
@@ -48,7 +50,7 @@ function stepLines(step: FailureStep, number: number): string[] {
   return [`  ${String(number).padStart(2)}. ${truncate(step.label)}${choice}`, ...changes];
 }
 
-function pathLines(failure: FailureReport): string[] {
+function pathLines(failure: ReplayFailure): string[] {
   const { path, initial } = failure;
   if (initial === undefined) return [];
   if (path === undefined) return ['unreachable from the initial states of the graph'];
@@ -61,7 +63,7 @@ function pathLines(failure: FailureReport): string[] {
 }
 
 /** Formats the differences in two columns: each part's value in the code, and the expected one. */
-function differenceTable(failure: FailureReport): string[] {
+function differenceTable(failure: ReplayFailure): string[] {
   const { differences, comparedWith = 'its state', isSelfCompared } = failure;
   const parts = differences.flatMap((each) => each.parts);
   if (parts.length === 0) return [];
@@ -81,11 +83,11 @@ function differenceTable(failure: FailureReport): string[] {
   return [`code and ${other} (${comparedWith}):`, ...stacked, ...more];
 }
 
-const failingCall = ({ action = '', args = [] }: FailureReport): string =>
+const failingCall = ({ action = '', args = [] }: ReplayFailure): string =>
   args.length === 0 ? action : `${action}(${args.map(({ value }) => value).join(', ')})`;
 
 /** Formats the step at which code and model diverge, numbered as the last step of any path. */
-function failingStepLines(failure: FailureReport): string[] {
+function failingStepLines(failure: ReplayFailure): string[] {
   const { action, choice, path, initial } = failure;
   const table = differenceTable(failure);
   if (action === undefined) return table;
@@ -99,7 +101,7 @@ function failingStepLines(failure: FailureReport): string[] {
 }
 
 /** The sequential part of the path, and then the calls with a lane each. */
-function overlapLines(failure: FailureReport): string[] {
+function overlapLines(failure: ReplayFailure): string[] {
   const { overlap, schedule, path = [] } = failure;
   const { calls, orders = [] } = overlap!;
   const heading = failure.isSelfCompared === true ? 'in sequential runs:' : 'the model allows:';
@@ -120,26 +122,36 @@ function overlapLines(failure: FailureReport): string[] {
   ];
 }
 
-export function withText(report: FailureReport, advice = adviceFor(report)): Failure {
-  return { ...report, text: [...failureLines(report), ...advice].join('\n') };
+export function failureText(failure: ReplayFailure): string {
+  const { heading, body } = failureParts(failure);
+  return [heading, ...body].join('\n');
 }
 
-export function withHint(failure: Failure, hint: string): Failure {
-  return { ...failure, text: `${failure.text}\n${hint}` };
+export function failureParts(failure: ReplayFailure): { heading: string; body: string[] } {
+  const { kind, foundIn, specPlace, hints = [] } = failure;
+  const [summary, ...restOfMessage] = failure.summary.split('\n');
+  return {
+    heading: `${foundIn === undefined ? '' : `${foundIn}: `}${kind}: ${summary}`,
+    body: [
+      ...restOfMessage,
+      ...(specPlace
+        ? [locationPrefix(specPlace) + specPlace.label, ...detailLines(specPlace)]
+        : []),
+      ...evidenceLines(failure),
+      ...exceptionLines(failure),
+      ...bindingHints(failure),
+      ...hints,
+    ],
+  };
 }
 
-export function emptyFailure(reason: string): Failure {
-  const summary = `${reason}: nothing was replayed, so nothing was checked`;
-  return withText({ kind: 'empty', summary, differences: [] });
-}
-
-function failureLines(failure: FailureReport): string[] {
-  const { alike: stepsWithSameResult, error } = failure;
+function evidenceLines(failure: ReplayFailure): string[] {
+  const { alike: stepsWithSameResult } = failure;
   const forbidden = failure.kind === 'forbidden' && failingCall(failure);
   const enabled = failure.enabled?.map((it) =>
     it === forbidden ? `${it} with another result` : it,
   );
-  const lines = [`${failure.kind}: ${failure.summary}`];
+  const lines: string[] = [];
   if (failure.overlap === undefined)
     lines.push(...pathLines(failure), ...failingStepLines(failure));
   else lines.push(...overlapLines(failure));
@@ -149,19 +161,13 @@ function failureLines(failure: FailureReport): string[] {
     lines.push(`the model allows there: ${listOf(enabled, callsShownMax) || 'nothing'}`);
   if (failure.refused !== undefined && failure.refused.length > 0)
     lines.push(`the code refused there: ${listOf(failure.refused, callsShownMax)}`);
-  if (error !== undefined && !failure.summary.includes(error.message)) lines.push(error.message);
-  if (error !== undefined) lines.push(...thrownAt(error.stack));
   return lines;
 }
 
-const databaseDriver = /[\\/](base[\\/]postgres|node_modules[\\/]pg(-protocol)?)[\\/]/;
-
-/**
- * Prints only the top stack frame in the code or its binding. The JSON report has the whole stack.
- */
-export function thrownAt(stack = ''): string[] {
-  const frames = stack.split('\n').filter((line) => /^\s+at .*:\d+:\d+\)?$/.test(line));
-  // The schedule has the line of a statement that the database has rejected.
-  const frame = databaseDriver.test(frames[0] ?? '') ? undefined : frames[0];
-  return frame === undefined ? [] : [`thrown by ${frame.trim().replace(/^at /, '')}`];
+function exceptionLines({ error }: ReplayFailure): string[] {
+  const lines = error?.details === undefined ? [] : [error.details];
+  const frame = throwingFrame(error);
+  if (frame === undefined) return lines;
+  // A located frame has no column, so the marker under its line is left out.
+  return [...lines, `thrown by ${frameText(frame)}`, ...detailLines(frame).slice(0, 1)];
 }

@@ -3,22 +3,16 @@
  * model diverge, and the diverging step with the result on each side.
  */
 import type { BehaviourView, StepView } from '../views/reportPage.ts';
-import type { ReplayReport } from '../../results/schemas/replayReport.ts';
 import { toStepViews } from '../views/stepView.ts';
 import type { GivenStep } from '../../tla/value/stepText.ts';
-import { extraInitialState, type Failure } from '../../results/replay/failure.ts';
+import type { ReplayFailure } from '../../results/replay/failure.ts';
+import { failureText } from './failureText.ts';
 
-/** A failure as replay returns it, or as it appears in the JSON report. */
-type FailedReplay = Failure | Omit<ReplayReport['failures'][number], 'repeat'>;
-
-export function failureView(
-  failure: FailedReplay,
-  { title, repeat: repeatCommand }: { readonly title: string; readonly repeat: string },
-): BehaviourView {
+export function failureView(failure: ReplayFailure): BehaviourView {
   const { initial, path = [], state = initial, after, action, args = [], differences } = failure;
   const precedingSteps = [
     ...(initial === undefined ? [] : [{ state: initial }]),
-    ...path.map((step) => ({ action: step.action, args: step.args, state: step.state ?? {} })),
+    ...path.map((step) => ({ action: step.action, args: step.args, state: step.state })),
   ];
   const hasFailingStep = action !== undefined || differences.length > 0;
   const { overlap, schedule } = failure;
@@ -29,12 +23,11 @@ export function failureView(
   const steps = toStepViews(hasFailingStep ? [...precedingSteps, last] : precedingSteps);
   const modelSteps = modelPath(precedingSteps, call, failure);
   return {
-    title,
-    reason: failure.text,
+    title: action === undefined ? failure.kind : `${failure.kind} ${action}`,
+    reason: failureText(failure),
     steps: withDivergence(steps, failure),
     modelSteps,
     ...(schedule && { schedule }),
-    repeat: repeatCommand,
   };
 }
 
@@ -45,10 +38,10 @@ export function failureView(
 function modelPath(
   precedingSteps: readonly GivenStep[],
   call: GivenStep,
-  failure: FailedReplay,
+  failure: ReplayFailure,
 ): GivenStep[] {
   const { summary: problem, state, after, differences, kind } = failure;
-  if (problem === extraInitialState) return [{ state: after, problem }];
+  if (failure.isExtraInitial) return [{ state: after, problem }];
   const expected = Object.fromEntries(differences.map(({ variable, model }) => [variable, model]));
   const path = precedingSteps.length > 0 ? precedingSteps : [{ state: state ?? expected }];
   if (call.action === undefined) return path.with(-1, { ...path.at(-1), problem });
@@ -60,7 +53,7 @@ function modelPath(
  * Annotates the last step with the differences between the code's result and the model's, in its
  * field `apart`.
  */
-function withDivergence(steps: readonly StepView[], failure: FailedReplay): StepView[] {
+function withDivergence(steps: readonly StepView[], failure: ReplayFailure): StepView[] {
   const { differences, comparedWith = 'its state' } = failure;
   const parts = differences.map((each) => each.parts).flat();
   const last = steps.at(-1);

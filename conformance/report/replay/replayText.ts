@@ -7,7 +7,6 @@ import type { Ending } from '../outcomes/outcome.ts';
 import { actionRemark, guidedLines } from '../text/guidedText.ts';
 import { scheduleCoverageLine } from '../text/scheduleText.ts';
 import { warningText } from '../text/tlcOutputText.ts';
-import { nextStepFor } from './advice.ts';
 import { groupByCause } from '../../results/replay/causes.ts';
 import { unnamedAction } from '../../results/replay/failure.ts';
 
@@ -41,7 +40,9 @@ export function replayEnding(report: ReplayReport): Ending {
     '\n  To keep the failure, add --save-test FILE.test.ts (Vitest) or --save FOLDER (a trace).';
   return {
     summary: `${subject}: ${problem}${more}`,
-    next: nextStepFor(failure, report.specFree) + (canSave ? saving : ''),
+    next:
+      (failure?.next?.[0] ?? 'Correct the problem that is described above.') +
+      (canSave ? saving : ''),
     repeat: failure?.repeat,
   };
 }

@@ -10,6 +10,7 @@ import { searchParts } from './searchText.ts';
 import { clusterParts } from './fuzzText.ts';
 import { historyLines } from './historyText.ts';
 import { obligationParts, obstacleParts } from './proofText.ts';
+import { failureParts } from '../replay/failureText.ts';
 
 export interface ProblemParts {
   /** The summary, as the terminal introduces it. A reporter with a title of its own omits this. */
@@ -42,6 +43,8 @@ export function problemParts(problem: Problem): ProblemParts {
       return obstacleParts(summary, detail);
     case 'quoted':
       return { heading: summary, body: [detail.text, ...places.flatMap(placeLines)] };
+    case 'replay':
+      return failureParts(detail.failure);
     case 'saved': {
       const [heading = '', ...body] = detail.text.split('\n');
       return { heading, body };

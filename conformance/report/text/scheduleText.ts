@@ -1,9 +1,9 @@
 /** Formats a failing schedule, with a lane per call, and the coverage of a search of schedules. */
-import { isWithin } from '../../base/runtime/scheduler.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { columnCount, scheduleLayout } from '../viewer/diagramLayout.ts';
 import { counted, formatInteger } from '../../base/text/quantities.ts';
 import type { ScheduleCoverage, ScheduleReport } from '../../results/schemas/schedule.ts';
+import { scheduleBoundsText } from '../../results/replay/scheduleCoverage.ts';
 
 type ScheduleEvent = ScheduleReport['events'][number];
 
@@ -50,17 +50,6 @@ function eventText(
   return `${label}: ${shown}${outcome}${source === undefined ? '' : `  (${source})`}`;
 }
 
-function boundText({ calls, preemptions, faults }: ScheduleCoverage['completed'][number]): string {
-  const limits = [counted(preemptions, 'preemption'), counted(faults, 'fault')];
-  return `${counted(calls, 'call')} with ${limits.join(' and ')}`;
-}
-
-/** The highest bounds that were completed, such as "up to 2 calls with 1 preemption and 0 faults". */
-export function scheduleBoundsText({ completed }: ScheduleCoverage): string {
-  const highest = completed.filter((a) => !completed.some((b) => b !== a && isWithin(a, b)));
-  return highest.map((bound) => `up to ${boundText(bound)}`).join(', and ');
-}
-
 /** States which bound was completed. What the search left out is among the gaps of the report. */
 function scheduleSummary(coverage: ScheduleCoverage): string {
   const { completed, notExhaustive, states, systematic, sampled } = coverage;
@@ -99,25 +88,4 @@ export function scheduleFacts(
 export function scheduleCaseText(coverage: ScheduleCoverage): { message: string; details: string } {
   const line = scheduleCoverageLine(coverage);
   return { message: line, details: line };
-}
-
-/** Combines the coverage of two shards. A bound is complete only if it is in both. */
-export function mergeScheduleCoverage(a: ScheduleCoverage, b: ScheduleCoverage): ScheduleCoverage {
-  const reachOf = ({ shortRaces }: ScheduleCoverage): number =>
-    shortRaces?.isComplete === false ? -1 : (shortRaces?.unvisited?.length ?? Infinity);
-  const stepsNeeded = Math.max(a.stepsNeeded ?? 0, b.stepsNeeded ?? 0);
-  return {
-    ...a,
-    ...b,
-    ...(stepsNeeded > 0 && { stepsNeeded }),
-    completed: a.completed.filter((bound) => b.completed.some((other) => isWithin(bound, other))),
-    ...(reachOf(a) < reachOf(b) && { shortRaces: a.shortRaces }),
-    states: Math.max(a.states, b.states),
-    systematic: a.systematic + b.systematic,
-    sampled: a.sampled + b.sampled,
-    hasPauses: a.hasPauses || b.hasPauses,
-    neverOverlapped: a.neverOverlapped.filter((pair) => b.neverOverlapped.includes(pair)),
-    keptApart: [...new Set([...a.keptApart, ...b.keptApart])],
-    keptApartByChoice: [...new Set([a, b].flatMap((each) => each.keptApartByChoice ?? []))],
-  };
 }

@@ -4,6 +4,7 @@ import { toBehaviourView } from './behaviourView.ts';
 import type { BehaviourView } from './reportPage.ts';
 import { clusterView } from './clusterView.ts';
 import { toCounterexampleView } from '../text/proofText.ts';
+import { failureView } from '../replay/failureView.ts';
 
 /** Undefined if the problem has no steps to show. */
 export function counterexampleOf(problem: Problem): BehaviourView | undefined {
@@ -22,6 +23,8 @@ function viewOf({ detail }: Problem): BehaviourView | undefined {
       const { counterexample } = detail.obligation;
       return counterexample?.confirmed ? toCounterexampleView(counterexample) : undefined;
     }
+    case 'replay':
+      return failureView(detail.failure);
     default:
       return undefined;
   }

@@ -7,7 +7,7 @@ import { groupBy } from '../../base/collections/groupBy.ts';
 
 interface GroupableFailure {
   readonly kind: string;
-  readonly summary: string;
+  readonly error?: { readonly message: string; readonly during?: string | undefined } | undefined;
   readonly action?: string | undefined;
   readonly path?: readonly unknown[] | undefined;
 }
@@ -19,8 +19,8 @@ export interface Cause<F extends GroupableFailure> {
 }
 
 /** An exception's message identifies its cause. Otherwise each action counts as one cause. */
-function causeOf({ kind, summary, action }: GroupableFailure): string {
-  if (kind === 'threw') return summary;
+function causeOf({ kind, error, action }: GroupableFailure): string {
+  if (kind === 'threw') return `threw ${error?.during ?? ''} ${error?.message ?? ''}`;
   const isStep = kind === 'missing' || kind === 'forbidden';
   return `${isStep ? 'step' : kind} ${action ?? ''}`;
 }

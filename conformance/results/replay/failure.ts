@@ -1,12 +1,24 @@
 /**
- * The types that describe a replay failure: the shortest path to it, how code and model differ, and
- * what the model allows instead. All values are TLA+ text, so a failure is plain JSON and can be
- * stored.
+ * A replay failure: the shortest path to it, how code and model differ, and what the model allows
+ * instead. All values are TLA+ text, so a failure is plain JSON.
+ *
+ * It has this one type all the way from the driver to a reporter:
+ * 1. `failureOf` (`checks/replay/compare.ts`) builds it from the step that a driver rejected.
+ * 2. `checks/replay/shards/runShard.ts` shrinks it, and adds hints and the line that threw.
+ * 3. `checks/replay/replay.ts` adds the spec's line.
+ * 4. `checks/replay/concludeReplay.ts` saves it, and adds the command that repeats it.
+ * 5. `failureProblem`, below, makes it a problem, which `report/replay/failureText.ts` prints.
+ *
+ * To add a field, declare it here, set it in one of steps 1 to 4, and print it in step 5. The
+ * compiler then asks whether the JSON has it, in `results/schemas/replayReport.ts`.
  */
 import type { OverlapReport } from '../schemas/replayReport.ts';
 import type { ScheduleReport } from '../schemas/schedule.ts';
 import type { PartDifference, VariableDifference } from '../../tla/value/rowDifference.ts';
 import type { NamedArgument, StateText, StepText } from '../../tla/value/stepText.ts';
+import type { Place } from '../../base/errors/diagnostic.ts';
+import { quoting, type Problem } from '../problem.ts';
+import type { ThrownError } from '../thrownError.ts';
 
 export type FailureKind =
   /** The model can take a step that the code cannot. */
@@ -56,7 +68,7 @@ export interface FailingCase {
   readonly choices?: readonly (string | null)[] | undefined;
 }
 
-export interface FailureReport {
+export interface ReplayFailure {
   readonly kind: FailureKind;
   /** A one-sentence description. */
   readonly summary: string;
@@ -97,16 +109,31 @@ export interface FailureReport {
   readonly falseGuards?: readonly string[];
   /** The same path in terms of the graph, for shrinking and rerunning it. */
   readonly failing?: FailingCase;
-  /** `during` names the function of the binding that threw, such as `start` or `view`. */
-  readonly error?: { readonly message: string; readonly stack?: string; readonly during?: string };
+  readonly error?: ThrownError;
+  /** Of an `init` failure: it is the code, and not the model, that has the additional state. */
+  readonly isExtraInitial?: boolean;
+  /** The line of the spec that the step contradicts. */
+  readonly specPlace?: Place;
+  /** What further runs of the code have shown about the cause, in a sentence each. */
+  readonly hints?: readonly string[];
+  /** A hint names the cause, so general advice would mislead. */
+  readonly isExplained?: boolean;
+  /** In a check of histories: the behaviour that failed, and its seed. */
+  readonly foundIn?: string;
+  /** The content of a file that reproduces the failure: an ITF trace, or a schedule. */
+  readonly trace?: string;
+  /** The number of steps in that trace, and in the failing path before it was shrunk. */
+  readonly steps?: number;
+  readonly foundSteps?: number;
+  /** The index of the thread that found it. */
+  readonly thread?: number;
+  /** The file to which `trace` was saved. */
+  readonly saved?: string;
+  /** The command that reproduces the failure. */
+  readonly repeat?: string;
 }
 
-/** A mismatch between code and model, with a formatted report in `text`. */
-export interface Failure extends FailureReport {
-  readonly text: string;
-}
-
-/** The summaries of the two `init` failures. Callers compare with them to tell the two apart. */
+/** The summaries of the two `init` failures. */
 export const extraInitialState =
   'the code starts in a state that is not an initial state of the model';
 
@@ -115,3 +142,50 @@ export const missingInitialState =
 
 /** How reports call the steps of a trace file that name no action. */
 export const unnamedAction = '(unnamed)';
+
+export function withHint(failure: ReplayFailure, hint: string): ReplayFailure {
+  return { ...failure, hints: [...(failure.hints ?? []), hint] };
+}
+
+export function emptyFailure(reason: string): ReplayFailure {
+  const summary = `${reason}: nothing was replayed, so nothing was checked`;
+  return { kind: 'empty', summary, differences: [] };
+}
+
+export function failureProblem(failure: ReplayFailure): Problem {
+  const { kind, foundIn, specPlace, error, repeat } = failure;
+  // An exception's message may have further lines, which the detail shows.
+  const { summary } = quoting(failure.summary);
+  const frame = error?.frames?.find(({ source }) => source !== undefined);
+  const codePlace = frame && { file: frame.file, line: frame.line, source: frame.source };
+  return {
+    kind,
+    severity: 'error',
+    summary: foundIn === undefined ? summary : `${foundIn}: ${summary}`,
+    places: [codePlace, specPlace].filter((place) => place !== undefined),
+    detail: { type: 'replay', failure },
+    next: [nextStepFor(failure)],
+    ...(repeat !== undefined && { repeat }),
+  };
+}
+
+const nextSteps: Partial<Record<FailureKind, string>> = {
+  init: "Make the code's initial states, as the binding's view shows them, those of the spec.",
+  threw: 'Correct the code or the binding where it threw.',
+  view: 'Correct how the binding converts between the states of the code and of the model.',
+  mutated: 'Correct the action, so that it leaves that state unchanged.',
+  unstable: 'Keep all data in the state that the action is given, or use defineRunningBinding.',
+  'no-answer': 'Find out what the call waits for. If it is only slow, raise its time limit.',
+  model: 'Correct the spec, which violates its own cfg.',
+  liveness: 'Make the code take the step that ends this behaviour, or weaken the property.',
+  empty: 'Use a model or a trace with a step that the binding does not ignore.',
+};
+
+function nextStepFor({ kind, action = 'that step', schedule }: ReplayFailure): string {
+  if (schedule !== undefined)
+    return 'Correct the code for this order of events, unless a hint above about the binding applies.';
+  return (
+    nextSteps[kind] ??
+    `Correct ${action} in the code or its binding or, if those are right, in the spec.`
+  );
+}

@@ -14,6 +14,8 @@ import { scheduleCoverageSchema, scheduleReportSchema } from './schedule.ts';
 import { valueTypes } from '../../tla/value/typeMismatch.ts';
 import { count, namedValue, values, type FieldsOf, type Infer } from './fields.ts';
 import { codeSchema } from '../../base/codeCoverage/schema.ts';
+import { placeSchema } from './diagnostic.ts';
+import type { ReplayFailure } from '../replay/failure.ts';
 
 const type = z.enum(valueTypes);
 
@@ -46,7 +48,25 @@ const overlap = z.object({
 /** The numbers of paths and steps that one strategy ran on running code. */
 const phase = z.object({ name: z.string(), paths: count, steps: count });
 
-const failure = z.object({
+/** The fields of a failure that the JSON omits, or has only as part of `text` and `places`. */
+type UnreportedField =
+  | 'node'
+  | 'step'
+  | 'failing'
+  | 'trace'
+  | 'thread'
+  | 'alike'
+  | 'isSelfCompared'
+  | 'hasWrongReply'
+  | 'isExtraInitial'
+  | 'isExplained'
+  | 'hints'
+  | 'foundIn'
+  | 'specPlace';
+
+type ReportedField = Exclude<keyof ReplayFailure, UnreportedField> | 'text' | 'places' | 'next';
+
+export const failureSchema = z.object({
   /**
    * One of missing, forbidden, init, threw, view, mutated, unstable, no-answer, model, liveness or
    * empty.
@@ -100,6 +120,12 @@ const failure = z.object({
   overlap: overlap.optional(),
   /** The schedule that led to the failure, if it was found by searching schedules. */
   schedule: scheduleReportSchema.optional(),
+  /** The exception, and the function of the binding that threw it. */
+  error: z.object({ message: z.string(), during: z.string().optional() }).optional(),
+  /** The line of the code that threw, or that of the spec which the step contradicts. */
+  places: z.array(placeSchema).optional(),
+  /** What to do. */
+  next: z.array(z.string()).optional(),
   /** The whole failure as human-readable text. */
   text: z.string(),
   /**
@@ -114,7 +140,7 @@ const failure = z.object({
    */
   saved: z.string().optional(),
   repeat: z.string(),
-});
+} satisfies Record<ReportedField, z.ZodType>);
 
 export const replayReportSchema = z.object({
   schema: z.literal('bisim.replay.1'),
@@ -170,7 +196,7 @@ export const replayReportSchema = z.object({
   ),
   /** The distinct labels of the edges that the code did not take. A long list is truncated. */
   uncovered: z.array(z.string()),
-  failures: z.array(failure),
+  failures: z.array(failureSchema),
   failureCount: count,
   /** The file to which `--save-test` wrote a regression test. */
   savedTest: z.string().optional(),
@@ -186,6 +212,6 @@ export const replayReportSchema = z.object({
 });
 
 export type ReplayReport = z.output<typeof replayReportSchema>;
-export type ReplayFailure = ReplayReport['failures'][number];
+export type ReportedFailure = ReplayReport['failures'][number];
 export type OverlapReport = Infer<typeof overlap>;
 export type PhaseCount = Infer<typeof phase>;

@@ -19,7 +19,7 @@ import { startsAsRecording } from '../../project/recording/traceFormat.ts';
 import { readHead } from '../../base/io/readHead.ts';
 import { EdgeCoverage, labelText } from '../../checks/replay/coverage.ts';
 import { modelValuesIn, readTraceFiles } from '../../checks/replay/modelTraces.ts';
-import { replayBinding, type ReplayBindingOptions } from '../../checks/replay/replayBinding.ts';
+import { replayBoundModel, type ReplayBindingOptions } from '../../checks/replay/replayBinding.ts';
 import type { CoveredBinding } from '../../results/schemas/coverageReport.ts';
 import { defaultLimits } from '../../base/limits/limits.ts';
 import { Cache } from '../../base/cache/cache.ts';
@@ -42,6 +42,9 @@ import {
   type MatchedStep,
   type ValidateOutcome,
 } from '../../checks/validate/validateTraces.ts';
+import { problemText } from '../../report/text/problemText.ts';
+import { failureProblem } from '../../results/replay/failure.ts';
+import { modelWarningText } from '../../results/model/modelWarning.ts';
 
 interface CoverOptions extends ReplayBindingOptions {
   readonly files: readonly string[];
@@ -129,14 +132,13 @@ async function collectFromReplay(
     report,
     taken: takenEdges,
     graph,
-  } = await replayBinding(boundModel, { ...rest, ...(mode && { mode }) });
+  } = await replayBoundModel(boundModel, { ...rest, ...(mode && { mode }) });
   const model = graph!;
   const { phases = [], claims = [], gaps = [], warnings = [] } = report;
   for (const warning of warnings) {
-    if (!gaps.some(({ text }) => warning.includes(text)))
-      options.onWarning?.(`warning: ${warning}`);
+    if (!warning.restatesGap) options.onWarning?.(`warning: ${modelWarningText(warning)}`);
   }
-  const problems = report.failures.map(({ text }) => text);
+  const problems = report.failures.map(failureProblem).map(problemText);
   if (report.reason !== null) problems.push(report.reason);
   return {
     model,

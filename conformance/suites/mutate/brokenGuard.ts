@@ -8,7 +8,7 @@
 
 import { exactly, isSame, parseValue, shouldFallBackToTlc } from '../../tla/engine/entry/values.ts';
 import type { ModelSource } from '../../tla/engine/entry/programs.ts';
-import type { FailureReport } from '../../results/replay/failure.ts';
+import type { ReplayFailure } from '../../results/replay/failure.ts';
 import type { Breach } from '../../results/schemas/verifyReport.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
 import { readSpecBehaviour } from '../../tla/spec/declarations.ts';
@@ -18,7 +18,7 @@ import { spanLocation, spanOf } from '../../tla/spec/syntax.ts';
 import { EngineSystem, recordableTable } from '../../tla/transitions/engineSystem.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 
-type FailedStep = Pick<FailureReport, 'kind' | 'action' | 'args' | 'state' | 'after'>;
+type FailedStep = Pick<ReplayFailure, 'kind' | 'action' | 'args' | 'state' | 'after'>;
 
 /**
  * Returns undefined if the engine cannot determine the conjunct, or if the failure is not about a

@@ -18,15 +18,18 @@ import { otherThanGaps } from '../../report/text/tlcOutputText.ts';
 import type { ReplayReport } from '../../results/schemas/replayReport.ts';
 import type { Fact, ReportPage } from '../../report/views/reportPage.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { relativeToCwd } from '../../checks/replay/replayReport.ts';
+import { relativeToCwd } from '../../checks/replay/concludeReplay.ts';
 import { problemsOf, replayEnding, replayText } from '../../report/replay/replayText.ts';
 import { groupByCause } from '../../results/replay/causes.ts';
-import { replayBinding } from '../../checks/replay/replayBinding.ts';
-import { failureView } from '../../report/replay/failureView.ts';
+import { replayBoundModel } from '../../checks/replay/replayBinding.ts';
 import { originOf, type FailureOrigin } from '../../results/failureOrigin.ts';
 import type { CommandEnvironment } from './command.ts';
 import type { ReplayFlags } from './replay.ts';
 import { checkTestFileName, saveTest } from './saveTest.ts';
+import type { ConcludedReplay } from '../../results/replay/concludedReplay.ts';
+import { replayJson } from '../../report/replay/replayJson.ts';
+import { failureProblem } from '../../results/replay/failure.ts';
+import { counterexampleOf } from '../../report/views/problemView.ts';
 
 export async function runReplay(
   path: string,
@@ -39,7 +42,7 @@ export async function runReplay(
   if (flags.saveTest !== undefined) checkTestFileName(flags.saveTest);
   if (exec === undefined) {
     rejectSpecAsBinding(path);
-    return replayBoundModel(
+    return replayOpened(
       await openAnyBinding(path, { ...fileOptions, timeout: flags.timeout }),
       flags,
       context,
@@ -53,7 +56,7 @@ export async function runReplay(
   const { jar, parallel: processes } = flags;
   return withAdapter(
     { command: exec, cwd: from, files, processes, jar, signal, onOutput },
-    (boundModel) => replayBoundModel(boundModel, { ...flags, parallel: 1 }, context),
+    (boundModel) => replayOpened(boundModel, { ...flags, parallel: 1 }, context),
   );
 }
 
@@ -63,7 +66,7 @@ function rejectSpecAsBinding(path: string): void {
   throw new UsageError('no-binding', `${path} is a spec, not a binding`, advice);
 }
 
-async function replayBoundModel(
+async function replayOpened(
   boundModel: BoundModel | BoundCode,
   flags: ReplayFlags,
   context: CommandEnvironment,
@@ -74,7 +77,7 @@ async function replayBoundModel(
   const task = `replay of ${boundModel.binding.name}`;
   progress.started(task);
   try {
-    const replayed = await replayBinding(boundModel, {
+    const replayed = await replayBoundModel(boundModel, {
       ...rest,
       from,
       signal,
@@ -85,15 +88,16 @@ async function replayBoundModel(
       onDetail: (text) => progress.detail(task, text),
       onWarning: (text) => progress.note(text),
     });
-    const report =
+    const replay =
       testFile === undefined
         ? replayed.report
-        : await saveTest(replayed, {
+        : await saveTest(replayed.report, {
             file: testFile,
             cwd: from,
             bound: boundModel,
             exec: flags.exec,
           });
+    const report = replayJson(replay);
     const codeOrigin =
       flags.exec === undefined ? { binding: boundModel.path } : { exec: flags.exec };
     const origin = boundModel.files && {
@@ -107,7 +111,7 @@ async function replayBoundModel(
       text: replayText(report, flags.verbose),
       ending: replayEnding(report),
       cases: toReportCases(report, boundModel.path),
-      page: buildPage(report, origin),
+      page: buildPage(report, replay, origin),
     };
   } finally {
     progress.end();
@@ -140,7 +144,11 @@ function toReportCases(report: ReplayReport, path: string): ReportCase[] {
   return warnings.length === 0 ? [first, ...others] : [{ ...first, warnings }, ...others];
 }
 
-function buildPage(report: ReplayReport, origin: FailureOrigin | undefined): ReportPage {
+function buildPage(
+  report: ReplayReport,
+  replay: ConcludedReplay,
+  origin: FailureOrigin | undefined,
+): ReportPage {
   const { binding, model, mode, paths, steps, edges, replayed, seed } = report;
   return {
     title: `Replay of ${binding}`,
@@ -164,9 +172,9 @@ function buildPage(report: ReplayReport, origin: FailureOrigin | undefined): Rep
       edges: row.edges,
       reached: row.replayed,
     })),
-    counterexamples: groupByCause(report.failures).map(({ first }) => {
+    counterexamples: groupByCause(replay.failures).map(({ first }) => {
       const title = `${first.kind}${first.action === undefined ? '' : ` ${first.action}`}`;
-      return { ...failureView(first, { title, repeat: first.repeat }), origin };
+      return { ...counterexampleOf({ ...failureProblem(first), origin })!, title };
     }),
     problems: problemsOf(report),
   };

@@ -5,12 +5,12 @@ import { loadExportedBinding } from '../../project/binding/loadBinding.ts';
 import { codeTest, testFileName, testPaths } from '../explore/code/regressionTest.ts';
 import type { BoundCode, BoundModel } from '../../project/config/bindingFiles.ts';
 import { groupByCause } from '../../results/replay/causes.ts';
-import type { ReplayOutcome } from '../../checks/replay/replayBinding.ts';
-import type { ReplayReport } from '../../results/schemas/replayReport.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { writeNewFile } from '../../base/io/writeNewFile.ts';
+import type { ConcludedReplay } from '../../results/replay/concludedReplay.ts';
+import { replayWarning } from '../../checks/replay/findings.ts';
 
 interface SaveTestOptions {
   readonly file: string;
@@ -30,18 +30,18 @@ export function checkTestFileName(file: string): void {
  * because an error would hide the violation.
  */
 export async function saveTest(
-  { report, traces = [] }: ReplayOutcome,
+  report: ConcludedReplay,
   { file, cwd, bound, exec }: SaveTestOptions,
-): Promise<ReplayReport> {
-  const { failures, seed, warnings = [] } = report;
+): Promise<ConcludedReplay> {
+  const { failures, seed, warnings } = report;
   if (failures.length === 0) return report;
-  const unsaved = (reason: string): ReplayReport => ({
+  const unsaved = (reason: string): ConcludedReplay => ({
     ...report,
-    warnings: [...warnings, `no test was saved: ${reason}`],
+    warnings: [...warnings, replayWarning(`no test was saved: ${reason}`)],
   });
   const failure = groupByCause(failures)
     .map(({ first }) => first)
-    .find((each) => traces[failures.indexOf(each)] !== undefined);
+    .find(({ trace }) => trace !== undefined);
   if (failure === undefined) return unsaved('no failure has steps that reproduce it');
   try {
     const folder = dirname(resolve(cwd, file));
@@ -59,7 +59,7 @@ export async function saveTest(
     const text = codeTest({
       command: 'replay',
       title: report.model,
-      json: traces[failures.indexOf(failure)]!,
+      json: failure.trace!,
       isSchedule,
       code,
       // A schedule has its own seed.

@@ -1,7 +1,7 @@
 /** Turns the result of a check into the outcome of a test, in any test runner. */
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
-import type { ReplayOutcome } from '../../checks/replay/replayBinding.ts';
+import type { ReplayOutcome } from './replayBinding.ts';
 import { replayEnding, replayText } from '../../report/replay/replayText.ts';
 import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import type { MutateReport } from '../../results/schemas/mutateReport.ts';

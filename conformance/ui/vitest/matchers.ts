@@ -17,7 +17,7 @@ import { unknownOptionGaps } from '../../project/binding/fields.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { historyModelOf, historyText } from './histories.ts';
 import { modelGraph, type ModelGraph } from './modelGraph.ts';
-import { assertPassed, failureText, replayInThisThread, suiteSettings } from './replayTests.ts';
+import { assertPassed, causesText, replayInThisThread, suiteSettings } from './replayTests.ts';
 import { afterTestPasses, requireAwait } from './requireAwait.ts';
 import { testFile } from './testFile.ts';
 import { stepFindings, traceFailure, traceSteps } from './traceSteps.ts';
@@ -76,7 +76,7 @@ async function toConform(
   const timeoutMs = this.task?.timeout === 0 ? Infinity : (this.task?.timeout ?? defaultTimeoutMs);
   const suite = { binding, timeoutMs, files: this.isNot ? undefined : files };
   const run = await replayInThisThread({ graph, facts }, suite, { settings });
-  if (run.failures.every(({ failure }) => failure.kind === 'empty')) assertPassed(run);
+  if (run.failures.every(({ kind }) => kind === 'empty')) assertPassed(run);
   if (run.verdict === 'ok' && !this.isNot) {
     const { claims, gaps } = withModelFindings(run.findings, modelFindings);
     const unknownOptions = unknownOptionGaps('toConform', options, [
@@ -89,7 +89,7 @@ async function toConform(
     assertConcluded(`${binding.name} on ${name}`, findings, policy);
   }
   const negatedMessage = `${binding.name} conforms to ${name}, and should not`;
-  return matcherResult(run.verdict === 'ok' ? undefined : failureText(run), negatedMessage);
+  return matcherResult(run.verdict === 'ok' ? undefined : causesText(run), negatedMessage);
 }
 
 async function toBeBehaviorOf(

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ReplayBindingOptions } from '../../../conformance/index.ts';
 import type * as BindingFiles from '../../../conformance/project/config/bindingFiles.ts';
-import type * as ReplayBinding from '../../../conformance/checks/replay/replayBinding.ts';
+import type * as ReplayBinding from '../../../conformance/ui/library/replayBinding.ts';
 import type { ReplayReport } from '../../../conformance/results/schemas/replayReport.ts';
 
 /**
@@ -39,9 +39,7 @@ async function replay(
   options: ReplayBindingOptions,
 ): Promise<ReplayReport> {
   const { bindingFiles } = await importBuilt<typeof BindingFiles>('project/config/bindingFiles.js');
-  const { replayBinding } = await importBuilt<typeof ReplayBinding>(
-    'checks/replay/replayBinding.js',
-  );
+  const { replayBinding } = await importBuilt<typeof ReplayBinding>('ui/library/replayBinding.js');
   const path = queue === 'correct' ? 'correct.ts' : `races/${queue}.ts`;
   const bound = await bindingFiles({ path, from: import.meta.dirname });
   // The binding imports a package, so only the model's graph is cached and never the result.

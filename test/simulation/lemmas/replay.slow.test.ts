@@ -9,7 +9,7 @@ import { inspect } from 'node:util';
 import { expect, it } from 'vitest';
 import { readRecording } from '../../../conformance/checks/modelCheck/recordedGraph.ts';
 import { modelOptions } from '../../../conformance/checks/replay/driver.ts';
-import { replayGraph } from '../../../conformance/checks/replay/library.ts';
+import { replayGraph } from '../../../conformance/ui/library/replayGraph.ts';
 import { decodeGraph } from '../../../conformance/tla/graph/saved/savedGraph.ts';
 import type { Binding, BoundAction } from '../../../conformance/project/binding/binding.ts';
 import { grant } from '../../../src/protocol/replication/lease.ts';

@@ -53,7 +53,7 @@ it.each([
   const run = await replaySource(`${kind}, ${failsThenBlocks}`, request);
   channel.close();
   expect([run.verdict, stop.signal.aborted]).toEqual(['violation', true]);
-  expect(run.failures[0]?.failure.summary).toContain('bug');
+  expect(run.failures[0]?.summary).toContain('bug');
 });
 
 it('makes no further call of pure code in a walk that has failed', async () => {

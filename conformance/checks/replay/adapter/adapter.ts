@@ -15,8 +15,7 @@ import { UsageError } from '../../../base/errors/usageError.ts';
 import { withPickedNames } from '../../../tla/spec/parameterNames.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
-import type { Failure } from '../../../results/replay/failure.ts';
-import { withText } from '../../../report/replay/failureText.ts';
+import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import { modelValuesIn } from '../modelTraces.ts';
 import type { ReplayTarget } from '../replay.ts';
 import type { Call } from '../running/instance.ts';
@@ -255,13 +254,13 @@ export class Adapter {
    * Stops all processes, so that the next path gets a new one. Returns a failure if one exits with
    * an error.
    */
-  async restart(): Promise<Failure | undefined> {
+  async restart(): Promise<ReplayFailure | undefined> {
     try {
       await this.options.pool.close();
       return undefined;
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
-      return withText({ ...error.report, differences: [] });
+      return { ...error.report, differences: [] };
     }
   }
 

@@ -1,5 +1,5 @@
 import { UsageError } from '../../../base/errors/usageError.ts';
-import type { FailureReport } from '../../../results/replay/failure.ts';
+import type { ReplayFailure } from '../../../results/replay/failure.ts';
 
 /**
  * Reports that an adapter failed a step, crashed, hung or broke the protocol.
@@ -22,11 +22,11 @@ export class AdapterError extends Error {
     super(message);
   }
 
-  get report(): Pick<FailureReport, 'kind' | 'summary' | 'error'> {
+  get report(): Pick<ReplayFailure, 'kind' | 'summary' | 'error'> {
     const { message, details, isTimeout, lastLine } = this;
     const summary = lastLine === '' ? message : `${message} (stderr: ${lastLine})`;
     const kind = isTimeout ? 'no-answer' : 'threw';
-    return { kind, summary, ...(details !== '' && { error: { message: details } }) };
+    return { kind, summary, error: { message: summary, ...(details !== '' && { details }) } };
   }
 }
 

@@ -18,12 +18,16 @@ import { UsageError } from '../../../base/errors/usageError.ts';
 import { edgesOf } from '../compare.ts';
 import { adapterOf } from '../adapter/adapterDriver.ts';
 import { createCaseRunner, newProcessHint, toSavedFailure } from '../failingCase.ts';
-import type { FailingCase, Failure } from '../../../results/replay/failure.ts';
+import {
+  emptyFailure,
+  withHint,
+  type FailingCase,
+  type ReplayFailure,
+} from '../../../results/replay/failure.ts';
 import { FailureLocator } from '../failureLocator.ts';
-import { emptyFailure, withHint, withText } from '../../../report/replay/failureText.ts';
 import { runGuidedControls } from '../negativeControls.ts';
 import { RowReader } from '../rows.ts';
-import type { ShardFailure, ShardResult } from '../shards/shard.ts';
+import type { ShardResult } from '../shards/shard.ts';
 import { withNotReproducedHint, Shrinker } from '../shrink.ts';
 import type { ReplayContext } from '../strategies.ts';
 import { type Expansion, GrowingGraph } from './growingGraph.ts';
@@ -138,7 +142,7 @@ function graphForPath(setting: WalkSetting, path: Path, withAlternatives: boolea
   return { graph, failing: { start, edges } };
 }
 
-const isSameFailure = (a: Failure | undefined, b: Failure): a is Failure =>
+const isSameFailure = (a: ReplayFailure | undefined, b: ReplayFailure): a is ReplayFailure =>
   a?.kind === b.kind && a.action === b.action;
 
 /**
@@ -188,16 +192,19 @@ function choicesOf({ path = [], requests }: Mismatch): (string | null)[] {
 }
 
 /** Confirms, shrinks and saves a mismatch. */
-export async function shrinkMismatch(setting: WalkSetting, found: Mismatch): Promise<ShardFailure> {
+export async function shrinkMismatch(
+  setting: WalkSetting,
+  found: Mismatch,
+): Promise<ReplayFailure> {
   const { model, binding, options } = setting;
   const isStopped = (): boolean => options.signal?.aborted === true;
   options.onFailure?.(found.failure);
-  if (found.path === undefined || isStopped()) return { failure: found.failure };
+  if (found.path === undefined || isStopped()) return found.failure;
   const repeated = isRunning(binding) ? await shrinkRequests(setting, found) : undefined;
   const mismatch = repeated ?? found;
   const { failure: original, path, probe } = mismatch;
-  let lastReproduction: (PathGraph & { readonly failure: Failure }) | undefined;
-  const run = ({ graph, failing }: PathGraph): Promise<Failure | undefined> =>
+  let lastReproduction: (PathGraph & { readonly failure: ReplayFailure }) | undefined;
+  const run = ({ graph, failing }: PathGraph): Promise<ReplayFailure | undefined> =>
     createCaseRunner({ graph, binding, options })(failing);
   const reproduce: Reproducer = async (candidate) => {
     const lastVisit = candidate.at(-1)!;
@@ -224,15 +231,15 @@ export async function shrinkMismatch(setting: WalkSetting, found: Mismatch): Pro
   };
   const reproducedPath = await reproduce(path!);
   if (reproducedPath === undefined) {
-    if (isStopped()) return { failure: original };
+    if (isStopped()) return original;
     const hint =
       'the failure recurs only together with the calls that the code refused along this path: check that a refusal changes nothing';
-    return { failure: repeated ? withHint(original, hint) : withNotReproducedHint(original) };
+    return repeated ? withHint(original, hint) : withNotReproducedHint(original);
   }
   if (repeated === undefined) await shrinkPath(setting, reproducedPath, reproduce);
   const shrunk = lastReproduction!;
   const hint = await newProcessHint(setting, () => run(shrunk));
-  if (hint !== undefined) return { failure: withHint(original, hint) };
+  if (hint !== undefined) return withHint(original, hint);
   return toSavedFailure({ graph: shrunk.graph, binding, options }, shrunk, found.path.length - 1);
 }
 
@@ -242,7 +249,7 @@ export async function shrinkMismatch(setting: WalkSetting, found: Mismatch): Pro
 async function shrinkViolation(
   setting: WalkSetting,
   violation: ModelViolation,
-): Promise<ShardFailure> {
+): Promise<ReplayFailure> {
   const { model } = setting;
   const { property, visit } = violation;
   const reproduce: Reproducer = (path) => {
@@ -267,9 +274,11 @@ async function shrinkViolation(
     property === undefined
       ? 'the model deadlocks; add CHECK_DEADLOCK FALSE to the cfg if it is meant to stop there'
       : `the model violates ${property}`;
-  const report = { kind: 'model' as const, summary, differences: [], ...location };
   return {
-    failure: withText(report),
+    kind: 'model',
+    summary,
+    differences: [],
+    ...location,
     steps: steps.length,
     // The length of the path before it was shrunk.
     foundSteps: visit.depth,
@@ -328,13 +337,13 @@ async function walkModel(model: SteppedModel, context: ReplayContext): Promise<S
   const setting = { model, starts, binding, options, strategy, random, limits, onProgress };
   const walker = new Walker({ ...setting, goals: context.goals });
   const finding = starts.length === 0 ? undefined : await walker.run();
-  const shrinkFinding = (found: Finding): Promise<ShardFailure> =>
+  const shrinkFinding = (found: Finding): Promise<ReplayFailure> =>
     'failure' in found ? shrinkMismatch(setting, found) : shrinkViolation(setting, found);
   const failures = finding === undefined ? [] : [await shrinkFinding(finding)];
   if (finding === undefined && walker.steps === 0 && !signal.aborted)
-    failures.push({ failure: emptyFailure('no walk took a step') });
+    failures.push(emptyFailure('no walk took a step'));
   const failed = failures.length > 0;
-  const knownBad = failed || signal.aborted ? [] : await runGuidedControls(walker);
+  const negativeControls = failed || signal.aborted ? [] : await runGuidedControls(walker);
   const isStopped = !failed && signal.aborted;
   const endedBy = failed
     ? 'failure'
@@ -349,7 +358,7 @@ async function walkModel(model: SteppedModel, context: ReplayContext): Promise<S
     paths: walker.walks,
     steps: walker.steps,
     failures,
-    knownBad: isStopped ? [] : knownBad,
+    negativeControls: isStopped ? [] : negativeControls,
     guided: { ...walker.coverage.report(binding.ignored), endedBy },
   };
 }

@@ -92,9 +92,11 @@ async function walkTraces(context: ReplayContext): Promise<ShardResult> {
         failures: [await shrinkMismatch(setting, finding)],
       };
   }
-  const knownBad = walker.isFinished ? [] : await runGuidedControls(walker, 'simulated walks');
+  const negativeControls = walker.isFinished
+    ? []
+    : await runGuidedControls(walker, 'simulated walks');
   const reason = 'the run was stopped before the disabled actions were tried along every trace';
   return walker.isFinished
     ? { ...emptyResult, verdict: 'unknown', reason }
-    : { ...emptyResult, knownBad };
+    : { ...emptyResult, negativeControls };
 }

@@ -19,14 +19,13 @@ import {
   forbiddenStep,
   missingStep,
   RejectionError,
-  type Rejection,
-  reportOf,
+  type RejectedStep,
+  failureOf,
 } from '../compare.ts';
 import type { DriverOptions, PathResult, Probe } from '../driver.ts';
-import { errorOf } from '../failure.ts';
-import type { Failure } from '../../../results/replay/failure.ts';
+import { errorOf } from '../thrownError.ts';
+import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import { FailureLocator } from '../failureLocator.ts';
-import { withText } from '../../../report/replay/failureText.ts';
 import { ViewError } from '../rows.ts';
 import { seal, thrownKind } from './seal.ts';
 import { StateReader } from './stateReader.ts';
@@ -283,7 +282,7 @@ export class BehaviourRunner<S> {
   }
 
   /** `at` is the state before the failed step, or -1 if the first state does not match. */
-  private buildFailure(trace: Trace, at: number, rejection: Rejection): Failure {
+  private buildFailure(trace: Trace, at: number, rejection: RejectedStep): ReplayFailure {
     const locator = new FailureLocator(
       traceToGraph(trace),
       this.options.parameterNames,
@@ -297,12 +296,12 @@ export class BehaviourRunner<S> {
       ...path
     } = trace.length === 0 ? {} : locator.describeNode(node);
     const position = { location: { step: at + 1, ...path }, nodes: [], row: locator.row(node) };
-    return withText(reportOf(locator, position, rejection));
+    return failureOf(locator, position, rejection);
   }
 }
 
 /** Converts an error thrown by the code under test to a rejection. Rethrows any other error. */
-function rejectionOf(error: unknown): Rejection {
+function rejectionOf(error: unknown): RejectedStep {
   if (error instanceof RejectionError) return error.rejection;
   if (error instanceof ViewError) return { kind: 'view', summary: error.summary };
   if (!(error instanceof BindingCallError)) throw error;

@@ -12,7 +12,7 @@
 import { serialize } from 'node:v8';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { labelText } from '../coverage.ts';
-import { forbiddenStep, missingEdge, type Rejection, reportOf } from '../compare.ts';
+import { forbiddenStep, missingEdge, type RejectedStep, failureOf } from '../compare.ts';
 import { BindingCallError, type ResultVisitor } from '../actionInvoker.ts';
 import { seal } from './seal.ts';
 import type { LazyLocation, PureReplayContext } from './pureReplayContext.ts';
@@ -215,11 +215,15 @@ export class Expansion<S> {
     this.reject('forbidden', label, () => forbiddenStep(graph, graph.labels[label]!, step));
   }
 
-  private reject(kind: 'missing' | 'forbidden', label: number, rejection: () => Rejection): void {
+  private reject(
+    kind: 'missing' | 'forbidden',
+    label: number,
+    rejection: () => RejectedStep,
+  ): void {
     const { context, node } = this;
     const { locator, log } = context;
     log.add(kind, this.graph.labels[label]!.action, () =>
-      reportOf(
+      failureOf(
         locator,
         { location: this.location(), nodes: [node], row: locator.row(node) },
         rejection(),

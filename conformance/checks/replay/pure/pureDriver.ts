@@ -13,9 +13,8 @@ import type { Nodes } from '../compare.ts';
 import { EdgeCoverage } from '../coverage.ts';
 import type { Branch, ChoiceOrder, Driver, DriverOptions, Execution } from '../driver.ts';
 import type { Observation, PathResult, Probe, StepMatch } from '../driver.ts';
-import { FailureLog } from '../failure.ts';
+import { FailureLog } from '../failureLog.ts';
 import { FailureLocator, type PathEdge } from '../failureLocator.ts';
-import { withText } from '../../../report/replay/failureText.ts';
 import { type Pausable, replayEdges, type ReplayResult } from './replayGraph.ts';
 import { BehaviourRunner, traceOf } from './behaviours.ts';
 import { Expansion } from './expansion.ts';
@@ -62,7 +61,7 @@ export class PureDriver implements Driver {
     const locator = new FailureLocator(graph, options.parameterNames, new Int32Array(0));
     const enabled = failure.step === 0 ? {} : { enabled: locator.enabledCalls([node]) };
     const failing = { start, edges: [...edges.subarray(0, steps + 1)] };
-    return { ...result, failure: withText({ ...failure, ...enabled, failing }) };
+    return { ...result, failure: { ...failure, ...enabled, failing } };
   }
 
   followTrace(trace: Trace, probe?: Probe): PathResult {

@@ -15,9 +15,13 @@ import {
 } from '../../../project/binding/contract.ts';
 import { thrownKind } from './seal.ts';
 import { EdgeCoverage, ignoredLabels } from '../coverage.ts';
-import { errorOf, FailureLog, withAttemptedStep } from '../failure.ts';
-import type { Failure, FailureReport } from '../../../results/replay/failure.ts';
-import { extraInitialState, missingInitialState } from '../../../results/replay/failure.ts';
+import { FailureLog, withAttemptedStep } from '../failureLog.ts';
+import { errorOf } from '../thrownError.ts';
+import {
+  extraInitialState,
+  missingInitialState,
+  type ReplayFailure,
+} from '../../../results/replay/failure.ts';
 import { ActionInvoker, BindingCallError } from '../actionInvoker.ts';
 import type { ParameterNames } from '../../../tla/spec/parameterNames.ts';
 import { ViewError } from '../rows.ts';
@@ -25,7 +29,7 @@ import { StateReader } from './stateReader.ts';
 import { FailureLocator } from '../failureLocator.ts';
 
 /** Options for {@link replayGraph}. */
-export interface ReplayOptions {
+export interface ReplayOptions<Failure = ReplayFailure> {
   readonly constants: Constants;
   /** Keys: all actions of the spec. Values: the names of their parameters, in order. */
   readonly parameterNames: ParameterNames;
@@ -60,7 +64,7 @@ export interface ReplayOptions {
 }
 
 /** The location of a failure. It is computed only for failures that are reported in full. */
-export type LazyLocation = () => Partial<FailureReport>;
+export type LazyLocation = () => Partial<ReplayFailure>;
 
 export class PureReplayContext<S> {
   readonly invoker: ActionInvoker<S>;
@@ -209,6 +213,7 @@ export class PureReplayContext<S> {
       return {
         kind: 'init',
         summary: extraInitialState,
+        isExtraInitial: true,
         after: this.locator.formatView(row),
         differences: nearestRow === undefined ? [] : this.locator.differences(row, nearestRow),
         comparedWith: 'its nearest initial state',

@@ -20,17 +20,15 @@ import { pathTree } from '../../../tla/graph/tour.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
 import { BindingCallError } from '../actionInvoker.ts';
 import type { ActionCoverage, LabelCoverage, UncoveredEdge } from '../coverage.ts';
-import type { FailureCount } from '../failure.ts';
-import type { Failure } from '../../../results/replay/failure.ts';
+import type { FailureCount } from '../failureLog.ts';
+import { emptyFailure, type ReplayFailure } from '../../../results/replay/failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
-import { emptyFailure } from '../../../report/replay/failureText.ts';
 import { Expansion } from './expansion.ts';
 import { KeyAudit } from './keyAudit.ts';
 import type { LazyLocation, PureReplayContext } from './pureReplayContext.ts';
 import { StateGrowth } from './stateGrowth.ts';
 
 export type { ReplayOptions } from './pureReplayContext.ts';
-export type { Failure } from '../../../results/replay/failure.ts';
 
 const defaultPairsMax = 5_000_000;
 /** Faulty code may have endless states, so a failed replay ends this many pairs past the graph's size. */
@@ -215,7 +213,7 @@ function declaresPrivateFields(prototype: object | null): boolean {
 }
 
 /** The verdict, coverage and failures of {@link replayGraph}. */
-export interface ReplayResult {
+export interface ReplayResult<Failure = ReplayFailure> {
   /**
    * `unknown`: a limit was reached before any failure was found, blocked code was stopped, or
    * nothing was compared.

@@ -30,7 +30,7 @@ import type { ValueTable } from '../../../tla/value/table.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
 import { type BindingPhase, namedArguments, BindingCallError } from '../actionInvoker.ts';
 import type { CodeBinding, DriverOptions } from '../driver.ts';
-import { errorOf } from '../failure.ts';
+import { errorOf } from '../thrownError.ts';
 import { CallTimeLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './callTimeLimit.ts';
 import type { Data } from '../specFree/snapshot.ts';
 

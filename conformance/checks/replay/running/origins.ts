@@ -6,8 +6,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { performance } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
-import type { Failure } from '../../../results/replay/failure.ts';
-import type { Rejection } from '../compare.ts';
+import type { ReplayFailure } from '../../../results/replay/failure.ts';
+import type { RejectedStep } from '../compare.ts';
 import type { Session } from './session.ts';
 
 /** The run of one path, with the session of the last instance that was started for it. */
@@ -17,7 +17,7 @@ export interface Origin {
    * Builds the failure when the session's steps alone do not describe it, as with overlapping
    * calls.
    */
-  describe?: (rejection: Rejection) => Failure;
+  describe?: (rejection: RejectedStep) => ReplayFailure;
   /** When the path ended, as a value of `performance.now()`. */
   endedAt?: number;
   onEnded?: () => void;

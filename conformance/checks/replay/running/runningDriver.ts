@@ -20,17 +20,17 @@ import type { EdgeLabel, StateGraph } from '../../../tla/graph/graph.ts';
 import type { Path } from '../../../tla/graph/tour.ts';
 import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
-import { edgesOf, missingEdge, RejectionError, type Nodes, type Rejection } from '../compare.ts';
+import { edgesOf, missingEdge, RejectionError, type Nodes, type RejectedStep } from '../compare.ts';
 import { callText, EdgeCoverage } from '../coverage.ts';
 import type { Driver, DriverOptions, PathResult, PlannedStep, Probe } from '../driver.ts';
 import { FailureLocator } from '../failureLocator.ts';
-import { emptyFailure } from '../../../report/replay/failureText.ts';
 import { traceToGraph } from '../pure/behaviours.ts';
 import { RowReader } from '../rows.ts';
 import { RunEnded } from './callTimeLimit.ts';
 import { choiceKey, choiceText, InstanceFactory, type Call } from './instance.ts';
 import { runAsOrigin } from './origins.ts';
 import { rejectionOf, Session } from './session.ts';
+import { emptyFailure } from '../../../results/replay/failure.ts';
 
 const restartsMax = 100;
 const deviatingRowsMax = 20;
@@ -353,7 +353,7 @@ export class RunningDriver<S> implements Driver {
     seed?: number,
   ): Promise<PathResult> {
     let session: Session<S> | undefined;
-    let rejection: Rejection | undefined;
+    let rejection: RejectedStep | undefined;
     try {
       session = await Session.start(this, start, seed);
       await steer(session);

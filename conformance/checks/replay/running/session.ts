@@ -15,33 +15,32 @@ import {
   forbiddenStep,
   missingEdge,
   RejectionError,
-  reportOf,
+  failureOf,
   targetNodes,
 } from '../compare.ts';
-import type { Nodes, Rejection } from '../compare.ts';
+import type { Nodes, RejectedStep } from '../compare.ts';
 import { callText } from '../coverage.ts';
 import type { ChoiceOrder, Execution, Observation, PlannedStep, StepMatch } from '../driver.ts';
 import { AdapterError } from '../adapter/adapterError.ts';
-import { errorOf } from '../failure.ts';
+import { errorOf } from '../thrownError.ts';
 import {
   extraInitialState,
-  type Failure,
   missingInitialState,
+  type ReplayFailure,
 } from '../../../results/replay/failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
-import { withText } from '../../../report/replay/failureText.ts';
 import { ViewError } from '../rows.ts';
 import { type Awaitable, isPromise, NoAnswer } from './callTimeLimit.ts';
 import { type Call, choiceKey, type Instance } from './instance.ts';
 import { currentOrigin } from './origins.ts';
 import type { RunningDriver } from './runningDriver.ts';
 
-type RequestedCall = Pick<Rejection, 'label' | 'choice'>;
+type RequestedCall = Pick<RejectedStep, 'label' | 'choice'>;
 
 /**
  * Converts an exception or a timeout of the code under test to a rejection. Rethrows other errors.
  */
-export function rejectionOf(error: unknown, lastRequest: RequestedCall = {}): Rejection {
+export function rejectionOf(error: unknown, lastRequest: RequestedCall = {}): RejectedStep {
   if (error instanceof RejectionError) return error.rejection;
   if (error instanceof NoAnswer)
     return { kind: 'no-answer', summary: `the binding's ${error.message}`, ...lastRequest };
@@ -100,11 +99,11 @@ export class Session<S> implements Execution {
   static failure<S>(
     { locator, isFullGraph }: RunningDriver<S>,
     session: Session<S> | undefined,
-    rejection: Rejection,
-  ): Failure {
+    rejection: RejectedStep,
+  ): ReplayFailure {
     const { nodes = [], row } = session ?? {};
     if (session === undefined || nodes[0] === undefined)
-      return withText(reportOf(locator, { location: {}, nodes, row }, rejection));
+      return failureOf(locator, { location: {}, nodes, row }, rejection);
     const {
       enabled: _,
       failing,
@@ -116,7 +115,7 @@ export class Session<S> implements Execution {
       ...(failing && { failing }),
     };
     const location = { step: session.steps.length + 1, ...path, ...graphDetails };
-    return withText(reportOf(locator, { location, nodes, row }, rejection));
+    return failureOf(locator, { location, nodes, row }, rejection);
   }
 
   /**
@@ -150,7 +149,7 @@ export class Session<S> implements Execution {
     this.nodes = Array.from(driver.graph.initial).filter((node) =>
       driver.matchesNode(this.row, node),
     );
-    if (this.nodes.length === 0) this.rejectInitial(extraInitialState);
+    if (this.nodes.length === 0) this.rejectInitial('extra');
   }
 
   /**
@@ -160,13 +159,14 @@ export class Session<S> implements Execution {
   checkRequestedStart(): boolean {
     const isRequested = this.nodes.includes(this.requestedStart);
     if (isRequested || this.mayDecline) return isRequested;
-    return this.rejectInitial(missingInitialState);
+    return this.rejectInitial('missing');
   }
 
-  private rejectInitial(summary: string): never {
+  private rejectInitial(state: 'extra' | 'missing'): never {
     throw new RejectionError({
       kind: 'init',
-      summary,
+      summary: state === 'extra' ? extraInitialState : missingInitialState,
+      isExtraInitial: state === 'extra',
       rows: [this.row.slice()],
       expected: this.requestedStart,
       refused: [],

@@ -1,10 +1,9 @@
 /** Describes a failed run: the path to the failing episode, what went wrong, and the schedule. */
 import type { OverlapReport } from '../../../results/schemas/replayReport.ts';
 import type { SavedSchedule, ScheduleReport } from '../../../results/schemas/schedule.ts';
-import { edgesOf, forbiddenStep, missingEdge, reportOf, type Rejection } from '../compare.ts';
+import { edgesOf, forbiddenStep, missingEdge, failureOf, type RejectedStep } from '../compare.ts';
 import { callText } from '../coverage.ts';
-import type { Failure, FailureReport } from '../../../results/replay/failure.ts';
-import { withHint, withText } from '../../../report/replay/failureText.ts';
+import { withHint, type ReplayFailure } from '../../../results/replay/failure.ts';
 import { replyText } from '../specFree/transcript.ts';
 import type { ScheduledCall } from './callControl.ts';
 import type { RunEvent } from './callRunner.ts';
@@ -21,8 +20,8 @@ export function scheduleFailure<S>(
   run: ScheduledRun<S>,
   mismatch: Mismatch | SequentialMismatch,
   saved: SavedSchedule,
-  path: Partial<FailureReport> = {},
-): Failure {
+  path: Partial<ReplayFailure> = {},
+): ReplayFailure {
   const describer = new FailureDescriber(context, run);
   if ('rejection' in mismatch && !context.policy.hasSpec)
     return describer.describeRun(bareReport(mismatch.rejection), saved, path);
@@ -44,7 +43,7 @@ function hasStopped<S>({ transcript }: ScheduledRun<S>): boolean {
   return calls.some((call) => call.hasThrown && isUnserved(call));
 }
 
-function bareReport({ kind, summary, error }: Rejection, prefix = ''): FailureReport {
+function bareReport({ kind, summary, error }: RejectedStep, prefix = ''): ReplayFailure {
   return { kind, summary: prefix + summary, differences: [], ...(error && { error }) };
 }
 
@@ -69,7 +68,7 @@ class FailureDescriber<S> {
     this.episode = run.episodes.findLast(({ calls }) => calls.length > 0) ?? run.episode;
   }
 
-  describe(mismatch: Mismatch, saved: SavedSchedule): Failure {
+  describe(mismatch: Mismatch, saved: SavedSchedule): ReplayFailure {
     const { episode, run } = this;
     const { locator } = this.context.driver;
     const [start] = episode.starts;
@@ -90,28 +89,28 @@ class FailureDescriber<S> {
     const prefix = hasPrefix ? `after ${this.eventOf(cause)}, ` : '';
     const first = disturbed[0] ?? episode;
     const overlap = isPlain ? cause : episode;
-    return withText({
+    return {
       ...report,
       summary: prefix + report.summary,
       ...(overlap && { overlap: this.overlapReport(overlap, !isPlain) }),
       schedule: { ...saved, ...this.lanesFrom(first) },
-    });
+    };
   }
 
   /** Describes a failure that is not tied to one episode of the model. */
   describeRun(
-    report: FailureReport,
+    report: ReplayFailure,
     saved: SavedSchedule,
-    states: Partial<FailureReport>,
-  ): Failure {
+    states: Partial<ReplayFailure>,
+  ): ReplayFailure {
     const { locator } = this.context.driver;
     const first = firstDisturbed(this.run);
-    if (first.calls.length === 0) return withText(report);
+    if (first.calls.length === 0) return report;
     const causes = this.run.episodes.filter(isDisturbed).map((each) => this.eventOf(each));
     const path = pathOf(first.starts[0]!);
     const { failing: _, enabled: __, ...place } = locator.describeNode(first.starts[0]!.node, path);
     const { orders } = report.overlap ?? {};
-    return withText({
+    return {
       ...locator.label(first.calls[0]!.label),
       ...place,
       ...states,
@@ -121,7 +120,7 @@ class FailureDescriber<S> {
       overlap: { ...this.overlapReport(first, false), ...(orders && { orders }) },
       schedule: { ...saved, ...this.lanesFrom(first) },
       isSelfCompared: true,
-    });
+    };
   }
 
   /** What a call returned, if its value counts. */
@@ -131,7 +130,7 @@ class FailureDescriber<S> {
   }
 
   /** A single undisturbed call fails in the same words as in a tour. */
-  private plainReport(mismatch: Mismatch, location: Partial<FailureReport>): FailureReport {
+  private plainReport(mismatch: Mismatch, location: Partial<ReplayFailure>): ReplayFailure {
     const { driver } = this.context;
     const [call] = this.episode.calls;
     const nodes = this.episode.starts.map(({ node }) => node);
@@ -140,10 +139,10 @@ class FailureDescriber<S> {
       'rejection' in mismatch
         ? { ...mismatch.rejection, ...request }
         : this.plainRejection(call!, mismatch.row!);
-    return reportOf(driver.locator, { location, nodes, row: this.run.rowBefore }, rejection);
+    return failureOf(driver.locator, { location, nodes, row: this.run.rowBefore }, rejection);
   }
 
-  private plainRejection({ label, choice, result }: ScheduledCall, row: Int32Array): Rejection {
+  private plainRejection({ label, choice, result }: ScheduledCall, row: Int32Array): RejectedStep {
     const { driver } = this.context;
     const { graph } = driver;
     const { answer } = result as { answer: boolean | string };
@@ -163,7 +162,7 @@ class FailureDescriber<S> {
     return answer === false ? { ...forbidden, kind: 'mutated', summary } : forbidden;
   }
 
-  private episodeReport(mismatch: Mismatch): FailureReport {
+  private episodeReport(mismatch: Mismatch): ReplayFailure {
     const { episode } = this;
     const event = this.eventOf(episode);
     if ('rejection' in mismatch) return bareReport(mismatch.rejection, `when ${event}, `);

@@ -4,8 +4,8 @@ import type { StateText } from '../../../tla/value/stepText.ts';
 import { rowDifferences, type VariableDifference } from '../../../tla/value/rowDifference.ts';
 import type { ValueTable } from '../../../tla/value/table.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
-import { errorOf } from '../failure.ts';
-import type { FailureReport } from '../../../results/replay/failure.ts';
+import { errorOf } from '../thrownError.ts';
+import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import type { ScheduledCall } from '../schedules/callControl.ts';
 import { thrownBy } from '../schedules/expectedOutcomes.ts';
 import type { SearchContext } from '../schedules/scheduledRun.ts';
@@ -13,6 +13,7 @@ import type { Attempt } from './matchingRun.ts';
 import type { SequenceNode } from './sequentialRuns.ts';
 import { toTlaValue, type Data } from './snapshot.ts';
 import { replyText, type StoredState, type Transcript } from './transcript.ts';
+import type { ThrownError } from '../../../results/thrownError.ts';
 
 type Context<S> = Pick<SearchContext<S>, 'driver' | 'lister'>;
 type Fields = Readonly<Record<string, Data>>;
@@ -25,7 +26,7 @@ export function mismatchReport<S>(
   { driver, lister }: Context<S>,
   transcript: Transcript,
   attempts: readonly Attempt[],
-): FailureReport {
+): ReplayFailure {
   const { values } = driver.graph;
   const depth = Math.max(...attempts.map(({ earlier }) => earlier.length));
   const deepest = attempts.filter(({ earlier }) => earlier.length === depth);
@@ -64,7 +65,7 @@ export function mismatchReport<S>(
     differences: stateDifferences(nearest),
     comparedWith: 'the closest sequential run',
     ...(segment.state && { after: stateText(values, segment.state.data) }),
-    ...(thrower && { error: errorOf(thrownBy(thrower)) }),
+    ...(thrower && { error: errorWithDetails(thrownBy(thrower)) }),
     overlap: {
       step: 0,
       calls: [],
@@ -77,7 +78,7 @@ export function mismatchReport<S>(
 export function pathReport<S>(
   { driver, lister }: Context<S>,
   last: SequenceNode,
-): Partial<FailureReport> {
+): Partial<ReplayFailure> {
   const { values } = driver.graph;
   const [root, ...nodes] = last.lineage;
   const path = nodes.map(({ labels, state, parent }) => ({
@@ -107,4 +108,12 @@ function byKey(data: Data, key: readonly string[] | undefined): TlaValue {
   if (key === undefined) return toTlaValue(data);
   const keyOf = (row: Fields): Data => (key.length > 1 ? key.map((k) => row[k]!) : row[key[0]!]!);
   return new Map((data as Fields[]).map((row) => [toTlaValue(keyOf(row)), toTlaValue(row)]));
+}
+
+/** The summary has only the start of a message's first line. */
+function errorWithDetails(thrown: unknown): ThrownError {
+  const error = errorOf(thrown);
+  const { message } = error;
+  const isCut = message.includes('\n') || `threw: ${message}`.length > replyLengthMax;
+  return isCut ? { ...error, details: message } : error;
 }

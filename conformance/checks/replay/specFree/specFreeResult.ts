@@ -68,5 +68,11 @@ export async function specFreeResult<S>(
     if (leavesTimer && !hasClock)
       gaps.push(gap('pending-timer', `${name} sets a timer that never fired`, { name }));
   gaps.push(...(result.gaps ?? []));
-  return { ...rest, phases, traceActions, gaps, knownBad: await model.runNegativeControls() };
+  return {
+    ...rest,
+    phases,
+    traceActions,
+    gaps,
+    negativeControls: await model.runNegativeControls(),
+  };
 }

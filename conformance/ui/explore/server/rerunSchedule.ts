@@ -24,7 +24,7 @@ export async function rerunSchedule(
     const run = await replay(target, { path, settings, signal, timeoutMs });
     if (run.verdict === 'ok')
       return { status: 'passes', note: warningsOf(run).join('\n') || undefined };
-    const failure = run.failures[0]?.failure;
+    const failure = run.failures[0];
     if (failure?.schedule === undefined)
       return { status: 'unknown', note: failure?.summary ?? run.reason };
     return { status: 'fails', note: failure.summary, schedule: failure.schedule };

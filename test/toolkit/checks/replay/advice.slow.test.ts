@@ -12,6 +12,7 @@ import {
   type ReplayMode,
 } from '../../../../conformance/checks/replay/shards/shard.ts';
 import { modelValue, type TlaValue } from '../../../../conformance/tla/value/value.ts';
+import { failureText } from '../../../../conformance/report/replay/failureText.ts';
 
 interface Subject {
   host: unknown;
@@ -69,14 +70,14 @@ function run(
 async function failureOf(...args: Parameters<typeof run>): Promise<string> {
   const { failures } = await run(...args);
   expect(failures).not.toEqual([]);
-  return failures.map(({ failure }) => failure.text).join('\n');
+  return failures.map((failure) => failureText(failure)).join('\n');
 }
 
 describe('`refines`', () => {
   it('is suggested for another legal result, and makes the code conform', async () => {
     const model = modelOf(['h1', 'h2']);
-    const { failure } = (await run(model, running('h1'))).failures[0]!;
-    expect(failureView(failure, { title: '', repeat: '' }).reason).toContain('`refines: true`');
+    const failure = (await run(model, running('h1'))).failures[0]!;
+    expect(failureView(failure).reason).toContain('`refines: true`');
     expect((await run(model, { ...running('h1'), refines: true })).verdict).toBe('ok');
   });
 

@@ -9,7 +9,7 @@ import { edgeTours } from '../../../../conformance/tla/graph/tour.ts';
 import type { Trace } from '../../../../conformance/tla/graph/traces/simulation.ts';
 import { historyOf } from '../../../../conformance/project/binding/operation.ts';
 import type { Binding } from '../../../../conformance/project/binding/binding.ts';
-import { BehaviourRunner, runBehaviour } from '../../../../conformance/checks/replay/library.ts';
+import { BehaviourRunner, runBehaviour } from '../../../../conformance/ui/library/replayGraph.ts';
 import { traceOf } from '../../../../conformance/checks/replay/pure/behaviours.ts';
 import { parameterNames, voting, votingGraph, withAcceptor, type VotingState } from './voting.ts';
 

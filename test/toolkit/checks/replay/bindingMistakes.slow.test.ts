@@ -6,6 +6,7 @@ import type { CodeBinding } from '../../../../conformance/checks/replay/driver.t
 import { replay } from '../../../../conformance/checks/replay/replay.ts';
 import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
 import { explainIncomplete } from '../../../../conformance/project/binding/fields.ts';
+import { failureText } from '../../../../conformance/report/replay/failureText.ts';
 
 interface State {
   owner: unknown;
@@ -51,7 +52,7 @@ const run = (binding: object) =>
       timeoutMs: 60_000,
     },
   );
-const textOf = async (binding: object) => (await run(binding)).failures[0]!.failure.text;
+const textOf = async (binding: object) => failureText((await run(binding)).failures[0]!);
 
 describe('a binding that cannot work', () => {
   it.each([

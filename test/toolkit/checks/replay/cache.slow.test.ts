@@ -6,10 +6,8 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { bindingFiles } from '../../../../conformance/project/config/bindingFiles.ts';
-import {
-  replayBinding,
-  type ReplayBindingOptions,
-} from '../../../../conformance/checks/replay/replayBinding.ts';
+import { type ReplayBindingOptions } from '../../../../conformance/checks/replay/replayBinding.ts';
+import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
 import { environmentHash } from '../../../../conformance/project/config/environmentHash.ts';
 import config from '../../../../bisim.config.ts';
 import { codeClosure } from '../../../../conformance/base/userCode/codeClosure.ts';

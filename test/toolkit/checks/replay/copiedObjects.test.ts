@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { graphOf, labelsOf } from '../../../../bench/modelGraph.ts';
-import { BehaviourRunner, replayGraph } from '../../../../conformance/checks/replay/library.ts';
+import { BehaviourRunner, replayGraph } from '../../../../conformance/ui/library/replayGraph.ts';
 import type { Binding } from '../../../../conformance/project/binding/binding.ts';
 import { loadRecordedSpec } from '../../../../conformance/project/binding/loadBinding.ts';
 import {

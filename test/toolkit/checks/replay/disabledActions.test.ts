@@ -8,8 +8,8 @@ import { graphOf } from '../../../../bench/modelGraph.ts';
 import { outcome } from '../../../../conformance/project/binding/outcome.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
 import { edgeTours } from '../../../../conformance/tla/graph/tour.ts';
-import type { Failure } from '../../../../conformance/results/replay/failure.ts';
-import { replayRunning, walkRunning } from '../../../../conformance/checks/replay/library.ts';
+import type { ReplayFailure } from '../../../../conformance/results/replay/failure.ts';
+import { replayRunning, walkRunning } from '../../../../conformance/ui/library/replayGraph.ts';
 import { createCaseRunner } from '../../../../conformance/checks/replay/failingCase.ts';
 
 const baseOptions = {
@@ -48,7 +48,10 @@ function lockBinding(resultIfLocked: unknown): RunningBinding<{ locked: boolean 
   };
 }
 
-const failureByMode: Record<string, (resultIfLocked: unknown) => Promise<Failure | undefined>> = {
+const failureByMode: Record<
+  string,
+  (resultIfLocked: unknown) => Promise<ReplayFailure | undefined>
+> = {
   tours: async (resultIfLocked) => {
     const paths = edgeTours(graph, { maxLength: 10 });
     return (await replayRunning(graph, lockBinding(resultIfLocked), { ...baseOptions, paths }))

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import type { Binding } from '../../../../conformance/project/binding/binding.ts';
 import { failureView } from '../../../../conformance/report/replay/failureView.ts';
 import { rowDifferences } from '../../../../conformance/tla/value/rowDifference.ts';
-import { replayGraph } from '../../../../conformance/checks/replay/library.ts';
+import { replayGraph } from '../../../../conformance/ui/library/replayGraph.ts';
 import { ValueTable } from '../../../../conformance/tla/value/table.ts';
 import type { TlaValue } from '../../../../conformance/tla/value/value.ts';
 import { parameterNames, voting, votingGraph, type VotingState } from './voting.ts';
@@ -31,7 +31,7 @@ describe('a failure', () => {
 
   it('numbers the diverging step alike in its text and in the HTML report', () => {
     const failure = result.failures[0]!;
-    const { steps } = failureView(failure, { title: '', repeat: '' });
+    const { steps } = failureView(failure);
     expect(failure.text).toContain(`${steps.length}. Forget("a1")  <- code and model diverge`);
   });
 

@@ -42,7 +42,7 @@ async function run(
     isSupervised: true,
   });
   const gaps = result.findings.gaps.map(({ id, name }) => (name ? `${id}:${name}` : id));
-  return { ...result, gaps, kind: result.failures[0]?.failure.kind };
+  return { ...result, gaps, kind: result.failures[0]?.kind };
 }
 
 const counter = modelOf(

@@ -9,7 +9,7 @@ import type { Binding } from '../../../../conformance/project/binding/binding.ts
 import { defineNetwork } from '../../../../conformance/project/binding/network.ts';
 import { nodeDecoder } from '../../../../conformance/project/binding/nodeDecoder.ts';
 import { defineView, perNode, setOf } from '../../../../conformance/project/binding/view.ts';
-import { replayGraph } from '../../../../conformance/checks/replay/library.ts';
+import { replayGraph } from '../../../../conformance/ui/library/replayGraph.ts';
 import { modelValue, type TlaValue } from '../../../../conformance/tla/value/value.ts';
 
 const names = ['a', 'b', 'c'];

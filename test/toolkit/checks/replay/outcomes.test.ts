@@ -8,7 +8,7 @@ import { graphOf } from '../../../../bench/modelGraph.ts';
 import { outcome } from '../../../../conformance/project/binding/outcome.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
 import { edgeTours } from '../../../../conformance/tla/graph/tour.ts';
-import { replayRunning, walkRunning } from '../../../../conformance/checks/replay/library.ts';
+import { replayRunning, walkRunning } from '../../../../conformance/ui/library/replayGraph.ts';
 import { activityCells, withActivity } from '../../../../conformance/checks/replay/timeLimit.ts';
 
 const clients = ['ann', 'bob'];

@@ -10,13 +10,14 @@ import { graphOf } from '../../../../bench/modelGraph.ts';
 import type { AnyRunningBinding } from '../../../../conformance/project/binding/loadBinding.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
 import type { StateGraph } from '../../../../conformance/tla/graph/graph.ts';
-import type { Failure } from '../../../../conformance/results/replay/failure.ts';
+import type { ReplayFailure } from '../../../../conformance/results/replay/failure.ts';
 import { searchSchedules } from '../../../../conformance/checks/replay/schedules/searchSchedules.ts';
 import { EdgeCoverage } from '../../../../conformance/checks/replay/coverage.ts';
 import { runStrategies } from '../../../../conformance/checks/replay/strategies.ts';
 import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
 import { failureView } from '../../../../conformance/report/replay/failureView.ts';
 import type { Runtime } from '../../../../conformance/base/runtime/runtime.ts';
+import { failureText } from '../../../../conformance/report/replay/failureText.ts';
 
 interface Model {
   readonly graph: StateGraph;
@@ -40,7 +41,7 @@ function contextOf<S>({ graph, parameterNames }: Model, binding: RunningBinding<
 async function failureOf<S>(model: Model, binding: RunningBinding<S>, seed = 1) {
   const { failures, paths } = await searchSchedules(contextOf(model, binding, seed));
   expect(paths).toBeGreaterThan(0);
-  return failures[0]?.failure as Failure;
+  return failures[0] as ReplayFailure;
 }
 
 const lockModel: Model = {
@@ -89,12 +90,12 @@ describe('a lock', () => {
       contextOf(lockModel, lockBinding(checkThenAct), 1),
     );
     expect(phases?.map(({ name }) => name)).toEqual(['tour', 'overlap']);
-    const { failure } = failures[0]!;
+    const failure = failures[0]!;
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Acquire', path: [] });
     expect(failure.summary).toContain('no order of them in the model gives these results');
     expect(failure.overlap?.calls.map(({ result }) => result)).toEqual(['taken', 'taken']);
-    expect(failure.text).toMatch(/Acquire\("."\), then Acquire\("."\) refused/);
-    const { steps } = failureView(failure, { title: '', repeat: '' });
+    expect(failureText(failure)).toMatch(/Acquire\("."\), then Acquire\("."\) refused/);
+    const { steps } = failureView(failure);
     expect(steps.at(-1)?.action).toMatch(/^Acquire\("."\) \|\| Acquire\("."\)$/);
   });
 
@@ -172,8 +173,8 @@ describe('a lock', () => {
     };
     const binding = lockBinding(acquire, { stepMs: 500 });
     const { failures } = await searchSchedules(contextOf(lockModel, binding, 1));
-    expect(failures[0]?.failure.kind).toBe(kind);
-    expect(failures[0]?.failure.overlap?.calls).toHaveLength(2);
+    expect(failures[0]?.kind).toBe(kind);
+    expect(failures[0]?.overlap?.calls).toHaveLength(2);
   });
 
   it('does not expire in virtual time while the caller that lost the race waits', async () => {
@@ -277,9 +278,9 @@ describe('a counter', () => {
       { deterministic: true },
     );
     for (const seed of seeds) {
-      const { text } = await failureOf(model, binding, seed);
+      const text = failureText(await failureOf(model, binding, seed));
       expect(text).not.toContain('did not reproduce');
-      expect((await failureOf(model, binding, seed)).text).toBe(text);
+      expect(failureText(await failureOf(model, binding, seed))).toBe(text);
     }
   });
 

@@ -6,7 +6,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { Binding } from '../../../../conformance/project/binding/binding.ts';
-import { replayGraph } from '../../../../conformance/checks/replay/library.ts';
+import { replayGraph } from '../../../../conformance/ui/library/replayGraph.ts';
 import { graphOf, labelsOf } from '../../../../bench/modelGraph.ts';
 
 /**

@@ -10,7 +10,7 @@ import { describe, expect, it } from 'vitest';
 import type { StateGraph } from '../../../../conformance/tla/graph/graph.ts';
 import type { Binding } from '../../../../conformance/project/binding/binding.ts';
 import { EdgeCoverage } from '../../../../conformance/checks/replay/coverage.ts';
-import { replayGraph } from '../../../../conformance/checks/replay/library.ts';
+import { replayGraph } from '../../../../conformance/ui/library/replayGraph.ts';
 import type { ReplayOptions } from '../../../../conformance/checks/replay/pure/replayGraph.ts';
 import type { Model } from '../../../../bench/modelGraph.ts';
 import { graphOf, labelsOf } from '../../../../bench/modelGraph.ts';

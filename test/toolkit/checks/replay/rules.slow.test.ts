@@ -5,7 +5,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { Binding } from '../../../../conformance/project/binding/binding.ts';
-import { replayGraph } from '../../../../conformance/checks/replay/library.ts';
+import { replayGraph } from '../../../../conformance/ui/library/replayGraph.ts';
 import type { ReplayOptions } from '../../../../conformance/checks/replay/pure/replayGraph.ts';
 import type { Model } from '../../../../bench/modelGraph.ts';
 import {

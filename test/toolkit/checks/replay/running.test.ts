@@ -13,7 +13,7 @@ import { coverTours } from '../../../../conformance/tla/graph/coverTours.ts';
 import { toFullGraphPath, withoutLabels } from '../../../../conformance/tla/graph/subgraph.ts';
 import { edgeTours, shortestPath } from '../../../../conformance/tla/graph/tour.ts';
 import { traceOf } from '../../../../conformance/checks/replay/pure/behaviours.ts';
-import { replayRunning, walkRunning } from '../../../../conformance/checks/replay/library.ts';
+import { replayRunning, walkRunning } from '../../../../conformance/ui/library/replayGraph.ts';
 import { driverFor, type CodeBinding } from '../../../../conformance/checks/replay/driver.ts';
 import { type RunnerOptions, runPaths } from '../../../../conformance/checks/replay/runner.ts';
 import type { Trace } from '../../../../conformance/tla/graph/traces/simulation.ts';
@@ -379,7 +379,7 @@ describe('replay of traces', () => {
     }));
     for (const each of [traces(), unlabelled]) {
       const result = await replayTraces(runningVoting(), each);
-      expect(result.failed.map(({ failure }) => failure.text)).toEqual([]);
+      expect(result.failed).toEqual([]);
       expect(result).toMatchObject({ verdict: 'ok', paths: each.length });
     }
     const propose = (): Promise<boolean> => Promise.resolve(false);

@@ -10,6 +10,7 @@ import { replaySettings, sumResults } from '../../../../conformance/checks/repla
 import { scheduleCoverageLine } from '../../../../conformance/report/text/scheduleText.ts';
 import type { Runtime } from '../../../../conformance/base/runtime/runtime.ts';
 import { isLong } from '../../../tier.ts';
+import { failureText } from '../../../../conformance/report/replay/failureText.ts';
 
 type Row = Record<string, string | number | boolean>;
 type Rule = (state: Row, argument: string) => Row | false;
@@ -100,8 +101,7 @@ type Options = Partial<RunningBinding<Subject>> & {
   schedules?: { seed: number; decisions: { take: string; insteadOf?: string | undefined }[] }[];
 };
 
-const failureOf = async (...args: Parameters<typeof search>) =>
-  (await search(...args)).failures[0]?.failure;
+const failureOf = async (...args: Parameters<typeof search>) => (await search(...args)).failures[0];
 const oneFault = { overlap: { faults: 1 } };
 const sleep = (ms: number) => new Promise((done) => setTimeout(done, ms));
 
@@ -159,8 +159,8 @@ describe('a job with an owner', () => {
 
   it('fails if a stalled worker completes the job of its successor, and shows the store calls', async () => {
     const { failures } = await search(model, jobActions(false));
-    const { failure, steps } = failures[0]!;
-    const { lanes, events } = failure.schedule!;
+    const { schedule, steps } = failures[0]!;
+    const { lanes, events } = schedule!;
     expect(lanes.map(({ label }) => label.replace(/\(.*/, ''))).toEqual([
       'Complete',
       'Requeue',
@@ -288,7 +288,7 @@ describe('a payment with an outbox', () => {
   it('fails if a fault can separate its two writes, unless faults are off', async () => {
     const failure = await failureOf(model, { Pay: torn }, oneFault);
     expect(failure?.summary).toMatch(/and it took effect only in part$/);
-    expect(failure?.text).toContain('faults: 0');
+    expect(failureText(failure!)).toContain('faults: 0');
     expect(await failureOf(model, { Pay: torn }, { overlap: { faults: 0 } })).toBeUndefined();
   });
 
@@ -378,12 +378,14 @@ describe('a counter', () => {
       if (n >= 3) return false;
       return (await db.write({ n: n + 1 }, { n })) || sleep(10).then(() => db.write({ n: n + 1 }));
     };
-    expect((await failureOf(model, { Add: stale }, noFaults))?.text).toContain('sleeps for 10 ms');
+    expect(failureText((await failureOf(model, { Add: stale }, noFaults))!)).toContain(
+      'sleeps for 10 ms',
+    );
   });
 
   it('fails if it retries a write whose reply was lost', async () => {
     const Add: Actions[string] = async (s) => (await tryAdd(s).catch(() => tryAdd(s))) === true;
-    expect((await failureOf(model, { Add }, oneFault))?.text).toContain(
+    expect(failureText((await failureOf(model, { Add }, oneFault))!)).toContain(
       'the reply to write is lost',
     );
   });
@@ -472,7 +474,7 @@ describe('a counter', () => {
       (await db.write({ n: 1 }, { n: 0 })) && (memory.cached = 1);
     expect(await failureOf(single, { Add }, { start })).toBeUndefined();
     const failure = await failureOf(single, { Add }, { start, overlap: { timers: true } });
-    expect(failure?.text).toContain('stalls for 1000 ms, and a timer fires');
+    expect(failureText(failure!)).toContain('stalls for 1000 ms, and a timer fires');
   });
 });
 
@@ -521,7 +523,7 @@ it('reorders the messages of a single call', async () => {
     },
   });
   expect(failure?.differences).toMatchObject([{ code: '1', model: '2' }]);
-  expect(failure?.text).toContain('message from leader to replica arrives');
+  expect(failureText(failure!)).toContain('message from leader to replica arrives');
 });
 
 it('searches from every initial state, through choices and outcomes', async () => {

@@ -1,6 +1,6 @@
 /** Tests that the short races grow with the features of an application, and say what they left out. */
 import { describe, expect, it } from 'vitest';
-import { replayBinding } from '../../../../conformance/checks/replay/replayBinding.ts';
+import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
 import type { SpecFreeBinding } from '../../../../conformance/project/binding/specFreeBinding.ts';
 
 class Store {

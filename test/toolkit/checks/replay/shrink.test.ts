@@ -25,6 +25,7 @@ import {
   packGraph,
   unpackGraph,
 } from '../../../../conformance/checks/replay/shards/packedTraces.ts';
+import { failureText } from '../../../../conformance/report/replay/failureText.ts';
 
 const graph = votingGraph();
 const modelOptions = { constants: {}, parameterNames, boundedLeaves: false };
@@ -91,7 +92,7 @@ describe('a failing case', () => {
 
   it('is reported once, even if several failures shrink to it', async () => {
     const { failures, failureCount } = await replayInOneShard(resetsPromise, 'edges');
-    const texts = failures.map(({ failure }) => failure.text);
+    const texts = failures.map((failure) => failureText(failure));
     expect(new Set(texts).size).toBe(texts.length);
     expect(failureCount).toBeGreaterThan(texts.length);
   });
@@ -106,7 +107,7 @@ describe('a failing case', () => {
       },
     };
     const { failures } = await replayInOneShard(losesVotes, 'edges');
-    const forbidden = failures.find(({ failure }) => failure.kind === 'forbidden')!.failure;
+    const forbidden = failures.find((failure) => failure.kind === 'forbidden')!;
     expect(forbidden.choice).toBe('[bal |-> 1, type |-> "propose"]');
     expect(forbidden.comparedWith).toBe('its closest result');
     expect(forbidden.differences.map(({ variable }) => variable)).toEqual(['votes']);
@@ -126,7 +127,7 @@ describe('running or pure code whose bug is hard to reproduce', () => {
       }),
     );
     const { failures } = await replayInOneShard(answersEarly, 'tours');
-    expect(failures[0]!.failure.summary).toContain("has no effect, but the model's does");
+    expect(failures[0]!.summary).toContain("has no effect, but the model's does");
     expect(failures[0]!.steps).toBe(2);
     expect(failures[0]!.trace).toContain('"ITF"');
   });
@@ -145,7 +146,7 @@ describe('running or pure code whose bug is hard to reproduce', () => {
       }),
     );
     const { failures } = await replayInOneShard(flaky, 'tours');
-    expect(failures[0]!.failure.text).toContain('the failure did not reproduce in isolation');
+    expect(failureText(failures[0]!)).toContain('the failure did not reproduce in isolation');
     expect(failures[0]!.trace).toBeUndefined();
   });
 
@@ -164,7 +165,7 @@ describe('running or pure code whose bug is hard to reproduce', () => {
       },
     };
     const { failures } = await replayInOneShard(alternatingBinding, 'edges');
-    expect(new Set(failures.map(({ failure }) => failure.kind))).toEqual(new Set(['unstable']));
+    expect(new Set(failures.map((failure) => failure.kind))).toEqual(new Set(['unstable']));
   });
 });
 
@@ -203,7 +204,7 @@ describe('a failing case of running code with hidden variables', () => {
   });
 
   it('marks changes to hidden variables as model only', async () => {
-    expect((await run(3))!.text).toContain('2. Toss\n       side = 1  (model only)\n');
+    expect(failureText((await run(3))!)).toContain('2. Toss\n       side = 1  (model only)\n');
   });
 
   it('fails if the step is allowed in no model state with the same visible variables', async () => {

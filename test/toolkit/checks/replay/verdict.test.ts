@@ -13,14 +13,14 @@ import { parameterNames } from './voting.ts';
 
 const passingShard: ShardResult = {
   ...{ verdict: 'ok', paths: 3, steps: 9, diverged: 0, failures: [], failureCount: 0, seconds: 1 },
-  knownBad: [{ check: 'replay', what: 'a corrupted tour', rejected: true }],
+  negativeControls: [{ check: 'replay', what: 'a corrupted tour', rejected: true }],
 };
 
 function verdictOf(...results: readonly ShardResult[]) {
   const settings = replaySettings({ mode: 'tours' });
   const facts = { constants: {}, parameterNames, boundedLeaves: false };
   const { verdict, reason = null, failures } = mergeResults(results, { facts }, { settings });
-  return { verdict, reason, kinds: failures.map(({ failure }) => failure.kind) };
+  return { verdict, reason, kinds: failures.map((failure) => failure.kind) };
 }
 
 describe('the verdict of a replay', () => {
@@ -35,7 +35,7 @@ describe('the verdict of a replay', () => {
   it('is a violation if any shard accepted a known-bad case', () => {
     const acceptsKnownBad = {
       ...passingShard,
-      knownBad: [{ ...passingShard.knownBad![0]!, rejected: false }],
+      negativeControls: [{ ...passingShard.negativeControls![0]!, rejected: false }],
     };
     const { verdict, reason } = verdictOf(passingShard, acceptsKnownBad);
     expect(verdict).toBe('violation');
@@ -43,7 +43,7 @@ describe('the verdict of a replay', () => {
   });
 
   it('is a violation if no negative control was run', () => {
-    const { verdict, reason } = verdictOf({ ...passingShard, knownBad: [] });
+    const { verdict, reason } = verdictOf({ ...passingShard, negativeControls: [] });
     expect(verdict).toBe('violation');
     expect(reason).toContain('no negative control');
   });
@@ -53,13 +53,13 @@ describe('the verdict of a replay', () => {
       ...passingShard,
       verdict: 'violation',
       failureCount: 2,
-      knownBad: [],
+      negativeControls: [],
     } as const;
     expect(verdictOf(passingShard, shardWithOnlyCounts).verdict).toBe('violation');
   });
 
   it('is a violation if nothing ran, and unknown if a limit was reached first', () => {
-    const emptyShard = { ...passingShard, paths: 0, steps: 0, knownBad: [] };
+    const emptyShard = { ...passingShard, paths: 0, steps: 0, negativeControls: [] };
     expect(verdictOf(emptyShard, emptyShard)).toMatchObject({
       verdict: 'violation',
       kinds: ['empty'],

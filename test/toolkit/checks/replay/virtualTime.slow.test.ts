@@ -206,7 +206,7 @@ async function replayed(program: Program, mode: 'tours' | 'overlap'): Promise<st
     settings: replaySettings({ mode, steps: 10, firstFailureOnly: true }),
     shard: { index: 0, count: 1 },
   });
-  expect([verdict, failures[0]?.failure.summary]).toEqual(['ok', undefined]);
+  expect([verdict, failures[0]?.summary]).toEqual(['ok', undefined]);
   return [...results];
 }
 

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { replayBinding } from '../../../../conformance/checks/replay/replayBinding.ts';
+import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
 import type { SpecFreeBinding } from '../../../../conformance/project/binding/specFreeBinding.ts';
 import { replayReportSchema } from '../../../../conformance/results/schemas/replayReport.ts';
 import { scheduleCoverageLine } from '../../../../conformance/report/text/scheduleText.ts';

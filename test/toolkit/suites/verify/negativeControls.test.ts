@@ -115,10 +115,11 @@ it('reports an error in the negative controls under their released name', () => 
 describe('a replay', () => {
   const verdict = (rejected: boolean): unknown => {
     const counts = { paths: 1, steps: 1, diverged: 0, failures: [], failureCount: 0, seconds: 1 };
-    const knownBad = [{ check: 'tours', what: 'a corrupted tour', rejected }];
+    const negativeControls = [{ check: 'tours', what: 'a corrupted tour', rejected }];
     const facts = { constants: {}, parameterNames: {}, boundedLeaves: false };
     const settings = replaySettings({ mode: 'trace' });
-    return mergeResults([{ verdict: 'ok', ...counts, knownBad }], { facts }, { settings }).verdict;
+    return mergeResults([{ verdict: 'ok', ...counts, negativeControls }], { facts }, { settings })
+      .verdict;
   };
 
   it('fails if its corrupted case was accepted', () => {

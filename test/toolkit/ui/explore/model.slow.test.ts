@@ -445,14 +445,15 @@ describe.skipIf(!hasJava)('comparison with the code', () => {
       initial: { x: '0' },
       after: { x: '7' },
     },
-  ])(
+  ] as const)(
     'shows a state that only the code reaches ($kind) as a difference until the code is fixed',
     async ({ model, ...failure }) => {
       const differences = [{ variable: 'x', code: '7', model, parts: [] }];
-      const { modelSteps } = failureView(
-        { ...failure, text: '', differences },
-        { title: '', repeat: '' },
-      );
+      const { modelSteps } = failureView({
+        ...failure,
+        isExtraInitial: failure.kind === 'init',
+        differences,
+      });
       for (const isFixed of [false, true]) {
         const code: CodeUnderTest = {
           runTo: ({ state }) => Promise.resolve({ state: isFixed ? { x: model } : state }),

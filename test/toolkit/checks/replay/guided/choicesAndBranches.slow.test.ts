@@ -9,10 +9,8 @@ import {
 } from '../../../../../conformance/project/config/bindingFiles.ts';
 import { simulatedTraces } from '../../../../../conformance/checks/replay/modelTraces.ts';
 import { replay } from '../../../../../conformance/checks/replay/replay.ts';
-import {
-  replayBinding,
-  type ReplayBindingOptions,
-} from '../../../../../conformance/checks/replay/replayBinding.ts';
+import { type ReplayBindingOptions } from '../../../../../conformance/checks/replay/replayBinding.ts';
+import { replayBinding } from '../../../../../conformance/ui/library/replayBinding.ts';
 import { replayText } from '../../../../../conformance/report/replay/replayText.ts';
 import { replaySettings } from '../../../../../conformance/checks/replay/shards/shard.ts';
 import type { ReplayReport } from '../../../../../conformance/results/schemas/replayReport.ts';

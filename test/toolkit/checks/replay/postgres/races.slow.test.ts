@@ -20,7 +20,7 @@ beforeAll(() => {
 });
 
 const eventsOf = ({ failures }: Awaited<ReturnType<typeof search>>) =>
-  failures[0]!.failure.schedule!.events;
+  failures[0]!.schedule!.events;
 
 // races.long.test.ts has the other levels.
 describe.skipIf(!hasPostgres)(`isolation levels ${needsPostgres}`, () =>
@@ -45,12 +45,12 @@ describe.skipIf(!hasPostgres)(`locks ${needsPostgres}`, () => {
 
   it('show for whom each call of a deadlock waits, and fail the longer waiter', async () => {
     const result = await search(database, crossed([]), 300);
-    const { lanes } = result.failures[0]!.failure.schedule!;
+    const { lanes } = result.failures[0]!.schedule!;
     const waits = eventsOf(result).filter(({ text }) => text.includes(' waits for '));
     expect(waits).toHaveLength(2);
     for (const { lane, text } of waits) expect(text).toMatch(`waits for ${lanes[1 - lane]!.label}`);
     expect(waits.map(({ lane }) => lanes[lane]!.result)).toEqual(['threw', 'taken']);
-    expect(result.failures[0]!.failure.error!.message).toBe('deadlock detected');
+    expect(result.failures[0]!.error!.message).toBe('deadlock detected');
   });
 
   it('pass code that retries after a deadlock', async () => {

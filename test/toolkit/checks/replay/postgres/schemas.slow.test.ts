@@ -3,7 +3,7 @@ import type pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasPostgres, needsPostgres, password } from '../../../../../bench/postgres/server.ts';
 import { scratchDatabase, type ScratchDatabase } from '../../../../../conformance/postgres.ts';
-import { replayBinding } from '../../../../../conformance/checks/replay/replayBinding.ts';
+import { replayBinding } from '../../../../../conformance/ui/library/replayBinding.ts';
 import type { SpecFreeBinding } from '../../../../../conformance/project/binding/specFreeBinding.ts';
 import { inInstance, useServer } from './fixtures.ts';
 

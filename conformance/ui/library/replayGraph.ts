@@ -13,21 +13,74 @@ import { withDeadline } from '../../base/limits/deadline.ts';
 import { TimeLimitError, timerMsMax } from '../../base/userCode/watchdog.ts';
 import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
 import { gap, withSubject, type Claim } from '../../base/verdict/findings.ts';
-import { type CodeBinding, type Driver, driverFor, type Probe } from './driver.ts';
-import { bindingGaps } from './findings.ts';
-import { BehaviourRunner as UnguardedRunner } from './pure/behaviours.ts';
-import type { BehaviourOptions, BehaviourResult } from './pure/behaviours.ts';
+import {
+  driverFor,
+  type CodeBinding,
+  type Driver,
+  type PathResult,
+  type Probe,
+} from '../../checks/replay/driver.ts';
+import { bindingGaps } from '../../checks/replay/findings.ts';
+import { BehaviourRunner as UnguardedRunner } from '../../checks/replay/pure/behaviours.ts';
+import type { BehaviourOptions, BehaviourResult } from '../../checks/replay/pure/behaviours.ts';
 import {
   replayEdges,
   runToEnd,
-  type Failure,
-  type ReplayResult,
+  type ReplayResult as EdgeResult,
   buildReplayResult,
-} from './pure/replayGraph.ts';
-import { type ReplayOptions, PureReplayContext } from './pure/pureReplayContext.ts';
-import { ConcurrentRunner, type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
-import { timeoutReason, ThreadGuard } from './timeLimit.ts';
-import { runWalks, type WalkOptions } from './walks.ts';
+} from '../../checks/replay/pure/replayGraph.ts';
+import {
+  type ReplayOptions as EdgeOptions,
+  PureReplayContext,
+} from '../../checks/replay/pure/pureReplayContext.ts';
+import {
+  ConcurrentRunner,
+  type GraphRun,
+  type RunnerOptions,
+  runPaths,
+} from '../../checks/replay/runner.ts';
+import { timeoutReason, ThreadGuard } from '../../checks/replay/timeLimit.ts';
+import { runWalks, type WalkOptions } from '../../checks/replay/walks.ts';
+import type { ReplayFailure } from '../../results/replay/failure.ts';
+import { failureText } from '../../report/replay/failureText.ts';
+
+/** A mismatch between code and model, with a formatted report in `text`. */
+export interface Failure extends ReplayFailure {
+  readonly text: string;
+}
+
+/** Options for {@link replayGraph}. */
+export interface ReplayOptions extends EdgeOptions<Failure> {}
+
+/** The verdict, coverage and failures of {@link replayGraph}. */
+export interface ReplayResult extends EdgeResult<Failure> {}
+
+type WithText<Result> = Omit<Result, 'failure'> & { readonly failure?: Failure };
+
+interface Callbacks extends Pick<ReplayOptions, 'onFailure'> {
+  /** Called when a path has ended. */
+  readonly onPath?: (path: number, result: WithText<PathResult>) => void;
+}
+
+type PathOptions<Options> = Omit<Options, keyof Callbacks> & Callbacks & TimeLimit;
+
+function withText(failure: ReplayFailure): Failure {
+  return { ...failure, text: failureText(failure) };
+}
+
+function resultWithText<Result extends PathResult>({ failure, ...rest }: Result): WithText<Result> {
+  return { ...rest, ...(failure && { failure: withText(failure) }) };
+}
+
+function callbacksWithText({
+  onFailure,
+  onPath,
+}: Callbacks): Required<Pick<RunnerOptions, keyof Callbacks>> {
+  return {
+    onFailure: (failure) => onFailure?.(withText(failure)),
+    onPath: (path, result) => onPath?.(path, resultWithText(result)),
+  };
+}
 
 type TimeLimit = Pick<ReplayOptions, 'timeoutMs'>;
 
@@ -42,7 +95,7 @@ function withFindings<Run extends ReplayResult | GraphRun>(
     evidence,
     scope,
     failure,
-  }: Pick<Claim, 'evidence' | 'scope'> & { failure: Failure | undefined },
+  }: Pick<Claim, 'evidence' | 'scope'> & { failure: ReplayFailure | undefined },
 ): Run & ReplayFindings {
   const common = { subject: binding.name, scope };
   const violation = run.verdict === 'violation' && { violation: failure?.summary ?? 'it failed' };
@@ -82,18 +135,23 @@ export function replayGraph<S>(
   binding: Binding<S>,
   options: ReplayOptions,
 ): ReplayResult & ReplayFindings {
-  const result = replayGraphGuarded(graph, binding, options);
-  const { replayed, pairs, failures } = result;
+  const result = replayGraphGuarded(graph, binding, { ...options, ...callbacksWithText(options) });
+  const { replayed, pairs } = result;
+  const failures = result.failures.map(withText);
   // Only a shard, or a model that may stand still, passes without an edge. Its states were compared.
   const evidence = replayed || pairs;
-  return withFindings(result, binding, { evidence, scope: 'exhaustive', failure: failures[0] });
+  return withFindings({ ...result, failures }, binding, {
+    evidence,
+    scope: 'exhaustive',
+    failure: failures[0],
+  });
 }
 
 function replayGraphGuarded<S>(
   graph: StateGraph,
   binding: Binding<S>,
-  options: ReplayOptions,
-): ReplayResult {
+  options: EdgeOptions,
+): EdgeResult {
   const { timeoutMs = Infinity } = options;
   const stopReason = () => (context.elapsedMs > timeoutMs ? timeoutReason(timeoutMs) : undefined);
   const guard = new ThreadGuard(binding, timeoutMs);
@@ -124,12 +182,12 @@ export class BehaviourRunner<S> extends UnguardedRunner<S> {
     this.#guard = guard;
   }
 
-  override run(trace: Trace, probe?: Probe): BehaviourResult {
-    return this.#guard.runSync(() => super.run(trace, probe));
+  override run(trace: Trace, probe?: Probe): WithText<BehaviourResult> {
+    return resultWithText(this.#guard.runSync(() => super.run(trace, probe)));
   }
 
-  override runTour(graph: StateGraph, path: Path): BehaviourResult {
-    return this.#guard.runSync(() => super.runTour(graph, path));
+  override runTour(graph: StateGraph, path: Path): WithText<BehaviourResult> {
+    return resultWithText(this.#guard.runSync(() => super.runTour(graph, path)));
   }
 }
 
@@ -138,7 +196,7 @@ export function runBehaviour<S>(
   trace: Trace,
   binding: Binding<S>,
   options: BehaviourOptions & TimeLimit,
-): BehaviourResult {
+): WithText<BehaviourResult> {
   return new BehaviourRunner(trace, binding, options).run(trace);
 }
 
@@ -149,15 +207,19 @@ export function runBehaviour<S>(
 export function replayRunning<S>(
   graph: StateGraph,
   binding: RunningBinding<S>,
-  options: RunnerOptions & TimeLimit & { readonly paths: Iterable<Path> },
-): Promise<GraphRun & ReplayFindings> {
+  options: PathOptions<RunnerOptions> & { readonly paths: Iterable<Path> },
+): Promise<GraphRun<Failure> & ReplayFindings> {
   // A path without edges asks only for the comparison of its initial state.
   let emptyPaths = 0;
-  return runGuarded(graph, binding, options, (driver, guarded) =>
-    runPaths(driver, guarded, options.paths, (path) => {
-      if (path.edges.length === 0) emptyPaths += 1;
-      return driver.follow(path);
-    }),
+  return runGuarded(
+    graph,
+    binding,
+    { ...options, ...callbacksWithText(options) },
+    (driver, guarded) =>
+      runPaths(driver, guarded, options.paths, (path) => {
+        if (path.edges.length === 0) emptyPaths += 1;
+        return driver.follow(path);
+      }),
   ).then((run) => withPathFindings(run, binding, run.steps || emptyPaths));
 }
 
@@ -165,10 +227,10 @@ export function replayRunning<S>(
 export function walkRunning<S>(
   graph: StateGraph,
   binding: RunningBinding<S>,
-  options: WalkOptions & TimeLimit,
-): Promise<GraphRun & ReplayFindings> {
-  return runGuarded(graph, binding, options, runWalks).then((run) =>
-    withPathFindings(run, binding),
+  options: PathOptions<WalkOptions>,
+): Promise<GraphRun<Failure> & ReplayFindings> {
+  return runGuarded(graph, binding, { ...options, ...callbacksWithText(options) }, runWalks).then(
+    (run) => withPathFindings(run, binding),
   );
 }
 
@@ -176,9 +238,10 @@ function withPathFindings(
   run: GraphRun,
   binding: CodeBinding,
   evidence = run.steps,
-): GraphRun & ReplayFindings {
-  const failure = run.failed[0]?.failure;
-  return withFindings(run, binding, { evidence, scope: 'sampled', failure });
+): GraphRun<Failure> & ReplayFindings {
+  const failed = run.failed.map(({ number, failure }) => ({ number, failure: withText(failure) }));
+  const failure = failed[0]?.failure;
+  return withFindings({ ...run, failed }, binding, { evidence, scope: 'sampled', failure });
 }
 
 async function runGuarded<Options extends RunnerOptions & TimeLimit>(

@@ -10,7 +10,7 @@
 import { join, relative } from 'node:path';
 import { capabilitiesOf } from './driver.ts';
 import type { BoundCode, BoundModel } from '../../project/config/bindingFiles.ts';
-import type { ReplayFailure, ReplayReport } from '../../results/schemas/replayReport.ts';
+import type { ReplayReport } from '../../results/schemas/replayReport.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';
@@ -20,12 +20,9 @@ import { adapterOf } from './adapter/adapterDriver.ts';
 import { specFreeSubject, warningsOf } from './findings.ts';
 import { scheduleExtension } from './schedules/savedSchedule.ts';
 import { type ReplayRun, replayVerdict } from './replay.ts';
-import {
-  replaySettings,
-  type ReplaySettings,
-  type Shard,
-  type ShardFailure,
-} from './shards/shard.ts';
+import { replaySettings, type ReplaySettings, type Shard } from './shards/shard.ts';
+import type { ReplayFailure } from '../../results/replay/failure.ts';
+import type { ConcludedReplay } from '../../results/replay/concludedReplay.ts';
 
 interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'seconds'> {
   /** The binding and the model's files. */
@@ -44,7 +41,7 @@ interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'second
 
 const uncoveredLabelsMax = 100;
 
-export function buildReplayReport(run: ReplayRun, options: ReportOptions): ReplayReport {
+export function buildReplayReport(run: ReplayRun, options: ReportOptions): ConcludedReplay {
   const { bound, settings, shard, conclusion } = options;
   const { claims, gaps, strict } = conclusion;
   const { coverage, phases, guided, schedules, refusalsSkipped } = run;
@@ -81,36 +78,22 @@ export function buildReplayReport(run: ReplayRun, options: ReportOptions): Repla
     diverged: run.diverged,
     actions: run.actions.map((each) => ({ ...each, ignored: each.ignored === true })),
     uncovered: coverage?.uncoveredLabels(uncoveredLabelsMax) ?? [],
-    failures: run.failures.map((failure) => toReportedFailure(failure, run, options)),
+    failures: run.failures.map((failure) => withCommand(failure, run, options)),
     failureCount: run.failureCount,
     failureCounts: [...run.counts],
-    knownBad: [...run.knownBad],
-    warnings: [...(facts.warnings ?? []), ...warningsOf(run)],
+    knownBad: [...run.negativeControls],
+    warnings: [...(facts.problems ?? []), ...warningsOf(run)],
     seconds: options.seconds,
   };
 }
 
-/**
- * Converts a failure for the report, saves its trace if requested, and adds the command that
- * reproduces it.
- */
-function toReportedFailure(
-  shardFailure: ShardFailure,
+/** Saves a failure's trace if requested, and adds the command that reproduces it. */
+function withCommand(
+  failure: ReplayFailure,
   run: ReplayRun,
   options: ReportOptions,
-): ReplayFailure {
-  const { failure, trace, steps, foundSteps } = shardFailure;
-  // Drops the fields that are not part of the report's schema.
-  const {
-    failing: _failing,
-    node: _node,
-    step: _step,
-    alike: _alike,
-    isSelfCompared: _isSelfCompared,
-    hasWrongReply: _hasWrongReply,
-    error: _error,
-    ...reportedFields
-  } = failure;
+): ConcludedReplay['failures'][number] {
+  const { trace } = failure;
   const extension = failure.schedule ? scheduleExtension : '.itf.json';
   const savedPath =
     options.save === undefined
@@ -118,18 +101,9 @@ function toReportedFailure(
       : trace && saveTrace(options.save, options.bound.binding.name, trace, extension);
   const flags = savedPath
     ? flagsToReplaySavedTrace(savedPath, options)
-    : flagsToRepeatRun(shardFailure, run, options);
-  const repeatCommand = [...baseCommandWords(options.bound), ...flags].map(shellWord).join(' ');
-  // The round trip through JSON removes undefined fields.
-  return JSON.parse(
-    JSON.stringify({
-      ...reportedFields,
-      steps,
-      foundSteps,
-      repeat: repeatCommand,
-      saved: savedPath,
-    }),
-  ) as ReplayFailure;
+    : flagsToRepeatRun(failure, run, options);
+  const repeat = [...baseCommandWords(options.bound), ...flags].map(shellWord).join(' ');
+  return { ...failure, repeat, ...(savedPath && { saved: savedPath }) };
 }
 
 /**
@@ -157,7 +131,7 @@ function flagsToReplaySavedTrace(
 
 /** Returns the flags that repeat the run up to a failure that has no saved trace. */
 function flagsToRepeatRun(
-  { failure, resultIndex: threadIndex = 0 }: ShardFailure,
+  { schedule, thread: threadIndex = 0 }: ReplayFailure,
   { shards: threadResults }: ReplayRun,
   { settings, shard: requestedShard, traceFlags = [] }: ReportOptions,
 ): string[] {
@@ -171,7 +145,7 @@ function flagsToRepeatRun(
   } = settings;
   // A failure of overlapping calls is reproduced with `--mode overlap`, which skips the earlier
   // strategies.
-  const mode = failure.schedule ? 'overlap' : runsDefaultStrategies ? undefined : settings.mode;
+  const mode = schedule ? 'overlap' : runsDefaultStrategies ? undefined : settings.mode;
   // Guided walks depend on the shard, so only the thread that failed is repeated: its shard is its
   // part of the shard that the user requested. A fixed number of steps replaces the time budget.
   // `--steps` is divided among the shards, so it is scaled up by their number.

@@ -3,38 +3,15 @@
  * how to correct the binding. The advice is part of the failure's text, which every report shows.
  */
 import type { TypeMismatch, ValueType } from '../../tla/value/typeMismatch.ts';
-import type { ReplayFailure } from '../../results/schemas/replayReport.ts';
-import type { FailureReport } from '../../results/replay/failure.ts';
+import type { ReplayFailure } from '../../results/replay/failure.ts';
 
 const setRefines = "set `refines: true` in the binding (or in an adapter's greeting)";
 const outsideState =
   'the result depends on something outside the state, such as a variable of a module, the clock or a random number';
 const sqlNumbers = 'SQL drivers return BIGINT, NUMERIC and COUNT(*) as strings';
 
-const nextSteps: Readonly<Record<string, string>> = {
-  init: "Make the code's initial states, as the binding's view shows them, those of the spec.",
-  threw: 'Correct the code or the binding where it threw.',
-  view: 'Correct how the binding converts between the states of the code and of the model.',
-  mutated: 'Correct the action, so that it leaves that state unchanged.',
-  unstable: 'Keep all data in the state that the action is given, or use defineRunningBinding.',
-  'no-answer': 'Find out what the call waits for. If it is only slow, raise its time limit.',
-  model: 'Correct the spec, which violates its own cfg.',
-  liveness: 'Make the code take the step that ends this behaviour, or weaken the property.',
-  empty: 'Use a model or a trace with a step that the binding does not ignore.',
-};
-
-export function nextStepFor(failure: ReplayFailure | undefined, isSpecFree = false): string {
-  if (failure === undefined) return 'Correct the problem that is described above.';
-  const { kind, action = 'that step', schedule } = failure;
-  if (schedule !== undefined || isSpecFree)
-    return 'Correct the code for this order of events, unless a hint above about the binding applies.';
-  return (
-    nextSteps[kind] ??
-    `Correct ${action} in the code or its binding or, if those are right, in the spec.`
-  );
-}
-
-export function adviceFor(failure: FailureReport): string[] {
+export function bindingHints(failure: ReplayFailure): string[] {
+  if (failure.isExplained === true) return [];
   if (failure.kind === 'unstable') return [outsideState];
   // After a refusal, the differences are the changes that the step should have made.
   const isRefusal = failure.kind === 'missing' && failure.after === undefined;
@@ -44,12 +21,12 @@ export function adviceFor(failure: FailureReport): string[] {
 }
 
 /** Running code, whose failures list refused calls, is `mutated` by an action that refuses. */
-const mutationAdvice = ({ kind, error, refused }: FailureReport): string | undefined =>
+const mutationAdvice = ({ kind, error, refused }: ReplayFailure): string | undefined =>
   kind === 'mutated' && error !== undefined && refused === undefined
     ? 'a pure action returns a changed copy, such as `{ ...state, n: state.n + 1 }`; bind code that changes its state in place with defineRunningBinding'
     : undefined;
 
-function refinesAdvice(failure: FailureReport): string | undefined {
+function refinesAdvice(failure: ReplayFailure): string | undefined {
   const { kind, action, after, refused, enabled, overlap } = failure;
   // `refines` excuses neither a race, nor leaving a trace, whose failures list no enabled calls.
   // Pure bindings do not have the setting, and their failures list no refused calls.

@@ -1,0 +1,38 @@
+/** Completes the JSON report of a replay with the text of its failures and warnings. */
+import type { z } from 'zod';
+import type { ConcludedReplay } from '../../results/replay/concludedReplay.ts';
+import { failureProblem } from '../../results/replay/failure.ts';
+import type { Infer } from '../../results/schemas/fields.ts';
+import {
+  failureSchema,
+  type ReplayReport,
+  type ReportedFailure,
+} from '../../results/schemas/replayReport.ts';
+import { problemText } from '../text/problemText.ts';
+import { modelWarningText } from '../../results/model/modelWarning.ts';
+
+export function replayJson(replay: ConcludedReplay): ReplayReport {
+  const failures = replay.failures.map(reportedFailure);
+  return { ...replay, failures, warnings: replay.warnings.map(modelWarningText) };
+}
+
+function reportedFailure(failure: ConcludedReplay['failures'][number]): ReportedFailure {
+  const problem = failureProblem(failure);
+  const { error } = failure;
+  return copyFields(failureSchema, {
+    ...failure,
+    error: error && { message: error.message, during: error.during },
+    places: problem.places,
+    next: problem.next,
+    text: problemText(problem),
+  });
+}
+
+/** A deep copy of the schema's fields. Unlike parsing, it cannot throw, and so hide a violation. */
+function copyFields<Schema extends z.ZodObject>(
+  schema: Schema,
+  value: Infer<Schema>,
+): z.output<Schema> {
+  const fields = Object.entries(value).filter(([name]) => name in schema.shape);
+  return JSON.parse(JSON.stringify(Object.fromEntries(fields))) as z.output<Schema>;
+}

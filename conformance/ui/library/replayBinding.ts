@@ -1,0 +1,85 @@
+/** `bisim replay` as a function of the library. */
+import { resolve } from 'node:path';
+import { acceptMainContextInstances } from '../../base/userCode/sandbox.ts';
+import {
+  replayBoundModel,
+  type BindingReplay,
+  type ReplayBindingOptions,
+} from '../../checks/replay/replayBinding.ts';
+import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
+import {
+  isBoundModel,
+  openAnyBinding,
+  type BindingSource,
+  type BoundCode,
+  type BoundModel,
+} from '../../project/config/bindingFiles.ts';
+import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
+import { replayJson } from '../../report/replay/replayJson.ts';
+import type { Problem } from '../../results/problem.ts';
+import type { ReplayReport } from '../../results/schemas/replayReport.ts';
+
+const optionNames = exhaustiveFieldList<ReplayBindingOptions>()([
+  'config',
+  'mode',
+  'coverage',
+  'inRow',
+  'traces',
+  'reach',
+  'num',
+  'depth',
+  'steps',
+  'budgetMs',
+  'seed',
+  'shard',
+  'parallel',
+  'offers',
+  'memoizeSteps',
+  'maxFailures',
+  'gaps',
+  'save',
+  'checker',
+  'timeoutMs',
+  'memoryMb',
+  'jar',
+  'cache',
+  'here',
+  'signal',
+  'from',
+  'onDetail',
+  'onWarning',
+]);
+
+/** The result of {@link replayBinding}. */
+export interface ReplayOutcome extends Omit<BindingReplay, 'report'> {
+  readonly report: ReplayReport;
+  /** For each failure of the report, the text that `save` writes for it, if it has one. */
+  readonly traces?: readonly (string | undefined)[];
+  /** The warnings of the report as data. */
+  readonly warnings?: readonly Problem[];
+}
+
+/**
+ * Runs model-based tests of a pure or running binding, like `bisim replay`. A failure is a result,
+ * not an error, so a test must pass the result to `assertOk`.
+ */
+export async function replayBinding<S>(
+  source: BindingSource<S> | BoundModel | BoundCode,
+  options: ReplayBindingOptions = {},
+): Promise<ReplayOutcome> {
+  acceptMainContextInstances();
+  if (isBoundModel(source)) return withText(await replayBoundModel(source, options));
+  rejectUnknownOptions('replayBinding', options, optionNames);
+  rejectInvalidOptions('replayBinding', options);
+  const { config: cfg, timeoutMs } = options;
+  const from = resolve(options.from ?? '.');
+  const bound = await openAnyBinding(source, { from, cfg, timeout: timeoutMs && timeoutMs / 1000 });
+  return withText(
+    await replayBoundModel(bound, { ...options, from, ...(bound.isInMemory && { here: true }) }),
+  );
+}
+
+function withText({ report, ...rest }: BindingReplay): ReplayOutcome {
+  const traces = report.failures.map(({ trace }) => trace);
+  return { ...rest, report: replayJson(report), traces, warnings: report.warnings };
+}
