@@ -30,6 +30,16 @@ export const gapSchema: z.ZodType<Gap> = z.object({
   since: (z.string() as z.ZodType<StrictVersion>).optional(),
   strictSince: (z.string() as z.ZodType<StrictVersion>).optional(),
   location: z.object({ file: z.string(), line: count, column: count.optional() }).optional(),
+  locations: z
+    .array(
+      z.object({
+        file: z.string(),
+        line: count,
+        column: count.optional(),
+        text: z.string().optional(),
+      }),
+    )
+    .optional(),
 } satisfies FieldsOf<Gap>);
 
 /** Optional, because reports that earlier versions saved must still be read. */
