@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { loadProgram as LoadProgram } from '../conformance/tla/engine/loadProgram.ts';
 import type { toTla as ToTla } from '../conformance/tla/engine/tlaValues.ts';
-import type { createOracle as CreateOracle } from '../conformance/checks/validate/createOracle.ts';
+import type { createOracle as CreateOracle } from '../conformance/ui/library/createOracle.ts';
 import type { Program } from '../conformance/tla/engine/program.ts';
 import type { Fcn, Value } from '../conformance/tla/engine/value/value.ts';
 import { formatColumns } from '../conformance/report/text/columns.ts';

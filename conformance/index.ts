@@ -124,12 +124,7 @@ export { assertOk } from './ui/library/assertOk.ts';
 export { replayRunning, walkRunning } from './ui/library/replayGraph.ts';
 export type { ReplayFindings } from './ui/library/replayGraph.ts';
 export type { TraceCoverage } from './checks/validate/traceCoverage.ts';
-export { createOracle, StepRefused } from './checks/validate/createOracle.ts';
-export type {
-  Judged,
-  JudgedStep,
-  OracleOptions,
-  StepOracle,
-} from './checks/validate/createOracle.ts';
-export { watchSteps } from './checks/validate/watchSteps.ts';
-export type { RefusedStep, StepWatch, WatchOptions } from './checks/validate/watchSteps.ts';
+export { createOracle, StepRefused } from './ui/library/createOracle.ts';
+export type { Judged, JudgedStep, OracleOptions, StepOracle } from './checks/validate/oracle.ts';
+export { watchSteps } from './ui/library/watchSteps.ts';
+export type { RefusedStep, StepWatch, WatchOptions } from './ui/library/watchSteps.ts';

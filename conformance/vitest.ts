@@ -4,7 +4,7 @@
  */
 import type { AnyBinding, AnyRunningBinding } from './project/binding/loadBinding.ts';
 import type { Model as HistoryModel } from './checks/linearize/model.ts';
-import type { StepOracle } from './checks/validate/createOracle.ts';
+import type { StepOracle } from './checks/validate/oracle.ts';
 import { keepParser } from './tla/tlc/resident/residentParser.ts';
 import { registerMatchers, type ConformOptions } from './ui/vitest/matchers.ts';
 

@@ -14,6 +14,8 @@ import type { HistoryEvidence } from './history/evidence.ts';
 import type { FuzzFailure, FuzzReport } from './schemas/fuzzReport.ts';
 import type { ObligationReport } from './schemas/proveReport.ts';
 import type { ReplayFailure } from './replay/failure.ts';
+import type { Rejection } from './schemas/validateReport.ts';
+import type { GivenStep } from '../tla/value/stepText.ts';
 
 export interface Problem {
   /** A stable word for programs, such as `invariant`, `forbidden` or `usage`. */
@@ -56,12 +58,23 @@ export type ProblemDetail =
       readonly location?: Excerpt | undefined;
       readonly open: readonly ObligationReport[];
     }
+  | RejectionDetail
   /** Text of another program or of the user's code, which is shown as it is. */
   | { readonly type: 'quoted'; readonly text: string }
   /** The path on which code and model diverge. */
   | { readonly type: 'replay'; readonly failure: ReplayFailure }
   /** The whole text of a problem that was read from a saved report. */
   | { readonly type: 'saved'; readonly text: string };
+
+export interface RejectionDetail {
+  readonly type: 'rejection';
+  readonly trace: string;
+  readonly rejection: Rejection;
+  /** The number of events before the rejected one. */
+  readonly matched: number;
+  /** The path to the rejected event, for the explorer. */
+  readonly modelSteps: readonly GivenStep[];
+}
 
 export const isError = ({ severity }: Problem): boolean => severity === 'error';
 

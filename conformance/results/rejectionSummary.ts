@@ -8,11 +8,6 @@ const valueCharsMax = 400;
 
 export const truncate = (text: string): string => shorten(text, valueCharsMax);
 
-export const silentMaxLines = (silentMax: number | undefined): string[] =>
-  silentMax === undefined
-    ? []
-    : [`silent steps: at most ${silentMax} per event, as stated by silentMax or --max-silent`];
-
 export const valueLines = (values: NamedCall['args'] = {}): string[] =>
   Object.entries(values).map(([name, value]) => `${name} = ${truncate(value)}`);
 
@@ -28,18 +23,24 @@ export function eventText({ actions, args }: EventLocation): string {
 
 /** Summarizes a rejection in one line: its location and its cause. */
 export function rejectionLine(rejection: Rejection): string {
+  const { event, property } = rejection;
+  const prefix = event === undefined ? '' : `${citation(event)}: `;
+  const suffix = property === undefined ? '' : ` (${property.file}:${property.line})`;
+  return prefix + rejectionCause(rejection) + suffix;
+}
+
+export function rejectionCause(rejection: Rejection): string {
   const { event, falseGuard, differences, tlc: tlcError, property } = rejection;
   if (property !== undefined) {
-    const { source, name, file, line } = property;
-    const subject =
-      event === undefined ? 'the initial state' : `${citation(event)}: ${eventText(event)}`;
-    return `${subject} violates ${source} ${name} (${file}:${line})`;
+    const { source, name } = property;
+    const subject = event === undefined ? 'the initial state' : eventText(event);
+    return `${subject} violates ${source} ${name}`;
   }
   const names = differences.map(({ variable }) => variable).join(', ');
   const differenceText = names === '' ? '' : `: the spec expects a different value of ${names}`;
   if (event === undefined)
     return `no initial state of the spec matches the start of this recording${differenceText}`;
-  const subject = `${citation(event)}: ${eventText(event)} is not a step of the spec`;
+  const subject = `${eventText(event)} is not a step of the spec`;
   if (falseGuard !== undefined) return `${subject}: ${falseGuard.text} is false`;
   if (differences.length > 0) return subject + differenceText;
   return tlcError === undefined

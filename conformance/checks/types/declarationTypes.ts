@@ -119,6 +119,8 @@ export interface TypedName {
   readonly type: TlaType;
   /** The source of the type: the invariant's name, how else it was inferred, or why it is unknown. */
   readonly from: string;
+  /** Set for a variable that no type invariant constrains. */
+  readonly isFromAssignments?: boolean;
 }
 
 const typeInvariantNames = /^Type(s?OK|Ok|Inv|Invariant|Correct|Correctness)$/;
@@ -192,7 +194,9 @@ export function variableTypes(
   return variables.map((name) => {
     const type = types.variables.get(name)!;
     const finalType = type.kind === 'none' ? unknownType(`nothing assigns ${name}`) : type;
-    return { name, type: finalType, from: typeSources.get(name) ?? 'Init and the actions' };
+    const from = typeSources.get(name);
+    if (from !== undefined) return { name, type: finalType, from };
+    return { name, type: finalType, from: 'Init and the actions', isFromAssignments: true };
   });
 }
 

@@ -19,12 +19,8 @@ import { specClosure } from '../../tla/modules/specClosure.ts';
 import { refreshTranslations } from '../../tla/tlc/currentTranslation.ts';
 import { spanLocation } from '../../tla/spec/syntax.ts';
 import { isJavaPresent } from '../../tla/tlc/java.ts';
-import { escapeControlCharacters, locationPrefix } from '../../base/errors/diagnostic.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
-import { exitCodes } from '../../base/verdict/exitCodes.ts';
-import type { Outcome } from '../../report/outcomes/outcome.ts';
 import type { TypesReport } from '../../results/schemas/typesReport.ts';
-import { counted } from '../../base/text/quantities.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { hasLegacyHeader, readHeader, stalenessReason } from './staleTypes.ts';
@@ -32,6 +28,7 @@ import { renderDoc } from './layout.ts';
 import { typeDoc } from './typeText.ts';
 import { type SpecTypes, typesOf } from './typesOf.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
+import type { Problem } from '../../results/problem.ts';
 
 export interface WriteTypesOptions extends Omit<SpecFilesRequest, 'from'> {
   readonly out?: string;
@@ -42,7 +39,12 @@ export interface WriteTypesOptions extends Omit<SpecFilesRequest, 'from'> {
   readonly signal: AbortSignal;
 }
 
-export async function writeTypes(request: WriteTypesOptions): Promise<Outcome> {
+export interface TypesResult {
+  readonly report: TypesReport;
+  readonly problems: readonly Problem[];
+}
+
+export async function writeTypes(request: WriteTypesOptions): Promise<TypesResult> {
   const files = await specFiles({
     spec: request.spec,
     community: request.community,
@@ -65,7 +67,7 @@ async function checkTypesFile(
   request: WriteTypesOptions,
   out: string,
   files: SpecFiles,
-): Promise<Outcome> {
+): Promise<TypesResult> {
   const file = relative(request.cwd, out);
   const text = existsSync(out) ? readFileSync(out, 'utf8') : undefined;
   const hashMismatch = text === undefined ? 'it does not exist' : stalenessReason(out, text);
@@ -88,18 +90,16 @@ async function checkTypesFile(
     state: reason === undefined ? 'current' : 'stale',
     ...(reason !== undefined && { reason }),
   };
-  const next = `next: bisim types ${shellWord(relative(request.cwd, files.module))}\n`;
-  const output =
-    reason === undefined ? `${file} is current\n` : `${file} is stale: ${reason}\n${next}`;
-  const exitCode = reason === undefined ? exitCodes.ok : exitCodes.violation;
-  const verdict = reason === undefined ? 'passed' : 'failed';
-  const message = reason ?? 'current';
-  return {
-    exitCode,
-    report,
-    text: output,
-    cases: [{ group: 'types', name: file, verdict, message, file }],
+  if (reason === undefined) return { report, problems: [] };
+  const problem: Problem = {
+    kind: 'stale',
+    severity: 'error',
+    subject: file,
+    summary: reason,
+    places: [{ file: out }],
+    next: [`bisim types ${shellWord(relative(request.cwd, files.module))}`],
   };
+  return { report, problems: [problem] };
 }
 
 /** The hashes ignore comments, and thus an algorithm. Without Java, they alone decide. */
@@ -148,7 +148,7 @@ async function writeTypesFile(
   request: WriteTypesOptions,
   out: string,
   files: SpecFiles,
-): Promise<Outcome> {
+): Promise<TypesResult> {
   const existingText = existsSync(out) ? readFileSync(out, 'utf8') : undefined;
   if (existingText !== undefined && readHeader(existingText) === undefined) {
     const next = 'Choose another file with --out, or remove this one first.';
@@ -171,41 +171,35 @@ async function writeTypesFile(
     state: existingText === text ? 'current' : 'written',
     types: toReportTypes(types),
   };
-  const lines = [
-    `${file}: ${counted(types.constants.length, 'constant')}, ${counted(types.variables.length, 'variable')}, ${counted(types.actions.length, 'action')}`,
-    ...collectWarnings(types),
-    ...renamingNotes(types, files, request.cwd),
-  ];
-  const cases = [{ group: 'types', name: file, verdict: 'passed', message: lines[0]! } as const];
-  return { exitCode: exitCodes.ok, report, text: `${lines.join('\n')}\n`, cases };
+  const warnings = collectWarnings(types).map((summary): Problem => ({
+    kind: 'inference',
+    severity: 'warning',
+    summary,
+    places: [{ file: files.module }],
+  }));
+  return { report, problems: [...warnings, ...renamingNotes(types, files, request.cwd)] };
 }
 
-export function renamingNotes({ renamed }: SpecTypes, files: SpecFiles, cwd: string): string[] {
+export function renamingNotes({ renamed }: SpecTypes, files: SpecFiles, cwd: string): Problem[] {
   const paths = renamed.length === 0 ? [] : specClosure(files.module, files.libraryPaths).files;
   return renamed.map(({ action, note }) => {
     const { file, line, column } = spanLocation(action.span);
     const path = paths.find((each) => basename(each) === file);
-    const place = locationPrefix({ file: path ? relative(cwd, path) : file, line, column });
-    return escapeControlCharacters(`note: ${place}${note}`);
+    const place = { file: path ? relative(cwd, path) : file, line, column };
+    return { kind: 'renamed-action', severity: 'note', summary: note, places: [place] };
   });
 }
 
 function collectWarnings({ variables, unknown, noActions: noActionsReason }: SpecTypes): string[] {
   const inferredVariables = variables.filter(
-    ({ from: typeSource, type }) =>
-      isInferredFromAssignments(typeSource) && type.kind !== 'unknown',
+    ({ isFromAssignments, type }) => isFromAssignments && type.kind !== 'unknown',
   );
-  const warnings = unknown.map((each) => `warning: type not inferred, using TlaValue: ${each}`);
-  if (noActionsReason !== undefined) warnings.unshift(`warning: no actions: ${noActionsReason}`);
+  const warnings = unknown.map((each) => `type not inferred, using TlaValue: ${each}`);
+  if (noActionsReason !== undefined) warnings.unshift(`no actions: ${noActionsReason}`);
   if (inferredVariables.length === 0) return warnings;
   const names = inferredVariables.map(({ name }) => name).join(', ');
-  return [
-    `warning: no TypeOK constrains ${names}; inferred from Init and the actions`,
-    ...warnings,
-  ];
+  return [`no TypeOK constrains ${names}; inferred from Init and the actions`, ...warnings];
 }
-
-const isInferredFromAssignments = (typeSource: string): boolean => typeSource.startsWith('Init');
 
 function toReportTypes(types: SpecTypes): TypesReport['types'] {
   const text = (type: SpecTypes['variables'][number]['type']): string =>

@@ -21,8 +21,6 @@ import { unreadArguments } from '../../project/recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../../project/recording/recording.ts';
 import { joinRemarks } from '../../project/recording/remarks.ts';
 import { holdsStates, traceFormat } from '../../project/recording/traceFormat.ts';
-import { counted } from '../../base/text/quantities.ts';
-import { isLive, makeProgress, type ProgressOptions } from '../../report/text/progress.ts';
 import { detectSpecialEncoding } from '../../base/io/textEncoding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
@@ -275,39 +273,4 @@ function requirePlainLines(head: Buffer, name: string, options: FollowOptions): 
   if (format === 'otlp' && options.map === undefined)
     throw cannotFollow(`${name} is OTLP, which can be followed only with --map`);
   if (holdsStates(format)) throw cannotFollow(`${name} is a trace of states, not a log`);
-}
-
-const plainStatusIntervalMs = 5000;
-
-interface FollowProgress extends Required<Pick<FollowOptions, 'onAccepted' | 'onNote'>> {
-  end(): void;
-}
-
-/** The status of `validate --follow`: one live line on a terminal, occasional lines elsewhere. */
-export function createFollowProgress(
-  name: string,
-  options: Omit<ProgressOptions, 'total'>,
-): FollowProgress {
-  const progress = makeProgress({ ...options, total: 1 });
-  const task = `following ${name}:`;
-  let status = '';
-  let printedStatus = '';
-  const print = (): void => {
-    if (!isLive(options) && status !== printedStatus) progress.note(`${task} ${status}`);
-    printedStatus = status;
-  };
-  const timer = setInterval(print, plainStatusIntervalMs);
-  progress.started(task);
-  return {
-    onAccepted(events) {
-      status = `${counted(events, 'event')} matched so far (Ctrl-C stops)`;
-      progress.detail(task, status);
-      if (printedStatus === '') print();
-    },
-    onNote: (text) => progress.note(`note: ${text}`),
-    end() {
-      clearInterval(timer);
-      progress.end();
-    },
-  };
 }

@@ -21,9 +21,9 @@ import {
   type TraceEvent,
 } from './matchTrace.ts';
 import { statedSilentMax } from './rejection.ts';
-import { silentMaxLines } from '../../results/rejectionSummary.ts';
 import { recordedStarts } from './runModel.ts';
 import { namedSteps, type TraceRules } from './tracePlan.ts';
+import type { NamedArgument } from '../../tla/value/stepText.ts';
 
 /** One step of a trace, which may be only partly observed. */
 export interface ObservedStep {
@@ -79,7 +79,19 @@ export function stepsToRun(steps: readonly ObservedStep[]): Run {
   return { starts: [{ file, line: 1, values }], events: events.slice(1) };
 }
 
-const listedCallsMax = 20;
+export interface GraphRejection {
+  readonly summary: string;
+  /** Present if the step is enabled. Each is a variable whose value no outcome of the step has. */
+  readonly differences?:
+    | readonly { name: string; observed: string; allowed: string[] }[]
+    | undefined;
+  readonly lastMatched: { readonly step: number; readonly call: string } | undefined;
+  /** The number of states in which the model can be before the step, and the first of them. */
+  readonly stateCount: number;
+  readonly state: readonly NamedArgument[];
+  readonly allowedCalls: readonly string[];
+  readonly silentMax: number | undefined;
+}
 
 export class GraphMatch {
   readonly result: MatchResult;
@@ -137,11 +149,8 @@ export class GraphMatch {
     });
   }
 
-  /**
-   * Explains why a run from `stepsToRun` was rejected: the failing step, the differences, and the steps
-   * that the model allows.
-   */
-  rejectionLines(): string[] {
+  /** Explains why a run from `stepsToRun` was rejected. */
+  rejection(): GraphRejection {
     const { matched } = this.result;
     const [last, event] = [this.run.events[matched - 1], this.run.events[matched]];
     const states = event === undefined ? this.system.initial() : this.result.states;
@@ -149,22 +158,25 @@ export class GraphMatch {
     const allowedCalls = new Set(
       transitions.map((call) => formatDisjunctCall(call, [...call.args.values()].map(textOf))),
     );
-    const moreSuffix =
-      allowedCalls.size > listedCallsMax ? ` and ${allowedCalls.size - listedCallsMax} more` : '';
-    const problem =
-      event === undefined ? 'it is not an initial state' : this.#describeMismatch(event, states);
-    return [
-      `step ${event?.line ?? 1} of the trace (${this.#formatEvent(event)}) is not a step of the model: ${problem}`,
-      `last step that the model allows: ${last ? `step ${last.line}, ${this.#formatEvent(last)}` : 'the initial state'}`,
-      ...(states.length === 1
-        ? this.system.variables.map((name, i) => `  ${name} = ${textOf(states[0]![i]!)}`)
-        : [`the model can be in ${states.length} states there`]),
-      `the model allows there: ${[...allowedCalls].slice(0, listedCallsMax).join(', ') || 'nothing'}${moreSuffix}`,
-      ...silentMaxLines(statedSilentMax(this.rules)),
-    ];
+    const { cause, differences } = this.#mismatch(event, states);
+    const [state] = states;
+    return {
+      summary: `step ${event?.line ?? 1} of the trace (${this.#formatEvent(event)}) is not a step of the model: ${cause}`,
+      differences,
+      lastMatched: last && { step: last.line, call: this.#formatEvent(last) },
+      stateCount: states.length,
+      state:
+        state?.map((value, i) => ({ name: this.system.variables[i]!, value: textOf(value) })) ?? [],
+      allowedCalls: [...allowedCalls],
+      silentMax: statedSilentMax(this.rules),
+    };
   }
 
-  #describeMismatch(recorded: RecordedEvent, states: readonly State[]): string {
+  #mismatch(
+    recorded: RecordedEvent | undefined,
+    states: readonly State[],
+  ): Pick<GraphRejection, 'differences'> & { readonly cause: string } {
+    if (recorded === undefined) return { cause: 'it is not an initial state' };
     const { system } = this;
     const event = this.#events[this.result.matched]!;
     const stepper = new Stepper(system, {
@@ -177,18 +189,18 @@ export class GraphMatch {
     if (results.length === 0 && typeof step === 'object') {
       const { param, domain } = system.explain(states, step.call)?.argument ?? {};
       const domainHint = domain === undefined ? '' : `, only for ${param} in ${textOf(domain)}`;
-      return `the model does not allow ${this.#formatEvent(recorded)} here${domainHint}`;
+      return { cause: `the model does not allow ${this.#formatEvent(recorded)} here${domainHint}` };
     }
-    const lines = [...recorded.changed!].flatMap(([name, change]) => {
+    const differences = [...recorded.changed!].flatMap(([name, change]) => {
       const column = system.variables.indexOf(name);
       const values = [...new Set(results.map((state) => state[column]!))];
       if (change.kind !== 'is' || values.some((value) => event.changes[column]!(value, value)))
         return [];
       const observed = textOf(system.valueOf(change.value));
-      return `  ${name}: trace ${observed}, model ${[...new Set(values.map(textOf))].join(' or ')}`;
+      return { name, observed, allowed: [...new Set(values.map(textOf))] };
     });
-    const differences = lines.join('\n') || '  no single step produces all of these values';
-    return `${this.#formatEvent(recorded)} reaches a different state in the model\n${differences}`;
+    const cause = `${this.#formatEvent(recorded)} reaches a different state in the model`;
+    return { cause, differences };
   }
 
   #formatEvent(event: RecordedEvent | undefined): string {

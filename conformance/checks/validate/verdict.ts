@@ -17,6 +17,7 @@ import { rejectionLine } from '../../results/rejectionSummary.ts';
 import type { PlannedTrace } from './tracePlan.ts';
 import type { RejectedRun } from './rejectedRun.ts';
 import type { ValidatedTrace, ValidateOutcome } from './validateTraces.ts';
+import type { Problem } from '../../results/problem.ts';
 
 /** The result of checking one trace with the engine or TLC. */
 export interface TraceResult {
@@ -175,3 +176,19 @@ export function traceFindings({
 
 const acceptedControlText =
   'a corrupted copy of a trace was not rejected, so this check cannot detect violations';
+
+/** The list is empty unless a negative control was accepted, or none was run. */
+export function negativeControlProblems({ verdict, knownBad, spec }: ValidateOutcome): Problem[] {
+  if (verdict !== 'error' && knownBad.rejected === knownBad.total) return [];
+  const next = ['Report this as a bug, with the spec and logs.'];
+  return [
+    {
+      kind: 'negative-control',
+      severity: 'error',
+      subject: spec,
+      summary: acceptedControlText,
+      places: [],
+      next,
+    },
+  ];
+}

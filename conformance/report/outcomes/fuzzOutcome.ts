@@ -7,12 +7,17 @@ import type { Outcome, ReportCase } from './outcome.ts';
 import type { BehaviourView, ReportPage } from '../views/reportPage.ts';
 import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import { clusterProblems } from '../../checks/fuzz/fuzzProblems.ts';
-import { problemTextWithAdvice } from '../text/problemText.ts';
 import { counterexampleOf } from '../views/problemView.ts';
 
 const caseVerdicts = { ok: 'passed', violation: 'failed', unknown: 'error' } as const;
 
-export function fuzzOutcome(report: FuzzReport, isInterrupted = false, verbose = false): Outcome {
+/** `file` exports the cluster. */
+export function fuzzOutcome(
+  report: FuzzReport,
+  isInterrupted = false,
+  verbose = false,
+  file?: string,
+): Outcome {
   const { cluster, seconds, claims = [], gaps = [], strict } = report;
   const page: ReportPage = {
     title: `bisim fuzz: ${cluster}`,
@@ -23,22 +28,23 @@ export function fuzzOutcome(report: FuzzReport, isInterrupted = false, verbose =
     ],
     counterexamples: fuzzCounterexamples(report),
   };
-  const cases = [fuzzCase(report)];
+  const cases = [fuzzCase(report, cluster, file)];
   const { exitCode } = concludeAgain({ claims, gaps, isInterrupted }, strict);
   const text = fuzzText(report, verbose);
   return { exitCode, report, text, ending: fuzzEnding(report), cases, page };
 }
 
-export function fuzzCase(report: FuzzReport, name = report.cluster): ReportCase {
+export function fuzzCase(report: FuzzReport, name = report.cluster, file?: string): ReportCase {
   const { verdict, failure, reason, seconds, shard } = report;
   return {
     group: 'fuzz',
     name: shard === null ? name : `${name} ${shard}`,
     verdict: caseVerdicts[verdict],
-    message: failure?.summary ?? reason ?? fuzzSummary(report),
-    details: [...clusterProblems(report).map(problemTextWithAdvice), fuzzSummary(report)].join(
-      '\n',
-    ),
+    problems: clusterProblems(report, name, file),
+    ...(failure === undefined && {
+      message: reason ?? fuzzSummary(report),
+      output: fuzzSummary(report),
+    }),
     seconds,
   };
 }

@@ -5,12 +5,11 @@ import { counted, listOf } from '../../base/text/quantities.ts';
 import { caveatFor } from './conclusionText.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import type { Ending } from '../outcomes/outcome.ts';
-import { mutateGaps } from '../../base/verdict/gaps/mutate.ts';
+import { mutantDiffText } from '../../results/mutantDiff.ts';
+import { mutantProblems } from '../../suites/mutate/mutantProblems.ts';
 
 export const mutantVerdictText = ({ verdict, by: killedBy, accepted }: MutantRow): string =>
   verdict === 'killed' ? `killed by ${killedBy}` : accepted ? 'accepted' : verdict;
-export const mutantDiffText = ({ before, after }: MutantRow): string =>
-  `${before.replace(/^/gm, '- ')}\n${after.replace(/^/gm, '+ ')}`;
 export const scoreText = (score: number | null): string =>
   score === null ? 'none' : `${(Math.floor(score * 1_000) / 10).toFixed(1)} %`;
 
@@ -41,10 +40,11 @@ export function mutateText({ mutants, score, seconds }: MutateReport, verbose = 
 
 export function mutateEnding(report: MutateReport): Ending {
   const { binding, model, possible, judged, killed, holes } = report;
+  const problems = report.mutants.flatMap((each) => mutantProblems(each));
   const result = `${holes > 0 ? `${holes} undetected, ` : ''}${killed} killed`;
   return {
     summary: `${caveatFor(report)}${binding} on ${model}: ran ${judged} of ${counted(possible, 'mutant')}: ${result}`,
-    next: holes > 0 ? mutateGaps['surviving-mutant'].next : undefined,
+    next: problems.find(({ kind }) => kind === 'hole')?.next,
   };
 }
 

@@ -11,6 +11,8 @@ import { clusterParts } from './fuzzText.ts';
 import { historyLines } from './historyText.ts';
 import { obligationParts, obstacleParts } from './proofText.ts';
 import { failureParts } from '../replay/failureText.ts';
+import { rejectionLines } from './rejectionText.ts';
+import { printable } from '../../base/text/printable.ts';
 
 export interface ProblemParts {
   /** The summary, as the terminal introduces it. A reporter with a title of its own omits this. */
@@ -34,13 +36,17 @@ export function problemParts(problem: Problem): ProblemParts {
     case 'search':
       return searchParts(detail);
     case 'history':
-      return { heading: summary, body: historyLines(detail) };
+      return { heading: summary, body: historyLines(detail).map(printable) };
     case 'cluster':
       return clusterParts(detail.failure);
     case 'obligation':
       return obligationParts(detail.obligation, detail.culpritSource);
     case 'obstacle':
       return obstacleParts(summary, detail);
+    case 'rejection': {
+      const [heading = summary, ...body] = rejectionLines(detail.rejection);
+      return { heading, body };
+    }
     case 'quoted':
       return { heading: summary, body: [detail.text, ...places.flatMap(placeLines)] };
     case 'replay':

@@ -64,10 +64,10 @@ export function proofWarnings(proof: ProofReport): string[] {
   return vacuityGaps(proof).map(({ text }) => text);
 }
 
-/** The texts of the test case for a whole proof. JUnit shows only the details of a passed case. */
-export function proofCaseText(proof: ProofReport): Pick<ReportCase, 'message' | 'details'> {
+/** The texts of the test case for a whole proof. JUnit shows only the output of a passed case. */
+export function proofCaseText(proof: ProofReport): Pick<ReportCase, 'message' | 'output'> {
   const message = proofSummary(proof);
-  return { message, details: [message, ...separationAdvice(proof)].join('\n') };
+  return { message, output: [message, ...separationAdvice(proof)].join('\n') };
 }
 
 const suspectHeadings = {

@@ -17,17 +17,23 @@ import {
   callText,
   eventText,
   rejectionLine,
-  silentMaxLines,
   truncate,
   valueLines,
 } from '../../results/rejectionSummary.ts';
+import type { GraphRejection } from '../../checks/validate/graphTrace.ts';
 
 /** Returns the lines that show a place in the spec. */
 type Cite = (at: Place) => string[];
 const citeName: Cite = ({ file, line, column }) => [`${file}:${line}:${column}`];
 
 const callsMax = 12;
+const graphCallsMax = 20;
 const guardsMax = 3;
+
+const silentMaxLines = (silentMax: number | undefined): string[] =>
+  silentMax === undefined
+    ? []
+    : [`silent steps: at most ${silentMax} per event, as stated by silentMax or --max-silent`];
 
 function callLines(title: string, calls: readonly NamedCall[]): string[] {
   if (calls.length === 0) return [];
@@ -134,20 +140,25 @@ export function logRejectionLines(rejection: LogRejection): string[] {
   ].map(escapeControlCharacters);
 }
 
-/** The likeliest causes of this kind of rejection. */
-export function rejectionAdvice(rejection: Rejection, skipsLines: boolean): string {
-  const { property, event, differences, tlc } = rejection;
-  if (property !== undefined)
-    return `Fix the program so that it keeps ${property.name}, or correct that formula if it is too strict.`;
-  if (event === undefined)
-    return 'Record from the start of the program, correct Init, or begin the log with a snapshot.';
-  if (tlc !== undefined) return 'Record values of the types that the spec uses.';
-  const otherwise =
-    differences.length > 0
-      ? 'records a wrong value, correct it'
-      : 'omits a step, record it or declare it silent';
-  const mapping = skipsLines ? ' If the mapping skips a step, map it.' : '';
-  return `If the program took the step at ${citation(event)}, fix the program, or the spec if it is too strict.\n  If the log ${otherwise}.${mapping}`;
+export function graphRejectionLines(rejection: GraphRejection): string[] {
+  const { summary, differences, lastMatched, stateCount, state, allowedCalls } = rejection;
+  const omittedCount = allowedCalls.length - graphCallsMax;
+  const more = omittedCount > 0 ? ` and ${omittedCount} more` : '';
+  const last = lastMatched ? `step ${lastMatched.step}, ${lastMatched.call}` : 'the initial state';
+  return [
+    summary,
+    ...(differences?.length === 0 ? ['  no single step produces all of these values'] : []),
+    ...(differences ?? []).map(
+      ({ name, observed, allowed }) =>
+        `  ${name}: trace ${observed}, model ${allowed.join(' or ')}`,
+    ),
+    `last step that the model allows: ${last}`,
+    ...(stateCount === 1
+      ? state.map(({ name, value }) => `  ${name} = ${value}`)
+      : [`the model can be in ${stateCount} states there`]),
+    `the model allows there: ${allowedCalls.slice(0, graphCallsMax).join(', ') || 'nothing'}${more}`,
+    ...silentMaxLines(rejection.silentMax),
+  ];
 }
 
 export function coverageLines(coverage: ValidateReport['coverage']): string[] {

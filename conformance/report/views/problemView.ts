@@ -5,6 +5,7 @@ import type { BehaviourView } from './reportPage.ts';
 import { clusterView } from './clusterView.ts';
 import { toCounterexampleView } from '../text/proofText.ts';
 import { failureView } from '../replay/failureView.ts';
+import { rejectionView } from './rejectionView.ts';
 
 /** Undefined if the problem has no steps to show. */
 export function counterexampleOf(problem: Problem): BehaviourView | undefined {
@@ -17,6 +18,8 @@ function viewOf({ detail }: Problem): BehaviourView | undefined {
   switch (detail?.type) {
     case 'search':
       return detail.failure.trace?.length ? toBehaviourView(detail.failure, detail) : undefined;
+    case 'rejection':
+      return rejectionView(detail);
     case 'cluster':
       return clusterView(detail.report, detail.failure);
     case 'obligation': {

@@ -1,6 +1,6 @@
 /** The claims and gaps of mutation testing. Each mutant claims that some check detects it. */
 import { relative, resolve } from 'node:path';
-import { mutantDiffText } from '../../report/text/mutateText.ts';
+import { mutantDiffText } from '../../results/mutantDiff.ts';
 import type { MutantRow } from '../../results/schemas/mutateReport.ts';
 import {
   gap,

@@ -29,7 +29,7 @@ export async function runFuzz(
     onProgress: (text, isFailure) =>
       isFailure ? progress.note(text) : progress.detail('fuzz', text),
   }).finally(() => progress.end());
-  return fuzzOutcome(report, signal.aborted, flags.verbose);
+  return fuzzOutcome(report, signal.aborted, flags.verbose, file);
 }
 
 function sourceOf(

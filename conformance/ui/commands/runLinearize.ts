@@ -8,7 +8,6 @@ import { dirname, resolve } from 'node:path';
 import { consistencyNamed, isIsolationLevel } from '../../checks/linearize/consistency.ts';
 import { concluded } from '../../checks/linearize/evidence.ts';
 import { combineFileResults, type CheckedFile } from '../../checks/linearize/linearizeFiles.ts';
-import { linearizeText } from '../../report/text/historyText.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { readLine } from '../../base/io/readHead.ts';
@@ -19,13 +18,14 @@ import type { CheckedInput, Place } from '../../report/text/inputsText.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { conclude, isOpen } from '../../base/verdict/conclude.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
 import { durationMs } from '../../checks/linearize/duration.ts';
 import { checkFiles, type FileFlags } from '../../checks/linearize/checkFiles.ts';
 import { flagArguments, specFlagsOf, type SpecFlags } from '../../checks/linearize/specFlags.ts';
 import { formFlags, parseForm } from '../../checks/linearize/file/form.ts';
 import { printable } from '../../base/text/printable.ts';
-import type { Gap } from '../../base/verdict/findings.ts';
+import { fileProblems } from '../../checks/linearize/historyProblem.ts';
+import type { Problem } from '../../results/problem.ts';
 
 export interface LinearizeRequest extends SpecFlags, FileFlags {
   /** At least one, as the command line requires. */
@@ -72,11 +72,19 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
     model ?? [...new Set(results.map((each) => each.model))].filter(Boolean).join(', ');
   const common = { schema: 'bisim.linearize.1', exitCode, model: modelName, consistency } as const;
   const fileReports = results.map(
-    ({ view: _view, claims: _claims, gaps: _gaps, activity: _activity, ...rest }) => rest,
+    ({
+      view: _view,
+      ownNotes: _notes,
+      claims: _claims,
+      gaps: _gaps,
+      activity: _activity,
+      ...rest
+    }) => rest,
   );
   const report = { ...common, ...combined, strict, files: fileReports, repeat: repeat(files) };
   const inputs = results.map((each) => toInput(withoutGapTexts(each), cwd));
-  const failed = results.filter(({ verdict }) => verdict === 'violation').map(({ file }) => file);
+  const cases = results.map((result) => toReportCase(result, repeat([result.file])));
+  const failure = cases.find(({ verdict }) => verdict === 'failed')?.problems?.[0];
   const scope = [modelName && `model ${modelName}`, counted(combined.operations, 'operation')];
   const standard = `${levelsOf(results, consistency)}; ${scope.filter(Boolean).join(', ')}`;
   return {
@@ -85,9 +93,10 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
     text: inputsText(inputs, conclusion, request.verbose),
     ending: {
       summary: inputsSummary(inputs, exitCode, 'histories', standard),
-      ...(failed.length > 0 && { next: adviceFor(results), repeat: repeat(failed) }),
+      next: failure?.next,
+      repeat: failure?.repeat,
     },
-    cases: results.map((result) => toReportCase(result, repeat([result.file]))),
+    cases,
     page: {
       title: 'bisim linearize',
       facts: [
@@ -104,20 +113,6 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
     },
   };
 }
-
-const violationAdvice =
-  'If these operations were recorded correctly, fix the system that returned their results.\n' +
-  '  If it promises less, name that with --consistency. --html FILE draws a timeline.';
-
-/** A violation that an option may explain must not be blamed on the system first. */
-function adviceFor(results: readonly CheckedFile[]): string {
-  const violations = results.filter(({ verdict }) => verdict === 'violation');
-  const doubts = violations.flatMap(({ gaps }) => gaps.filter(isOpenDoubt));
-  const first = violations.find(({ advice }) => advice !== undefined)?.advice ?? doubts[0]?.next;
-  return first === undefined ? violationAdvice : `${printable(first)}\n  ${violationAdvice}`;
-}
-
-const isOpenDoubt = (found: Gap): boolean => found.id === 'ambiguous-form' && isOpen(found);
 
 /** The flags that would declare what was inferred about a file. */
 function inferredLines({ inferredForm }: CheckedFile): string[] {
@@ -147,10 +142,9 @@ function toInput(result: CheckedFile, cwd: string): CheckedInput {
 }
 
 /** The text lists gaps at its end, and so omits the reason and the notes that repeat them. */
-function withoutGapTexts({ reason, notes = [], ...result }: CheckedFile): CheckedFile {
-  const isGap = (text: string): boolean => result.gaps.some((each) => each.text === text);
-  const reasonField = reason === undefined || isGap(reason) ? {} : { reason };
-  return { ...result, ...reasonField, notes: notes.filter((note) => !isGap(note)) };
+function withoutGapTexts({ reason, ownNotes = [], ...result }: CheckedFile): CheckedFile {
+  const hasOwnReason = reason !== undefined && result.verdict === 'violation';
+  return { ...result, ...(hasOwnReason && { reason }), notes: ownNotes };
 }
 
 /** An unreadable history is a usage error. */
@@ -174,13 +168,19 @@ async function writeTimeline(path: string, results: readonly CheckedFile[]): Pro
 }
 
 function toReportCase(result: CheckedFile, repeat: string): ReportCase {
-  const { file, verdict, seconds, reason } = result;
+  const { file, verdict, seconds, reason, ownNotes = [] } = result;
   const caseVerdict = verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'error';
-  const details = `${linearizeText(withoutGapTexts(result))}repeat: ${repeat}\n`;
-  const last = result.operationsInvolved?.at(-1) ?? result.longestPrefix?.refused[0]?.operation;
-  const place = last?.sourceLocation ?? { file };
-  const failureFields = reason === undefined ? {} : { message: reason, details, ...place };
-  return { group: 'linearize', name: file, verdict: caseVerdict, seconds, ...failureFields };
+  const base = { group: 'linearize', name: file, verdict: caseVerdict, seconds } as const;
+  if (verdict === 'unknown') return { ...base, file, message: reason ?? '' };
+  const notes = verdict === 'ok' ? [] : ownNotes;
+  const remarks = notes.map((note): Problem => ({
+    kind: 'history',
+    severity: 'note',
+    subject: file,
+    summary: printable(note),
+    places: [],
+  }));
+  return { ...base, problems: [...fileProblems(result, repeat), ...remarks] };
 }
 
 /** The shell command that repeats a check. */

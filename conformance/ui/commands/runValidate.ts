@@ -19,11 +19,11 @@ import type { CheckedInput, Place } from '../../report/text/inputsText.ts';
 import { counted } from '../../base/text/quantities.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
-import type { ReportPage, BehaviourView, StepView } from '../../report/views/reportPage.ts';
+import type { ReportPage } from '../../report/views/reportPage.ts';
 import type { Rejection, ValidateReport } from '../../results/schemas/validateReport.ts';
-import { createFollowProgress, followTrace } from '../../checks/validate/followTrace.ts';
-import { rejectionAdvice, rejectionLines } from '../../report/text/rejectionText.ts';
-import { rejectionLine } from '../../results/rejectionSummary.ts';
+import { followTrace } from '../../checks/validate/followTrace.ts';
+import { createFollowProgress } from '../../report/text/followProgress.ts';
+import { rejectionLines } from '../../report/text/rejectionText.ts';
 import { coverageLines } from '../../report/text/rejectionText.ts';
 import {
   validateTraces,
@@ -32,10 +32,13 @@ import {
   type ValidateOptions,
   type ValidateOutcome,
 } from '../../checks/validate/validateTraces.ts';
-import { originOf, type FailureOrigin } from '../../results/failureOrigin.ts';
-import { rejectedSteps } from '../../checks/validate/rejectedRun.ts';
+import { originOf } from '../../results/failureOrigin.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import type { ValidateFlags } from './validate.ts';
+import { rejectionProblem, type RejectionContext } from '../../checks/validate/rejectionProblem.ts';
+import { negativeControlProblems } from '../../checks/validate/verdict.ts';
+import { isError, type Problem } from '../../results/problem.ts';
+import { counterexampleOf } from '../../report/views/problemView.ts';
 
 interface Context {
   readonly signal: AbortSignal;
@@ -149,20 +152,32 @@ function buildOutcome(outcome: ValidateOutcome, view: View): Outcome {
   const gapTexts = new Set(outcome.gaps.map(({ text }) => text));
   const otherThanGaps = (texts: readonly string[]): string[] =>
     texts.filter((text) => !gapTexts.has(text));
-  const problems = otherThanGaps(outcome.problems);
+  const pathOf = moduleFinder(view);
+  const skipsLines = outcome.gaps.some(({ id }) => id === 'skipped-lines');
+  const context = { model: originOf(files), pathOf, skipsLines };
+  const cases = outcome.traces.map((trace) => toReportCase(trace, name, context));
+  const controlProblems = negativeControlProblems(outcome);
+  if (controlProblems.length > 0)
+    cases.push({
+      group: name,
+      name: 'negative controls',
+      verdict: 'error',
+      problems: controlProblems,
+    });
+  const problems = cases.flatMap((each) => each.problems ?? []);
   const { exitCode, traces, spec, cached } = report;
   const inputs = traces.map(({ verdict, matched, events, rejection, ...trace }): CheckedInput => ({
     name: trace.name,
     verdict: inputVerdicts[verdict],
     size: `${verdict === 'accepted' ? '' : `matched ${matched} of `}${counted(events, 'event')}`,
     notes: otherThanGaps(trace.notes),
-    details: () => (rejection ? quotedRejectionLines(rejection, view) : []),
+    details: () => (rejection ? quotedRejectionLines(rejection, view, pathOf) : []),
   }));
-  const failure = traces.find(({ verdict }) => verdict === 'rejected')?.rejection;
-  const skipsLines = outcome.gaps.some(({ id }) => id === 'skipped-lines');
+  const failure = problems.find(isError);
+  const isRejected = failure?.kind === 'rejected';
   const lines = [
-    ...problems.map((problem) => `problem: ${problem}`),
-    ...(verbose || !failure ? coverageLines(outcome.coverage) : []),
+    ...controlProblems.map(({ summary }) => `problem: ${summary}`),
+    ...(verbose || !isRejected ? coverageLines(outcome.coverage) : []),
     ...(verbose ? statisticsLines(report) : []),
   ];
   const standard = `the spec ${spec}; ${counted(report.events, 'event')}${cached ? ', cached' : ''}`;
@@ -174,12 +189,11 @@ function buildOutcome(outcome: ValidateOutcome, view: View): Outcome {
     text: inputsText(inputs, outcome, verbose) + lines.map((line) => `${line}\n`).join(''),
     ending: {
       summary: inputsSummary(inputs, exitCode, 'traces', standard),
-      next: failure && rejectionAdvice(failure, skipsLines),
-      ...(report.verdict === 'error' && { next: 'Report this as a bug, with the spec and logs.' }),
+      next: failure?.next,
       listed: { ...report, claims },
     },
-    cases: outcome.traces.map((trace) => toReportCase(trace, name)),
-    page: buildPage({ ...outcome, problems }, name, originOf(files)),
+    cases,
+    page: buildPage(outcome, name, problems),
   };
 }
 
@@ -212,12 +226,21 @@ function buildReport(outcome: ValidateOutcome): ValidateReport {
   };
 }
 
-function quotedRejectionLines(rejection: Rejection, view: View): string[] {
-  const { files, cwd, follow, map, format } = view;
-  const { module, libraryPaths } = files;
-  const modules = isFile(module) ? specClosure(module, libraryPaths).files : [];
+type PathOf = (file: string) => string | undefined;
+
+/** The spec's modules are listed only once a rejection cites one. */
+function moduleFinder({ files: { module, libraryPaths } }: View): PathOf {
+  let paths: readonly string[] | undefined;
+  return (file) => {
+    paths ??= isFile(module) ? specClosure(module, libraryPaths).files : [];
+    return paths.find((each) => basename(each) === file);
+  };
+}
+
+function quotedRejectionLines(rejection: Rejection, view: View, pathOf: PathOf): string[] {
+  const { cwd, follow, map, format } = view;
   const cite = (at: Place): string[] => {
-    const path = modules.find((each) => basename(each) === at.file);
+    const path = pathOf(at.file);
     const location = `${path ? relative(cwd, path) : at.file}:${at.line}:${at.column}`;
     return [location, ...quotedLines(path && readLine(path, at.line), at)];
   };
@@ -244,24 +267,23 @@ function statisticsLines({ traces, knownBad, seconds, tlc }: ValidateReport): st
 
 const caseVerdicts = { accepted: 'passed', rejected: 'failed', unknown: 'skipped' } as const;
 
-function toReportCase(trace: ValidatedTrace, group: string): ReportCase {
-  const { name, verdict, events, rejection } = trace;
-  const event = rejection?.event;
-  return {
-    group,
-    name,
-    verdict: caseVerdicts[verdict],
-    ...(events === 0 && { message: 'it holds no events: nothing was checked' }),
-    ...(rejection !== undefined && {
-      message: rejectionLine(rejection),
-      details: rejectionLines(rejection).join('\n'),
-    }),
-    ...(event !== undefined && { file: event.file, line: event.line }),
-  };
+function toReportCase(trace: ValidatedTrace, group: string, context: RejectionContext): ReportCase {
+  const { name, verdict, events, rejection, matched, run } = trace;
+  const base = { group, name, verdict: caseVerdicts[verdict] };
+  if (rejection === undefined)
+    return events === 0 ? { ...base, message: 'it holds no events: nothing was checked' } : base;
+  const problem = rejectionProblem(rejection, name, { ...context, matched, run });
+  if (verdict === 'rejected') return { ...base, problems: [problem] };
+  // The rest of a followed log, which was not read, might have explained the event.
+  return { ...base, message: problem.summary, problems: [{ ...problem, severity: 'warning' }] };
 }
 
-function buildPage(outcome: ValidateOutcome, name: string, model: FailureOrigin): ReportPage {
-  const { spec, cfg, traces, knownBad, problems, tlc } = outcome;
+function buildPage(
+  outcome: ValidateOutcome,
+  name: string,
+  problems: readonly Problem[],
+): ReportPage {
+  const { spec, cfg, traces, knownBad, tlc } = outcome;
   const { rejected, total } = knownBad;
   const accepted = traces.filter((trace) => trace.verdict === 'accepted').length;
   return {
@@ -272,40 +294,6 @@ function buildPage(outcome: ValidateOutcome, name: string, model: FailureOrigin)
       ['Negative controls detected', total === 0 ? '' : `${rejected} of ${total}`],
       ['TLC', tlc],
     ],
-    counterexamples: traces.flatMap((trace) => rejectionCounterexample(trace, model)),
-    problems,
+    counterexamples: problems.flatMap((each) => counterexampleOf(each) ?? []),
   };
-}
-
-/**
- * Builds the counterexample for a rejected trace: the state before the rejected event, and then
- * that event with its recorded values.
- */
-function rejectionCounterexample(
-  { name, rejection, run, matched }: ValidatedTrace,
-  model: FailureOrigin,
-): BehaviourView[] {
-  if (rejection === undefined) return [];
-  const { event, lastMatched, state, differences, falseGuard } = rejection;
-  // Events count from 1, after the initial state.
-  const callOf = (recorded: typeof event, number: number): Omit<StepView, 'state' | 'changed'> => ({
-    number,
-    ...(recorded ? { action: recorded.actions.join(' then ') } : { label: 'Initial state' }),
-    args: Object.entries(recorded?.args ?? {}).map(([key, value]) => ({ name: key, value })),
-  });
-  const before = state && event ? [{ ...callOf(lastMatched, matched), state, changed: [] }] : [];
-  const recordedValues = Object.fromEntries(
-    differences.map((each) => [each.variable, each.recorded]),
-  );
-  const rejectedStep = {
-    ...callOf(event, event ? matched + 1 : 0),
-    state: { ...state, ...recordedValues },
-    changed: Object.keys(recordedValues),
-  };
-  const reason = rejectionLines(rejection).join('\n');
-  // `isUnconstrained` lets the explorer follow the run beyond the cfg's constraints.
-  const origin = { ...model, constants: run?.constants, isUnconstrained: true };
-  const modelSteps = rejectedSteps(rejection, run);
-  const steps = [...before, rejectedStep];
-  return [{ title: name, reason, falseGuard, steps, origin, modelSteps }];
 }

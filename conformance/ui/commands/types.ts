@@ -29,6 +29,7 @@ export const typesCommand = defineCommand({
   flags,
   load: async () => {
     const { writeTypes } = await import('../../checks/types/writeTypes.ts');
+    const { typesOutcome } = await import('../../report/outcomes/typesOutcome.ts');
     return ({ config: cfg, library: libraries, ...rest }, { cwd, signal }, spec) =>
       writeTypes({
         ...rest,
@@ -37,6 +38,6 @@ export const typesCommand = defineCommand({
         signal,
         ...(cfg !== undefined && { cfg }),
         ...(libraries && { libraries }),
-      });
+      }).then(typesOutcome);
   },
 });

@@ -27,6 +27,6 @@ export async function linearizeFiles(
   return combineFileResults(files.map(withPage), options.gaps);
 }
 
-function withPage({ view, ...result }: CheckedFile): FileResult {
+function withPage({ view, ownNotes: _, ...result }: CheckedFile): FileResult {
   return view === undefined ? result : { ...result, timeline: timelinePage(view) };
 }

@@ -25,6 +25,7 @@ import { gap, type Findings } from '../../base/verdict/findings.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { testFile } from './testFile.ts';
+import { graphRejectionLines } from '../../report/text/rejectionText.ts';
 
 /** Why the steps are not a behaviour of the model; undefined if they are. */
 export async function traceFailure(
@@ -54,7 +55,7 @@ export async function traceFailure(
   ]);
   const guard = diagnosis?.matched === matched ? diagnosis.rejection?.falseGuard : undefined;
   return [
-    ...match.rejectionLines(),
+    ...graphRejectionLines(match.rejection()),
     ...(guard === undefined ? [] : [falseGuardLine(guard)]),
     ...(diagnosis?.verdict === 'accepted'
       ? ['the spec allows this step, but the bounds of the model do not']

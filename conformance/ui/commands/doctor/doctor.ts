@@ -23,6 +23,7 @@ import { queryJarVersion } from '../../../tla/tlc/jarVersion.ts';
 import { findJava, getJava, javaMajorMin } from '../../../tla/tlc/java.ts';
 import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
 import { staleTypes } from '../../../checks/types/staleTypes.ts';
+import { quoting, type Problem } from '../../../results/problem.ts';
 
 type Finding = Readonly<DoctorReport['findings'][number]>;
 type FindingState = Finding['state'];
@@ -104,9 +105,19 @@ function buildOutcome(findings: readonly Finding[]): Outcome {
 }
 
 function toReportCase({ name, state, found, next }: Finding): ReportCase {
-  const verdict = state === 'ok' ? 'passed' : state === 'absent' ? 'skipped' : 'failed';
-  const message = found.split('\n')[0] ?? '';
-  return { group: 'doctor', name, verdict, message, ...(next !== undefined && { details: next }) };
+  const base = { group: 'doctor', name };
+  if (state === 'ok') return { ...base, verdict: 'passed', message: found };
+  if (state === 'absent')
+    return { ...base, verdict: 'skipped', message: found, output: next ?? '' };
+  const problem: Problem = {
+    kind: state,
+    severity: 'error',
+    subject: name,
+    ...quoting(found),
+    places: [],
+    next: next === undefined ? [] : [next],
+  };
+  return { ...base, verdict: 'failed', problems: [problem] };
 }
 
 const minimumNodeVersion = [20, 19] as const;

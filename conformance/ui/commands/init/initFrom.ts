@@ -29,6 +29,7 @@ import { renamingNotes, writeAtomically } from '../../../checks/types/writeTypes
 import { configText } from './configText.ts';
 import { pureSkeleton, runningSkeleton, testSkeleton } from './bindingSkeleton.ts';
 import { exists, isInside, requireFolder, writeProject, type InitOptions } from './init.ts';
+import { typesRemark } from '../../../report/outcomes/typesOutcome.ts';
 
 export interface InitFromOptions extends Omit<InitOptions, 'kind'> {
   readonly spec: string;
@@ -130,7 +131,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
           ]
         : []),
       ...types.unknown.map((each) => `type not inferred, using TlaValue: ${each}`),
-      ...renamingNotes(types, source, cwd),
+      ...renamingNotes(types, source, cwd).map(typesRemark),
       ...(isRunning ? [] : [pureNote]),
       `The test fails until you have replaced each todo(…) in ${bindingPath}.`,
     ],

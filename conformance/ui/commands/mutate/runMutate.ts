@@ -7,12 +7,12 @@
  */
 import { bindingFiles } from '../../../project/config/bindingFiles.ts';
 import {
-  mutantDiffText,
   mutantVerdictText,
   mutateEnding,
   mutateText,
   scoreText,
 } from '../../../report/text/mutateText.ts';
+import { mutantDiffText } from '../../../results/mutantDiff.ts';
 import { concludeAgain } from '../../../base/verdict/conclude.ts';
 import type { MutateReport } from '../../../results/schemas/mutateReport.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
@@ -22,6 +22,7 @@ import { shellWord } from '../../../base/text/shellWord.ts';
 import { mutateBinding } from '../../../suites/mutate/mutateBinding.ts';
 import type { CommandEnvironment } from '../command.ts';
 import type { MutateFlags } from '../mutate.ts';
+import { mutantProblems } from '../../../suites/mutate/mutantProblems.ts';
 
 export async function runMutate(
   path: string,
@@ -57,36 +58,39 @@ export async function runMutate(
       onWarning: (text) =>
         progress ? progress.note(`warning: ${text}`) : void sink.write(`warning: ${text}\n`),
     });
-    return buildOutcome(report, path, flags);
+    return buildOutcome(report, path, boundModel.files.root, flags);
   } finally {
     progress?.end();
   }
 }
 
-function buildOutcome(report: MutateReport, path: string, flags: MutateFlags): Outcome {
+function buildOutcome(
+  report: MutateReport,
+  path: string,
+  root: string,
+  flags: MutateFlags,
+): Outcome {
   const config = flags.config === undefined ? [] : ['--config', flags.config];
   const repeatOf = (id: string): string =>
     ['bisim', 'mutate', path, ...config, '--only', id].map(shellWord).join(' ');
   const cases = report.mutants.map((mutant): ReportCase => {
-    const { id, file, line, verdict, reason, seconds } = mutant;
-    const isHole = verdict === 'hole' && !mutant.accepted;
-    return {
-      group: `mutants of ${report.binding}`,
-      name: id,
-      verdict: isHole ? 'failed' : verdict === 'unknown' ? 'error' : 'passed',
-      seconds,
-      message: `${mutantVerdictText(mutant)}: ${reason}`,
-      file,
-      line,
-      details: `${mutantDiffText(mutant)}\nrepeat: ${repeatOf(id)}`,
-    };
+    const { id, verdict, reason, seconds } = mutant;
+    const base = { group: `mutants of ${report.binding}`, name: id, seconds };
+    const problems = mutantProblems(mutant, root, repeatOf(id));
+    if (problems.length > 0)
+      return { ...base, verdict: verdict === 'hole' ? 'failed' : 'error', problems };
+    const message = `${mutantVerdictText(mutant)}: ${reason}`;
+    const output = `${mutantDiffText(mutant)}\nrepeat: ${repeatOf(id)}`;
+    return { ...base, verdict: 'passed', message, output };
   });
+  // As in the terminal, the first failure is a hole, if there is one.
+  cases.sort((a, b) => Number(b.verdict === 'failed') - Number(a.verdict === 'failed'));
   const { claims = [], gaps = [], strict } = report;
   const isInterrupted = report.verdict === 'interrupted';
   const { exitCode } = concludeAgain({ claims, gaps, isInterrupted }, strict);
   const failed = cases.find(({ verdict }) => verdict === 'failed');
   const listed = flags.verbose ? report : { gaps, strict };
-  const ending = { ...mutateEnding(report), listed, repeat: failed && repeatOf(failed.name) };
+  const ending = { ...mutateEnding(report), listed, repeat: failed?.problems?.[0]?.repeat };
   const text = mutateText(report, flags.verbose);
   return { exitCode, report, text, ending, cases, page: buildPage(report) };
 }

@@ -16,6 +16,7 @@ import { renderDoc } from '../../../../conformance/checks/types/layout.ts';
 import { inferTypes } from '../../../../conformance/checks/types/typesOf.ts';
 import { typeDoc } from '../../../../conformance/checks/types/typeText.ts';
 import { writeTypes } from '../../../../conformance/checks/types/writeTypes.ts';
+import { typesOutcome } from '../../../../conformance/report/outcomes/typesOutcome.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 const root = mkdtempSync(join(tmpdir(), 'bisim-types-files-'));
@@ -24,7 +25,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 const path = (name: string): string => join(root, name);
 const read = (name: string): string => readFileSync(path(name), 'utf8');
 const runTypes = (check: boolean, spec = 'MCVoting.tla') =>
-  writeTypes({ spec, check, cwd: root, signal: new AbortController().signal });
+  writeTypes({ spec, check, cwd: root, signal: new AbortController().signal }).then(typesOutcome);
 
 beforeAll(async () => {
   writeFileSync(path('package.json'), '{"name":"toy","type":"module"}');

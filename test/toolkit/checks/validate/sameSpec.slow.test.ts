@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
-import { createOracle } from '../../../../conformance/checks/validate/createOracle.ts';
+import { createOracle } from '../../../../conformance/ui/library/createOracle.ts';
 import { rejectionLine } from '../../../../conformance/results/rejectionSummary.ts';
 import {
   validateTraces,

@@ -11,7 +11,7 @@ import { encodeValue, type JsonValue } from '../../project/recording/encodeValue
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import { gap, type Claim, type Gap } from '../../base/verdict/findings.ts';
-import type { Judged } from './createOracle.ts';
+import type { Judged } from '../../checks/validate/oracle.ts';
 
 /** A step that no action of the spec allows. */
 export interface RefusedStep {
@@ -68,6 +68,8 @@ export interface WatchedStep {
 
 export interface StepCheckResult {
   readonly refused?: RefusedStep;
+  /** Why the step was refused, in one line. */
+  readonly summary?: string;
   readonly isUndecided?: boolean;
   readonly ms: number;
 }
@@ -146,7 +148,7 @@ class StepMonitor<S> implements StepWatch<S> {
   }
 
   async #checkStep(before: S, after: S): Promise<void> {
-    const { refused, isUndecided = false, ms } = await this.#runInWorker(before, after);
+    const { refused, summary, isUndecided = false, ms } = await this.#runInWorker(before, after);
     const { share = shareDefault, onRefused } = this.#options;
     this.#nextSampleMs = performance.now() + ms / share - ms;
     this.#isBusy = false;
@@ -154,7 +156,7 @@ class StepMonitor<S> implements StepWatch<S> {
     else this.judged += 1;
     if (refused === undefined) return;
     this.refused += 1;
-    this.#firstRefusal ??= refused.message.split('\n', 1)[0];
+    this.#firstRefusal ??= summary;
     onRefused(refused);
   }
 

@@ -21,14 +21,13 @@ import {
 import { modelFiles } from '../../project/config/bindingFiles.ts';
 import { projectRoot } from '../../project/config/specFiles.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { shareClass } from '../../base/errors/sharedClass.ts';
 import { readSources } from '../../tla/spec/sourceText.ts';
-import { formatActionCall, nearestAction } from '../../tla/transitions/nearestAction.ts';
+import { nearestAction } from '../../tla/transitions/nearestAction.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
-import { guardLines } from '../../report/text/rejectionText.ts';
 import { lineText } from '../../tla/modules/origin.ts';
-import { spanLocation, type Span } from '../../tla/spec/syntax.ts';
+import type { Span } from '../../tla/spec/syntax.ts';
+import type { FalseGuard } from '../../results/schemas/validateReport.ts';
 
 /** The parts of a binding that are needed to check individual steps. */
 export interface Judged<S> {
@@ -46,49 +45,28 @@ export interface JudgedStep {
   readonly args: readonly TlaValue[];
 }
 
-/** Checks individual state transitions against a spec. Created by {@link createOracle}. */
+/** Checks individual state transitions against a spec. Created by `createOracle`. */
 export interface StepOracle<S> {
   /**
    * Returns an action that leads from `before` to `after`, preferring `expected` if several do.
-   * @throws {@link StepRefused} if there is none.
+   * @throws `StepRefused` if there is none.
    */
   step(before: S, after: S, expected?: string): JudgedStep;
 }
 
-interface Refusal {
+/** A step that no action allows, and the action that came closest. */
+export interface Refusal {
   readonly action: string;
   readonly args: readonly Value[];
   /** The location of the false conjunct. */
   readonly at: Span;
-  /** The lines that quote it, with its values and its cause. */
-  readonly reason?: readonly string[] | undefined;
+  readonly conjunct: Omit<FalseGuard, 'action'> | undefined;
+  /** Whether that conjunct is a guard. */
+  readonly isDisabled: boolean | undefined;
+  readonly changes: readonly { name: string; before: string; after: string }[];
 }
 
-/** Thrown when no action of the spec allows a step. */
-export class StepRefused extends Error {
-  override readonly name = 'StepRefused';
-  /** The action that came closest to matching. */
-  readonly action: string;
-  readonly location: { readonly file: string; readonly line: number; readonly column: number };
-
-  constructor(refusal: Refusal, changes: readonly string[]) {
-    const { action, at: span, reason = [] } = refusal;
-    const location = spanLocation(span);
-    const { file, line, column } = location;
-    super(
-      [
-        `no action allows this step. The nearest is ${formatActionCall(refusal)}: ${file}:${line}:${column} is false.`,
-        ...(changes.length === 0 ? ['It changes nothing.'] : changes),
-        ...reason,
-      ].join('\n'),
-    );
-    this.action = action;
-    this.location = location;
-  }
-}
-shareClass(StepRefused, 'StepRefused');
-
-/** Options for {@link createOracle}. */
+/** Options for `createOracle`. */
 export interface OracleOptions {
   /**
    * A directory inside the project. Paths are resolved against the project's root. Default: the
@@ -125,10 +103,11 @@ function requireKnownAction(action: string, { judgeableActions: actionNames }: P
   throw new UsageError('unknown-action', `the spec has no action ${action}`, next);
 }
 
-/** Creates a test oracle that checks individual steps against a spec, without a state graph. */
-export async function createOracle<S>(
+/** `errorFor` creates what the oracle throws when it refuses a step. */
+export async function loadOracle<S>(
   binding: Judged<S>,
-  { from = process.cwd(), timeoutMs = defaultLimits.timeoutMs }: OracleOptions = {},
+  { from = process.cwd(), timeoutMs = defaultLimits.timeoutMs }: OracleOptions,
+  errorFor: (refusal: Refusal) => Error,
 ): Promise<StepOracle<S>> {
   if (binding.hidden !== undefined && binding.hidden.length > 0) {
     const message = `the binding hides ${binding.hidden.join(', ')}, but checking a step requires all variables`;
@@ -167,9 +146,8 @@ export async function createOracle<S>(
     const { action, args, span, conjunct, isDisabled } = withinLazyBudget(explainLimits, () =>
       nearestAction(program, views.current, views.next, { text }),
     );
-    const reason =
-      conjunct && guardLines({ ...conjunct, action }, isDisabled ? 'guard' : 'conjunct');
-    throw new StepRefused({ action, args, at: conjunct?.span ?? span, reason }, views.changes());
+    const at = conjunct?.span ?? span;
+    throw errorFor({ action, args, at, conjunct, isDisabled, changes: views.changes() });
   };
   const step = (before: S, after: S, expected?: string): JudgedStep => {
     if (expected !== undefined) requireKnownAction(expected, program);
@@ -215,11 +193,10 @@ class StepViews {
     }
   }
 
-  /** Returns one line for each variable that the step changes. */
-  changes(): string[] {
+  changes(): Refusal['changes'] {
     return this.variables.flatMap((name, i) => {
       const [old, newValue] = [this.current[i]!, this.next[i]!];
-      return equal(old, newValue) ? [] : [`${name}: ${textOf(old)} -> ${textOf(newValue)}`];
+      return equal(old, newValue) ? [] : { name, before: textOf(old), after: textOf(newValue) };
     });
   }
 

@@ -10,11 +10,18 @@ import { modelFiles } from '../../project/config/bindingFiles.ts';
 import { projectRoot } from '../../project/config/specFiles.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
 import { cfgText } from '../../tla/tlc/cfgText.ts';
-import { createOracle, StepRefused } from './createOracle.ts';
-import { modelValuesIn } from './loadModel.ts';
+import { refusalError, refusalSummary } from './createOracle.ts';
+import { modelValuesIn } from '../../checks/validate/loadModel.ts';
 import type { StepCheckResult, WatchedStep, WatchSetup } from './watchSteps.ts';
+import { loadOracle, type Refusal } from '../../checks/validate/oracle.ts';
 
 type View = Readonly<Record<string, TlaValue>>;
+
+class Refused extends Error {
+  constructor(readonly refusal: Refusal) {
+    super();
+  }
+}
 
 const stepMsMax = 1_000;
 
@@ -22,7 +29,11 @@ const { from, ...binding } = workerData as WatchSetup;
 const initialization = initialize();
 
 async function initialize() {
-  const oracle = await createOracle({ ...binding, view: (state: View) => state }, { from });
+  const oracle = await loadOracle(
+    { ...binding, view: (state: View) => state },
+    { from },
+    (refusal) => new Refused(refusal),
+  );
   const { cfg } = await modelFiles(binding, { from }, projectRoot(from));
   return { oracle, modelValues: modelValuesIn(parseCfg(cfgText(cfg), cfg)) };
 }
@@ -40,8 +51,9 @@ export const run = createJobHandler<WatchedStep, StepCheckResult>('the steps', a
     return { ms: elapsedMs() };
   } catch (error) {
     if (shouldFallBackToTlc(error)) return { isUndecided: true, ms: elapsedMs() };
-    if (!(error instanceof StepRefused)) throw error;
-    const { action, location, message } = error;
-    return { refused: { action, location, message }, ms: elapsedMs() };
+    if (!(error instanceof Refused)) throw error;
+    const { action, location, message } = refusalError(error.refusal);
+    const summary = refusalSummary(error.refusal);
+    return { refused: { action, location, message }, summary, ms: elapsedMs() };
   }
 });
