@@ -20,9 +20,12 @@ export interface Finding {
   readonly name: string;
   readonly summary: string;
   readonly details?: string | undefined;
+  readonly frameCount?: Reply['frameCount'];
   /** For a rule: what explains it, and the node that took the step, unless the run had just started. */
   readonly explain?: RuleViolation['explain'];
   readonly actor?: string | undefined;
+  /** The rule's comment. */
+  readonly description?: string | undefined;
 }
 
 export interface RunSetup {
@@ -203,8 +206,8 @@ export class ClusterRun {
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
       this.replies.push(error);
-      const { kind, message: summary, details } = error;
-      this.report({ kind, name: kind, summary, details });
+      const { kind, message: summary, details, frameCount } = error;
+      this.report({ kind, name: kind, summary, details, frameCount });
       return undefined;
     }
   }
@@ -413,6 +416,7 @@ export class ClusterRun {
       'crash',
       `node ${request.node} threw: ${summary}`,
       lines.length > 1 ? reply.error.trim() : '',
+      reply.frameCount,
     );
   }
 
@@ -445,6 +449,7 @@ export class ClusterRun {
         kind: 'rule',
         name,
         summary: `${name} is violated${description ? `: ${description}` : ''}`,
+        description,
         explain,
         actor,
       });

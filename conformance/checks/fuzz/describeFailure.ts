@@ -1,6 +1,5 @@
 /** Shrinks a failed run of a cluster, and describes it for the report. */
 import { Shrinker } from '../replay/shrink.ts';
-import { withThrowingLine } from '../replay/sourceLines.ts';
 import type { FuzzFailure } from '../../results/schemas/fuzzReport.ts';
 import type { Decision } from '../../base/runtime/scheduler.ts';
 import { ClusterRun, type RunSetup } from './clusterRun.ts';
@@ -8,6 +7,7 @@ import { locateViolation } from './judge/locateViolation.ts';
 import type { Envelope } from './network.ts';
 import { playBack } from './recording.ts';
 import { differenceBetween, finishRun, replaySchedule } from './runSchedule.ts';
+import { locateStack } from './nodeStack.ts';
 
 interface Step {
   readonly decision: Decision;
@@ -147,14 +147,15 @@ export async function describeRun(
     notes.push(`the events after the first ${steps.length} are those of the healed network`);
 
   const { finding, views } = detailed;
-  const { kind, name, summary, details, explain, actor } = finding!;
+  const { kind, name, summary, details, frameCount, explain, actor } = finding!;
   return {
     kind,
     name,
     summary,
-    ...(explain && locateViolation(summary, explain(), actor, setup.nodes.description.nodes)),
+    ...(explain && locateViolation(finding!, explain(), actor, setup.nodes.description.nodes)),
     notes,
-    ...(details && { details: withThrowingLine(details) }),
+    ...(details &&
+      (kind === 'crash' || kind === 'hang' ? locateStack(details, frameCount) : { details })),
     schedule: {
       seed,
       decisions: steps.map(({ decision }) => decision),

@@ -24,7 +24,7 @@ export function clusterProblems(
     return reason === null
       ? []
       : [{ ...common, kind: 'inconclusive', ...quoting(reason), restatesGap: true }];
-  const { kind, summary, falseConjunct: at, repeat } = failure;
+  const { kind, summary, falseConjunct: at, thrownAt, repeat } = failure;
   const rulePlaces = at === undefined ? [] : [{ file: at.file, line: at.line, column: at.column }];
   return [
     {
@@ -32,7 +32,7 @@ export function clusterProblems(
       kind,
       summary: quoting(summary).summary,
       // The fault is in the nodes' code, and the rule may be one that Bisim ships.
-      places: [...common.places, ...rulePlaces],
+      places: [...(thrownAt ? [thrownAt] : common.places), ...rulePlaces],
       detail: { type: 'cluster', report, failure },
       next: [nextStep(failure)],
       repeat,

@@ -277,7 +277,8 @@ class Healing {
         : since > phase.startedAt
           ? suspicion.suspectsOf(leader, since)
           : [];
-    [phase.changedAt, phase.timedOutAt] = [round, round];
+    phase.changedAt = round;
+    phase.timedOutAt = round;
     // Without a leader that they hear, nodes may learn only from the next write what they missed.
     if (service.isWriteOutdated || (phase.hasOldWrite && suspects.length > 0)) {
       phase.hasOldWrite = false;

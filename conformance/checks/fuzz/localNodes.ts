@@ -16,6 +16,7 @@ import { descriptionSchema, NodeError, nodesMax, protocolVersion } from './proto
 import type { ClientAnswer, Description, NodeRequest, Nodes } from './protocol.ts';
 import type { Reply, ResetRequest, SentMessage } from './protocol.ts';
 import { SharingAudit } from './sharingAudit.ts';
+import { stackOfNode } from './nodeStack.ts';
 
 export type AnyCluster = Cluster<unknown>;
 
@@ -98,7 +99,7 @@ export class LocalNodes implements Nodes {
       if (error instanceof UsageError) throw error;
       if (error instanceof NoAnswer)
         throw new NodeError('hang', `node ${request.node} never becomes idle`);
-      return { error: stackOfNode(error), answers };
+      return { ...stackOfNode(error), answers };
     }
   }
 
@@ -240,17 +241,6 @@ export class LocalNodes implements Nodes {
       fail: () => answer(false),
     };
   }
-}
-
-const toolkitFrame =
-  /^\s+at .*([\\/]conformance[\\/](checks[\\/]fuzz|base[\\/]runtime)[\\/]|dist[\\/]bundle[\\/]|[\\/]piscina[\\/]|node:)/;
-
-function stackOfNode(error: unknown): string {
-  const { message, stack = message } = errorOf(error);
-  return stack
-    .split('\n')
-    .filter((line) => !toolkitFrame.test(line))
-    .join('\n');
 }
 
 const handler = z.custom((value) => typeof value === 'function', 'expected a function');

@@ -95,6 +95,8 @@ export interface Reply {
   readonly answers?: readonly ClientAnswer[] | null | undefined;
   /** The node has thrown an exception. Its `answers` still count. */
   readonly error?: string | undefined;
+  /** How many of the last lines of `error` are stack frames. An adapter does not say. */
+  readonly frameCount?: number | undefined;
   /** The adapter itself has failed, for example to encode a view. That says nothing about the node. */
   readonly adapterError?: string | undefined;
 }
@@ -129,6 +131,7 @@ export class NodeError extends Error {
     readonly kind: 'crash' | 'hang',
     message: string,
     readonly details = '',
+    readonly frameCount?: number,
   ) {
     super(message);
   }

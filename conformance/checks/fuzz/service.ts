@@ -114,11 +114,14 @@ export class Service {
   }
 
   demandWrite(): void {
-    [this.writesFrom, this.writeAt] = [this.run.history.length, 0];
+    this.writesFrom = this.run.history.length;
+    this.writeAt = 0;
   }
 
   demandReads(): void {
-    [this.readsFrom, this.readAt, this.readAttempts] = [this.run.history.length, 0, 0];
+    this.readsFrom = this.run.history.length;
+    this.readAt = 0;
+    this.readAttempts = 0;
     this.readers.clear();
   }
 

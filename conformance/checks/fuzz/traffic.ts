@@ -93,7 +93,8 @@ export class Traffic {
   /** Ends the deafness and the slow timers of the current split. */
   relent(): void {
     for (const { event } of this.overdue) if ('node' in event) this.busy.add(event.node);
-    [this.deaf, this.overdue] = [undefined, []];
+    this.deaf = undefined;
+    this.overdue = [];
   }
 
   async lose(isLost: (link: Link) => boolean): Promise<void> {

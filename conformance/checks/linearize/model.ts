@@ -22,7 +22,12 @@ export interface ResultUse {
   /** The fields of the recorded result that are not compared, or `result` for all of it. */
   readonly ignored?: readonly string[];
   /** Why they are not compared, and what the user can do about it. */
-  readonly cause?: { readonly text: string; readonly next: string };
+  readonly cause?: {
+    readonly text: string;
+    readonly next: string;
+    /** Set if only results with this value are affected. */
+    readonly value?: string;
+  };
 }
 
 /**

@@ -7,6 +7,7 @@ import { SpecError } from '../../tla/spec/specError.ts';
 import { assertProcessIds } from '../modelCheck/pluscal/processIds.ts';
 import type { ProofRequest } from './request.ts';
 import { withDefinitions } from '../../tla/modules/withDefinitions.ts';
+import { exceptionMessage } from '../../base/errors/diagnostic.ts';
 
 type ParsedSpec = Pick<ProofRequest, 'source' | 'syntax' | 'assume'>;
 
@@ -51,7 +52,7 @@ export async function withAssumptions(
   const extended = await extendSpec(spec, text).catch((error: unknown) => {
     if (!(error instanceof SpecError) || spec.source.signal?.aborted) throw error;
     // The location is in the copy of the spec, which the user cannot see.
-    throw invalid(error.message.replace(/^\S+:\d+:\d+: /, ''));
+    throw invalid(exceptionMessage({ ...error.diagnostic, file: undefined }));
   });
   const { assumptions, visible } = extended.syntax;
   const addsOnlyAssumptions =

@@ -7,6 +7,7 @@ import {
   type Gap,
 } from '../../base/verdict/findings.ts';
 import type { ObligationReport, ProofReport } from '../../results/schemas/proveReport.ts';
+import { entryText, isPropertyEntry } from './proofSummary.ts';
 
 export interface ProofContext {
   readonly subject: string;
@@ -116,11 +117,13 @@ function scopeGaps({ constants, otherInstances = [] }: ProofReport, accepted: st
   return [...fixed, ...others];
 }
 
-function propertyGaps({ unused, obligations }: ProofReport, accepted: string | undefined): Gap[] {
-  const unproved = unused.flatMap((entry) => {
-    const [keyword, name] = entry.split(' ');
-    if (keyword !== 'INVARIANT' && keyword !== 'PROPERTY') return [];
-    const text = `the cfg's ${entry} was not proved`;
+function propertyGaps(
+  { unusedEntries = [], obligations }: ProofReport,
+  accepted: string | undefined,
+): Gap[] {
+  const unproved = unusedEntries.filter(isPropertyEntry).map((entry) => {
+    const { name } = entry;
+    const text = `the cfg's ${entryText(entry)} was not proved`;
     return gap('unproved-property', text, { name, ...(accepted && { accepted }) });
   });
   const trivial = obligations

@@ -75,3 +75,10 @@ export function failedObligations({ obligations }: ProofReport): ObligationRepor
 
 export const definitionsText = (definitions: Suggestion['definitions']): string =>
   definitions.map(({ name, body }) => `${name} == ${body}`).join('\n');
+
+export type CfgEntry = NonNullable<ProofReport['unusedEntries']>[number];
+
+export const entryText = ({ keyword, name }: CfgEntry): string => `${keyword} ${name}`;
+
+export const isPropertyEntry = ({ keyword }: CfgEntry): boolean =>
+  keyword === 'INVARIANT' || keyword === 'PROPERTY';

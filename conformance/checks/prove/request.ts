@@ -13,6 +13,7 @@ import type { SpecSource } from '../../tla/spec/loadSpec.ts';
 import type { Span, SpecSyntax } from '../../tla/spec/syntax.ts';
 import type { Hints } from './portfolio.ts';
 import { writtenSpan } from '../../tla/modules/origin.ts';
+import type { CfgEntry } from './proofSummary.ts';
 
 export interface ProofRequest {
   readonly source: SpecSource;
@@ -139,7 +140,7 @@ export function checkHints(
 export function unusedCfgEntries(
   { cfg, invariants, lemmas: intermediate = [], properties }: ProofRequest,
   lemmas: readonly string[],
-): string[] {
+): CfgEntry[] {
   const goals = new Set([...invariants, ...intermediate, ...properties, ...lemmas]);
   const entries = {
     INVARIANT: cfg.invariants.filter((name) => !goals.has(name)),
@@ -152,7 +153,7 @@ export function unusedCfgEntries(
     CHECK_DEADLOCK: cfg.checkDeadlock === true ? 'TRUE' : undefined,
   };
   return Object.entries(entries).flatMap(([keyword, names = []]) =>
-    [names].flat().map((name) => `${keyword} ${name}`),
+    [names].flat().map((name) => ({ keyword, name })),
   );
 }
 

@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { SourceMap, type SourceOrigin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { detailLines, excerptAt, type Excerpt } from '../../base/errors/diagnostic.ts';
+import { excerptAt, type Excerpt } from '../../base/errors/diagnostic.ts';
 import { isFile } from '../../base/io/isFile.ts';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
 import { Cache } from '../../base/cache/cache.ts';
@@ -85,26 +85,6 @@ export function locateFrame(frame: StackFrame): StackFrame {
   }
 }
 
-const frames =
-  /^((?: +at|thrown by) (?:async |.{1,200}? \()??)((?:file:\/\/)?\/.*):(\d+):(\d+)(?=\)?$)(.*)/gm;
-
-/** Corrects the stack frames of the code that this thread has loaded, and quotes the first. */
-export function withThrowingLine(text: string): string {
-  let count = 0;
-  return text.replace(frames, (frame, head: string, url: string, row, offset, tail: string) => {
-    try {
-      const file = url.startsWith('file:') ? fileURLToPath(url) : url;
-      const line = sourceLineOf(url, Number(row), Number(offset));
-      if (line === undefined || !isFile(file) || !isProjectFile(file)) return frame;
-      const [source] = quoted(excerptAt(file, readFileSync(file, 'utf8'), { line, column: 1 }));
-      return `${head}${file}:${line}${tail}${count++ === 0 && source ? `\n${source}` : ''}`;
-    } catch {
-      // An adapter may name a file that cannot be read here.
-      return frame;
-    }
-  });
-}
-
 /** The loader may move code to later lines. Its wrapper shifts the first, which needs no map. */
 function sourceLineOf(path: string, line: number, column: number): number | undefined {
   const map = readSourceMap(path, transpiledByFile.get(path) ?? '');
@@ -113,8 +93,6 @@ function sourceLineOf(path: string, line: number, column: number): number | unde
   if (line === 1) return line;
   return (new SourceMap(map.payload).findOrigin(line, column) as SourceOrigin).lineNumber;
 }
-
-const quoted = (at: Excerpt): string[] => detailLines({ ...at, values: [] });
 
 const isAboutStep = ({ kind }: ReplayFailure): boolean =>
   kind === 'forbidden' || kind === 'missing';

@@ -24,14 +24,14 @@ export function errorOf(cause: unknown): ThrownError {
 }
 
 /** A stack starts with the message, whose lines may themselves look like frames. */
-function headerLineCount(stack: string, message: string): number {
+export function headerLineCount(stack: string, message: string): number {
   const index = stack.indexOf(message);
   if (index >= 0) return stack.slice(0, index + message.length).split('\n').length;
   // The message was changed after the stack was captured.
   return stack.split('\n').findLastIndex((line) => !/^\s+at /.test(line)) + 1;
 }
 
-function parseFrame(text: string): StackFrame[] {
+export function parseFrame(text: string): StackFrame[] {
   const match = framePattern.exec(text);
   if (match === null) return [];
   const name = match[1];

@@ -225,7 +225,8 @@ export class ExpressionTypes {
       const widened = joinEach(args ?? argumentTypes(), activation.args);
       const hasSameArgs = args?.every((each, i) => areEqual(each, widened[i]!)) === true;
       if (hasSameArgs && areEqual(result, activation.result)) return result;
-      [args, activation.result] = [widened, result];
+      args = widened;
+      activation.result = result;
     }
     return this.unknown(call, `the type of ${operator.name} grows with each call`);
   }

@@ -71,7 +71,7 @@ interface EngineResults {
   /** Why the engine left a trace undecided. */
   readonly errors: ReadonlyMap<PlannedTrace, Error>;
   /** Corrupted copies of traces, which must all be rejected. */
-  readonly knownBad: { readonly rejected: number; readonly total: number };
+  readonly negativeControls: { readonly rejected: number; readonly total: number };
 }
 
 /** The engine is not tried with less memory than this. */
@@ -131,19 +131,19 @@ export class EngineValidator {
       // In a second round, traces that exceeded their time share get the time that the others did
       // not use.
       await this.#validateWithTimeShares(await this.#validateWithTimeShares(traces, endMs), endMs);
-      const knownBad = await this.#runNegativeControls();
+      const negativeControls = await this.#runNegativeControls();
       for (const [original, result] of this.#decided) {
         if (result.matched < original.events.length) continue;
         const gaps = await this.#tryStricterReadings(result.trace);
         if (gaps.length > 0) this.#decided.set(original, { ...result, gaps });
       }
-      return { ...results, knownBad };
+      return { ...results, negativeControls };
     } catch (error) {
       // An interruption or a full heap must not hide the traces that were already rejected.
       const hasRejection = [...this.#decided.values()].some(({ rejection }) => rejection);
       if (!hasRejection || !(this.#limits.signal.aborted || error instanceof HeapLimit))
         throw error;
-      return { ...results, knownBad: { rejected: 0, total: 0 } };
+      return { ...results, negativeControls: { rejected: 0, total: 0 } };
     }
   }
 
@@ -256,22 +256,22 @@ export class EngineValidator {
   }
 
   /** Runs corrupted copies of some traces. If none of them can be decided, all traces are left to TLC. */
-  async #runNegativeControls(): Promise<EngineResults['knownBad']> {
+  async #runNegativeControls(): Promise<EngineResults['negativeControls']> {
     const decided = [...this.#decided];
     const batch = decided.map(([, { trace }]) => trace);
-    const knownBad = { rejected: 0, total: 0 };
+    const negativeControls = { rejected: 0, total: 0 };
     this.#deadline = performance.now() + this.#totalMs;
     for (const { originalIndex, trace } of corruptedCopies(batch, this.#options.plan)) {
       const [original, result] = decided[originalIndex]!;
       const corrupted = await catchUndecided(this.#matchCorrupted(result.trace, trace.events));
       if (corrupted instanceof Error || corrupted.verdict === 'unknown') continue;
-      knownBad.total += 1;
-      knownBad.rejected += Number(corrupted.verdict === 'rejected');
+      negativeControls.total += 1;
+      negativeControls.rejected += Number(corrupted.verdict === 'rejected');
       if (corrupted.isBounded)
         this.#decided.set(original, { ...result, controlNote: boundedControlNote });
     }
-    if (knownBad.total === 0) this.#decided.clear();
-    return knownBad;
+    if (negativeControls.total === 0) this.#decided.clear();
+    return negativeControls;
   }
 
   /**

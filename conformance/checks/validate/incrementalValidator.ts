@@ -314,18 +314,23 @@ export class IncrementalValidator {
       ...counts,
       verdict: traceVerdict(violation, gaps),
       notes: remarks.notes,
+      ...(remarks.gapNotes.length > 0 && { gapNotes: remarks.gapNotes }),
       ...(rejection && { rejection }),
       ...(rejection && options.keepRuns && { run: rejectedRun(this.#constants) }),
       judgedBy: 'engine',
     };
-    const knownBad = { ...this.#negativeControls };
+    const negativeControls = { ...this.#negativeControls };
     const findings = describeFindings(
       { target, plan, options, counter: this.#coverage, constants: [this.#constants] },
-      { traces: [{ ...counts, ...(violation && { rejection: violation }) }], knownBad, gaps },
+      {
+        traces: [{ ...counts, ...(violation && { rejection: violation }) }],
+        negativeControls,
+        gaps,
+      },
     );
     const rest = {
       traces: [trace],
-      knownBad,
+      knownBad: negativeControls,
       matchedSteps: [],
       cached: false,
       seconds: 0,

@@ -155,6 +155,7 @@ export function variableDiffs(columns: Columns, recorded: Ids, expected: Ids): V
       recorded: recordedText,
       expected: expectedText,
       parts: parts.slice(0, partsMax).map(partText),
+      ...(parts[0]?.at === variable && { isWhole: true }),
     }),
   );
 }
@@ -163,12 +164,13 @@ function exactDifference(variable: string, recorded: TlaValue, value: Value): Va
   const values = new ValueTable();
   const [recordedId, expectedId] = [values.intern(recorded), values.intern(toTla(value))];
   const columns = { values, variables: [variable], columns: Int32Array.of(0) };
-  const parts = variableDiffs(columns, [recordedId], [expectedId])[0]?.parts ?? [];
+  const [difference] = variableDiffs(columns, [recordedId], [expectedId]);
   return {
+    ...difference,
     variable,
     recorded: values.format(recordedId),
     expected: values.format(expectedId),
-    parts,
+    parts: difference?.parts ?? [],
   };
 }
 

@@ -90,7 +90,7 @@ async function searchOrder(
   if (tlc.prints.includes('"@bisim spent"')) {
     return {
       kind: 'inconclusive',
-      reason: stepLimitText(stepsMax),
+      reason: `${stepLimitText(stepsMax)}.`,
     };
   }
   return parseSearchProgress(tlc, recordings.length);

@@ -173,7 +173,7 @@ export class TlcValidator {
       const { undecidedReason } = interruptionResult ?? each;
       const hinted = undecidedReason !== undefined &&
         error instanceof TooManyOrders && {
-          undecidedReason: `${undecidedReason.replace(/\.$/, '')}. ${error.hint}`,
+          undecidedReason: `${undecidedReason} ${error.hint}`,
         };
       results.push({
         ...each,

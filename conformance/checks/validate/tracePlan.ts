@@ -281,7 +281,7 @@ export class TracePlan {
     const hiddenOnlyHere = [...hidden].filter((name) => !this.#hidden.has(name)).join(', ');
     const hiddenText = `not compared, as this run never names it: ${hiddenOnlyHere}`;
     const remarks = joinRemarks([
-      { notes: trace.notes, gaps: withSpecNames(trace.gaps ?? [], this.#variables) },
+      { ...trace, gaps: withSpecNames(trace.gaps ?? [], this.#variables) },
       ...this.#unreadPicks(events).gaps(trace.name),
       ...(hiddenOnlyHere === '' ? [] : [gap('unrecorded-variable', hiddenText)]),
     ]);

@@ -103,6 +103,8 @@ export interface ValidatedTrace {
   /** Length of the longest prefix of events that the spec allows. */
   readonly matched: number;
   readonly notes: readonly string[];
+  /** The indexes of the notes that are the texts of gaps. */
+  readonly gapNotes?: readonly number[];
   readonly rejection?: Rejection;
   /** With `keepRuns`: the constants and steps that led to the rejection. */
   readonly run?: RejectedRun;
@@ -143,7 +145,7 @@ export interface ValidateOutcome {
 }
 
 /** Part of the cache key. Change it whenever the meaning of a cached outcome changes. */
-const cacheFormatVersion = 'validate-outcome-10';
+const cacheFormatVersion = 'validate-outcome-11';
 const timeoutMsDefault = 600_000;
 /** Keeps this process and TLC together within 1 GB for 10,000 events. */
 const memoryMbDefault = 768;
@@ -354,7 +356,7 @@ async function judgeTraces(
   const tlc = new TlcValidator({
     ...validatorOptions,
     errors: engine.errors,
-    engineControlCount: engine.knownBad.total,
+    engineControlCount: engine.negativeControls.total,
   });
   const tlcResults = await tlc.judge(undecidedTraces);
   const results = traces.map(
@@ -389,10 +391,10 @@ async function runValidators(
     ...(options.keepRuns &&
       each.rejection && { run: rejectedRun(each.trace.trace.constants, each) }),
   }));
-  const knownBad = attempts.reduce(
+  const negativeControls = attempts.reduce(
     ({ rejected, total }, { engine }) => ({
-      rejected: rejected + engine.knownBad.rejected,
-      total: total + engine.knownBad.total,
+      rejected: rejected + engine.negativeControls.rejected,
+      total: total + engine.negativeControls.total,
     }),
     countNegativeControls(tlcRuns),
   );
@@ -402,11 +404,11 @@ async function runValidators(
   return {
     ...describeFindings(
       { target, plan, counter, options, constants: recorded.map((each) => each.constants) },
-      { traces, knownBad, gaps },
+      { traces, negativeControls, gaps },
     ),
     traces,
     matchedSteps,
-    knownBad,
+    knownBad: negativeControls,
     cached: false,
     seconds: tlcRuns.reduce((sum, { reached: progress }) => sum + progress.seconds, 0),
     tlc: tlcRuns.find(({ reached: progress }) => progress.version !== '')?.reached.version ?? '',
@@ -417,7 +419,7 @@ async function runValidators(
 function remarksOn(plan: TracePlan, result: TraceResult): Required<Remarks> {
   const { trace: planned, matched, note, controlNote, rejection, undecidedReason } = result;
   const { name, events, rejectionNotes = [], starts, doubts = [] } = planned.trace;
-  const { notes, gaps } = joinRemarks([
+  const { gaps, ...remarks } = joinRemarks([
     planned.trace,
     ...(rejection ? rejectionNotes : []),
     ...snapshotGaps(starts),
@@ -437,7 +439,7 @@ function remarksOn(plan: TracePlan, result: TraceResult): Required<Remarks> {
   const order = isMatched ? planned.events.map(({ event }) => event) : [];
   const reordered = [...reorderedLines(order), ...assumedPrecisionGaps(order)];
   return {
-    notes,
+    ...remarks,
     gaps: [...doubtful, ...namedAfter(name, [...gaps, ...reordered, ...(result.gaps ?? [])])],
   };
 }
@@ -457,7 +459,7 @@ function unsupportedText({ source, name, span }: UnsupportedConjunct): string {
 function toValidatedTrace(
   { trace: { trace }, matched, rejection, judgedBy }: TraceResult,
   rules: TraceRules,
-  { notes, gaps }: Required<Remarks>,
+  { notes, gapNotes, gaps }: Required<Remarks>,
 ): ValidatedTrace {
   return {
     name: trace.name,
@@ -465,6 +467,7 @@ function toValidatedTrace(
     events: trace.events.length,
     matched: Math.max(0, matched),
     notes,
+    ...(gapNotes.length > 0 && { gapNotes }),
     ...(rejection && { rejection: withSilentMax(rejection, rules) }),
     ...(judgedBy && { judgedBy }),
   };

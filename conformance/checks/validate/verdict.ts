@@ -146,7 +146,7 @@ interface TraceFindingsInput {
   readonly subject: string;
   readonly traces: readonly Pick<ValidatedTrace, 'name' | 'events' | 'matched' | 'rejection'>[];
   /** Corrupted copies of traces, which must all be rejected. */
-  readonly knownBad: { readonly rejected: number; readonly total: number };
+  readonly negativeControls: { readonly rejected: number; readonly total: number };
   readonly gaps: readonly Gap[];
 }
 
@@ -154,7 +154,7 @@ interface TraceFindingsInput {
 export function traceFindings({
   subject,
   traces,
-  knownBad: { rejected, total },
+  negativeControls: { rejected, total },
   gaps,
 }: TraceFindingsInput): Findings & Pick<ValidateOutcome, 'problems'> {
   const claims = traces.map(({ name, matched, rejection }): Claim => {

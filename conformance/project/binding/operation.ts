@@ -97,11 +97,11 @@ export class OperationError extends HistoryError {
     this.#problem = problem;
     this.#earlierIndex = details.earlier;
     this.#advice = details.next === undefined ? '' : `; ${details.next}`;
-    this.message = `operation ${at}: ${this.formatProblem((earlier) => `by operation ${earlier}`)}`;
+    this.message = `operation ${at}: ${this.formatProblem()}`;
   }
 
   /** Formats the problem. The callback formats the reference to the earlier operation. */
-  formatProblem(formatEarlier: (earlier: number) => string): string {
+  formatProblem(formatEarlier = (index: number): string => `by operation ${index}`): string {
     const earlier =
       this.#earlierIndex === undefined ? '' : ` (first ${formatEarlier(this.#earlierIndex)})`;
     return `${this.#problem}${earlier}${this.#advice}`;

@@ -187,8 +187,8 @@ export class MappedReader extends EventReader {
         next: 'A mapping exports only its default function, `otlp`, `header` and `end`.',
       }),
     );
-    const { notes, gaps } = joinRemarks([recording, ...skipped, ...unmapped, ...unread]);
-    return { ...recording, notes, gaps: [...gaps, ...this.#lossGaps()], isMapped: true };
+    const { gaps, ...remarks } = joinRemarks([recording, ...skipped, ...unmapped, ...unread]);
+    return { ...recording, ...remarks, gaps: [...gaps, ...this.#lossGaps()], isMapped: true };
   }
 
   #lossGaps(): Gap[] {

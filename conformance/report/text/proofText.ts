@@ -20,7 +20,9 @@ import type { Suggestion } from '../../results/schemas/suggestion.ts';
 import { toStepViews } from '../views/stepView.ts';
 import {
   definitionsText,
+  entryText,
   importTexts,
+  isPropertyEntry,
   locationText,
   obligationTitle,
   proofSummary,
@@ -166,9 +168,9 @@ export function proofEnding(report: ProveReport, [first]: readonly Problem[]): E
 
 export function proofText(report: ProveReport, problems: readonly Problem[]): string {
   const { constants, lemmas, obligations, notes, instance, result, otherInstances = [] } = report;
-  const { intermediateLemmas } = report;
+  const { intermediateLemmas, unusedEntries = [] } = report;
   // Invariants and properties that were not proved are gaps.
-  const unused = report.unused.filter((entry) => !/^(INVARIANT|PROPERTY) /.test(entry));
+  const unused = unusedEntries.filter((entry) => !isPropertyEntry(entry)).map(entryText);
   const cleanCount = otherInstances.filter((each) => each.result === 'proved').length;
   const summary = {
     Constants: formatColumns(

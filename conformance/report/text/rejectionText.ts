@@ -67,8 +67,8 @@ export function guardLines(guard: FalseGuard, kind = 'guard', cite = citeName): 
 }
 
 function differenceLines(difference: VariableDiff, cite: Cite): string[] {
-  const { variable, recorded, expected, parts, assignedBy } = difference;
-  const detail = parts.length > 0 && (parts[0] ?? '').startsWith(`${variable}:`) ? [] : parts;
+  const { variable, recorded, expected, parts, isWhole, assignedBy } = difference;
+  const detail = isWhole ? [] : parts;
   return [
     `${variable} differs`,
     `  recorded: ${truncate(recorded)}`,

@@ -22,6 +22,8 @@ const failure = z.object({
   falseConjunct: quotedConjunctSchema.optional(),
   /** A stack trace, the adapter's last output, or the clients' history. */
   details: z.string().optional(),
+  /** For an exception: its innermost frame in the project's code. */
+  thrownAt: z.object({ file: z.string(), line: count }).optional(),
   /** With a lane per node. */
   schedule: scheduleReportSchema,
   /** Each node's last view, as JSON. */

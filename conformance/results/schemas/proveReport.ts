@@ -151,6 +151,8 @@ export const proofSchema = z.object({
   problems: z.array(problem),
   /** Entries of the cfg that were neither assumed nor proved. */
   unused: z.array(z.string()),
+  /** The same entries, as data. */
+  unusedEntries: z.array(z.object({ keyword: z.string(), name: z.string() })).optional(),
   notes: z.array(z.string()),
   suggestion: suggestionSchema.optional(),
   solver: z.object({

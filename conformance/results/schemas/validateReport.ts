@@ -27,6 +27,8 @@ const difference = z.object({
   expected: z.string(),
   /** A description of each nested value that differs. */
   parts: z.array(z.string()),
+  /** Set if the values differ as a whole, so that `parts` only repeats them. */
+  isWhole: z.boolean().optional(),
   /** The conjunct that gives the variable its expected value. */
   assignedBy: conjunct.optional(),
 });

@@ -39,6 +39,7 @@ import { rejectionProblem, type RejectionContext } from '../../checks/validate/r
 import { negativeControlProblems } from '../../checks/validate/verdict.ts';
 import { isError, type Problem } from '../../results/problem.ts';
 import { counterexampleOf } from '../../report/views/problemView.ts';
+import { notesOtherThanGaps } from '../../project/recording/remarks.ts';
 
 interface Context {
   readonly signal: AbortSignal;
@@ -148,10 +149,6 @@ function buildOutcome(outcome: ValidateOutcome, view: View): Outcome {
   const { binding, files, verbose } = view;
   const report = buildReport(outcome);
   const name = binding?.name ?? outcome.spec;
-  // The notes and problems that are gaps are shown once, among the gaps.
-  const gapTexts = new Set(outcome.gaps.map(({ text }) => text));
-  const otherThanGaps = (texts: readonly string[]): string[] =>
-    texts.filter((text) => !gapTexts.has(text));
   const pathOf = moduleFinder(view);
   const skipsLines = outcome.gaps.some(({ id }) => id === 'skipped-lines');
   const context = { model: originOf(files), pathOf, skipsLines };
@@ -165,12 +162,12 @@ function buildOutcome(outcome: ValidateOutcome, view: View): Outcome {
       problems: controlProblems,
     });
   const problems = cases.flatMap((each) => each.problems ?? []);
-  const { exitCode, traces, spec, cached } = report;
+  const { exitCode, traces, spec, cached } = outcome;
   const inputs = traces.map(({ verdict, matched, events, rejection, ...trace }): CheckedInput => ({
     name: trace.name,
     verdict: inputVerdicts[verdict],
     size: `${verdict === 'accepted' ? '' : `matched ${matched} of `}${counted(events, 'event')}`,
-    notes: otherThanGaps(trace.notes),
+    notes: notesOtherThanGaps(trace),
     details: () => (rejection ? quotedRejectionLines(rejection, view, pathOf) : []),
   }));
   const failure = problems.find(isError);
@@ -219,7 +216,9 @@ function buildReport(outcome: ValidateOutcome): ValidateReport {
     hidden: [...rest.hidden],
     uncheckedProperties: [...(rest.uncheckedProperties ?? [])],
     properties: [...(rest.properties ?? [])],
-    traces: traces.map(({ run: _, ...trace }) => trace) as ValidateReport['traces'],
+    traces: traces.map(
+      ({ run: _run, gapNotes: _gapNotes, ...trace }) => trace,
+    ) as ValidateReport['traces'],
     matched: traces.reduce((sum, trace) => sum + trace.matched, 0),
     events: traces.reduce((sum, trace) => sum + trace.events, 0),
     actions: [...matchCountByAction].sort().map(([action, count]) => ({ action, matched: count })),

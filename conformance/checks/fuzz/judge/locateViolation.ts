@@ -2,6 +2,7 @@
 import type { FuzzFailure } from '../../../results/schemas/fuzzReport.ts';
 import { Atom, elements, Fcn, SetValue, type Value } from '../../../tla/engine/entry/values.ts';
 import type { RuleCause } from '../rules.ts';
+import type { Finding } from '../clusterRun.ts';
 
 /** A quantified variable with one of these names is a position in the log. */
 const indexNames = ['index', 'slot'];
@@ -15,7 +16,7 @@ function namesIn(value: Value | undefined): string[] {
 
 /** `actor` took the last step. It is absent if the first state violates the rule. */
 export function locateViolation(
-  summary: string,
+  { name: rule, description }: Pick<Finding, 'name' | 'description'>,
   cause: RuleCause | undefined,
   actor: string | undefined,
   allNodes: readonly string[],
@@ -36,8 +37,9 @@ export function locateViolation(
     actor === undefined ? 'at the start' : `after a step of node ${actor}`,
   ].join(' ');
   const involved = others.length === 0 ? '' : `, and involves ${others.join(', ')}`;
+  const comment = description ? `: ${description.replace(/\.$/, '')}` : '';
   return {
-    summary: `${summary.replace(/\.?$/, '.')} ${place}${involved}.`,
+    summary: `${rule} is violated${comment}. ${place}${involved}.`,
     nodes: actor === undefined ? others : [actor, ...others],
     ...(position && { index: Number(position.value) }),
     ...(falseConjunct && { falseConjunct }),

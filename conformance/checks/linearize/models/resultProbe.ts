@@ -91,8 +91,8 @@ export class ResultProbe {
     const observed = this.#observedFor(operation);
     const { probes, canFail, rejectsWrongResult, storesResult, isInexact } = observed;
     if (this.#wildcards.get(op)?.has(result) === true)
-      return ambiguousUse(`${wholeResult} of ${showValue(result)}`);
-    if (isInexact) return ambiguousUse(wholeResult);
+      return { ...ambiguousUse, cause: { ...ambiguity, value: showValue(result) } };
+    if (isInexact) return ambiguousUse;
     if (probes === 0 || rejectsWrongResult || (storesResult && canFail)) return compared;
     const isBare = isAcknowledgement(operation);
     if (canFail) return isBare ? compared : comparedWithoutResult;
@@ -168,9 +168,7 @@ const ambiguity = {
   next: 'Compare results exactly, and test status === "info" for an unknown outcome.',
 };
 
-function ambiguousUse(part: string): ResultUse {
-  return { role: 'observation', ignored: [part], cause: ambiguity };
-}
+const ambiguousUse: ResultUse = { role: 'observation', ignored: [wholeResult], cause: ambiguity };
 
 /** A copy would read every field, and the search would then stop merging equal operations. */
 function withResult(operation: Operation, result: unknown): Operation {

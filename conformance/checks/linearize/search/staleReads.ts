@@ -42,8 +42,11 @@ class LatestWrites {
     if (state === this.state) {
       if (call > this.call) [this.call, this.op] = [call, op];
     } else if (call > this.call) {
-      [this.otherCall, this.otherOp] = [this.call, this.op];
-      [this.call, this.op, this.state] = [call, op, state];
+      this.otherCall = this.call;
+      this.otherOp = this.op;
+      this.call = call;
+      this.op = op;
+      this.state = state;
     } else if (call > this.otherCall) [this.otherCall, this.otherOp] = [call, op];
   }
 }

@@ -149,7 +149,8 @@ class BestTwoValues {
   add(id: number, value: number): void {
     if (this.#isBetter(value, this.#best)) {
       this.#second = this.#best;
-      [this.#bestId, this.#best] = [id, value];
+      this.#bestId = id;
+      this.#best = value;
     } else if (this.#isBetter(value, this.#second)) this.#second = value;
   }
 

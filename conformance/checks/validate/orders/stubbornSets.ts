@@ -49,7 +49,9 @@ class Access implements Write {
     part: Write,
     readonly isWrite: boolean,
   ) {
-    [this.variable, this.path, this.membership] = [part.variable, part.path, part.membership];
+    this.variable = part.variable;
+    this.path = part.path;
+    this.membership = part.membership;
     this.key = `${isWrite} ${part.membership} ${textOfPart(part)}`;
   }
 }

@@ -51,7 +51,7 @@ async function createDecisionCounter(): Promise<
     const limits = { ...files, timeoutMs, memoryMb: 512 };
     const results = await new EngineValidator({ plan, limits, stepsMax }).judge(plan.plan(traces));
     // A known-bad case is a corrupted copy of an accepted run, which the engine must reject.
-    expect(results.knownBad).toEqual({ rejected: 1, total: 1 });
+    expect(results.negativeControls).toEqual({ rejected: 1, total: 1 });
     return results.decided.size;
   };
 }

@@ -1,6 +1,6 @@
 /**
  * Tests the rules that determine the verdict of trace validation, and the text of a rejection.
- * `knownBad` counts the deliberately corrupted copies of traces, which the validator must reject to
+ * `negativeControls` counts the deliberately corrupted copies of traces, which the validator must reject to
  * prove that it can detect violations.
  */
 import { describe, expect, it } from 'vitest';
@@ -22,7 +22,7 @@ function verdictOf(input: Partial<Input>): string {
   const defaults = {
     subject: 'M',
     traces: [accepted],
-    knownBad: { rejected: 1, total: 1 },
+    negativeControls: { rejected: 1, total: 1 },
     gaps: [],
   };
   return conclude(traceFindings({ ...defaults, ...input })).verdict;
@@ -37,12 +37,12 @@ describe('the verdict of a validation', () => {
     { rejected: 0, total: 1 },
     { rejected: 2, total: 3 },
     { rejected: 0, total: 0 },
-  ])('is an error if a corrupted copy was accepted, or none was run', (knownBad) => {
-    expect(verdictOf({ knownBad })).toBe('error');
+  ])('is an error if a corrupted copy was accepted, or none was run', (negativeControls) => {
+    expect(verdictOf({ negativeControls })).toBe('error');
   });
 
   it('is unknown if there is no trace, or one has no events', () => {
-    expect(verdictOf({ traces: [], knownBad: { rejected: 0, total: 0 } })).toBe('unknown');
+    expect(verdictOf({ traces: [], negativeControls: { rejected: 0, total: 0 } })).toBe('unknown');
     const traces = [accepted, { name: 'e', events: 0, matched: 0 }];
     const gaps = doubtGaps('e', { vacuous: vacuityOf('e', 0, false) });
     expect(verdictOf({ traces, gaps })).toBe('unknown');

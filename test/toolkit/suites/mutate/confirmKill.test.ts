@@ -44,7 +44,7 @@ describe.skipIf(!hasJava)('a mutant that both the engine and TLC check', () => {
   });
 
   it('is killed by both if they report the same property and length', async () => {
-    expect(await confirmKill(mutant, { reason, source }, tlcResult)).toEqual({
+    expect(await confirmKill(mutant, { reason, length: 6, source }, tlcResult)).toEqual({
       verdict: 'killed',
       reason,
       judgedBy: 'engine and tlc',
@@ -58,25 +58,26 @@ describe.skipIf(!hasJava)('a mutant that both the engine and TLC check', () => {
       kind: 'timeout',
       message: '600 s',
     } as const;
-    expect(await confirmKill(mutant, { reason, source }, timedOut)).toEqual({
+    expect(await confirmKill(mutant, { reason, length: 6, source }, timedOut)).toEqual({
       verdict: 'error',
       reason: 'timeout: 600 s',
       judgedBy: 'tlc',
     });
   });
 
+  it('is an error that shows the diverging expression if the engine finds another length', async () => {
+    const engine = { reason: 'SafeInv fails after 7 states', length: 7, source };
+    await expect(confirmKill(mutant, engine, tlcResult)).rejects.toThrow(
+      /M1 in MCCounter.*TLC "SafeInv fails after 6 states". They diverge at Counter.tla:5:9, `n < 9`.*\n {2}from n = 4\n/,
+    );
+  });
+
   it.each([
-    ['another property', 'TypeOK fails after 6 states'],
-    ['another length', 'SafeInv fails after 7 states'],
-    ['no violation', 'SafeInv holds'],
-  ])(
-    'is an error that shows the diverging expression if the engine finds %s',
-    async (_, engineReason) => {
-      await expect(
-        confirmKill(mutant, { reason: engineReason, source }, tlcResult),
-      ).rejects.toThrow(
-        /M1 in MCCounter.*TLC "SafeInv fails after 6 states". They diverge at Counter.tla:5:9, `n < 9`.*\n {2}from n = 4\n/,
-      );
-    },
-  );
+    ['no violation', { verdict: 'ok' }],
+    ['another violation', { kind: 'deadlock', property: 'Deadlock' }],
+  ] as const)('is an error if TLC finds %s', async (_, found) => {
+    await expect(
+      confirmKill(mutant, { reason, length: 6, source }, { ...tlcResult, ...found }),
+    ).rejects.toMatchObject({ code: 'engines-differ' });
+  });
 });
