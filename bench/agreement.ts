@@ -9,6 +9,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { searchOfTlc, type SearchResult } from '../conformance/checks/modelCheck/searchResult.ts';
 import { checkModel } from '../conformance/checks/modelCheck/checkModel.ts';
 import { rejectEmptySearch } from '../conformance/checks/modelCheck/warnings.ts';
 import { readCfg } from '../conformance/tla/spec/cfg.ts';
@@ -53,7 +54,7 @@ interface TlcSummary {
   readonly isSafety: boolean;
 }
 
-function summarizeTlc(tlc: TlcResult): TlcSummary {
+function summarizeTlc(tlc: Omit<SearchResult, 'warnings'>): TlcSummary {
   const { verdict, kind, property = '', message } = tlc;
   // Only TLC checks temporal properties, and it stops searching when one is violated.
   const isSafety = verdict !== 'unknown' && kind !== 'liveness';
@@ -78,7 +79,7 @@ async function checkWithTlc({ module, cfg, libraryPaths }: SpecFiles): Promise<T
   if (cached !== undefined) return JSON.parse(cached.toString()) as TlcSummary;
   const limits = { timeoutMs: secondsMax * 1_000, memoryMb, tiny: true };
   const tlc = await runTlc({ module, cfg, libraryPaths, ...limits });
-  const summary = summarizeTlc(rejectEmptySearch(tlc, { closure, cfg: readCfg(cfg) }));
+  const summary = summarizeTlc(rejectEmptySearch(searchOfTlc(tlc), { closure, cfg: readCfg(cfg) }));
   if (summary.isSafety) await cache.put(key, Buffer.from(JSON.stringify(summary)));
   return summary;
 }
@@ -87,7 +88,7 @@ async function compareModel(module: string, cfg: string): Promise<Comparison> {
   const files = await specFiles({ spec: module, cfg, from: dirname(module) });
   const limits = { timeoutMs: secondsMax * 1_000, memoryMb, signal };
   const options = { ...limits, checker: 'engine', coverage: false } as const;
-  const { tlc: found } = await checkModel(files, options);
+  const { search: found } = await checkModel(files, options);
   const { text, isSafety } = await checkWithTlc(files);
   const { text: ours, isSafety: isEngineSafety } = summarizeTlc(found);
   if (!isEngineSafety || found.verdict === 'error')

@@ -2,8 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { checkModel } from '../../conformance/checks/modelCheck/checkModel.ts';
-import type { ModelResult } from '../../conformance/checks/modelCheck/checkTypes.ts';
+import { reportedCheck, type ReportedCheck } from '../toolkit/reportedCheck.ts';
 import { createSpecFolder } from '../toolkit/tla/spec/specFolder.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 
@@ -27,14 +26,14 @@ async function check(
   spec: keyof typeof models,
   plan: string,
   edit = (cfg: string): string => cfg,
-): Promise<ModelResult> {
+): Promise<ReportedCheck> {
   const directory = join(specs, models[spec].directory);
   const listedCfg = await readFile(join(directory, models[spec].cfg), 'utf8');
   const cfg = join(folder, `${spec}-${plan}.cfg`);
   await writeFile(cfg, edit(listedCfg.replace(/Plan <- \w+/, `Plan <- ${plan}`)));
   const module = await writeModule(`Plans${spec}`, `EXTENDS MC${spec}${plans}`);
   const libraryPaths = [directory, join(specs, 'library')];
-  return checkModel(
+  return reportedCheck(
     { module, cfg, libraryPaths },
     { checker: 'engine', timeoutMs: 300_000, memoryMb: 512 },
   );
@@ -47,7 +46,7 @@ describe.skipIf(!hasJava)('a plan of membership changes', () => {
   ])('is refused by PaxosGroup if it is %s, naming %s', async (plan, assumption) => {
     const result = await check('PaxosGroup', plan);
     expect(result).toMatchObject({ verdict: 'violation', kind: 'assume' });
-    expect(result.tlc.diagnostic?.source).toContain(assumption);
+    expect(result.search.diagnostic?.source).toContain(assumption);
   });
 
   it('is judged in Membership by the invariants that the cfg names', async () => {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../conformance/checks/modelCheck/checkModel.ts';
+import { reportedCheck } from '../toolkit/reportedCheck.ts';
 import { bypassedOverrides } from '../../conformance/checks/modelCheck/lint/bypassedOverrides.ts';
 import { SpecTerms } from '../../conformance/checks/modelCheck/lint/modelTerms.ts';
 import { boundsOf } from '../../conformance/checks/modelCheck/modelFindings.ts';
@@ -128,7 +128,11 @@ describe.skipIf(!hasJava)('an override without a module', { timeout: 300_000 }, 
     );
     const source = { ...(await whatIf('Replication')), cfg };
     const added = 'Holders <- [GroupCommit] Eager';
-    const result = await checkModel(source, { coverage: false, timeoutMs: 280_000, memoryMb: 512 });
+    const result = await reportedCheck(source, {
+      coverage: false,
+      timeoutMs: 280_000,
+      memoryMb: 512,
+    });
     expect(result).toMatchObject({ verdict: 'violation', property: 'DurableInv' });
     expect(result.warnings).toContainEqual(expect.stringContaining(added));
     for (const loaded of [await loadInput(source, cfg), await loadModel(source)])

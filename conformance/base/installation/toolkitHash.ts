@@ -43,6 +43,7 @@ export const checkDirectories: readonly string[] = [
   'tla/engine',
   'tla/transitions',
   'project/config',
+  'results/model',
   'checks/modelCheck',
   'base/verdict',
 ];

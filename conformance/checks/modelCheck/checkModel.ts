@@ -9,7 +9,7 @@
  * 3. Explain a violation (counterexample.ts, explain.ts) or an error (diagnoseFailure.ts).
  * 4. Test the SYMMETRY, and look for mistakes that weaken the verdict (lint/).
  * 5. After a pass, search for the user's goals (goalSearch.ts).
- * 6. Add the warnings (warnings.ts), and list the claims and gaps (modelFindings.ts).
+ * 6. List the caveats (collectCaveats.ts), and the claims and gaps (modelFindings.ts).
  *
  * Invariants:
  * - Only the verdicts of finished searches are cached.
@@ -22,8 +22,6 @@ import type { StateGraph } from '../../tla/graph/graph.ts';
 import { decodeGraph, encodeGraph } from '../../tla/graph/saved/savedGraph.ts';
 import { unreachedGoalsText } from '../../results/model/goalText.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
-import { specKindText } from '../../results/model/specKindText.ts';
-import { symmetryText } from '../../results/model/symmetryText.ts';
 import { cacheKey, type Cache } from '../../base/cache/cache.ts';
 import { isHashUnchanged } from '../../base/cache/contentHash.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -31,8 +29,7 @@ import { formatCfg } from '../../tla/spec/cfg.ts';
 import type { GoalSpec } from '../../tla/transitions/goals.ts';
 import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
 import { jarFor, type Jar } from '../../tla/tlc/jar.ts';
-import type { TlcKind, TlcResult } from '../../tla/tlc/result.ts';
-import type { Gap } from '../../base/verdict/findings.ts';
+import type { TlcKind } from '../../tla/tlc/result.ts';
 import type {
   CheckContext,
   ModelCheckOptions,
@@ -40,22 +37,14 @@ import type {
   ModelResult,
   SearchOutcome,
 } from './checkTypes.ts';
-import type { PresentedLints } from './lint/presentLints.ts';
 import { modelFindings, subjectOf } from './modelFindings.ts';
-import { choosesAtRandom } from './randomChoice.ts';
 import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './modelInput.ts';
 import { rejectUnfitSpecKind, withSpecKind } from './traceSpec/specKind.ts';
-import { gapOfOneModel, neverTakenActions } from './sharedGaps.ts';
-import {
-  caveatText,
-  editedAlgorithms,
-  gapsAmong,
-  lintText,
-  renamingText,
-  modelNotes,
-  symmetryNotes,
-} from './warnings.ts';
 import { algorithmMapsOf, withWrittenLocations } from '../../tla/tlc/writtenLocations.ts';
+import type { SearchResult } from './searchResult.ts';
+import { gapsAmong } from './caveats.ts';
+import { collectCaveats } from './collectCaveats.ts';
+import { selectedChecker } from './chooseChecker.ts';
 
 const noGraph = (): undefined => undefined;
 
@@ -67,21 +56,21 @@ export async function checkModel(
   const goalSpec = await prepareModelGoals(context);
   const resultCache = new ResultCache(context);
   const cached = await resultCache.getSearch();
-  const searchOutcome = cached?.outcome ?? (await search({ ...context, goals: goalSpec }));
+  const searchOutcome = cached?.outcome ?? (await searchAndLint({ ...context, goals: goalSpec }));
   const graph = cached?.graph ?? ((): StateGraph | undefined => searchOutcome.graph);
   if (cached === undefined) await resultCache.putSearch(searchOutcome);
-  const hasGoals = goalSpec !== undefined && searchOutcome.tlc.verdict === 'ok';
+  const hasGoals = goalSpec !== undefined && searchOutcome.search.verdict === 'ok';
   const goals = hasGoals ? await checkGoals(goalSpec, searchOutcome, options, resultCache) : {};
   const result = await toResult(searchOutcome, goals, context);
   return {
     ...result,
-    ...(result.verdict === 'ok' && { graph }),
+    ...(result.search.verdict === 'ok' && { graph }),
     cached: cached !== undefined,
     ...(resultCache.isReusable(searchOutcome) && { key: resultCache.key }),
   };
 }
 
-async function search(context: CheckContext): Promise<SearchOutcome> {
+async function searchAndLint(context: CheckContext): Promise<SearchOutcome> {
   const { onProvisional, reach: _, ...options } = context.options;
   const { decideAndLint } = await import('./lint/decideAndLint.ts');
   const showProvisional =
@@ -97,48 +86,28 @@ async function toResult(
   context: CheckContext,
 ): Promise<ModelResult> {
   const { options, original, jar } = context;
-  const { tlc, decidedBy = 'tlc', unchecked, sample } = searchOutcome;
-  const merged = { ...tlc, ...shortfall };
-  const finalResult = withWrittenLocations(
+  const { unchecked, sample } = searchOutcome;
+  const merged = { ...searchOutcome.search, ...shortfall };
+  const located = withWrittenLocations(
     options.explain === false
       ? merged
       : await withDiagnostic(nameViolatedProperty(merged, context.model), context),
     algorithmMapsOf(original.closure),
   );
-  const {
-    verdict,
-    kind = null,
-    property = null,
-    distinct,
-    generated,
-    depth,
-    seconds,
-  } = finalResult;
-  const { gaps, tlcWarnings, ...caveats } = await collectCaveats(
-    searchOutcome,
-    finalResult,
-    context,
-  );
-  const next = finalResult.diagnostic?.fix ?? finalResult.next ?? searchOutcome.next;
+  const next = located.next ?? searchOutcome.next;
+  const search = { ...located, ...(next !== undefined && { next }) };
+  const caveats = await collectCaveats({ ...searchOutcome, search }, context);
+  const gaps = gapsAmong(caveats);
   return {
     ...searchOutcome,
-    verdict,
-    kind,
-    property,
-    distinct,
-    generated,
-    depth,
-    seconds,
-    decidedBy,
-    ...caveats,
-    findings: modelFindings({ tlc: finalResult, goals, gaps, next, unchecked, sample }, context),
-    tlc: { ...finalResult, warnings: tlcWarnings },
-    trace: counterexampleSteps(finalResult),
+    search,
+    caveats,
+    findings: modelFindings({ search, goals, gaps, unchecked, sample }, context),
     parameterNames: searchOutcome.parameterNames ?? {},
     graph: noGraph,
-    traces: verdict === 'ok' ? (searchOutcome.traces ?? []) : [],
+    traces: search.verdict === 'ok' ? (searchOutcome.traces ?? []) : [],
     ...(goals && { goals }),
-    ...(next !== undefined && { next }),
+    cwd: options.cwd ?? process.cwd(),
     model: original,
     jar,
     cached: false,
@@ -148,76 +117,15 @@ async function toResult(
   };
 }
 
-type Caveats = Pick<
-  ModelResult,
-  'notes' | 'warnings' | 'lints' | 'falsePremises' | 'sharedGaps'
-> & {
-  readonly gaps: readonly Gap[];
-  /** The warnings without the notes. */
-  readonly tlcWarnings: readonly string[];
-};
-
-async function collectCaveats(
-  outcome: SearchOutcome,
-  tlc: TlcResult,
-  context: CheckContext,
-): Promise<Caveats> {
-  const { original, options } = context;
-  const { decidedBy = 'tlc', symmetry, actionCounts = [], renamings = [] } = outcome;
-  const { lints, falsePremises, ...linted }: PresentedLints = outcome.lints
-    ? await (await import('./lint/presentLints.ts')).presentLints(outcome.lints, context)
-    : { lints: [], falsePremises: [], gaps: [], sharedGaps: [] };
-  const tlcWarnings = [
-    ...editedAlgorithms(original),
-    ...(original.cfgNotes ?? []),
-    ...original.gaps.map(caveatText),
-    ...tlc.warnings,
-    ...lints.map(lintText),
-  ];
-  const notes = [
-    ...renamings.map((each) => renamingText(each, context)),
-    ...(outcome.notes ?? []),
-    ...(outcome.specKind ? [specKindText(outcome.specKind)] : []),
-    ...modelNotes(tlc, decidedBy, context, await choosesAtRandom(context)),
-  ];
-  // Replay reports the actions of a graph, which are split as in the binding.
-  const hasAllSteps = tlc.verdict === 'ok' && options.output === undefined && !tlc.log;
-  const coverage = [
-    ...(tlc.coverage.length > 0 ? tlc.coverage : actionCounts),
-    ...renamings.flatMap(({ neverTaken: row }) => row ?? []),
-  ];
-  const subject = subjectOf(options.files);
-  const neverTaken = await neverTakenActions(hasAllSteps ? coverage : [], context);
-  const shared = [...linted.sharedGaps, ...neverTaken];
-  const allNotes = [...notes, ...symmetryNotes(symmetry)];
-  return {
-    notes: allNotes.map(caveatText),
-    warnings: [...tlcWarnings, ...notes.map(caveatText), ...symmetryText(symmetry)],
-    tlcWarnings,
-    lints,
-    falsePremises,
-    sharedGaps: shared
-      .filter(({ models }) => models > 1)
-      .map((each) => ({ ...each, gap: { ...each.gap, subject } })),
-    gaps: [
-      ...original.gaps,
-      ...(outcome.gaps ?? []),
-      ...linted.gaps,
-      ...gapsAmong(allNotes),
-      ...shared.map(gapOfOneModel),
-    ],
-  };
-}
-
-async function withDiagnostic(tlc: TlcResult, context: CheckContext): Promise<TlcResult> {
+async function withDiagnostic(search: SearchResult, context: CheckContext): Promise<SearchResult> {
   const isDiagnosable = /^(parse|config|evaluation|unsupported|assume|assert|deadlock)$/.test(
-    tlc.kind ?? '',
+    search.kind ?? '',
   );
-  if (!isDiagnosable || context.options.signal?.aborted) return tlc;
+  if (!isDiagnosable || context.options.signal?.aborted) return search;
   // The usual advice for a deadlock, to stop checking for it, would hide a rejected log.
-  if (tlc.rejection) return tlc;
-  const diagnostic = await (await import('./diagnoseFailure.ts')).diagnoseFailure(tlc, context);
-  return diagnostic ? { ...tlc, diagnostic } : tlc;
+  if (search.rejection) return search;
+  const diagnostic = await (await import('./diagnoseFailure.ts')).diagnoseFailure(search, context);
+  return diagnostic ? { ...search, diagnostic } : search;
 }
 
 /** Whether `checkModel` would return a cached result. */
@@ -225,7 +133,7 @@ export async function isCached(files: ModelFiles, options: ModelCheckOptions): P
   return (await new ResultCache(await createContext(files, options)).getSearch()) !== undefined;
 }
 
-export const counterexampleSteps = ({ trace = [] }: Pick<TlcResult, 'trace'>): CheckStep[] =>
+export const counterexampleSteps = ({ trace = [] }: Pick<SearchResult, 'trace'>): CheckStep[] =>
   trace.map(({ action, args, handler, state }, index) => ({
     action: action ?? (index === 0 ? 'Init' : 'Next'),
     ...(args && { args }),
@@ -249,7 +157,6 @@ async function createContext(
     ...(modules && { modules }),
     ...(bound && { bound }),
   };
-  const { checker = 'both', secondOpinion = true } = options;
   rejectUnfitChecker(options);
   rejectUnfitSpecKind(options);
   const input = readModelInput(files);
@@ -263,7 +170,7 @@ async function createContext(
     model: applyOptions(original, options, jar),
     original,
     jar,
-    checker: checker === 'both' && secondOpinion !== true ? 'tlc' : checker,
+    checker: selectedChecker(options),
   };
 }
 
@@ -320,7 +227,7 @@ async function prepareModelGoals({ options, jar }: CheckContext): Promise<GoalSp
 interface GoalOutcome {
   readonly goals?: readonly GoalResult[];
   /** The fields that replace a passing verdict, unless all goals were reached. */
-  readonly shortfall?: Pick<TlcResult, 'verdict' | 'kind' | 'message'>;
+  readonly shortfall?: Pick<SearchResult, 'verdict' | 'kind' | 'message'>;
 }
 
 async function checkGoals(
@@ -359,15 +266,15 @@ const isLocation = (property: string): boolean => /^line \d+, col \d+ /.test(pro
  * the cfg has a single property; otherwise the message lists the candidates. The kind `doubtful` is
  * a temporal violation that a recheck did not confirm.
  */
-function nameViolatedProperty(tlc: TlcResult, { cfg }: ModelInput): TlcResult {
+function nameViolatedProperty(search: SearchResult, { cfg }: ModelInput): SearchResult {
   const [property, ...others] = cfg.properties;
-  const { kind, property: reportedProperty } = tlc;
+  const { kind, property: reportedProperty } = search;
   const isTemporal = kind === 'liveness' || kind === 'doubtful' || kind === 'action-property';
   const isNamed = reportedProperty !== undefined && !isLocation(reportedProperty);
-  if (!isTemporal || property === undefined || isNamed) return tlc;
-  if (others.length === 0) return { ...tlc, property };
-  const message = `${tlc.message ?? ''} It is one of ${cfg.properties.join(', ')}.`.trim();
-  return { ...tlc, message };
+  if (!isTemporal || property === undefined || isNamed) return search;
+  if (others.length === 0) return { ...search, property };
+  const message = `${search.message ?? ''} It is one of ${cfg.properties.join(', ')}.`.trim();
+  return { ...search, message };
 }
 
 /** A cached outcome, with the time limit that the engine was given, if any. */
@@ -402,14 +309,14 @@ class ResultCache {
     const hasMoreTime = (this.#context.options.engineTimeoutMs ?? 0) > (engineTimeoutMs ?? 0);
     const { status, tlcOnly = [] } = outcome.secondOpinion ?? {};
     if ((status === 'partial' || tlcOnly.length > 0) && hasMoreTime) return undefined;
-    const hasGraph = this.#context.options.output === 'graph' && outcome.tlc.verdict === 'ok';
+    const hasGraph = this.#context.options.output === 'graph' && outcome.search.verdict === 'ok';
     const bytes = hasGraph ? await this.#cache?.get(this.#entryKey('graph')) : undefined;
     if (hasGraph && bytes === undefined) return undefined;
     return { outcome, graph: () => bytes && decodeGraph(bytes) };
   }
 
   async putSearch({ graph, ...outcome }: SearchOutcome): Promise<void> {
-    const isFinished = outcome.tlc.verdict === 'ok' || outcome.tlc.verdict === 'violation';
+    const isFinished = outcome.search.verdict === 'ok' || outcome.search.verdict === 'violation';
     if (!this.#cache || !isFinished || !this.isReusable(outcome) || !this.#isInputUnchanged())
       return;
     if (graph)

@@ -1,17 +1,17 @@
 /** Compares TLC's pass with the engine's verdict on liveness. TLC has bugs that hide violations. */
 import { AssertFailed } from '../../tla/engine/entry/values.ts';
 import type { SecondOpinion } from '../../results/schemas/secondOpinion.ts';
-import type { TlcResult } from '../../tla/tlc/result.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { SearchOutcome } from './checkTypes.ts';
 import type { LivenessRun } from './engineSearch.ts';
+import type { SearchResult } from './searchResult.ts';
 
 /** `outcome` is a pass on whose safety both checkers agree, and `tlcOnly` names the properties. */
 export function confirmLiveness(
   outcome: SearchOutcome & { readonly secondOpinion: SecondOpinion },
   liveness: LivenessRun,
 ): SearchOutcome {
-  const { tlc, secondOpinion } = outcome;
+  const { search: tlc, secondOpinion } = outcome;
   const { tlcOnly = [], distinct } = secondOpinion;
   const unconfirmed = (reason = ''): SearchOutcome => {
     const text = `only TLC checked ${tlcOnly.join(', ')}: ${reason.split('\n')[0]!.replace(/\.$/, '')}`;
@@ -24,26 +24,26 @@ export function confirmLiveness(
     return unconfirmed(
       error.name === 'AbortError' ? 'TLC finished before the engine' : error.message,
     );
-  const { tlc: found, gaps = [] } = liveness.outcome;
+  const { search: found, gaps = [] } = liveness.outcome;
   if (found.verdict === 'violation') return temporalDisagreement(tlc, found);
   if (found.verdict !== 'ok') return unconfirmed(found.message);
-  const warnings = [...tlc.warnings, ...gaps.map(({ text }) => text)];
+  const warnings = [...tlc.warnings, ...gaps];
   const agreed = { ...secondOpinion, tlcOnly: [], liveness: tlcOnly };
-  return { ...outcome, tlc: { ...tlc, warnings }, secondOpinion: agreed, gaps };
+  return { ...outcome, search: { ...tlc, warnings }, secondOpinion: agreed, gaps };
 }
 
 /** The engine has `found` a violation of a temporal property that TLC has passed. */
-export function temporalDisagreement(tlc: TlcResult, found: TlcResult): SearchOutcome {
+export function temporalDisagreement(tlc: SearchResult, found: SearchResult): SearchOutcome {
   const { property, trace = [], lasso, distinct } = found;
   const evidence = { trace, ...(property && { property }), ...(lasso !== undefined && { lasso }) };
   const reason = `the engine finds ${property} violated, TLC no error`;
   return disagreement({ ...tlc, ...evidence }, distinct, reason);
 }
 
-function disagreement(tlc: TlcResult, distinct: number, reason: string): SearchOutcome {
+function disagreement(tlc: SearchResult, distinct: number, reason: string): SearchOutcome {
   const message = `The two evaluators disagree: ${reason}.`;
   return {
-    tlc: { ...tlc, verdict: 'unknown', kind: 'disagreement', message },
+    search: { ...tlc, verdict: 'unknown', kind: 'disagreement', message },
     secondOpinion: { status: 'disagreed', distinct, reason },
   };
 }

@@ -1,20 +1,17 @@
 /**
- * Runs the checkers that the options select: TLC, the engine, or both.
+ * Runs the checkers that chooseChecker.ts selects: TLC, the engine, or both.
  *
  * Unless TLC alone was asked for, the engine decides whenever TLC cannot run or evaluate the model.
  * An error in the spec remains an error, because the engine hits it too. If only TLC fails, the
  * result states that the engine decided, and quotes TLC's error. Exceeded limits and failures of
  * the machine are not retried.
  *
- * The `tlc` field of an outcome holds the result in TLC's format, whichever checker produced it.
  * Each checker's modules are loaded only if it runs.
  */
-import { profileSentence } from '../../report/text/unfinishedText.ts';
 import { readModule } from '../../tla/modules/readModule.ts';
 import { formatCfg, namesIn } from '../../tla/spec/cfg.ts';
 import { sectionList } from '../../tla/tlc/cfgSections.ts';
 import { compositionProperty } from '../../tla/tlc/features.ts';
-import { resultWithoutTlc, type TlcResult } from '../../tla/tlc/result.ts';
 import { hasIoCode } from '../../tla/tlc/sideEffects.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { CheckContext, SearchOutcome } from './checkTypes.ts';
@@ -23,41 +20,71 @@ import { findMissingLog } from './traceSpec/specKind.ts';
 import { engineAloneNote } from './warnings.ts';
 import { isTranslated } from '../../tla/modules/pluscal.ts';
 import { type SpecError } from '../../tla/spec/specError.ts';
+import { type SearchResult, searchResult } from './searchResult.ts';
+import {
+  chooseChecker,
+  type CheckerChoice,
+  type TlcChoice,
+  followsLogReason,
+  engineOffReason,
+} from './chooseChecker.ts';
+import type { StateProfile } from '../../tla/tlc/result.ts';
 
 /**
  * Simulation is used for models that are too large to search, so the engine gets only a short
  * attempt at them.
  */
 const simulationFallbackTimeoutMs = 10_000;
+const namedVariablesMax = 5;
 const reasonCharsMax = 200;
 
 export async function decideModel(context: CheckContext): Promise<SearchOutcome> {
-  const { options, model, jar, checker } = context;
+  const { options, model } = context;
   if (model.cfgError !== undefined) {
     if (options.output !== undefined) throw model.cfgError;
     const { summary: message, next } = model.cfgError;
-    return { tlc: resultWithoutTlc(jar, { verdict: 'error', kind: 'config', message }), next };
+    return { search: searchResult('tlc', { verdict: 'error', kind: 'config', message }), next };
   }
   const idError = await processIdError(context);
   if (idError !== undefined) {
     if (options.output !== undefined) throw idError;
     const { summary: message, next, diagnostic, location } = idError;
     const failure = { verdict: 'error', kind: 'evaluation', message, diagnostic } as const;
-    return { tlc: resultWithoutTlc(jar, { ...failure, ...(location && { location }) }), next };
+    return { search: searchResult('tlc', { ...failure, ...(location && { location }) }), next };
   }
   const missingLog = findMissingLog(context);
   if (missingLog !== undefined) return missingLog;
-  if (options.budget) {
-    const { sampledCheck } = await import('./sampling/sampledCheck.ts');
-    return explainOutcome(await sampledCheck(context, options.budget), context);
-  }
-  if (options.statesMax !== undefined)
+  const choice = chooseChecker(options, {
+    tlcLimitation: findTlcLimitation(context),
+    mayReadLog: model.closure.some((path) => readModule(path).includes('ndJsonDeserialize')),
+  });
+  if (choice.type === 'limited')
     return (await import('./limitedSearch.ts')).limitedSearch(context, decideModel);
-  const searched =
-    checker === 'engine'
-      ? await (await import('./engineCheck.ts')).checkWithEngineAlone(context)
-      : await searchWithFallback(context);
-  return explainOutcome(searched, context);
+  return explainOutcome(await runChoice(choice, context), context);
+}
+
+async function runChoice(
+  choice: Exclude<CheckerChoice, { type: 'limited' }>,
+  context: CheckContext,
+): Promise<SearchOutcome> {
+  switch (choice.type) {
+    case 'sampled':
+      return (await import('./sampling/sampledCheck.ts')).sampledCheck(context, choice.budget);
+    case 'engine':
+      return (await import('./engineCheck.ts')).checkWithEngineAlone(context);
+    case 'hosted':
+      return (
+        (await simulateWithHost(context, choice.reason)) ??
+        addTlcOutput(await searchWithHost(context, choice.reason), context)
+      );
+    case 'tlc':
+      return runTlcChoice(choice, context);
+    case 'none': {
+      const message = `${choice.reason}.`;
+      const search = searchResult('tlc', { verdict: 'unknown', kind: 'unsupported', message });
+      return { search, next: 'Omit --checker tlc: the engine can decide.' };
+    }
+  }
 }
 
 /** Adds the false conjuncts and the ALIAS to a counterexample, and advice to an unfinished search. */
@@ -67,16 +94,27 @@ export async function explainOutcome(
 ): Promise<SearchOutcome> {
   const { options, model, original } = context;
   const outcome = withMemoryAdvice(await addFalseConjuncts(searched, context), context);
-  const { profile, message } = outcome.tlc;
+  const { profile, message } = outcome.search;
   if (profile !== undefined) {
     const sentence = `${message?.replace(/\.?$/, '.') ?? ''} ${profileSentence(profile)}`;
-    return { ...outcome, tlc: { ...outcome.tlc, message: sentence.trim() } };
+    return { ...outcome, search: { ...outcome.search, message: sentence.trim() } };
   }
-  const isAliasedByTlc = model.cfg.alias !== undefined && outcome.decidedBy !== 'engine';
+  const isAliasedByTlc = model.cfg.alias !== undefined && outcome.search.checker !== 'engine';
   if (original.cfg.alias === undefined || options.alias === false || isAliasedByTlc) return outcome;
-  if (!outcome.tlc.trace?.length) return outcome;
+  if (!outcome.search.trace?.length) return outcome;
   const { withAlias } = await import('./hostedCheck.ts');
-  return { ...outcome, tlc: await withAlias(outcome.tlc, options, original.cfgText) };
+  return { ...outcome, search: await withAlias(outcome.search, options, original.cfgText) };
+}
+
+/** One sentence, which every report of the unfinished search includes. */
+function profileSentence({ variables }: StateProfile): string {
+  const growing = variables.filter(({ growth }) => growth).map(({ name }) => name);
+  const [first] = variables;
+  if (growing.length === 0)
+    return first && first.values > 1 ? `The variable with the most values is ${first.name}.` : '';
+  const others = growing.length - namedVariablesMax;
+  const names = growing.slice(0, namedVariablesMax).join(', ');
+  return `Still growing with the depth: ${names}${others > 0 ? ` and ${others} more` : ''}.`;
 }
 
 async function processIdError({
@@ -98,7 +136,7 @@ function withMemoryAdvice(
   { checker, options }: CheckContext,
 ): SearchOutcome {
   const isSearch = typeof options.mode !== 'object' && !options.budget;
-  if (checker !== 'engine' || !isSearch || outcome.tlc.kind !== 'memory') return outcome;
+  if (checker !== 'engine' || !isSearch || outcome.search.kind !== 'memory') return outcome;
   const next =
     'Raise the limit (--memory MB, or memoryMb in bisim.config.ts), or use --checker tlc, which keeps its states on disk. With TLC, bisim check can also save checkpoints (--recover FOLDER --checkpoint MINUTES), or use several machines (--distributed).';
   return { ...outcome, next };
@@ -108,55 +146,47 @@ async function addFalseConjuncts(
   outcome: SearchOutcome,
   { options, model }: CheckContext,
 ): Promise<SearchOutcome> {
-  const { tlc } = outcome;
-  const isSafetyViolation = [tlc, ...tlc.further].some(
+  const { search } = outcome;
+  const isSafetyViolation = [search, ...search.further].some(
     ({ kind }) => kind === 'invariant' || kind === 'action-property',
   );
   // A Java override may differ from the definition that the engine would evaluate.
-  if (!isSafetyViolation || tlc.falseConjunct || options.allowOverrides) return outcome;
+  if (!isSafetyViolation || search.falseConjunct || options.allowOverrides) return outcome;
   if (options.explain === false || options.signal?.aborted) return outcome;
   const { explainViolations } = await import('./hostedCheck.ts');
-  return { ...outcome, tlc: await explainViolations(tlc, options, model.cfgText) };
+  return { ...outcome, search: await explainViolations(search, options, model.cfgText) };
 }
 
-async function searchWithFallback(context: CheckContext): Promise<SearchOutcome> {
+async function runTlcChoice(
+  { triesLog, tlcOnlyReason, mayFallBack }: TlcChoice,
+  context: CheckContext,
+): Promise<SearchOutcome> {
+  if (triesLog) {
+    const validated = await searchWithHost(context, followsLogReason);
+    if (validated.search.log) return validated;
+  }
+  const outcome = await searchWithTlc(context, tlcOnlyReason);
+  const { kind } = outcome.search;
+  if (mayFallBack && (kind === 'evaluation' || kind === 'unsupported'))
+    return fallBackToEngine(outcome, context);
+  if (!context.options.allowOverrides) return outcome;
+  return { ...outcome, search: withReadWarning(outcome.search, context) };
+}
+
+async function fallBackToEngine(
+  tlcOutcome: SearchOutcome,
+  context: CheckContext,
+): Promise<SearchOutcome> {
   const { options, jar } = context;
-  // `secondOpinion: false` also selects TLC, but has always allowed the engine to replace it.
-  const mayFallBack = options.checker !== 'tlc';
-  const limitation = findTlcLimitation(context);
-  if (limitation !== undefined) {
-    if (mayFallBack)
-      return (
-        (await simulateWithHost(context, limitation)) ??
-        addTlcOutput(await searchWithHost(context, limitation), context)
-      );
-    const tlc = { verdict: 'unknown', kind: 'unsupported', message: `${limitation}.` } as const;
-    return { tlc: resultWithoutTlc(jar, tlc), next: 'Omit --checker tlc: the engine can decide.' };
-  }
-  const needsTlc = !mayFallBack || options.allowOverrides || options.run || options.checkpoints;
-  if (options.specKind === 'trace' && !needsTlc)
-    return addTlcOutput(await searchWithHost(context, 'the spec follows a log'), context);
-  // Running a spec twice must not repeat its writes.
-  const mayValidate = mayFallBack && !options.specKind && !options.output && !options.allowWrites;
-  if (
-    mayValidate &&
-    context.model.closure.some((path) => /ndJsonDeserialize/.test(readModule(path)))
-  ) {
-    const validated = await searchWithHost(context, 'the spec follows a log');
-    if (validated.tlc.log) return validated;
-  }
-  const tlcOutcome = await searchWithTlc(context);
-  const { verdict, kind, generated } = tlcOutcome.tlc;
-  if (options.allowOverrides)
-    return { ...tlcOutcome, tlc: withReadWarning(tlcOutcome.tlc, context) };
-  if (!mayFallBack || (kind !== 'evaluation' && kind !== 'unsupported')) return tlcOutcome;
-  const reason = describeTlcFailure(tlcOutcome.tlc, jar.version);
+  const { verdict, kind, generated } = tlcOutcome.search;
+  const reason = describeTlcFailure(tlcOutcome.search, jar.version);
   // Other random behaviours could miss an error of the spec that TLC's behaviours have found.
-  const isTlcLacking = kind === 'unsupported' || lacksComposition(tlcOutcome.tlc);
+  const isTlcLacking = kind === 'unsupported' || lacksComposition(tlcOutcome.search);
   const simulated = isTlcLacking ? await simulateWithHost(context, reason) : undefined;
   if (simulated) return simulated;
   const engineOutcome = await searchWithHost(context, reason);
-  const isDecided = engineOutcome.tlc.verdict === 'ok' || engineOutcome.tlc.verdict === 'violation';
+  const isDecided =
+    engineOutcome.search.verdict === 'ok' || engineOutcome.search.verdict === 'violation';
   if (isDecided) {
     // That TLC lacks an operator is no doubt about the spec, unlike an error in evaluating it.
     const doubts = isTlcLacking ? [] : [gap('engine-only', engineAloneNote(reason))];
@@ -166,34 +196,26 @@ async function searchWithFallback(context: CheckContext): Promise<SearchOutcome>
   // Neither reached a verdict. Report the one that got further, or the engine if TLC lacks an
   // operator.
   const didEngineGetFurther =
-    options.output !== 'traces' && engineOutcome.tlc.generated > generated;
-  const didEngineRun = engineOutcome.notes?.length !== 0;
+    options.output !== 'traces' && engineOutcome.search.generated > generated;
   if (
     options.signal?.aborted ||
     didEngineGetFurther ||
-    (didEngineRun && verdict === 'unknown' && !options.output)
+    (!engineOutcome.didNotStart && verdict === 'unknown' && !options.output)
   )
     return engineOutcome;
   return tlcOutcome;
 }
 
-/** Searches with TLC, after the engine if both are selected. They read the same copy of the spec. */
-function searchWithTlc(context: CheckContext): Promise<SearchOutcome> {
+/** Searches with TLC, after the engine unless `reason` says why not. They read one copy of the spec. */
+function searchWithTlc(context: CheckContext, reason: string | undefined): Promise<SearchOutcome> {
   const { model, jar } = context;
-  const reason = findReasonToSkipEngine(context);
   return withTlcInputs(context.options, { cfgText: model.cfgText, jar }, async (options) => {
     if (reason === undefined)
       return (await import('./secondOpinion.ts')).searchWithSecondOpinion({ ...context, options });
     const outcome = await (await import('./tlcSearch.ts')).tlcSearch({ ...context, options });
-    if (outcome.tlc.verdict !== 'ok') return outcome;
+    if (outcome.search.verdict !== 'ok') return outcome;
     return { ...outcome, secondOpinion: { status: 'off', distinct: 0, reason } };
   });
-}
-
-function findReasonToSkipEngine({ options, checker }: CheckContext): string | undefined {
-  if (checker === 'tlc') return 'the engine was switched off';
-  if (typeof options.mode === 'object') return 'the engine confirms only breadth-first searches';
-  return options.allowOverrides ? 'the engine cannot run Java overrides' : undefined;
 }
 
 async function searchWithHost(context: CheckContext, reason: string): Promise<SearchOutcome> {
@@ -205,7 +227,7 @@ async function searchWithHost(context: CheckContext, reason: string): Promise<Se
   return hostedCheck({ ...context, options: engineOptions }, reason);
 }
 
-const lacksComposition = ({ message = '' }: TlcResult): boolean =>
+const lacksComposition = ({ message = '' }: SearchResult): boolean =>
   message.includes('does not support action composition');
 
 /**
@@ -220,7 +242,7 @@ async function simulateWithHost(
   if (typeof mode !== 'object' || !('simulate' in mode) || forReplay) return undefined;
   const { hostedCheck } = await import('./hostedCheck.ts');
   const outcome = await hostedCheck(context, reason, { maySimulate: true });
-  return outcome.tlc.kind === 'unsupported' ? undefined : outcome;
+  return outcome.search.kind === 'unsupported' ? undefined : outcome;
 }
 
 /**
@@ -243,7 +265,7 @@ function findTlcLimitation({ options, model, jar }: CheckContext): string | unde
 }
 
 function describeTlcFailure(
-  { kind, message = '', placeholder }: TlcResult,
+  { kind, message = '', placeholder }: SearchResult,
   version: string,
 ): string {
   if (placeholder !== undefined) return `TLC ${version} lacks ${placeholder}`;
@@ -262,22 +284,25 @@ async function addTlcOutput(
   context: CheckContext,
 ): Promise<SearchOutcome> {
   const { options, model } = context;
-  if (engineOutcome.tlc.verdict !== 'ok' || options.output === undefined) return engineOutcome;
+  if (engineOutcome.search.verdict !== 'ok' || options.output === undefined) return engineOutcome;
   const { postcondition: _, ...rest } = model.cfg;
   const cfg = { ...rest, invariants: [], properties: [] };
-  const { secondOpinion: _opinion, ...outputOutcome } = await searchWithTlc({
-    ...context,
-    checker: 'tlc',
-    model: { ...model, cfg, cfgText: formatCfg(cfg) },
-  });
+  const { secondOpinion: _opinion, ...outputOutcome } = await searchWithTlc(
+    {
+      ...context,
+      checker: 'tlc',
+      model: { ...model, cfg, cfgText: formatCfg(cfg) },
+    },
+    engineOffReason,
+  );
   const inconclusiveOutcome = (
     kind: 'unsupported' | 'disagreement',
     message: string,
   ): SearchOutcome => ({
     ...engineOutcome,
-    tlc: { ...engineOutcome.tlc, verdict: 'unknown', kind, message },
+    search: { ...engineOutcome.search, verdict: 'unknown', kind, message },
   });
-  const { verdict, kind, message, distinct } = outputOutcome.tlc;
+  const { verdict, kind, message, distinct } = outputOutcome.search;
   if (kind === 'evaluation' || kind === 'unsupported')
     return inconclusiveOutcome(
       'unsupported',
@@ -285,22 +310,26 @@ async function addTlcOutput(
     );
   if (verdict !== 'ok') return outputOutcome;
   const isComparable = options.output === 'graph' && (cfg.view ?? cfg.symmetry) === undefined;
-  if (isComparable && distinct !== engineOutcome.tlc.distinct)
+  if (isComparable && distinct !== engineOutcome.search.distinct)
     return inconclusiveOutcome(
       'disagreement',
-      `The engine finds ${engineOutcome.tlc.distinct} distinct states, TLC ${distinct}.`,
+      `The engine finds ${engineOutcome.search.distinct} distinct states, TLC ${distinct}.`,
     );
-  const warnings = [...outputOutcome.tlc.warnings, ...engineOutcome.tlc.warnings];
-  return { ...outputOutcome, ...engineOutcome, tlc: { ...outputOutcome.tlc, warnings } };
+  const warnings = [...outputOutcome.search.warnings, ...engineOutcome.search.warnings];
+  return {
+    ...outputOutcome,
+    ...engineOutcome,
+    search: { ...outputOutcome.search, checker: 'engine', warnings },
+  };
 }
 
 /**
  * Warns if the spec uses an operator that silently reads a missing data file as empty. This applies
  * with Java overrides, where the engine cannot take over.
  */
-function withReadWarning(tlc: TlcResult, { model, jar }: CheckContext): TlcResult {
-  const readOperator = tlc.verdict === 'ok' ? findSilentReader(model, jar) : undefined;
-  if (readOperator === undefined) return tlc;
+function withReadWarning(search: SearchResult, { model, jar }: CheckContext): SearchResult {
+  const readOperator = search.verdict === 'ok' ? findSilentReader(model, jar) : undefined;
+  if (readOperator === undefined) return search;
   const warning = `TLC runs in a temporary folder, so ${readOperator} finds nothing at a relative path that the spec computes: use absolute paths`;
-  return { ...tlc, warnings: [...tlc.warnings, warning] };
+  return { ...search, warnings: [...search.warnings, warning] };
 }

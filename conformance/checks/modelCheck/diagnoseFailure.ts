@@ -34,19 +34,19 @@ import { SpecTexts } from '../../tla/spec/mistakes/specTexts.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { withTranslationHint } from '../../tla/spec/untranslated.ts';
 import { cfgName } from '../../tla/tlc/cfgText.ts';
-import type { TlcResult } from '../../tla/tlc/result.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import type { CheckContext } from './checkTypes.ts';
 import { explainChangeOfKind } from './changeOfKind.ts';
 import { explainBlockedProcesses } from './pluscal/deadlock.ts';
+import type { SearchResult } from './searchResult.ts';
 
 /** The number of states that are expanded if TLC gives no trace. */
 const expandedStatesMax = 2_000;
 const noteLengthMax = 240;
 
 export async function diagnoseFailure(
-  tlc: TlcResult,
+  search: SearchResult,
   context: CheckContext,
 ): Promise<Diagnostic | undefined> {
   const { files, originalFiles = files, cwd = process.cwd(), signal } = context.options;
@@ -63,8 +63,8 @@ export async function diagnoseFailure(
     const path = file.endsWith('.cfg') ? nameOf(files.cfg) : texts.module(file)?.path;
     return diagnostic && path !== undefined ? { ...diagnostic, file: path } : diagnostic;
   };
-  const { message = '', location, kind } = tlc;
-  if (tlc.diagnostic !== undefined && kind !== 'config') return renamed(tlc.diagnostic);
+  const { message = '', location, kind } = search;
+  if (search.diagnostic !== undefined && kind !== 'config') return renamed(search.diagnostic);
   if (kind === 'parse') {
     // TLC gets some values of the cfg as definitions, which are appended to the module.
     const end = location && texts.module(location.file)?.tokens.at(-1);
@@ -81,23 +81,23 @@ export async function diagnoseFailure(
       (await readProgram({ ...source, cfgText }, model.syntax)).program;
     const cfg = basename(cfgName(originalFiles.cfg));
     const named = { ...model, module: files.module, cfgName: cfg };
-    const blocked = kind === 'deadlock' && (await explainBlockedProcesses(tlc, source, named));
-    const found = blocked || (await diagnoseModel(tlc, named, load));
+    const blocked = kind === 'deadlock' && (await explainBlockedProcesses(search, source, named));
+    const found = blocked || (await diagnoseModel(search, named, load));
     if (found !== undefined) return renamed(found);
   } catch {
     // A diagnostic only adds to the result. Whatever prevents it must not hide the verdict.
   }
-  return renamed(tlc.diagnostic) ?? locate(tlc, texts);
+  return renamed(search.diagnostic) ?? locate(search, texts);
 }
 
 type Model = ModelContext & { readonly module: string; readonly cfgName: string };
 
 export async function diagnoseModel(
-  tlc: Pick<TlcResult, 'kind' | 'message' | 'location' | 'trace'>,
+  search: Pick<SearchResult, 'kind' | 'message' | 'location' | 'trace'>,
   model: Model,
   load: () => Promise<Program>,
 ): Promise<Diagnostic | undefined> {
-  const { kind, message = '' } = tlc;
+  const { kind, message = '' } = search;
   if (kind === 'deadlock') return explainDeadlock(model);
   if (kind === 'assume') return explainAssumption(await load(), model);
   if (kind !== 'assert') {
@@ -109,14 +109,14 @@ export async function diagnoseModel(
   }
   try {
     const program = await load();
-    const found = kind === 'unsupported' ? undefined : repeatEvaluation(tlc, program, model);
+    const found = kind === 'unsupported' ? undefined : repeatEvaluation(search, program, model);
     if (found !== undefined) return found;
-    const change = kind === 'evaluation' && findChangeOfKind(tlc, program, model);
+    const change = kind === 'evaluation' && findChangeOfKind(search, program, model);
     if (change) return change;
   } catch (error) {
     if (!(error instanceof UnsupportedError)) throw error;
     const { what, span } = error;
-    const isAtFault = kind === 'unsupported' || span?.line === tlc.location?.line;
+    const isAtFault = kind === 'unsupported' || span?.line === search.location?.line;
     if (span && what.startsWith('DecimalNode'))
       return model.texts.error(span, 'TLC has no real numbers', 'Use integers in a smaller unit.');
     if (span && what.startsWith('Unbounded') && isAtFault) {
@@ -156,7 +156,7 @@ function findCfgError({ cfg, syntax, module, texts }: Model): Diagnostic | undef
  * step later than the engine, and at an expression that is not at fault.
  */
 function repeatEvaluation(
-  { trace = [], location: at, message = '' }: Pick<TlcResult, 'message' | 'location' | 'trace'>,
+  { trace = [], location: at, message = '' }: Pick<SearchResult, 'message' | 'location' | 'trace'>,
   program: Program,
   model: Model,
 ): Diagnostic | undefined {
@@ -201,7 +201,7 @@ function repeatEvaluation(
 
 /** TLC gives neither a location nor a trace if it fails to evaluate the subscript of a WF or SF. */
 function findChangeOfKind(
-  { trace = [], message = '' }: Pick<TlcResult, 'message' | 'trace'>,
+  { trace = [], message = '' }: Pick<SearchResult, 'message' | 'trace'>,
   program: Program,
   model: Model,
 ): Diagnostic | undefined {
@@ -253,7 +253,7 @@ function explainAssumption(program: Program, model: Model): Diagnostic | undefin
 
 /** The checker's own message, with the source line. */
 function locate(
-  { verdict, kind, message, location, next }: TlcResult,
+  { verdict, kind, message, location, next }: SearchResult,
   texts: SpecTexts,
 ): Diagnostic | undefined {
   const module = location && texts.module(location.file);

@@ -11,7 +11,6 @@ import { readModule } from '../../tla/modules/readModule.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
-import { resultWithoutTlc, type TlcResult } from '../../tla/tlc/result.ts';
 import type { CheckContext, SearchOutcome } from './checkTypes.ts';
 import {
   isModelProblem,
@@ -21,21 +20,22 @@ import {
   type EngineRun,
 } from './engineSearch.ts';
 import { ModelTerms } from './lint/modelTerms.ts';
-import { engineAloneNote, rejectEmptySearch } from './warnings.ts';
+import { rejectEmptySearch } from './warnings.ts';
+import { type SearchResult, searchResult } from './searchResult.ts';
 
 const reason = 'TLC did not run (--checker engine)';
 
 export async function checkWithEngineAlone(context: CheckContext): Promise<SearchOutcome> {
   const startedAt = performance.now();
-  const outcome = await withConstantArguments(await search(context), context);
-  const { verdict, kind, prints: shown } = outcome.tlc;
+  const outcome = await withConstantArguments(await searchAlone(context), context);
+  const { verdict, kind, prints: shown } = outcome.search;
   const prints = context.model.closure.some((path) =>
     /\bPrintT?\(/.test(withoutComments(readModule(path))),
   );
   const printNote = 'the engine does not show what Print and PrintT print';
   return {
     ...outcome,
-    tlc: { ...outcome.tlc, seconds: (performance.now() - startedAt) / 1_000 },
+    search: { ...outcome.search, seconds: (performance.now() - startedAt) / 1_000 },
     ...(prints &&
       shown.length === 0 &&
       verdict !== 'error' && { notes: [...(outcome.notes ?? []), printNote] }),
@@ -43,7 +43,7 @@ export async function checkWithEngineAlone(context: CheckContext): Promise<Searc
   };
 }
 
-async function search(context: CheckContext): Promise<SearchOutcome> {
+async function searchAlone(context: CheckContext): Promise<SearchOutcome> {
   const { options, model } = context;
   const { timeoutMs, memoryMb, signal = new AbortController().signal, output } = options;
   try {
@@ -64,15 +64,15 @@ async function search(context: CheckContext): Promise<SearchOutcome> {
   const run = await searchFast(true);
   if (!run.error) {
     const { error, outcome = run.outcome } = run.liveness ?? {};
-    if (error) return stopped(error, context, countsOf(outcome.tlc));
-    const tlc = rejectEmptySearch(outcome.tlc, model);
-    return requireGraph({ ...outcome, tlc, notes: [engineAloneNote(reason)] }, context);
+    if (error) return stopped(error, context, countsOf(outcome.search));
+    const search = rejectEmptySearch(outcome.search, model);
+    return requireGraph({ ...outcome, search, engineAloneReason: reason }, context);
   }
   const isFinal = [LimitReached, SpecError, GraphError].some((each) => run.error instanceof each);
   if (isFinal || signal.aborted) return stopped(run.error, context, run.counts);
   // This search also gives an evaluation error its trace.
   const hosted = await (await import('./hostedCheck.ts')).hostedCheck(context, reason);
-  if (output === undefined || hosted.tlc.verdict !== 'ok') return hosted;
+  if (output === undefined || hosted.search.verdict !== 'ok') return hosted;
   // If only the temporal properties need a host, the fast search can still build the graph.
   const safety = await searchFast(false);
   if (safety.error) return requireGraph(hosted, context, safety.error.message);
@@ -90,21 +90,21 @@ async function hasTemporalProperty(context: CheckContext): Promise<boolean> {
   }
 }
 
-function countsOf(tlc: TlcResult): Counts {
-  const { distinct, generated, initial, initialGenerated, queue, depth, coverage } = tlc;
+function countsOf(search: SearchResult): Counts {
+  const { distinct, generated, initial, initialGenerated, queue, depth, coverage } = search;
   return { distinct, generated, initial, initialGenerated, queue, depth, coverage };
 }
 
 async function stopped(
   error: Error,
-  { options, jar }: CheckContext,
+  { options }: CheckContext,
   counts?: Counts,
 ): Promise<SearchOutcome> {
   const isInvalid = error instanceof SpecError || error instanceof GraphError;
   if (isInvalid && options.output !== undefined && !options.signal?.aborted) throw error;
   const { outcomeFromError } = await import('./hostedCheck.ts');
-  const tlc = resultWithoutTlc(jar, { ...outcomeFromError(error, options, reason), ...counts });
-  return { tlc, decidedBy: 'engine', ...(error instanceof SpecError && { next: error.next }) };
+  const search = searchResult('engine', { ...outcomeFromError(error, options, reason), ...counts });
+  return { search, ...(error instanceof SpecError && { next: error.next }) };
 }
 
 function requireGraph(
@@ -112,9 +112,13 @@ function requireGraph(
   { options }: CheckContext,
   cause = 'it cannot list the arguments of the actions',
 ): SearchOutcome {
-  if (options.output === undefined || outcome.graph || outcome.tlc.verdict !== 'ok') return outcome;
+  if (options.output === undefined || outcome.graph || outcome.search.verdict !== 'ok')
+    return outcome;
   const message = `The engine finds no error, but cannot build the graph: ${cause}.`;
-  return { ...outcome, tlc: { ...outcome.tlc, verdict: 'unknown', kind: 'unsupported', message } };
+  return {
+    ...outcome,
+    search: { ...outcome.search, verdict: 'unknown', kind: 'unsupported', message },
+  };
 }
 
 /** Drops the arguments that depend on the state, which the labels of TLC and of graphs lack too. */
@@ -122,7 +126,7 @@ export async function withConstantArguments(
   outcome: SearchOutcome,
   context: CheckContext,
 ): Promise<SearchOutcome> {
-  const { trace = [] } = outcome.tlc;
+  const { trace = [] } = outcome.search;
   if (trace.length < 2) return outcome;
   const { readSpecBehaviour } = await import('../../tla/spec/declarations.ts');
   const source = { ...modelSource(context), cfg: context.model.cfg };
@@ -131,11 +135,11 @@ export async function withConstantArguments(
   });
   if (spec === undefined) return outcome;
   const parameterNames = Object.fromEntries(spec.actions.map(({ name, params }) => [name, params]));
-  const steps: TlcResult['trace'] = trace.map((step) => {
+  const steps: SearchResult['trace'] = trace.map((step) => {
     const { action = '', args } = step;
     const all = spec.declarations.operators.find(({ name }) => name === action)?.params;
     if (!Object.hasOwn(parameterNames, action) || !args || all?.length !== args.length) return step;
     return { ...step, args: parameterNames[action]!.map((name) => args[all.indexOf(name)]!) };
   });
-  return { ...outcome, tlc: { ...outcome.tlc, trace: steps }, parameterNames };
+  return { ...outcome, search: { ...outcome.search, trace: steps }, parameterNames };
 }

@@ -9,12 +9,12 @@ import { writeCauses } from '../../tla/engine/entry/terms.ts';
 import type { TextAt } from '../../tla/spec/sourceText.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { DeepestFailure, quotedConjunct } from '../../tla/transitions/explainStep.ts';
-import type { TlcResult } from '../../tla/tlc/result.ts';
 import type { QuotedConjunct } from '../../tla/value/conjunct.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import { withLastAssignments } from './pluscal/lastAssignments.ts';
+import type { SearchResult } from './searchResult.ts';
 
-type Violation = Pick<TlcResult, 'kind' | 'property' | 'trace' | 'falseConjunct'>;
+type Violation = Pick<SearchResult, 'kind' | 'property' | 'trace' | 'falseConjunct'>;
 
 const lacksFalseConjunct = ({ kind, trace = [], falseConjunct }: Violation): boolean =>
   (kind === 'invariant' || kind === 'action-property') && trace.length > 0 && !falseConjunct;
@@ -41,8 +41,11 @@ export function findFalseConjunct(
   return listener.conjuncts[0];
 }
 
-export async function withFalseConjuncts(tlc: TlcResult, model: HostedModel): Promise<TlcResult> {
-  if (![tlc, ...tlc.further].some(lacksFalseConjunct)) return tlc;
+export async function withFalseConjuncts(
+  search: SearchResult,
+  model: HostedModel,
+): Promise<SearchResult> {
+  if (![search, ...search.further].some(lacksFalseConjunct)) return search;
   const text = await model.sources();
   const find = ({ kind, property, trace = [] }: Violation): QuotedConjunct | undefined => {
     const target = { isInvariant: kind === 'invariant', isInitial: trace.length === 1, property };
@@ -64,5 +67,5 @@ export async function withFalseConjuncts(tlc: TlcResult, model: HostedModel): Pr
       throw error;
     }
   };
-  return { ...explained(tlc), further: tlc.further.map(explained) };
+  return { ...explained(search), further: search.further.map(explained) };
 }

@@ -26,10 +26,11 @@ import { RouteRenderer } from '../../tla/spec/routeText.ts';
 import { readSources } from '../../tla/spec/sourceText.ts';
 import { levelOf, type Definition, type SpecSyntax } from '../../tla/spec/syntax.ts';
 import { queryInitAndNext, queryTlc } from '../../tla/spec/tlcQuery.ts';
-import type { TlcCoverage, TlcResult, TlcTraceStep } from '../../tla/tlc/result.ts';
+import type { TlcCoverage, TlcTraceStep } from '../../tla/tlc/result.ts';
 import type { CheckContext, SearchOutcome } from './checkTypes.ts';
 import { modelSource } from './engineSearch.ts';
 import { unlessUnsupported } from './lint/staticLints.ts';
+import type { SearchResult } from './searchResult.ts';
 
 const namingLimits = { timeoutMs: 5_000, memoryMb: 1_024 };
 /** TLC repeats a search to count its handlers, unless it took longer than this. */
@@ -39,8 +40,9 @@ export async function withHandlers(
   outcome: SearchOutcome,
   context: CheckContext,
 ): Promise<SearchOutcome> {
-  const { tlc, actionCounts = [] } = outcome;
-  const hasSteps = tlc.coverage.length + actionCounts.length > 0 || (tlc.trace?.length ?? 0) > 1;
+  const { search, actionCounts = [] } = outcome;
+  const hasSteps =
+    search.coverage.length + actionCounts.length > 0 || (search.trace?.length ?? 0) > 1;
   if (!hasSteps || context.options.signal?.aborted) return outcome;
   const syntax = await unlessUnsupported(() => loadSyntax(modelSource(context)));
   const parts = syntax ? splitAtHandlers(syntax, context.model.cfg) : [];
@@ -48,9 +50,9 @@ export async function withHandlers(
   const counted = await withHandlerCounts(outcome, { syntax, parts, context });
   if (context.options.explain === false || context.options.allowOverrides) return counted;
   const named = await unlessUnsupported(() =>
-    nameHandlers(counted.tlc, { syntax, parts, context }),
+    nameHandlers(counted.search, { syntax, parts, context }),
   );
-  return { ...counted, tlc: named ?? counted.tlc };
+  return { ...counted, search: named ?? counted.search };
 }
 
 interface Model {
@@ -64,7 +66,7 @@ const isRowOf = ({ action }: TlcCoverage, definition: Definition | undefined): b
   definition !== undefined && action.split('!').at(-1) === shortName(definition);
 
 async function withHandlerCounts(outcome: SearchOutcome, model: Model): Promise<SearchOutcome> {
-  const { tlc, actionCounts, notes = [] } = outcome;
+  const { search, actionCounts, notes = [] } = outcome;
   const hidden = model.parts.filter(isHiddenHandler);
   if (hidden.length === 0) return outcome;
   const hasHandlers = (rows: readonly TlcCoverage[] = []): boolean =>
@@ -74,14 +76,14 @@ async function withHandlerCounts(outcome: SearchOutcome, model: Model): Promise<
     ...outcome,
     ...(actionCounts && { actionCounts: grouped(actionCounts) }),
   };
-  if (tlc.coverage.length === 0) return withGroupedCounts;
-  const isSplitAlready = outcome.decidedBy === 'engine' || hasHandlers(tlc.coverage);
+  if (search.coverage.length === 0) return withGroupedCounts;
+  const isSplitAlready = search.checker === 'engine' || hasHandlers(search.coverage);
   const coverage = isSplitAlready
-    ? tlc.coverage
-    : (actionCounts ?? (await recountWithTlc(tlc, model)));
+    ? search.coverage
+    : (actionCounts ?? (await recountWithTlc(search, model)));
   if (coverage !== undefined)
-    return { ...withGroupedCounts, tlc: { ...tlc, coverage: grouped(coverage) } };
-  if (tlc.verdict !== 'ok') return withGroupedCounts;
+    return { ...withGroupedCounts, search: { ...search, coverage: grouped(coverage) } };
+  if (search.verdict !== 'ok') return withGroupedCounts;
   const groups = [...new Set(hidden.map(({ group }) => shortName(group!)))].join(', ');
   const note = `TLC counted the handlers in ${groups} together, so some may never have been taken`;
   return { ...withGroupedCounts, notes: [...notes, note] };
@@ -120,13 +122,13 @@ function withGroups(rows: readonly TlcCoverage[], parts: readonly NextPart[]): T
  * from this search, so it does not depend on the split being right.
  */
 async function recountWithTlc(
-  tlc: TlcResult,
+  search: SearchResult,
   { syntax, parts, context }: Model,
 ): Promise<TlcCoverage[] | undefined> {
   const { options, model } = context;
-  const isShort = tlc.seconds <= recountSecondsMax || options.coverage === true;
+  const isShort = search.seconds <= recountSecondsMax || options.coverage === true;
   const isPlainSearch = typeof options.mode !== 'object' && !options.run && !options.allowOverrides;
-  if (tlc.verdict !== 'ok' || !isShort || !isPlainSearch) return undefined;
+  if (search.verdict !== 'ok' || !isShort || !isPlainSearch) return undefined;
   const source = { ...modelSource(context), cfg: model.cfg };
   const text = await readSources({ ...source, names: syntax.modules });
   const definitions = parts.flatMap(({ route }, i) => {
@@ -141,9 +143,9 @@ async function recountWithTlc(
   const { specification: _, alias: _alias, postcondition: _post, ...bounds } = model.cfg;
   const sections = { ...bounds, ...queryInitAndNext, invariants: [], properties: [] };
   const { timeoutMs, memoryMb, workers = 1 } = options;
-  const limits = { timeoutMs, memoryMb, workers, coverage: true, tiny: tlc.generated < 150_000 };
+  const limits = { timeoutMs, memoryMb, workers, coverage: true, tiny: search.generated < 150_000 };
   const recount = await queryTlc({ definitions }, sections, source, limits);
-  if (recount.verdict !== 'ok' || recount.distinct !== tlc.distinct) return undefined;
+  if (recount.verdict !== 'ok' || recount.distinct !== search.distinct) return undefined;
   const rows = new Map<string, TlcCoverage>();
   for (const row of recount.coverage.filter(({ initial }) => !initial)) {
     const part = parts[Number(/^BisimPart(\d+)/.exec(row.action)?.[1])];
@@ -161,7 +163,7 @@ async function recountWithTlc(
       Number(a.module > b.module) - Number(a.module < b.module) ||
       a.location.line - b.location.line,
   );
-  return [...tlc.coverage.filter(({ initial }) => initial), ...sorted];
+  return [...search.coverage.filter(({ initial }) => initial), ...sorted];
 }
 
 export function placeOf(
@@ -206,9 +208,12 @@ function actionOf(syntax: SpecSyntax, { action, route }: Handler, name: string):
 }
 
 /** Has the engine find the handler of each step, whichever checker found the counterexample. */
-async function nameHandlers(tlc: TlcResult, { syntax, parts, context }: Model): Promise<TlcResult> {
-  const { trace = [], lasso, back } = tlc;
-  if (trace.length < 2 && back === undefined) return tlc;
+async function nameHandlers(
+  search: SearchResult,
+  { syntax, parts, context }: Model,
+): Promise<SearchResult> {
+  const { trace = [], lasso, back } = search;
+  if (trace.length < 2 && back === undefined) return search;
   const handlers = parts.filter(isHandler);
   const actions = handlers.map((handler, i) => actionOf(syntax, handler, String(i)));
   const system = await EngineSystem.load(modelSource(context), fixedTable(actions));
@@ -238,9 +243,9 @@ async function nameHandlers(tlc: TlcResult, { syntax, parts, context }: Model): 
     steps.map((step, i) => (i === 0 ? step : named(step, steps[i - 1]!, step)));
   const loopStart = typeof lasso === 'number' ? trace[lasso - 1] : undefined;
   return withinBudget(budgetOf(namingLimits), () => ({
-    ...tlc,
+    ...search,
     trace: namedSteps(trace),
     ...(back && loopStart && { back: named(back, trace.at(-1)!, loopStart) }),
-    further: tlc.further.map((each) => ({ ...each, trace: namedSteps(each.trace) })),
+    further: search.further.map((each) => ({ ...each, trace: namedSteps(each.trace) })),
   }));
 }

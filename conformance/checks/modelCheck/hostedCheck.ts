@@ -30,7 +30,7 @@ import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import type { TextAt } from '../../tla/spec/sourceText.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import type { SimulateMode } from '../../tla/tlc/flags.ts';
-import { resultWithoutTlc, type TlcOutput, type TlcResult } from '../../tla/tlc/result.ts';
+import type { TlcOutput } from '../../tla/tlc/result.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import type { LogProgress } from '../../tla/value/conjunct.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
@@ -44,7 +44,8 @@ import { LogFollower, NotALog, type FalseCursor } from './traceSpec/logFollower.
 import { LogStepper } from './traceSpec/logStepper.ts';
 import { contradictedTraceSpec } from './traceSpec/specKind.ts';
 import { dataFolders } from './tlcInputs.ts';
-import { engineAloneNote, rejectEmptySearch } from './warnings.ts';
+import { rejectEmptySearch } from './warnings.ts';
+import { type SearchResult, searchResult } from './searchResult.ts';
 
 type Outcome = Pick<TlcOutput, 'verdict'> & Partial<TlcOutput>;
 
@@ -109,7 +110,7 @@ function rejectUnsupportedOptions(
   if (allowOverrides) throw new UnsupportedError('Java overrides (--allow-overrides)');
 }
 
-async function search(
+async function searchHosted(
   model: HostedModel,
   options: ModelCheck,
   follower: LogFollower | undefined,
@@ -347,7 +348,7 @@ export async function hostedCheck(
     const mayFollow = isDeclared || (!isDesign && !options.output && !simulationOf(options));
     const readsFile = mayFollow && model.syntax.modules.some((name) => /^(Json|CSV)$/.test(name));
     const follower = readsFile ? new LogFollower(model, { isDeclared, falseCursors }) : undefined;
-    outcome = await search(model, options, follower, onVisited, (steps) => {
+    outcome = await searchHosted(model, options, follower, onVisited, (steps) => {
       if (options.output === 'traces') behaviours.push(steps);
     });
   } catch (error) {
@@ -360,22 +361,25 @@ export async function hostedCheck(
   }
   const backwards = falseCursors.find(({ movesBack }) => movesBack);
   if (backwards && outcome.verdict === 'ok' && !outcome.log)
-    return contradictedTraceSpec(jar, `its position ${backwards.variable} moves backwards`);
+    return contradictedTraceSpec(`its position ${backwards.variable} moves backwards`);
   const seconds = (performance.now() - startedAt) / 1_000;
-  const origin = { decidedBy: 'engine', mayReadFiles: true } as const;
   if (model === undefined)
-    return { tlc: resultWithoutTlc(jar, { ...outcome, seconds }), notes: [], ...origin };
+    return {
+      search: searchResult('engine', { ...outcome, seconds }),
+      didNotStart: true,
+      mayReadFiles: true,
+    };
   const { host } = model;
   const { diameter: depth, ...counts } = host.stats;
   const { next, ...unchecked } =
     (outcome.verdict === 'ok' && findUncheckedLog(host.logs, options)) || {};
   const unread = outcome.verdict === 'ok' && !next ? unreadFileGaps(host, options) : [];
   const gaps = [...unread, ...host.gaps];
-  const warnings = gaps.map(({ text }) => text);
+  const warnings: (Gap | string)[] = [...gaps];
   const { firstTruncatedUse } = host.logs;
   if (outcome.verdict !== 'ok' && firstTruncatedUse)
     warnings.push(truncationText(firstTruncatedUse));
-  const tlc = resultWithoutTlc(jar, {
+  const search = searchResult('engine', {
     ...outcome,
     ...unchecked,
     ...counts,
@@ -385,36 +389,40 @@ export async function hostedCheck(
     warnings,
     prints: host.prints,
   });
-  const notes = [engineAloneNote(reason), ...hostNotes(host, options)];
-  if (tlc.log?.endedBy) notes.push(`${tlc.log.endedBy} is false only because the log has ended`);
-  if (tlc.log && tlc.verdict === 'ok' && tlc.distinct > depth)
-    notes.push(`one behaviour matches the log; others may be ${tlc.queue ? 'unchecked' : 'stuck'}`);
+  const notes = hostNotes(host, options);
+  if (search.log?.endedBy)
+    notes.push(`${search.log.endedBy} is false only because the log has ended`);
+  if (search.log && search.verdict === 'ok' && search.distinct > depth)
+    notes.push(
+      `one behaviour matches the log; others may be ${search.queue ? 'unchecked' : 'stuck'}`,
+    );
   // A property may read the registers of this search, which a new host would lack.
-  const explained = options.explain === false ? tlc : await withFalseConjuncts(tlc, model);
+  const explained = options.explain === false ? search : await withFalseConjuncts(search, model);
   const hasOutput = explained.verdict === 'ok' && behaviours.length > 0;
   return {
     // A simulation counts no distinct states, but has a depth if it visited any.
-    tlc: depth > 0 ? explained : rejectEmptySearch(explained, input),
+    search: depth > 0 ? explained : rejectEmptySearch(explained, input),
     ...(hasOutput && (await model.traces(behaviours))),
     notes,
     gaps,
     readFiles: [...host.files.texts.keys()].map((path) => shownPath(path, options)),
     actionCounts: toCoverage(host.actions),
     ...(next && { next }),
-    ...origin,
+    engineAloneReason: reason,
+    mayReadFiles: true,
   };
 }
 
 /** Adds the false conjuncts to the result of a search that ran without a host. */
 export async function explainViolations(
-  tlc: TlcResult,
+  search: SearchResult,
   options: ModelCheck,
   cfgText: string,
-): Promise<TlcResult> {
+): Promise<SearchResult> {
   try {
-    return await withFalseConjuncts(tlc, await loadHostedModel(options, cfgText));
+    return await withFalseConjuncts(search, await loadHostedModel(options, cfgText));
   } catch (error) {
-    if (isBeyondEngine(error) || options.signal?.aborted) return tlc;
+    if (isBeyondEngine(error) || options.signal?.aborted) return search;
     throw error;
   }
 }
@@ -424,23 +432,23 @@ export async function explainViolations(
  * failure to do so never changes the verdict.
  */
 export async function withAlias(
-  tlc: TlcResult,
+  search: SearchResult,
   options: ModelCheck,
   cfgText: string,
-): Promise<TlcResult> {
+): Promise<SearchResult> {
   const problems: string[] = [];
-  let result = tlc;
+  let result = search;
   try {
     const model = await loadHostedModel(options, cfgText);
-    const applyAlias = <T extends Pick<TlcResult, 'trace'>>(violation: T): T => ({
+    const applyAlias = <T extends Pick<SearchResult, 'trace'>>(violation: T): T => ({
       ...violation,
       trace: model.applyAlias(violation.trace ?? [], (problem) => problems.push(problem)),
     });
-    result = { ...applyAlias(tlc), further: tlc.further.map(applyAlias) };
+    result = { ...applyAlias(search), further: search.further.map(applyAlias) };
   } catch (error) {
     if (!isBeyondEngine(error)) throw error;
     problems.unshift(`because ${error.message}`);
   }
   const warnings = problems.slice(0, 1).map((problem) => `ALIAS was not applied ${problem}`);
-  return { ...result, warnings: [...tlc.warnings, ...warnings] };
+  return { ...result, warnings: [...search.warnings, ...warnings] };
 }

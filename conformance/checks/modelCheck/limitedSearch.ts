@@ -6,10 +6,10 @@
  * repeats the search, meets the failure at the same depth, and has TLC confirm it.
  */
 import { LimitReached, UnsupportedError } from '../../tla/engine/entry/values.ts';
-import { resultWithoutTlc } from '../../tla/tlc/result.ts';
 import type { CheckContext, SearchOutcome } from './checkTypes.ts';
 import { loadEngineSearch, StateLimitReached } from './engineSearch.ts';
 import { emptyInitMessage } from './warnings.ts';
+import { searchResult } from './searchResult.ts';
 
 export async function limitedSearch(
   context: CheckContext,
@@ -17,24 +17,24 @@ export async function limitedSearch(
 ): Promise<SearchOutcome> {
   const options = { ...context.options, statesMax: undefined };
   const { timeoutMs, memoryMb, signal = new AbortController().signal } = options;
-  const search = await loadEngineSearch(context, { inTlcOrder: false, withTemporal: false });
-  const run = await search.run({ timeoutMs, memoryMb, signal });
-  const common = { decidedBy: 'engine', unchecked: search.temporal } as const;
+  const loaded = await loadEngineSearch(context, { inTlcOrder: false, withTemporal: false });
+  const run = await loaded.run({ timeoutMs, memoryMb, signal });
+  const common = { unchecked: loaded.temporal };
   if (run.error) {
     const kind = signal.aborted ? 'interrupted' : stopKind(run.error);
-    const tlc = { ...run.counts, verdict: 'unknown', message: run.error.message } as const;
-    if (kind) return { ...common, tlc: resultWithoutTlc(context.jar, { ...tlc, kind }) };
+    const search = { ...run.counts, verdict: 'unknown', message: run.error.message } as const;
+    if (kind) return { ...common, search: searchResult('engine', { ...search, kind }) };
   } else {
-    const { verdict, kind, distinct } = run.outcome.tlc;
+    const { verdict, kind, distinct } = run.outcome.search;
     if (kind === 'assume' || (verdict === 'ok' && distinct > 0))
-      return { ...common, tlc: run.outcome.tlc };
+      return { ...common, search: run.outcome.search };
   }
   const outcome = await usualCheck({ ...context, options });
-  if (outcome.tlc.verdict === 'violation' || outcome.tlc.verdict === 'error') return outcome;
-  const found = (run.error ?? run.outcome.tlc).message ?? emptyInitMessage;
+  if (outcome.search.verdict === 'violation' || outcome.search.verdict === 'error') return outcome;
+  const found = (run.error ?? run.outcome.search).message ?? emptyInitMessage;
   const message = `TLC does not confirm what the engine reports: ${found}`;
   const kind = signal.aborted ? 'interrupted' : 'disagreement';
-  return { tlc: { ...outcome.tlc, verdict: 'unknown', kind, message } };
+  return { search: { ...outcome.search, verdict: 'unknown', kind, message } };
 }
 
 /** Undefined for an error in the model. */

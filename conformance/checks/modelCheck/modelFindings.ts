@@ -4,7 +4,6 @@
  */
 import { basename } from 'node:path';
 import type { Sample } from '../../results/schemas/sample.ts';
-import { nextStep } from '../../results/model/nextStep.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import {
   formatConstant,
@@ -13,7 +12,7 @@ import {
   type Cfg,
   type CfgConstant,
 } from '../../tla/spec/cfg.ts';
-import type { TlcResult, TlcVerdict } from '../../tla/tlc/result.ts';
+import type { TlcVerdict } from '../../tla/tlc/result.ts';
 import { matchedText } from '../../results/model/logText.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import {
@@ -26,6 +25,9 @@ import {
 import type { CheckContext } from './checkTypes.ts';
 import type { ModelFiles } from './modelInput.ts';
 import { hasNoBehaviour } from './warnings.ts';
+import type { SearchResult } from './searchResult.ts';
+import { quoting } from '../../results/problem.ts';
+import { type SearchFailure, failureAdvice } from '../../results/model/searchProblem.ts';
 
 export const deadlockClaim = 'deadlock freedom';
 const logClaim = 'the log matches';
@@ -88,7 +90,7 @@ export function endingOf(
   return verdict === 'error' ? 'usage' : 'inconclusive';
 }
 
-type Failure = Pick<TlcResult, 'kind' | 'property' | 'message'>;
+type Failure = Pick<SearchResult, 'kind' | 'property' | 'message'>;
 
 function violatedName({ kind, property }: Failure, cfg: Cfg): string {
   if (kind === 'deadlock') return deadlockClaim;
@@ -101,23 +103,26 @@ function violatedName({ kind, property }: Failure, cfg: Cfg): string {
 
 /** What a search that did not pass has found. `claims` are those that it was to check. */
 export function failureFindings(
-  tlc: Failure & Pick<TlcResult, 'verdict' | 'further'>,
+  search: SearchFailure & Pick<SearchResult, 'further'>,
   claims: readonly Claim[],
   cfg: Cfg,
-  next = nextStep(tlc.kind ?? '', tlc.message),
 ): Findings {
   const unchecked = claims.map((claim) => ({ ...claim, evidence: 0 }));
-  const summary = ({ message, kind }: Failure): string => message?.split('\n')[0] ?? kind ?? '';
-  const ending = endingOf(tlc.verdict, tlc.kind);
+  const summary = ({ message, kind }: Failure): string => quoting(message ?? kind ?? '').summary;
+  const ending = endingOf(search.verdict, search.kind);
   if (ending === 'interrupted') return { claims: unchecked, gaps: [], isInterrupted: true };
   if (ending === 'usage' || ending === 'environment')
     return { claims: unchecked, gaps: [], errors: [ending] };
   const first = claims[0]!;
   if (ending === 'inconclusive') {
-    const id = /^(timeout|memory|states)$/.test(tlc.kind ?? '') ? 'unfinished' : 'undecided';
-    return { claims: unchecked, gaps: [gap(id, summary(tlc), { subject: first.subject, next })] };
+    const next = failureAdvice(search);
+    const id = /^(timeout|memory|states)$/.test(search.kind ?? '') ? 'unfinished' : 'undecided';
+    return {
+      claims: unchecked,
+      gaps: [gap(id, summary(search), { subject: first.subject, next })],
+    };
   }
-  const violated = [tlc, ...tlc.further].map((each) => ({
+  const violated = [search, ...search.further].map((each) => ({
     ...first,
     name: violatedName(each, cfg),
     evidence: 1,
@@ -129,7 +134,7 @@ export function failureFindings(
 
 /** The scope and the bounds of a search that the options or the spec have narrowed. */
 function reachOf(
-  { queue, log }: TlcResult,
+  { queue, log }: SearchResult,
   { options: { mode, budget }, original }: CheckContext,
   gaps: readonly Gap[],
 ): Pick<Claim, 'scope' | 'bounds'> {
@@ -146,31 +151,30 @@ function reachOf(
 
 export interface CheckEvidence {
   /** The result of the search, or of the search for goals if that did not finish. */
-  readonly tlc: TlcResult;
+  readonly search: SearchResult;
   readonly goals: readonly GoalResult[] | undefined;
   /** They qualify a pass, and are dropped if there is none. */
   readonly gaps: readonly Gap[];
-  readonly next: string | undefined;
   readonly sample?: Sample | undefined;
   /** The properties that the search ignored. */
   readonly unchecked?: readonly string[] | undefined;
 }
 
 export function modelFindings(
-  { tlc, goals = [], gaps, next, sample, unchecked = [] }: CheckEvidence,
+  { search, goals = [], gaps, sample, unchecked = [] }: CheckEvidence,
   context: CheckContext,
 ): Findings {
   const { options, original, model } = context;
   const subject = subjectOf(options.files);
-  const common = { subject, ...reachOf(tlc, context, gaps) };
+  const common = { subject, ...reachOf(search, context, gaps) };
   const checked = propertyNames(model.cfg).filter((name) => !unchecked.includes(name));
-  const evidence = Math.max(tlc.distinct, tlc.generated, hasNoBehaviour(model.cfg) ? 1 : 0);
+  const evidence = Math.max(search.distinct, search.generated, hasNoBehaviour(model.cfg) ? 1 : 0);
   const requested = new Set([
     ...propertyNames(original.cfg).filter((name) => name !== evaluationClaim),
     ...checked,
   ]);
-  if (tlc.log) {
-    for (const name of [deadlockClaim, evaluationClaim, tlc.log.endedBy ?? ''])
+  if (search.log) {
+    for (const name of [deadlockClaim, evaluationClaim, search.log.endedBy ?? ''])
       requested.delete(name);
     requested.add(logClaim);
     checked.push(logClaim);
@@ -186,8 +190,8 @@ export function modelFindings(
     const isReached = goals.some((goal) => goal.name === name && goal.reached);
     claims.push({ kind: 'goal', name, ...common, evidence: Number(isReached) });
   }
-  if (tlc.verdict !== 'ok' && tlc.kind !== 'goal')
-    return failureFindings(tlc, claims, original.cfg, next);
+  if (search.verdict !== 'ok' && search.kind !== 'goal')
+    return failureFindings(search, claims, original.cfg);
   const skipped = [...requested]
     .filter((name) => !checked.includes(name))
     .flatMap((name) => skippedByFlag(name, context));

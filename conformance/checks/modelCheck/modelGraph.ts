@@ -16,14 +16,13 @@ import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { modelHash, type Model } from '../../project/config/project.ts';
 import type { RunContext, TaskError, TaskTools } from '../../project/tasks/runContext.ts';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
-import { behaviourText } from '../../report/text/behaviourText.ts';
 import { nextStep } from '../../results/model/nextStep.ts';
 import type { BehaviourView } from '../../report/views/reportPage.ts';
 import type { SecondOpinion } from '../../results/schemas/secondOpinion.ts';
 import { secondOpinionText } from '../../results/model/secondOpinionText.ts';
 import { toBehaviourView } from '../../report/views/behaviourView.ts';
-import { searchProblem, type SearchProblem } from '../../results/model/searchProblem.ts';
-import { quoting, type Problem } from '../../results/problem.ts';
+import { type SearchProblem, failureAdvice } from '../../results/model/searchProblem.ts';
+import type { Problem } from '../../results/problem.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import { hashParts, isHashUnchanged } from '../../base/cache/contentHash.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
@@ -36,9 +35,7 @@ import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import type { SimulateMode } from '../../tla/tlc/flags.ts';
 import { jarFor } from '../../tla/tlc/jar.ts';
 import { javaIfAvailable } from '../../tla/tlc/java.ts';
-import type { TlcResult } from '../../tla/tlc/result.ts';
 import { gap, withSubject, type Findings } from '../../base/verdict/findings.ts';
-import { specKindText } from '../../results/model/specKindText.ts';
 import type { CheckedAs } from '../../base/verdict/specKinds.ts';
 import { checkModel, isCached } from './checkModel.ts';
 import type { FullCheckOptions, ModelResult, SharedGap } from './checkTypes.ts';
@@ -51,8 +48,14 @@ import {
   recordingPath,
   writeRecording,
 } from './recordedGraph.ts';
-import { caveatText, cfgWarnings, gapsAmong } from './warnings.ts';
+import { cfgWarnings } from './warnings.ts';
 import { positionedText } from '../../tla/modules/significantText.ts';
+import type { SearchResult } from './searchResult.ts';
+import { type Caveat, warning, gapsAmong, problemsAmong, warningsAmong } from './caveats.ts';
+import { modelProblem } from './modelProblem.ts';
+import { modelWarningText } from '../../results/model/modelWarning.ts';
+import { originOf } from '../../results/failureOrigin.ts';
+import { problemText } from '../../report/text/problemText.ts';
 
 /** A model's actions and constants, as plain data. */
 export interface ModelFacts {
@@ -71,7 +74,7 @@ export interface ModelCheckResult
   extends
     ModelFacts,
     Pick<
-      TlcResult,
+      SearchResult,
       | 'verdict'
       | 'kind'
       | 'property'
@@ -81,7 +84,7 @@ export interface ModelCheckResult
       | 'seconds'
       | 'diagnostic'
     > {
-  readonly log?: NonNullable<TlcResult['log']> & { readonly isComplete: boolean };
+  readonly log?: NonNullable<SearchResult['log']> & { readonly isComplete: boolean };
   readonly specKind?: CheckedAs;
   readonly next?: string;
   /** Present unless the verdict is ok. */
@@ -103,10 +106,9 @@ export interface Exploration {
   /** The model's claims and gaps. Empty if the model was not checked. */
   readonly findings: Findings;
   readonly sharedGaps?: readonly SharedGap[];
-  readonly decidedBy?: ModelResult['decidedBy'];
+  readonly decidedBy?: SearchResult['checker'];
   readonly secondOpinion?: SecondOpinion | undefined;
   readonly goals?: ModelResult['goals'];
-  readonly falsePremises?: ModelResult['falsePremises'];
   /** The error that prevented a verdict, if the model was searched. */
   readonly error?: TaskError | undefined;
   /** The reason that the model was not checked, when `facts` is absent. */
@@ -254,16 +256,14 @@ export async function explore(
       : notExplored('no Java: TLC alone checks this model');
   }
   const result = await checkModel(files, options);
-  const shouldRecord = context.record && effort !== 'none' && result.distinct <= recordedStatesMax;
+  const shouldRecord =
+    context.record && effort !== 'none' && result.search.distinct <= recordedStatesMax;
   const graph = shouldRecord ? result.graph() : undefined;
-  // Store only TLC's warnings, not the notes that `checkModel` adds to them. The notes that depend
-  // on the cfg are recomputed when the recording is read.
-  if (graph)
-    await writeRecording(
-      model,
-      summarizeResult({ ...result, warnings: result.tlc.warnings }),
-      graph,
-    );
+  if (graph) {
+    // The notes that depend on the cfg are recomputed when the recording is read.
+    const caveats = result.caveats.filter(({ problem }) => problem?.severity === 'warning');
+    await writeRecording(model, summarizeResult({ ...result, caveats }), graph);
+  }
   return toExploration(files, result);
 }
 
@@ -275,9 +275,9 @@ export async function explore(
 export async function engineAgrees(request: ExplorationRequest): Promise<boolean> {
   const checkArguments = projectCheckArguments(request, 'complete');
   if (request.context.tlc === undefined || !(await isCached(...checkArguments))) return false;
-  const { verdict, secondOpinion } = await checkModel(...checkArguments);
+  const { search, secondOpinion } = await checkModel(...checkArguments);
   return request.context.checker === 'engine'
-    ? verdict === 'ok'
+    ? search.verdict === 'ok'
     : secondOpinion?.status === 'agreed';
 }
 
@@ -298,17 +298,19 @@ export async function exploreFiles(
   const outputOptions = { output: 'graph', forReplay: true } as const;
   const result = await checkModel(files, { ...toCheckOptions(options), ...outputOptions });
   // The reports of replay have no field for the second opinion.
-  const { secondOpinion: opinion, verdict, warnings } = result;
-  const caveats = verdict === 'ok' && opinion !== undefined ? caveatsOf(opinion) : [];
-  return toExploration(files, { ...result, warnings: [...warnings, ...caveats] });
+  const caveats = [...result.caveats, ...secondOpinionWarnings(result)];
+  return toExploration(files, { ...result, caveats });
 }
 
-function caveatsOf(opinion: SecondOpinion): string[] {
-  if (opinion.status !== 'agreed')
-    return [`the model was checked by ${secondOpinionText(opinion)}`];
-  return opinion.compared === 'counts'
-    ? ['TLC confirmed the numbers of states and steps in the engine’s graph, but not each step']
-    : [];
+function secondOpinionWarnings({ search, secondOpinion, findings }: ModelResult): Caveat[] {
+  if (search.verdict !== 'ok' || secondOpinion === undefined) return [];
+  if (secondOpinion.status !== 'agreed') {
+    const tlcOnly = findings.gaps.find(({ id }) => id === 'tlc-only');
+    return [warning(tlcOnly ?? `the model was checked by ${secondOpinionText(secondOpinion)}`)];
+  }
+  const text =
+    'TLC confirmed the numbers of states and steps in the engine’s graph, but not each step';
+  return secondOpinion.compared === 'counts' ? [warning(text)] : [];
 }
 
 /** Like `exploreFiles`, but throws unless the model passes. */
@@ -348,7 +350,7 @@ export async function modelBehaviours(
     ...tuning,
   });
   const checkResult = summarizeResult(result);
-  if (result.verdict === 'ok')
+  if (result.search.verdict === 'ok')
     return {
       traces: result.traces,
       facts: checkResult,
@@ -407,11 +409,12 @@ export function modelFailureError(
 }
 
 function toExploration({ name }: SpecFiles, result: ModelResult): Exploration {
-  const { verdict, kind, cached, key, decidedBy, secondOpinion, goals } = result;
+  const { search, cached, key, secondOpinion, goals } = result;
+  const { verdict, kind } = search;
   const checkResult = summarizeResult(result);
   const { message = '' } = checkResult;
   const exit = endingOf(verdict, kind);
-  const next = result.next ?? nextStep(kind ?? '', message);
+  const next = failureAdvice(search);
   const error =
     exit === 'ok' || exit === 'violation'
       ? undefined
@@ -428,38 +431,33 @@ function toExploration({ name }: SpecFiles, result: ModelResult): Exploration {
     cached,
     key,
     facts: checkResult,
-    decidedBy,
+    decidedBy: search.checker,
     secondOpinion,
     goals,
     findings: result.findings,
-    sharedGaps: result.sharedGaps,
-    falsePremises: result.falsePremises,
+    sharedGaps: result.caveats.flatMap(({ shared }) => shared ?? []),
     error,
     graph,
   };
 }
 
 export function summarizeResult(result: ModelResult): ModelCheckResult {
-  const { verdict, kind, property, distinct, generated, depth, seconds, warnings } = result;
-  const { constants = {}, parameterNames, boundedLeaves = false } = result;
-  const failureView =
-    verdict === 'ok' ? undefined : toBehaviourView(result.tlc, { parameterNames });
-  const { specKind } = result;
-  const notes = [
-    ...(result.decidedBy === 'engine' ? result.notes.slice(0, 1) : []),
-    ...(specKind ? [specKindText(specKind)] : []),
-  ];
+  const { search, specKind, constants = {}, parameterNames, boundedLeaves = false } = result;
+  const { verdict, kind, property, distinct, generated, depth, seconds, log } = search;
+  const problems = warningsAmong(result.caveats);
+  const warnings = problems.map(modelWarningText);
+  const failure = verdict === 'ok' ? undefined : failureWithNotes(result);
+  const failureView = failure && toBehaviourView(search, { parameterNames });
   return {
     verdict,
-    ...(kind !== null && { kind }),
-    ...(property !== null && { property }),
-    ...(failureView && { message: [behaviourText(failureView), ...notes].join('\n') }),
-    ...(failureView && { failure: searchProblem(result.tlc, { parameterNames, notes }) }),
-    problems: toProblems(warnings, result.findings),
-    ...(result.tlc.log && { log: { ...result.tlc.log, isComplete: result.tlc.queue === 0 } }),
+    ...(kind !== undefined && { kind }),
+    ...(property !== undefined && { property }),
+    ...(failure && { failure, message: problemText(failure) }),
+    problems,
+    ...(log && { log: { ...log, isComplete: search.queue === 0 } }),
     ...(specKind && { specKind }),
-    ...(result.tlc.next && { next: result.tlc.next }),
-    ...(result.tlc.diagnostic && { diagnostic: result.tlc.diagnostic }),
+    ...(search.next && { next: search.next }),
+    ...(search.diagnostic && { diagnostic: search.diagnostic }),
     ...(failureView && failureView.steps.length > 0 && { shown: failureView }),
     distinct,
     generated,
@@ -472,14 +470,14 @@ export function summarizeResult(result: ModelResult): ModelCheckResult {
   };
 }
 
-const toProblems = (warnings: readonly string[], { gaps }: Findings): Problem[] =>
-  warnings.map((text) => ({
-    kind: 'model',
-    severity: 'warning',
-    places: [],
-    ...quoting(text),
-    restatesGap: gaps.some((each) => text.startsWith(each.text)),
-  }));
+/** A failure is often shown without the model's caveats, so it says how the model was checked. */
+function failureWithNotes(result: ModelResult): SearchProblem {
+  const problem = modelProblem(result);
+  const notes = problemsAmong(result.caveats)
+    .filter(({ kind }) => kind === 'checker' || kind === 'spec-kind')
+    .map(modelWarningText);
+  return { ...problem, detail: { ...problem.detail, notes }, origin: originOf(result.model.files) };
+}
 
 const notExplored = (notCheckedReason: string): Exploration => ({
   source: 'none',
@@ -502,14 +500,18 @@ async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
     return { ...notExplored(notCheckedReason), isStale: true };
   }
   const input = readModelInput(files);
-  const caveats = cfgWarnings(input);
-  const warnings = [
-    ...new Set([...input.gaps, ...(facts.warnings ?? []), ...caveats].map(caveatText)),
-  ];
+  const inputGaps = input.gaps.map(warning);
+  // A recording stores its warnings as text, among them those that restate the gaps of the input.
+  const stored = (facts.warnings ?? []).filter(
+    (text) => !input.gaps.some((it) => it.text === text),
+  );
+  const caveats = [...inputGaps, ...stored.map(warning), ...cfgWarnings(input)];
+  const problems = warningsAmong(caveats);
+  const warnings = problems.map(modelWarningText);
   const recorded = gap('recorded-graph', 'there is no Java, so the model was not checked again');
   const findings = {
     claims: passedClaims(files.name, input.cfg, facts.distinct),
-    gaps: [recorded, ...input.gaps, ...gapsAmong(caveats)],
+    gaps: [recorded, ...gapsAmong(caveats)],
   };
   return {
     source: 'recording',
@@ -518,7 +520,7 @@ async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
     findings: withSubject(findings, files.name),
     facts: {
       ...facts,
-      problems: toProblems(warnings, findings),
+      problems,
       ...(warnings.length > 0 && { warnings }),
     },
     graph: () => Promise.resolve(decodeGraph(recording.graph)),

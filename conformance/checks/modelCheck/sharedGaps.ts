@@ -17,6 +17,8 @@ import type { TlcCoverage } from '../../tla/tlc/result.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { isAccepted, type GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { CheckContext, SharedGap } from './checkTypes.ts';
+import type { Caveat } from './caveats.ts';
+import { subjectOf } from './modelFindings.ts';
 
 interface ListedModel {
   readonly module: string;
@@ -24,10 +26,16 @@ interface ListedModel {
 }
 
 /** How the check of a single model reports a shared gap. */
-export function gapOfOneModel({ gap: found, models }: SharedGap): Gap {
+function gapOfOneModel({ gap: found, models }: SharedGap): Gap {
   if (models < 2) return found;
   const text = found.id === 'false-premise' ? `a premise of ${found.name} never held` : found.text;
   return { ...found, text, accepted: 'left to the other models of models.json' };
+}
+
+export function sharedCaveat(shared: SharedGap, { options }: CheckContext): Caveat {
+  if (shared.models < 2) return { gap: shared.gap };
+  const subject = subjectOf(options.files);
+  return { gap: gapOfOneModel(shared), shared: { ...shared, gap: { ...shared.gap, subject } } };
 }
 
 /**

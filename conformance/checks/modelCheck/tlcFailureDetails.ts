@@ -19,8 +19,10 @@ import { type TlcOptions, runTlc } from '../../tla/tlc/run.ts';
 import { loadBehaviourSpec } from './counterexample.ts';
 import type { ModelFiles } from './modelInput.ts';
 
-export interface LabelledResult {
-  readonly tlc: TlcResult;
+type Counterexamples = Pick<TlcResult, 'trace' | 'lasso' | 'back' | 'further'>;
+
+export interface LabelledResult<Result> {
+  readonly tlc: Result;
   readonly parameterNames?: ParameterNames;
 }
 
@@ -35,12 +37,12 @@ const labelledViolationsMax = 8;
  * That includes `back`, the step that closes the loop of a liveness counterexample. `bound` lists
  * the action names of a binding.
  */
-export async function addStepArguments(
-  tlc: TlcResult,
+export async function addStepArguments<Result extends Counterexamples>(
+  tlc: Result,
   cfg: Cfg,
   { module, libraryPaths, modules = [], bound }: Omit<ModelFiles, 'cfg'>,
   options: Pick<TlcOptions, 'jar' | 'signal'>,
-): Promise<LabelledResult> {
+): Promise<LabelledResult<Result>> {
   const traces = [tlc, ...tlc.further].map(({ trace }) => trace ?? []);
   if (traces.every(({ length }) => length < 2)) return { tlc };
   const source = { ...options, module, libraryPaths, modules, cfg, bound };
@@ -80,7 +82,7 @@ function takesNoArguments({ actions }: SpecBehaviour, steps: readonly Step[]): b
   return steps.every(({ action }) => action !== undefined && parameterless.has(action));
 }
 
-function withNoArguments(tlc: TlcResult): TlcResult {
+function withNoArguments<Result extends Counterexamples>(tlc: Result): Result {
   const withEmptyArgs = <S extends Step>(step: S): S =>
     step.action === undefined ? step : { ...step, args: [] };
   return {

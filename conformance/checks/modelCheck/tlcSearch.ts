@@ -33,6 +33,7 @@ import { confirmCounterexample, traceToWalk, type RepeatedSimulation } from './c
 import { locateEvaluationError, addStepArguments } from './tlcFailureDetails.ts';
 import { checkpointKeys } from './modelInput.ts';
 import { rejectEmptySearch } from './warnings.ts';
+import { type SearchResult, searchOfTlc } from './searchResult.ts';
 
 const simulationOptions = ({
   mode,
@@ -47,6 +48,13 @@ export interface TlcTasks {
   readonly graph: boolean;
 }
 
+type TlcOutcome = Omit<SearchOutcome, 'search'> & { readonly tlc: TlcResult };
+
+const toSearchOutcome = ({ tlc, ...rest }: TlcOutcome): SearchOutcome => ({
+  ...rest,
+  search: searchOfTlc(tlc),
+});
+
 export async function tlcSearch(
   context: CheckContext,
   { coverage, graph }: TlcTasks = { coverage: context.options.coverage ?? true, graph: true },
@@ -54,15 +62,17 @@ export async function tlcSearch(
   const outcome = await withCheckpoints(context, (run) =>
     search({ ...run, coverage, omitsGraph: !graph }, context),
   );
-  return outcome.tlc.verdict === 'ok'
-    ? { ...outcome, tlc: rejectVacuousPass(outcome, context) }
-    : explainFailure(outcome, context);
+  if (outcome.tlc.verdict !== 'ok') return explainFailure(outcome, context);
+  const pass = toSearchOutcome(outcome);
+  return { ...pass, search: rejectVacuousPass(pass, context) };
 }
 
-export async function explainFailure(
-  outcome: SearchOutcome,
+export const explainFailure = (
+  outcome: TlcOutcome,
   context: CheckContext,
-): Promise<SearchOutcome> {
+): Promise<SearchOutcome> => confirmAndExplain(outcome, context).then(toSearchOutcome);
+
+async function confirmAndExplain(outcome: TlcOutcome, context: CheckContext): Promise<TlcOutcome> {
   const { options, model } = context;
   const { tlc } = outcome;
   if (options.signal?.aborted) return outcome;
@@ -119,8 +129,8 @@ export function tlcOptions({ options, model, jar, checker }: CheckContext): Sear
 
 async function withCheckpoints(
   context: CheckContext,
-  runSearch: (options: TlcOptions) => Promise<SearchOutcome>,
-): Promise<SearchOutcome> {
+  runSearch: (options: TlcOptions) => Promise<TlcOutcome>,
+): Promise<TlcOutcome> {
   const { folder, minutes } = context.options.checkpoints ?? {};
   if (folder === undefined) return runSearch(tlcOptions(context));
   const keys = checkpointKeys(context.original, context.jar);
@@ -134,12 +144,11 @@ async function withCheckpoints(
   }
 }
 
-async function search(runOptions: SearchOptions, context: CheckContext): Promise<SearchOutcome> {
+async function search(runOptions: SearchOptions, context: CheckContext): Promise<TlcOutcome> {
   const { output, forReplay = false, run: runDistributed } = context.options;
   if (output === undefined) return { tlc: await (runDistributed ?? temporalSearch)(runOptions) };
   try {
-    const outcome = await searchWithOutput(runOptions, forReplay);
-    return { ...outcome, tlc: { ...outcome.tlc, traceFiles: [] } };
+    return await searchWithOutput(runOptions, forReplay);
   } catch (error) {
     // Prefer the error from the cfg as parsed from its file, because only that one has line
     // numbers.
@@ -193,7 +202,7 @@ async function temporalSearch(options: TlcOptions): Promise<TlcResult> {
 export async function searchWithOutput(
   options: SearchOptions,
   forReplay = false,
-): Promise<SearchOutcome> {
+): Promise<TlcOutcome> {
   const labelledOutcome = await searchWithArguments(options, forReplay).catch((error: unknown) => {
     if (error instanceof SpecError && error.code !== 'no-spec' && !forReplay) return error;
     throw error;
@@ -217,7 +226,7 @@ export async function searchWithOutput(
 async function searchWithArguments(
   options: SearchOptions,
   forReplay: boolean,
-): Promise<SearchOutcome> {
+): Promise<TlcOutcome> {
   const simulation = simulationOptions(options);
   if (simulation !== undefined) return simulate({ ...options, ...simulation });
   const { model, tlc } = options.prepared
@@ -230,7 +239,7 @@ async function searchWithArguments(
   return warnIfUnfitForReplay(outcome, reason);
 }
 
-function warnIfUnfitForReplay(outcome: SearchOutcome, reason: string | undefined): SearchOutcome {
+function warnIfUnfitForReplay(outcome: TlcOutcome, reason: string | undefined): TlcOutcome {
   if (reason === undefined || outcome.graph === undefined) return outcome;
   const warning = `this graph can be viewed, but code cannot be checked against it: ${reason}`;
   return { ...outcome, tlc: { ...outcome.tlc, warnings: [...outcome.tlc.warnings, warning] } };
@@ -247,7 +256,7 @@ async function variablesOf(options: TlcOptions): Promise<string[]> {
   }
 }
 
-async function searchUnmodifiedSpec(options: TlcOptions): Promise<SearchOutcome> {
+async function searchUnmodifiedSpec(options: TlcOptions): Promise<TlcOutcome> {
   const simulation = simulationOptions(options);
   if (simulation !== undefined) {
     const variables = await variablesOf(options);
@@ -278,10 +287,7 @@ async function searchUnmodifiedSpec(options: TlcOptions): Promise<SearchOutcome>
  * violated, which is usually a false alarm. The same seed regenerates the same behaviours without
  * the properties, and these are then rechecked together.
  */
-async function confirmViolation(
-  outcome: SearchOutcome,
-  context: CheckContext,
-): Promise<SearchOutcome> {
+async function confirmViolation(outcome: TlcOutcome, context: CheckContext): Promise<TlcOutcome> {
   const { options, model } = context;
   let repeatedOutcome = outcome;
   const repeatSimulation = async (): Promise<RepeatedSimulation> => {
@@ -312,9 +318,9 @@ async function confirmViolation(
 
 /** Turns a pass that checked nothing into a failure or an inconclusive result. */
 function rejectVacuousPass(
-  { tlc, traces }: SearchOutcome,
+  { search: tlc, traces }: SearchOutcome,
   { options, model, jar }: CheckContext,
-): TlcResult {
+): SearchResult {
   if (typeof options.mode !== 'object') return rejectEmptySearch(tlc, model);
   const { num, depth } = simulationOptions(options) ?? {};
   if (num === undefined || depth === undefined) return tlc;
@@ -333,7 +339,7 @@ function rejectVacuousPass(
   return { ...tlc, verdict: 'unknown', kind: 'unsupported', message, next };
 }
 
-function noBehaviourMessage({ initial }: TlcResult): string {
+function noBehaviourMessage({ initial }: SearchResult): string {
   if (initial === 0) return 'There is no behaviour: Init is true in no state.';
   const states = initial === 1 ? 'one state' : `${initial} states`;
   return (

@@ -8,31 +8,18 @@ import { existsSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import type { SymmetryResult } from '../../results/schemas/symmetry.ts';
 import { isSearchedWithout, symmetryText } from '../../results/model/symmetryText.ts';
-import { withFix } from '../../report/text/tlcOutputText.ts';
-import {
-  detailLines,
-  escapeControlCharacters,
-  locationPrefix,
-  type Diagnostic,
-} from '../../base/errors/diagnostic.ts';
+import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import { newTranslationOf, readModule } from '../../tla/modules/readModule.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
 import { namesIn, withoutSearchSections, type Cfg } from '../../tla/spec/cfg.ts';
-import type { TlcResult } from '../../tla/tlc/result.ts';
 import { sectionList } from '../../tla/tlc/cfgSections.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { CheckContext, Lint, RenamingNote } from './checkTypes.ts';
 import type { ModelInput } from './modelInput.ts';
 import { diagnosticAt } from '../../tla/modules/moduleDiagnostic.ts';
-
-/** A gap if a pass covers less than the user asked for, and otherwise a remark. */
-export type Caveat = Gap | string;
-
-export const caveatText = (caveat: Caveat): string =>
-  typeof caveat === 'string' ? caveat : caveat.text;
-
-export const gapsAmong = (caveats: readonly Caveat[]): Gap[] =>
-  caveats.filter((caveat) => typeof caveat !== 'string');
+import type { SearchResult } from './searchResult.ts';
+import { type Caveat, caveat, note } from './caveats.ts';
+import { diagnosticProblem } from '../../results/problem.ts';
 
 type CfgAndModules = Pick<ModelInput, 'cfg' | 'closure'>;
 
@@ -41,21 +28,20 @@ type CfgAndModules = Pick<ModelInput, 'cfg' | 'closure'>;
  * files of the spec and of the modules that it imports.
  */
 export function modelNotes(
-  tlc: TlcResult,
-  decidedBy: 'tlc' | 'engine',
+  search: SearchResult,
   { options, original, model: { cfg }, jar }: CheckContext,
   isRandom: boolean,
 ): Caveat[] {
-  if (tlc.verdict === 'error') return [];
-  const isTlc = decidedBy === 'tlc';
+  if (search.verdict === 'error') return [];
+  const isTlc = search.checker === 'tlc';
   const checker = isTlc ? 'TLC' : 'the engine';
   const searched = options.budget ? withoutSearchSections(original.cfg) : original.cfg;
   // A trace spec uses a VIEW, constraints and an exit to follow its log, and needs no property.
-  const notes: Caveat[] = tlc.log
-    ? repeatedConstants(searched)
+  const notes: Caveat[] = search.log
+    ? repeatedConstants(searched).map(note)
     : cfgWarnings({ ...original, cfg: searched }, checker);
-  const addNoteIf = (applies: boolean | undefined, caveat: Caveat): void =>
-    void (applies && notes.push(caveat));
+  const addNoteIf = (applies: boolean | undefined, remark: Gap | string): void =>
+    void (applies && notes.push(note(remark)));
   for (const path of options.allowOverrides ? [] : original.closure) {
     const classFile = path.replace(/\.tla$/, '.class');
     addNoteIf(
@@ -82,14 +68,16 @@ export function modelNotes(
     'distributed: TLC’s server and workers listen on all addresses of their machines, without a password',
   );
   // A caller that requests behaviours already knows that they are a sample.
-  if (typeof options.mode === 'object' && tlc.verdict === 'ok' && options.output === undefined)
+  if (typeof options.mode === 'object' && search.verdict === 'ok' && options.output === undefined)
     notes.push(
-      `not every state was searched: ${'dfid' in options.mode ? `to depth ${options.mode.dfid}` : 'random behaviours'}`,
+      note(
+        `not every state was searched: ${'dfid' in options.mode ? `to depth ${options.mode.dfid}` : 'random behaviours'}`,
+      ),
     );
-  if (tlc.log) return notes;
+  if (search.log) return notes;
   // TLC reports success after TLCSet("exit", TRUE).
   addNoteIf(
-    tlc.verdict === 'ok' && typeof options.mode !== 'object' && tlc.queue > 0,
+    search.verdict === 'ok' && typeof options.mode !== 'object' && search.queue > 0,
     gap(
       'search-ended-by-spec',
       'not every state was searched: the spec ended the search with states left on the queue',
@@ -97,19 +85,21 @@ export function modelNotes(
   );
   if (hasNoBehaviour(cfg))
     addNoteIf(
-      tlc.verdict === 'ok',
+      search.verdict === 'ok',
       `the cfg names no Init: ${checker} evaluated the ASSUMEs alone`,
     );
   else if (cfg.invariants.length + cfg.properties.length === 0 && cfg.postcondition === undefined) {
     const checked = (cfg.checkDeadlock ?? true) ? 'deadlock alone' : 'evaluation errors alone';
-    notes.push(gap('no-property', `the cfg names no property: ${checker} looked for ${checked}`));
+    notes.push(
+      note(gap('no-property', `the cfg names no property: ${checker} looked for ${checked}`)),
+    );
   }
   addNoteIf(
-    isTlc && !options.budget && tlc.workers === 1 && (options.workers ?? 1) !== 1,
+    isTlc && !options.budget && search.workers === 1 && (options.workers ?? 1) !== 1,
     'one worker searched: with several, TLC misses violated temporal properties',
   );
   addNoteIf(
-    options.continueAfter && tlc.verdict === 'violation',
+    options.continueAfter && search.verdict === 'violation',
     'steps are counted again for each counterexample that TLC shows',
   );
   const { properties } = original.cfg;
@@ -138,8 +128,8 @@ export function editedAlgorithms({ closure }: CfgAndModules): string[] {
 export function cfgWarnings({ cfg, closure }: CfgAndModules, checker = 'TLC'): Caveat[] {
   const bodies = parseDefinitions(closure.map((path) => withoutComments(readModule(path))));
   return [
-    ...repeatedConstants(cfg),
-    ...viewWarnings(cfg, checker),
+    ...repeatedConstants(cfg).map(note),
+    ...viewWarnings(cfg, checker).map(note),
     ...constraintWarnings(cfg, bodies),
   ];
 }
@@ -174,12 +164,13 @@ function viewWarnings({ view }: Cfg, checker: string): Gap[] {
   ];
 }
 
-/** A SYMMETRY is a caveat of the verdict unless it passed every test. */
+/** A SYMMETRY is a gap if the verdict relies on it, and it has not passed every test. */
 export function symmetryNotes(symmetry: SymmetryResult | undefined): Caveat[] {
-  if (symmetry === undefined || symmetry.status === 'holds') return [];
-  const { name } = symmetry;
+  if (symmetry === undefined) return [];
+  const { name, status } = symmetry;
+  const isAssumed = status !== 'holds' && !isSearchedWithout(symmetry);
   return symmetryText(symmetry).map((text) =>
-    isSearchedWithout(symmetry) ? text : gap('symmetry-assumed', text, { name }),
+    caveat('note', isAssumed ? gap('symmetry-assumed', text, { name }) : text, 'symmetry'),
   );
 }
 
@@ -196,22 +187,11 @@ export function lintDiagnostic(
   return diagnosticAt(file, path && readModule(path), span, { severity: 'warning', ...rest });
 }
 
-export function renamingText({ span, message }: RenamingNote, context: CheckContext): string {
-  const place = locationPrefix(lintDiagnostic({ span, message }, context));
-  return escapeControlCharacters(`${place}${message}`);
+export function renamingNote({ span, message }: RenamingNote, context: CheckContext): Caveat {
+  const { file, line, column } = lintDiagnostic({ span, message }, context);
+  const diagnostic = { severity: 'note', message, file, line, column } as const;
+  return { problem: diagnosticProblem('renamed-action', diagnostic) };
 }
-
-/** A lint without its fix. */
-export const findingText = (lint: Diagnostic): string =>
-  [escapeControlCharacters(`${locationPrefix(lint)}${lint.message}`), ...detailLines(lint)].join(
-    '\n',
-  );
-
-/** The form of a lint in a list of warnings, whose reporters add the word "warning". */
-export const lintText = (lint: Diagnostic): string =>
-  lint.fix === undefined
-    ? findingText(lint)
-    : withFix(findingText(lint), escapeControlCharacters(lint.fix));
 
 export function constraintText({
   constraints,
@@ -240,7 +220,7 @@ function constraintWarnings(cfg: Cfg, bodies: DefinitionBodies): Caveat[] {
   const hasLiveness = cfg.properties
     .flatMap((name) => [...reachableWords(name, bodies)])
     .some((name) => livenessSyntax.test(bodies.get(name) ?? ''));
-  return [hasLiveness ? gap('constrained-liveness', text) : text];
+  return [caveat('note', hasLiveness ? gap('constrained-liveness', text) : text, 'constraint')];
 }
 
 const livenessSyntax = /(?<!<)<>|~>|\b[WS]F_/;
@@ -285,12 +265,12 @@ const hasAssumption = ({ closure }: CfgAndModules): boolean =>
  * Turns a pass without any state into a violation: TLC finds no error if Init is never true. A
  * module that consists of ASSUMEs still passes.
  */
-export function rejectEmptySearch(tlc: TlcResult, model: CfgAndModules): TlcResult {
-  if (tlc.verdict !== 'ok' || tlc.distinct > 0) return tlc;
+export function rejectEmptySearch(search: SearchResult, model: CfgAndModules): SearchResult {
+  if (search.verdict !== 'ok' || search.distinct > 0) return search;
   const isConstantModule = hasNoBehaviour(model.cfg);
-  if (isConstantModule && hasAssumption(model)) return tlc;
+  if (isConstantModule && hasAssumption(model)) return search;
   const message = isConstantModule
     ? 'The spec has neither behaviours nor an ASSUME: nothing was checked.'
     : emptyInitMessage;
-  return { ...tlc, verdict: 'violation', kind: 'empty', message };
+  return { ...search, verdict: 'violation', kind: 'empty', message };
 }

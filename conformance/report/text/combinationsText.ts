@@ -4,7 +4,6 @@
  * of the models listed in models.json, and how far the models generated to cover them were
  * searched. The "narrowest" model uses the first alternative of each constant.
  */
-import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { formatColumns } from './columns.ts';
 import { formatInteger } from '../../base/text/quantities.ts';
 import type {
@@ -12,7 +11,7 @@ import type {
   GeneratedModel,
   TupleCoverage,
 } from '../../results/schemas/combinationsReport.ts';
-import { isSearchedWithout, symmetryText } from '../../results/model/symmetryText.ts';
+import { modelLabel, combinationsCaveats } from '../../results/model/combinations.ts';
 
 const tuplesShownMax = 20;
 
@@ -52,37 +51,8 @@ export function tupleSummary({ total, uncovered, complete, partial }: TupleCover
   return `${missing}; ${formatInteger(complete)} of them searched completely, ${formatInteger(partial)} partially`;
 }
 
-export const modelLabel = ({ alternatives }: GeneratedModel): string =>
-  alternatives.join('; ') || '(narrowest)';
-
-/** What the generated models leave unchecked, as gaps, and the other remarks on them. */
-export function combinationsCaveats({
-  unchecked,
-  generated,
-}: CombinationsReport): (Gap | string)[] {
-  const liveness = `generated models do not check the liveness of ${unchecked.join(', ')}`;
-  return [
-    ...(unchecked.length === 0 ? [] : [gap('combination-liveness', liveness)]),
-    ...symmetryCaveats(generated),
-  ];
-}
-
 export const combinationsWarnings = (report: CombinationsReport): string[] =>
   combinationsCaveats(report).map((each) => (typeof each === 'string' ? each : each.text));
-
-/** One caveat for each result but `holds`, with the first model that has it. */
-function symmetryCaveats(generated: readonly GeneratedModel[]): (Gap | string)[] {
-  return (['false', 'dropped', 'untested', 'partial'] as const).flatMap(
-    (status): (Gap | string)[] => {
-      const models = generated.filter(({ symmetry }) => symmetry?.status === status);
-      const [first] = models;
-      if (first === undefined) return [];
-      const others = models.length === 1 ? '' : ` and ${formatInteger(models.length - 1)} more`;
-      const text = `in the generated model ${modelLabel(first)}${others}, ${symmetryText(first.symmetry).join()}`;
-      return [isSearchedWithout(first.symmetry!) ? text : gap('symmetry-assumed', text)];
-    },
-  );
-}
 
 /** Lists the uncovered pairs and triples, and each model that was searched. */
 export function combinationsDetails(report: CombinationsReport): string {

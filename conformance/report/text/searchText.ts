@@ -5,9 +5,11 @@ import { toBehaviourView } from '../views/behaviourView.ts';
 import { behaviourText } from './behaviourText.ts';
 
 export function searchParts(detail: SearchDetail): { heading: string; body: string[] } {
-  const { failure, introduction = '', definition, notes = [] } = detail;
+  const { failure, introduction = '', definition, generatedCfg, notes = [] } = detail;
   const view = toBehaviourView(failure, detail);
   const reason = definition ? `${view.reason}\n${formatDiagnostic(definition)}` : view.reason;
   const [heading = '', ...body] = (introduction + behaviourText({ ...view, reason })).split('\n');
+  if (generatedCfg !== undefined)
+    body.push('generated cfg:', generatedCfg.trimEnd().replace(/^/gm, '    '));
   return { heading, body: [...body, ...notes] };
 }

@@ -4,22 +4,10 @@ import { formatColumns } from './columns.ts';
 import { formatInteger } from '../../base/text/quantities.ts';
 
 const rowsMax = 10;
-const namedVariablesMax = 5;
 
 function growthText({ measure, largest }: VariableGrowth): string {
   const label = measure === 'size' ? 'size' : 'largest integer';
   return `${label} ${largest.map(formatInteger).join(' → ')}`;
-}
-
-/** One sentence, which every report of the unfinished search includes. */
-export function profileSentence({ variables }: StateProfile): string {
-  const growing = variables.filter(({ growth }) => growth).map(({ name }) => name);
-  const [first] = variables;
-  if (growing.length === 0)
-    return first && first.values > 1 ? `The variable with the most values is ${first.name}.` : '';
-  const others = growing.length - namedVariablesMax;
-  const names = growing.slice(0, namedVariablesMax).join(', ');
-  return `Still growing with the depth: ${names}${others > 0 ? ` and ${others} more` : ''}.`;
 }
 
 export function profileLines({ variables, sampled }: StateProfile, distinct: number): string[] {

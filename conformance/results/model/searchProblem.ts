@@ -31,6 +31,8 @@ export interface SearchDetail {
   readonly introduction?: string | undefined;
   /** The definition of the violated property, which is quoted if its false part is unknown. */
   readonly definition?: Diagnostic | undefined;
+  /** The text of the cfg, if no file has it. */
+  readonly generatedCfg?: string;
   /** Sentences about the search, which follow the trace. */
   readonly notes?: readonly string[] | undefined;
 }

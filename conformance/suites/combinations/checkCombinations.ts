@@ -5,12 +5,11 @@
  * first allowed alternative for every other setting. It stops when the budget of states is spent or
  * a model fails.
  */
+import { dirname, join } from 'node:path';
 import type { DeclaredCombinations } from '../../project/config/declaredCombinations.ts';
 import type { Model } from '../../project/config/project.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
-import { behaviourText } from '../../report/text/behaviourText.ts';
 import { formatInteger } from '../../base/text/quantities.ts';
-import type { BehaviourView } from '../../report/views/reportPage.ts';
 import type {
   CombinationsReport,
   GeneratedModel,
@@ -22,6 +21,7 @@ import { specClosure } from '../../tla/modules/specClosure.ts';
 import { hashToolkitSources } from '../../base/installation/toolkitHash.ts';
 import { formatCfg, parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
 import { readEffectiveCfg } from '../../tla/spec/effectiveCfg.ts';
+import { warning, problemsAmong } from '../../checks/modelCheck/caveats.ts';
 import { bypassGaps } from '../../checks/modelCheck/lint/staticLints.ts';
 import { contentKey, isContentUnchanged } from '../../tla/spec/contentKey.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
@@ -35,6 +35,7 @@ import {
   readVariation,
   type Variation,
 } from './alternatives.ts';
+import { combinationsCaveats, type CombinationsFacts } from '../../results/model/combinations.ts';
 import { combinationsFindings } from './combinationsFindings.ts';
 import {
   coverageOf,
@@ -49,7 +50,9 @@ import {
 } from './covering.ts';
 import { comparableModels, matchAlternatives, type ListedModel } from './listedModels.ts';
 import { searchInRounds } from './rounds.ts';
-import { searchModel, type SearchContext, type SearchResult } from './searchModel.ts';
+import { searchModel, type SearchContext, type GeneratedSearch } from './searchModel.ts';
+import type { Problem } from '../../results/problem.ts';
+import { type SearchProblem, introduced } from '../../results/model/searchProblem.ts';
 
 export interface CombinationsRequest {
   readonly entry: DeclaredCombinations;
@@ -59,9 +62,10 @@ export interface CombinationsRequest {
 }
 
 export interface CombinationsResult {
-  readonly report: CombinationsReport;
+  readonly report: CombinationsFacts;
   readonly findings: Findings;
-  readonly counterexample?: BehaviourView;
+  /** The errors, and then the warnings. */
+  readonly problems: readonly Problem[];
 }
 
 const triplesMax = 100_000;
@@ -109,10 +113,11 @@ class CachedSpec {
       'suites/combinations',
       'checks/modelCheck',
       'tla/engine',
-      'report',
+      'results/model',
       'base/verdict',
     );
-    const key = cacheKey([content, toolkitHash, JSON.stringify(inputs)]);
+    // The problem of a failure names the spec's files.
+    const key = cacheKey([content, source.module, toolkitHash, JSON.stringify(inputs)]);
     const cachedResult = (await this.#cache?.getJson(key)) as T | undefined;
     if (cachedResult !== undefined) return cachedResult;
     this.isAllCached = false;
@@ -125,7 +130,7 @@ class CachedSpec {
 }
 
 /** A search that hit a time or memory limit is not cached, because the next run may get further. */
-const isResultRepeatable = ({ status, isAtLimit }: SearchResult): boolean =>
+const isResultRepeatable = ({ status, isAtLimit }: GeneratedSearch): boolean =>
   isAtLimit || status === 'complete' || status === 'invalid' || status === 'violation';
 
 export async function checkCombinations(
@@ -163,7 +168,7 @@ export async function checkCombinations(
     triple.some((_, omittedIndex) =>
       pairKeys.has(String(triple.filter((__, at) => at !== omittedIndex))),
     );
-  const report: CombinationsReport = {
+  const report: CombinationsFacts = {
     name: entry.name,
     room: entry.specDirectory,
     verdict: verdictOf(failure, invalidAlternatives),
@@ -175,14 +180,16 @@ export async function checkCombinations(
     budget,
     generated: generatedModels,
     unchecked: [...new Set(results.flatMap((result) => result?.unchecked ?? []))],
-    problems: [
-      ...(failure ? [failureText(entry, generatedModels[failedIndex]!, failure)] : []),
-      ...invalidAlternatives.map((problem) => invalidEntryError(entry, problem).message),
-    ],
     cached: spec.isAllCached,
     seconds: (performance.now() - startedAt) / 1_000,
   };
-  const findings = combinationsFindings(report, variation.base);
+  const errors = [
+    ...(failure?.failure
+      ? [generatedModelProblem(entry, generatedModels[failedIndex]!, failure.failure)]
+      : []),
+    ...invalidAlternatives.map((reason) => invalidEntryProblem(entry, reason)),
+  ];
+  const findings = combinationsFindings(report, variation.base, errors[0]);
   const cfgs = assignments.map((each) => buildCombinationCfg(variation, each));
   const bypassed = await spec.compute(['overrides', cfgs], (each) =>
     Promise.resolve(overrideGaps(cfgs, each)),
@@ -191,7 +198,7 @@ export async function checkCombinations(
   return {
     report,
     findings: { ...findings, gaps },
-    ...(failure?.counterexample && { counterexample: failure.counterexample }),
+    problems: [...errors, ...problemsAmong(combinationsCaveats(report).map(warning))],
   };
 }
 
@@ -246,7 +253,7 @@ async function planSearches(
 
 interface SearchedModel {
   readonly assignment: Assignment;
-  readonly result: SearchResult | undefined;
+  readonly result: GeneratedSearch | undefined;
 }
 
 const labelsOf = ({ dimensions }: Variation, tuple: Tuple): string[] =>
@@ -314,7 +321,7 @@ function findInvalidAlternatives(
 }
 
 function verdictOf(
-  failure: SearchResult | undefined,
+  failure: GeneratedSearch | undefined,
   invalidAlternatives: readonly string[],
 ): CombinationsReport['verdict'] {
   if (failure?.status === 'violation') return 'violation';
@@ -322,11 +329,11 @@ function verdictOf(
   return failure === undefined ? 'ok' : 'unknown';
 }
 
-function failureText(
-  { row }: DeclaredCombinations,
+function generatedModelProblem(
+  { row, name: subject }: DeclaredCombinations,
   { alternatives, cfg = '' }: GeneratedModel,
-  { counterexample, reason }: SearchResult,
-): string {
+  failure: SearchProblem,
+): Problem {
   const model =
     alternatives.length === 0 ? 'the narrowest model' : `the model with ${alternatives.join('; ')}`;
   const name = `${row.module}-Found`;
@@ -336,10 +343,17 @@ function failureText(
     cfg: `${name}.cfg`,
     mode: 'check',
   });
-  return [
-    `in ${model}: ${counterexample ? behaviourText(counterexample) : reason}`,
-    'generated cfg:',
-    cfg.trimEnd().replace(/^/gm, '    '),
-    `next: save it as ${name}.cfg, and add ${modelsEntry} to the models of models.json.`,
-  ].join('\n');
+  const problem = introduced(`in ${model}: `, failure);
+  return {
+    ...problem,
+    subject,
+    detail: { ...problem.detail, generatedCfg: cfg },
+    next: [`save it as ${name}.cfg, and add ${modelsEntry} to the models of models.json.`],
+  };
+}
+
+function invalidEntryProblem(entry: DeclaredCombinations, reason: string): Problem {
+  const { message } = invalidEntryError(entry, reason);
+  const places = [{ file: join(dirname(entry.cfg), 'models.json') }];
+  return { kind: 'usage', severity: 'error', subject: entry.name, summary: message, places };
 }

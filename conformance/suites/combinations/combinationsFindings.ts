@@ -1,14 +1,18 @@
 /** The claims and gaps of a `combinations` entry: its cfg's properties, in the generated models. */
 import { propertyNames } from '../../checks/modelCheck/modelFindings.ts';
-import { gapsAmong } from '../../checks/modelCheck/warnings.ts';
+import { gapsAmong, warning } from '../../checks/modelCheck/caveats.ts';
 import { formatInteger } from '../../base/text/quantities.ts';
-import { combinationsCaveats } from '../../report/text/combinationsText.ts';
-import type { CombinationsReport } from '../../results/schemas/combinationsReport.ts';
+import { combinationsCaveats, type CombinationsFacts } from '../../results/model/combinations.ts';
 import type { Cfg } from '../../tla/spec/cfg.ts';
 import { gap, withSubject, type Claim, type Findings } from '../../base/verdict/findings.ts';
+import type { Problem } from '../../results/problem.ts';
 
-export function combinationsFindings(report: CombinationsReport, cfg: Cfg): Findings {
-  const { name: subject, verdict, generated, unchecked, problems } = report;
+export function combinationsFindings(
+  report: CombinationsFacts,
+  cfg: Cfg,
+  firstError: Problem | undefined,
+): Findings {
+  const { name: subject, verdict, generated, unchecked } = report;
   const searched = generated.filter(({ status }) => status === 'complete' || status === 'partial');
   const isComplete = generated.every(({ status }) => status === 'complete' || status === 'invalid');
   const common = {
@@ -18,7 +22,7 @@ export function combinationsFindings(report: CombinationsReport, cfg: Cfg): Find
     bounds: `${formatInteger(searched.length)} generated models`,
   } as const;
   if (verdict === 'error') return { claims: [], gaps: [], errors: ['usage'] };
-  const problem = problems[0]?.split('\n')[0] ?? '';
+  const problem = firstError?.summary ?? '';
   if (verdict === 'unknown') return { claims: [], gaps: [gap('undecided', problem, { subject })] };
   if (verdict === 'violation') {
     const claim = { ...common, name: 'the generated models', evidence: 1, violation: problem };
@@ -37,7 +41,7 @@ export function combinationsFindings(report: CombinationsReport, cfg: Cfg): Find
   const { length: left } = generated.filter(({ status }) => status === 'not-searched');
   const text = `${formatInteger(left)} of ${formatInteger(generated.length)} generated models were not searched`;
   const gaps = [
-    ...gapsAmong(combinationsCaveats(report)),
+    ...gapsAmong(combinationsCaveats(report).map(warning)),
     ...(left === 0 ? [] : [gap('unchecked-combination', text)]),
   ];
   return withSubject({ claims, gaps }, subject);

@@ -53,6 +53,7 @@ import { judgeWithCache } from '../mutate/judge/verdict.ts';
 import { guardsOfModel } from './idleGuards.ts';
 import { constraintText } from '../../checks/modelCheck/warnings.ts';
 import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
+import { modelWarningText } from '../../results/model/modelWarning.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {
   readonly cache: Cache;
@@ -418,7 +419,9 @@ function buildModelReport(
   ];
   const warnings = [...(checkResult.warnings ?? []), ...(replayed?.warnings ?? [])];
   const constraintNote = warnings.find((each) => each === constraintText(readCfg(cfg)));
-  const { falsePremises = [] } = exploration;
+  const falsePremises = (exploration.sharedGaps ?? []).flatMap(({ premise, models }) =>
+    premise ? { place: premise.place, models, warning: modelWarningText(premise.warning) } : [],
+  );
   const goals = codeResults ? (replayed ?? histories)?.goals : exploration.goals;
   const isInconclusive = replayed?.verdict === 'unknown' || histories?.verdict === 'unknown';
   const hasFailed =

@@ -55,9 +55,10 @@ async function search(
     onProgress: ({ generated }) => taskContext.tools.detail(`${generated} steps`),
   });
   const facts = summarizeResult(result);
-  if (result.verdict === 'error')
+  if (facts.verdict === 'error')
     throw modelFailureError(files, facts, ['its search', ''], 'the engine');
-  const { findings, warnings, seconds, goals } = result;
+  const { findings, goals } = result;
+  const { warnings = [], seconds } = facts;
   const flags = libraries.map((path) => `--library ${shellWord(relative(root, path) || '.')}`);
   const sample =
     result.sample &&
@@ -89,7 +90,8 @@ export async function searchModel(
   const { model, context } = taskContext;
   const { steps, seeds, paths, histories } = model.row.search!;
   const budget = { seed: context.seed, steps: Array<number>(seeds).fill(steps), paths };
-  const [searched, { kind, rarePaths = [] }] = await search(taskContext, budget);
+  const [searched, { search: found, rarePaths = [] }] = await search(taskContext, budget);
+  const { kind } = found;
   if (searched.verdict !== 'ok' && kind !== 'goal') return searched;
   const scored = { ...searched.search!, mutants: await scoreSearch(mutants, taskContext) };
   if (paths === 0 || kind === 'goal') return { ...searched, search: scored };

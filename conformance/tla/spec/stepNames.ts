@@ -22,11 +22,9 @@ const stepsMax = 1_000;
  * Returns the result with arguments added to each step of its trace for which they can be
  * recovered.
  */
-export async function labelCounterexample(
-  tlc: TlcResult,
-  spec: SpecBehaviour,
-  options: TlcQueryOptions,
-): Promise<TlcResult> {
+export async function labelCounterexample<
+  Result extends Pick<TlcResult, 'trace' | 'lasso' | 'back'>,
+>(tlc: Result, spec: SpecBehaviour, options: TlcQueryOptions): Promise<Result> {
   const { trace = [], lasso, back } = tlc;
   const loopStart = typeof lasso === 'number' ? trace[lasso - 1] : undefined;
   if (loopStart === undefined || back === undefined) {

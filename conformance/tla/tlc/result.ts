@@ -200,26 +200,16 @@ export function zeroCounts(): Record<Count, number> {
   return { distinct: 0, generated: 0, queue: 0, depth: 0, initial: 0, initialGenerated: 0 };
 }
 
-/** The result of a check for which TLC was not started. */
-export function resultWithoutTlc(
-  jar: { readonly path: string; readonly version: string },
-  outcome: Pick<TlcResult, 'verdict'> & Partial<TlcResult>,
-): TlcResult {
+/** The output of a search that has visited no state. */
+export function emptyOutput(verdict: TlcVerdict): Omit<TlcOutput, 'version'> {
   return {
+    verdict,
     ...zeroCounts(),
     coverage: [],
     expressions: [],
     further: [],
-    violations: outcome.verdict === 'violation' ? 1 : 0,
+    violations: verdict === 'violation' ? 1 : 0,
     prints: [],
     warnings: [],
-    version: jar.version,
-    jar: jar.path,
-    seconds: 0,
-    exitCode: undefined,
-    command: [],
-    workers: 1,
-    traceFiles: [],
-    ...outcome,
   };
 }

@@ -28,7 +28,7 @@ import { stoppedAtPlaceholder } from './placeholders.ts';
 import { TlcReader } from './outputParser.ts';
 import {
   isStopped,
-  resultWithoutTlc,
+  emptyOutput,
   type TlcProgress,
   type TlcOutput,
   type TlcResult,
@@ -248,7 +248,18 @@ export function checkSideEffects(
   );
   if (operator === undefined) return undefined;
   const message = `${operator} can write a file or start a program, so TLC runs this spec only with --allow-overrides.`;
-  return resultWithoutTlc(jar, { verdict: 'unknown', kind: 'unsupported', message });
+  return {
+    ...emptyOutput('unknown'),
+    kind: 'unsupported',
+    message,
+    version: jar.version,
+    jar: jar.path,
+    seconds: 0,
+    exitCode: undefined,
+    command: [],
+    workers: 1,
+    traceFiles: [],
+  };
 }
 
 /** Runs TLC on a temporary copy of the spec and parses its output. */

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import type { SourceRange } from '../../base/errors/diagnostic.ts';
 import { algorithmMapOf, type AlgorithmMap } from '../modules/algorithmMap.ts';
 import { readModule } from '../modules/readModule.ts';
-import type { TlcLocation, TlcResult } from './result.ts';
+import type { TlcLocation, TlcOutput } from './result.ts';
 
 /** The maps of those modules that have an algorithm, by file name. */
 export function algorithmMapsOf(paths: readonly string[]): ReadonlyMap<string, AlgorithmMap> {
@@ -18,11 +18,10 @@ export function algorithmMapsOf(paths: readonly string[]): ReadonlyMap<string, A
 const rangePattern = /line (\d+), col (\d+) to line (\d+), col (\d+) of module (\w+)/g;
 const positionPattern = /\b(\w+\.tla):(\d+):(\d+)/g;
 
-export function withWrittenLocations(
-  tlc: TlcResult,
-  maps: ReadonlyMap<string, AlgorithmMap>,
-): TlcResult {
-  if (maps.size === 0) return tlc;
+export function withWrittenLocations<
+  Result extends Omit<TlcOutput, 'version' | 'warnings'> & { warnings: readonly unknown[] },
+>(search: Result, maps: ReadonlyMap<string, AlgorithmMap>): Result {
+  if (maps.size === 0) return search;
   const move = (file: string, range: SourceRange): SourceRange =>
     maps.get(file)?.originOf(range) ?? range;
   const located = <T extends { readonly location?: TlcLocation }>(item: T): T => {
@@ -41,23 +40,23 @@ export function withWrittenLocations(
         const { line, column } = move(file!, { line: +a!, column: +b! });
         return `${file}:${line}:${column}`;
       });
-  const { property, trace, diagnostic } = tlc;
+  const { property, trace, diagnostic } = search;
   const { line, column } = diagnostic ?? {};
   // A stored translation keeps the position that the statement had when it was written.
-  const message = tlc.message?.replace(/assertion at line \d+, column \d+/, (text) =>
-    tlc.kind === 'assert' && line ? `assertion at line ${line}, column ${column}` : text,
+  const message = search.message?.replace(/assertion at line \d+, column \d+/, (text) =>
+    search.kind === 'assert' && line ? `assertion at line ${line}, column ${column}` : text,
   );
   return {
-    ...located(tlc),
+    ...located(search),
     ...(message !== undefined && { message: renumber(message) }),
     ...(property !== undefined && { property: renumber(property) }),
     ...(trace && { trace: trace.map(located) }),
     ...(diagnostic?.notes && {
       diagnostic: { ...diagnostic, notes: diagnostic.notes.map(renumber) },
     }),
-    further: tlc.further.map((each) => ({ ...each, trace: each.trace.map(located) })),
-    coverage: tlc.coverage.map(located),
-    expressions: tlc.expressions.map(located),
-    warnings: tlc.warnings.map(renumber),
+    further: search.further.map((each) => ({ ...each, trace: each.trace.map(located) })),
+    coverage: search.coverage.map(located),
+    expressions: search.expressions.map(located),
+    warnings: search.warnings.map((each) => (typeof each === 'string' ? renumber(each) : each)),
   };
 }

@@ -118,7 +118,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
           ? { ...step, state: { ...step.state, server: '[seen |-> 2, last |-> c2]' } }
           : step,
       );
-    const restored = await labelCounterexample({ ...tlc, trace }, spec, { module, cfg });
+    const restored = await labelCounterexample<TlcResult>({ ...tlc, trace }, spec, { module, cfg });
     expect(restored.trace?.map(({ action, args }) => [action, args])).toEqual([
       [undefined, undefined],
       ['Send', ['c1']],

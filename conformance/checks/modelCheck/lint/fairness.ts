@@ -7,9 +7,9 @@ import type { Program } from '../../../tla/engine/entry/programs.ts';
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { order, parseState } from '../../../tla/engine/entry/values.ts';
 import type { Definition } from '../../../tla/spec/syntax.ts';
-import type { TlcResult } from '../../../tla/tlc/result.ts';
 import type { Lint } from '../checkTypes.ts';
 import { descendants, isBuiltin, type ModelTerms } from './modelTerms.ts';
+import type { SearchResult } from '../searchResult.ts';
 
 const listedActionsMax = 4;
 const temporalLevel = 3;
@@ -17,7 +17,7 @@ const temporalLevel = 3;
 export function* missingFairness(
   model: ModelTerms,
   program: Program,
-  { trace = [], lasso }: TlcResult,
+  { trace = [], lasso }: SearchResult,
 ): Generator<void, Lint[]> {
   const last = trace.at(-1);
   const { next, fairness } = model.behaviour;

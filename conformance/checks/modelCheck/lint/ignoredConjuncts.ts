@@ -9,9 +9,9 @@ import type { State } from '../../../tla/engine/entry/programs.ts';
 import { edgeSource, rowOf, type StateGraph, type StateRows } from '../../../tla/graph/graph.ts';
 import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import { findExtraSafetyConjunct, requirementsOf } from '../../../tla/spec/requirements.ts';
-import type { TlcResult } from '../../../tla/tlc/result.ts';
 import type { SearchOutcome, Lint } from '../checkTypes.ts';
 import { withinInstances, type ModelTerms } from './modelTerms.ts';
+import type { SearchResult } from '../searchResult.ts';
 
 export function ignoredConjuncts({ reader, cfg }: ModelTerms): Lint[] {
   const span = cfg.specification && findExtraSafetyConjunct(reader.syntax, cfg);
@@ -46,28 +46,29 @@ function restrictionOf(model: ModelTerms): Restriction {
   };
 }
 
-function doubted(tlc: TlcResult, reason: string): TlcResult {
-  const message = `${tlc.message ?? ''} ${reason}`.trim();
-  return { ...tlc, verdict: 'unknown', kind: 'excluded', message };
+function doubted(search: SearchResult, reason: string): SearchResult {
+  const message = `${search.message ?? ''} ${reason}`.trim();
+  return { ...search, verdict: 'unknown', kind: 'excluded', message };
 }
 
 /** For a result that could not be compared with the conjuncts. A liveness check applies them itself. */
-export function doubtUntestedTrace({ cfg }: ModelTerms, tlc: TlcResult): TlcResult {
-  if (tlc.verdict !== 'violation' || tlc.kind === 'liveness' || !tlc.trace?.length) return tlc;
+export function doubtUntestedTrace({ cfg }: ModelTerms, search: SearchResult): SearchResult {
+  if (search.verdict !== 'violation' || search.kind === 'liveness' || !search.trace?.length)
+    return search;
   const reason = `But ${cfg.specification} may exclude this behaviour, by a conjunct that the search ignores.`;
-  return doubted(tlc, reason);
+  return doubted(search, reason);
 }
 
 /** Makes a violation inconclusive unless its counterexample is a behaviour of the specification. */
-export function doubtExcludedTrace(model: ModelTerms, tlc: TlcResult): TlcResult {
+export function doubtExcludedTrace(model: ModelTerms, search: SearchResult): SearchResult {
   const { excludes, isComplete } = restrictionOf(model);
-  const states = (tlc.trace ?? []).map(({ state, unaliased = state }) =>
+  const states = (search.trace ?? []).map(({ state, unaliased = state }) =>
     parseState(model.variables, unaliased),
   );
   const excluded = states.findIndex((state, i) => excludes(states[i - 1], state));
-  if (excluded < 0) return isComplete ? tlc : doubtUntestedTrace(model, tlc);
+  if (excluded < 0) return isComplete ? search : doubtUntestedTrace(model, search);
   const reason = `But ${model.cfg.specification} excludes this behaviour at step ${excluded + 1}, by a conjunct that the search ignores.`;
-  return doubted(tlc, reason);
+  return doubted(search, reason);
 }
 
 /**
@@ -76,8 +77,8 @@ export function doubtExcludedTrace(model: ModelTerms, tlc: TlcResult): TlcResult
  */
 export function doubtExcludedSteps(
   model: ModelTerms,
-  { tlc, graph, traces = [] }: SearchOutcome,
-): TlcResult {
+  { search, graph, traces = [] }: SearchOutcome,
+): SearchResult {
   const { excludes } = restrictionOf(model);
   const reader = (rows: StateRows): ((index: number) => State) => {
     const columns = model.variables.map((name) => rows.variables.indexOf(name));
@@ -97,7 +98,7 @@ export function doubtExcludedSteps(
       whole.edgeTarget.some((to, edge) => excludes(stateAt(edgeSource(whole, edge)), stateAt(to)))
     );
   };
-  if (!traces.some(isTraceExcluded) && !(graph && isGraphExcluded(graph))) return tlc;
+  if (!traces.some(isTraceExcluded) && !(graph && isGraphExcluded(graph))) return search;
   const reason = `The model has steps that ${model.cfg.specification} excludes, so code cannot be compared with it.`;
-  return doubted(tlc, reason);
+  return doubted(search, reason);
 }

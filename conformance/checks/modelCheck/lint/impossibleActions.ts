@@ -2,14 +2,14 @@
 import { basename } from 'node:path';
 import { assignmentsOf } from '../../../tla/spec/mistakes/modelContext.ts';
 import type { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
-import type { TlcResult } from '../../../tla/tlc/result.ts';
 import type { Lint } from '../checkTypes.ts';
 import type { ModelTerms } from './modelTerms.ts';
+import type { SearchResult } from '../searchResult.ts';
 
 export function impossibleActions(
   { reader: { syntax }, cfg }: ModelTerms,
   texts: SpecTexts,
-  { coverage }: TlcResult,
+  { coverage }: SearchResult,
 ): Lint[] {
   const neverTaken = coverage
     .filter(({ generated }) => generated === 0)

@@ -11,19 +11,22 @@ import { operandsOf } from '../../../tla/engine/entry/terms.ts';
 import type { Lint, ModelCheck, SearchOutcome, VisitedStates } from '../checkTypes.ts';
 import { descendants, isBuiltin, spanKey, type ModelTerms } from './modelTerms.ts';
 
-type Pass = Pick<SearchOutcome, 'tlc' | 'exceptUpdates'> & Pick<VisitedStates, 'hasIgnoredUpdate'>;
+type Pass = Pick<SearchOutcome, 'search' | 'exceptUpdates'> &
+  Pick<VisitedStates, 'hasIgnoredUpdate'>;
 
 const tlcWarning = 'The EXCEPT was applied to non-existing fields';
 const allApplied = new Error('every update has taken effect');
 
 export async function ineffectiveExcepts(
   model: ModelTerms,
-  { tlc, exceptUpdates, hasIgnoredUpdate }: Pass,
+  { search, exceptUpdates, hasIgnoredUpdate }: Pass,
   options: ModelCheck,
   loadProgram: () => Promise<Program>,
 ): Promise<Lint[]> {
-  if (typeof options.mode === 'object' || tlc.queue > 0) return [];
-  const isSuspect = hasIgnoredUpdate || tlc.warnings.some((each) => each.includes(tlcWarning));
+  if (typeof options.mode === 'object' || search.queue > 0) return [];
+  const isSuspect =
+    hasIgnoredUpdate ||
+    search.warnings.some((each) => typeof each === 'string' && each.includes(tlcWarning));
   if (!isSuspect && exceptUpdates === undefined) return [];
   const terms = model.bodiesFrom(model.systemRoots()).flatMap((body) => descendants(body));
   const pairs = terms.flatMap((term) =>

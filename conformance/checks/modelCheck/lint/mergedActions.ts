@@ -41,7 +41,7 @@ export async function renamingNotes(
 ): Promise<RenamingNote[]> {
   const { context, outcome, visited } = search;
   const renamed = renamedActions(syntax, context.model.cfg);
-  const merged = outcome.tlc.verdict === 'ok' ? renamed.filter((each) => each.mergedInto) : [];
+  const merged = outcome.search.verdict === 'ok' ? renamed.filter((each) => each.mergedInto) : [];
   const findIdle = async (all: VisitedStates): Promise<ReadonlySet<string>> => {
     const actions = merged.map(({ action, routes }) => ({
       name: action.id,
@@ -56,7 +56,7 @@ export async function renamingNotes(
     merged.length > 0 && visited?.isComplete
       ? await unlessUnsupported(() => findIdle(visited))
       : undefined;
-  const rows = [...outcome.tlc.coverage, ...(outcome.actionCounts ?? [])];
+  const rows = [...outcome.search.coverage, ...(outcome.actionCounts ?? [])];
   const rowOf = ({ action, mergedInto }: RenamedAction): TlcCoverage => {
     const helper = shortName(mergedInto!);
     const isHelperTaken = rows.some((row) => row.action === helper && row.generated > 0);

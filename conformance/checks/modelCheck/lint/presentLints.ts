@@ -1,55 +1,32 @@
 /** Locates the lints of a search, which may be a cached one, in the user's files. */
-import type { ModelReport } from '../../../results/schemas/verifyReport.ts';
-import {
-  escapeControlCharacters,
-  locationPrefix,
-  type Diagnostic,
-} from '../../../base/errors/diagnostic.ts';
-import { gap, type Gap } from '../../../base/verdict/findings.ts';
-import type { CheckContext, SharedGap, Lint } from '../checkTypes.ts';
-import { sharedPremise } from '../sharedGaps.ts';
-import { findingText, lintDiagnostic, lintText } from '../warnings.ts';
+import { escapeControlCharacters } from '../../../base/errors/diagnostic.ts';
+import { gap } from '../../../base/verdict/findings.ts';
+import { findingText } from '../../../results/model/modelWarning.ts';
+import { diagnosticProblem } from '../../../results/problem.ts';
+import type { Caveat } from '../caveats.ts';
+import type { CheckContext, Lint } from '../checkTypes.ts';
+import { sharedCaveat, sharedPremise } from '../sharedGaps.ts';
+import { lintDiagnostic } from '../warnings.ts';
 
-export interface PresentedLints {
-  /** All lints but the premises that are left to other models. */
-  readonly lints: readonly Diagnostic[];
-  readonly gaps: readonly Gap[];
-  readonly sharedGaps: readonly SharedGap[];
-  /** The premises of `sharedGaps`, as reports have them. */
-  readonly falsePremises: Readonly<NonNullable<ModelReport['falsePremises']>>;
-}
+export const presentLints = (lints: readonly Lint[], context: CheckContext): Promise<Caveat[]> =>
+  Promise.all(lints.map((lint) => presentLint(lint, context)));
 
-export async function presentLints(
-  found: readonly Lint[],
-  context: CheckContext,
-): Promise<PresentedLints> {
-  const lints: Diagnostic[] = [];
-  const gaps: Gap[] = [];
-  const sharedGaps: SharedGap[] = [];
-  const falsePremises: NonNullable<ModelReport['falsePremises']> = [];
-  for (const lint of found) {
-    const diagnostic = lintDiagnostic(lint, context);
-    const { file = '', line = 0, column, fix } = diagnostic;
-    const place = locationPrefix(diagnostic).replace(/: $/, '');
-    const details = {
-      ...(lint.property && { name: lint.property }),
-      ...(fix !== undefined && { next: escapeControlCharacters(fix) }),
-      location: { file, line, column },
-    };
-    const since = lint.since && { since: lint.since };
-    const own = lint.gap && gap(lint.gap, findingText(diagnostic), { ...details, ...since });
-    const shared =
-      own?.id === 'false-premise' ? await sharedPremise(own, place, context) : undefined;
-    if (shared === undefined || shared.models < 2) {
-      lints.push(diagnostic);
-      if (own) gaps.push(own);
-      continue;
-    }
-    const { models } = shared;
-    const message = `this premise in ${lint.property} holds in none of the ${models} models that check it, so its conclusion was never tested`;
-    const ofAllModels = { ...diagnostic, message };
-    falsePremises.push({ place, models, warning: lintText(ofAllModels) });
-    sharedGaps.push({ ...shared, gap: { ...shared.gap, text: findingText(ofAllModels) } });
-  }
-  return { lints, gaps, sharedGaps, falsePremises };
+async function presentLint(lint: Lint, context: CheckContext): Promise<Caveat> {
+  const diagnostic = lintDiagnostic(lint, context);
+  const problem = diagnosticProblem('lint', diagnostic);
+  if (lint.gap === undefined) return { problem };
+  const { file = '', line = 0, column, fix } = diagnostic;
+  const own = gap(lint.gap, findingText(problem), {
+    ...(lint.property && { name: lint.property }),
+    ...(fix !== undefined && { next: escapeControlCharacters(fix) }),
+    location: { file, line, column },
+    ...(lint.since && { since: lint.since }),
+  });
+  const place = `${file}:${line}:${column}`;
+  const shared = own.id === 'false-premise' ? await sharedPremise(own, place, context) : undefined;
+  if (shared === undefined || shared.models < 2) return { problem, gap: own };
+  const summary = `this premise in ${lint.property} holds in none of the ${shared.models} models that check it, so its conclusion was never tested`;
+  const warning = { ...problem, summary, restatesGap: true };
+  const ofAllModels = { ...own, text: findingText(warning) };
+  return sharedCaveat({ ...shared, gap: ofAllModels, premise: { place, warning } }, context);
 }

@@ -29,7 +29,6 @@ import {
 import type { Program } from '../../../tla/engine/entry/programs.ts';
 import { formatInteger } from '../../../base/text/quantities.ts';
 import type { SymmetryResult } from '../../../results/schemas/symmetry.ts';
-import type { TlcResult } from '../../../tla/tlc/result.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import type { VisitedStates, Lint } from '../checkTypes.ts';
 import {
@@ -41,6 +40,7 @@ import {
   withinInstances,
   type ModelTerms,
 } from './modelTerms.ts';
+import type { SearchResult } from '../searchResult.ts';
 
 export interface SymmetryOutcome {
   readonly symmetry: SymmetryResult;
@@ -73,7 +73,7 @@ export function* testSymmetry(
   model: ModelTerms,
   program: Program,
   visited: VisitedStates | undefined,
-  { distinct, generated }: Pick<TlcResult, 'distinct' | 'generated'>,
+  { distinct, generated }: Pick<SearchResult, 'distinct' | 'generated'>,
 ): Generator<void, SymmetryOutcome> {
   const name = model.cfg.symmetry!;
   const test = new SymmetryTest(program);

@@ -6,14 +6,14 @@ import { readSpecBehaviour } from '../../../tla/spec/declarations.ts';
 import type { SpecSource } from '../../../tla/spec/loadSpec.ts';
 import type { ModelContext } from '../../../tla/spec/mistakes/modelContext.ts';
 import { RecordableActions } from '../../../tla/spec/recordableActions.ts';
-import type { TlcResult } from '../../../tla/tlc/result.ts';
 import { EngineSystem, recordableTable } from '../../../tla/transitions/engineSystem.ts';
+import type { SearchResult } from '../searchResult.ts';
 
 const listedProcessesMax = 8;
 
 /** Undefined if the spec is not an algorithm with labels. */
 export async function explainBlockedProcesses(
-  { trace = [] }: TlcResult,
+  { trace = [] }: SearchResult,
   source: SpecSource,
   { syntax, cfg, texts, cfgName }: ModelContext & { readonly cfgName: string },
 ): Promise<Diagnostic | undefined> {

@@ -6,9 +6,9 @@ import type { Program, State } from '../../../tla/engine/entry/programs.ts';
 import { Fcn, isSame, parseState, textOf } from '../../../tla/engine/entry/values.ts';
 import type { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
-import type { TlcResult } from '../../../tla/tlc/result.ts';
 import type { Lint } from '../checkTypes.ts';
 import { descendants, type ModelTerms } from '../lint/modelTerms.ts';
+import type { SearchResult } from '../searchResult.ts';
 
 /** A step of one process at one label. */
 interface Move {
@@ -47,7 +47,7 @@ export function* unfairProcesses(
   model: ModelTerms,
   texts: SpecTexts,
   program: Program,
-  { trace = [], lasso }: TlcResult,
+  { trace = [], lasso }: SearchResult,
 ): Generator<void, Lint[]> {
   if (lasso === undefined) return [];
   const start = lasso === 'stuttering' ? trace.length : lasso;

@@ -3,15 +3,15 @@ import { isQuotable, writtenSpan } from '../../../tla/modules/origin.ts';
 import { descendants } from '../../../tla/spec/mistakes/assignments.ts';
 import type { TextAt } from '../../../tla/spec/sourceText.ts';
 import { spanOf, type SpecSyntax } from '../../../tla/spec/syntax.ts';
-import type { TlcResult } from '../../../tla/tlc/result.ts';
 import type { QuotedConjunct } from '../../../tla/value/conjunct.ts';
+import type { SearchResult } from '../searchResult.ts';
 
 const assignmentsMax = 4;
 
 /** Lists the assignments, under the last step's label, to changed variables that the conjunct names. */
 export function withLastAssignments(
   conjunct: QuotedConjunct,
-  trace: NonNullable<TlcResult['trace']>,
+  trace: NonNullable<SearchResult['trace']>,
   syntax: SpecSyntax,
   textAt: TextAt,
 ): QuotedConjunct {

@@ -25,15 +25,16 @@ import { formatCfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
 import { loadSyntax } from '../../../tla/spec/loadSpec.ts';
 import { SpecError } from '../../../tla/spec/specError.ts';
 import type { SpecSyntax } from '../../../tla/spec/syntax.ts';
-import { isStopped, resultWithoutTlc, type TlcCoverage } from '../../../tla/tlc/result.ts';
+import { isStopped, type TlcCoverage } from '../../../tla/tlc/result.ts';
 import type { CheckContext, SampleBudget, SearchOutcome } from '../checkTypes.ts';
 import { followSampledTrace } from '../counterexample.ts';
 import { withConstantArguments } from '../engineCheck.ts';
 import { isModelProblem, modelSource, toCoverage, type Finding } from '../engineSearch.ts';
 import { outcomeFromError } from '../hostedCheck.ts';
 import { explainFailure, tlcOptions } from '../tlcSearch.ts';
-import { emptyInitMessage, engineAloneNote } from '../warnings.ts';
+import { emptyInitMessage } from '../warnings.ts';
 import { sampleInThreads, totalsOf, type ThreadReport, type ThreadsResult } from './threads.ts';
+import { searchResult } from '../searchResult.ts';
 
 const confirmationTimeoutMs = 600_000;
 const adviceByKind: Readonly<Record<string, string>> = {
@@ -48,21 +49,24 @@ export async function sampledCheck(
   context: CheckContext,
   budget: SampleBudget,
 ): Promise<SearchOutcome> {
-  const found = await search(context, budget);
-  const { verdict, kind = '', trace } = found.tlc;
+  const found = await compileAndSample(context, budget);
+  const { verdict, kind = '', trace } = found.search;
   const next = adviceByKind[kind];
-  const outcome = { decidedBy: 'engine', ...(next && { next }), ...found } as const;
+  const outcome = { ...(next && { next }), ...found };
   if (trace === undefined) return outcome;
   if (context.checker === 'engine') {
-    const notes = [...(found.notes ?? []), engineAloneNote('TLC did not run (--checker engine)')];
-    return withConstantArguments({ ...outcome, notes }, context);
+    const engineAloneReason = 'TLC did not run (--checker engine)';
+    return withConstantArguments({ ...outcome, engineAloneReason }, context);
   }
   if (verdict === 'violation') context.options.onEngineResult?.(outcome);
   return confirm(outcome, context);
 }
 
-async function search(context: CheckContext, budget: SampleBudget): Promise<SearchOutcome> {
-  const { options, jar } = context;
+async function compileAndSample(
+  context: CheckContext,
+  budget: SampleBudget,
+): Promise<SearchOutcome> {
+  const { options } = context;
   const { cfg } = context.model;
   const source = { ...modelSource(context), cfgText: formatCfg(withoutSearchSections(cfg)) };
   try {
@@ -70,13 +74,13 @@ async function search(context: CheckContext, budget: SampleBudget): Promise<Sear
     checkCfg(cfg, syntax);
     const model = await compileSamplingModel(source, syntax);
     const falseAssumption = await checkAssumptions(source, context);
-    if (falseAssumption) return { tlc: resultWithoutTlc(jar, falseAssumption) };
+    if (falseAssumption) return { search: searchResult('engine', falseAssumption) };
     return await sample(model, syntax, context, budget);
   } catch (error) {
     if (!options.signal?.aborted && !isModelProblem(error)) throw error;
     const failure = outcomeFromError(error, options, 'Only the engine searches within a budget');
     return {
-      tlc: resultWithoutTlc(jar, failure),
+      search: searchResult('engine', failure),
       ...(error instanceof SpecError && { next: error.next }),
     };
   }
@@ -137,7 +141,7 @@ async function sample(
     reached: reports.some((each) => each.goals[i]?.reached),
   }));
   return {
-    tlc: resultWithoutTlc(context.jar, { ...finding, ...totals, coverage, workers, seconds }),
+    search: searchResult('engine', { ...finding, ...totals, coverage, workers, seconds }),
     sample: reached,
     actionCounts,
     rarePaths: reports.flatMap(({ paths = [] }) => paths),
@@ -199,7 +203,7 @@ function verdictWithoutFailure(
 
 async function confirm(outcome: SearchOutcome, context: CheckContext): Promise<SearchOutcome> {
   const { options, model } = context;
-  const found = outcome.tlc;
+  const found = outcome.search;
   const { distinct, generated, depth, coverage, seconds, workers = 1 } = found;
   const timeoutMs = Math.min(options.timeoutMs, confirmationTimeoutMs);
   const tlc = options.signal?.aborted
@@ -211,7 +215,7 @@ async function confirm(outcome: SearchOutcome, context: CheckContext): Promise<S
     (tlc.verdict === 'violation' || tlc.kind === found.kind)
   ) {
     const explained =
-      tlc.verdict === 'violation' ? await explainFailure({ tlc }, context) : { tlc: found };
+      tlc.verdict === 'violation' ? await explainFailure({ tlc }, context) : { search: found };
     // TLC names a conjunct of a property by its location, and warns of the query's own constraint.
     const { property, message = '' } = found;
     const wording = { ...(property && tlc.property && { property, message }), warnings: [] };
@@ -219,8 +223,7 @@ async function confirm(outcome: SearchOutcome, context: CheckContext): Promise<S
     return {
       ...outcome,
       ...explained,
-      tlc: { ...explained.tlc, ...wording, ...counts },
-      decidedBy: 'tlc',
+      search: { ...explained.search, ...wording, ...counts, checker: 'tlc' },
       foundBy: 'engine',
     };
   }
@@ -230,7 +233,7 @@ async function confirm(outcome: SearchOutcome, context: CheckContext): Promise<S
   const message = tlc?.message ? `${reason}\nTLC: ${tlc.message}` : reason;
   return {
     ...outcome,
-    tlc: { ...found, verdict: 'unknown', kind, message },
+    search: { ...found, verdict: 'unknown', kind, message },
     ...(kind === 'disagreement'
       ? { secondOpinion: { status: 'disagreed', distinct, reason } }
       : {

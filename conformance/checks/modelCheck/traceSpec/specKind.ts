@@ -8,13 +8,12 @@
  */
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
-import type { Jar } from '../../../tla/tlc/jar.ts';
-import { resultWithoutTlc } from '../../../tla/tlc/result.ts';
 import { hasIoCode } from '../../../tla/tlc/sideEffects.ts';
 import { specKinds } from '../../../base/verdict/specKinds.ts';
 import type { LogProgress } from '../../../tla/value/conjunct.ts';
 import type { CheckContext, ModelCheckOptions, SearchOutcome } from '../checkTypes.ts';
 import { findReader } from '../tlcInputs.ts';
+import { searchResult } from '../searchResult.ts';
 
 export function rejectUnfitSpecKind({ specKind, mode, budget }: ModelCheckOptions): void {
   if (specKind !== undefined && !specKinds.includes(specKind))
@@ -28,27 +27,27 @@ export function rejectUnfitSpecKind({ specKind, mode, budget }: ModelCheckOption
 }
 
 /** `fact` is what the spec does that a trace spec cannot. */
-export function contradictedTraceSpec(jar: Jar, fact: string): SearchOutcome {
+export function contradictedTraceSpec(fact: string): SearchOutcome {
   const message = `The spec is declared to be a trace spec, but ${fact}.`;
   const next =
     'Read a log with ndJsonDeserialize, JsonDeserialize or CSVRead, and only move forwards in it. Or declare the spec to be a design.';
-  const tlc = resultWithoutTlc(jar, { verdict: 'error', kind: 'config', message });
-  return { tlc, next, decidedBy: 'engine' };
+  const search = searchResult('engine', { verdict: 'error', kind: 'config', message });
+  return { search, next };
 }
 
 /** Finds a contradiction that needs no search. */
 export function findMissingLog({ options, model, jar }: CheckContext): SearchOutcome | undefined {
   if (options.specKind !== 'trace' || findReader(model, jar) !== undefined) return undefined;
-  return contradictedTraceSpec(jar, 'it reads no log');
+  return contradictedTraceSpec('it reads no log');
 }
 
 /** Names the files that the search has read, if any. TLC does not tell, so its pass is judged by the text. */
 function filesReadBy(outcome: SearchOutcome, context: CheckContext): string | undefined {
   const { options, model, jar } = context;
-  const { readFiles = [], decidedBy = 'tlc' } = outcome;
+  const { readFiles = [], search } = outcome;
   if (readFiles.length > 0) return readFiles.join(', ');
   // Every operator that reads a file is unrepeatable, and that test is much cheaper.
-  if (decidedBy === 'engine' || model.unrepeatableOperator === undefined) return undefined;
+  if (search.checker === 'engine' || model.unrepeatableOperator === undefined) return undefined;
   if (findReader(model, jar) === undefined) return undefined;
   return options.allowOverrides || hasIoCode(jar) ? 'the file that it reads' : undefined;
 }
@@ -68,14 +67,15 @@ const withGap = (outcome: SearchOutcome, added: Gap): SearchOutcome => ({
 });
 
 function withGuess(outcome: SearchOutcome, files: string): SearchOutcome {
-  const { tlc, gaps = [] } = outcome;
+  const { search, gaps = [] } = outcome;
   const guessed: SearchOutcome = {
     ...outcome,
-    specKind: { kind: tlc.log ? 'trace' : 'design', isDeclared: false },
+    specKind: { kind: search.log ? 'trace' : 'design', isDeclared: false },
   };
   // That gap has the same doubt, and a project that accepts it has answered it.
-  const isKnownUnmatched = !tlc.log && gaps.some(({ id }) => id === 'log-not-matched');
-  const doubt = tlc.verdict === 'ok' && !isKnownUnmatched ? doubtAbout(tlc.log, files) : undefined;
+  const isKnownUnmatched = !search.log && gaps.some(({ id }) => id === 'log-not-matched');
+  const doubt =
+    search.verdict === 'ok' && !isKnownUnmatched ? doubtAbout(search.log, files) : undefined;
   return doubt === undefined ? guessed : withGap(guessed, gap('guessed-spec-kind', doubt));
 }
 
@@ -85,7 +85,7 @@ function withUnfollowedLog(
   { model: { cfg } }: CheckContext,
   files: string,
 ): SearchOutcome {
-  const isByEngine = outcome.decidedBy === 'engine';
+  const isByEngine = outcome.search.checker === 'engine';
   const cause = isByEngine ? 'the engine found no position' : 'TLC reports no position';
   const text = `the spec may have stopped before the end of ${files}: ${cause}`;
   const advice = isByEngine
@@ -100,7 +100,7 @@ function withUnfollowedLog(
   const message = `Nothing requires the end of the log, and ${text}.`;
   return {
     ...outcome,
-    tlc: { ...outcome.tlc, verdict: 'unknown', kind: 'unsupported', message },
+    search: { ...outcome.search, verdict: 'unknown', kind: 'unsupported', message },
     next: `${advice}. Or require the end of the log with a POSTCONDITION.`,
   };
 }
@@ -108,7 +108,7 @@ function withUnfollowedLog(
 /** Adds the kind of a spec that is declared or reads a file, and the gap that a pass then needs. */
 export function withSpecKind(outcome: SearchOutcome, context: CheckContext): SearchOutcome {
   const { specKind: kind } = context.options;
-  const { verdict, log } = outcome.tlc;
+  const { verdict, log } = outcome.search;
   const isDecided = verdict === 'ok' || verdict === 'violation';
   if (!isDecided && log === undefined) return outcome;
   const files = filesReadBy(outcome, context);
@@ -120,5 +120,5 @@ export function withSpecKind(outcome: SearchOutcome, context: CheckContext): Sea
     return { ...declared, notes: [...(outcome.notes ?? []), note] };
   }
   if (files !== undefined) return withUnfollowedLog(declared, context, files);
-  return contradictedTraceSpec(context.jar, 'it reads no log');
+  return contradictedTraceSpec('it reads no log');
 }

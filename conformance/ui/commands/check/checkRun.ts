@@ -1,6 +1,6 @@
 /** Runs the checks of `bisim check`, and converts each result to the plain data of its report. */
 import { relative } from 'node:path';
-import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
+import { checkModel, counterexampleSteps } from '../../../checks/modelCheck/checkModel.ts';
 import type {
   ModelCheckOptions,
   ModelResult,
@@ -14,8 +14,12 @@ import type { CheckRun } from '../../../results/schemas/checkReport.ts';
 import { failedInputGap, type Gap } from '../../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../../base/verdict/gapPolicy.ts';
 import type { ChecksProgress } from './checkProgress.ts';
-import { provisionalSections, statusOf } from './checkText.ts';
+import { checkFailures, checkRemarks } from './checkProblems.ts';
+import { provisionalSections, statusOf, type Section } from './checkText.ts';
 import { concludeModel } from './oneModel.ts';
+import type { Problem } from '../../../results/problem.ts';
+import type { SearchProblem } from '../../../results/model/searchProblem.ts';
+import { modelWarningText } from '../../../results/model/modelWarning.ts';
 
 export interface RunSettings {
   readonly cwd: string;
@@ -33,34 +37,34 @@ export function toCheckRun(
   options: ModelCheckOptions,
   settings: RunSettings,
 ): CheckRun {
-  const { tlc, jar, verdict } = result;
+  const { search, jar } = result;
   const { originalFiles = result.model.files } = options;
   const spec = relative(settings.cwd, originalFiles.module);
   const cfg = relative(settings.cwd, originalFiles.cfg);
   // Omit the entry for the initial predicate, which is not an action.
-  const actionCoverage = tlc.coverage.filter(({ initial }) => initial === undefined);
+  const actionCoverage = search.coverage.filter(({ initial }) => initial === undefined);
   return {
     ...concludeModel(result, settings.policy),
-    property: result.property,
-    message: tlc.message ?? null,
-    location: tlc.location ?? null,
-    ...(tlc.diagnostic && { diagnostics: [tlc.diagnostic] }),
-    distinct: atLeastZero(tlc.distinct),
-    generated: atLeastZero(tlc.generated),
-    initial: tlc.initial,
-    depth: atLeastZero(tlc.depth),
-    queue: atLeastZero(tlc.queue),
-    ...(tlc.profile && { profile: tlc.profile }),
-    ...(tlc.countsAgeSeconds !== undefined && { countsAgeSeconds: tlc.countsAgeSeconds }),
-    trace: result.trace.map(toReportStep),
-    ...(tlc.falseConjunct && { falseConjunct: tlc.falseConjunct }),
-    ...(tlc.rejection && { rejection: tlc.rejection }),
-    ...(tlc.log && { log: tlc.log }),
+    property: search.property ?? null,
+    message: search.message ?? null,
+    location: search.location ?? null,
+    ...(search.diagnostic && { diagnostics: [search.diagnostic] }),
+    distinct: atLeastZero(search.distinct),
+    generated: atLeastZero(search.generated),
+    initial: search.initial,
+    depth: atLeastZero(search.depth),
+    queue: atLeastZero(search.queue),
+    ...(search.profile && { profile: search.profile }),
+    ...(search.countsAgeSeconds !== undefined && { countsAgeSeconds: search.countsAgeSeconds }),
+    trace: counterexampleSteps(search).map(toReportStep),
+    ...(search.falseConjunct && { falseConjunct: search.falseConjunct }),
+    ...(search.rejection && { rejection: search.rejection }),
+    ...(search.log && { log: search.log }),
     ...(result.specKind && { specKind: result.specKind }),
-    lasso: tlc.lasso ?? null,
+    lasso: search.lasso ?? null,
     back: lassoBackStep(result),
     // The violations after the first, which --continue finds.
-    further: tlc.further.map(({ property, trace, ...rest }) => ({
+    further: search.further.map(({ property, trace, ...rest }) => ({
       ...rest,
       property: property ?? null,
       trace: trace.map(toReportStep),
@@ -74,28 +78,50 @@ export function toCheckRun(
     neverTaken: actionCoverage
       .filter(({ generated }) => generated === 0)
       .map(({ action }) => action),
-    expressions: settings.expressions ? [...tlc.expressions] : [],
-    prints: [...tlc.prints],
-    warnings: [...tlc.warnings],
-    notes: [...jar.notes, ...result.notes],
-    ...(result.lints.length > 0 && { lints: [...result.lints] }),
+    expressions: settings.expressions ? [...search.expressions] : [],
+    prints: [...search.prints],
+    ...remarkFields(result),
     ...(result.symmetry && { symmetry: result.symmetry }),
     jar: jar.path,
-    tlc: { version: tlc.version, sha256: jar.sha256, source: jar.source },
+    tlc: {
+      version: search.tlcProcess?.version ?? jar.version,
+      sha256: jar.sha256,
+      source: jar.source,
+    },
     spec,
     cfg,
-    workers: tlc.workers ?? options.workers ?? 1,
+    workers: search.workers ?? options.workers ?? 1,
     mode: settings.mode,
     ...(result.sample && {
       search: withRepeat(result.sample, spec, cfg, settings.keptFlags ?? []),
     }),
-    exhaustive: verdict === 'ok' && tlc.queue <= 0 && isExhaustiveSearch(result, settings),
+    exhaustive:
+      search.verdict === 'ok' && search.queue <= 0 && isExhaustiveSearch(result, settings),
     ...(result.secondOpinion && { secondOpinion: result.secondOpinion }),
     ...(result.goals && { goals: [...result.goals] }),
-    decidedBy: result.decidedBy,
+    decidedBy: search.checker,
     ...(result.foundBy && { foundBy: result.foundBy }),
     cached: result.cached,
-    seconds: result.seconds,
+    seconds: search.seconds,
+  };
+}
+
+export function remarkFields(result: ModelResult): Pick<CheckRun, 'warnings' | 'notes' | 'lints'> {
+  const remarks = checkRemarks(result);
+  const textsOf = (wanted: Problem['severity']): string[] =>
+    remarks.filter(({ severity }) => severity === wanted).map(modelWarningText);
+  const lints = remarks
+    .filter(({ kind }) => kind === 'lint')
+    .map(({ severity, summary, places, next }) => ({
+      severity,
+      message: summary,
+      ...places[0],
+      fix: next?.[0],
+    }));
+  return {
+    warnings: textsOf('warning'),
+    notes: textsOf('note'),
+    ...(lints.length > 0 && { lints }),
   };
 }
 
@@ -119,14 +145,14 @@ const toReportStep = (step: TlcTraceStep): CheckRun['trace'][number] => ({
 });
 
 /** Returns the step that closes the loop of a liveness counterexample, or null. */
-function lassoBackStep({ tlc: { back } }: ModelResult): CheckRun['back'] {
+function lassoBackStep({ search: { back } }: ModelResult): CheckRun['back'] {
   return back?.action === undefined ? null : toReportCall(back);
 }
 
 const atLeastZero = (count: number): number => Math.max(0, count);
 
-function announcement({ tlc, notes = [] }: SearchOutcome): string {
-  const { verdict, kind, distinct, seconds, property, trace = [] } = tlc;
+function announcement({ search, notes = [] }: SearchOutcome): string {
+  const { verdict, kind, distinct, seconds, property, trace = [] } = search;
   if (verdict === 'ok') {
     const pass = `the engine finds no violation in ${formatInteger(distinct)} distinct states (${formatSeconds(seconds)} s)`;
     return [pass, ...notes, 'TLC follows'].join('; ');
@@ -141,8 +167,19 @@ function announcement({ tlc, notes = [] }: SearchOutcome): string {
 export interface CompletedCheck {
   readonly run: CheckRun;
   readonly result: ModelResult;
+  /** Empty if the search passed. */
+  readonly failures: readonly SearchProblem[];
   /** The sections of the provisional report that precede this one in the same output. */
-  readonly shown?: readonly string[];
+  readonly shown?: readonly Section[];
+}
+
+export function toCompletedCheck(
+  result: ModelResult,
+  options: ModelCheckOptions,
+  settings: RunSettings,
+): CompletedCheck {
+  const run = toCheckRun(result, options, settings);
+  return { run, result, failures: checkFailures(run, result) };
 }
 
 /** How the engine's result is shown while TLC confirms it. */
@@ -180,10 +217,11 @@ export async function runChecks(
       const { isWhole, isShared, print } = scheduling.provisional;
       const show = (text: string): void =>
         print ? print(`${options.files.name}: ${text}\n`) : progress.note(text);
-      let shown: string[] = [];
+      let shown: Section[] = [];
       const onProvisional = (result: ModelResult): void => {
-        shown = provisionalSections(toCheckRun(result, options, settings), result, verbose);
-        if (shown.length > 0) show(['provisional report of the engine', ...shown, ''].join('\n'));
+        shown = provisionalSections(toCompletedCheck(result, options, settings), verbose);
+        const texts = shown.map(({ text }) => text);
+        if (shown.length > 0) show(['provisional report of the engine', ...texts, ''].join('\n'));
       };
       let status = 'error';
       try {
@@ -191,14 +229,16 @@ export async function runChecks(
           ...options,
           onProgress: (p) => progress.report(p),
           onEngineResult: (outcome) => {
-            progress.handOver(outcome.tlc.verdict === 'ok' ? outcome.tlc.distinct : undefined);
+            progress.handOver(
+              outcome.search.verdict === 'ok' ? outcome.search.distinct : undefined,
+            );
             show(announcement(outcome));
           },
           ...(isWhole && { onProvisional }),
         });
-        const run = toCheckRun(result, options, settings);
-        completed[index] = { result, run, ...(isShared && { shown }) };
-        status = statusOf(run);
+        const check = toCompletedCheck(result, options, settings);
+        completed[index] = { ...check, ...(isShared && { shown }) };
+        status = statusOf(check.run);
       } catch (error) {
         errors.push(error);
         const { files, signal } = options;

@@ -1,13 +1,9 @@
 /** Formats the result of a check as text: the verdict, the counterexample and the coverage. */
 import { matchedText } from '../../../results/model/logText.ts';
-import { readFileSync } from 'node:fs';
-import { basename } from 'node:path';
 import { shorten } from '../../../base/text/shorten.ts';
-import { behaviourText } from '../../../report/text/behaviourText.ts';
 import { gapsText } from '../../../report/text/conclusionText.ts';
 import { reachedGoalsLines } from '../../../results/model/goalText.ts';
-import { nextStep, violationAdvice } from '../../../results/model/nextStep.ts';
-import { otherThanGaps, printedText } from '../../../report/text/tlcOutputText.ts';
+import { printedText } from '../../../report/text/tlcOutputText.ts';
 import { formatColumns } from '../../../report/text/columns.ts';
 import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import type { CheckRun } from '../../../results/schemas/checkReport.ts';
@@ -16,15 +12,17 @@ import { isStopped } from '../../../tla/tlc/result.ts';
 import { secondOpinionText } from '../../../results/model/secondOpinionText.ts';
 import { profileLines } from '../../../report/text/unfinishedText.ts';
 import { isSearchedWithout, symmetryText } from '../../../results/model/symmetryText.ts';
-import { toBehaviourView } from '../../../report/views/behaviourView.ts';
-import { missingModuleHint } from '../../../tla/tlc/missingModule.ts';
-import { isUntranslated } from '../../../tla/modules/pluscal.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
 import type { ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import type { Ending } from '../../../report/outcomes/outcome.ts';
 import { verdictWordOf } from '../../../report/text/outcomeText.ts';
-import { failureText, modelEnding, textsOf } from './oneModel.ts';
+import { checkRemarks, isUnconfirmed } from './checkProblems.ts';
+import type { CompletedCheck } from './checkRun.ts';
+import { modelEnding, textsOf } from './oneModel.ts';
+import type { SearchProblem } from '../../../results/model/searchProblem.ts';
+import { modelWarningText } from '../../../results/model/modelWarning.ts';
+import { problemText } from '../../../report/text/problemText.ts';
 
 const expressionsMax = 400;
 /**
@@ -34,34 +32,41 @@ const expressionsMax = 400;
 const furtherCounterexamplesMax = 3;
 const sourceLengthMax = 60;
 
-const isUnconfirmed = ({ secondOpinion }: CheckRun): boolean =>
-  secondOpinion?.status === 'unconfirmed';
-
 export const statusOf = ({ exitCode }: CheckRun): string => verdictWordOf(exitCode).toLowerCase();
 
 /** A search that did not pass says why, and what to do next, instead of listing gaps. */
-const listedGapsOf = ({ gaps = [] }: CheckRun, { tlc }: ModelResult): Gap[] =>
-  tlc.verdict === 'ok' ? gaps : [];
+const listedGapsOf = ({ gaps = [] }: CheckRun, { search }: ModelResult): Gap[] =>
+  search.verdict === 'ok' ? gaps : [];
 
-/** The sections of the engine's report, which establishes nothing until TLC has confirmed it. */
-export function provisionalSections(run: CheckRun, result: ModelResult, verbose = false): string[] {
-  const gaps = gapsText({ ...run, gaps: listedGapsOf(run, result) }).trimEnd();
-  return [...detailSections(run, result, verbose), ...(gaps ? [`\n${gaps}`] : [])];
+export interface Section {
+  readonly text: string;
+  /** Equal for sections that say the same, whichever checker's result they show. */
+  readonly key: string;
 }
 
-/** TLC and the engine list the variables of a state, which are indented, in different orders. */
-const sortStates = (section: string): string =>
-  section.replace(/(?:\n {6}.*)+/g, (state) => state.split('\n').sort().join('\n'));
+/** The sections of the engine's report, which establishes nothing until TLC has confirmed it. */
+export function provisionalSections(check: CompletedCheck, verbose = false): Section[] {
+  const { run, result } = check;
+  const gaps = gapsText({ ...run, gaps: listedGapsOf(run, result) }).trimEnd();
+  return [...detailSections(check, verbose), ...(gaps ? [{ text: `\n${gaps}`, key: gaps }] : [])];
+}
 
-/** `shown` has the sections of a provisional report that the reader has just seen. */
-export function checkText(
-  run: CheckRun,
-  result: ModelResult,
-  shown: readonly string[] = [],
-  verbose = false,
-): string {
-  const details = detailSections(run, result, verbose);
-  const unseen = details.filter((section) => !shown.map(sortStates).includes(sortStates(section)));
+/** TLC and the engine list the variables of a state in different orders. */
+function failureSection(problem: SearchProblem): Section {
+  const { failure } = problem.detail;
+  const trace = (failure.trace ?? []).map((step) => {
+    const variables = Object.entries(step.state).sort(([a], [b]) => a.localeCompare(b));
+    return { ...step, state: Object.fromEntries(variables) };
+  });
+  const sorted = { ...problem, detail: { ...problem.detail, failure: { ...failure, trace } } };
+  return { text: `\n${problemText(problem)}`, key: problemText(sorted) };
+}
+
+export function checkText(check: CompletedCheck, verbose = false): string {
+  const { run, result, shown = [] } = check;
+  const details = detailSections(check, verbose);
+  const shownKeys = new Set(shown.map(({ key }) => key));
+  const unseen = details.filter(({ key }) => !shownKeys.has(key)).map(({ text }) => text);
   const reference =
     unseen.length < details.length
       ? ['  unchanged details are in the provisional report above']
@@ -71,29 +76,29 @@ export function checkText(
 
 /** `unchecked` has a gap for each cfg whose check did not complete. */
 export function checkEnding(
-  checks: readonly { readonly run: CheckRun; readonly result: ModelResult }[],
+  checks: readonly CompletedCheck[],
   report: CheckRun,
   unchecked: readonly Gap[],
 ): Ending {
   const runs = checks.map(({ run }) => run);
-  const { result: worst } = checks.find(({ run }) => run.cfg === report.cfg)!;
+  const worst = checks.find(({ run }) => run.cfg === report.cfg)!;
   const subject = runs.length === 1 ? report.cfg : `${runs.length} models`;
   const scopes = [...new Set(report.claims?.map(({ scope }) => scope))].join(' or ');
   const cached = runs.every((run) => run.cached) ? ', cached' : '';
   const passed = `no violation in ${subject} (${scopes} search${cached}); no code was run`;
   // A failed search establishes nothing, but its claims make each gap name its model.
   const claims = checks.flatMap(({ run: { claims: all = [] }, result }) =>
-    result.verdict === 'ok' ? all : all.map((claim) => ({ ...claim, evidence: 0 })),
+    result.search.verdict === 'ok' ? all : all.map((claim) => ({ ...claim, evidence: 0 })),
   );
   const gaps = [...unchecked, ...checks.flatMap(({ run, result }) => listedGapsOf(run, result))];
-  const next = checks
-    .filter(({ result }) => result.tlc.verdict !== 'ok')
-    .map(({ run, result }) => (runs.length > 1 ? `${run.cfg}: ` : '') + formatAdvice(run, result));
-  if (report.mode === 'check' && isStopped(worst.tlc) && !isUnconfirmed(report))
+  const next = checks.flatMap(({ run, failures: [failure] }) =>
+    (failure?.next ?? []).map((advice) => (runs.length > 1 ? `${run.cfg}: ${advice}` : advice)),
+  );
+  if (report.mode === 'check' && isStopped(worst.result.search) && !isUnconfirmed(report))
     next.push('To search a model of any size for deep bugs instead, use --budget SECONDS.');
   const repeat = runs.flatMap(({ search }) => search?.repeat ?? []);
   const listed = { ...report, claims, gaps };
-  return { ...modelEnding(report, worst, passed), next, repeat, listed };
+  return { ...modelEnding(report, worst.failures[0], passed), next, repeat, listed };
 }
 
 function summaryLines(run: CheckRun, result: ModelResult): string[] {
@@ -114,24 +119,17 @@ function summaryLines(run: CheckRun, result: ModelResult): string[] {
   return lines;
 }
 
-function detailSections(run: CheckRun, result: ModelResult, verbose: boolean): string[] {
-  const { tlc, parameterNames } = result;
-  const listedGaps = listedGapsOf(run, result);
-  const sections: string[] = [];
+function detailSections({ run, result, failures }: CompletedCheck, verbose: boolean): Section[] {
+  const { search } = result;
+  const sections = failures.slice(0, 1 + furtherCounterexamplesMax).map(failureSection);
   const add = (...lines: string[]): void => {
-    if (lines.length > 0) sections.push(lines.join('\n'));
+    const text = lines.join('\n');
+    if (lines.length > 0) sections.push({ text, key: text });
   };
-  if (run.kind === 'goal') add('', run.message ?? '');
-  else if (tlc.verdict !== 'ok') add('', failureText(run.spec, result));
-  for (const [index, each] of tlc.further.entries()) {
-    const { property, message, trace } = each;
-    const violation = { verdict: 'violation', ...each } as const;
-    const fullText = behaviourText(toBehaviourView(violation, { parameterNames }));
-    const summary = `also: ${property ?? message}, after ${trace.length} states (--json has them)`;
-    add('', index < furtherCounterexamplesMax ? fullText : summary);
-  }
+  for (const { property, message, trace } of search.further.slice(furtherCounterexamplesMax))
+    add('', `also: ${property ?? message}, after ${trace.length} states (--json has them)`);
   // Many trace specs print their progress, which says nothing once the whole log has matched.
-  const isBrief = run.log !== undefined && tlc.verdict === 'ok' && !verbose;
+  const isBrief = run.log !== undefined && search.verdict === 'ok' && !verbose;
   if (run.prints?.length) add('', printedText(run.prints, isBrief ? 1 : undefined).trimEnd());
   add(...coverageLines(run, verbose), ...expressionLines(run, result));
   const evaluated = run.search ? evaluationRows(run.search) : [];
@@ -143,41 +141,11 @@ function detailSections(run: CheckRun, result: ModelResult, verbose: boolean): s
     add('', ...run.saved.map((path) => `saved: ${path}`));
     add(`  on your code: bisim replay BINDING ${flags}`);
   }
-  for (const warning of otherThanGaps(run.warnings, listedGaps)) add(`warning: ${warning}`);
-  for (const note of otherThanGaps(run.notes, listedGaps)) add(`note: ${note}`);
+  for (const remark of checkRemarks(result)) {
+    const isListedAsGap = remark.restatesGap && search.verdict === 'ok';
+    if (!isListedAsGap) add(`${remark.severity}: ${modelWarningText(remark)}`);
+  }
   return sections;
-}
-
-/**
- * Returns advice on what to do next. For limits it names this command's flags, because the config's
- * settings do not apply here.
- */
-function formatAdvice(run: CheckRun, result: ModelResult): string {
-  const { model, tlc, lints, next: knownAdvice } = result;
-  const { kind, message, spec, profile } = run;
-  if (tlc.verdict === 'violation' && !tlc.diagnostic?.fix)
-    return violationAdvice(tlc.rejection ? 'rejected' : kind);
-  if (kind === 'parse' && tlc.diagnostic?.fix !== undefined) return tlc.diagnostic.fix;
-  if (kind === 'deadlock' && lints.length > 0 && tlc.diagnostic?.file === undefined)
-    return `Start with the warning above, which may be the cause. ${knownAdvice}`;
-  const moduleHint = missingModuleHint(message ?? '');
-  if (moduleHint !== undefined) return moduleHint;
-  if (isUntranslated(readFileSync(model.files.module, 'utf8'))) {
-    return `${basename(spec)} holds a PlusCal algorithm that was never translated: add --translate.`;
-  }
-  const flag = { timeout: '--timeout SECONDS', memory: '--memory MB' }[kind ?? ''];
-  const retry = flag === undefined ? 'Run again' : `Raise the limit with ${flag}`;
-  if (profile?.variables.some(({ growth }) => growth)) {
-    const otherwise = (knownAdvice ?? `${retry}.`).replace(/^./, (first) => first.toLowerCase());
-    return `If nothing bounds a growing variable, the model is infinite: add a guard, or a CONSTRAINT to the cfg. Otherwise ${otherwise}`;
-  }
-  if (knownAdvice !== undefined) return knownAdvice;
-  if (kind === 'goal' && run.search)
-    return 'Raise the budget, or check that the model can reach the goal.';
-  if (isUnconfirmed(run)) return `${retry}, or rely on the engine alone with --checker engine.`;
-  return flag === undefined
-    ? nextStep(kind ?? '', message ?? '')
-    : `${retry}, or make the model smaller.`;
 }
 
 function headline(run: CheckRun): string {

@@ -3,7 +3,7 @@
  */
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { machine } from '../../../base/limits/machine.ts';
-import type { FullCheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
+import type { FullCheckOptions } from '../../../checks/modelCheck/checkTypes.ts';
 import { distributedSearch } from '../../../checks/modelCheck/distributedSearch.ts';
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
 import { writeItf } from '../../../tla/graph/traces/itf.ts';
@@ -11,24 +11,20 @@ import { writeNdjsonTrace } from '../../../tla/graph/traces/ndjsonTrace.ts';
 import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { translatePlusCal, type TranslatedSpec } from '../../../project/config/translatePlusCal.ts';
-import { behaviourText } from '../../../report/text/behaviourText.ts';
 import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import { originOf } from '../../../results/failureOrigin.ts';
-import { fixLine } from '../../../report/text/formatError.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import type { ProgressSink } from '../../../report/text/progress.ts';
-import type { ReportPage, BehaviourView } from '../../../report/views/reportPage.ts';
+import type { ReportPage } from '../../../report/views/reportPage.ts';
 import type { CheckReport, CheckRun } from '../../../results/schemas/checkReport.ts';
 import { sampleFacts } from '../../../report/text/sampleText.ts';
 import { secondOpinionText } from '../../../results/model/secondOpinionText.ts';
 import { symmetryText } from '../../../results/model/symmetryText.ts';
-import { toBehaviourView } from '../../../report/views/behaviourView.ts';
 import { defaultLimits } from '../../../base/limits/limits.ts';
 import { Cache } from '../../../base/cache/cache.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { writeAtomically } from '../../../base/io/writeAtomically.ts';
 import { counterexampleTrace } from '../../../tla/spec/counterexampleTrace.ts';
-import type { TlcResult } from '../../../tla/tlc/result.ts';
 import type { TlcOptions } from '../../../tla/tlc/run.ts';
 import { concludeAgain } from '../../../base/verdict/conclude.ts';
 import { mergeFindings, type Findings } from '../../../base/verdict/findings.ts';
@@ -38,20 +34,20 @@ import { rejectContradictedChecker } from '../options.ts';
 import { budgetOfFlags, keptFlags } from './budgetFlags.ts';
 import { createChecksProgress } from './checkProgress.ts';
 import {
+  remarkFields,
   runChecks,
   mostSevereCheck,
   type CompletedCheck,
   type ProvisionalOutput,
 } from './checkRun.ts';
+import { checkRemarks } from './checkProblems.ts';
 import { checkEnding, checkText } from './checkText.ts';
-import {
-  counterexampleOf,
-  defaultMemoryMb,
-  errorLocation,
-  resolveModelFiles,
-  reportCase,
-} from './oneModel.ts';
+import { defaultMemoryMb, resolveModelFiles, reportCase } from './oneModel.ts';
 import { requireHost } from './runWorker.ts';
+import type { SearchResult } from '../../../checks/modelCheck/searchResult.ts';
+import { note } from '../../../checks/modelCheck/caveats.ts';
+import { quoting } from '../../../results/problem.ts';
+import { counterexampleOf } from '../../../report/views/problemView.ts';
 
 const memoryMbMin = 512;
 /** One day, so that an unattended search does not run forever. */
@@ -261,30 +257,27 @@ export function buildCheckOutcome(
     gaps,
     ...(checks.length === 1 ? {} : { runs: checks.map((each) => each.run) }),
   };
+  const cases = checks.map((each, index) => toReportCase(spec, each, files[index]));
   return {
     exitCode,
     report,
-    text: checks.map((each) => checkText(each.run, each.result, each.shown, verbose)).join('\n'),
+    text: checks.map((each) => checkText(each, verbose)).join('\n'),
     ending: checkEnding(checks, report, unchecked.gaps),
-    cases: checks.map((each) => toReportCase(spec, each)),
-    page: buildPage(checks, files),
+    cases,
+    page: buildPage(checks, cases),
   };
 }
 
-function toReportCase(spec: string, { run, result }: CompletedCheck): ReportCase {
-  const fix = `\n${fixLine(result.tlc.diagnostic)}`.trimEnd();
-  const warnings = [...run.warnings, ...symmetryText(run.symmetry)];
-  const details = result.verdict === 'ok' ? '' : behaviourText(counterexampleOf(result)) + fix;
-  return {
-    ...reportCase({ ...run, spec, warnings }, details),
-    ...errorLocation(run.spec, result),
-  };
+function toReportCase(
+  spec: string,
+  check: CompletedCheck,
+  files: SpecFiles | undefined,
+): ReportCase {
+  const failures = check.failures.map((each) => ({ ...each, origin: files && originOf(files) }));
+  return reportCase({ ...check.run, spec }, [...failures, ...checkRemarks(check.result)]);
 }
 
-const furtherCounterexamples = ({ tlc, parameterNames }: ModelResult): BehaviourView[] =>
-  tlc.further.map((each) => toBehaviourView({ verdict: 'violation', ...each }, { parameterNames }));
-
-function buildPage(checks: readonly CompletedCheck[], files: readonly SpecFiles[]): ReportPage {
+function buildPage(checks: readonly CompletedCheck[], cases: readonly ReportCase[]): ReportPage {
   const models = checks.map(({ run }) => ({
     name: run.cfg,
     kind: run.verdict,
@@ -293,15 +286,9 @@ function buildPage(checks: readonly CompletedCheck[], files: readonly SpecFiles[
     depth: run.depth,
     seconds: run.seconds,
   }));
-  const counterexamples = checks.flatMap(({ run, result }, i) => {
-    if (result.verdict === 'ok' || run.kind === 'goal') return [];
-    const origin = files[i] && originOf(files[i]);
-    return [counterexampleOf(result), ...furtherCounterexamples(result)].map((each) => ({
-      ...each,
-      origin,
-      ...(run.search?.repeat && { repeat: run.search.repeat }),
-    }));
-  });
+  const counterexamples = cases
+    .flatMap(({ problems = [] }) => problems)
+    .flatMap((problem) => counterexampleOf(problem) ?? []);
   return {
     title: `check ${checks[0]?.run.spec ?? ''}`,
     facts: pageFacts(checks),
@@ -356,21 +343,23 @@ async function saveCounterexamples(
   const updated: CompletedCheck[] = [];
   for (const each of checks) {
     const { run, result } = each;
-    const files = result.tlc.verdict === 'violation' ? await writeTraces(each, folder) : undefined;
+    const files =
+      result.search.verdict === 'violation' ? await writeTraces(each, folder) : undefined;
     const saved = files?.map((path) => relative(cwd, path)) ?? [];
     const unsavedNote =
       'no counterexample was saved: it is incomplete, or has a value that a trace file cannot represent';
-    const notes = files?.length === 0 ? [...run.notes, unsavedNote] : run.notes;
-    updated.push({ ...each, run: { ...run, notes, saved } });
+    const notes = files?.length === 0 ? [note(unsavedNote)] : [];
+    const noted = { ...result, caveats: [...result.caveats, ...notes] };
+    updated.push({ ...each, result: noted, run: { ...run, ...remarkFields(noted), saved } });
   }
   return updated;
 }
 
 async function writeTraces({ result, run }: CompletedCheck, folder: string): Promise<string[]> {
-  const { tlc, parameterNames } = result;
-  const violations: Pick<TlcResult, 'kind' | 'property' | 'message' | 'trace' | 'lasso'>[] = [
-    tlc,
-    ...tlc.further,
+  const { search, parameterNames } = result;
+  const violations: Pick<SearchResult, 'kind' | 'property' | 'message' | 'trace' | 'lasso'>[] = [
+    search,
+    ...search.further,
   ];
   const writtenPaths: string[] = [];
   for (const each of violations) {
@@ -379,7 +368,7 @@ async function writeTraces({ result, run }: CompletedCheck, folder: string): Pro
     if (trace === undefined) continue;
     const cfg = basename(run.cfg, '.cfg');
     const name = `${cfg}-${property ?? kind}`.replaceAll(/[^\w.-]+/g, '-').replace(/^[-.]+/, '');
-    const description = `${property ?? kind}: ${message.split('\n')[0]}`;
+    const description = `${property ?? kind}: ${quoting(message).summary}`;
     const metadata = { source: run.spec, cfg: run.cfg, description };
     const { loop } = trace;
     const options = { parameterNames, facts: metadata, ...(loop === undefined ? {} : { loop }) };
@@ -396,4 +385,4 @@ async function writeTraces({ result, run }: CompletedCheck, folder: string): Pro
 }
 
 /** A distributed search may lose the first states of a trace. Its first step then has an action. */
-const isCompleteTrace = (trace: TlcResult['trace']): boolean => trace?.[0]?.action === undefined;
+const isCompleteTrace = (trace: SearchResult['trace']): boolean => trace?.[0]?.action === undefined;

@@ -10,11 +10,10 @@ import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { formatColumns } from '../../../report/text/columns.ts';
 import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
-import { fixLine } from '../../../report/text/formatError.ts';
 import { toGraphView } from '../../../results/graphView.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { secondOpinionText } from '../../../results/model/secondOpinionText.ts';
-import { printedText, warningText } from '../../../report/text/tlcOutputText.ts';
+import { printedText } from '../../../report/text/tlcOutputText.ts';
 import type { GraphReport } from '../../../results/schemas/graphReport.ts';
 import { Cache } from '../../../base/cache/cache.ts';
 import type { GapPolicy } from '../../../base/verdict/gapPolicy.ts';
@@ -24,13 +23,19 @@ import { createChecksProgress } from './checkProgress.ts';
 import {
   checkWithFlags,
   concludeModel,
-  counterexampleOf,
-  failureText,
   modelEnding,
   resolveModelFiles,
   reportCase,
+  failuresOf,
+  warningLines,
 } from './oneModel.ts';
 import { requireGraphFormat, writeGraphFile } from './graphFile.ts';
+import { warningsAmong } from '../../../checks/modelCheck/caveats.ts';
+import { withoutGaps } from '../../../checks/modelCheck/collectCaveats.ts';
+import { modelWarningText } from '../../../results/model/modelWarning.ts';
+import { originOf } from '../../../results/failureOrigin.ts';
+import { problemText } from '../../../report/text/problemText.ts';
+import { counterexampleOf } from '../../../report/views/problemView.ts';
 
 export async function runGraph(
   spec: string,
@@ -62,9 +67,9 @@ export async function runGraph(
 function withoutEdges(result: ModelResult): ModelResult {
   const message = 'The graph has no transition: nothing ever happens.';
   const failure = { verdict: 'violation', kind: 'empty' } as const;
-  const tlc = { ...result.tlc, ...failure, message };
-  const findings = failureFindings(tlc, result.findings.claims, result.model.cfg);
-  return { ...result, ...failure, tlc, findings };
+  const search = { ...result.search, ...failure, message };
+  const findings = failureFindings(search, result.findings.claims, result.model.cfg);
+  return { ...result, search, findings, caveats: withoutGaps(result.caveats) };
 }
 
 function buildOutcome(
@@ -74,42 +79,47 @@ function buildOutcome(
   { cwd, out, policy }: { cwd: string; out: string | null; policy: GapPolicy },
   verbose = false,
 ): Outcome {
-  const { tlc, warnings } = result;
+  const { search } = result;
+  const warnings = warningsAmong(result.caveats);
   const boundedLeaves = Boolean(result.boundedLeaves);
   const summary = graph ? graphSummary(graph) : undefined;
   const { exitCode, ...conclusion } = concludeModel(result, policy);
   const report: GraphReport = {
     schema: 'bisim.graph.1',
     ...conclusion,
-    property: tlc.property ?? null,
-    message: tlc.message ?? null,
+    property: search.property ?? null,
+    message: search.message ?? null,
     spec: relative(cwd, files.module),
     cfg: relative(cwd, files.cfg),
     summary: summary ? { ...summary, actions: [...summary.actions], boundedLeaves } : null,
     out: graph ? out : null,
-    prints: [...tlc.prints],
-    warnings: [...warnings],
-    jar: tlc.jar,
+    prints: [...search.prints],
+    warnings: warnings.map(modelWarningText),
+    jar: result.jar.path,
     cached: result.cached,
-    seconds: tlc.seconds,
+    seconds: search.seconds,
   };
+  const failures = failuresOf(report.spec, result, originOf(files));
   const resultText = summary
     ? summaryText(report, summary, verbose)
-    : `${failureText(report.spec, result)}\n`;
+    : `${problemText(failures[0]!)}\n`;
   const opinion = result.secondOpinion ? `${secondOpinionText(result.secondOpinion)}\n` : '';
-  const text = `${resultText}${opinion}${printedText(tlc.prints)}${warningText(warnings, report.gaps)}`;
-  const details = text + fixLine(tlc.diagnostic);
+  const text = `${resultText}${opinion}${printedText(search.prints)}${warningLines(warnings)}`;
   return {
     exitCode,
     report,
     text,
-    ending: modelEnding(report, result, `built the state graph of ${report.cfg}; no code was run`),
-    cases: [reportCase({ ...report, diagnostics: tlc.diagnostic && [tlc.diagnostic] }, details)],
+    ending: modelEnding(
+      report,
+      failures[0],
+      `built the state graph of ${report.cfg}; no code was run`,
+    ),
+    cases: [reportCase(report, [...failures, ...warnings])],
     page: {
       title: `graph ${report.spec}`,
       facts: [],
       ...(graph ? { graphs: [toGraphView(files.name, graph)] } : {}),
-      ...(graph ? {} : { counterexamples: [counterexampleOf(result)] }),
+      counterexamples: failures.flatMap((each) => counterexampleOf(each) ?? []),
     },
   };
 }

@@ -13,9 +13,8 @@ import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { counted } from '../../../base/text/quantities.ts';
 import { originOf } from '../../../results/failureOrigin.ts';
-import { fixLine } from '../../../report/text/formatError.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
-import { printedText, warningText } from '../../../report/text/tlcOutputText.ts';
+import { printedText } from '../../../report/text/tlcOutputText.ts';
 import type { ReportPage } from '../../../report/views/reportPage.ts';
 import type { SimulateReport } from '../../../results/schemas/simulateReport.ts';
 import { Cache } from '../../../base/cache/cache.ts';
@@ -26,13 +25,18 @@ import type { SimulateFlags } from '../simulate.ts';
 import {
   checkWithFlags,
   concludeModel,
-  counterexampleOf,
-  errorLocation,
-  failureText,
   modelEnding,
   resolveModelFiles,
   reportCase,
+  failuresOf,
+  warningLines,
 } from './oneModel.ts';
+import { warningsAmong } from '../../../checks/modelCheck/caveats.ts';
+import { counterexampleSteps } from '../../../checks/modelCheck/checkModel.ts';
+import type { Problem } from '../../../results/problem.ts';
+import { modelWarningText } from '../../../results/model/modelWarning.ts';
+import { problemText } from '../../../report/text/problemText.ts';
+import { counterexampleOf } from '../../../report/views/problemView.ts';
 
 export async function runSimulate(
   spec: string,
@@ -86,50 +90,51 @@ function buildOutcome(
   flags: SimulateFlags,
   { cwd, written, policy }: { cwd: string; written: readonly string[]; policy: GapPolicy },
 ): Outcome {
-  const { tlc, traces, property, parameterNames } = result;
+  const { search, traces, parameterNames } = result;
+  const warnings = warningsAmong(result.caveats);
   const { exitCode, ...conclusion } = concludeModel(result, policy);
   const report: SimulateReport = {
     schema: 'bisim.simulate.1',
     ...conclusion,
-    property,
-    message: tlc.message ?? null,
-    ...(tlc.diagnostic && { diagnostics: [tlc.diagnostic] }),
+    property: search.property ?? null,
+    message: search.message ?? null,
+    ...(search.diagnostic && { diagnostics: [search.diagnostic] }),
     spec: relative(cwd, files.module),
     cfg: relative(cwd, files.cfg),
     seed: flags.seed,
     behaviours: traces.length,
     states: traces.reduce((sum, { length }) => sum + length, 0),
     files: [...written],
-    traces: flags.out === undefined && tlc.verdict === 'ok' ? traces.map(toReportSteps) : [],
-    ...(tlc.falseConjunct && { falseConjunct: tlc.falseConjunct }),
-    prints: [...tlc.prints],
-    warnings: [...result.warnings],
-    jar: tlc.jar,
-    seconds: tlc.seconds,
+    traces: flags.out === undefined && search.verdict === 'ok' ? traces.map(toReportSteps) : [],
+    ...(search.falseConjunct && { falseConjunct: search.falseConjunct }),
+    prints: [...search.prints],
+    warnings: warnings.map(modelWarningText),
+    jar: result.jar.path,
+    seconds: search.seconds,
   };
-  if (tlc.trace)
+  if (search.trace)
     report.traces.push(
-      result.trace.map(({ args = [], ...step }) => ({ ...step, args: [...args] })),
+      counterexampleSteps(search).map(({ args = [], ...step }) => ({ ...step, args: [...args] })),
     );
-  const failure = result.verdict === 'ok' ? '' : `${failureText(report.spec, result)}\n`;
+  const failures = failuresOf(report.spec, result, originOf(files));
+  const failureText = failures.map((each) => `${problemText(each)}\n`).join('');
   const saved = written.length > 0 ? `written: ${flags.out}\n` : '';
   const passed = `sampled ${counted(traces.length, 'behaviour')} of ${report.cfg} (${counted(report.states, 'state')}, seed ${flags.seed}); no code was run`;
   const toLines = (trace: Trace): string => writeNdjsonTrace(trace, { parameterNames });
-  const place = tlc.falseConjunct && errorLocation(report.spec, result);
   return {
     exitCode,
     report,
-    text: failure + printedText(tlc.prints) + warningText(result.warnings, report.gaps) + saved,
-    ...(failure === '' && flags.out === undefined && { stdout: traces.map(toLines).join('') }),
-    ending: modelEnding(report, result, passed),
-    ...(tlc.trace && { page: counterexamplePage(result, files, report) }),
-    cases: [{ ...reportCase(report, failure + fixLine(tlc.diagnostic)), ...place }],
+    text: failureText + printedText(search.prints) + warningLines(warnings) + saved,
+    ...(failures.length === 0 &&
+      flags.out === undefined && { stdout: traces.map(toLines).join('') }),
+    ending: modelEnding(report, failures[0], passed),
+    ...(search.trace && { page: counterexamplePage(failures, report) }),
+    cases: [reportCase(report, [...failures, ...warnings])],
   };
 }
 
 function counterexamplePage(
-  result: ModelResult,
-  files: SpecFiles,
+  failures: readonly Problem[],
   { spec, cfg, seed }: SimulateReport,
 ): ReportPage {
   return {
@@ -138,7 +143,7 @@ function counterexamplePage(
       ['Model', cfg],
       ['Seed', String(seed)],
     ],
-    counterexamples: [{ ...counterexampleOf(result), origin: originOf(files) }],
+    counterexamples: failures.flatMap((each) => counterexampleOf(each) ?? []),
   };
 }
 

@@ -4,11 +4,8 @@
  */
 import { embeddedTimeline } from '../../../report/timeline/timelineHtml.tsx';
 import { formatInteger } from '../../../base/text/quantities.ts';
-import {
-  combinationsSummary,
-  modelLabel,
-  tupleSummary,
-} from '../../../report/text/combinationsText.ts';
+import { combinationsSummary, tupleSummary } from '../../../report/text/combinationsText.ts';
+import { modelLabel } from '../../../results/model/combinations.ts';
 import { countsSummary, runsSummary } from '../../../report/text/harnessText.ts';
 import { constantText, obligationCounts, suggestionText } from '../../../report/text/proofText.ts';
 import { obligationTitle } from '../../../checks/prove/proofSummary.ts';

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { caveatText, cfgWarnings } from '../../../../conformance/checks/modelCheck/warnings.ts';
+import { cfgWarnings } from '../../../../conformance/checks/modelCheck/warnings.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 
 let folder: string;
@@ -36,7 +36,9 @@ const liftModuleLines = [
 function warningsFor(cfg: string, text: readonly string[] = liftModuleLines): string[] {
   const path = join(folder, 'Lift.tla');
   writeFileSync(path, text.join('\r\n'));
-  return cfgWarnings({ cfg: parseCfg(cfg), closure: [path] }).map(caveatText);
+  return cfgWarnings({ cfg: parseCfg(cfg), closure: [path] }).map(
+    ({ problem }) => problem!.summary,
+  );
 }
 
 it('warns that a VIEW merges states', () => {

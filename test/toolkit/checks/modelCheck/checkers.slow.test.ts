@@ -2,18 +2,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type {
-  ModelCheckOptions,
-  ModelResult,
-} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
+import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { exploreFiles } from '../../../../conformance/checks/modelCheck/modelGraph.ts';
 import { stateText } from '../../../../conformance/tla/graph/graph.ts';
 import { sameGraph } from '../../../../conformance/tla/graph/sameGraph.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
 import type { PreparedModel } from '../../../../conformance/tla/spec/graphOf.ts';
-import { getJar } from '../../../../conformance/tla/tlc/jar.ts';
-import { resultWithoutTlc } from '../../../../conformance/tla/tlc/result.ts';
+import { emptyOutput, type TlcResult } from '../../../../conformance/tla/tlc/result.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 
@@ -42,17 +38,29 @@ function check(
   cfg: string,
   options: Partial<ModelCheckOptions> = {},
   size = 3,
-): Promise<ModelResult> {
+): Promise<ReportedCheck> {
   const deadlock = cfg.includes('CHECK_DEADLOCK') ? '' : 'CHECK_DEADLOCK FALSE';
   writeFileSync(files.cfg, `SPECIFICATION Spec CONSTANT N = ${size} ${deadlock}\n${cfg}\n`);
   const limits = { timeoutMs: 120_000, memoryMb: 256 };
-  return checkModel(files, { ...limits, tlcDefaults: { tiny: true }, ...options });
+  return reportedCheck(files, { ...limits, tlcDefaults: { tiny: true }, ...options });
 }
 
 const graphOptions = { output: 'graph', forReplay: true, coverage: false } as const;
-const actionsOf = ({ tlc }: ModelResult) => tlc.coverage.filter(({ initial }) => !initial);
+const timeOut = (): Promise<TlcResult> =>
+  Promise.resolve({
+    ...emptyOutput('unknown'),
+    kind: 'timeout',
+    version: '',
+    jar: '',
+    seconds: 0,
+    exitCode: undefined,
+    command: [],
+    traceFiles: [],
+  });
 
-function numberedGraph(result: ModelResult) {
+const actionsOf = ({ search }: ReportedCheck) => search.coverage.filter(({ initial }) => !initial);
+
+function numberedGraph(result: ReportedCheck) {
   const graph = result.graph()!;
   const { labels, initial, edgeOffset, edgeTarget, edgeLabel, nodeCount } = graph;
   const states = Array.from({ length: nodeCount }, (_, node) => stateText(graph, node));
@@ -65,28 +73,30 @@ beforeAll(() => writeModule('Grid', gridSpec));
 
 describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
   it('report the action counts that TLC would, without having it count', async () => {
-    const [both, tlc] = [await check(''), await check('', { checker: 'tlc' })];
+    const [both, search] = [await check(''), await check('', { checker: 'tlc' })];
     expect(both.secondOpinion).toMatchObject({ status: 'agreed', compared: 'counts' });
-    expect(both.tlc.command).not.toContain('-coverage');
+    expect(both.search.tlcProcess!.command).not.toContain('-coverage');
     // A state counts as new for the action that reaches it first, and TLC counts the handler Look in
     // a second search, which has another order.
-    const countsOf = (result: ModelResult) => ({
+    const countsOf = (result: ReportedCheck) => ({
       rows: actionsOf(result).map(({ distinct: _distinct, ...row }) => row),
       distinct: actionsOf(result).reduce((sum, { distinct }) => sum + distinct, 0),
     });
-    expect(countsOf(both)).toEqual(countsOf(tlc));
-    expect(tlc.secondOpinion?.status).toBe('off');
+    expect(countsOf(both)).toEqual(countsOf(search));
+    expect(search.secondOpinion?.status).toBe('off');
   });
 
   it.each(['INVARIANT Near', 'PROPERTY Still', 'CHECK_DEADLOCK TRUE'])(
     'announce a violation of %s, and report the counterexample of TLC’s own search',
     async (cfg) => {
       const announced: unknown[] = [];
-      const both = await check(cfg, { onEngineResult: ({ tlc }) => announced.push(tlc.kind) });
-      const { verdict, kind, property, trace, tlc } = await check(cfg, { checker: 'tlc' });
+      const both = await check(cfg, {
+        onEngineResult: ({ search }) => announced.push(search.kind),
+      });
+      const { verdict, kind, property, trace, search } = await check(cfg, { checker: 'tlc' });
       expect(both).toMatchObject({ verdict, kind, property, trace, foundBy: 'engine' });
-      expect([both.tlc.message, announced]).toEqual([tlc.message, [kind]]);
-      expect(both.tlc.command.at(-1)).toBe('BisimQuery.tla');
+      expect([both.search.message, announced]).toEqual([search.message, [kind]]);
+      expect(both.search.tlcProcess!.command.at(-1)).toBe('BisimQuery.tla');
     },
   );
 
@@ -101,7 +111,7 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
   it('compare a large graph by its counts, unless the whole graph is requested', async () => {
     const counted = await check('', graphOptions, 60);
     expect(counted.secondOpinion).toMatchObject({ status: 'agreed', compared: 'counts' });
-    expect(counted.tlc.command).not.toContain('-dump');
+    expect(counted.search.tlcProcess!.command).not.toContain('-dump');
     const whole = await check('', { ...graphOptions, comparesGraphs: true }, 60);
     expect(whole.secondOpinion).toMatchObject({ status: 'agreed', compared: 'graph' });
     expect(counted.graph()!.edgeTarget.join()).toBe(whole.graph()!.edgeTarget.join());
@@ -140,14 +150,13 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
       expect((await check('', { ...graphOptions, cache, checker: 'engine' })).verdict).toBe('ok');
       const result = await check('', { ...graphOptions, cache });
       expect([result.verdict, result.kind]).toEqual(['unknown', 'disagreement']);
-      expect(result.tlc.message).toContain(text);
+      expect(result.search.message).toContain(text);
     },
   );
 
   it('report the engine’s violation if TLC reaches no verdict', async () => {
     const timeout = { verdict: 'unknown', kind: 'timeout' } as const;
-    const run = async () => resultWithoutTlc(await getJar(), timeout);
-    const result = await check('INVARIANT Near', { run });
+    const result = await check('INVARIANT Near', { run: timeOut });
     expect(result).toMatchObject(timeout);
     expect(result.warnings.join()).toContain('the engine finds Near violated');
   });
@@ -155,12 +164,10 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
   it('say what the engine had established if TLC is interrupted or runs out of time', async () => {
     const controller = new AbortController();
     const interrupt = { signal: controller.signal, onEngineResult: () => controller.abort() };
-    const run = async () =>
-      resultWithoutTlc(await getJar(), { verdict: 'unknown', kind: 'timeout' });
     const { distinct } = await check('', { checker: 'engine' });
     const established = { verdict: 'unknown', secondOpinion: { status: 'unconfirmed', distinct } };
     expect(await check('', interrupt)).toMatchObject({ ...established, kind: 'interrupted' });
-    const late = await check('', { run });
+    const late = await check('', { run: timeOut });
     expect(late).toMatchObject({ ...established, kind: 'timeout' });
     expect(late.findings.claims.map(({ evidence }) => evidence)).toEqual([0]);
   });
@@ -168,7 +175,7 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
   it('announce the verdict on liveness, and no pass without states', async () => {
     const announced: unknown[] = [];
     const options: Partial<ModelCheckOptions> = {
-      onEngineResult: ({ tlc, notes }) => announced.push([tlc.kind, tlc.property, notes]),
+      onEngineResult: ({ search, notes }) => announced.push([search.kind, search.property, notes]),
     };
     const result = await check('PROPERTIES Stays Arrives', options);
     expect(result).toMatchObject({ kind: 'liveness', property: 'Arrives', decidedBy: 'tlc' });
@@ -202,10 +209,10 @@ describe.skipIf(!hasJava)('the engine alone', { timeout: 180_000 }, () => {
     async (cfg, ...expected) => {
       const result = await check(cfg, { checker });
       expect([result.verdict, result.kind]).toEqual(expected);
-      expect([result.decidedBy, result.tlc.command]).toEqual(['engine', []]);
+      expect([result.decidedBy, result.search.tlcProcess]).toEqual(['engine', undefined]);
       expect(result.warnings.join()).toContain('checked by the engine alone');
       const steps = actionsOf(result).reduce((sum, { generated }) => sum + generated, 0);
-      expect(steps).toBe(result.generated - result.tlc.initial);
+      expect(steps).toBe(result.generated - result.search.initial);
     },
   );
 
@@ -241,7 +248,7 @@ describe.skipIf(!hasJava)('the engine alone', { timeout: 180_000 }, () => {
     const result = await check('', { checker, ...limit }, 1_000_000);
     expect([result.verdict, result.kind]).toEqual(['unknown', kind]);
     expect(result.distinct).toBeGreaterThan(0);
-    expect(/--checker tlc.*--distributed/.test(result.next ?? '')).toBe(kind === 'memory');
+    expect(/--checker tlc.*--distributed/.test(result.search.next ?? '')).toBe(kind === 'memory');
   });
 
   const simulation = (seed = 1) =>
@@ -258,7 +265,8 @@ describe.skipIf(!hasJava)('the engine alone', { timeout: 180_000 }, () => {
     ['POSTCONDITION Near', 'unknown', 'unsupported'],
   ])('gives a simulation of %j the verdict %s', async (cfg, verdict, kind) => {
     const result = await check(cfg, simulation());
-    expect(result).toMatchObject({ verdict, kind, decidedBy: 'engine', tlc: { command: [] } });
+    expect(result).toMatchObject({ verdict, kind, decidedBy: 'engine' });
+    expect(result.search.tlcProcess).toBeUndefined();
     expect(new Set(result.findings.claims.map(({ scope }) => scope))).toEqual(new Set(['sampled']));
   });
 

@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { reportedCheck } from '../../reportedCheck.ts';
 import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { inferTypes } from '../../../../conformance/checks/types/typesOf.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
@@ -43,7 +43,7 @@ Unbounded == \E k \in Nat : k = n`;
 
 function check(cfg: string, options: Partial<ModelCheckOptions> = {}) {
   writeFileSync(files.cfg, `INIT Init NEXT Next CONSTANT Values <- [Inner]Few\n${cfg}\n`);
-  return checkModel(files, {
+  return reportedCheck(files, {
     timeoutMs: 60_000,
     memoryMb: 256,
     tlcDefaults: { tiny: true },
@@ -159,7 +159,7 @@ describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
     ],
     ['CHECK_DEADLOCK no', 'Dial.cfg:2:1: CHECK_DEADLOCK must be TRUE or FALSE, not "no"'],
   ])('reports %s with its line everywhere', async (cfg, message) => {
-    expect((await check(cfg)).tlc).toMatchObject({ kind: 'config', message });
+    expect((await check(cfg)).search).toMatchObject({ kind: 'config', message });
     await expect(check(cfg, graphOptions)).rejects.toThrow(message);
     await expect(inferTypes(files)).rejects.toThrow(message);
   });

@@ -2,11 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type {
-  ModelCheckOptions,
-  ModelResult,
-} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
+import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { loadExplorerModel } from '../../../../conformance/ui/explore/model/loadModel.ts';
 import { stateText } from '../../../../conformance/tla/graph/graph.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
@@ -58,7 +55,7 @@ function check(cfg: string, options: Partial<ModelCheckOptions> = {}) {
   const files = filesOf('Counters');
   writeFileSync(files.cfg, `INIT Init CONSTANT Nodes = {a, b}\n${cfg}\n`);
   const limits = { timeoutMs: 60_000, memoryMb: 256, tlcDefaults: { tiny: true } };
-  return checkModel(files, { ...limits, ...options });
+  return reportedCheck(files, { ...limits, ...options });
 }
 
 describe.skipIf(!hasStableTlc)('the engine', { timeout: 120_000 }, () => {
@@ -80,11 +77,11 @@ describe.skipIf(!hasStableTlc)('the engine', { timeout: 120_000 }, () => {
     async (name) => {
       const result = await check(`NEXT Single INVARIANT ${name}`, { checker: 'engine' });
       expect([result.verdict, result.kind]).toEqual(['unknown', 'unsupported']);
-      expect(result.tlc.message).toMatch(/Counters\.tla:\d+/);
+      expect(result.search.message).toMatch(/Counters\.tla:\d+/);
     },
   );
 
-  const gapsOf = ({ findings }: ModelResult): string[] => findings.gaps.map(({ id }) => id);
+  const gapsOf = ({ findings }: ReportedCheck): string[] => findings.gaps.map(({ id }) => id);
 
   it('draws a RandomElement at each use, but once for a definition, and reports a gap', async () => {
     const result = await check('NEXT Dice INVARIANT Consistent Filtered', { checker: 'engine' });
@@ -147,7 +144,7 @@ Spec == n = 0 /\ [][n' = 1 - n]_n /\ [][n' = n + 2]_n`,
     );
     const files = filesOf('Boxes');
     writeFileSync(files.cfg, 'SPECIFICATION Spec');
-    const result = await checkModel(files, { timeoutMs: 60_000, memoryMb: 256, mode });
+    const result = await reportedCheck(files, { timeoutMs: 60_000, memoryMb: 256, mode });
     expect([result.verdict, result.kind]).toEqual(['unknown', 'unsupported']);
   });
 

@@ -4,11 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type {
-  ModelCheckOptions,
-  ModelResult,
-} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
+import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { toBehaviourView } from '../../../../conformance/report/views/behaviourView.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { readSpecBehaviour } from '../../../../conformance/tla/spec/declarations.ts';
@@ -73,11 +70,13 @@ const cfgOf = (next: string, rounds = 3): string =>
 const check = (
   cfg: string,
   checker: ModelCheckOptions['checker'] = 'engine',
-): Promise<ModelResult> =>
-  checkModel({ module: module(), cfg, libraryPaths: [] }, { timeoutMs, memoryMb: 512, checker });
-const countsOf = ({ tlc }: ModelResult): [string, number][] =>
-  tlc.coverage.flatMap(({ action, generated, initial }) => (initial ? [] : [[action, generated]]));
-const neverTaken = ({ findings }: ModelResult): (string | undefined)[] =>
+): Promise<ReportedCheck> =>
+  reportedCheck({ module: module(), cfg, libraryPaths: [] }, { timeoutMs, memoryMb: 512, checker });
+const countsOf = ({ search }: ReportedCheck): [string, number][] =>
+  search.coverage.flatMap(({ action, generated, initial }) =>
+    initial ? [] : [[action, generated]],
+  );
+const neverTaken = ({ findings }: ReportedCheck): (string | undefined)[] =>
   findings.gaps.filter(({ id }) => id === 'action-never-taken').map(({ name }) => name);
 
 /** For each node, a ping is answered in two states of each round, and a pong ends all but the last. */
@@ -108,13 +107,13 @@ describe.skipIf(!hasJava)('handlers', { timeout: timeoutMs }, () => {
   it.each(['engine', 'tlc'] as const)(
     'show their message in a counterexample of %s',
     async (checker) => {
-      const { tlc, parameterNames } = await check(`${cfgOf('Named')}INVARIANT Early\n`, checker);
-      const { steps, modelSteps } = toBehaviourView(tlc, { parameterNames });
+      const { search, parameterNames } = await check(`${cfgOf('Named')}INVARIANT Early\n`, checker);
+      const { steps, modelSteps } = toBehaviourView(search, { parameterNames });
       expect(steps.slice(2)).toMatchObject([
         { action: 'OnPing', args: [{ name: 'm', value: expect.stringContaining('"ping"') }] },
         { action: 'OnPong', args: [{ name: 'm', value: expect.stringContaining('"pong"') }] },
       ]);
-      expect(modelSteps?.at(-1)?.action).toBe(tlc.trace!.at(-1)!.action);
+      expect(modelSteps?.at(-1)?.action).toBe(search.trace!.at(-1)!.action);
     },
   );
 

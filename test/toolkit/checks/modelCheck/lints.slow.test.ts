@@ -3,11 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type {
-  ModelCheckOptions,
-  ModelResult,
-} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
+import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { githubAnnotations } from '../../../../conformance/ui/reporters/github.ts';
 import { gapsOfAllModels } from '../../../../conformance/checks/modelCheck/sharedGaps.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
@@ -18,20 +15,20 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const options = { checker: 'engine', timeoutMs: 120_000, memoryMb: 512, cwd: folder } as const;
 
-type Check = (cfg: string, overrides?: Partial<ModelCheckOptions>) => Promise<ModelResult>;
+type Check = (cfg: string, overrides?: Partial<ModelCheckOptions>) => Promise<ReportedCheck>;
 
 function spec(name: string, body: string): Check {
   const module = join(folder, `${name}.tla`);
   writeFileSync(module, `---- MODULE ${name} ----\n${body}\n====\n`);
   return (cfg, overrides) =>
-    checkModel(
+    reportedCheck(
       { module, cfg: `${cfg}\nCHECK_DEADLOCK FALSE\n`, libraryPaths: [] },
       { ...options, ...overrides },
     );
 }
 
 /** The marked text of each lint whose message matches. */
-const marked = ({ lints }: ModelResult, message: RegExp): string[] =>
+const marked = ({ lints }: ReportedCheck, message: RegExp): string[] =>
   lints
     .filter((lint) => message.test(lint.message))
     .map(({ source, column, endColumn }) => source!.slice(column! - 1, endColumn));
@@ -227,11 +224,14 @@ Either == \/ Next /\ UNCHANGED last
     const text = `${constants} SPECIFICATION Spec INVARIANT NoCall CHECK_DEADLOCK FALSE`;
     for (const { cfg } of models) writeFileSync(join(folder, cfg), text);
     writeFileSync(join(folder, 'models.json'), JSON.stringify({ models }));
-    const { lints, findings, sharedGaps, falsePremises } = await checkModel(
+    const { lints, findings, sharedGaps } = await reportedCheck(
       { module: join(folder, 'Jobs.tla'), cfg: join(folder, 'One.cfg'), libraryPaths: [] },
       options,
     );
-    expect([lints, falsePremises]).toMatchObject([[], [{ place: 'Jobs.tla:16:13', models: 2 }]]);
+    expect([lints, sharedGaps]).toMatchObject([
+      [],
+      [{ premise: { place: 'Jobs.tla:16:13' }, models: 2 }],
+    ]);
     const premise = { id: 'false-premise', name: 'NoCall' };
     expect(findings.gaps).toMatchObject([{ ...premise, accepted: expect.any(String) as string }]);
     expect(gapsOfAllModels(sharedGaps)).toEqual([]);

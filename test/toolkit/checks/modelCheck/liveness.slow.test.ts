@@ -2,11 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type {
-  ModelCheckOptions,
-  ModelResult,
-} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
+import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 
@@ -45,14 +42,14 @@ function check(
   cfg: string,
   options: Partial<ModelCheckOptions> = {},
   ticks = 2,
-): Promise<ModelResult> {
+): Promise<ReportedCheck> {
   writeFileSync(files.cfg, `CONSTANT Ticks = ${ticks} SPECIFICATION ${cfg}\n`);
   const limits = { timeoutMs: 120_000, memoryMb: 256, tlcDefaults: { tiny: true } };
-  return checkModel(files, { ...limits, ...options });
+  return reportedCheck(files, { ...limits, ...options });
 }
 
 const alone = { checker: 'engine' } as const;
-const gapIds = ({ findings }: ModelResult): string[] => findings.gaps.map(({ id }) => id);
+const gapIds = ({ findings }: ReportedCheck): string[] => findings.gaps.map(({ id }) => id);
 
 describe.skipIf(!hasJava)('temporal properties', { timeout: 180_000 }, () => {
   beforeAll(() => writeModule('Lock', lockSpec));
@@ -77,9 +74,9 @@ describe.skipIf(!hasJava)('temporal properties', { timeout: 180_000 }, () => {
     async (cfg, property) => {
       const fast = await check(cfg, alone);
       expect(fast).toMatchObject({ verdict: 'violation', kind: 'liveness', property });
-      const { trace, tlc, distinct, depth } = await check(`${cfg} POSTCONDITION True`, alone);
-      const { lasso, message } = tlc;
-      expect(fast).toMatchObject({ trace, distinct, depth, tlc: { lasso, message } });
+      const { trace, search, distinct, depth } = await check(`${cfg} POSTCONDITION True`, alone);
+      const { lasso, message } = search;
+      expect(fast).toMatchObject({ trace, distinct, depth, search: { lasso, message } });
     },
   );
 
@@ -91,7 +88,7 @@ describe.skipIf(!hasJava)('temporal properties', { timeout: 180_000 }, () => {
     const merged = await check('Busy PROPERTY Wraps VIEW Counters', alone);
     expect(merged).toMatchObject({ verdict: 'unknown', kind: 'doubtful', property: 'Wraps' });
     const real = await check('Unfair PROPERTY Released VIEW Counters', alone);
-    expect(real).toMatchObject({ verdict: 'violation', tlc: { lasso: 'stuttering' } });
+    expect(real).toMatchObject({ verdict: 'violation', search: { lasso: 'stuttering' } });
   });
 
   it('are violated by a [] under a quantifier, whichever checker searches', async () => {

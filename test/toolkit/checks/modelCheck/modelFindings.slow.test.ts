@@ -3,11 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type {
-  ModelCheckOptions,
-  ModelResult,
-} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
+import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { boundsOf } from '../../../../conformance/checks/modelCheck/modelFindings.ts';
 import { gapsOfAllModels } from '../../../../conformance/checks/modelCheck/sharedGaps.ts';
 import type { CheckFlags } from '../../../../conformance/ui/commands/check.ts';
@@ -68,8 +65,8 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const check = (cfg: string, options: Partial<ModelCheckOptions> = {}): Promise<ModelResult> =>
-  checkModel(
+const check = (cfg: string, options: Partial<ModelCheckOptions> = {}): Promise<ReportedCheck> =>
+  reportedCheck(
     { module: join(folder, 'Tank.tla'), cfg, libraryPaths: [] },
     { checker: 'engine', timeoutMs: 120_000, memoryMb: 1_024, ...options },
   );
@@ -79,7 +76,7 @@ function cfgFile(name: string, text: string): string {
   return join(folder, `${name}.cfg`);
 }
 
-const gapsOf = ({ findings }: ModelResult): string[] =>
+const gapsOf = ({ findings }: ReportedCheck): string[] =>
   conclude(findings).gaps.map(({ id, name }) => (name === undefined ? id : `${id}:${name}`));
 
 const usual = 'CONSTANT Max = 3 SPECIFICATION Spec INVARIANT InRange';
@@ -157,7 +154,7 @@ Each == \A p \in P : []Low
 ====`,
     );
     const cfg = `CONSTANT P = {a, b} INIT Init NEXT ${next} INVARIANT Low`;
-    const result = await checkModel(
+    const result = await reportedCheck(
       { module, cfg, libraryPaths: [] },
       { checker: 'tlc', timeoutMs: 120_000, memoryMb: 1_024 },
     );

@@ -1,7 +1,7 @@
 /** Tests ENABLED and fairness under a refinement mapping, where they range over the refined spec's variables. */
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { reportedCheck } from '../../reportedCheck.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 
@@ -64,7 +64,7 @@ NotLocal == ~Half!Local
 Partial == Half!Partial`;
 
 const check = (cfg: string, checker?: 'engine') =>
-  checkModel(
+  reportedCheck(
     { module: join(folder, 'Clock.tla'), cfg: `SPECIFICATION ${cfg}\n`, libraryPaths: [] },
     { timeoutMs: 120_000, memoryMb: 256, tlcDefaults: { tiny: true }, ...(checker && { checker }) },
   );

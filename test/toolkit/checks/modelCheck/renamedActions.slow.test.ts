@@ -3,8 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
 import { inferTypes } from '../../../../conformance/checks/types/typesOf.ts';
 import { gapText } from '../../../../conformance/report/text/conclusionText.ts';
 import { otherThanGaps } from '../../../../conformance/report/text/tlcOutputText.ts';
@@ -60,16 +59,16 @@ afterAll(async () => {
 });
 
 const cfgOf = (next: string): string => `INIT Init NEXT ${next} INVARIANT TypeOK`;
-const check = (next: string, checker: 'engine' | 'tlc' = 'engine'): Promise<ModelResult> =>
-  checkModel(
+const check = (next: string, checker: 'engine' | 'tlc' = 'engine'): Promise<ReportedCheck> =>
+  reportedCheck(
     { module: module(), cfg: cfgOf(next), libraryPaths: [] },
     { timeoutMs: 120_000, memoryMb: 512, checker, cwd: folder },
   );
-const counted = ({ tlc }: ModelResult): string[] =>
-  tlc.coverage.flatMap(({ action, initial }) => (initial ? [] : action));
-const notesOf = ({ notes }: ModelResult): string[] =>
+const counted = ({ search }: ReportedCheck): string[] =>
+  search.coverage.flatMap(({ action, initial }) => (initial ? [] : action));
+const notesOf = ({ notes }: ReportedCheck): string[] =>
   notes.filter((note) => note.includes('appears as'));
-const neverTaken = ({ findings }: ModelResult): (string | undefined)[] =>
+const neverTaken = ({ findings }: ReportedCheck): (string | undefined)[] =>
   findings.gaps.filter(({ id }) => id === 'action-never-taken').map(({ name }) => name);
 
 describe.skipIf(!hasJava)('an action that only calls a helper', { timeout: 120_000 }, () => {

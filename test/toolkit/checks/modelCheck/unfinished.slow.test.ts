@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { reportedCheck } from '../../reportedCheck.ts';
 import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { profileLines } from '../../../../conformance/report/text/unfinishedText.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
@@ -28,7 +28,7 @@ Sends == <>(sent > 0)`,
 
 function check(cfg: string, options: Partial<ModelCheckOptions>) {
   writeFileSync(files.cfg, `SPECIFICATION Spec ${cfg}\n`);
-  return checkModel(files, { timeoutMs: 120_000, memoryMb: 2_048, ...options });
+  return reportedCheck(files, { timeoutMs: 120_000, memoryMb: 2_048, ...options });
 }
 
 describe.skipIf(!hasJava)('a search that is stopped', { timeout: 120_000 }, () => {
@@ -39,7 +39,7 @@ describe.skipIf(!hasJava)('a search that is stopped', { timeout: 120_000 }, () =
   ] as const)('names the growing variables, with %s and %j', async (checker, cfg) => {
     const controller = new AbortController();
     let reported = 0;
-    const { kind, distinct, tlc } = await check(cfg, {
+    const { kind, distinct, search } = await check(cfg, {
       checker,
       signal: controller.signal,
       onProgress: (progress) => {
@@ -49,18 +49,20 @@ describe.skipIf(!hasJava)('a search that is stopped', { timeout: 120_000 }, () =
     });
     expect(kind).toBe('interrupted');
     expect(distinct).toBeGreaterThanOrEqual(reported);
-    expect(tlc.coverage.reduce((sum, each) => sum + each.distinct, 5)).toBe(distinct);
-    const byName = Object.fromEntries(tlc.profile!.variables.map((each) => [each.name, each]));
+    expect(search.coverage.reduce((sum, each) => sum + each.distinct, 5)).toBe(distinct);
+    const byName = Object.fromEntries(search.profile!.variables.map((each) => [each.name, each]));
     expect(byName).toMatchObject({
       inbox: { growth: { measure: 'size' } },
       sent: { growth: { measure: 'integer' } },
     });
-    expect(tlc.profile!.variables.slice(2)).toEqual([
+    expect(search.profile!.variables.slice(2)).toEqual([
       { name: 'dial', values: 5 },
       { name: 'light', values: 2 },
     ]);
-    expect(tlc.message).toMatch(/Still growing with the depth: (inbox, sent|sent, inbox)\.$/);
-    expect(profileLines(tlc.profile!, distinct).join('\n')).toMatch(/inbox +[\d,]+ +size \d+ → /);
+    expect(search.message).toMatch(/Still growing with the depth: (inbox, sent|sent, inbox)\.$/);
+    expect(profileLines(search.profile!, distinct).join('\n')).toMatch(
+      /inbox +[\d,]+ +size \d+ → /,
+    );
   });
 
   it('says so if the spec makes TLC stop early', async () => {
@@ -71,7 +73,7 @@ VARIABLE n
 Spec == n = 0 /\ [][n' = n + 1]_n
 Stop == TLCSet("exit", n = 2)`,
     );
-    const { verdict, notes } = await checkModel(
+    const { verdict, notes } = await reportedCheck(
       { ...files, module: join(folder, 'Quit.tla'), cfg: 'SPECIFICATION Spec\nINVARIANT Stop\n' },
       { checker: 'tlc', timeoutMs: 120_000, memoryMb: 256 },
     );
@@ -80,13 +82,16 @@ Stop == TLCSet("exit", n = 2)`,
   });
 
   it('is no pass if TLC stops itself at the time limit, and has either final or dated counts', async () => {
-    const { verdict, kind, generated, tlc } = await check('', { checker: 'tlc', timeoutMs: 2_000 });
+    const { verdict, kind, generated, search } = await check('', {
+      checker: 'tlc',
+      timeoutMs: 2_000,
+    });
     expect([verdict, kind]).toEqual(['unknown', 'timeout']);
-    expect(tlc.command).toContain('-Dtlc2.TLC.stopAfter=2');
+    expect(search.tlcProcess!.command).toContain('-Dtlc2.TLC.stopAfter=2');
     // On a busy machine, TLC may be killed before it has stopped.
-    const wasKilled = tlc.exitCode === undefined;
-    const actions = tlc.coverage.filter(({ initial }) => !initial);
+    const wasKilled = search.tlcProcess!.exitCode === undefined;
+    const actions = search.coverage.filter(({ initial }) => !initial);
     expect(wasKilled || (actions.length > 0 && generated > 5)).toBe(true);
-    expect(wasKilled || tlc.countsAgeSeconds === undefined).toBe(true);
+    expect(wasKilled || search.countsAgeSeconds === undefined).toBe(true);
   });
 });

@@ -13,8 +13,9 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkCombinations } from '../../../../conformance/suites/combinations/checkCombinations.ts';
 import { combinationsFindings } from '../../../../conformance/suites/combinations/combinationsFindings.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import { problemTextWithAdvice } from '../../../../conformance/report/text/problemText.ts';
+import { isError } from '../../../../conformance/results/problem.ts';
+import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
 import { loadConfig } from '../../../../conformance/config.ts';
 import { loadProject } from '../../../../conformance/project/config/bindModels.ts';
 import type { RunContext } from '../../../../conformance/project/tasks/runContext.ts';
@@ -120,7 +121,8 @@ async function check(entry: object, models: readonly object[] = []): Promise<Com
     models: project.models,
     tier: 'fast',
   } as const;
-  return (await checkCombinations(request, context as RunContext, tools)).report;
+  const { report, problems } = await checkCombinations(request, context as RunContext, tools);
+  return { ...report, problems: problems.filter(isError).map(problemTextWithAdvice) };
 }
 
 const statusByAlternatives = ({ generated }: CombinationsReport): Record<string, string> =>
@@ -129,11 +131,11 @@ const statusByAlternatives = ({ generated }: CombinationsReport): Record<string,
   );
 
 describe.skipIf(!hasJava)('a check with a limit on states', () => {
-  const checkUpTo = (statesMax: number, checks: string): Promise<ModelResult> => {
+  const checkUpTo = (statesMax: number, checks: string): Promise<ReportedCheck> => {
     const text = cfg('= 0', '{s1, s2}', 'FALSE', checks).replace('Ticks = 0', 'Ticks = 99');
     const files = { module: join(toy.root, 'specs/Payment.tla'), cfg: text, libraryPaths: [] };
     const cache = new Cache({ folder: toy.cache, warn: vi.fn() });
-    return checkModel(files, { statesMax, cache, timeoutMs: 60_000, memoryMb: 256 });
+    return reportedCheck(files, { statesMax, cache, timeoutMs: 60_000, memoryMb: 256 });
   };
 
   it('is neither a pass nor cached if it stops there, even after a complete search', async () => {
@@ -176,9 +178,9 @@ describe.skipIf(!hasJava)('generated models', () => {
     toy.write({ 'specs/Payment-None.cfg': cfg('= 0', '{s1}', 'TRUE') });
     const report = await check(entry, [listedModel('OneServer'), listedModel('None')]);
     expect(report.generated).toEqual([]);
-    expect(conclude(combinationsFindings(report, parseCfg('')), { strict: true }).verdict).toBe(
-      'ok',
-    );
+    expect(
+      conclude(combinationsFindings(report, parseCfg(''), undefined), { strict: true }).verdict,
+    ).toBe('ok');
   });
 
   it('report the depth of an unfinished search, and cache it', async () => {

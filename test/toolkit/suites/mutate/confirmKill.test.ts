@@ -12,7 +12,6 @@ import {
   confirmKill,
 } from '../../../../conformance/suites/mutate/judge/spec.ts';
 import type { SeededSpecMutant } from '../../../../conformance/suites/mutate/judge/spec.ts';
-import type { TlcResult } from '../../../../conformance/tla/tlc/result.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 
@@ -32,7 +31,7 @@ describe.skipIf(!hasJava)('a mutant that both the engine and TLC check', () => {
   // expression.
   const source = { module: join(folder, 'Counter.tla'), cfgText };
   let mutant: SeededSpecMutant;
-  let tlcResult: TlcResult;
+  let tlcResult: Awaited<ReturnType<typeof checkWithTlc>>;
 
   beforeAll(async () => {
     const module = await writeModule('Counter', counterModule);

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { listFilesUnder } from '../../../../conformance/base/cache/contentHash.ts';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { reportedCheck } from '../../reportedCheck.ts';
 import {
   argumentValues,
   constantValues,
@@ -151,7 +151,7 @@ Next ==
       'LOCAL Own == Colour\nNext == \\E c \\in Own : Act(c, 0)',
     );
     const options = { timeoutMs: 120_000, memoryMb: 256, output: 'graph' } as const;
-    const result = await checkModel({ module, cfg: cfgText, libraryPaths: [] }, options);
+    const result = await reportedCheck({ module, cfg: cfgText, libraryPaths: [] }, options);
     expect(result).toMatchObject({ verdict: 'ok', secondOpinion: { compared: 'counts' } });
   });
 

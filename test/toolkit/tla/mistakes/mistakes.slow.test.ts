@@ -3,12 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type {
-  ModelCheckOptions,
-  ModelResult,
-} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
-import { toCheckRun } from '../../../../conformance/ui/commands/check/checkRun.ts';
+import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
+import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import { toCompletedCheck } from '../../../../conformance/ui/commands/check/checkRun.ts';
 import { buildCheckOutcome } from '../../../../conformance/ui/commands/check/runCheck.ts';
 import { taskError } from '../../../../conformance/project/tasks/taskError.ts';
 import { formatError } from '../../../../conformance/report/text/formatError.ts';
@@ -59,13 +56,13 @@ function seed(specEdit: Edit, cfgEdit = noEdit): string {
 
 const options = { checker: 'engine', timeoutMs: 60_000, memoryMb: 256 } as const;
 
-function check(folder: string, overrides: Partial<ModelCheckOptions> = {}): Promise<ModelResult> {
+function check(folder: string, overrides: Partial<ModelCheckOptions> = {}): Promise<ReportedCheck> {
   const files = {
     module: join(folder, 'Shop.tla'),
     cfg: join(folder, 'Shop.cfg'),
     libraryPaths: [],
   };
-  return checkModel(files, { ...options, cwd: folder, ...overrides });
+  return reportedCheck(files, { ...options, cwd: folder, ...overrides });
 }
 
 describe('a diagnostic', () => {
@@ -157,12 +154,12 @@ describe.skipIf(!hasJava)('a model that cannot be checked', () => {
   ];
 
   it.each(evaluationMistakes)('gets advice if %j is written %j', async (from, to, line, fix) => {
-    const { diagnostic } = (await check(seed([from, to]))).tlc;
+    const { diagnostic } = (await check(seed([from, to]))).search;
     expect(diagnostic).toMatchObject({ file: 'Shop.tla', line, fix: expect.stringContaining(fix) });
   });
 
   it.each(cfgMistakes)('gets advice if the cfg has %j as %j', async (from, to, place, fix) => {
-    const { file = '', line, ...rest } = (await check(seed(noEdit, [from, to]))).tlc.diagnostic!;
+    const { file = '', line, ...rest } = (await check(seed(noEdit, [from, to]))).search.diagnostic!;
     expect([`${basename(file)}:${line}`, rest.fix]).toEqual([place, expect.stringContaining(fix)]);
   });
 
@@ -191,14 +188,14 @@ describe.skipIf(!hasJava)('a model that cannot be checked', () => {
   });
 
   it('has no diagnostic and no warning without a mistake', async () => {
-    const { verdict, tlc, lints } = await check(seed(noEdit));
-    expect([verdict, tlc.diagnostic, lints]).toEqual(['ok', undefined, []]);
+    const { verdict, search, lints } = await check(seed(noEdit));
+    expect([verdict, search.diagnostic, lints]).toEqual(['ok', undefined, []]);
   });
 
   it('blames no action for a deadlock at the intended end', async () => {
-    const { kind, tlc } = await check(seed(endingSpec));
-    expect([kind, tlc.diagnostic?.file]).toEqual(['deadlock', undefined]);
-    expect(tlc.diagnostic?.fix).toContain('CHECK_DEADLOCK FALSE to Shop.cfg');
+    const { kind, search } = await check(seed(endingSpec));
+    expect([kind, search.diagnostic?.file]).toEqual(['deadlock', undefined]);
+    expect(search.diagnostic?.fix).toContain('CHECK_DEADLOCK FALSE to Shop.cfg');
   });
 
   it('warns of a forgotten prime in an action that a pass never took', async () => {
@@ -210,8 +207,8 @@ describe.skipIf(!hasJava)('a model that cannot be checked', () => {
   it("explains TLC's error in the text, the report and the annotation", async () => {
     const cwd = seed(emptyHead);
     const result = await check(cwd, { checker: 'tlc' });
-    const run = toCheckRun(result, options, { cwd, mode: 'check', expressions: false });
-    const outcome = buildCheckOutcome('Shop.tla', [{ run, result }]);
+    const completed = toCompletedCheck(result, options, { cwd, mode: 'check', expressions: false });
+    const outcome = buildCheckOutcome('Shop.tla', [completed]);
     expect(outcome.text).toContain(
       [
         'Shop.tla:22:26: error: queue is empty, so it has no Head',
@@ -234,13 +231,13 @@ describe.skipIf(!hasJava)('a model that cannot be checked', () => {
       ['{order.client}', '{[client : order.client]}'],
       ['INVARIANTS TypeOK Bounded', ''],
     );
-    const { diagnostic } = (await check(cwd, { checker: 'tlc' })).tlc;
+    const { diagnostic } = (await check(cwd, { checker: 'tlc' })).search;
     expect(diagnostic).toMatchObject({ line: 24, fix: expect.stringContaining('write |->') });
   });
 
   it('locates a malformed value in the cfg, although TLC gets it as a definition', async () => {
     const { diagnostic } = (await check(seed(noEdit, ['{a, b}', '{c-1, c-2}']), { checker: 'tlc' }))
-      .tlc;
+      .search;
     expect(diagnostic).toMatchObject({ file: 'Shop.cfg', line: 3 });
   });
 

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { reportedCheck } from '../../reportedCheck.ts';
 import { stateGraph } from '../spec/tlcGraph.ts';
 import { readCfgText } from '../../../../conformance/tla/tlc/cfgText.ts';
 import { normalizeCfgWhitespace, cfgTokens } from '../../../../conformance/tla/tlc/cfgTokens.ts';
@@ -119,7 +119,7 @@ describe('a cfg with an unusual encoding or whitespace', () => {
       name: 'Kinds',
       root: folder,
     };
-    const checked = await checkModel(files, limits);
+    const checked = await reportedCheck(files, limits);
     const { tlc } = await stateGraph({ ...model, ...limits, cfg: files.cfg });
     expect([checked.property, tlc.property]).toEqual(['BelowInv', 'BelowInv']);
   });
@@ -127,7 +127,7 @@ describe('a cfg with an unusual encoding or whitespace', () => {
   it('is rejected by check and by graph if TLC would silently skip a violated invariant', async () => {
     const cfg = writeCfg('Cut.cfg', cfgWithViolatedInvariant.replace('Spec\n', 'Spec;\n'));
     const unreadError = expect.objectContaining({ code: 'cfg-unread' });
-    await expect(checkModel({ ...model, cfg }, limits)).rejects.toThrow(unreadError);
+    await expect(reportedCheck({ ...model, cfg }, limits)).rejects.toThrow(unreadError);
     await expect(stateGraph({ ...model, ...limits, cfg })).rejects.toThrow(unreadError);
   });
 });

@@ -2,7 +2,7 @@
 // code, and substitutes equivalent TLA+ definitions, which are tested here. The expected values
 // come from TLC 1.8 with the Java code.
 import { describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { reportedCheck } from '../../reportedCheck.ts';
 import { withJavaDefinitions } from '../../../../conformance/tla/tlc/javaDefinitions.ts';
 import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
@@ -74,7 +74,7 @@ describe('the definitions that replace Java code', () => {
       };
       const result = await runTlc({ ...model, tiny: true });
       expect(result, result.message).toMatchObject({ verdict: 'ok', distinct: 4 });
-      const engine = await checkModel(
+      const engine = await reportedCheck(
         { ...model, libraryPaths: [] },
         { ...model, checker: 'engine' },
       );

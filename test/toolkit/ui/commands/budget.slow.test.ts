@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { reportedCheck } from '../../reportedCheck.ts';
 import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { checkReportSchema } from '../../../../conformance/results/schemas/checkReport.ts';
 import { runInProcess } from '../../runInProcess.ts';
@@ -63,7 +63,7 @@ function checkWith(
   writeCfg(sections);
   const [module, cfg] = [join(project.root, 'Tower.tla'), join(project.root, 'Tower.cfg')];
   const limits = { timeoutMs: 100_000, memoryMb: 1_000, workers: 1, budget: { seed: 1 } };
-  return checkModel({ module, cfg, libraryPaths: [] }, { ...limits, ...options });
+  return reportedCheck({ module, cfg, libraryPaths: [] }, { ...limits, ...options });
 }
 
 describe.skipIf(!hasJava)('check within a budget', { timeout: 120_000 }, () => {
@@ -101,7 +101,7 @@ describe.skipIf(!hasJava)('check within a budget', { timeout: 120_000 }, () => {
 
   it('reports a disagreement if TLC rejects a step', async () => {
     const report = await checkWith('NEXT Next INVARIANT Low', {
-      onEngineResult: ({ tlc }) => Object.assign(tlc.trace![1]!.state, { floor: '7' }),
+      onEngineResult: ({ search }) => Object.assign(search.trace![1]!.state, { floor: '7' }),
     });
     expect(report).toMatchObject({ verdict: 'unknown', kind: 'disagreement' });
   });

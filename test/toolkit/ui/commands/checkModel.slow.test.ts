@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { reportedCheck } from '../../reportedCheck.ts';
 import type { ModelCheck } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { toCheckRun } from '../../../../conformance/ui/commands/check/checkRun.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
@@ -38,7 +38,7 @@ const kindsModel = (cfg: string): SpecFiles =>
 const check = (
   files: SpecFiles,
   overrides: Partial<ModelCheck> = {},
-): ReturnType<typeof checkModel> => checkModel(files, { ...limits, ...overrides });
+): ReturnType<typeof reportedCheck> => reportedCheck(files, { ...limits, ...overrides });
 
 const gridSpec = `EXTENDS Naturals, TLC
 CONSTANTS Sites, N
@@ -67,7 +67,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     'for the cfg %j, gives the verdict %s of kind %s',
     async (cfg, verdict, kind, property, exitCode) => {
       const options = { files: kindsModel(cfg), ...limits };
-      const result = await checkModel(options.files, options);
+      const result = await reportedCheck(options.files, options);
       expect(result).toMatchObject({ verdict, kind, property });
       const run = toCheckRun(result, options, { cwd: folder, mode: 'check', expressions: true });
       expect(run.exitCode).toBe(exitCode);
@@ -82,7 +82,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
       writeSpec('Broken', 'VARIABLE x\nInit == x = (', 'INIT Init\nNEXT Init\n'),
     );
     expect([parseResult.verdict, parseResult.kind]).toEqual(['error', 'parse']);
-    expect(parseResult.tlc.location?.file).toBe('Broken.tla');
+    expect(parseResult.search.location?.file).toBe('Broken.tla');
   });
 
   it('never passes a model without an initial state', async () => {
@@ -97,7 +97,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
       files: writeSpec('Grid', gridSpec, `${gridCfg}INVARIANT First\n`),
       ...limits,
     };
-    const result = await checkModel(options.files, options);
+    const result = await reportedCheck(options.files, options);
     expect(result.trace.map(({ action, args }) => [action, args])).toEqual([
       ['Init', undefined],
       ['Go', ['"a"']],
@@ -106,24 +106,24 @@ describe.skipIf(!hasJava)('checkModel', () => {
     const run = toCheckRun(result, options, { cwd: folder, mode: 'check', expressions: false });
     expect([run.neverTaken, run.expressions]).toEqual([['Reset'], []]);
     const counted = await check(options.files, { coverage: true });
-    expect(counted.tlc.expressions.length).toBeGreaterThan(3);
+    expect(counted.search.expressions.length).toBeGreaterThan(3);
   });
 
   it('continues after a violation, and gives a counterexample for each violated invariant', async () => {
     const files = writeSpec('Grid', gridSpec, `${gridCfg}INVARIANTS First Second\n`);
-    const { tlc, property, distinct, trace } = await check(files, { continueAfter: true });
+    const { search, property, distinct, trace } = await check(files, { continueAfter: true });
     expect([property, distinct, trace.length]).toEqual(['First', 16, 3]);
-    expect(tlc.further.map((violation) => [violation.property, violation.trace.length])).toEqual([
-      ['Second', 3],
-    ]);
-    expect(tlc.violations).toBeGreaterThan(3);
+    expect(search.further.map((violation) => [violation.property, violation.trace.length])).toEqual(
+      [['Second', 3]],
+    );
+    expect(search.violations).toBeGreaterThan(3);
   });
 
   it('searches with SYMMETRY, VIEW and CONSTRAINT, using several workers', async () => {
     const quotientCfg = `${gridCfg.replaceAll('"', '')}SYMMETRY Symmetry\nVIEW Seen\nCONSTRAINT Bound\n`;
     const result = await check(writeSpec('Grid', gridSpec, quotientCfg), { workers: 2 });
     expect([result.verdict, result.distinct]).toEqual(['ok', 6]);
-    expect(result.tlc.command).toContain('-XX:+UseParallelGC');
+    expect(result.search.tlcProcess!.command).toContain('-XX:+UseParallelGC');
   });
 
   it('searches depth first and at random, and notes that this is not exhaustive', async () => {
@@ -174,7 +174,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     const text = "EXTENDS Naturals\nVARIABLE x\nInit == x = 2147483647\nNext == x' = x + 1";
     const result = await check(writeSpec('Wide', text, 'INIT Init\nNEXT Next\n'));
     expect([result.verdict, result.kind]).toEqual(['error', 'evaluation']);
-    expect(result.tlc.message).toMatch(/Overflow/);
+    expect(result.search.message).toMatch(/Overflow/);
   });
 
   it.each([
@@ -204,8 +204,8 @@ describe.skipIf(!hasJava)('checkModel', () => {
     const cfg = 'CONSTANTS n1 = n1\nn2 = n2\nServer = {n1, n2}\nINIT Init\nNEXT Next\n';
     const votes = writeSpec('Votes', text, cfg);
     expect(await check(votes)).toMatchObject({ verdict: 'ok', distinct: 4 });
-    const { verdict, tlc } = await check(writeSpec('Votes', text, `${cfg}INVARIANT Wrong`));
-    expect([verdict, tlc.location?.line]).toEqual(['error', 7]);
+    const { verdict, search } = await check(writeSpec('Votes', text, `${cfg}INVARIANT Wrong`));
+    expect([verdict, search.location?.line]).toEqual(['error', 7]);
   });
 
   it('warns about cfg constants that the spec lacks, which TLC ignores', async () => {
@@ -213,7 +213,9 @@ describe.skipIf(!hasJava)('checkModel', () => {
     const cfg = 'CONSTANTS N = 1\nZork = 4\nINIT Init\nNEXT Next\n';
     expect(await check(writeSpec('Zorkless', text, cfg))).toMatchObject({
       verdict: 'ok',
-      tlc: { warnings: [expect.stringMatching(/sets Zork, which Zorkless.tla never mentions/)] },
+      warnings: expect.arrayContaining([
+        expect.stringMatching(/sets Zork, which Zorkless.tla never mentions/),
+      ]),
     });
   });
 
@@ -235,9 +237,9 @@ describe.skipIf(!hasJava)('checkModel', () => {
 
   it('runs no class file next to a spec unless overrides are allowed', async () => {
     const files = kindsModel('SPECIFICATION Spec\nCHECK_DEADLOCK FALSE');
-    expect((await check(files)).tlc.command.join(' ')).not.toMatch(/-cp \S*specs/);
+    expect((await check(files)).search.tlcProcess!.command.join(' ')).not.toMatch(/-cp \S*specs/);
     const allowed = await check(files, { allowOverrides: true });
-    expect([allowed.verdict, allowed.tlc.command.join(' ')]).toEqual([
+    expect([allowed.verdict, allowed.search.tlcProcess!.command.join(' ')]).toEqual([
       'ok',
       expect.stringMatching(/-cp \S*\/specs:/),
     ]);

@@ -6,8 +6,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
 import {
   distributedSearch,
   reconstructCounterexample,
@@ -55,10 +54,10 @@ afterAll(() => {
 function search(
   cfgText: string,
   onProgress: (text: string) => void = () => {},
-): Promise<ModelResult> {
+): Promise<ReportedCheck> {
   const cfg = join(folder, 'Cube.cfg');
   writeFileSync(cfg, `SPECIFICATION Spec\n${cfgText}\n`);
-  return checkModel(
+  return reportedCheck(
     { module: join(folder, 'Cube.tla'), cfg, libraryPaths: [] },
     {
       // A search may have to start three times.

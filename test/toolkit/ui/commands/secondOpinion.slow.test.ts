@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { runCheck } from '../../../../conformance/ui/commands/check/runCheck.ts';
 import { outcomeText } from '../../../../conformance/report/text/outcomeText.ts';
 import type { CheckFlags } from '../../../../conformance/ui/commands/check.ts';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { reportedCheck } from '../../reportedCheck.ts';
 import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import {
   asModule,
@@ -77,7 +77,7 @@ const modelOptions = async (cfg: string) => ({
 const checkBoth = (
   { module, cfg, ...limits }: Awaited<ReturnType<typeof modelOptions>>,
   options?: Partial<ModelCheckOptions>,
-) => checkModel({ module, cfg, libraryPaths: [] }, { ...limits, ...options });
+) => reportedCheck({ module, cfg, libraryPaths: [] }, { ...limits, ...options });
 
 describe.skipIf(!hasJava)('check', () => {
   it('reports that both evaluators agree', async () => {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { reportedCheck } from '../../reportedCheck.ts';
 import type { ModelCheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { simulate } from '../../../../conformance/checks/modelCheck/library.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
@@ -23,12 +23,12 @@ function check(
   name: string,
   { text, cfg }: { text: string; cfg: string },
   overrides: Partial<ModelCheckOptions> = {},
-): ReturnType<typeof checkModel> {
+): ReturnType<typeof reportedCheck> {
   const [module, cfgPath] = [join(folder, `${name}.tla`), join(folder, `${name}.cfg`)];
   writeFileSync(module, `---- MODULE ${name} ----\n${text}\n====\n`);
   writeFileSync(cfgPath, cfg);
   const files = { module, cfg: cfgPath, name, libraryPaths: [], root: folder };
-  return checkModel(files, { ...limits, ...overrides });
+  return reportedCheck(files, { ...limits, ...overrides });
 }
 
 const lampSpec = `VARIABLE lit
@@ -45,7 +45,7 @@ describe.skipIf(!hasJava)('a search by several workers', () => {
     const isAffected = (await testJar()).version === '2.18';
     const cfg = 'SPECIFICATION Spec\nPROPERTY AtMostOnce\n';
     const result = await check('Lamp', { text: lampSpec, cfg }, { workers: 2 });
-    expect([result.verdict, result.property, result.tlc.workers]).toEqual([
+    expect([result.verdict, result.property, result.search.workers]).toEqual([
       'violation',
       'AtMostOnce',
       isAffected ? 1 : 2,
@@ -56,7 +56,7 @@ describe.skipIf(!hasJava)('a search by several workers', () => {
   it('keeps several workers if the property only constrains single steps', async () => {
     const cfg = 'SPECIFICATION Spec\nPROPERTY Switches\n';
     const result = await check('Lamp', { text: lampSpec, cfg }, { workers: 2 });
-    expect([result.verdict, result.tlc.workers]).toEqual(['ok', 2]);
+    expect([result.verdict, result.search.workers]).toEqual(['ok', 2]);
   });
 });
 
@@ -96,7 +96,7 @@ Empties == <>[](water = 0)`;
     const cfg = 'SPECIFICATION Fair\nPROPERTY Empties\n';
     const result = await check('Bath', { text: bathSpec, cfg }, simulationOptions);
     expect([result.verdict, result.trace]).toEqual(['ok', []]);
-    expect(result.tlc.warnings.join()).toContain('all properties hold when it rechecks');
+    expect(result.warnings.join()).toContain('all properties hold when it rechecks');
   });
 
   it('does not make a simulation discard the behaviours that it was asked to produce', async () => {
@@ -140,7 +140,7 @@ Same == Permutations(Node) \\union Permutations(Word)`;
 PROPERTY Arrives\nSYMMETRY Same\nCHECK_DEADLOCK FALSE\n`;
     const result = await check('Gossip', { text: gossipSpec, cfg });
     expect([result.verdict, result.kind]).toEqual(['unknown', 'doubtful']);
-    expect(result.tlc.message).toMatch(/under SYMMETRY are not reliable/);
+    expect(result.search.message).toMatch(/under SYMMETRY are not reliable/);
     expect(conclude(result.findings).exitCode).toBe(4);
   });
 
