@@ -14,10 +14,10 @@ import { hasSpec } from '../../project/binding/specFreeBinding.ts';
 import { adapterOf } from './adapter/adapterDriver.ts';
 import { createCaseRunner, probeOf } from './failingCase.ts';
 import type { ReplayFailure } from '../../results/replay/failure.ts';
-import type { ShardResult } from './shards/shard.ts';
 import type { ReplayContext } from './strategies.ts';
 import { type NameUse, watchCalls, type WatchedCall } from './watchedCalls.ts';
 import { frameText, throwingFrame } from '../../results/thrownError.ts';
+import type { StrategyResult } from './strategyResult.ts';
 
 type Context = Pick<ReplayContext, 'graph' | 'binding' | 'options'>;
 
@@ -33,11 +33,15 @@ const probedLabelsMax = 200;
 const reviewedKinds = new Set(['missing', 'forbidden', 'init', 'threw', 'view']);
 
 /** Code that never started has violated nothing, so this throws instead. */
-export async function rejectFailedStart(context: Context, result: ShardResult): Promise<void> {
-  const { failures } = result;
+export async function rejectFailedStart(
+  context: Context,
+  results: readonly StrategyResult[],
+): Promise<void> {
+  const failures = results.flatMap((each) => each.failures);
+  const hasSteps = results.some(({ steps }) => steps > 0);
   const isStart = ({ error }: ReplayFailure): boolean => error?.during === 'start';
   const [first] = failures;
-  if (first === undefined || result.steps > 0 || !failures.every(isStart)) return;
+  if (first === undefined || hasSteps || !failures.every(isStart)) return;
   if (adapterOf(context.binding) !== undefined) return;
   const mistake = await findMistake(context, first, undefined);
   const frame = throwingFrame(first.error);

@@ -1,12 +1,7 @@
-// Builds the JSON report of a replay. A replay makes code take the steps of a
-// model, and compares the two after each step. The report says what ran, what failed, how to
-// reproduce each failure, and which edges of the model's state graph were not covered.
-//
-// Terms:
-// - A tour is a planned path through the graph, and a walk is a random one. Guided walks evaluate
-//   the model on demand instead of using a stored graph.
-// - A shard is the part of the work that one machine or thread does.
-
+/**
+ * Concludes a replay under the project's policy. The result says what ran, what failed, how to
+ * reproduce each failure, and which edges of the model's state graph were not covered.
+ */
 import { join, relative } from 'node:path';
 import { capabilitiesOf } from './driver.ts';
 import type { BoundCode, BoundModel } from '../../project/config/bindingFiles.ts';
@@ -15,7 +10,7 @@ import { hashParts } from '../../base/cache/contentHash.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
-import type { Conclusion } from '../../base/verdict/conclude.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
 import { adapterOf } from './adapter/adapterDriver.ts';
 import { specFreeSubject, warningsOf } from './findings.ts';
 import { scheduleExtension } from './schedules/savedSchedule.ts';
@@ -23,13 +18,20 @@ import { type ReplayRun, replayVerdict } from './replay.ts';
 import { replaySettings, type ReplaySettings, type Shard } from './shards/shard.ts';
 import type { ReplayFailure } from '../../results/replay/failure.ts';
 import type { ConcludedReplay } from '../../results/replay/concludedReplay.ts';
+import { exitCodes, type ExitCode } from '../../base/verdict/exitCodes.ts';
+import type { Findings } from '../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { sumShards } from './shards/shardResult.ts';
 
 interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'seconds'> {
   /** The binding and the model's files. */
   readonly bound: BoundModel | BoundCode;
   readonly settings: ReplaySettings;
-  /** The verdict on the model and the replay together, under the project's policy. */
-  readonly conclusion: Conclusion;
+  /** Those of the model and the replay together. */
+  readonly findings: Findings;
+  readonly policy?: GapPolicy;
+  /** This changes the exit code, but the report still says what was found. */
+  readonly isInterrupted?: boolean;
   readonly code?: ReplayReport['code'];
   /** The shard that the user requested with `--shard`, before it was split between threads. */
   readonly shard: Shard;
@@ -41,14 +43,17 @@ interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'second
 
 const uncoveredLabelsMax = 100;
 
-export function buildReplayReport(run: ReplayRun, options: ReportOptions): ConcludedReplay {
-  const { bound, settings, shard, conclusion } = options;
-  const { claims, gaps, strict } = conclusion;
+export function concludeReplay(
+  run: ReplayRun,
+  options: ReportOptions,
+): { report: ConcludedReplay; exitCode: ExitCode } {
+  const { bound, settings, shard } = options;
+  const { verdict, exitCode, claims, gaps, strict } = conclude(options.findings, options.policy);
   const { coverage, phases, guided, schedules, refusalsSkipped } = run;
   const { graph, facts } = run.target;
-  return {
+  const report: ConcludedReplay = {
     schema: 'bisim.replay.1',
-    verdict: replayVerdict(conclusion.verdict),
+    verdict: replayVerdict(verdict),
     reason: run.reason ?? null,
     claims,
     gaps,
@@ -58,8 +63,7 @@ export function buildReplayReport(run: ReplayRun, options: ReportOptions): Concl
     subject: capabilitiesOf(bound.binding).hasImmutableStates ? 'pure' : 'running',
     model: bound.files?.name ?? specFreeSubject,
     ...(bound.files === undefined && { specFree: true }),
-    // Released reports spell this mode differently.
-    mode: settings.mode === 'simulate' ? 'simulation' : settings.mode,
+    mode: releasedSpelling(settings.mode),
     seed: settings.seed,
     shard: shard.count > 1 ? `${shard.index + 1}/${shard.count}` : null,
     source: options.source,
@@ -80,11 +84,17 @@ export function buildReplayReport(run: ReplayRun, options: ReportOptions): Concl
     uncovered: coverage?.uncoveredLabels(uncoveredLabelsMax) ?? [],
     failures: run.failures.map((failure) => withCommand(failure, run, options)),
     failureCount: run.failureCount,
-    failureCounts: [...run.counts],
+    failureCounts: [...run.failureCounts],
     knownBad: [...run.negativeControls],
     warnings: [...(facts.problems ?? []), ...warningsOf(run)],
     seconds: options.seconds,
   };
+  return { report, exitCode: options.isInterrupted ? exitCodes.interrupted : exitCode };
+}
+
+function releasedSpelling(mode: ReplaySettings['mode']): ReplayReport['mode'] {
+  if (mode === 'default') return 'tours';
+  return mode === 'simulate' ? 'simulation' : mode;
 }
 
 /** Saves a failure's trace if requested, and adds the command that reproduces it. */
@@ -136,16 +146,10 @@ function flagsToRepeatRun(
   { settings, shard: requestedShard, traceFlags = [] }: ReportOptions,
 ): string[] {
   const defaults = replaySettings();
-  const {
-    depth,
-    coverage,
-    inRow: consecutiveEdges,
-    offers: callsDisabledActions,
-    allPhases: runsDefaultStrategies,
-  } = settings;
+  const { depth, coverage, inRow: consecutiveEdges, offers: callsDisabledActions } = settings;
   // A failure of overlapping calls is reproduced with `--mode overlap`, which skips the earlier
   // strategies.
-  const mode = schedule ? 'overlap' : runsDefaultStrategies ? undefined : settings.mode;
+  const mode = schedule ? 'overlap' : settings.mode;
   // Guided walks depend on the shard, so only the thread that failed is repeated: its shard is its
   // part of the shard that the user requested. A fixed number of steps replaces the time budget.
   // `--steps` is divided among the shards, so it is scaled up by their number.
@@ -156,9 +160,16 @@ function flagsToRepeatRun(
         count: requestedShard.count * threadResults.length,
       }
     : requestedShard;
-  const steps = isGuided ? (threadResults[threadIndex]!.steps + 1) * shard.count : settings.steps;
-  const runsWalks = isGuided || mode === undefined || mode === 'walk' || mode === 'overlap';
-  const flags = [...(mode ? ['--mode', mode] : []), ...traceFlags, '--seed', String(settings.seed)];
+  const steps = isGuided
+    ? (sumShards([threadResults[threadIndex]!]).steps + 1) * shard.count
+    : settings.steps;
+  const runsWalks = isGuided || mode === 'default' || mode === 'walk' || mode === 'overlap';
+  const flags = [
+    ...(mode === 'default' ? [] : ['--mode', mode]),
+    ...traceFlags,
+    '--seed',
+    String(settings.seed),
+  ];
   if (isGuided || (runsWalks && steps !== defaults.steps)) flags.push('--steps', String(steps));
   if (runsWalks && depth !== defaults.depth) flags.push('--depth', String(depth));
   if (!callsDisabledActions) flags.push('--no-offers');

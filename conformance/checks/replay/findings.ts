@@ -54,6 +54,8 @@ export interface BindingFacts {
   readonly name: string;
   readonly isPure: boolean;
   readonly refines: boolean;
+  /** The actions that the binding ignores. */
+  readonly ignored: readonly string[];
   /** Whether a replay without a mode would search the schedules of deterministic code. */
   readonly hasSchedules?: boolean;
 }
@@ -61,7 +63,8 @@ export interface BindingFacts {
 export function bindingFactsOf(binding: CodeBinding): BindingFacts {
   const { hasImmutableStates, refines = false, overlaps, isSeeded } = capabilitiesOf(binding);
   const hasSchedules = overlaps === true && isSeeded === true;
-  return { name: binding.name, isPure: hasImmutableStates, refines, hasSchedules };
+  const { name, ignored = [] } = binding;
+  return { name, ignored, isPure: hasImmutableStates, refines, hasSchedules };
 }
 
 export function replayFindings(run: Comparison, request: FindingsRequest): Findings {
@@ -145,8 +148,7 @@ function scopeOf(run: Comparison, { settings, shard }: FindingsRequest): ClaimSc
   if (coverage === undefined || shard.count > 1 || settings.histories !== undefined)
     return 'sampled';
   const hasEveryEdge = coverage.replayed + coverage.ignoredEdges === coverage.taken.length;
-  // The default strategy for pure code is `edges`, whatever `mode` holds.
-  const runsEdges = settings.allPhases === true ? run.binding?.isPure : settings.mode === 'edges';
+  const runsEdges = settings.mode === 'default' ? run.binding?.isPure : settings.mode === 'edges';
   if (run.phases === undefined && runsEdges === true)
     return run.gaps.some(({ id }) => id === 'indistinct-states') ? 'sampled' : 'exhaustive';
   if (schedules !== undefined) return schedules.completed.length > 0 ? 'bounded' : 'sampled';
@@ -163,7 +165,7 @@ interface ActionCount {
 
 /** A replay of given traces or schedules is asked to check only the actions that they contain. */
 function actionCounts(run: Comparison, settings: ReplaySettings): ActionCount[] {
-  const { guided, coverage, actions, ignored = [] } = run;
+  const { guided, coverage, actions, binding } = run;
   if (settings.histories !== undefined) return [];
   const counts: readonly ActionCount[] =
     guided?.actions ??
@@ -175,7 +177,9 @@ function actionCounts(run: Comparison, settings: ReplaySettings): ActionCount[] 
   const isPrescribed = settings.mode === 'trace' || settings.schedules !== undefined;
   return counts.filter(
     ({ action, taken }) =>
-      action !== unnamedAction && !ignored.includes(action) && (taken > 0 || !isPrescribed),
+      action !== unnamedAction &&
+      !binding?.ignored.includes(action) &&
+      (taken > 0 || !isPrescribed),
   );
 }
 
@@ -187,7 +191,7 @@ function actionGaps(
   actions: readonly ActionCount[],
 ): Gap[] {
   const leftToOtherShards = shard.count > 1 && { accepted: shardReason };
-  const coversEdges = ['edges', 'tours'].includes(settings.mode) && shard.count === 1;
+  const coversEdges = ['default', 'edges', 'tours'].includes(settings.mode) && shard.count === 1;
   const refines = binding?.refines === true;
   return actions.flatMap(({ action: name, taken, edges }) => {
     if (edges === 0) return gap('unchecked-action', neverEnabledMessage(name), { name });
@@ -222,11 +226,11 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
     const { reason, ...details } = refusals;
     gaps.push(gap('unchecked-refusals', `disabled actions were not tried: ${reason}`, details));
   }
-  const { mode, allPhases, histories, schedules } = settings;
+  const { mode, histories, schedules } = settings;
   const isPrescribed = mode === 'trace' || schedules !== undefined || histories !== undefined;
   if (run.conduct !== undefined && !isPrescribed && mode !== 'overlap' && shard.count === 1)
     gaps.push(...conductGaps(run.conduct));
-  if (run.binding?.hasSchedules && !isPrescribed && mode !== 'overlap' && allPhases !== true) {
+  if (run.binding?.hasSchedules && !isPrescribed && mode !== 'overlap' && mode !== 'default') {
     const text = 'calls were not overlapped, so no race was looked for';
     const [next, accepted] = ['Also run --mode overlap.', `requested with mode ${mode}`];
     gaps.push(gap('calls-not-overlapped', text, { next, accepted }));
@@ -256,21 +260,21 @@ function scheduleBoundGaps({ schedules, gaps }: Comparison): Gap[] {
 
 function uncheckedRefusals(
   { refusalsSkipped, binding }: Comparison,
-  { offers, mode, histories, allPhases }: ReplaySettings,
+  { offers, mode, histories }: ReplaySettings,
 ): { reason: string; accepted?: string } | undefined {
   if (histories !== undefined || mode === 'trace') return undefined;
   if (!offers && binding?.isPure === false)
     return { reason: '--no-offers', accepted: 'requested with --no-offers' };
-  if (binding?.isPure === true && mode === 'tours' && allPhases !== true)
+  if (binding?.isPure === true && mode === 'tours')
     return { reason: 'pure code only follows paths', accepted: 'requested with --mode tours' };
   return refusalsSkipped === undefined ? undefined : { reason: refusalsSkipped };
 }
 
 /** A run that ended early says nothing about coverage, but a misspelt field may explain it. */
-function failedRunGaps({ verdict, reason, next, gaps, isUndecidable }: Comparison): Gap[] {
+function failedRunGaps({ verdict, unfinished, gaps }: Comparison): Gap[] {
   const misspelt = gaps.filter(({ id }) => id === 'unknown-setting');
   if (verdict !== 'unknown') return misspelt;
-  const text = reason ?? 'the replay did not finish';
+  const { reason: text, next, isUndecidable } = unfinished!;
   const ending =
     isUndecidable === true
       ? gap('undecided', text, { next: 'Make the code repeat under the same schedule.' })
@@ -296,7 +300,7 @@ const formerWarnings: ReadonlySet<GapId> = new Set([
 
 /** The run's advice and the text of its gaps, for the fields of reports that predate gaps. */
 export function warningsOf(run: {
-  readonly warning: readonly string[];
+  readonly warnings: readonly string[];
   readonly findings: Findings;
 }): Problem[] {
   const gaps = run.findings.gaps.filter(
@@ -304,7 +308,7 @@ export function warningsOf(run: {
       formerWarnings.has(id) && (id !== 'calls-not-overlapped' || accepted === undefined),
   );
   return [
-    ...run.warning.map(replayWarning),
+    ...run.warnings.map(replayWarning),
     ...gaps.map(({ id, text }) => ({ ...replayWarning(text), kind: id, restatesGap: true })),
   ];
 }

@@ -8,8 +8,10 @@ import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import type { Goals, GoalSpec } from '../../tla/transitions/goals.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { PathResult } from './driver.ts';
-import type { ReplayMode, ReplaySettings, Shard, ShardResult } from './shards/shard.ts';
+import type { ReplaySettings, Shard } from './shards/shard.ts';
+import { takenEdges, type ShardResult } from './shards/shardResult.ts';
 import type { ReplayContext } from './strategies.ts';
+import { isClean } from './strategyResult.ts';
 
 const goalsModule = () => import('../../tla/transitions/goals.ts');
 
@@ -45,18 +47,20 @@ export function withGoals(
   result: ShardResult,
   { goals, graph, binding }: ReplayContext,
 ): ShardResult {
-  if (goals === undefined || result.verdict !== 'ok') return result;
-  if (result.taken !== undefined) goals.visitEdges(graph, result.taken);
+  if (goals === undefined || !result.strategies.every(isClean)) return result;
+  const taken = takenEdges(result.strategies);
+  if (taken !== undefined) goals.visitEdges(graph, taken);
   const hiddenGaps = goals.namesReading(binding.hidden ?? []).map((name) => {
     const text = `the goal ${name} reads a hidden variable, which was not compared with the code`;
     return gap('goal-on-hidden-variable', text, { name });
   });
   const reachedGoals = goals.results.filter(({ reached }) => reached).map(({ name }) => name);
-  return { ...result, reachedGoals, gaps: [...(result.gaps ?? []), ...hiddenGaps] };
+  return { ...result, reachedGoals, gaps: [...result.gaps, ...hiddenGaps] };
 }
 
 const graphAdvice = 'If the model reaches it, see which actions the code never took.';
-const adviceByMode: Readonly<Record<ReplayMode, string>> = {
+const adviceByMode: Readonly<Record<ReplaySettings['mode'], string>> = {
+  default: graphAdvice,
   edges: graphAdvice,
   tours: graphAdvice,
   walk: 'If the model reaches it, raise --steps or --depth, or use --mode tours.',

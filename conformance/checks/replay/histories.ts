@@ -16,11 +16,11 @@ import { driverFor, type PathResult } from './driver.ts';
 import { recordTrace } from './goals.ts';
 import { type NegativeControl, negativeControl } from './negativeControls.ts';
 import type { Awaitable } from './running/callTimeLimit.ts';
-import type { ShardResult } from './shards/shard.ts';
 import type { ReplayContext } from './strategies.ts';
 import type { Problem } from '../../results/problem.ts';
 import { failureProblem, type ReplayFailure } from '../../results/replay/failure.ts';
 import { withLocatedFrames } from './sourceLines.ts';
+import type { StrategyResult } from './strategyResult.ts';
 
 /** `historyOf` uses the position of each call and return as its time. */
 const timeUnit = 'event numbers';
@@ -40,7 +40,7 @@ const tourExtraLength = 10;
 const problemsMax = 5;
 const behavioursPerYield = 500;
 
-export async function checkHistories(context: ReplayContext): Promise<ShardResult> {
+export async function checkHistories(context: ReplayContext): Promise<StrategyResult> {
   const { graph, traces, binding, options, settings, goals } = context;
   // Only the histories matter here, so the actions that the model disables are not called
   // (`offers`).
@@ -81,7 +81,7 @@ class HistoryCheck {
   async run<B>(
     behaviours: Iterable<B>,
     run: (behaviour: B) => Awaitable<PathResult>,
-  ): Promise<ShardResult> {
+  ): Promise<StrategyResult> {
     const { settings, options } = this.context;
     const problemLimit = Math.min(problemsMax, settings.maxFailures);
     for (const behaviour of behaviours) {
@@ -134,7 +134,7 @@ class HistoryCheck {
     this.context.options.onFailure?.(failure);
   }
 
-  #result(): ShardResult {
+  #result(): StrategyResult {
     const [paths, count, problems] = [this.#behaviourCount, this.#historyCount, this.#problems];
     const isStopped = this.context.options.signal?.aborted === true;
     if (count === 0 && !isStopped) {
@@ -148,8 +148,8 @@ class HistoryCheck {
         ? `${this.#undecidedCount} histories could not be decided`
         : undefined;
     return {
-      verdict: failed ? 'violation' : reason === undefined ? 'ok' : 'unknown',
-      reason,
+      type: 'histories',
+      ...(reason !== undefined && { unfinished: { reason } }),
       paths,
       steps: 0,
       failures: [],

@@ -33,10 +33,15 @@ import type { ReplayFailure } from '../../results/replay/failure.ts';
 import { FailureLocator } from './failureLocator.ts';
 import { RowReader } from './rows.ts';
 import { runAsOrigin } from './running/origins.ts';
-import { emptyResult, type ShardResult } from './shards/shard.ts';
+import type { ResultOfType } from './strategyResult.ts';
 
 /** How often a call must be refused, and a cycle be repeated, before that counts as for ever. */
 const attemptsMax = 32;
+/** What the check adds to the result of the tours. */
+type LivenessResult = Partial<
+  Pick<ResultOfType<'paths'>, 'liveness' | 'failures' | 'unfinished' | 'taken'>
+>;
+
 /** How many instances may be started to confirm or refute lassos. */
 const runsMax = 200;
 const evaluationLimits = { timeoutMs: 60_000, memoryMb: 2_048 };
@@ -47,7 +52,7 @@ export async function checkLiveness(
   driver: Driver,
   options: DriverOptions,
   requested: Uint8Array,
-): Promise<ShardResult> {
+): Promise<LivenessResult> {
   try {
     const model = await HostedModel.load(source, {
       folders: [dirname(source.module)],
@@ -56,12 +61,11 @@ export async function checkLiveness(
       checkDeadlock: false,
     });
     const program = await model.program();
-    if (program.behaviour.temporal.length === 0) return emptyResult;
+    if (program.behaviour.temporal.length === 0) return {};
     const result = await new LivenessCheck(program, driver, options, requested).run();
     return { ...result, taken: driver.coverage.taken };
   } catch (error) {
-    if (driver.isStopped)
-      return { ...emptyResult, verdict: 'unknown', reason: 'the run was stopped' };
+    if (driver.isStopped) return { unfinished: { reason: 'the run was stopped' } };
     if (!shouldFallBackToTlc(error) && !isStackOverflow(error) && !(error instanceof SpecError))
       throw error;
     return undecided(`the engine cannot evaluate the model: ${(error as Error).message}`);
@@ -70,12 +74,8 @@ export async function checkLiveness(
   }
 }
 
-const undecided = (gap: string): ShardResult => ({ ...emptyResult, liveness: { gap } });
-const failed = (failure: ReplayFailure): ShardResult => ({
-  ...emptyResult,
-  verdict: 'violation',
-  failures: [failure],
-});
+const undecided = (gap: string): LivenessResult => ({ liveness: { gap } });
+const failed = (failure: ReplayFailure): LivenessResult => ({ failures: [failure] });
 
 /** A lasso as nodes. The last node of `prefix` is the first of `cycle`. */
 interface Lasso {
@@ -103,7 +103,7 @@ class LivenessCheck {
     this.#isIgnored = ignoredLabels(driver.graph, driver.binding.ignored);
   }
 
-  async run(): Promise<ShardResult> {
+  async run(): Promise<LivenessResult> {
     const { driver } = this;
     const { signal = new AbortController().signal } = this.options;
     const starts: number[] = [];
@@ -172,13 +172,13 @@ class LivenessCheck {
     return violation && toLasso(violation);
   }
 
-  #resultWithoutLasso(starts: readonly number[]): ShardResult {
+  #resultWithoutLasso(starts: readonly number[]): LivenessResult {
     const isUntried = (edge: number): boolean => this.requested[edge] === 0;
     if (this.#reachedNodes(starts).some((node) => this.#refusedEdges(node).some(isUntried)))
       return undecided('the paths could not try every step in the states that the code reaches');
     if (assumesMoreThanFairness(this.program))
       return undecided('the spec assumes more than WF and SF, which the code need not satisfy');
-    return { ...emptyResult, liveness: { edges: this.driver.coverage.replayed } };
+    return { liveness: { edges: this.driver.coverage.replayed } };
   }
 
   /** Runs `steer` unless the code starts elsewhere. Returns a mismatch with the model, if any. */

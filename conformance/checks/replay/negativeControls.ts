@@ -86,7 +86,7 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
   };
   if (graph.nodeCount === 0) return traces?.[0] ? withCorruptedState('trace', traces[0].trace) : [];
   const { hasImmutableStates, refines } = capabilitiesOf(binding);
-  if (hasImmutableStates && (settings.mode !== 'tours' || settings.allPhases === true)) {
+  if (hasImmutableStates && settings.mode !== 'tours') {
     // `mayStandStill` accepts a graph without edges. A graph that has lost its only edge must be
     // rejected because of the code's step, not for being empty.
     const limits = { stopAfter: 1, mayStandStill: true };

@@ -83,7 +83,7 @@ it('names a growing field while it runs, and keeps its coverage when it is stopp
   const request = { signal: stop.signal, onSlowStart: () => stop.abort() };
   const run = await replaySource(`${pure}, ${actions}`, request);
   expect([run.verdict, run.coverage?.replayed]).toEqual(['unknown', graph.edgeCount]);
-  expect(run.next).toContain('state.count');
+  expect(run.unfinished?.next).toContain('state.count');
 });
 
 it('keeps the failure of a cluster that blocks while it is shrunk', async () => {

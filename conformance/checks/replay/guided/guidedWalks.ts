@@ -27,7 +27,6 @@ import {
 import { FailureLocator } from '../failureLocator.ts';
 import { runGuidedControls } from '../negativeControls.ts';
 import { RowReader } from '../rows.ts';
-import type { ShardResult } from '../shards/shard.ts';
 import { withNotReproducedHint, Shrinker } from '../shrink.ts';
 import type { ReplayContext } from '../strategies.ts';
 import { type Expansion, GrowingGraph } from './growingGraph.ts';
@@ -51,6 +50,7 @@ import {
   type WalkSetting,
 } from './walker.ts';
 import { lineText } from '../../../tla/modules/origin.ts';
+import type { StrategyResult } from '../strategyResult.ts';
 
 type Path = readonly Visit[];
 
@@ -286,7 +286,7 @@ async function shrinkViolation(
 }
 
 /** Runs one shard's walks. Each shard has its own random stream and an equal part of the steps. */
-export async function guidedWalks(context: ReplayContext): Promise<ShardResult> {
+export async function guidedWalks(context: ReplayContext): Promise<StrategyResult> {
   try {
     return await walkModel(
       await loadSteppedModel(context.guided!, adapterOf(context.binding)?.picks),
@@ -326,7 +326,7 @@ export function initialStatesOf(model: SteppedModel): Visit[] {
   throw new UsageError('model-fails', message, 'Correct the constants in the cfg.');
 }
 
-async function walkModel(model: SteppedModel, context: ReplayContext): Promise<ShardResult> {
+async function walkModel(model: SteppedModel, context: ReplayContext): Promise<StrategyResult> {
   const { binding, options, settings, shard, onProgress } = context;
   const { signal = new AbortController().signal } = options;
   const { seed, depth, budgetMs = Infinity } = settings;
@@ -353,8 +353,11 @@ async function walkModel(model: SteppedModel, context: ReplayContext): Promise<S
         ? 'steps'
         : 'time';
   return {
-    verdict: failed ? 'violation' : isStopped ? 'unknown' : 'ok',
-    ...(isStopped && { reason: 'the walks were stopped before their budget was spent' }),
+    type: 'guided',
+    ...(isStopped && {
+      unfinished: { reason: 'the walks were stopped before their budget was spent' },
+    }),
+    gaps: [],
     paths: walker.walks,
     steps: walker.steps,
     failures,

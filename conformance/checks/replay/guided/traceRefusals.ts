@@ -13,17 +13,17 @@ import { Random } from '../../../base/runtime/random.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { adapterOf } from '../adapter/adapterDriver.ts';
 import { runGuidedControls } from '../negativeControls.ts';
-import { emptyResult, type ShardResult } from '../shards/shard.ts';
+import { emptyResult, type StrategyResult } from '../strategyResult.ts';
 import type { ReplayContext } from '../strategies.ts';
 import { initialStatesOf, shrinkMismatch } from './guidedWalks.ts';
 import { fingerprintOf, loadSteppedModel } from './steppedModel.ts';
 import type { Strategy } from './strategy.ts';
 import { Walker } from './walker.ts';
 
-export async function checkRefusals(context: ReplayContext): Promise<ShardResult> {
+export async function checkRefusals(context: ReplayContext): Promise<StrategyResult> {
   // Pure code is always called with the disabled actions.
   if (context.options.offers === false && isRunning(context.binding))
-    return { ...emptyResult, refusalsSkipped: '--no-offers' };
+    return { ...emptyResult, type: 'refusals-skipped', reason: '--no-offers' };
   try {
     return await walkTraces(context);
   } catch (error) {
@@ -35,7 +35,8 @@ export async function checkRefusals(context: ReplayContext): Promise<ShardResult
     if (!isEngineFailure) throw error;
     return {
       ...emptyResult,
-      refusalsSkipped: `the engine cannot evaluate the spec: ${(error as Error).message}`,
+      type: 'refusals-skipped',
+      reason: `the engine cannot evaluate the spec: ${(error as Error).message}`,
     };
   }
 }
@@ -49,7 +50,7 @@ function fingerprintsOf(trace: Trace, variables: readonly string[], ids: ValueId
   );
 }
 
-async function walkTraces(context: ReplayContext): Promise<ShardResult> {
+async function walkTraces(context: ReplayContext): Promise<StrategyResult> {
   const { graph, traces = [], binding, options, settings, shard } = context;
   const model = await loadSteppedModel(context.guided!, adapterOf(binding)?.picks);
   const starts = initialStatesOf(model);
@@ -81,14 +82,14 @@ async function walkTraces(context: ReplayContext): Promise<ShardResult> {
     if (start === undefined)
       return {
         ...emptyResult,
-        refusalsSkipped: 'the engine and TLC find different initial states',
+        type: 'refusals-skipped',
+        reason: 'the engine and TLC find different initial states',
       };
     const finding = await walker.walk(start);
     // The model's own properties are TLC's to check.
     if (finding !== undefined && 'failure' in finding)
       return {
         ...emptyResult,
-        verdict: 'violation',
         failures: [await shrinkMismatch(setting, finding)],
       };
   }
@@ -97,6 +98,6 @@ async function walkTraces(context: ReplayContext): Promise<ShardResult> {
     : await runGuidedControls(walker, 'simulated walks');
   const reason = 'the run was stopped before the disabled actions were tried along every trace';
   return walker.isFinished
-    ? { ...emptyResult, verdict: 'unknown', reason }
+    ? { ...emptyResult, unfinished: { reason } }
     : { ...emptyResult, negativeControls };
 }

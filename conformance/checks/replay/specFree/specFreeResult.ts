@@ -1,8 +1,8 @@
 /** Completes the result of a binding without a spec. A pass needs calls that did something. */
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import type { SearchContext } from '../schedules/scheduledRun.ts';
-import type { ShardResult } from '../shards/shard.ts';
 import type { SequentialModel } from './sequentialModel.ts';
+import { isClean, type StrategyResult } from '../strategyResult.ts';
 
 const noSpecText =
   'the code was compared only with itself: a bug that also occurs when calls run one after another needs a spec';
@@ -34,11 +34,11 @@ export function vacuityGap<S>(
 export async function specFreeResult<S>(
   context: SearchContext<S>,
   model: SequentialModel<S>,
-  result: ShardResult,
-): Promise<ShardResult> {
+  result: StrategyResult,
+): Promise<StrategyResult> {
   const { driver, policy } = context;
   const { taken: _, ...rest } = result;
-  const traceActions = [...model.tallies].map(([action, { calls, returned }]) => ({
+  const actions = [...model.tallies].map(([action, { calls, returned }]) => ({
     action,
     edges: calls,
     replayed: returned,
@@ -47,9 +47,9 @@ export async function specFreeResult<S>(
     { name: 'overlap', paths: result.paths, steps: result.steps },
     { name: 'sequential run', paths: model.runs.count, steps: 0 },
   ];
-  if (result.verdict !== 'ok') return { ...rest, phases };
+  if (!isClean(result)) return { ...rest, phases };
   const gaps = [vacuityGap(context, model) ?? [], gap('no-spec', noSpecText)].flat();
-  if (result.schedules && result.paths === 0)
+  if (result.type === 'schedules' && result.schedules && result.paths === 0)
     gaps.push(gap('nothing-checked', 'no race had time to run', { next: 'Use --steps.' }));
   for (const name of Object.keys(driver.binding.actions)) {
     const error = model.errorOf(name);
@@ -67,11 +67,12 @@ export async function specFreeResult<S>(
   for (const [name, { leavesTimer }] of policy.traitsByAction)
     if (leavesTimer && !hasClock)
       gaps.push(gap('pending-timer', `${name} sets a timer that never fired`, { name }));
-  gaps.push(...(result.gaps ?? []));
+  gaps.push(...result.gaps);
   return {
     ...rest,
+    type: 'schedules',
     phases,
-    traceActions,
+    actions,
     gaps,
     negativeControls: await model.runNegativeControls(),
   };

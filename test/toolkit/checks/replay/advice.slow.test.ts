@@ -156,17 +156,17 @@ describe('a slow `start`', () => {
     const notes: string[] = [];
     const binding = startingIn(() => 260);
     const onSlowStart = (text: string): void => void notes.push(text);
-    const { warning } = await run(model, binding, 'tours', { onSlowStart });
+    const { warnings } = await run(model, binding, 'tours', { onSlowStart });
     expect(notes).toEqual([
       expect.stringMatching(/^start takes \d+\.\d s \(2 of at least 4\): create the store once/),
     ]);
-    expect(warning).toEqual([expect.stringContaining('most of the time was spent in `start`')]);
+    expect(warnings).toEqual([expect.stringContaining('most of the time was spent in `start`')]);
   });
 
   it('is accepted the first time, when it creates the shared store', async () => {
     const delaysMs = [1_100];
     const binding = startingIn(() => delaysMs.pop() ?? 0);
-    expect((await run(model, binding)).warning).toEqual([]);
+    expect((await run(model, binding)).warnings).toEqual([]);
   });
 
   it('names stepMs when it times out', async () => {

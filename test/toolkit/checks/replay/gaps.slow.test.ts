@@ -4,14 +4,12 @@ import { graphOf } from '../../../../bench/modelGraph.ts';
 import type { CodeBinding } from '../../../../conformance/checks/replay/driver.ts';
 import { replay } from '../../../../conformance/checks/replay/replay.ts';
 import { runWithRemedies } from '../../../../conformance/checks/replay/running/storeWrappers.ts';
-import {
-  replaySettings,
-  type ShardResult,
-} from '../../../../conformance/checks/replay/shards/shard.ts';
+import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
 import type { InterleaveOptions, Runtime } from '../../../../conformance/base/runtime/runtime.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import type { TlaValue } from '../../../../conformance/tla/value/value.ts';
 import { runAfterAwait, runAtOnce } from './asyncCode.ts';
+import { emptyResult } from '../../../../conformance/checks/replay/strategyResult.ts';
 
 function modelOf<S extends Record<string, TlaValue>>(
   initial: S,
@@ -311,7 +309,7 @@ describe('overlapping calls', () => {
         takeIdleSources: () => ['owner'],
         unwrappedSources: new Set(),
       };
-      const failed: ShardResult = { verdict: 'violation', paths: 1, steps: 1, failures: [] };
+      const failed = [{ ...emptyResult, failureCounts: [{ kind: 'threw', count: 1 }] }];
       const run = vi.fn().mockResolvedValueOnce(failed).mockRejectedValue(new Error('port in use'));
       const { signal } = new AbortController();
       expect(await runWithRemedies(storeUse as never, signal, run)).toBe(failed);
@@ -471,8 +469,8 @@ describe('overlapping calls', () => {
 
   it('keep their violation if `close` then fails, which is otherwise an error', async () => {
     const hanging = { close: () => new Promise(() => undefined), stepMs: 1_000 };
-    const { kind, warning } = await search(wrapped, racily, hanging);
-    expect([kind, warning]).toEqual(['forbidden', ['close of binding code timed out']]);
+    const { kind, warnings } = await search(wrapped, racily, hanging);
+    expect([kind, warnings]).toEqual(['forbidden', ['close of binding code timed out']]);
     const close = () => Promise.reject(new Error('busy'));
     await expect(search(wrapped, atomically, { close })).rejects.toMatchObject({ code: 'close' });
   });

@@ -9,14 +9,15 @@ import {
 } from '../../../../conformance/checks/replay/running/storeWrappers.ts';
 import {
   emptyResult,
-  type ShardResult,
-} from '../../../../conformance/checks/replay/shards/shard.ts';
+  hasFailed,
+  type StrategyResult,
+} from '../../../../conformance/checks/replay/strategyResult.ts';
 
 /** Each of three instances must see `now` advance by 5 s. */
 async function replay(now: () => number) {
   const storeUse = new StoreUse();
   let runs = 0;
-  const run = async (): Promise<ShardResult> => {
+  const run = async (): Promise<StrategyResult[]> => {
     runs += 1;
     for (let i = 0; i < 3; i += 1) {
       const runtime = new SubjectRuntime(new Random(1), {}, storeUse);
@@ -26,11 +27,13 @@ async function replay(now: () => number) {
         return now() - startMs;
       });
       runtime.close();
-      if (elapsedMs !== 5_000) return { ...emptyResult, verdict: 'violation' };
+      if (elapsedMs !== 5_000)
+        return [{ ...emptyResult, failureCounts: [{ kind: 'missing', count: 1 }] }];
     }
-    return { ...emptyResult, verdict: 'ok' };
+    return [emptyResult];
   };
-  const { verdict } = await runWithRemedies(storeUse, new AbortController().signal, run);
+  const results = await runWithRemedies(storeUse, new AbortController().signal, run);
+  const verdict = results.some(hasFailed) ? 'violation' : 'ok';
   return { verdict, runs, gaps: storeUseGaps(storeUse).map(({ id }) => id) };
 }
 

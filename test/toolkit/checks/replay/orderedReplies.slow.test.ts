@@ -8,6 +8,7 @@ import { EdgeCoverage } from '../../../../conformance/checks/replay/coverage.ts'
 import { searchSchedules } from '../../../../conformance/checks/replay/schedules/searchSchedules.ts';
 import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
+import { totalsOf } from './totals.ts';
 
 class Redis {
   value = 0;
@@ -45,7 +46,7 @@ async function verdictOf(flip: (redis: Redis) => Promise<number>, options?: Inte
     ...{ graph, shard: { index: 0, count: 1 }, binding, coverage: new EdgeCoverage(graph) },
     options: { constants: {}, parameterNames: { Flip: [] }, boundedLeaves: false },
     settings: replaySettings({ steps: 400 }),
-  });
+  }).then(totalsOf);
   return verdict;
 }
 

@@ -18,6 +18,7 @@ import { replaySettings } from '../../../../conformance/checks/replay/shards/sha
 import { failureView } from '../../../../conformance/report/replay/failureView.ts';
 import type { Runtime } from '../../../../conformance/base/runtime/runtime.ts';
 import { failureText } from '../../../../conformance/report/replay/failureText.ts';
+import { totalsOf } from './totals.ts';
 
 interface Model {
   readonly graph: StateGraph;
@@ -39,7 +40,7 @@ function contextOf<S>({ graph, parameterNames }: Model, binding: RunningBinding<
 }
 
 async function failureOf<S>(model: Model, binding: RunningBinding<S>, seed = 1) {
-  const { failures, paths } = await searchSchedules(contextOf(model, binding, seed));
+  const { failures, paths } = await searchSchedules(contextOf(model, binding, seed)).then(totalsOf);
   expect(paths).toBeGreaterThan(0);
   return failures[0] as ReplayFailure;
 }
@@ -88,7 +89,7 @@ describe('a lock', () => {
   it('fails by default if two callers acquire it, although its final state is legal', async () => {
     const { phases, failures } = await runStrategies(
       contextOf(lockModel, lockBinding(checkThenAct), 1),
-    );
+    ).then(totalsOf);
     expect(phases?.map(({ name }) => name)).toEqual(['tour', 'overlap']);
     const failure = failures[0]!;
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Acquire', path: [] });
@@ -103,7 +104,7 @@ describe('a lock', () => {
     for (const overlap of [false, { except: ['Acquire'] }]) {
       const { verdict } = await runStrategies(
         contextOf(lockModel, lockBinding(checkThenAct, { overlap }), 1),
-      );
+      ).then(totalsOf);
       expect(verdict).toBe('ok');
     }
     const misspelt = lockBinding(checkThenAct, { overlap: { except: ['Aquire'] } });
@@ -121,7 +122,9 @@ describe('a lock', () => {
         },
         ...overrides,
       });
-    const { verdict, gaps } = await runStrategies(contextOf(lockModel, overSockets(), 1));
+    const { verdict, gaps } = await runStrategies(contextOf(lockModel, overSockets(), 1)).then(
+      totalsOf,
+    );
     expect([verdict, gaps]).toMatchObject(['ok', [{ id: 'calls-not-overlapped' }]]);
     expect((await failureOf(lockModel, overSockets({ overlap: true }))).kind).toBe('forbidden');
   });
@@ -155,7 +158,9 @@ describe('a lock', () => {
       { stop: () => (running -= 1) },
     );
     const start: typeof binding.start = (...args) => ((running += 1), binding.start(...args));
-    const { verdict } = await searchSchedules(contextOf(lockModel, { ...binding, start }, 1));
+    const { verdict } = await searchSchedules(contextOf(lockModel, { ...binding, start }, 1)).then(
+      totalsOf,
+    );
     expect({ verdict, running }).toEqual({ verdict: 'ok', running: 0 });
   });
 
@@ -172,7 +177,7 @@ describe('a lock', () => {
       return (s.holder = c);
     };
     const binding = lockBinding(acquire, { stepMs: 500 });
-    const { failures } = await searchSchedules(contextOf(lockModel, binding, 1));
+    const { failures } = await searchSchedules(contextOf(lockModel, binding, 1)).then(totalsOf);
     expect(failures[0]?.kind).toBe(kind);
     expect(failures[0]?.overlap?.calls).toHaveLength(2);
   });
@@ -187,7 +192,7 @@ describe('a lock', () => {
     };
     const { verdict } = await searchSchedules(
       contextOf(lockModel, lockBinding(lease, { deterministic: true }), 1),
-    );
+    ).then(totalsOf);
     expect(verdict).toBe('ok');
   });
 
@@ -262,7 +267,9 @@ describe('a counter', () => {
 
   it("gets no overlapping calls if the action's name suggests that it waits, as ClockTick does", async () => {
     const binding = counterBinding(readThenWrite, {}, 'ClockTick');
-    const result = await searchSchedules(contextOf(counterModel('ClockTick'), binding, 1));
+    const result = await searchSchedules(contextOf(counterModel('ClockTick'), binding, 1)).then(
+      totalsOf,
+    );
     expect(result).toMatchObject({ verdict: 'ok', paths: 0 });
   });
 
@@ -347,7 +354,7 @@ it('overlap checking accepts a delayed write that turns one legal result into an
   const result = await searchSchedules({
     ...context,
     settings: { ...context.settings, steps: 40 },
-  });
+  }).then(totalsOf);
   expect(result).toMatchObject({ verdict: 'ok', failures: [] });
   expect(result.paths).toBeGreaterThan(1);
 });

@@ -6,11 +6,12 @@ import type { RunningBinding } from '../../../../conformance/project/binding/run
 import { outcome } from '../../../../conformance/project/binding/outcome.ts';
 import { EdgeCoverage } from '../../../../conformance/checks/replay/coverage.ts';
 import { searchSchedules } from '../../../../conformance/checks/replay/schedules/searchSchedules.ts';
-import { replaySettings, sumResults } from '../../../../conformance/checks/replay/shards/shard.ts';
+import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
 import { scheduleCoverageLine } from '../../../../conformance/report/text/scheduleText.ts';
 import type { Runtime } from '../../../../conformance/base/runtime/runtime.ts';
 import { isLong } from '../../../tier.ts';
 import { failureText } from '../../../../conformance/report/replay/failureText.ts';
+import { totalsOf } from './totals.ts';
 
 type Row = Record<string, string | number | boolean>;
 type Rule = (state: Row, argument: string) => Row | false;
@@ -92,7 +93,7 @@ function search(
     ...{ graph, shard, binding, coverage: new EdgeCoverage(graph) },
     options: { constants: {}, parameterNames, boundedLeaves: false },
     settings: replaySettings({ steps, schedules, budgetMs }),
-  });
+  }).then(totalsOf);
 }
 type Options = Partial<RunningBinding<Subject>> & {
   steps?: number;
@@ -215,7 +216,7 @@ describe('a job with an owner', () => {
     const results = [];
     for (const shard of shards)
       results.push(await search(model, jobActions(false), { shard, steps: 4_500 }));
-    expect(sumResults(results).verdict).toBe('violation');
+    expect(results.map(({ verdict }) => verdict)).toContain('violation');
   });
 
   it('fails again on the saved schedule, even if a change has renamed the store calls', async () => {

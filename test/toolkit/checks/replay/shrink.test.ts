@@ -26,6 +26,7 @@ import {
   unpackGraph,
 } from '../../../../conformance/checks/replay/shards/packedTraces.ts';
 import { failureText } from '../../../../conformance/report/replay/failureText.ts';
+import { sumShards } from '../../../../conformance/checks/replay/shards/shardResult.ts';
 
 const graph = votingGraph();
 const modelOptions = { constants: {}, parameterNames, boundedLeaves: false };
@@ -63,7 +64,7 @@ function replayInOneShard(binding: unknown, mode: ReplaySettings['mode']) {
     { ...job, graph: unpackGraph(structuredClone(packGraph(graph))) },
     binding as AnyBinding | AnyRunningBinding,
     tools,
-  );
+  ).then((shard) => sumShards([shard]));
 }
 
 describe('a failing case', () => {

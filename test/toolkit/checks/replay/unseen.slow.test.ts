@@ -12,10 +12,9 @@ import { mergeResults } from '../../../../conformance/checks/replay/replay.ts';
 import { traceOf } from '../../../../conformance/checks/replay/pure/behaviours.ts';
 import { replayGraph } from '../../../../conformance/ui/library/replayGraph.ts';
 import { corruptedGraphs } from '../../../../conformance/checks/replay/negativeControls.ts';
-import { buildReplayReport } from '../../../../conformance/checks/replay/concludeReplay.ts';
+import { concludeReplay } from '../../../../conformance/checks/replay/concludeReplay.ts';
 import { packTraces } from '../../../../conformance/checks/replay/shards/packedTraces.ts';
 import type { ShardJob } from '../../../../conformance/checks/replay/shards/shard.ts';
-import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { runShard } from '../../../../conformance/checks/replay/shards/runShard.ts';
 
 interface Counter {
@@ -148,8 +147,7 @@ describe('a replay with ignored actions', () => {
     const run = mergeResults(shardResults, target, { settings, binding });
     const bound = { binding, path: '/p/c.ts', files: { cfg: '/p/C.cfg', name: 'C' } } as BoundModel;
     const metadata = { shard: { index: 0, count: 1 }, source: null, cached: false, seconds: 0 };
-    const conclusion = conclude(run.findings);
-    return buildReplayReport(run, { bound, settings, conclusion, ...metadata });
+    return concludeReplay(run, { bound, settings, findings: run.findings, ...metadata }).report;
   }
 
   it('fails if no edge is left to replay', async () => {
@@ -178,7 +176,7 @@ describe('a replay with ignored actions', () => {
       { traces },
     );
     expect([verdict, steps]).toEqual(['ok', 2]);
-    expect(warnings).toEqual([expect.stringContaining('steps not run: 2')]);
+    expect(warnings).toMatchObject([{ summary: expect.stringContaining('steps not run: 2') }]);
   });
 });
 

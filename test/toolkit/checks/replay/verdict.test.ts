@@ -5,26 +5,31 @@
  */
 import { describe, expect, it } from 'vitest';
 import { mergeResults } from '../../../../conformance/checks/replay/replay.ts';
-import {
-  replaySettings,
-  type ShardResult,
-} from '../../../../conformance/checks/replay/shards/shard.ts';
+import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
+import { shardResult } from '../../../../conformance/checks/replay/shards/shardResult.ts';
 import { parameterNames } from './voting.ts';
+import {
+  emptyResult,
+  type StrategyResult,
+} from '../../../../conformance/checks/replay/strategyResult.ts';
 
-const passingShard: ShardResult = {
-  ...{ verdict: 'ok', paths: 3, steps: 9, diverged: 0, failures: [], failureCount: 0, seconds: 1 },
+const passingShard: StrategyResult = {
+  ...emptyResult,
+  paths: 3,
+  steps: 9,
   negativeControls: [{ check: 'replay', what: 'a corrupted tour', rejected: true }],
 };
 
-function verdictOf(...results: readonly ShardResult[]) {
+function verdictOf(...results: readonly StrategyResult[]) {
   const settings = replaySettings({ mode: 'tours' });
   const facts = { constants: {}, parameterNames, boundedLeaves: false };
-  const { verdict, reason = null, failures } = mergeResults(results, { facts }, { settings });
+  const shards = results.map((each) => shardResult([each]));
+  const { verdict, reason = null, failures } = mergeResults(shards, { facts }, { settings });
   return { verdict, reason, kinds: failures.map((failure) => failure.kind) };
 }
 
 describe('the verdict of a replay', () => {
-  it('is ok if paths ran and every known-bad case was rejected', () => {
+  it('is ok if paths ran and every negative control was rejected', () => {
     expect(verdictOf(passingShard, passingShard)).toEqual({
       verdict: 'ok',
       reason: null,
@@ -32,12 +37,12 @@ describe('the verdict of a replay', () => {
     });
   });
 
-  it('is a violation if any shard accepted a known-bad case', () => {
-    const acceptsKnownBad = {
+  it('is a violation if any shard accepted a negative control', () => {
+    const acceptsControl = {
       ...passingShard,
-      negativeControls: [{ ...passingShard.negativeControls![0]!, rejected: false }],
+      negativeControls: [{ ...passingShard.negativeControls[0]!, rejected: false }],
     };
-    const { verdict, reason } = verdictOf(passingShard, acceptsKnownBad);
+    const { verdict, reason } = verdictOf(passingShard, acceptsControl);
     expect(verdict).toBe('violation');
     expect(reason).toBe('self-test failed: the checker accepted a corrupted tour');
   });
@@ -51,9 +56,7 @@ describe('the verdict of a replay', () => {
   it('is a violation if failures were counted but none was retained', () => {
     const shardWithOnlyCounts = {
       ...passingShard,
-      verdict: 'violation',
-      failureCount: 2,
-      negativeControls: [],
+      failureCounts: [{ kind: 'threw', count: 2 }],
     } as const;
     expect(verdictOf(passingShard, shardWithOnlyCounts).verdict).toBe('violation');
   });
@@ -67,12 +70,11 @@ describe('the verdict of a replay', () => {
     expect(verdictOf(passingShard, emptyShard).verdict).toBe('ok');
     const timedOut = {
       ...passingShard,
-      verdict: 'unknown',
-      reason: 'the time limit passed',
+      unfinished: { reason: 'the time limit passed' },
     } as const;
     expect(verdictOf(passingShard, timedOut)).toMatchObject({
       verdict: 'unknown',
-      reason: timedOut.reason,
+      reason: timedOut.unfinished.reason,
     });
   });
 });

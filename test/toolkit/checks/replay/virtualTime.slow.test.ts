@@ -11,6 +11,7 @@ import { replaySettings } from '../../../../conformance/checks/replay/shards/sha
 import { runStrategies } from '../../../../conformance/checks/replay/strategies.ts';
 import { Random } from '../../../../conformance/base/runtime/random.ts';
 import { SubjectRuntime } from '../../../../conformance/base/runtime/subjectRuntime.ts';
+import { totalsOf } from './totals.ts';
 
 interface Store {
   get(key: unknown): Promise<unknown>;
@@ -205,7 +206,7 @@ async function replayed(program: Program, mode: 'tours' | 'overlap'): Promise<st
     coverage: new EdgeCoverage(graph),
     settings: replaySettings({ mode, steps: 10, firstFailureOnly: true }),
     shard: { index: 0, count: 1 },
-  });
+  }).then(totalsOf);
   expect([verdict, failures[0]?.summary]).toEqual(['ok', undefined]);
   return [...results];
 }

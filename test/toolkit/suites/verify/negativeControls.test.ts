@@ -20,6 +20,7 @@ import { mergeResults } from '../../../../conformance/checks/replay/replay.ts';
 import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
 import { passingFindings } from '../../report/verifyReports.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
+import { shardResult } from '../../../../conformance/checks/replay/shards/shardResult.ts';
 
 const model = { name: 'M', specDirectory: 'specs', row: { mode: 'check' } } as Parameters<
   typeof emptyReport
@@ -118,8 +119,11 @@ describe('a replay', () => {
     const negativeControls = [{ check: 'tours', what: 'a corrupted tour', rejected }];
     const facts = { constants: {}, parameterNames: {}, boundedLeaves: false };
     const settings = replaySettings({ mode: 'trace' });
-    return mergeResults([{ verdict: 'ok', ...counts, negativeControls }], { facts }, { settings })
-      .verdict;
+    return mergeResults(
+      [shardResult([{ type: 'plain', gaps: [], ...counts, negativeControls }])],
+      { facts },
+      { settings },
+    ).verdict;
   };
 
   it('fails if its corrupted case was accepted', () => {

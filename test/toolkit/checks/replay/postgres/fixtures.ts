@@ -20,6 +20,7 @@ import {
   startPostgres,
   type PostgresServer,
 } from '../../../../../bench/postgres/server.ts';
+import { totalsOf } from '../totals.ts';
 
 /** The server of a test file. `closes` says when the scratch databases are dropped. */
 export function useServer(closes: typeof afterEach | typeof afterAll): () => PostgresServer {
@@ -111,6 +112,6 @@ export async function search(
     ...{ graph, shard: { index: 0, count: 1 }, binding, coverage: new EdgeCoverage(graph) },
     options: { constants: {}, parameterNames, boundedLeaves: false, storeUse },
     settings: replaySettings({ steps }),
-  });
+  }).then(totalsOf);
   return { ...result, storeGaps: [...storeUse.gaps.keys()] };
 }

@@ -1,0 +1,114 @@
+/**
+ * What one strategy found, and what it covered. It has no verdict of its own, so it cannot claim a
+ * pass while it holds a failure. The replay's verdict is concluded from all results (`findings.ts`).
+ */
+import type { Gap } from '../../base/verdict/findings.ts';
+import type { ReplayFailure } from '../../results/replay/failure.ts';
+import type { GuidedCoverage } from '../../results/schemas/guidedCoverage.ts';
+import type { PhaseCount } from '../../results/schemas/replayReport.ts';
+import type { ScheduleCoverage } from '../../results/schemas/schedule.ts';
+import type { ActionCoverage } from './coverage.ts';
+import type { FailureCount } from './failureLog.ts';
+import type { HistoryCheckResult } from './histories.ts';
+import type { NegativeControl } from './negativeControls.ts';
+
+export type StrategyResult = StrategyFindings & StrategyCoverage;
+
+export interface StrategyFindings {
+  readonly failures: readonly ReplayFailure[];
+  /** Present if `failures` may not list them all. */
+  readonly failureCounts?: readonly FailureCount[];
+  /** Present if the strategy ended before it could decide. */
+  readonly unfinished?: Unfinished | undefined;
+  /** What was skipped or excused. These gaps have no subject yet. */
+  readonly gaps: readonly Gap[];
+  readonly negativeControls: readonly NegativeControl[];
+  /** The number of tours, walks or traces that were run. In `edges` mode, the number of states. */
+  readonly paths: number;
+  readonly steps: number;
+  /** For running code: how the report lists those paths and steps. */
+  readonly phases?: readonly PhaseCount[];
+  /** 1 for each edge that the code took. Absent if there is no graph. */
+  readonly taken?: Uint8Array | undefined;
+}
+
+export interface Unfinished {
+  readonly reason: string;
+  /** What to do, if raising a limit may not help. */
+  readonly next?: string | undefined;
+  /** No limit would remove the reason. */
+  readonly isUndecidable?: boolean;
+}
+
+/** What only one kind of strategy knows. */
+export type StrategyCoverage =
+  | { readonly type: 'plain' }
+  | {
+      readonly type: 'paths';
+      /** The number of paths from which the code departed, as hidden variables allow. */
+      readonly diverged: number;
+      readonly liveness?: Liveness | undefined;
+    }
+  | {
+      readonly type: 'traces';
+      /** Each action's steps (`edges`), and how many of them the code took. */
+      readonly actions: readonly ActionCoverage[];
+      /** The number of steps that were not run: those of ignored actions, and all later ones. */
+      readonly dropped: number;
+    }
+  | {
+      readonly type: 'schedules';
+      /** Absent after a failure, and if only saved schedules ran. */
+      readonly schedules?: ScheduleCoverage | undefined;
+      /** Without a spec: each action's sequential calls (`edges`), and how many returned. */
+      readonly actions?: readonly ActionCoverage[];
+    }
+  | { readonly type: 'guided'; readonly guided: GuidedCoverage }
+  | { readonly type: 'histories'; readonly histories: HistoryCheckResult }
+  /** A simulation did not try the disabled actions. */
+  | { readonly type: 'refusals-skipped'; readonly reason: string }
+  /** The strategy declined to check this code, and its gap says why. */
+  | { readonly type: 'declined' };
+
+export type ResultOfType<Type extends StrategyResult['type']> = Extract<
+  StrategyResult,
+  { type: Type }
+>;
+
+/**
+ * For code that refines its spec: the number of taken `edges` on which the liveness properties
+ * hold, or the reason (`gap`) why they were not decided.
+ */
+export interface Liveness {
+  readonly edges?: number;
+  readonly gap?: string;
+}
+
+export const emptyResult: ResultOfType<'plain'> = {
+  type: 'plain',
+  failures: [],
+  gaps: [],
+  negativeControls: [],
+  paths: 0,
+  steps: 0,
+};
+
+export function failureCountsOf({
+  failures,
+  failureCounts,
+}: StrategyResult): readonly FailureCount[] {
+  return (
+    failureCounts ??
+    failures.map(({ kind, action }) => ({ kind, ...(action && { action }), count: 1 }))
+  );
+}
+
+export function hasFailed(result: StrategyResult): boolean {
+  if (result.type === 'histories' && result.histories.problems.length > 0) return true;
+  return result.failures.length > 0 || failureCountsOf(result).length > 0;
+}
+
+/** Whether the strategy ran to its end without a failure. Its gaps may still prevent a pass. */
+export function isClean(result: StrategyResult): boolean {
+  return !hasFailed(result) && result.unfinished === undefined;
+}
