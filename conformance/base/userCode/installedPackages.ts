@@ -16,22 +16,34 @@ const ioImportPattern = new RegExp(
   `(?:\\bfrom|\\b(?:import|require)\\s*\\()\\s*['"]${ioModules}['"]`,
 );
 
+export const packageNameOf = (specifier: string): string =>
+  /^(@[^/]+\/)?[^/]+/.exec(specifier)?.[0] ?? '';
+
 /** The real folder of the package that `specifier` names in `folder`, if it is installed. */
 export function findPackage(folder: string, specifier: string): string | undefined {
-  const [packageName = ''] = /^(@[^/]+\/)?[^/]+/.exec(specifier) ?? [];
-  const path = join(folder, 'node_modules', packageName);
+  const path = join(folder, 'node_modules', packageNameOf(specifier));
   if (existsSync(path)) return realpathSync(path);
   return folder === dirname(folder) ? undefined : findPackage(dirname(folder), specifier);
 }
 
 /** A string in a package.json. Undefined if the file is missing or malformed, which Node reports. */
-export function readManifestField(path: string, field: 'main' | 'type'): string | undefined {
+export function readManifestField(
+  path: string,
+  field: 'main' | 'type' | 'version',
+): string | undefined {
   try {
     const value = (JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>)[field];
     return typeof value === 'string' ? value : undefined;
   } catch {
     return undefined;
   }
+}
+
+/** The nearest package.json decides whether a `.js` file is CommonJS or an ES module. */
+export function moduleTypeOf(folder: string): string | undefined {
+  const manifest = join(folder, 'package.json');
+  if (existsSync(manifest)) return readManifestField(manifest, 'type');
+  return folder === dirname(folder) ? undefined : moduleTypeOf(dirname(folder));
 }
 
 /** A linked package, such as a workspace member, may import any file of its repository. */

@@ -1,13 +1,24 @@
 /**
  * Copies a binding's import closure into a temporary folder and replaces some of its files, so that
  * a code mutant can run without modifying the project. Packages resolve through links to the
- * node_modules of the project and of its ancestors.
+ * node_modules of the project and of its ancestors, except that a workspace member resolves to its copy.
  */
-import { copyFileSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { threadId } from 'node:worker_threads';
 import type { CodeClosure } from './codeClosure.ts';
-import { readManifestField } from './installedPackages.ts';
+import { isLinked, moduleTypeOf, packageNameOf } from './installedPackages.ts';
+import { originalByCopy } from './projectBuild.ts';
+import { isFile } from '../io/isFile.ts';
 import { UsageError } from '../errors/usageError.ts';
 
 interface StagedCode {
@@ -25,6 +36,16 @@ interface StageCodeOptions {
   /** The folder in which temporary folders are created. */
   readonly temporaryRoot: string;
 }
+
+/** `folder` is the copy of `root`. */
+interface Copy extends Pick<StageCodeOptions, 'root' | 'closure'> {
+  readonly folder: string;
+}
+
+const copyOf = ({ folder, root }: Copy, path: string): string => join(folder, relative(root, path));
+
+const isWithin = (folder: string, path: string): boolean =>
+  (path + sep).startsWith(join(folder, sep));
 
 let copyCount = 0;
 
@@ -47,13 +68,16 @@ export function stageCode({
   // Node searches every ancestor for a package, so the copy has an ancestor for each node_modules.
   const packageFolders = packageFoldersOf(root);
   const folder = join(outermost, ...packageFolders.slice(1).map(() => 'project'));
-  const dispose = (): void => rmSync(outermost, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true });
+  const realFolder = realpathSync(folder);
+  const dispose = (): void => {
+    originalByCopy.delete(realFolder);
+    rmSync(outermost, { recursive: true, force: true });
+  };
   try {
-    mkdirSync(folder, { recursive: true });
+    originalByCopy.set(realFolder, realpathSync(root));
     for (const path of closure.files) copyInto(folder, root, path, replacements.get(path));
-    linkPackages(folder, root, packageFolders);
-    for (const subfolder of intermediateFolders(root, closure.files))
-      linkNestedPackages(folder, root, subfolder);
+    linkPackages({ folder, root, closure }, packageFolders);
   } catch (error) {
     dispose();
     throw error;
@@ -99,21 +123,73 @@ function packageFoldersOf(root: string): string[] {
   }
 }
 
-/** The nearest package.json decides whether a `.js` file is CommonJS or an ES module. */
-function moduleTypeOf(folder: string): string | undefined {
-  const manifest = join(folder, 'package.json');
-  if (existsSync(manifest)) return readManifestField(manifest, 'type');
-  return folder === dirname(folder) ? undefined : moduleTypeOf(dirname(folder));
-}
-
-function linkPackages(folder: string, root: string, packageFolders: readonly string[]): void {
-  const manifest = join(root, 'package.json');
-  if (existsSync(manifest)) copyFileSync(manifest, join(folder, 'package.json'));
-  else writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: moduleTypeOf(root) }));
+/** Gives the copy each package.json and node_modules that its original can reach. */
+function linkPackages(copy: Copy, packageFolders: readonly string[]): void {
+  const { folder, root, closure } = copy;
+  const subfolders = [...intermediateFolders(root, closure.files)];
+  const targets = new Map<string, string>();
   let ancestor = folder;
   for (const packages of packageFolders) {
-    symlinkSync(packages, join(ancestor, 'node_modules'), 'junction');
+    targets.set(packages, join(ancestor, 'node_modules'));
     ancestor = dirname(ancestor);
+  }
+  for (const packages of subfolders.map((each) => join(each, 'node_modules'))) {
+    if (existsSync(packages)) targets.set(packages, copyOf(copy, packages));
+  }
+  if (!existsSync(join(root, 'package.json')))
+    writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: moduleTypeOf(root) }));
+  for (const manifest of [root, ...subfolders].map((each) => join(each, 'package.json'))) {
+    if (existsSync(manifest)) copyFileSync(manifest, copyOf(copy, manifest));
+  }
+  const members = workspaceMembers([...targets.keys()], closure, new Set([root, ...subfolders]));
+  for (const [packages, target] of targets) linkFolder(copy, packages, target, members);
+  for (const subfolder of subfolders) {
+    const isInMember = [...members.values()].some((member) => isWithin(member, subfolder));
+    if (isInMember) addOtherEntries(copy, subfolder);
+  }
+}
+
+/** The links in these node_modules that lead to a copied folder, each with that folder. */
+function workspaceMembers(
+  packageFolders: readonly string[],
+  { packages }: CodeClosure,
+  copiedFolders: ReadonlySet<string>,
+): Map<string, string> {
+  const names = packages.map(packageNameOf).filter((name) => name !== 'bisim');
+  const links = packageFolders.flatMap((folder) => names.map((name) => join(folder, name)));
+  const members = new Map<string, string>();
+  for (const link of links.filter(existsSync)) {
+    const member = realpathSync(link);
+    if (isLinked(member) && copiedFolders.has(member)) members.set(link, member);
+  }
+  return members;
+}
+
+/** Links a folder as a whole, unless it holds a workspace member, which must lead to its copy. */
+function linkFolder(
+  copy: Copy,
+  path: string,
+  target: string,
+  members: ReadonlyMap<string, string>,
+): void {
+  const member = members.get(path);
+  if (member !== undefined) return symlinkSync(copyOf(copy, member), target, 'junction');
+  if (![...members.keys()].some((link) => isWithin(path, link)))
+    return symlinkSync(path, target, 'junction');
+  mkdirSync(target);
+  for (const entry of readdirSync(path, { withFileTypes: true })) {
+    if (!entry.isFile())
+      linkFolder(copy, join(path, entry.name), join(target, entry.name), members);
+  }
+}
+
+/** A package may read files beside its code, or import them by a computed name. */
+function addOtherEntries(copy: Copy, folder: string): void {
+  const present = new Set(readdirSync(copyOf(copy, folder)));
+  for (const name of readdirSync(folder).filter((each) => !present.has(each))) {
+    const path = join(folder, name);
+    if (isFile(path)) copyFileSync(path, copyOf(copy, path));
+    else symlinkSync(path, copyOf(copy, path), 'junction');
   }
 }
 
@@ -123,20 +199,12 @@ function intermediateFolders(root: string, files: readonly string[]): Set<string
   for (const file of files) {
     for (
       let ancestor = dirname(file);
-      ancestor.startsWith(`${root}${sep}`);
+      ancestor !== root && isWithin(root, ancestor);
       ancestor = dirname(ancestor)
     )
       found.add(ancestor);
   }
   return found;
-}
-
-function linkNestedPackages(folder: string, root: string, subfolder: string): void {
-  const target = join(folder, relative(root, subfolder));
-  const manifest = join(subfolder, 'package.json');
-  if (existsSync(manifest)) copyFileSync(manifest, join(target, 'package.json'));
-  const packages = join(subfolder, 'node_modules');
-  if (existsSync(packages)) symlinkSync(packages, join(target, 'node_modules'), 'junction');
 }
 
 /**

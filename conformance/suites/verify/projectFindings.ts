@@ -5,6 +5,7 @@
 import { basename, dirname, relative } from 'node:path';
 import type { Model, Project, SpecDirectory } from '../../project/config/project.ts';
 import { hasBinding } from '../../project/config/bindModels.ts';
+import { assumedBuildGaps } from '../../project/config/assumedBuild.ts';
 import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
 import { unusedSiblingBindings } from '../../project/config/siblingBindings.ts';
 import { counted } from '../../base/text/quantities.ts';
@@ -158,7 +159,11 @@ function bindingFindings(
   const binding = users[0]?.binding;
   if (binding === undefined) return { claims: [], gaps: [] };
   const ownModel = project.models.find(({ cfg }) => cfg === binding.cfg);
-  const gaps = repeatedBindingKeyGaps(binding.closure).map((each): Gap => ({ ...each, subject }));
+  const sourceGaps = [
+    ...repeatedBindingKeyGaps(binding.closure),
+    ...assumedBuildGaps(binding.closure),
+  ];
+  const gaps = sourceGaps.map((each): Gap => ({ ...each, subject }));
   if (ownModel?.row.expect.verdict === 'ok' && !hasBinding(ownModel)) {
     const problem = `the binding ${name} names ${ownModel.row.cfg}, which is not replayed`;
     gaps.push(gap('binding-model-not-replayed', problem, { subject, name }));

@@ -132,7 +132,8 @@ export function packagesAreDeclared(files: FileSet): Violation[] {
       // A template becomes part of a user's project, which depends on this package.
       if (path.startsWith('conformance/templates/') && /^bisim(\/|$)/.test(target)) continue;
       // Only its types are used. scripts/packageFiles.js fails if a packed file still imports it.
-      if (target === '@babel/types' && path === 'conformance/suites/mutate/codeEdits.ts') continue;
+      if (target === 'typescript' && path === 'conformance/base/userCode/compiler/typescript.ts')
+        continue;
       if (purePackages?.includes(target) === false) {
         violations.push({ path, message: `a pure directory may not import ${target}` });
       } else if (!isDeclared(target, declared, directory)) {

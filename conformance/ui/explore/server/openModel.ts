@@ -126,7 +126,8 @@ async function openBinding(target: Target, options: ModelOptions): Promise<Sourc
       'Give the root .tla file instead.',
     );
   requireFile(path, 'binding', 'Give the file that exports what defineBinding returns.');
-  options.onFiles?.(codeClosure(path).files);
+  const { files: sources, buildFiles = [] } = codeClosure(path);
+  options.onFiles?.([...sources, ...buildFiles]);
   signal.throwIfAborted();
   const code = new BindingProcess({ path, from: cwd, seed, ...(cfg && { cfg }) });
   const interrupt = (): void => void code.close();

@@ -1,0 +1,97 @@
+/**
+ * What a compiled module imports through. Whatever depends on the module's path is decided here, when
+ * it runs, so that all copies of a file share their compiled code.
+ */
+import { createRequire, isBuiltin } from 'node:module';
+import { dirname, resolve } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { types } from 'node:util';
+import type { Jiti } from 'jiti';
+import type { ProjectBuild } from './projectBuild.ts';
+import { withTsxSource } from './resolveImport.ts';
+
+export interface RunningModule {
+  readonly filename: string;
+  readonly require: Jiti;
+}
+
+/** A wrapper, because awaiting exports that have a method `then` would call it. */
+interface Loaded {
+  readonly exports: unknown;
+}
+
+interface Link {
+  readonly load: (specifier: string) => Promise<Loaded>;
+  readonly loadSync: (specifier: string) => Loaded;
+  readonly import: (specifier: unknown) => Promise<unknown>;
+  readonly require: (specifier: string) => unknown;
+  readonly meta: object;
+}
+
+export function linkModule(module: RunningModule, build: ProjectBuild): Link {
+  const loader = module.require;
+  const filename = resolve(module.filename);
+  const target = (specifier: string): string =>
+    withTsxSource(filename, build.withoutAlias(filename, specifier));
+  const require = (specifier: string): unknown => loader(target(specifier));
+  const requiredImports = build.requiredImportsOf(filename);
+  const load = async (specifier: string, isRequired: boolean): Promise<Loaded> => {
+    const name = target(specifier);
+    const imported: unknown = await loader.import(name);
+    if (!isRequired || !wrapsCommonJs(imported, name, loader))
+      return { exports: withDefaultExport(imported) };
+    const exports = imported.default;
+    return {
+      exports: exports?.__esModule && 'default' in exports ? exports : asOwnDefault(exports),
+    };
+  };
+  const resolvePath = (specifier: string, options?: { paths?: string[] }): string =>
+    loader.resolve(target(specifier), options);
+  return {
+    load: (specifier) => load(specifier, requiredImports !== 'none'),
+    loadSync: (specifier) => ({ exports: withDefaultExport(require(specifier)) }),
+    import: async (specifier) => (await load(String(specifier), requiredImports === 'all')).exports,
+    require: Object.assign(require, loader, {
+      resolve: Object.assign(resolvePath, loader.resolve),
+    }),
+    meta: {
+      url: pathToFileURL(filename).href,
+      filename,
+      dirname: dirname(filename),
+      env: process.env,
+      resolve: (specifier: string, parent?: string) => loader.esmResolve(target(specifier), parent),
+    },
+  };
+}
+
+interface CommonJsNamespace {
+  readonly default: { readonly __esModule?: boolean } | undefined;
+}
+
+/** Node's wrapper holds only the names that a scan of the text has found, with their first values. */
+function wrapsCommonJs(
+  imported: unknown,
+  name: string,
+  loader: Jiti,
+): imported is CommonJsNamespace {
+  if (!types.isModuleNamespaceObject(imported) || name.startsWith('data:')) return false;
+  const exports = (imported as CommonJsNamespace).default;
+  if (exports === undefined) return false;
+  // The wrapper of a built-in module is complete, but cannot be called.
+  if (isBuiltin(name)) return typeof exports === 'function';
+  const path = fileURLToPath(loader.esmResolve(name));
+  return createRequire(path).cache[path]?.exports === exports;
+}
+
+function withDefaultExport(exports: unknown): unknown {
+  const members = Object(exports) as object;
+  const isEsModule = types.isModuleNamespaceObject(exports) || '__esModule' in members;
+  return isEsModule || 'default' in members ? exports : asOwnDefault(exports);
+}
+
+/** A proxy stays callable, which `import * as name` needs in a build without `esModuleInterop`. */
+function asOwnDefault(exports: unknown): object {
+  return new Proxy(Object(exports) as object, {
+    get: (members, key): unknown => (key === 'default' ? exports : Reflect.get(members, key)),
+  });
+}

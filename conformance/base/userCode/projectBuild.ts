@@ -1,0 +1,153 @@
+/** What the user's own build would do with a file: how it is compiled, and what its imports mean. */
+import { isBuiltin } from 'node:module';
+import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { findTsconfig } from 'get-tsconfig';
+import { cached } from '../collections/cached.ts';
+import { isFile } from '../io/isFile.ts';
+import type { Semantics } from './compiler/compile.ts';
+import { findPackage, isLinked, moduleTypeOf } from './installedPackages.ts';
+import { candidatesOf, packageEntry } from './resolveImport.ts';
+import { readTsconfig, type CompilerOptions, type Tsconfig } from './tsconfig.ts';
+
+/** The original of each folder that this thread has staged. A copy is built as its original is. */
+export const originalByCopy: Map<string, string> = new Map();
+
+export function originalOf(file: string): string {
+  for (const [copy, original] of originalByCopy) {
+    if (file.startsWith(copy + sep)) return join(original, relative(copy, file));
+  }
+  return file;
+}
+
+export const isTypeScript = (path: string): boolean => /\.[cm]?tsx?$/.test(path);
+
+/**
+ * Which imports of a file see a CommonJS module as `require` does. The others see it as Node's ES
+ * modules do, for which the default export is all of `module.exports`.
+ */
+export type RequiredImports = 'none' | 'static' | 'all';
+
+/** Reads each tsconfig once. Each load has its own, so that an edit takes effect. */
+export class ProjectBuild {
+  /** The files of the tsconfigs that have been consulted. */
+  readonly configFiles: Set<string> = new Set();
+  readonly #entry: string;
+  readonly #nearestPath = cached((folder: string) => findTsconfig(folder));
+  readonly #moduleType = cached(moduleTypeOf);
+  readonly #read = cached((path: string) => {
+    const tsconfig = readTsconfig(path);
+    for (const file of tsconfig.files) this.configFiles.add(file);
+    return tsconfig;
+  });
+
+  /** A file that has no tsconfig above it is built with that of `entry`, which imports it. */
+  constructor(entry: string) {
+    this.#entry = originalOf(entry);
+  }
+
+  /** The nearest tsconfig, unless it leaves the file to a project that it references. */
+  tsconfigOf(file: string): Tsconfig | undefined {
+    const original = originalOf(file);
+    if (!isLinked(original)) return undefined;
+    const path = this.#nearestPath(dirname(original)) ?? this.#nearestPath(dirname(this.#entry));
+    if (path === undefined) return undefined;
+    const nearest = this.#read(resolve(path));
+    if (nearest.references.length === 0 || nearest.includes!(original)) return nearest;
+    const projects = this.#withReferences(nearest);
+    const owner = projects.find(({ includes }) => includes?.(original));
+    // A project that could not be read may be the owner.
+    return owner ?? projects.find(({ options }) => options === undefined) ?? nearest;
+  }
+
+  semanticsOf(file: string): Semantics {
+    if (!isTypeScript(file)) return { decorators: 'standard', useDefineForClassFields: true };
+    const options = this.tsconfigOf(file)?.options;
+    if (options === undefined)
+      return { useDefineForClassFields: true, emitDecoratorMetadata: true };
+    const { jsx, jsxFactory, jsxFragmentFactory, jsxImportSource } = options;
+    const hasNativeFields = !/^es([356]|201\d|202[01])$/.test(options.target ?? '');
+    const keepsImports = (options.importsNotUsedAsValues ?? 'remove') !== 'remove';
+    return {
+      decorators: options.experimentalDecorators ? 'experimental' : 'standard',
+      // Without output from tsc, another tool builds the code, and those hoist imports.
+      importsInPlace:
+        this.#isCommonJs(file, options) && !options.noEmit && !options.emitDeclarationOnly,
+      useDefineForClassFields: options.useDefineForClassFields ?? hasNativeFields,
+      emitDecoratorMetadata: options.emitDecoratorMetadata ?? false,
+      strictNullChecks: options.strictNullChecks ?? false,
+      verbatimModuleSyntax:
+        options.verbatimModuleSyntax ?? options.preserveValueImports ?? keepsImports,
+      jsx,
+      jsxFactory,
+      jsxFragmentFactory,
+      jsxImportSource,
+    };
+  }
+
+  requiredImportsOf(file: string): RequiredImports {
+    const options = isTypeScript(file) ? this.tsconfigOf(file)?.options : undefined;
+    if (options === undefined) return 'none';
+    if (this.#isEsModuleForNode(file) && !this.#isCommonJs(file, options)) return 'none';
+    // Bundlers agree with CommonJS here.
+    return options.module?.startsWith('node') ? 'static' : 'all';
+  }
+
+  /**
+   * The relative path for which a specifier is an alias, or else the specifier. A package of that name
+   * wins, as it does when Node runs the output of tsc.
+   */
+  withoutAlias(importer: string, specifier: string): string {
+    const original = originalOf(importer);
+    const target = this.aliasTarget(original, specifier);
+    if (target === undefined) return specifier;
+    const mayBePackage = specifier.startsWith('#') || findPackage(dirname(original), specifier);
+    if (mayBePackage && packageEntry(original, specifier) !== undefined) return specifier;
+    return `./${relative(dirname(original), target).replaceAll(sep, '/')}`;
+  }
+
+  /** The code to which `paths`, `baseUrl` or `customConditions` lead. It may lack its extension. */
+  aliasTarget(importer: string, specifier: string): string | undefined {
+    const hasCode = (path: string): boolean =>
+      isLinked(path) && !/\.d\.[cm]?ts$/.test(path) && candidatesOf(importer, path).length > 0;
+    return this.#aliasTargets(importer, specifier).find(hasCode);
+  }
+
+  /** Where tsc looks for the types of an import. They may be in a declaration file. */
+  typesSpecifier(importer: string, specifier: string): string {
+    const hasTypes = (path: string): boolean =>
+      candidatesOf(importer, path).length > 0 ||
+      [`${path}.d.ts`, `${path}/index.d.ts`].some(isFile);
+    return this.#aliasTargets(importer, specifier).find(hasTypes) ?? specifier;
+  }
+
+  #aliasTargets(importer: string, specifier: string): string[] {
+    const isPath = /^(\.|file:|data:)/.test(specifier) || isAbsolute(specifier);
+    const tsconfig = isPath || isBuiltin(specifier) ? undefined : this.tsconfigOf(importer);
+    if (tsconfig?.options === undefined) return [];
+    // A binding often lies outside all the projects of a solution.
+    const projects = tsconfig.includes!(importer) ? [tsconfig] : this.#withReferences(tsconfig);
+    const targets = projects.flatMap(({ aliasTargets }) => aliasTargets?.(specifier) ?? []);
+    const { customConditions } = tsconfig.options;
+    const entry =
+      customConditions && packageEntry(importer, specifier, [...customConditions, 'import']);
+    return (entry ? [...targets, entry] : targets).map((path) => resolve(path));
+  }
+
+  #withReferences(root: Tsconfig): Tsconfig[] {
+    const reached = new Set([root]);
+    for (const { references } of reached) {
+      for (const path of references) reached.add(this.#read(path));
+    }
+    return [...reached];
+  }
+
+  #isCommonJs(file: string, { module }: CompilerOptions): boolean {
+    const isDecidedByNode = module?.startsWith('node') === true || /\.[cm]ts$/.test(file);
+    return isDecidedByNode ? !this.#isEsModuleForNode(file) : module === 'commonjs';
+  }
+
+  #isEsModuleForNode(file: string): boolean {
+    if (/\.[cm]ts$/.test(file)) return file.endsWith('.mts');
+    return this.#moduleType(dirname(originalOf(file))) === 'module';
+  }
+}

@@ -1,0 +1,129 @@
+/** Reads one tsconfig, with those that it extends. */
+import { dirname, join, resolve } from 'node:path';
+import {
+  createFilesMatcher,
+  createPathsMatcher,
+  parseTsconfig,
+  type TsConfigJson,
+} from 'get-tsconfig';
+import { isObject } from '../collections/isObject.ts';
+import { UsageError } from '../errors/usageError.ts';
+import { isFile } from '../io/isFile.ts';
+import { typescript } from './compiler/typescript.ts';
+import { findPackage, readManifestField } from './installedPackages.ts';
+
+export type CompilerOptions = TsConfigJson.CompilerOptions;
+
+export interface Tsconfig {
+  readonly path: string;
+  /** The files that were read for it. */
+  readonly files: readonly string[];
+  /** With the defaults of the project's TypeScript. Absent after an `error` or a `missingBase`. */
+  readonly options?: CompilerOptions;
+  readonly error?: TsconfigError;
+  /** What it extends, if that is in a package that is not installed. */
+  readonly missingBase?: string;
+  /** The tsconfigs of the projects that it references. */
+  readonly references: readonly string[];
+  readonly includes?: (file: string) => boolean;
+  /** The paths that an import may stand for, by `paths` and `baseUrl`. */
+  readonly aliasTargets?: ((specifier: string) => string[]) | null;
+}
+
+export class TsconfigError extends UsageError {
+  constructor(path: string, reason: string) {
+    const next = 'Correct the tsconfig, which decides how the code is compiled.';
+    super('load-failed', `${path} is not a valid tsconfig: ${reason}`, next);
+  }
+}
+
+export function readTsconfig(path: string): Tsconfig {
+  const calls = new Map<string, string>();
+  const tsconfig = interpret(path, calls);
+  const texts = textsRead(calls);
+  const files = [...texts.keys()];
+  // get-tsconfig skips what it cannot parse, which would drop options silently.
+  for (const [file, text] of texts) {
+    const reason = findSyntaxError(text);
+    if (reason !== undefined)
+      return { path, files, references: [], error: new TsconfigError(file, reason) };
+  }
+  return { path, files, references: [], ...tsconfig };
+}
+
+/** get-tsconfig shows which files it has read only in its cache of calls to the file system. */
+function textsRead(calls: ReadonlyMap<string, string>): Map<string, string> {
+  const texts = new Map<string, string>();
+  for (const [call, result] of calls) {
+    const file = /^readFileSync:(.*):utf8$/.exec(call)?.[1];
+    if (file !== undefined) texts.set(resolve(file), result);
+  }
+  return texts;
+}
+
+function interpret(path: string, calls: Map<string, string>): Partial<Tsconfig> {
+  const folder = dirname(path);
+  try {
+    const config = parseTsconfig(path, calls);
+    const { compilerOptions: options = {}, references = [] } = config;
+    const reason = findInvalidOption(options);
+    if (reason !== undefined) return { error: new TsconfigError(path, reason) };
+    const matchFile = createFilesMatcher({ path, config }, process.platform === 'linux');
+    return {
+      options: { ...defaultsIn(folder, options), ...options },
+      references: references
+        .map((each) => resolve(folder, each.path))
+        .map((each) => (each.endsWith('.json') ? each : join(each, 'tsconfig.json')))
+        .filter(isFile),
+      includes: (file) => matchFile(file) !== undefined,
+      aliasTargets: createPathsMatcher({ path, config }),
+    };
+  } catch (cause) {
+    const { message } = cause as Error;
+    const base = /^File '([@\w].*)' not found/.exec(message)?.[1];
+    if (base !== undefined && findPackage(folder, base) === undefined) return { missingBase: base };
+    return { error: new TsconfigError(path, message) };
+  }
+}
+
+/** TypeScript 6 changed these defaults. A project that has no TypeScript gets the newer ones. */
+function defaultsIn(folder: string, { strict }: CompilerOptions): CompilerOptions {
+  const installed = findPackage(folder, 'typescript');
+  const version = installed && readManifestField(join(installed, 'package.json'), 'version');
+  return version !== undefined && Number.parseInt(version) < 6
+    ? { target: 'es5', module: 'commonjs' }
+    : { target: 'esnext', module: 'esnext', strictNullChecks: strict ?? true };
+}
+
+const flags = [
+  'emitDecoratorMetadata',
+  'experimentalDecorators',
+  'useDefineForClassFields',
+  'verbatimModuleSyntax',
+] as const;
+
+/** Checks only what the loader uses, because a later TypeScript may have further options. */
+function findInvalidOption(options: CompilerOptions): string | undefined {
+  if (!isObject(options as unknown)) return 'compilerOptions must be an object';
+  if (!/^es([356]|20\d\d|next)$/.test(options.target ?? 'esnext'))
+    return `there is no target ${options.target}`;
+  const flag = flags.find((name) => typeof (options[name] ?? false) !== 'boolean');
+  return flag && `${flag} must be true or false`;
+}
+
+const stringOrComment = /("(?:[^"\\]|\\.)*")|\/\/.*|\/\*[^]*?\*\//g;
+const trailingComma = /,(?=\s*[}\]])/g;
+
+function findSyntaxError(text: string): string | undefined {
+  try {
+    const json = text.replace(stringOrComment, '$1 ').replace(trailingComma, '').trim();
+    return isObject(JSON.parse(json)) ? undefined : 'it must hold an object';
+  } catch {
+    // The compiler has the last word, but is too slow to load for a valid file.
+    const ts = typescript();
+    const { error } = ts.parseConfigFileTextToJson('tsconfig.json', text);
+    if (error === undefined) return undefined;
+    const line = text.slice(0, error.start).split('\n').length;
+    return `line ${line}: ${ts.flattenDiagnosticMessageText(error.messageText, ' ')}`;
+  }
+}
