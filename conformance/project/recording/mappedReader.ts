@@ -92,7 +92,12 @@ export class MappedReader extends EventReader {
   }
 
   override line(text: string): void {
-    this.#line += 1;
+    this.mapText(text, this.#line + 1);
+  }
+
+  /** Adds the events that the mapping's default export gives for the text that starts at `line`. */
+  protected mapText(text: string, line: number): void {
+    this.#line = line;
     if (text.trim() === '') return;
     this.#sample.noteLine(text, this.#line);
     const position = { file: this.#file, line: this.#line };

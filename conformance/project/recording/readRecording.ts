@@ -17,7 +17,9 @@ import { EventReader, eventsMax } from './eventReader.ts';
 import { loadMapping } from './logMapping.ts';
 import { MappedReader } from './mappedReader.ts';
 import { startsAsOtlp } from './otlp.ts';
-import { OtlpReader, type OtlpReaderOptions } from './otlpReader.ts';
+import type { OtlpReaderOptions } from './otlpReader.ts';
+import { OtlpRecordReader } from './otlpRecordReader.ts';
+import { OtlpTextReader } from './otlpTextReader.ts';
 import type { Recording } from './recording.ts';
 import type { TraceFormat } from './traceFormat.ts';
 
@@ -69,9 +71,13 @@ export async function createReader(options: ReadRecordingOptions, head = ''): Pr
       'Give the mapping a default export, or omit --format.',
     );
   }
-  if (mapsOnlyOtlp || (format === undefined ? startsAsOtlp(head) : format === 'otlp'))
-    return new OtlpReader(mapping, options);
-  return mapping === undefined ? new EventReader(options) : new MappedReader(mapping, options);
+  const isOtlp = mapsOnlyOtlp || (format === undefined ? startsAsOtlp(head) : format === 'otlp');
+  if (!isOtlp)
+    return mapping === undefined ? new EventReader(options) : new MappedReader(mapping, options);
+  const mapsOnlyText = mapping !== undefined && mapping.otlp === undefined;
+  return mapsOnlyText
+    ? new OtlpTextReader(mapping, options)
+    : new OtlpRecordReader(mapping, options);
 }
 
 /** Yields the file's text as UTF-8, decompressing gzip and converting UTF-16 if necessary. */

@@ -7,6 +7,7 @@
  * tick of the clock. Unless the user declares which, their times decide.
  */
 import { hash } from 'node:crypto';
+import type { OtlpBatch } from './otlpBatches.ts';
 import { addIfNew } from '../../base/collections/addIfNew.ts';
 import { isObject } from '../../base/collections/isObject.ts';
 import type { GapDetails } from '../../base/verdict/findings.ts';
@@ -27,12 +28,6 @@ interface Doubt {
   readonly line: number;
   readonly text: string;
   readonly details?: GapDetails;
-}
-
-interface Batch {
-  readonly text: string;
-  readonly line: number;
-  readonly records: readonly LocatedRecord[];
 }
 
 interface SiftedBatch {
@@ -60,7 +55,7 @@ export class ResentRecords {
   }
 
   /** Remembers the batch, and returns it without the records that were resent. */
-  sift(batch: Batch): SiftedBatch {
+  sift(batch: OtlpBatch): SiftedBatch {
     const byIds = this.#siftByIds(batch.records);
     const { records, doubts } = this.#siftLogs({ ...batch, records: byIds.records });
     const isPartlyResent = records.length > 0 && records.length < batch.records.length;
@@ -90,7 +85,7 @@ export class ResentRecords {
     return { records, doubts };
   }
 
-  #siftLogs({ text, line, records: all }: Batch): SiftedBatch {
+  #siftLogs({ text, line, records: all }: OtlpBatch): SiftedBatch {
     const logs = all.filter(({ record }) => record.kind === 'log' && idOf(record) === undefined);
     if (logs.length === 0 || this.#declared === 'distinct') return { records: all, doubts: [] };
     const isSameBatch = !this.#addIfNew(text);

@@ -7,7 +7,7 @@ import { integerType, stringType } from '../../../../conformance/checks/types/tl
 import { TypedDecoder } from '../../../../conformance/checks/validate/decodeByType.ts';
 import { readTraces } from '../../../../conformance/checks/validate/readTraces.ts';
 import type { MergedTrace } from '../../../../conformance/project/recording/mergeRecordings.ts';
-import { OtlpReader } from '../../../../conformance/project/recording/otlpReader.ts';
+import { OtlpRecordReader } from '../../../../conformance/project/recording/otlpRecordReader.ts';
 import { citation } from '../../../../conformance/project/recording/recording.ts';
 import { seeded } from '../../../../bench/validate/nodeLogs.ts';
 import { ToyProject } from '../../toyProject.ts';
@@ -232,7 +232,7 @@ it('either reads or refuses any damaged batch', () => {
   for (let i = 0; i < 500; i++) {
     const tokens = oneLine.match(/"[^"]*"|./g)!;
     const text = tokens.toSpliced(random(tokens.length), random(3), pieces[random(pieces.length)]!);
-    const reader = new OtlpReader(undefined, { ...options, name: 'o' });
+    const reader = new OtlpRecordReader(undefined, { ...options, name: 'o' });
     try {
       for (const line of text.join('').split('\n')) reader.line(line);
       reader.end();
