@@ -95,7 +95,7 @@ async function store(path: string, content: string | Buffer): Promise<void> {
 }
 
 /**
- * The class path of TLC's jar and of the launcher, a small jar with the class that starts TLC.
+ * The class path of TLC's jar and of the launcher, a small jar with our main classes.
  * Every JVM that uses the archive needs the same class path. The launcher is written into `folder`
  * if it cannot be cached.
  */

@@ -2,8 +2,6 @@
  * Runs a short-lived tool of TLC's jar, such as SANY or the PlusCal translator, in a staging
  * directory.
  */
-import { writeFile } from 'node:fs/promises';
-import { delimiter, join } from 'node:path';
 import { classArchive, classPathOf } from './classArchive.ts';
 import { shortRunJitFlags } from './flags.ts';
 import { jarFor, type Jar, type JarOptions } from './jar.ts';
@@ -32,22 +30,20 @@ export async function toolFlags(
   ];
 }
 
-/** `command` is the main class and its arguments. `ownClass` is that class, if the jar lacks it. */
+/** `command` is the main class and its arguments. */
 export async function runJavaTool(
   { folder, specs, tmp }: Stage,
   command: readonly string[],
   options: { readonly jar?: JarOptions; readonly signal?: AbortSignal },
-  ownClass?: Buffer,
 ): Promise<JvmRun & { readonly stdout: string }> {
   const java = await getJava({ signal: options.signal });
   const jar = await jarFor(options);
   const flags = await toolFlags(jar, java, { folder, tmp });
-  if (ownClass) await writeFile(join(folder, `${command[0]}.class`), ownClass);
-  const classPath = [await classPathOf(jar, folder), ...(ownClass ? [folder] : [])];
+  const classPath = await classPathOf(jar, folder);
   const chunks: Uint8Array[] = [];
   const run = await runJvm({
     java: java.path,
-    args: [...flags, '-cp', classPath.join(delimiter), ...command],
+    args: [...flags, '-cp', classPath, ...command],
     cwd: specs,
     folder,
     timeoutMs: toolTimeoutMs,

@@ -7,7 +7,7 @@ import { withChecksum } from '../modules/pluscal.ts';
 import type { JarOptions } from './jar.ts';
 import { runJavaTool } from './javaTool.ts';
 import type { Stage } from './stage.ts';
-import { translatorClass, translatorClassFile } from './translatorClass.ts';
+import { translatorClass } from './launcher.ts';
 import { type Translation } from '../modules/algorithmMap.ts';
 import { translationError } from './translatorErrors.ts';
 
@@ -26,7 +26,6 @@ export async function translate(
     stage,
     [translatorClass, '-nocfg', '-unixEOL', `${name}.tla`],
     options,
-    translatorClassFile(),
   );
   const [messages = '', mapping = ''] = stdout.split(/^(?=line 0:)/m);
   if (exitCode !== 0 || !messages.includes('Translation completed'))

@@ -8,18 +8,17 @@
  */
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import { delimiter, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { realTimers } from '../../../base/runtime/realTimers.ts';
 import { killGroup, registerForCleanup } from '../children.ts';
 import { classPathOf } from '../classArchive.ts';
-import { u2 } from '../classFile.ts';
 import { toolFlags, toolTimeoutMs } from '../javaTool.ts';
 import { cleanEnvironment } from '../jvm.ts';
 import { watch } from '../watchdog.ts';
-import { parserClass, parserClassFile } from './parserClass.ts';
+import { parserClass } from '../launcher.ts';
 import type { ParseRequest, ParseResult } from './parseRequest.ts';
 
 /** An aborted parse may go on for this long, so that a quick second edit does not cost the JVM. */
@@ -28,7 +27,11 @@ const abortGraceMs = 1_000;
 const parsesMax = 2_000;
 
 /** The format of Java's `readUTF`, for ASCII text. */
-const encode = (text: string): Buffer => Buffer.from([...u2(text.length), ...Buffer.from(text)]);
+function encode(text: string): Buffer {
+  const length = Buffer.alloc(2);
+  length.writeUInt16BE(text.length);
+  return Buffer.concat([length, Buffer.from(text)]);
+}
 
 class Jvm {
   parses = 0;
@@ -142,7 +145,6 @@ export class ParserProcess {
     if (jvm?.hasEnded === false && jvm.parses < parsesMax && installation === this.#installation)
       return jvm;
     await jvm?.stop();
-    writeFileSync(join(folder, `${parserClass}.class`), parserClassFile());
     const flags = [
       ...(await toolFlags(jar, java, { folder, tmp: join(folder, 'tmp') })),
       // By default the heap starts at a share of the machine's memory, which garbage would fill.
@@ -150,7 +152,7 @@ export class ParserProcess {
       // Without this, the JVM wakes 20 times a second, and leaves a file behind when it is killed.
       '-XX:-UsePerfData',
       '-cp',
-      [await classPathOf(jar, folder), folder].join(delimiter),
+      await classPathOf(jar, folder),
     ];
     if (this.#isClosed) return undefined;
     this.#installation = installation;
