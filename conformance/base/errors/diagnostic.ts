@@ -97,8 +97,13 @@ export function formatDiagnostic(diagnostic: Diagnostic): string {
  * its folder, so that the text is the same wherever the command runs.
  */
 export function exceptionMessage(diagnostic: Diagnostic): string {
-  const prefix = locationPrefix({ ...diagnostic, file: diagnostic.file?.split(/[\\/]/).at(-1) });
-  return [prefix + diagnostic.message, ...detailLines(diagnostic)].join('\n');
+  return [exceptionSummary(diagnostic), ...detailLines(diagnostic)].join('\n');
+}
+
+/** The location and the problem, without the details. */
+export function exceptionSummary(diagnostic: Diagnostic): string {
+  const file = diagnostic.file?.split(/[\\/]/).at(-1);
+  return locationPrefix({ ...diagnostic, file }) + diagnostic.message;
 }
 
 /** The source line, its marker, the values and the notes, for a caller with a heading of its own. */

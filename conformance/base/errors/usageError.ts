@@ -10,6 +10,8 @@ export class UsageError extends Error {
   override readonly name = 'UsageError';
   readonly code: string;
   readonly next: string;
+  /** The place of the mistake, if it is in a spec or a cfg. */
+  declare readonly diagnostic?: Diagnostic | undefined;
 
   constructor(code: string, message: string, next: string, cause?: unknown) {
     super(message, cause === undefined ? {} : { cause });

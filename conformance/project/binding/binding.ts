@@ -8,6 +8,7 @@
  * returns every spec variable that is not `hidden`. contract.ts verifies this before replay
  * starts.
  */
+import { shareClass } from '../../base/errors/sharedClass.ts';
 import type { HistoryEvent } from './operation.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 
@@ -178,3 +179,4 @@ export class BindingError extends Error {
     this.next = next;
   }
 }
+shareClass(BindingError, 'BindingError');

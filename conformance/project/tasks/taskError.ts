@@ -3,6 +3,8 @@
  * decides the exit code. The stack trace is shown only with --debug.
  */
 import { resolve, sep } from 'node:path';
+import { ValueError } from '../../tla/value/valueError.ts';
+import { SpecError } from '../../tla/spec/specError.ts';
 import { BindingError } from '../binding/binding.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
 import { cacheFolder } from '../../base/cache/cache.ts';
@@ -23,10 +25,22 @@ const environmentCodes = new Set([
   'EIO',
 ]);
 
+/** Whether the error is a mistake in the user's command, config, spec or binding. */
+const isInputError = (error: unknown): boolean =>
+  [UsageError, BindingError, SpecError, ValueError].some((type) => error instanceof type);
+
+/**
+ * Whether the error is one of ours that has advice. What the user's code throws may have fields of
+ * the same names, which mean something else.
+ */
+const isDiagnosed = (error: unknown): error is { readonly next: string | undefined } =>
+  isInputError(error) ||
+  [EnvironmentError, GraphError, ModelUndecided].some((type) => error instanceof type);
+
 /** In the result, `what` names the task, `next` is the hint, and `exit` is the category. */
 export function taskError(taskName: string, error: unknown): TaskError {
   const { message, stack } = error instanceof Error ? error : new Error(String(error));
-  const { diagnostic } = Object(error) as Pick<TaskError, 'diagnostic'>;
+  const { diagnostic } = (isDiagnosed(error) ? error : {}) as Pick<TaskError, 'diagnostic'>;
   const details = {
     ...(diagnostic?.file !== undefined && { diagnostic }),
     what: taskName,
@@ -41,10 +55,8 @@ function exitCategory(error: unknown): TaskError['exit'] {
   const code = errnoCode(error);
   if (diskFullCodes.has(code) || environmentCodes.has(code)) return 'environment';
   if (error instanceof EnvironmentError) return 'environment';
-  if (error instanceof UsageError || error instanceof BindingError) return 'usage';
   if (error instanceof GraphError) return graphErrorCategory(error);
-  if (error instanceof ModelUndecided) return 'inconclusive';
-  return hintFor(error) === undefined ? 'inconclusive' : 'usage';
+  return isInputError(error) ? 'usage' : 'inconclusive';
 }
 
 // A check of an empty graph would be vacuous, so it counts as a violation whatever the cause.
@@ -72,8 +84,7 @@ function hintFor(error: unknown): string | undefined {
       ? 'Point BISIM_CACHE to a folder that can be written, and run again.'
       : 'Make that file or folder accessible, and run again.';
   }
-  const { next: hint } = error as { next?: unknown };
-  return typeof hint === 'string' ? hint : undefined;
+  return isDiagnosed(error) ? error.next : undefined;
 }
 
 /**

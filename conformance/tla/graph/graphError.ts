@@ -3,6 +3,8 @@
  * stable and meant for programs, the message is meant for people, and `next` tells the user what to
  * do.
  */
+import { shareClass } from '../../base/errors/sharedClass.ts';
+
 export type GraphErrorCode =
   | 'cut-short'
   | 'not-a-dump'
@@ -35,3 +37,4 @@ export class GraphError extends Error {
     this.next = next;
   }
 }
+shareClass(GraphError, 'GraphError');

@@ -5,7 +5,12 @@
 // tells the user what to do.
 
 import { basename } from 'node:path';
-import { exceptionMessage, type Diagnostic } from '../../base/errors/diagnostic.ts';
+import { shareClass } from '../../base/errors/sharedClass.ts';
+import {
+  exceptionSummary,
+  exceptionMessage,
+  type Diagnostic,
+} from '../../base/errors/diagnostic.ts';
 import type { TlcLocation } from '../tlc/result.ts';
 
 export type SpecErrorCode =
@@ -53,7 +58,7 @@ export class SpecError extends Error {
 
   /** The location and the problem, without the source line. */
   get summary(): string {
-    const { severity, message, file, line, column } = this.diagnostic;
-    return exceptionMessage({ severity, message, file, line, column });
+    return exceptionSummary(this.diagnostic);
   }
 }
+shareClass(SpecError, 'SpecError');

@@ -1,9 +1,10 @@
-// Tests the advice that a command gives after a permission error.
+// Tests the advice and the category that a command gives an error.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { SpecError } from '../../../conformance/tla/spec/specError.ts';
 import { taskError } from '../../../conformance/project/tasks/taskError.ts';
 
 let folder = '';
@@ -39,4 +40,19 @@ it.each([
   );
   // `next` is the error's advice on what to do next.
   expect(reported).toMatchObject({ exit: 'environment', next: expect.stringContaining(next) });
+});
+
+it.each([
+  ['an error', Object.assign(new Error('no'), { next: 'bob', diagnostic: { file: 'a.ts' } })],
+  ['an object', { next: 'bob', diagnostic: { file: 'a.ts' } }],
+  ['null', null],
+])("takes no advice, place or category from %s that the user's code throws", (_title, thrown) => {
+  const { exit, next, diagnostic } = taskError('replay', thrown);
+  expect({ exit, next, diagnostic }).toEqual({ exit: 'inconclusive' });
+});
+
+it('reports a mistake in a spec with its advice and its place', () => {
+  const place = { file: 'A.tla', line: 3 };
+  const reported = taskError('check', new SpecError('evaluation', 'no', 'Correct it.', place));
+  expect(reported).toMatchObject({ exit: 'usage', next: 'Correct it.', diagnostic: place });
 });
