@@ -77,8 +77,7 @@ export class ChecksumMarker {
     this.#state = step.state;
     this.#isSettled = true;
     const snapshot = openSnapshot();
-    snapshot
-      .checksum()
+    this.#checksum(snapshot)
       .finally(() => snapshot.close())
       .then(
         (itemChecksum) => this.#onResult({ kind: 'read', ...itemChecksum }),
@@ -87,6 +86,12 @@ export class ChecksumMarker {
           this.#onResult({ kind, why: (error as Error).message });
         },
       );
+  }
+
+  #checksum(snapshot: ItemSnapshot): Promise<ItemChecksum> {
+    if (snapshot.slot === this.#markerSlot) return snapshot.checksum();
+    const message = `checksumMarker: the snapshot is at slot ${snapshot.slot}, not ${this.#markerSlot}`;
+    return Promise.reject(new Error(message));
   }
 
   cancel(appliedSlot: number): void {

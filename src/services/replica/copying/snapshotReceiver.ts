@@ -166,6 +166,8 @@ export class SnapshotReceiver {
   }
 
   #acceptChunk(chunk: ItemsMessage): void {
+    if (this.#buffer.length >= bufferedChunksMax)
+      throw new Error('snapshotReceiver: a chunk was requested while the buffer was full');
     this.#isRequestPending = false;
     this.#timeoutMs =
       this.#attempts > 1 ? this.#timeoutMs : Math.max(initialTimeoutMs, this.#timeoutMs / 2);

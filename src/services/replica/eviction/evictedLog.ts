@@ -94,6 +94,8 @@ export class EvictedLog {
     const reader = new ByteReader(await this.#files.read(chunk.file));
     const commands: Command[] = [];
     while (reader.remaining > 0) commands.push(readCommand(reader));
+    if (chunk.start + commands.length < chunk.last)
+      throw new Error(`evictedLog: a chunk ends before its last slot, ${chunk.last}`);
     return CommandLog.of(commands.slice(slot - chunk.start), slot);
   }
 
