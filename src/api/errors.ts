@@ -69,6 +69,17 @@ export const validation = (message: string): ApiError =>
 export const invalidValues = (detail: string): ApiError =>
   validation(`One or more parameter values were invalid: ${detail}`);
 
+/** An attribute of a table's key is empty. */
+export class EmptyKeyError extends ApiError {
+  constructor(attribute: string, kind: 'string' | 'binary') {
+    super(
+      `${validateNamespace}ValidationException`,
+      'One or more parameter values are not valid. The AttributeValue for a key attribute cannot ' +
+        `contain an empty ${kind} value. Key: ${attribute}`,
+    );
+  }
+}
+
 export const itemTooLarge = (): ApiError =>
   validation('Item size has exceeded the maximum allowed size');
 

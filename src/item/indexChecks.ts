@@ -15,7 +15,7 @@ import {
 } from './indexes.ts';
 import type { IndexKeys, Indexing, KeyAttribute } from './indexes.ts';
 import { isWithinKeySizeLimit, isKeyValue, keyBytes, keyBytesMax } from './keyText.ts';
-import { invalidValues, ValidationError } from './validationError.ts';
+import { EmptyIndexKeyError, invalidValues, ValidationError } from './validationError.ts';
 import { attributesBytes } from './size.ts';
 import { equalValues } from './value.ts';
 import type { Attributes, Value } from './value.ts';
@@ -49,7 +49,7 @@ export function emptyKeyError(
     origin === 'item'
       ? `A value specified for a secondary index key is not supported. ${rule} IndexName: ${index.name}, IndexKey: ${key.name}`
       : `${updateErrorPrefix} a secondary index key to a value that is not supported. ${rule}`;
-  return new ValidationError(`One or more parameter values are not valid. ${reason}`);
+  return new EmptyIndexKeyError(`One or more parameter values are not valid. ${reason}`);
 }
 
 function checkKey(index: IndexKeys, key: KeyAttribute, value: Value, origin: ValueOrigin): void {

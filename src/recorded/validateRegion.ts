@@ -42,7 +42,7 @@ async function translateFolder(folder: string): Promise<LoweredGroup[]> {
     if (names.length === 0) throw new Error(`${folder} contains no recordings`);
     return await lowerGroups(names.map((name) => join(folder, name)));
   } catch (cause) {
-    throw new BadRecordings(`${(cause as Error).message.replace(/\.$/, '')}. ${advice}`, { cause });
+    throw new BadRecordings(`${(cause as Error).message}. ${advice}`, { cause });
   }
 }
 

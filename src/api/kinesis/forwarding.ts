@@ -180,6 +180,10 @@ async function sendRounds(forwarding: ForwardingContext): Promise<Round> {
   }
 }
 
+/** Versions up to 0.4.0 store this only in the text of the failure. */
+const hasAbandonedRecords = ({ hasLostRecords, failure = '' }: Destination): boolean =>
+  hasLostRecords ?? failure.endsWith(abandonedMessage);
+
 /**
  * Records a failure and trims old records. A destination that is being disabled abandons the
  * records of the failing groups once Kinesis has accepted nothing for a minute.
@@ -200,14 +204,17 @@ async function handleFailure(forwarding: ForwardingContext, round: Round): Promi
   const current = hasTimedOut === true ? await context.tables.find(table.name) : undefined;
   const shouldAbandon = current?.id === table.id && liveDestination(current)?.failedMs === failedMs;
   const error = failures.get(Math.min(...failures.keys()))!;
-  const hasLostRecords = shouldAbandon || destination.failure?.endsWith(abandonedMessage) === true;
+  const hasLostRecords = shouldAbandon || hasAbandonedRecords(destination);
   const failure = `${error.message}; ${hasLostRecords ? abandonedMessage : 'records wait for 7 days'}`;
   if (destination.failure !== failure)
     context.reportError(
       new Error(`the destination of ${table.name}: ${failure}`, { cause: error }),
     );
   if (destination.failure !== failure || destination.failedMs !== failedMs)
-    await updateDestination(context, table, { before: destination, change: { failure, failedMs } });
+    await updateDestination(context, table, {
+      before: destination,
+      change: { failure, failedMs, ...(hasLostRecords && { hasLostRecords }) },
+    });
   for (const { group } of groups) {
     if (shouldAbandon && failures.has(group)) await trimAll(reader, group);
     else if (!unavailable.has(group))
@@ -236,8 +243,7 @@ async function forwardOnce(forwarding: ForwardingContext): Promise<number> {
   if (round.unavailable.size > 0) return pollMs;
   if (destination.failure !== undefined) {
     // Keep reporting that records were abandoned.
-    const failure =
-      destination.failure?.endsWith(abandonedMessage) === true ? destination.failure : undefined;
+    const failure = hasAbandonedRecords(destination) ? destination.failure : undefined;
     await updateDestination(context, table, {
       before: destination,
       change: { failure, failedMs: undefined },

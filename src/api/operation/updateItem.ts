@@ -1,7 +1,6 @@
 import { projectItem } from '../../item/expressions/project.ts';
-import { checkOperandSize, incorrectTypeMessage } from '../../item/expressions/applyUpdate.ts';
+import { checkOperandSize, OperandTypeError } from '../../item/expressions/applyUpdate.ts';
 import type { Condition, Update } from '../../item/expressions/tree.ts';
-import { ValidationError } from '../../item/validationError.ts';
 import type { Attributes } from '../../item/value.ts';
 import type { Operation } from '../context.ts';
 import { invalidValues, validation } from '../errors.ts';
@@ -84,8 +83,7 @@ export const updateItem: Operation = async (input, context) => {
   });
   const result = await pendingWrite.catch((error: unknown): never => {
     // The legacy `AttributeUpdates` parameter has a different message for this error.
-    const isLegacyError = input.has('AttributeUpdates') && error instanceof ValidationError;
-    throw isLegacyError && error.message === incorrectTypeMessage
+    throw input.has('AttributeUpdates') && error instanceof OperandTypeError
       ? validation('Type mismatch for attribute to update')
       : error;
   });

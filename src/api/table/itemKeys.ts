@@ -9,7 +9,7 @@ import { checkKeySize, isKeyValue, encodeKeyValue } from '../../item/keyText.ts'
 import type { KeyValue } from '../../item/keyText.ts';
 import type { Attributes } from '../../item/value.ts';
 import { partitionPrefix } from '../../services/requests/keyLayout.ts';
-import { invalidValues, validation } from '../errors.ts';
+import { EmptyKeyError, invalidValues, validation } from '../errors.ts';
 import { keySchemaMismatch } from '../input/limits.ts';
 import type { KeyAttribute, Table } from './table.ts';
 
@@ -25,13 +25,7 @@ export const partitionOf = (table: Table, key: KeyValue): string =>
 
 /** Validates a key value, except for its type. */
 export function checkKeyValue({ name }: KeyAttribute, value: KeyValue, isSort: boolean): void {
-  if (value.value === '') {
-    const kind = value.type === 'B' ? 'binary' : 'string';
-    throw validation(
-      'One or more parameter values are not valid. The AttributeValue for a key attribute cannot ' +
-        `contain an empty ${kind} value. Key: ${name}`,
-    );
-  }
+  if (value.value === '') throw new EmptyKeyError(name, value.type === 'B' ? 'binary' : 'string');
   checkKeySize(value, isSort);
 }
 

@@ -142,6 +142,8 @@ export interface Destination {
   readonly failure?: string | undefined;
   /** The time since which Kinesis has accepted no request. */
   readonly failedMs?: number | undefined;
+  /** Set once records were abandoned, because Kinesis kept failing while this was being disabled. */
+  readonly hasLostRecords?: true;
 }
 
 export interface Backup {

@@ -7,12 +7,18 @@
  * - An item that is invalid for its table cancels the transaction, with a reason for the first such
  *   item.
  */
-import { ValidationError } from '../../item/validationError.ts';
+import { EmptyIndexKeyError, ValidationError } from '../../item/validationError.ts';
 import type { Attributes } from '../../item/value.ts';
 import { addUnits } from '../capacity/capacity.ts';
 import type { Units } from '../../item/capacityUnits.ts';
 import type { Context } from '../context.ts';
-import { ApiError, unsupportedOnStrongTable, transactionCancelled, validation } from '../errors.ts';
+import {
+  EmptyKeyError,
+  ApiError,
+  unsupportedOnStrongTable,
+  transactionCancelled,
+  validation,
+} from '../errors.ts';
 import { isStrong } from '../table/replication.ts';
 import type { Table } from '../table/table.ts';
 import { isServed } from '../table/tables.ts';
@@ -56,10 +62,10 @@ function resolveMember<T extends KeyedItem>(
     return { name: request.name, table, ...request.resolve(table) };
   } catch (thrown) {
     if (thrown instanceof InvalidMember) throw thrown;
-    const error = thrown instanceof ValidationError ? validation(thrown.message) : thrown;
     // An empty key is invalid for every table, so it rejects the whole request.
-    if (!(error instanceof ApiError) || error.message.includes('cannot contain an empty'))
-      throw error;
+    const isEmptyKey = thrown instanceof EmptyKeyError || thrown instanceof EmptyIndexKeyError;
+    const error = thrown instanceof ValidationError ? validation(thrown.message) : thrown;
+    if (isEmptyKey || !(error instanceof ApiError)) throw error;
     return error;
   }
 }

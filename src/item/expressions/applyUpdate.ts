@@ -13,8 +13,12 @@ import { Draft, invalidPathMessage } from './draft.ts';
 import { valueAt } from './paths.ts';
 import type { ExpressionScope, SetOperand, Update } from './tree.ts';
 
-export const incorrectTypeMessage =
-  'An operand in the update expression has an incorrect data type';
+export class OperandTypeError extends ValidationError {
+  constructor() {
+    super('An operand in the update expression has an incorrect data type');
+  }
+}
+
 export const updateTooLargeMessage = 'Item size to update has exceeded the maximum allowed size';
 const missingAttributeMessage =
   'The provided expression refers to an attribute that does not exist in the item';
@@ -35,7 +39,7 @@ function evaluateSetOperand(operand: SetOperand, scope: ExpressionScope): Value 
         evaluateSetOperand(operand.left, scope),
         evaluateSetOperand(operand.right, scope),
       ];
-      if (left.type !== 'L' || right.type !== 'L') throw new ValidationError(incorrectTypeMessage);
+      if (left.type !== 'L' || right.type !== 'L') throw new OperandTypeError();
       return { type: 'L', value: [...left.value, ...right.value] };
     }
     default: {
@@ -43,7 +47,7 @@ function evaluateSetOperand(operand: SetOperand, scope: ExpressionScope): Value 
         evaluateSetOperand(operand.left, scope),
         evaluateSetOperand(operand.right, scope),
       ];
-      if (left.type !== 'N' || right.type !== 'N') throw new ValidationError(incorrectTypeMessage);
+      if (left.type !== 'N' || right.type !== 'N') throw new OperandTypeError();
       const operation = operand.op === '+' ? addNumbers : subtractNumbers;
       return { type: 'N', value: operation(left.value, right.value) };
     }
@@ -54,8 +58,7 @@ function applyAdd(before: Value | undefined, operand: Value): Value {
   if (before === undefined) return operand;
   if (before.type === 'N' && operand.type === 'N')
     return { type: 'N', value: addNumbers(before.value, operand.value) };
-  if (!isSet(before) || before.type !== operand.type)
-    throw new ValidationError(incorrectTypeMessage);
+  if (!isSet(before) || before.type !== operand.type) throw new OperandTypeError();
   return {
     type: before.type,
     value: [...new Set([...before.value, ...operand.value])],
@@ -64,8 +67,7 @@ function applyAdd(before: Value | undefined, operand: Value): Value {
 
 /** Applies a DELETE clause to a set. Returns undefined if the set becomes empty. */
 function applyDelete(before: Value, elementsToDelete: Value): Value | undefined {
-  if (!isSet(before) || before.type !== elementsToDelete.type)
-    throw new ValidationError(incorrectTypeMessage);
+  if (!isSet(before) || before.type !== elementsToDelete.type) throw new OperandTypeError();
   const deleted = new Set(elementsToDelete.value);
   const remaining = before.value.filter((each) => !deleted.has(each));
   return remaining.length === 0 ? undefined : { type: before.type, value: remaining };

@@ -18,7 +18,7 @@ import { regionStatus } from '../control/status/regionStatus.ts';
 import type { RegionStatus } from '../control/status/regionStatus.ts';
 import { fetchNodeStatuses, withRuntimeGroups } from '../node/status/nodeStatus.ts';
 import type { NodeStatus } from '../node/status/nodeStatus.ts';
-import { fetchPage, isPlainHttpError } from '../region/fetchPage.ts';
+import { StatusError, fetchPage, isPlainHttpError } from '../region/fetchPage.ts';
 import type { FetchOptions } from '../region/fetchPage.ts';
 import {
   formatOf,
@@ -92,7 +92,7 @@ async function surveyRunningNode(
   // The first release has no readiness page, so its readiness is judged by its groups instead.
   const isReady = await fetchPage(entry.http, '/ready', { keys }).then(
     () => true,
-    (error: Error) => error.message === 'status 404',
+    (error: unknown) => error instanceof StatusError && error.status === 404,
   );
   return {
     ...(await fetchProgram(entry.http, { keys }).catch(() => ({}))),

@@ -4,7 +4,7 @@
  *
  * Invariant: Nothing is recorded for an operation that succeeds on its first attempt.
  */
-import { droppedLine } from './knownNodes.ts';
+import { decodeNoGroup } from './knownNodes.ts';
 import type { Answer, NodeLink } from './nodeLink.ts';
 import type { Request } from './requestCodec.ts';
 
@@ -31,7 +31,7 @@ export class Attempts {
     const outcome = outcomeOf(answer);
     // If the response names a leader, its value is that leader's address, not an explanation.
     const detail = typeof answer === 'string' || answer.leader !== '' ? null : answer.value;
-    this.#wasGroupDropped ||= outcome === 'noGroup' && detail?.endsWith(droppedLine) === true;
+    this.#wasGroupDropped ||= outcome === 'noGroup' && decodeNoGroup(detail).isDropped;
     this.#outcomes.set(link, {
       outcome,
       reason: this.#describeDetail(outcome, detail) ?? this.#describeOutcome(link, outcome),

@@ -25,7 +25,7 @@ const storageNodes = (nodes: readonly NodeAddress[]): readonly NodeAddress[] =>
   nodes.filter(({ role }) => role !== 'log');
 
 /**
- * Formats the value of a `noGroup` response: one `ID HOST:PORT` line per node. Nodes that are
+ * Formats the nodes for a `noGroup` response: one `ID HOST:PORT` line per node. Nodes that are
  * leaving the region are omitted, because they may never respond.
  */
 export const formatNodeList = (nodes: readonly NodeEntry[]): string =>
@@ -37,7 +37,24 @@ export const formatNodeList = (nodes: readonly NodeEntry[]): string =>
  * A node appends this line to the node list if it was told to delete the group. The line has no
  * address, so older clients skip it.
  */
-export const droppedLine = '\ndropped';
+const droppedLine = 'dropped';
+
+/** The value of a `noGroup` response. */
+interface NoGroup {
+  /** The result of `formatNodeList`. */
+  readonly nodeList: string;
+  readonly isDropped: boolean;
+}
+
+export const encodeNoGroup = ({ nodeList, isDropped }: NoGroup): string =>
+  isDropped ? `${nodeList}\n${droppedLine}` : nodeList;
+
+export function decodeNoGroup(value: string | null): NoGroup {
+  const lines = value?.split('\n') ?? [];
+  const isDropped = lines.at(-1) === droppedLine;
+  if (isDropped) lines.pop();
+  return { nodeList: lines.join('\n'), isDropped };
+}
 
 type LinkFactory = (id: string, address: Address) => NodeLink;
 
@@ -68,7 +85,7 @@ export class KnownNodes {
 
   /** Adds the nodes listed by `formatNodeList`. Older nodes send no list. */
   addNodes(text: string | null): void {
-    for (const line of text?.split('\n') ?? []) {
+    for (const line of decodeNoGroup(text).nodeList.split('\n')) {
       const [node = '', hostPort] = line.split(' ');
       this.linkOf(node, hostPort);
     }

@@ -1,8 +1,19 @@
 /** The errors of requests that the region did not serve. */
+import type { Response } from './requestCodec.ts';
 
 /** A write got no definite response. It may have been applied, or may be applied later. */
 export class OutcomeUnknown extends Error {
   override readonly name = 'OutcomeUnknown';
+}
+
+/** The retry of a write was rejected, which says nothing about its earlier attempts. */
+export class RetryRejected extends OutcomeUnknown {
+  readonly rejection: Response['status'];
+
+  constructor(message: string, rejection: Response['status']) {
+    super(message);
+    this.rejection = rejection;
+  }
 }
 
 /** The operation could not be served in time. It had no effect and is safe to retry. */

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { RetryRejected } from '../../../src/services/requests/requestErrors.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';
-import { OutcomeUnknown } from '../../../src/services/requests/requestErrors.ts';
 import { pollMs, startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
@@ -72,7 +72,7 @@ it(
     // Calls are retried for 20 s, and none may time out. An outcome is unknown only if the retry of a
     // conditional write finds its condition false: see docs/triad/client.md.
     const lostRaces = putIf.mock.settledResults.filter(
-      ({ value }) => value instanceof OutcomeUnknown && value.message.includes('condition'),
+      ({ value }) => value instanceof RetryRejected && value.rejection === 'failed',
     );
     const unknown = workload.history.filter(({ status }) => status !== 'ok' && status !== 'fail');
     expect(unknown.map(({ op }) => op)).toEqual(lostRaces.map(() => 'cas'));

@@ -22,7 +22,7 @@ import { groupOf, isFence, itemGroupOf, configuredGroupsMax } from '../../../sto
 import { nodeOf } from '../../region/replicaNames.ts';
 import type { CallResult } from '../../replica/calls.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { droppedLine } from '../../requests/knownNodes.ts';
+import { encodeNoGroup } from '../../requests/knownNodes.ts';
 import { isItemOp, readPage } from '../../requests/itemRequests.ts';
 import type { ItemOp, RangeOp } from '../../requests/itemRequests.ts';
 import { readRequest, timeGroup } from '../../requests/requestCodec.ts';
@@ -230,8 +230,11 @@ export class RequestHandler {
       const isDelayed =
         hosting.childReplicas.isPending(group) || storage.modeOf(group) === 'quarantined';
       if (isDelayed) return respond({ status: 'notLeader', value: null });
-      const droppedSuffix = hosting.hasDropped(group) ? droppedLine : '';
-      return respond({ status: 'noGroup', value: this.#options.nodes + droppedSuffix });
+      const value = encodeNoGroup({
+        nodeList: this.#options.nodes,
+        isDropped: hosting.hasDropped(group),
+      });
+      return respond({ status: 'noGroup', value });
     }
     const { calls, state } = replica;
     if (op.kind === 'get' || op.kind === 'eventualGet')

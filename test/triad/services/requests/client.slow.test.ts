@@ -187,8 +187,8 @@ describe('a client', () => {
   });
 
   it('honours the timeout and the abort signal of an operation', async () => {
-    const client = connect([nodeAt(deadPort)], 1, { timeoutMs: longTimeoutMs });
-    const startedMs = performance.now();
+    // An operation that waited for the client's own timeout would never let this test end.
+    const client = connect([nodeAt(deadPort)], 1, { timeoutMs: 3_600_000 });
     expect(await errorOf(client.get('k', { timeoutMs: 200 }))).toMatchObject({
       name: 'Unavailable',
       message: expect.stringContaining('in 200 ms'),
@@ -198,7 +198,6 @@ describe('a client', () => {
     abort.abort(new Error('enough'));
     expect((await aborted).message).toBe('enough');
     expect((await errorOf(client.get('k', { signal: abort.signal }))).message).toBe('enough');
-    expect(performance.now() - startedMs).toBeLessThan(longTimeoutMs / 2);
     client.close();
   });
 

@@ -7,7 +7,6 @@ import { connect, OutcomeUnknown, Unavailable } from '../../../../src/services/r
 import type { Client } from '../../../../src/services/requests/client.ts';
 import { diskFullText } from '../../../../src/services/requests/diskFullText.ts';
 import { readHello } from '../../../../src/services/requests/hello.ts';
-import { droppedLine } from '../../../../src/services/requests/knownNodes.ts';
 import {
   readRequest,
   timeGroup,
@@ -220,7 +219,7 @@ describe('a write that is retried', () => {
     ['a redirect to no known group', { status: 'refused', value: '{gone}' }, 'refused'],
     ['a wrong group count', { status: 'refused', value: '7' }, 'WrongRegion'],
     ['a full disk', { status: 'busy', value: diskFullText('no space') }, 'Unavailable'],
-    ['a deleted group', { status: 'noGroup', value: droppedLine }, 'GroupGone'],
+    ['a deleted group', { status: 'noGroup', value: '\ndropped' }, 'GroupGone'],
     ['an expired deadline', { status: 'expired' }, 'Unavailable'],
     ['a forgotten token', { status: 'expired', value: 'too old' }, 'Unavailable'],
     ['a group without a leader', { status: 'notLeader' }, 'Unavailable'],
