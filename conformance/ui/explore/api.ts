@@ -66,6 +66,10 @@ export interface PathStep extends Omit<StepView, 'state' | 'changes' | 'apart'> 
    * by the spec.
    */
   readonly problem?: string | undefined;
+  /** Whether `problem` includes an error of the code. */
+  readonly hasCodeError?: boolean;
+  /** Whether a saved failure ends at this step. */
+  readonly isSavedFailure?: boolean;
 }
 
 export interface ExplorerPath {

@@ -5,7 +5,6 @@
 import { ValueIds } from '../../../tla/engine/entry/values.ts';
 import { forbiddenStep, missingStep } from '../../../checks/replay/compare.ts';
 import { extraInitialState, missingInitialState } from '../../../results/replay/failure.ts';
-import type { StepView } from '../../../report/views/reportPage.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
 import { messageOf, type StateText } from '../api.ts';
 import {
@@ -17,13 +16,13 @@ import {
 import { stepOutsideSpec, patternOf, type MatchedStep, type Pattern } from './matchPath.ts';
 import type { AllowedSteps } from './allowedSteps.ts';
 import { isSameValue, type State, type Model } from './model.ts';
-import type { Presenter } from './presenter.ts';
+import type { Differences, Presenter } from './presenter.ts';
 import { treeKey, type TreeNode } from './tree.ts';
 
 export interface ComparisonResult {
   readonly code: CodeResult;
   /** The differences between the code's state and the model's. */
-  readonly differences?: StepView['apart'];
+  readonly differences?: Differences | undefined;
   /** At a step that the spec rejects: the model's nearest result, or its state before the step. */
   readonly modelState?: State;
   /** The description of the mismatch, in the words that `bisim replay` would use. */

@@ -424,31 +424,32 @@ export class Explorer implements ExplorerApi {
       : unreproducedNote;
   }
 
-  async #describeProblems(node: TreeNode): Promise<string | undefined> {
-    if (this.#scheduleEnds.has(node)) return [node.importedProblem, scheduleNote].join(' ').trim();
-    const comparison = await this.#comparison?.compareAt(node);
-    const problems = [
-      node.importedProblem,
-      (await this.isUnreproduced(node.id)) ? await this.#unreproducedText(node) : undefined,
-      // A first state with a label is not meant to be an initial state, so it is not reported for
-      // violating Init. A diagnosis of the code says the same as the step's problem, more exactly.
-      (node.label && !node.parent) || comparison?.diagnosis ? undefined : node.step.problem,
-      ...this.#evaluateProperties(node).map(({ name, result }) => {
-        if ('error' in result) return `${name} cannot be evaluated: ${result.error}.`;
-        const isNewViolation =
-          result.value === 'FALSE' && !node.importedProblem?.split(/\W/).includes(name);
-        return isNewViolation ? `${name} is violated.` : undefined;
-      }),
-      comparison?.code.error,
-      comparison?.diagnosis,
-      comparison?.differences &&
-        `The code differs from the model at ${comparison.differences.parts[0]!.at.replace(/ has$/, '')}.`,
-    ];
-    // A repetition starts at a word: "TypeInv is violated." does not repeat "Inv is violated."
-    const [first, ...others] = problems.filter(
-      (each, i) => each && !` ${problems.slice(0, i).join(' ')}`.includes(` ${each}`),
+  async #describeProblems(node: TreeNode): Promise<Pick<PathStep, 'problem' | 'hasCodeError'>> {
+    if (this.#scheduleEnds.has(node))
+      return { problem: joinProblems([node.importedProblem, scheduleNote]) };
+    const { code, diagnosis, differences } = (await this.#comparison?.compareAt(node)) ?? {};
+    // A first state with a label is not meant to be an initial state, so it is not reported for
+    // violating Init. A diagnosis of the code says the same as the step's problem, more exactly.
+    const rejection = (node.label && !node.parent) || diagnosis ? undefined : node.step.problem;
+    const properties = this.#evaluateProperties(node);
+    const isViolated = properties.some(
+      ({ result }) => 'value' in result && result.value === 'FALSE',
     );
-    return others.reduce<string>((text, each) => `${text.replace(/\.?$/, '.')} ${each}`, first!);
+    // What fails now replaces the saved account of it, which the scenario's description still has.
+    const failsAgain = Boolean(code?.error || diagnosis) || (isViolated && rejection === undefined);
+    const problem = joinProblems([
+      failsAgain ? undefined : node.importedProblem,
+      (await this.isUnreproduced(node.id)) ? await this.#unreproducedText(node) : undefined,
+      rejection,
+      ...properties.map(({ name, result }) => {
+        if ('error' in result) return `${name} cannot be evaluated: ${result.error}.`;
+        return result.value === 'FALSE' ? `${name} is violated.` : undefined;
+      }),
+      code?.error,
+      diagnosis,
+      differences && `The code differs from the model at ${differences.firstPath}.`,
+    ]);
+    return { problem, ...(code?.error && { hasCodeError: true }) };
   }
 
   async #toPathSteps(nodes: readonly TreeNode[]): Promise<PathStep[]> {
@@ -460,9 +461,14 @@ export class Explorer implements ExplorerApi {
         ...(label !== undefined && { label }),
         node: id,
         key,
-        problem: await this.#describeProblems(node),
+        ...(await this.#describeProblems(node)),
+        ...(node.importedProblem !== undefined && { isSavedFailure: true }),
       });
     }
     return steps;
   }
 }
+
+/** Puts each distinct problem on a line of its own. Undefined if there is none. */
+const joinProblems = (problems: readonly (string | undefined)[]): string | undefined =>
+  [...new Set(problems)].filter(Boolean).join('\n') || undefined;

@@ -18,7 +18,7 @@ import {
   type ProcessIdKind,
 } from '../../../report/views/stepView.ts';
 import { isMessage } from '../../../tla/value/message.ts';
-import { rowDifferences } from '../../../tla/value/rowDifference.ts';
+import { partDifferences, rowDifferences } from '../../../tla/value/rowDifference.ts';
 import type { StateText, Successor } from '../api.ts';
 import {
   isSameValue,
@@ -27,6 +27,11 @@ import {
   type ExplorerStep,
   type NamedValue,
 } from './model.ts';
+
+export interface Differences extends NonNullable<StepView['apart']> {
+  /** The path to the first part that differs, such as `log[2]`. */
+  readonly firstPath: string;
+}
 
 type Pair = readonly [Value, Value];
 
@@ -189,7 +194,7 @@ export class Presenter {
    * Returns the differences between the code's state and the model's, or undefined if they agree on
    * every variable that the code has.
    */
-  differences(code: StateText, model: State): StepView['apart'] {
+  differences(code: StateText, model: State): Differences | undefined {
     const { variables } = this;
     const columns = Int32Array.from(variables.keys()).filter(
       (i) => Object.hasOwn(code, variables[i]!) && code[variables[i]!] !== this.text(model[i]!),
@@ -197,12 +202,17 @@ export class Presenter {
     if (columns.length === 0) return undefined;
     const { reader, ids } = this.#cache;
     const { values } = reader;
-    const parts = rowDifferences(
-      { values, variables, columns },
-      variables.map((name, i) => (columns.includes(i) ? values.parse(code[name]!) : -1)),
-      model.map((value) => ids.idOf(value)),
-    ).flatMap((difference) => difference.parts);
-    return parts.length === 0 ? undefined : { model: 'model', parts };
+    const codeRow = variables.map((name, i) =>
+      columns.includes(i) ? values.parse(code[name]!) : -1,
+    );
+    const modelRow = model.map((value) => ids.idOf(value));
+    const differences = rowDifferences({ values, variables, columns }, codeRow, modelRow);
+    const first = differences.find(({ parts }) => parts.length > 0);
+    if (first === undefined) return undefined;
+    const column = variables.indexOf(first.variable);
+    const [left, right] = [codeRow, modelRow].map((row) => values.value(row[column]!));
+    const firstPath = partDifferences(values, first.variable, left!, right!)[0]!.at;
+    return { model: 'model', parts: differences.flatMap(({ parts }) => parts), firstPath };
   }
 
   #changedColumns(from: State | undefined, { state }: ExplorerStep): number[] {

@@ -27,6 +27,7 @@ h1 span{margin-right:6px}
 .tools{display:flex;align-items:center;gap:6px;margin-left:auto;min-width:0}
 .tools select{max-width:22rem}
 .tools button,form button{flex:none}
+.step-problems{white-space:pre-line}
 .banner{flex:none;max-height:22vh;overflow:auto;padding:6px 10px;border-bottom:1px solid var(--line)}
 .banner pre{white-space:pre-wrap;overflow-wrap:anywhere}
 .busy{position:fixed;z-index:3;height:2px;width:0;background:var(--accent);animation:busy 8s ease-out forwards}

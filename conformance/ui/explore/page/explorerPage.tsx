@@ -2,7 +2,6 @@
 
 import type { VNode } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { repeats } from '../../../report/viewer/traceList.tsx';
 import type { ExplorerApi } from '../api.ts';
 import { ActionsPanel } from './actionsPanel.tsx';
 import { fragmentOf, Navigation, type NavigationState } from './navigation.ts';
@@ -90,8 +89,14 @@ export function Banner({ title, text }: { readonly title: string; readonly text:
   );
 }
 
-/** `problem` is what the state panel says about the current step. */
-function Description({ text, problem }: Readonly<Record<'text' | 'problem', string>>): VNode {
+interface DescriptionProps {
+  /** A scenario's description. Its first line is its heading. */
+  readonly text: string;
+  /** Whether the state panel shows the failure, so that the heading would repeat it. */
+  readonly isAtFailure: boolean;
+}
+
+function Description({ text, isAtFailure }: DescriptionProps): VNode {
   const [summary = '', ...rest] = text.trim().split('\n');
   if (rest.length === 0)
     return (
@@ -101,8 +106,8 @@ function Description({ text, problem }: Readonly<Record<'text' | 'problem', stri
     );
   return (
     <details class="banner">
-      <summary>{repeats(problem, summary) ? 'The saved failure in full' : summary}</summary>
-      <pre>{rest.join('\n')}</pre>
+      <summary>{isAtFailure ? 'The saved failure in full' : summary}</summary>
+      <pre>{isAtFailure ? text : rest.join('\n')}</pre>
     </details>
   );
 }
@@ -123,7 +128,7 @@ export function ExplorerPage({ api }: { readonly api: ExplorerApi }): VNode {
   );
   const index = snapshot?.branch.route.scenario ?? -1;
   const { description = '', schedule } = snapshot?.overview.scenarios[index] ?? {};
-  const { problem = '' } = snapshot?.branch.steps[snapshot.current] ?? {};
+  const { isSavedFailure = false } = snapshot?.branch.steps[snapshot.current] ?? {};
   return (
     <div class="explorer">
       <div class="busy" hidden={!isBusy} />
@@ -143,7 +148,7 @@ export function ExplorerPage({ api }: { readonly api: ExplorerApi }): VNode {
       {error !== undefined && <Banner title="The request failed." text={error} />}
       {description && (
         <aside aria-label="Description">
-          <Description text={description} problem={problem} />
+          <Description text={description} isAtFailure={isSavedFailure} />
         </aside>
       )}
       {schedule && (
@@ -152,7 +157,6 @@ export function ExplorerPage({ api }: { readonly api: ExplorerApi }): VNode {
           api={api}
           index={index}
           schedule={schedule}
-          description={description}
         />
       )}
       {workspace ?? (error === undefined && <p class="muted">Loading…</p>)}

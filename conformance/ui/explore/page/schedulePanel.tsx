@@ -11,8 +11,6 @@ interface SchedulePanelProps {
   readonly api: ExplorerApi;
   readonly index: number;
   readonly schedule: ScheduleReport;
-  /** The text of the saved failure, which the page already shows. */
-  readonly description: string;
 }
 
 const recorded = 'The lanes are a recording of the saved failure.';
@@ -29,7 +27,7 @@ const statuses = {
 };
 
 /** The caller gives it a new key for each scenario and revision, which starts a new rerun. */
-export function SchedulePanel({ api, index, schedule, description }: SchedulePanelProps): VNode {
+export function SchedulePanel({ api, index, schedule }: SchedulePanelProps): VNode {
   const [rerun, setRerun] = useState<Rerun>();
   useEffect(() => {
     api
@@ -46,7 +44,7 @@ export function SchedulePanel({ api, index, schedule, description }: SchedulePan
         </span>
       </summary>
       <div role="region" aria-label="Schedule" tabIndex={0}>
-        {rerun?.note !== undefined && !description.includes(rerun.note) && <p>{rerun.note}</p>}
+        {rerun?.note !== undefined && <p>{rerun.note}</p>}
         <ScheduleLanes schedule={afterInitialState(rerun?.schedule ?? schedule)} />
       </div>
     </details>

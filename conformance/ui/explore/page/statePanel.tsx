@@ -24,13 +24,13 @@ export function StatePanel({ snapshot }: { readonly snapshot: Snapshot }): VNode
     previous,
   } = snapshot;
   const [filter, setFilter] = useStored(`filter:${overview.title}`, noFilter);
-  const problem = branch.steps[current]?.problem;
+  const { problem, hasCodeError } = branch.steps[current] ?? {};
   return (
     <Panel title="State" tools={<VariableFilter filter={filter} onChange={setFilter} />}>
       <div class="panel-body" tabIndex={0}>
         <div role="status">
-          {problem && <p class="bad">{problem}</p>}
-          {code?.error && !problem?.includes(code.error) && <p class="warn">{code.error}</p>}
+          {problem && <p class="bad step-problems">{problem}</p>}
+          {code?.error && !hasCodeError && <p class="warn">{code.error}</p>}
         </div>
         {step === undefined ? (
           <p class="muted">Choose an initial state under Actions.</p>

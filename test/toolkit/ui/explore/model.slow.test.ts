@@ -351,7 +351,7 @@ describe.skipIf(!hasJava)('imported paths', () => {
       // The saved behaviour is infinite: it loops back to step 1.
       lasso: 1,
     });
-    expect(problemsOf(path)[1]).toContain('Saved. The spec does not allow');
+    expect(problemsOf(path)[1]).toContain('Saved.\nThe spec does not allow');
     expect(path.note).toContain('not rechecked');
     expect((await searchToEnd(explorer, undefined, lastNodeOf(path))).note).toContain(
       'unreachable',
