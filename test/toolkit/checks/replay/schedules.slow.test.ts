@@ -1,6 +1,7 @@
 /** Tests the search of schedules on deterministic code that pauses at the calls to its store. */
 import { callbackify } from 'node:util';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { realTimers } from '../../../../conformance/base/runtime/realTimers.ts';
 import { graphOf } from '../../../../bench/modelGraph.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
 import { outcome } from '../../../../conformance/project/binding/outcome.ts';
@@ -647,13 +648,19 @@ describe('a binding that expects no faults', () => {
       await db.write({ n: 1 });
       memory.open -= 1;
     };
-    let hangs = 0;
-    const stop = ({ memory }: Subject) =>
-      Number(memory.open) > 0 ? new Promise<void>(() => (hangs += 1)) : undefined;
     const stepMs = 1_000;
-    const startedAt = performance.now();
+    const timers = vi.spyOn(realTimers, 'setTimeout');
+    onTestFinished(() => timers.mockRestore());
+    const waitsMs: number[] = [];
+    const stop = ({ memory }: Subject) => {
+      if (!memory.open) return undefined;
+      // A shorter wait has a timer of its own, which starts as soon as `stop` has returned.
+      timers.mockClear();
+      queueMicrotask(() => waitsMs.push(timers.mock.calls[0]?.[1] ?? stepMs));
+      return new Promise<void>(() => undefined);
+    };
     expect((await search(model, { Set }, { stop, stepMs, steps: 300 })).verdict).toBe('ok');
-    expect(hangs).toBeGreaterThan(8);
-    expect(performance.now() - startedAt).toBeLessThan(hangs * stepMs);
+    expect(waitsMs.length).toBeGreaterThan(8);
+    expect(waitsMs.filter((ms) => ms >= stepMs)).toHaveLength(1);
   });
 });

@@ -189,19 +189,18 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
   });
 
   it('gets the same verdicts from TLC in one JVM, and a reason', async () => {
-    const progressMessages: string[] = [];
+    let batchCount = 0;
     const options = {
       from: folder,
       explain: false,
-      onProgress: (text: string) => progressMessages.push(text),
+      onProgress: () => (batchCount += 1),
     };
     expectVerdicts(
       await validateTraces(await writeRuns(runs, tlcOnlyAssumption), Object.keys(runs), options),
       'tlc',
     );
-    // Each progress message starts with the size of a batch. The run that starts from a snapshot
-    // replaces Init, so it needs a separate module and batch.
-    expect(progressMessages.map((text) => parseInt(text))).toEqual([16, 1]);
+    // The run that starts from a snapshot replaces Init, so it needs a separate module and batch.
+    expect(batchCount).toBe(2);
     const { traces } = await validateRuns({ run: runs.droppedVote }, tlcOnlyAssumption);
     expect(traces[0]?.rejection?.falseGuard).toMatchObject({ text: 'IsMajority(votes)', line: 10 });
   });

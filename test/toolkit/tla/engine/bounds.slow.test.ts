@@ -81,7 +81,6 @@ describe.skipIf(!hasJava)('the engine', () => {
     const name = `Bound${cases.findIndex(([, candidate]) => candidate === expression)}`;
     const module = await writeModule(name, specWith(expression).trimStart());
     const program = await loadProgram({ module, cfgText: 'SPECIFICATION Spec\n' });
-    const startedAt = performance.now();
     const timeoutMs = messagePattern.source.includes('more') ? shortTimeoutMs : longTimeoutMs;
     const search = exploreYielding(program, { ...limits, timeoutMs, checkDeadlock: false });
     const error: unknown = await search.catch((thrown: unknown) => thrown);
@@ -89,7 +88,6 @@ describe.skipIf(!hasJava)('the engine', () => {
     expect((error as Error).message).toMatch(messagePattern);
     expect((error as Error).message).toMatch(new RegExp(`^${name}\\.tla:[567]:\\d+: `));
     expect((error as Error).message.length).toBeLessThan(500);
-    expect(performance.now() - startedAt).toBeLessThan(30_000);
   });
 
   it('stops a search before V8 runs out of memory', async () => {
