@@ -13,10 +13,11 @@ export function readTail(fd: number): { tail: Buffer; size: number; isTorn: bool
 
 /**
  * Ends the file with a line that keeps it from passing as a whole run. If the file cannot grow, as on
- * a full disk, that line overwrites the last ones.
+ * a full disk, that line overwrites the last ones. `full` says whether the file reached the size that
+ * the user allowed, for a recorder that has such a limit.
  */
-export function markStopped(fd: number, path: string, reason: string): void {
-  const marker = Buffer.from(`${JSON.stringify({ bisim: 'stopped', reason })}\n`);
+export function markStopped(fd: number, path: string, reason: string, full?: boolean): void {
+  const marker = Buffer.from(`${JSON.stringify({ bisim: 'stopped', reason, full })}\n`);
   try {
     if (!readTail(fd).isTorn) return writeFileSync(fd, marker);
   } catch {

@@ -5,7 +5,24 @@
  */
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { printable } from '../text/printable.ts';
 import { HistoryError } from '../errors/historyError.ts';
+
+/** The file cannot be converted to text. `remedy` is a clause, such as "save it as UTF-8". */
+export class UnpackError extends HistoryError {
+  readonly summary: string;
+  readonly remedy: string;
+
+  constructor(
+    summary: string,
+    remedy: string,
+    { separator = ';', ...options }: ErrorOptions & { separator?: string },
+  ) {
+    super(`${summary}${separator} ${remedy}`, options);
+    this.summary = printable(summary);
+    this.remedy = remedy;
+  }
+}
 
 interface Encoding {
   readonly magic: readonly number[];
@@ -43,8 +60,10 @@ export function unpack(
   if (encoding !== undefined) {
     if (typeof encoding.decoderOrCommand !== 'string')
       return encoding.decoderOrCommand(source, name);
-    throw new HistoryError(
-      `${name}: unsupported compression or archive format: unpack it first, with ${encoding.decoderOrCommand}`,
+    throw new UnpackError(
+      `${name}: unsupported compression or archive format`,
+      `unpack it first, with ${encoding.decoderOrCommand}`,
+      { separator: ':' },
     );
   }
   // UTF-16 without a byte order mark: one of the two bytes of an ASCII character is zero.
@@ -78,7 +97,7 @@ async function* gunzip(source: AsyncIterable<Buffer>, name: string): AsyncIterab
     if (code?.startsWith('Z_') !== true) throw cause;
     const problem =
       code === 'Z_BUF_ERROR' ? 'the compressed file is truncated' : `gzip: ${message}`;
-    throw new HistoryError(`${name}: ${problem}; copy it again, or decompress the readable part`, {
+    throw new UnpackError(`${name}: ${problem}`, 'copy it again, or decompress the readable part', {
       cause,
     });
   }
@@ -95,6 +114,6 @@ async function* transcode(
     yield Buffer.from(decoder.decode());
   } catch (cause) {
     if (!(cause instanceof TypeError)) throw cause;
-    throw new HistoryError(`${name}: invalid or truncated UTF-16; save it as UTF-8`, { cause });
+    throw new UnpackError(`${name}: invalid or truncated UTF-16`, 'save it as UTF-8', { cause });
   }
 }

@@ -73,11 +73,8 @@ export const eventsMax = 200_000;
  * times, and each restart adds a note.
  */
 const notesMax = 1000;
-/**
- * The reason that a recorder gives on reaching `maxBytes`, which is the only intentional early
- * stop.
- */
-const sizeLimitReason = /^the recording reached its limit of \d+ bytes$/;
+/** Recorders up to 0.4.0 write no field `full`, and give this reason instead. */
+const releasedFullReason = /^the recording reached its limit of \d+ bytes$/;
 
 function parseExactly(text: string): unknown {
   try {
@@ -329,7 +326,9 @@ export class EventReader {
     if (json['bisim'] === 'stopped') {
       const reason = String(json['reason']).slice(0, 300);
       this.#addGap('truncated-recording', this.#line, `the recorder stopped here: ${reason}`);
-      if (!sizeLimitReason.test(reason))
+      // Reaching `maxBytes` is the only intentional early stop.
+      const isFull = json['full'] ?? releasedFullReason.test(reason);
+      if (isFull !== true)
         this.#failure ??= `${this.#options.name}:${this.#line}: later events were not recorded`;
       return;
     }

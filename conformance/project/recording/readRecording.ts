@@ -7,9 +7,8 @@
  * - The only lines skipped are those that a crash truncated, and each gets a note.
  */
 import { createReadStream } from 'node:fs';
-import { unpack } from '../../base/io/unpack.ts';
+import { unpack, UnpackError } from '../../base/io/unpack.ts';
 import { hasHeapFor, noteRetained, parsingBytes } from '../../base/limits/heapLimit.ts';
-import { HistoryError } from '../../base/errors/historyError.ts';
 import { LineBlockSplitter, linesOfBlock } from '../../base/io/lineRuns.ts';
 import { readHead } from '../../base/io/readHead.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -89,10 +88,8 @@ async function* readUtf8Chunks(
   try {
     yield* unpack(source, readHead(path, 256), name) ?? (source as AsyncIterable<Buffer>);
   } catch (error) {
-    if (!(error instanceof HistoryError)) throw error;
-    const [message = '', next = 'save it as plain text'] =
-      error.message.split(/(?:; |: (?=unpack))/);
-    throw new UsageError('packed', message, `To read it, ${next}.`, error);
+    if (!(error instanceof UnpackError)) throw error;
+    throw new UsageError('packed', error.summary, `To read it, ${error.remedy}.`, error);
   } finally {
     source.destroy();
   }

@@ -14,6 +14,8 @@ import type { TlaValue } from '../../tla/value/value.ts';
 import { Change, encodeChange } from './change.ts';
 import { encodeValue, type JsonValue } from './encodeValue.ts';
 
+class SizeLimitReached extends Error {}
+
 /** A logical (Lamport) clock, which several recorders in one program may share. */
 export interface Clock {
   time: number;
@@ -260,7 +262,7 @@ class FileRecorder implements Recorder {
     const bytes = Buffer.byteLength(line);
     const { maxBytes = Infinity, batchBytes = 0 } = this.#options;
     if (this.#bytes + this.#bufferedBytes + bytes > maxBytes) {
-      throw new Error(`the recording reached its limit of ${maxBytes} bytes`);
+      throw new SizeLimitReached(`the recording reached its limit of ${maxBytes} bytes`);
     }
     this.#buffer.push(line);
     this.#bufferedBytes += bytes;
@@ -284,7 +286,10 @@ class FileRecorder implements Recorder {
       if (this.#error !== undefined) return;
       const error = (this.#error = thrown instanceof Error ? thrown : new Error(String(thrown)));
       const { file } = this.#options;
-      this.#stopOnError(() => this.#fd !== undefined && markStopped(this.#fd, file, error.message));
+      const isFull = error instanceof SizeLimitReached;
+      this.#stopOnError(
+        () => this.#fd !== undefined && markStopped(this.#fd, file, error.message, isFull),
+      );
       this.close();
       if (this.#options.onError) this.#options.onError(error);
       // oxlint-disable-next-line no-console -- Unlike a stream, it survives a full disk too.

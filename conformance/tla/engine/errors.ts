@@ -30,6 +30,8 @@ export type EvaluationProblem =
 
 /** Messages are truncated, because a value in one may be a set of a million elements. */
 const messageLengthMax = 400;
+const truncated = (text: string): string =>
+  text.length > messageLengthMax ? `${text.slice(0, messageLengthMax)}…` : text;
 
 /** An expression of the spec cannot be evaluated. TLC reports an error for it too. */
 export class EvaluationError extends Error {
@@ -40,16 +42,21 @@ export class EvaluationError extends Error {
   readonly problem: EvaluationProblem | undefined;
 
   constructor(message: string, options?: ErrorOptions & { problem?: EvaluationProblem }) {
-    super(
-      message.length > messageLengthMax ? `${message.slice(0, messageLengthMax)}…` : message,
-      options,
-    );
+    super(truncated(message), options);
     this.problem = options?.problem;
   }
 }
 
 /** The condition of an `Assert` is false. */
-export class AssertFailed extends EvaluationError {}
+export class AssertFailed extends EvaluationError {
+  /** The second argument of the `Assert`, as TLA+ text. */
+  readonly output: string;
+
+  constructor(message: string, output = message, options?: ErrorOptions) {
+    super(message, options);
+    this.output = truncated(output);
+  }
+}
 
 /** The expression may be defined, but the engine cannot compute it. */
 export class NotComputable extends EvaluationError {}

@@ -496,10 +496,8 @@ export function withErrorPosition(error: unknown, program: Program, evaluate: Ev
   if (error instanceof LimitReached || isEvaluationFailure(error)) {
     const { message } = locateError(error, program, evaluate);
     if (error instanceof LimitReached) return new LimitReached(message, error.limit, errorOptions);
-    return new (error instanceof AssertFailed ? AssertFailed : EvaluationError)(
-      message,
-      errorOptions,
-    );
+    if (error instanceof AssertFailed) return new AssertFailed(message, error.output, errorOptions);
+    return new EvaluationError(message, errorOptions);
   }
   if (!(error instanceof RangeError)) return error;
   // An array or a map has exceeded its maximum size.

@@ -95,6 +95,14 @@ const shortSearchSeconds = 120;
 const hasFailedAtEnd = ({ verdict, message = '' }: TlcResult): boolean =>
   verdict === 'error' && /"this\.states" is null|NullPointerException\s*$/.test(message);
 
+/** What happened to the local workers of one search. */
+interface WorkerHistory {
+  readonly workers: number;
+  hasWorkerDied: boolean;
+  /** Whether we stopped the server because no worker was left. */
+  haveAllWorkersDied?: boolean;
+}
+
 /**
  * Decides whether a search must be repeated, and with how many local workers. TLC's server does not
  * always survive the loss or the late arrival of a worker. Its error then says nothing about the
@@ -102,7 +110,7 @@ const hasFailedAtEnd = ({ verdict, message = '' }: TlcResult): boolean =>
  */
 export function planRepeat(
   result: TlcResult,
-  { workers, hasWorkerDied }: { readonly workers: number; readonly hasWorkerDied: boolean },
+  { workers, hasWorkerDied, haveAllWorkersDied }: WorkerHistory,
 ): { readonly workers: number; readonly cause: string } | undefined {
   if (hasFailedAtEnd(result))
     return {
@@ -111,8 +119,7 @@ export function planRepeat(
       cause: 'as the search ended',
     };
   const hasServerFailed =
-    (result.verdict === 'error' || result.kind === 'crash') &&
-    result.message !== allWorkersDiedResult.message;
+    (result.verdict === 'error' || result.kind === 'crash') && !haveAllWorkersDied;
   return hasWorkerDied && hasServerFailed ? { workers, cause: 'after a worker died' } : undefined;
 }
 
@@ -122,13 +129,13 @@ export async function runDistributed(
 ): Promise<TlcResult> {
   let { workers } = distribution;
   for (let count = 1, seconds = 0; ; count++) {
-    let hasWorkerDied = false;
+    const history: WorkerHistory = { workers, hasWorkerDied: false };
     const result = await search(
       { ...options, timeoutMs: options.timeoutMs - seconds * 1000 },
-      { ...distribution, workers, onWorkerDied: () => void (hasWorkerDied = true) },
+      { ...distribution, workers, history },
     );
     seconds += result.seconds;
-    const repeat = planRepeat(result, { workers, hasWorkerDied });
+    const repeat = planRepeat(result, history);
     const mayRepeat =
       count < searchesMax && seconds * 1000 < options.timeoutMs && !options.signal?.aborted;
     if (repeat === undefined || !mayRepeat) return { ...result, seconds };
@@ -138,7 +145,8 @@ export async function runDistributed(
 }
 
 interface Distribution extends DistributionOptions {
-  readonly onWorkerDied?: () => void;
+  /** The search fills this in. */
+  readonly history: WorkerHistory;
 }
 
 async function search(options: TlcOptions, distribution: Distribution): Promise<TlcResult> {
@@ -229,6 +237,7 @@ async function runServer(
   frames.end();
   const output = applyExitStatus(reader.finish(serverRun.exitCode), serverRun, options);
   const allWorkersDied = serverRun.end === 'aborted' && !options.signal?.aborted;
+  distribution.history.haveAllWorkersDied = allWorkersDied;
   return {
     ...output,
     ...(allWorkersDied ? allWorkersDiedResult : {}),
@@ -267,7 +276,7 @@ async function superviseWorker(
     await mkdir(folder);
     const run = await runWorkerJvm(settings, { folder, threads: 1, signal });
     if (run.end !== 'exited' || run.exitCode === 0) return 'ended';
-    distribution.onWorkerDied?.();
+    distribution.history.hasWorkerDied = true;
     distribution.onStatus?.(
       `worker ${workerIndex + 1} died (${run.exitCode ?? 'killed'}); another takes its place`,
     );

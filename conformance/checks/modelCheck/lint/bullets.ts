@@ -6,6 +6,7 @@
  * extend as far as they can. A misplaced bullet is reported only if aligning it would change the
  * formula's meaning, and not if parentheses or a bound variable show that the nesting is intended.
  */
+import { writtenSpan } from '../../../tla/modules/origin.ts';
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import type { Lint } from '../checkTypes.ts';
@@ -157,7 +158,9 @@ class Layout {
       : this.#captorWithoutList(term, at, junction);
     if (captor === undefined) return undefined;
     const isImplication = implications.includes(nameOf(captor));
-    const { line } = (isImplication && this.#operatorOf(captor)) || captor.span;
+    const keyword = (isImplication && this.#operatorOf(captor)) || captor.span;
+    // The translation of PlusCal keeps the line breaks within an expression.
+    const line = writtenSpan(captor.span).line + keyword.line - captor.span.line;
     const construct = `${openEnded[nameOf(captor)]} on line ${line}`;
     const keep = 'If the nesting is intended, show it with parentheses.';
     if (list === undefined || list.span.column === at.column) {
@@ -167,7 +170,7 @@ class Layout {
     }
     const offset = at.column - list.span.column;
     const distance = `${Math.abs(offset)} ${Math.abs(offset) === 1 ? 'column' : 'columns'}`;
-    const message = `this ${symbol} is ${distance} ${offset > 0 ? 'right' : 'left'} of the bullet on line ${list.span.line}, so it is not an item of that list but part of ${construct}`;
+    const message = `this ${symbol} is ${distance} ${offset > 0 ? 'right' : 'left'} of the bullet on line ${writtenSpan(list.span).line}, so it is not an item of that list but part of ${construct}`;
     const fix = `Align the bullets in column ${list.span.column}. ${keep}`;
     return [captor, { span: at, message, fix }];
   }
@@ -259,13 +262,13 @@ class Layout {
     const items = operandsOf(list!);
     const at = this.#operatorOf(term);
     if (!at || items.length < 2 || items.at(-1) !== term) return undefined;
-    const { line, column } = list!.span;
+    const { column } = list!.span;
     if (!this.#startsLine(at) || at.column !== column + 1) return undefined;
     return [
       term,
       {
         span: at,
-        message: `this ${this.#model.text(at)} is 1 column right of the bullet on line ${line}, so its left side is only the last item of that list`,
+        message: `this ${this.#model.text(at)} is 1 column right of the bullet on line ${writtenSpan(list!.span).line}, so its left side is only the last item of that list`,
         fix: `Move it to column ${column} if it applies to the whole list. Otherwise indent it further.`,
       },
     ];

@@ -1,4 +1,5 @@
 /** The lints that need no states, and so apply to model checks, proofs and the rules of clusters. */
+import { adviceAt } from '../../../tla/modules/moduleDiagnostic.ts';
 import { operandsOf, writtenOperator, type Term } from '../../../tla/engine/entry/terms.ts';
 import { variableBit } from '../../../tla/engine/entry/values.ts';
 import type { CfgConstant } from '../../../tla/spec/cfg.ts';
@@ -126,7 +127,7 @@ export function gapsOfLints(lints: readonly Lint[]): Gap[] {
   return [...distinct.values()].map(({ span, gap: id, message, fix, property, since }) =>
     gap(id ?? 'suspect-formula', `${positionText(span)}: ${message}`, {
       ...(property && { name: property }),
-      next: fix,
+      next: adviceAt(span.origin, fix),
       ...(since && { since }),
     }),
   );

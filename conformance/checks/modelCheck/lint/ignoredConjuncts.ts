@@ -17,8 +17,10 @@ export function ignoredConjuncts({ reader, cfg }: ModelTerms): Lint[] {
   const span = cfg.specification && findExtraSafetyConjunct(reader.syntax, cfg);
   if (!span) return [];
   const message = `the search ignores this conjunct of ${cfg.specification}, so it includes the behaviours that violate it`;
-  const fix =
-    'To assume it, add it to Init and, primed, to Next. To check it, move it to a PROPERTY.';
+  const fix = {
+    tla: 'To assume it, add it to Init and, primed, to Next. To check it, move it to a PROPERTY.',
+    pluscal: 'To check it, move it to a PROPERTY.',
+  };
   return [{ span, message, fix, gap: 'ignored-conjunct' }];
 }
 

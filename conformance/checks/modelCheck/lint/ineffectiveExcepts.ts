@@ -46,7 +46,10 @@ export async function ineffectiveExcepts(
       span,
       gap: 'ineffective-except',
       message: `this update never takes effect${options.budget ? ' in this sample' : ''}: its key is always outside the domain, which EXCEPT does not extend`,
-      fix: 'To add a key to f, write (key :> value) @@ f. Otherwise correct the key, or the domain in Init.',
+      fix: {
+        tla: 'To add a key to f, write (key :> value) @@ f. Otherwise correct the key, or the domain in Init.',
+        pluscal: 'To add a key to f, write (key :> value) @@ f.',
+      },
     }));
 }
 

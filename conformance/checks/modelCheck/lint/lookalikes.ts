@@ -150,7 +150,9 @@ const primedConstant: Rule = (term) => {
   return {
     span: term.span,
     message: `${constant.name} is a constant, so this only tests its value`,
-    fix: `To change ${constant.name}, declare it under VARIABLES, and give it a value in Init instead of the cfg.`,
+    fix: {
+      tla: `To change ${constant.name}, declare it under VARIABLES, and give it a value in Init instead of the cfg.`,
+    },
   };
 };
 

@@ -5,6 +5,7 @@
  * Both must be written in one definition, because `Action /\ UNCHANGED x` is a common way to
  * restrict another action on purpose.
  */
+import { writtenSpan } from '../../../tla/modules/origin.ts';
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import type { Lint } from '../checkTypes.ts';
 import {
@@ -48,8 +49,8 @@ function findConflicts(model: SpecTerms, conjuncts: readonly Term[]): Lint[] {
       const { name } = variable;
       return {
         span: term.span,
-        message: `${name} is UNCHANGED here but assigned on line ${assignment.term.span.line}, so the step is possible only if that changes nothing`,
-        fix: `Remove ${name} from UNCHANGED, or remove the assignment.`,
+        message: `${name} is UNCHANGED here but assigned on line ${writtenSpan(assignment.term.span).line}, so the step is possible only if that changes nothing`,
+        fix: { tla: `Remove ${name} from UNCHANGED, or remove the assignment.` },
       };
     });
   });

@@ -2,6 +2,7 @@
  * Converts an evaluation error to a diagnostic. The failed evaluation is repeated with a program
  * that tracks its position, which also yields the values of the failing expression's operands.
  */
+import { isInAlgorithm } from '../../modules/origin.ts';
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { swallowedConjunctFix } from '../../spec/mistakes/assignments.ts';
 import { assignmentsOf, type ModelContext } from '../../spec/mistakes/modelContext.ts';
@@ -76,10 +77,7 @@ function explainFailure(
   if (error instanceof AssertFailed && failed.span.origin?.kind === 'statement')
     return failed.error('the condition of this assert is false', undefined);
   if (error instanceof AssertFailed)
-    return failed.error(
-      `the condition of this ${message.replace(/^Assert:/, 'Assert is false:')}`,
-      undefined,
-    );
+    return failed.error(`the condition of this Assert is false: ${error.output}`, undefined);
   if (failed.expression?.operator === '$SetEnumerate' && failed.path[1]?.operator === 'UNCHANGED')
     return failed.context.texts.error(
       failed.span,
@@ -120,7 +118,7 @@ function explainFailure(
   return failed.error(`this expression has no value: ${message}`, fix, operands);
 }
 
-const unchangedAdvice = 'List whole variables in a tuple: UNCHANGED <<x, y>>.';
+const unchangedAdvice = { tla: 'List whole variables in a tuple: UNCHANGED <<x, y>>.' };
 const overflowAdvice = 'TLC limits integers to 32 bits. Bound the value, or use smaller constants.';
 
 function explainNonBoolean(failed: FailedExpression, message: string): Diagnostic {
@@ -138,19 +136,20 @@ function explainNonBoolean(failed: FailedExpression, message: string): Diagnosti
     first?.declaredAs === 'variable' &&
     first.kind === kind &&
     (failed.owner?.level === 2 || failed.expression?.operator === '$Except');
+  const assign = isInAlgorithm(failed.span.origin) ? ' :=' : "' =";
   const isSwallowed = parent?.operator === '\\land' && grandparent?.operator === '$IfThenElse';
   const fix = isSwallowed
     ? swallowedConjunctFix
     : parent?.operator === '=>' && kind === 'an integer'
       ? '=> means "implies". For "at least", write >=.'
       : isUpdate
-        ? `This only computes a value. To change ${first.text}, write ${first.text}' = ${text}.`
+        ? `This only computes a value. To change ${first.text}, write ${first.text}${assign} ${text}.`
         : failed.expression === undefined ||
             (failed.expression.declaredAs === 'constant' && parent?.operator === '\\lor')
           ? 'Each operand of /\\ and \\/ is a whole formula: write x = 1 \\/ x = 2, or x \\in {1, 2}.'
           : failed.expression?.operator === '$SubsetOf'
             ? 'To require the condition of every element, write \\A x \\in S : condition.'
-            : `Compare it with something, as in ${tests[kind] ?? `${text} = …`}${failed.owner?.level === 2 ? "; or assign it, as in x' = …" : ''}.`;
+            : `Compare it with something, as in ${tests[kind] ?? `${text} = …`}${failed.owner?.level === 2 ? `; or assign it, as in x${assign} …` : ''}.`;
   const problem = `${text} is ${kind}, but TRUE or FALSE is needed here`;
   const { expression } = failed;
   return withOrigin(failed.error(problem, fix, expression ? [expression] : []), failed, expression);
@@ -171,8 +170,8 @@ function explainUnassigned(
   const name = isInitial ? variable : `${variable}'`;
   const message = `${name} is read here before it has a value`;
   const rule = `Only a conjunct ${name} = … or ${name} \\in … gives it one`;
-  const error = (fix: string): Diagnostic => context.texts.error(span, message, fix);
-  if (path.some(({ operator }) => operator === 'UNCHANGED')) return error(unchangedAdvice);
+  const error = (tla: string): Diagnostic => context.texts.error(span, message, { tla });
+  if (path.some(({ operator }) => operator === 'UNCHANGED')) return error(unchangedAdvice.tla);
   const at = path.findIndex(({ operator }) =>
     /^(=|\\in|\\subseteq|[<>]|\\[lg]eq|\/=)$/.test(operator),
   );

@@ -1,4 +1,5 @@
 /** An expression that has no value, with the values that its parts had when it failed. */
+import type { Advice } from '../../modules/moduleDiagnostic.ts';
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { contains, descendants } from '../../spec/mistakes/assignments.ts';
 import type { ModelContext } from '../../spec/mistakes/modelContext.ts';
@@ -149,7 +150,7 @@ export class FailedExpression {
   }
 
   /** A diagnostic that lists the values of `shown`, and then those of the names. */
-  error(message: string, fix: string | undefined, shown: readonly Expression[] = []): Diagnostic {
+  error(message: string, fix: Advice | undefined, shown: readonly Expression[] = []): Diagnostic {
     const values = new Map<string, string>();
     for (const { text, value } of [...shown, ...this.names()]) {
       const valueText = shownValue(value);

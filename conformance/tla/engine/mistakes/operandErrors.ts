@@ -134,8 +134,12 @@ function adviceForOperator(
       return `To add to a set, write ${a} \\union {${b}}; or make ${a} a sequence, which starts as <<>>.`;
     if (/^[+-]$/.test(operator))
       return `If ${a} should be a set, write ${a} ${operator === '+' ? '\\union' : '\\'} ${second?.kind === 'a set' ? b : `{${b}}`}.`;
-    if (need === 'a sequence' || (operator === '$FcnApply' && second?.kind === 'an integer'))
-      return `A set has no order. Pick an element with \\E x \\in ${a} : …, or make ${a} a sequence, <<…>>.`;
+    if (need === 'a sequence' || (operator === '$FcnApply' && second?.kind === 'an integer')) {
+      const binder = isInAlgorithm(failed.span.origin)
+        ? `the statement \`with x \\in ${a}\``
+        : `\\E x \\in ${a} : …`;
+      return `A set has no order. Pick an element with ${binder}, or make ${a} a sequence, <<…>>.`;
+    }
   }
   if (operator === 'Append' && second?.kind === 'a sequence')
     return `The sequence comes first: Append(${b}, ${a}).`;
@@ -181,7 +185,7 @@ const initialValueAdvice = ({ text, declaredAs, value }: Expression, need: Need)
     : '';
 
 function adviceForKind(
-  { text, kind, value, declaredAs }: Expression,
+  { text, kind, value, declaredAs, span }: Expression,
   need: Need,
   wanted: Kind,
 ): string | undefined {
@@ -204,17 +208,25 @@ function adviceForKind(
   if (need === 'an integer' && kind === 'a boolean' && declaredAs !== 'variable')
     return `To count TRUE as 1, write (IF ${text} THEN 1 ELSE 0).`;
   if (need === 'an integer' && kind === 'a function') return `Apply it to a key: ${text}[key].`;
-  return declaredAs === 'variable' ? sourceAdvice({ text, kind }, wanted) : undefined;
+  return declaredAs === 'variable' ? sourceAdvice({ text, kind, span }, wanted) : undefined;
 }
 
-function sourceAdvice({ text, kind }: Pick<Expression, 'text' | 'kind'>, need: Kind): string {
-  const advice = `If ${text} should be ${need}, correct Init or the last step that changed it.`;
+function sourceAdvice(
+  { text, kind, span }: Pick<Expression, 'text' | 'kind' | 'span'>,
+  need: Kind,
+): string {
+  const isPlusCal = isInAlgorithm(span.origin);
+  const sources = isPlusCal
+    ? 'its initial value or the last assignment to it'
+    : 'Init or the last step that changed it';
+  const advice = `If ${text} should be ${need}, correct ${sources}.`;
   if (need === 'a sequence')
     return `${advice} A sequence is written <<a, b>>, and the empty one <<>>.`;
   if (kind === 'a set' && isFunction(need))
     return `${advice} [S -> T] and [field : S] are sets of values: pick one with \\in, or build one with |->.`;
   if (need !== 'a function') return advice;
-  return `${advice} A function starts as ${text} = [x \\in S |-> …], and changes by ${text}' = [${text} EXCEPT ![key] = …].`;
+  const update = isPlusCal ? `${text}[key] := …` : `${text}' = [${text} EXCEPT ![key] = …]`;
+  return `${advice} A function starts as ${text} = [x \\in S |-> …], and changes by ${update}.`;
 }
 
 const fieldsOf = (value: Value | undefined): string[] =>

@@ -9,7 +9,8 @@ import { Atom, Composite, Fcn, setOf, show, string, type SetLike, type Value } f
 
 export function checkAssert(holds: boolean, message: () => Value): true {
   if (holds) return true;
-  throw new AssertFailed(`Assert: ${show(message())}`);
+  const output = show(message());
+  throw new AssertFailed(`Assert: ${output}`, output);
 }
 
 export const singletonFunction = (key: Value, value: Value): Fcn => fromPairs([[key, value]]);

@@ -4,6 +4,7 @@
  * Invariant: a formula that cannot be followed, such as one from an INSTANCE, is assumed to assign
  * every variable, so that it is never blamed.
  */
+import { writtenSpan } from '../../modules/origin.ts';
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { levelOf, spanOf, type Definition, type Span, type SpecSyntax } from '../syntax.ts';
 import { child, type XmlElement } from '../xml.ts';
@@ -38,8 +39,10 @@ export function* descendants(element: XmlElement): Generator<XmlElement> {
   for (const each of element.children) if (each.name !== 'location') yield* descendants(each);
 }
 
-export const swallowedConjunctFix =
-  'An ELSE extends as far as it can. Put the IF … ELSE … in parentheses, or start each conjunct on its own line with an aligned /\\.';
+export const swallowedConjunctFix = {
+  tla: 'An ELSE extends as far as it can. Put the IF … ELSE … in parentheses, or start each conjunct on its own line with an aligned /\\.',
+  pluscal: 'An ELSE extends as far as it can.',
+};
 
 export class Assignments {
   readonly #assigned = new Map<XmlElement, ReadonlySet<string>>();
@@ -255,14 +258,14 @@ export class Assignments {
     const message = `this only tests the current ${variable}, so ${gap.owners.at(-1)!.name} gives it no next value`;
     if (target !== variable) {
       const update = `[${variable} EXCEPT !${target.slice(variable.length)} = ${this.texts.quote(spanOf(right!))}]`;
-      return this.texts.error(
-        spanOf(test),
-        message,
-        `To change it, write: ${variable}' = ${update}`,
-      );
+      return this.texts.error(spanOf(test), message, {
+        tla: `To change it, write: ${variable}' = ${update}`,
+      });
     }
     const line = this.texts.module(span.module)?.rewrite(span, `${variable}'`);
-    return this.texts.error(spanOf(test), message, `Add the prime: ${line ?? `${variable}' = …`}`);
+    return this.texts.error(spanOf(test), message, {
+      tla: `Add the prime: ${line ?? `${variable}' = …`}`,
+    });
   }
 
   /** Finds `x' = IF a THEN b ELSE c /\ y' = d`, and the like for an IF between actions. */
@@ -277,7 +280,10 @@ export class Assignments {
       if (!isValue && then !== formula) continue;
       const message = `this is part of the ELSE, so ${variable} gets no next value when the condition holds`;
       const otherFix = isValue ? '' : ` Or add /\\ UNCHANGED ${variable} to the THEN branch.`;
-      return this.texts.error(spanOf(last), message, swallowedConjunctFix + otherFix);
+      return this.texts.error(spanOf(last), message, {
+        ...swallowedConjunctFix,
+        tla: swallowedConjunctFix.tla + otherFix,
+      });
     }
     return undefined;
   }
@@ -290,7 +296,9 @@ export class Assignments {
     const unchanged = `UNCHANGED ${tuple(missing)}`;
     const problem = `gives no next value to ${missing.join(', ')}`;
     if (this.#name(formula) === '=>') {
-      const fix = `Write IF condition THEN … ELSE ${unchanged}; or, if the condition is a guard, replace => by /\\.`;
+      const fix = {
+        tla: `Write IF condition THEN … ELSE ${unchanged}; or, if the condition is a guard, replace => by /\\.`,
+      };
       return this.texts.error(span, `when its left side is false, this => ${problem}`, fix);
     }
     const existing = this.#conjuncts(formula).find((each) => this.#name(each) === 'UNCHANGED');
@@ -298,21 +306,22 @@ export class Assignments {
     const tupleName = existing && this.#callee(this.syntax.operands(existing)[0]!);
     const addition =
       tupleName?.name === 'vars'
-        ? `Add ${missing.join(', ')} to vars in line ${tupleName.span.line}, if that should list all variables.`
+        ? `Add ${missing.join(', ')} to vars in line ${writtenSpan(tupleName.span).line}, if that should list all variables.`
         : listed
-          ? `Write in line ${spanOf(existing).line}: UNCHANGED <<${listed.replace(/^<<\s*|\s*>>$/g, '')}, ${missing.join(', ')}>>`
+          ? `Write in line ${writtenSpan(spanOf(existing)).line}: UNCHANGED <<${listed.replace(/^<<\s*|\s*>>$/g, '')}, ${missing.join(', ')}>>`
           : this.#name(formula) === 'TRUE'
             ? `Replace TRUE by: ${unchanged}`
-            : `Add this conjunct ${isWhole ? `after line ${span.endLine}` : `to the branch, which ends in line ${span.endLine}`}: /\\ ${unchanged}`;
+            : `Add this conjunct ${isWhole ? `after line ${writtenSpan(span).endLine}` : `to the branch, which ends in line ${writtenSpan(span).endLine}`}: /\\ ${unchanged}`;
     const tested = missing.flatMap((name) =>
       this.#tests(gap, name).map((test) => ({ name, test })),
     );
     const notes = tested.map(
       ({ name, test }) =>
-        `Line ${spanOf(test).line} only tests ${name}. If it should change ${name}, write ${name}' = … there instead.`,
+        `Line ${writtenSpan(spanOf(test)).line} only tests ${name}. If it should change ${name}, write ${name}' = … there instead.`,
     );
     const subject = isWhole ? owner.name : `this branch of ${owner.name}`;
-    const fix = `Every step must determine every variable. ${addition}`;
+    const rule = 'Every step must determine every variable.';
+    const fix = { tla: `${rule} ${addition}`, pluscal: rule };
     const diagnostic = this.texts.error(isWhole ? owner.span : span, `${subject} ${problem}`, fix);
     return notes.length > 0 ? { ...diagnostic, notes } : diagnostic;
   }
@@ -324,7 +333,7 @@ export class Assignments {
     return this.texts.error(
       isWhole ? owner.span : span,
       `${subject} gives no value to ${missing.join(', ')}`,
-      `Every variable needs an initial value. Add after line ${span.endLine}: ${conjuncts}`,
+      `Every variable needs an initial value. Add after line ${writtenSpan(span).endLine}: ${conjuncts}`,
     );
   }
 
@@ -352,10 +361,12 @@ export class Assignments {
     for (const conjunct of this.#conjuncts(conjunction)) {
       const [variable = anyVariable] = this.#name(conjunct) === '=' ? this.#targets(conjunct) : [];
       const line = lineByVariable.get(variable);
-      lineByVariable.set(variable, spanOf(conjunct).line);
+      lineByVariable.set(variable, writtenSpan(spanOf(conjunct)).line);
       if (variable === anyVariable || line === undefined) continue;
       const message = `line ${line} has already determined ${variable}', so this step is possible only if both values are equal`;
-      const fix = `Conjuncts are not run in sequence. Combine both changes in one ${variable}' = …, as in [f EXCEPT ![a] = 1, ![b] = 2]; or, if they are alternatives, join them with \\/.`;
+      const fix = {
+        tla: `Conjuncts are not run in sequence. Combine both changes in one ${variable}' = …, as in [f EXCEPT ![a] = 1, ![b] = 2]; or, if they are alternatives, join them with \\/.`,
+      };
       return this.texts.error(spanOf(conjunct), message, fix);
     }
     return undefined;

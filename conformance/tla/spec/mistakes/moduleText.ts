@@ -6,7 +6,7 @@ import { expandTabs, type Diagnostic, type SourceRange } from '../../../base/err
 import { createTokenizer } from '../../modules/tokenizer.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { algorithmMapOf, type AlgorithmMap } from '../../modules/algorithmMap.ts';
-import { diagnosticAt } from '../../modules/moduleDiagnostic.ts';
+import { type Advice, diagnosticAt } from '../../modules/moduleDiagnostic.ts';
 import { isQuotable, type Origin } from '../../modules/origin.ts';
 
 export interface Token extends SourceRange {
@@ -205,7 +205,12 @@ export class ModuleText {
     return shorten(rewritten.trim(), quoteLengthMax);
   }
 
-  error(range: SourceRange, message: string, fix?: string): Diagnostic {
+  /** The number that a line of this text has in the user's file, which is the one to cite. */
+  writtenLine(line: number): number {
+    return this.#algorithm?.writtenLine(line) ?? line;
+  }
+
+  error(range: SourceRange, message: string, fix?: Advice): Diagnostic {
     const marker = this.lines
       .slice(0, range.line)
       .findLast((text) => /^\s*\\\*+ (BEGIN|END) TRANSLATION/.test(text));

@@ -56,11 +56,9 @@ export function diagnoseParseError(
     return module.error(end, 'the module has no last line', 'Add a line ==== below this one.');
   }
   if (message.startsWith('Ill-structured fairness'))
-    return module.error(
-      token,
-      'this fairness condition is malformed',
-      'Write WF_vars(Action), with parentheses.',
-    );
+    return module.error(token, 'this fairness condition is malformed', {
+      tla: 'Write WF_vars(Action), with parentheses.',
+    });
   const site = errorSite(module, token, message, texts);
   if (!/Encountered|Precedence conflict|Was expecting|properly indented/.test(message))
     return explainSemanticError(site) ?? module.error(token, message, advice);

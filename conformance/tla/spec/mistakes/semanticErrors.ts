@@ -1,4 +1,5 @@
 /** Explains SANY's errors about names, numbers of arguments and levels (primes and time). */
+import type { Advice } from '../../modules/moduleDiagnostic.ts';
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { findDeclaration } from '../../modules/algorithmVariables.ts';
 import { isInAlgorithm } from '../../modules/origin.ts';
@@ -39,7 +40,7 @@ export function explainSemanticError(site: ErrorSite): Diagnostic | undefined {
 function explainUnknownName(site: ErrorSite, name: string): Diagnostic {
   const { module, token, message, declared, defined } = site;
   const shown = name === '-.' ? 'the minus sign of a negative number' : name;
-  const undefinedError = (fix: string): Diagnostic =>
+  const undefinedError = (fix: Advice): Diagnostic =>
     module.error(token, `${shown} is not defined`, fix);
   // Some foreign text parses, as `# comment` does after an expression.
   const line = module.tokens.filter((each) => each.line === token.line);
@@ -56,7 +57,7 @@ function explainUnknownName(site: ErrorSite, name: string): Diagnostic {
   if (standardModule !== undefined) {
     const last = module.listed('EXTENDS').at(-1);
     const fix = last
-      ? `Write in line ${last.line}: ${module.rewrite(last, `${last.text}, ${standardModule}`)}`
+      ? `Write in line ${module.writtenLine(last.line)}: ${module.rewrite(last, `${last.text}, ${standardModule}`)}`
       : `Add this line directly below the module's first line: EXTENDS ${standardModule}`;
     const problem = `${shown} is defined in ${standardModule}, which this module does not extend`;
     return module.error(token, problem, fix);
@@ -102,7 +103,10 @@ function explainUnknownName(site: ErrorSite, name: string): Diagnostic {
   );
   const uses = module.tokens.filter(({ text }) => text === name).length;
   const similar = closestName(name, [...names, ...keywords, 'TRUE', 'FALSE', 'BOOLEAN', 'STRING']);
-  const declare = `Declare it: add ${name} to VARIABLES.`;
+  const variables = isInAlgorithm(module.originOf(token))
+    ? "the algorithm's variables"
+    : 'VARIABLES';
+  const declare = `Declare it: add ${name} to ${variables}.`;
   if (isPrimed && (uses > 2 || similar === undefined))
     return undefinedError(similar ? `${declare} Or did you mean ${similar}?` : declare);
   if (similar !== undefined)
@@ -112,15 +116,20 @@ function explainUnknownName(site: ErrorSite, name: string): Diagnostic {
   return undefinedError(missingModuleHint(message) ?? adviceForNewName(site, name));
 }
 
-function adviceForNewName({ module, token }: ErrorSite, name: string): string {
+/** Where a definition must be for an algorithm to use it. */
+const beforeStatements = 'above the algorithm or, if it uses variables, in the define block';
+
+function adviceForNewName({ module, token }: ErrorSite, name: string): Advice {
   const isCall = module.after(token)?.text === '(';
   if (isUntranslated(module.text))
     return 'If the PlusCal algorithm declares it, translate that first: add --translate to bisim check, and use the name below the translation.';
+  const isPlusCal = isInAlgorithm(module.originOf(token));
   if (isCall && commonDefinitions.has(name))
-    return `It is not predefined. Define it above its first use, for example: ${commonDefinitions.get(name)}`;
+    return `It is not predefined. Define it ${isPlusCal ? beforeStatements : 'above its first use'}, for example: ${commonDefinitions.get(name)}`;
   if (isCall && /^(size|count|cardinal)$/i.test(name))
     return 'Write Cardinality(S) for the size of a set, or Len(s) for the length of a sequence.';
-  if (isCall) return `Define ${name} above this line, or extend the module that defines it.`;
+  if (isCall)
+    return `Define ${name} ${isPlusCal ? beforeStatements : 'above this line'}, or extend the module that defines it.`;
   if (name === 'vars' || token.text.endsWith('_vars')) {
     const variables = module.listed('VARIABLE', 'VARIABLES').map(({ text }) => text);
     return `Define it below the variables: ${name} == <<${variables.join(', ')}>>`;
@@ -130,8 +139,14 @@ function adviceForNewName({ module, token }: ErrorSite, name: string): string {
   const open = module.opener(token);
   const isArgument = open !== undefined && /^[([]$/.test(open.text);
   return isArgument && name.length < 3
-    ? `Bind it (\\E ${name} \\in S : …), or make it a parameter of ${module.unitAt(token)[0]!.text}. If it is a model value of the cfg, declare CONSTANT ${name}, and write ${name} = ${name} there.`
-    : `Declare it under CONSTANTS or VARIABLES, define it above this line, or bind it with \\E or as a parameter. If it is a string, write "${name}".`;
+    ? {
+        tla: `Bind it (\\E ${name} \\in S : …), or make it a parameter of ${module.unitAt(token)[0]!.text}. If it is a model value of the cfg, declare CONSTANT ${name}, and write ${name} = ${name} there.`,
+        pluscal: `Add ${name} to the algorithm's variables, or bind it: with ${name} \\in S.`,
+      }
+    : {
+        tla: `Declare it under CONSTANTS or VARIABLES, define it above this line, or bind it with \\E or as a parameter. If it is a string, write "${name}".`,
+        pluscal: `Declare it under CONSTANTS or the algorithm's variables, define it ${beforeStatements}, or bind it in a \`with\` statement. If it is a string, write "${name}".`,
+      };
 }
 
 /** Explains a name that the module does define, but not where this use can see it. */
@@ -147,7 +162,7 @@ function explainMisplacedDefinition(
   const [user, owner] = [module.unitAt(token)[0]!, module.unitAt(place)[0]!];
   if (head !== undefined && owner === place && user === place) {
     const params = head.params.length > 0 ? `(${head.params.map(() => '_').join(', ')})` : '';
-    const fix = `Add this line above line ${place.line}: RECURSIVE ${name}${params}`;
+    const fix = `Add this line above line ${module.writtenLine(place.line)}: RECURSIVE ${name}${params}`;
     return module.error(token, `${name} uses itself, but is not declared RECURSIVE`, fix);
   }
   if (declaration === undefined && owner !== place && owner.text !== 'LOCAL') {
@@ -155,7 +170,11 @@ function explainMisplacedDefinition(
       owner === user
         ? `A LET defines a name only after its definition, up to the end of its IN. Indent this use under the IN, move the LET up, or declare RECURSIVE ${name} in the LET if it uses itself.`
         : `Define ${name} at the top level of the module, or repeat the LET here.`;
-    return module.error(token, `${name} is local to the LET in line ${place.line}`, fix);
+    return module.error(
+      token,
+      `${name} is local to the LET in line ${module.writtenLine(place.line)}`,
+      fix,
+    );
   }
   if (place.index < token.index) return undefined;
   if (isInAlgorithm(module.originOf(token)) && isInAlgorithm(module.originOf(place))) {
@@ -163,7 +182,7 @@ function explainMisplacedDefinition(
     const line = declaration && findDeclaration(module.text, name)?.line;
     const isGenerated = declaration !== undefined || module.originOf(place)?.kind !== 'expression';
     const what = line
-      ? `is a local variable, declared in line ${line}`
+      ? `is a local variable, declared in line ${module.writtenLine(line)}`
       : 'is part of the translation';
     if (isGenerated && module.originOf(user)?.kind === 'expression')
       return module.error(
@@ -173,8 +192,13 @@ function explainMisplacedDefinition(
       );
   }
   const kind = declaration ? 'declaration' : 'definition';
-  const message = `${name} is used before its ${kind} in line ${place.line}`;
-  return module.error(token, message, `Move that ${kind} above line ${user.line}.`);
+  const message = `${name} is used before its ${kind} in line ${module.writtenLine(place.line)}`;
+  return module.error(token, message, {
+    tla: `Move that ${kind} above line ${module.writtenLine(user.line)}.`,
+    pluscal: declaration
+      ? 'Move a constant above the algorithm, or a variable to its global variables.'
+      : `Move that definition ${beforeStatements}.`,
+  });
 }
 
 function explainArity({ module, token, declared }: ErrorSite, name: string, arity: number) {
@@ -190,7 +214,7 @@ function explainArity({ module, token, declared }: ErrorSite, name: string, arit
       const message = `${name} is not an operator; a function or sequence is applied with square brackets`;
       return module.replace(range, message, `${name}[${args}]`);
     }
-    const fix = `Write ${name} alone, or add the parameters to its definition in line ${head.name.line}.`;
+    const fix = `Write ${name} alone, or add the parameters to its definition in line ${module.writtenLine(head.name.line)}.`;
     return module.error(range, `${name} takes no arguments`, fix);
   }
   if (open?.text === '[') {
@@ -202,7 +226,7 @@ function explainArity({ module, token, declared }: ErrorSite, name: string, arit
   const given = close ? commas.length + 1 : 'none';
   const message = `${name} takes ${arity} argument${arity === 1 ? '' : 's'}, but is given ${given}`;
   const call = head ? `${name}(${head.params.join(', ')})` : signatures.get(name);
-  const origin = head ? `, as defined in line ${head.name.line}` : '';
+  const origin = head ? `, as defined in line ${module.writtenLine(head.name.line)}` : '';
   const quantify =
     head && !close ? ` To choose the value, write \\E ${head.params[0]} \\in S : ${call}.` : '';
   return module.error(range, message, call && `Call it as ${call}${origin}.${quantify}`);
@@ -228,7 +252,9 @@ function explainDuplicate({ module, token, message }: ErrorSite, name: string): 
   const [, line, owner] = /the one at line (\d+),.* of module (\w+)/.exec(message) ?? [];
   const source = standardModuleOf(name) ?? (module.path.endsWith(`${owner}.tla`) ? '' : owner);
   const firstLine = first?.line ?? (source ? undefined : line);
-  const place = firstLine ? `in line ${firstLine}` : `by ${source || 'an extended module'}`;
+  const place = firstLine
+    ? `in line ${module.writtenLine(Number(firstLine))}`
+    : `by ${source || 'an extended module'}`;
   const problem = `${name} is already ${declaration ? 'declared' : 'defined'} ${place}`;
   if (module.after(token, -1)?.text === 'ASSUME' || token.text === 'ASSUME') {
     const sign = module.unitAt(token).find(({ text }) => text === '==');
@@ -240,7 +266,10 @@ function explainDuplicate({ module, token, message }: ErrorSite, name: string): 
     return module.error(token, problem, isRedeclared ? 'Remove or rename one of them.' : fix);
   }
   const fix = declaration
-    ? `Remove this definition or the declaration. A constant gets its value in the cfg, and a variable in Init.`
+    ? {
+        tla: `Remove this definition or the declaration. A constant gets its value in the cfg, and a variable in Init.`,
+        pluscal: 'Remove this definition or the declaration.',
+      }
     : 'Remove or rename one of the two definitions.';
   return module.error(token, problem, fix);
 }
@@ -253,15 +282,15 @@ function explainLevel({ module, token, message }: ErrorSite): Diagnostic | undef
     const action = module.after(token)!;
     const fix = /^\w/.test(action.text)
       ? `Write: ${module.rewrite(between(token, action), `[][${action.text}]_vars`)}`
-      : 'Write [][A]_vars for a rule about steps, or remove the primes.';
+      : { tla: 'Write [][A]_vars for a rule about steps, or remove the primes.' };
     return module.error(token, '[] applies to an action only in the form [][A]_vars', fix);
   }
   if (/^<> followed by action|^Action used where only temporal/.test(message)) {
-    const fix = 'Remove the primes, or write <<A>>_vars to say that a step A occurs.';
+    const fix = { tla: 'Remove the primes, or write <<A>>_vars to say that a step A occurs.' };
     return module.error(token, 'a temporal formula cannot contain a bare action', fix);
   }
   if (message.includes('assumptions must be level 0')) {
-    const fix = 'State facts about variables in Init or in an invariant.';
+    const fix = { tla: 'State facts about variables in Init or in an invariant.' };
     return module.error(token, 'an ASSUME may mention constants, but not variables', fix);
   }
   const [, operator] = /^Level error in applying operator (UNCHANGED|'):/.exec(message) ?? [];
@@ -288,6 +317,8 @@ function explainMixedLevels(module: ErrorSite['module'], unit: readonly Token[])
   if (next !== undefined && !hasBox) return module.replace(next, message, `[][${next.text}]_vars`);
   const unboxed = conjuncts.find(({ text }) => text === '[');
   if (unboxed !== undefined && !hasBox) return module.replace(unboxed, message, '[][');
-  const fix = 'Write the action as [][A]_vars, or remove the primes or the temporal operator.';
+  const fix = {
+    tla: 'Write the action as [][A]_vars, or remove the primes or the temporal operator.',
+  };
   return module.error(unit[0]!, message, fix);
 }

@@ -1,6 +1,7 @@
 /** The user's modules by name, read when a diagnostic needs them. */
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import type { Advice } from '../../modules/moduleDiagnostic.ts';
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { readModule, specBytesMax } from '../../modules/readModule.ts';
 import type { SpecModules } from '../../tlc/stage.ts';
@@ -83,7 +84,7 @@ export class SpecTexts {
     return this.module(span.module)?.quote(span) ?? '';
   }
 
-  error(span: Span, message: string, fix?: string): Diagnostic {
+  error(span: Span, message: string, fix?: Advice): Diagnostic {
     const module = this.module(span.module) ?? new ModuleText(`${span.module}.tla`, '');
     const { source, ...diagnostic } = module.error(span, message, fix);
     return source ? { ...diagnostic, source } : diagnostic;

@@ -251,11 +251,10 @@ function explainAssignment(module: ModuleText, token: Token): Diagnostic {
     );
   const message = `TLA+ has no ${text}: an action states the next value of x as x' = …`;
   if (!isName(target))
-    return module.error(
-      token,
-      message,
-      "To change one element, write f' = [f EXCEPT ![key] = …]. To compare, write =.",
-    );
+    return module.error(token, message, {
+      tla: "To change one element, write f' = [f EXCEPT ![key] = …]. To compare, write =.",
+      pluscal: 'To change one element, write f[key] := …. To compare, write =.',
+    });
   const { text: name } = target!;
   const isInit = /^Init/.test(module.unitAt(token)[0]!.text);
   if (isInit || module.after(target!, -1)?.text === 'LET')
@@ -450,7 +449,7 @@ const precedenceConflict: Rule = ({ module, token, message }) => {
     const nestedColumn = /^[^\\/]*(?:\/\\|\\\/) *(?=\/\\|\\\/)/.exec(above)?.[0].length;
     const hasSibling = nestedColumn !== undefined && above.startsWith(token.text, nestedColumn);
     const alignment = hasSibling
-      ? `If it continues the ${token.text} list of line ${token.line - 1}, move it to column ${nestedColumn + 1}. `
+      ? `If it continues the ${token.text} list of line ${module.writtenLine(token.line - 1)}, move it to column ${nestedColumn + 1}. `
       : '';
     const fix = module.startsLine(token)
       ? alignment +
@@ -463,7 +462,10 @@ const precedenceConflict: Rule = ({ module, token, message }) => {
   if (isComparison(left) && isComparison(right)) {
     const fix =
       left === '=' && before.text === "'"
-        ? `Put the value in parentheses: ${module.after(before, -1)!.text}' = (…).`
+        ? {
+            tla: `Put the value in parentheses: ${module.after(before, -1)!.text}' = (…).`,
+            pluscal: `Put the value in parentheses: ${module.after(before, -1)!.text} := (…).`,
+          }
         : 'Join two comparisons with /\\, as in a < b /\\ b < c; or add parentheses.';
     return module.error(token, 'comparisons cannot be chained', fix);
   }
@@ -488,8 +490,10 @@ const missingKeyword: Rule = ({ module, token, previous, unit }) => {
     return module.error(withoutThen, 'this IF has no THEN', 'Write IF condition THEN a ELSE b.');
   const withoutElse = unmatched('IF', 'ELSE');
   if (withoutElse !== undefined) {
-    const fix =
-      'Add ELSE and the value for the other case. If the THEN branch changes variables, add ELSE UNCHANGED <<those variables>>.';
+    const fix = {
+      tla: 'Add ELSE and the value for the other case. If the THEN branch changes variables, add ELSE UNCHANGED <<those variables>>.',
+      pluscal: 'Add ELSE and the value for the other case.',
+    };
     return module.error(withoutElse, 'this IF has no ELSE, which TLA+ requires', fix);
   }
   // An unfinished LET takes the definitions that follow it for its own.
@@ -532,7 +536,7 @@ const declarationList: Rule = ({ module, token, previous, unit }) => {
   if (!/^(=|==|:|\\in)$/.test(token.text)) return undefined;
   const fix = keyword.startsWith('CONSTANT')
     ? `Declare only the name here, and give the value in the cfg: CONSTANT ${previous.text} = …`
-    : `Declare only the name here, and give the value in Init: ${previous.text} = …`;
+    : { tla: `Declare only the name here, and give the value in Init: ${previous.text} = …` };
   return module.error(token, `${keyword} declares names, without values or types`, fix);
 };
 
@@ -560,7 +564,7 @@ const leftOfBullet: Rule = ({ module, token, unit }) => {
   const bullet = unit.findLast((each) => each.index < token.index && isBullet(each));
   if (bullet === undefined || token.column > bullet.column) return undefined;
   if (endsOperand(module.after(token, -1)) && startsOperand(token)) return undefined;
-  const message = `this line ends the ${bullet.text} of line ${bullet.line} too early, because it does not start to the right of it`;
+  const message = `this line ends the ${bullet.text} of line ${module.writtenLine(bullet.line)} too early, because it does not start to the right of it`;
   return module.error(token, message, `Indent it beyond column ${bullet.column}.`);
 };
 
@@ -612,7 +616,9 @@ const missingSeparator: Rule = ({ module, token, previous, unit, isKnown }) => {
   if (!module.startsLine(token))
     return module.error(token, `an operator is missing ${gap}`, 'Add it, for example /\\ or =.');
   if (token.column === 1 && unit[0]!.column === 1) {
-    const fix = 'Start a definition with Name ==, a conjunct with /\\, or a comment with \\*.';
+    const fix = {
+      tla: 'Start a definition with Name ==, a conjunct with /\\, or a comment with \\*.',
+    };
     return module.error(token, 'this line is neither a definition nor part of one', fix);
   }
   const bullet = lastWord?.text === '\\/' ? '\\/' : '/\\';

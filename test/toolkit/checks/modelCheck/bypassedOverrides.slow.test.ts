@@ -23,7 +23,7 @@ const source = { module: join(project.root, 'Root.tla') };
 
 async function fixesOf(cfgText: string): Promise<string[]> {
   const model = new SpecTerms(await loadSyntax(source), parseCfg(cfgText));
-  return bypassedOverrides(model, []).map(({ fix }) => fix);
+  return bypassedOverrides(model, []).map(({ fix }) => fix as string);
 }
 const lineOf = (fix: string): string => fix.split(': ').at(-1)!;
 
