@@ -195,14 +195,14 @@ describe.skipIf(!hasJava)('stepping', () => {
       undefined,
       undefined,
       'Small is violated.',
-      'Small is violated. Short is violated.',
+      'Small is violated.\nShort is violated.',
     ]);
   });
 
   it('names a violated invariant whose name ends that of another', async () => {
     const explorer = await openExplorer(cfg('Count INVARIANT VerySmall Small'));
     expect(problemsOf(await walk(explorer, 'Add', 'Add')).at(-1)).toBe(
-      'VerySmall is violated. Small is violated.',
+      'VerySmall is violated.\nSmall is violated.',
     );
   });
 

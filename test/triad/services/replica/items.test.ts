@@ -135,10 +135,22 @@ describe('a checksum at a slot', () => {
 
   it('does not report other read errors as damage', async () => {
     const why = 'IO error: items/000005.ldb: Too many open files';
-    const copy = { checksum: () => Promise.reject(new Error(why)), close: () => Promise.resolve() };
+    const copy = {
+      slot: 3,
+      checksum: () => Promise.reject(new Error(why)),
+      close: () => Promise.resolve(),
+    };
     const pendingChecksum = await new Promise((resolve) => {
       new ChecksumMarker(3, 3, resolve).checksumIfReached(() => copy as unknown as ItemSnapshot);
     });
     expect(pendingChecksum).toEqual({ kind: 'unreadable', why });
+  });
+
+  it('is refused if the snapshot is of another slot', async () => {
+    const snapshot = { slot: 4, checksum: async () => ({}), close: async () => undefined };
+    const result = await new Promise((resolve) => {
+      new ChecksumMarker(3, 3, resolve).checksumIfReached(() => snapshot as never);
+    });
+    expect(result).toMatchObject({ kind: 'unreadable' });
   });
 });
