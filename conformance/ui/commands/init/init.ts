@@ -28,10 +28,13 @@ import {
   setupCommands,
   needsToolkit,
   newManifest,
-  detectPackageManager,
-  toolConfigFiles,
+  toolConfigFilesOf,
   configFilesFor,
 } from './projectSetup.ts';
+import { compilerNotes } from './hostCompiler.ts';
+import { linterNotes } from './hostLinters.ts';
+import { fitExample, planLayout, withBindingFolder, type Layout } from './layout.ts';
+import { detectPackageManager } from './packageManager.ts';
 import { packTarball } from './tarball.ts';
 import { readTemplates, toolkitFolder } from './templates.ts';
 import { moveNote, planWorkflow, workflowPath } from './workflow.ts';
@@ -47,7 +50,7 @@ export interface InitOptions {
 }
 
 /** What a project contains besides its package, tools and workflow. */
-interface ProjectContent {
+export interface ProjectContent {
   readonly files: Readonly<Record<string, string | Buffer>>;
   /** Further new files, which `finish` writes after the others. */
   readonly laterFiles?: readonly string[];
@@ -62,19 +65,31 @@ interface ProjectContent {
 
 export function init({ kind = 'pure', ...options }: InitOptions): Outcome {
   const example = projectExamples[kind];
-  return writeProject(options, { ...example, files: readTemplates(example.files) });
+  const layout = layoutOf(options);
+  const files = fitExample(readTemplates(example.files), layout);
+  const bisimCommands = example.bisimCommands.map((each) => withBindingFolder(each, layout));
+  return writeProject(options, { ...example, files, bisimCommands }, layout);
+}
+
+export function layoutOf({ folder: target, cwd }: Omit<InitOptions, 'kind'>): Layout {
+  const folder = resolve(cwd, target);
+  requireFolder(folder);
+  return planLayout(folder);
 }
 
 export function writeProject(
-  { folder: target, cwd, version }: Omit<InitOptions, 'kind'>,
+  options: Omit<InitOptions, 'kind'>,
   content: ProjectContent,
+  layout = layoutOf(options),
 ): Outcome {
   const { laterFiles = [], isAddition = false, packages = {} } = content;
-  const folder = resolve(cwd, target);
-  requireFolder(folder);
-  const manifestPath = join(folder, 'package.json');
-  const isNewProject = !exists(manifestPath);
-  const manager = detectPackageManager(folder);
+  const { cwd, version } = options;
+  const { host, test, tsconfigs } = layout;
+  const { folder } = host;
+  const isNewProject = !exists(join(folder, 'package.json'));
+  const lacksToolkit =
+    isNewProject || host.homes.every((home) => needsToolkit(join(home, 'package.json')));
+  const manager = detectPackageManager(host);
   const tarball = `vendor/bisim-${version}.tgz`;
   const toolkitSpecifier = `file:${tarball}`;
   const needs = (path: string): boolean => !isAddition || !exists(join(folder, path));
@@ -82,12 +97,12 @@ export function writeProject(
   const needsWorkflow = needs(workflowPath) && !(isAddition && workflow.isAtRoot);
   const example = {
     ...content.files,
+    ...(test && { [test.path]: test.text }),
     ...(needsWorkflow && { [workflowPath]: workflow.text }),
-    ...(needsToolkit(manifestPath) &&
-      needs(tarball) && { [tarball]: packTarball(toolkitFolder()) }),
+    ...(lacksToolkit && needs(tarball) && { [tarball]: packTarball(toolkitFolder()) }),
   };
   rejectExistingFiles(folder, [...Object.keys(example), ...laterFiles]);
-  const tools = configFilesFor(folder, toolConfigFiles);
+  const tools = configFilesFor(folder, toolConfigFilesOf(layout));
   const files = {
     ...(isNewProject && { 'package.json': newManifest(folder, toolkitSpecifier, packages) }),
     ...example,
@@ -99,16 +114,22 @@ export function writeProject(
     ...cdCommands(folder, cwd),
     ...(isNewProject
       ? [`${manager.name} install`]
-      : setupCommands(manifestPath, toolkitSpecifier, manager, packages)),
-    `${manager.name} test`,
+      : setupCommands(layout, lacksToolkit ? toolkitSpecifier : undefined, manager, packages)),
+    manager.test,
     ...content.bisimCommands.map((each) => `${manager.exec} bisim ${each}`),
   ];
-  const notes = [...tools.notes];
+  const written = [...Object.keys(files), ...laterFiles];
+  const ownFiles = written.filter((path) => path !== test?.path || !test.mayBeCompiled);
+  const notes = [
+    ...(test?.notes ?? []),
+    ...compilerNotes(host, tsconfigs, ownFiles),
+    ...linterNotes(host, written),
+    ...tools.notes,
+  ];
   if (tarball in files) notes.push(`Commit ${tarball} and the lockfile: CI installs from them.`);
   notes.push(...content.notes);
   const workflowMove = needsWorkflow ? workflow.move : undefined;
   if (workflowMove) notes.push(moveNote(workflowMove));
-  const written = [...Object.keys(files), ...laterFiles];
   return buildInitOutcome({ folder, written, notes, next: nextCommands, workflowMove });
 }
 

@@ -13,7 +13,9 @@ import {
   requireFolder,
   writeAll,
 } from './init.ts';
-import { configFilesFor, detectPackageManager, editorTasks } from './projectSetup.ts';
+import { readHostProject } from './hostProject.ts';
+import { detectPackageManager } from './packageManager.ts';
+import { configFilesFor, editorTasks } from './projectSetup.ts';
 import { readTemplates } from './templates.ts';
 
 export interface ExampleTarget {
@@ -53,7 +55,7 @@ export function writeExample({ folder: target, cwd }: ExampleTarget, example: Ex
   const notes = [...editor.notes, ...example.notes];
   writeAll(folder, files);
   // A local install does not put `bisim` on the PATH.
-  const { exec } = detectPackageManager(folder);
+  const { exec } = detectPackageManager(readHostProject(folder));
   const next = [...cdCommands(folder, cwd), ...example.next.map((each) => `${exec} ${each}`)];
   return buildInitOutcome({ folder, written: Object.keys(files), notes, next });
 }

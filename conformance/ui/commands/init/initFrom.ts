@@ -26,10 +26,18 @@ import { readHeader } from '../../../checks/types/staleTypes.ts';
 import { inferTypes, typesText } from '../../../checks/types/typesOf.ts';
 import { quoteString } from '../../../checks/types/typeText.ts';
 import { renamingNotes, writeAtomically } from '../../../checks/types/writeTypes.ts';
-import { configText } from './configText.ts';
+import { configText, specDirectoryText } from './configText.ts';
 import { pureSkeleton, runningSkeleton, testSkeleton } from './bindingSkeleton.ts';
-import { exists, isInside, requireFolder, writeProject, type InitOptions } from './init.ts';
 import { typesRemark } from '../../../report/outcomes/typesOutcome.ts';
+import { findSources } from './hostProject.ts';
+import {
+  exists,
+  isInside,
+  layoutOf,
+  writeProject,
+  type InitOptions,
+  type ProjectContent,
+} from './init.ts';
 
 export interface InitFromOptions extends Omit<InitOptions, 'kind'> {
   readonly spec: string;
@@ -49,8 +57,9 @@ const pureNote =
 
 export async function initFrom(options: InitFromOptions): Promise<Outcome> {
   const { spec, cfg: cfgPath, libraries, community, isRunning, cwd, signal } = options;
-  const folder = resolve(cwd, options.folder);
-  requireFolder(folder);
+  const layout = layoutOf(options);
+  const { host, runner, bindingFolder, importExtension } = layout;
+  const { folder } = host;
   // A spec from elsewhere may use the libraries of the project that it joins.
   const isForeign = projectRoot(dirname(resolve(cwd, spec))) !== folder;
   const projectLibraries = isForeign ? await librariesOf(folder) : [];
@@ -75,11 +84,12 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
     .replace(/^MC(?=[A-Za-z])/, '')
     .replace(/^[A-Z]+/, (s) => s.toLowerCase());
   const typesPath = posix.join(specs, `${types.module}.types.ts`);
-  const [bindingPath, modelsPath] = [`test/${name}Binding.ts`, posix.join(specs, 'models.json')];
+  const bindingPath = `${bindingFolder}/${name}Binding.ts`;
+  const modelsPath = posix.join(specs, 'models.json');
   const existingModels = exists(join(folder, modelsPath));
   const changedModels = existingModels ? withRow(join(folder, modelsPath), row) : undefined;
   const config = configNames.find((each) => exists(join(folder, each)));
-  const specDirectory = `{ specs: ${quoteString(specs)}, binding: ${quoteString(bindingPath)} }`;
+  const specDirectory = specDirectoryText(specs, bindingPath, findSources(host));
   const ownLibraries = files.libraryPaths.filter((each) => each !== downloaded);
   const settings = [
     ...(ownLibraries.length > 0
@@ -94,14 +104,15 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
   const typesFile = join(folder, typesPath);
   const keepsTypes = exists(typesFile) && readHeader(readFileSync(typesFile, 'utf8')) !== undefined;
   const paths = { name, spec: pathFrom(folder, files.module), cfg: pathFrom(folder, files.cfg) };
-  return writeProject(options, {
+  const suite = testSkeleton(`./${name}Binding${importExtension}`, row.mode === 'guided');
+  const content: ProjectContent = {
     files: {
       ...copies,
       [bindingPath]: (isRunning ? runningSkeleton : pureSkeleton)(types, {
         ...paths,
-        typesImport: `../${typesPath}`,
+        typesImport: `../${typesPath.replace(/\.ts$/, importExtension)}`,
       }),
-      [`test/${name}.test.ts`]: testSkeleton(`./${name}Binding.ts`, row.mode === 'guided'),
+      ...(runner === undefined && { [`test/${name}.test.ts`]: suite }),
       ...(!existingModels && { [modelsPath]: `${JSON.stringify({ models: [row] }, null, 2)}\n` }),
       ...(config === undefined && {
         'bisim.config.ts': configText([`rooms: [${specDirectory}]`, ...settings], accepted),
@@ -136,7 +147,8 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
       `The test fails until you have replaced each todo(…) in ${bindingPath}.`,
     ],
     bisimCommands: [`replay ${bindingPath}`, 'verify'],
-  });
+  };
+  return writeProject(options, content, layout);
 }
 
 /** Returns the spec's files as the project will have them, and the copies that this needs. */

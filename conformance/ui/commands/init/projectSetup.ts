@@ -1,50 +1,12 @@
-/**
- * The setup of a `bisim init` project: its package manager's commands, its package.json and the
- * configuration of its tools.
- */
+/** The setup of a `bisim init` project: its package.json and the configuration of its tools. */
 import { existsSync, lstatSync, readFileSync, statSync, type Stats } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { shellWord } from '../../../base/text/shellWord.ts';
+import { readManifest, type StringMap } from './hostProject.ts';
+import type { Layout } from './layout.ts';
+import type { PackageManager } from './packageManager.ts';
+import { hasTestScript, type TestRunner } from './testRunner.ts';
 import { readTemplate, readTemplates, type TemplateFile } from './templates.ts';
-
-/** The commands and files that differ between npm and pnpm. */
-export interface PackageManager {
-  readonly name: 'npm' | 'pnpm';
-  /** The command that adds a development dependency. */
-  readonly add: string;
-  /** The command that runs a binary of an installed package. */
-  readonly exec: string;
-  readonly lockfile: string;
-  /** The version that CI installs. npm comes with Node. */
-  readonly version?: string;
-}
-
-const npm: PackageManager = {
-  name: 'npm',
-  add: 'npm install --save-dev',
-  exec: 'npx',
-  lockfile: 'package-lock.json',
-};
-
-function pnpm(version: string): PackageManager {
-  return {
-    name: 'pnpm',
-    add: 'pnpm add --save-dev',
-    exec: 'pnpm exec',
-    lockfile: 'pnpm-lock.yaml',
-    version,
-  };
-}
-
-/**
- * Detects the package manager. A package-lock.json means npm; otherwise it is pnpm if pnpm started
- * this process or has a lockfile in `folder`.
- */
-export function detectPackageManager(folder: string): PackageManager {
-  if (existsSync(join(folder, 'package-lock.json'))) return npm;
-  const major = /^pnpm\/(\d+)/.exec(process.env['npm_config_user_agent'] ?? '')?.[1];
-  if (major !== undefined) return pnpm(major);
-  return existsSync(join(folder, 'pnpm-lock.yaml')) ? pnpm('latest') : npm;
-}
 
 function manifestTemplate(): { name: string; devDependencies: StringMap & { typescript: string } } {
   const text = readTemplate({ template: 'project/new', path: 'package.json' });
@@ -85,50 +47,49 @@ export function needsToolkit(manifestPath: string): boolean {
  * Returns the commands that add the missing dependencies and scripts to an existing package.json.
  */
 export function setupCommands(
-  manifestPath: string,
-  bisimSpecifier: string,
+  { host, runner }: Layout,
+  bisimSpecifier: string | undefined,
   manager: PackageManager,
   examplePackages: StringMap,
 ): string[] {
-  const { scripts = {}, ...packages } = readManifest(manifestPath);
-  const installed = { ...packages.dependencies, ...packages.devDependencies };
+  const { scripts = {} } = host.manifest;
   const typescriptRange = manifestTemplate().devDependencies.typescript;
   const wanted = {
-    vitest: 'vitest',
-    typescript: `typescript@${typescriptRange}`,
+    ...(runner === undefined && { vitest: 'vitest', typescript: `typescript@${typescriptRange}` }),
     ...Object.fromEntries(Object.keys(examplePackages).map((name) => [name, name])),
   };
   const missingPackages = Object.entries(wanted)
-    .filter(([name]) => !Object.hasOwn(installed, name))
+    .filter(([name]) => !host.packages.has(name))
     .map(([, range]) => range);
-  if (needsToolkit(manifestPath)) missingPackages.unshift(bisimSpecifier);
-  const lacksTestScript = /no test specified/.test(scripts['test'] ?? 'no test specified');
+  if (bisimSpecifier !== undefined)
+    missingPackages.unshift(manager.name === 'yarn' ? `bisim@${bisimSpecifier}` : bisimSpecifier);
   return [
     ...(missingPackages.length > 0 ? [`${manager.add} ${missingPackages.join(' ')}`] : []),
-    ...(lacksTestScript ? ['npm pkg set scripts.test="vitest run"'] : []),
+    ...testScriptCommands(scripts, runner?.name ?? 'vitest'),
     ...(scripts['verify'] === undefined ? ['npm pkg set scripts.verify="bisim verify"'] : []),
   ];
 }
 
-type StringMap = Readonly<Record<string, string>>;
+const testScripts = {
+  vitest: 'vitest run',
+  jest: 'jest',
+  mocha: 'mocha',
+  'node:test': 'node --test',
+  other: 'bisim verify',
+} as const;
 
-function readManifest(path: string): {
-  scripts?: StringMap;
-  dependencies?: StringMap;
-  devDependencies?: StringMap;
-} {
-  try {
-    return (JSON.parse(readFileSync(path, 'utf8')) ?? {}) as ReturnType<typeof readManifest>;
-  } catch {
-    return {};
-  }
+function testScriptCommands(scripts: StringMap, runner: TestRunner['name']): string[] {
+  if (!hasTestScript(scripts)) return [`npm pkg set scripts.test="${testScripts[runner]}"`];
+  const script = scripts['test']!;
+  if (runner !== 'other' || script.includes(testScripts.other)) return [];
+  return [`npm pkg set scripts.test=${shellWord(`${script} && ${testScripts.other}`)}`];
 }
 
 export interface ToolConfigFile extends TemplateFile {
   /** If any of these files exists, it is kept and this file is not written. */
   readonly equivalents: readonly string[];
   /** The advice to print in that case. */
-  readonly note: string;
+  readonly note?: string;
 }
 
 const configFileNames = (name: string): string[] =>
@@ -153,7 +114,6 @@ export const toolConfigFiles: readonly ToolConfigFile[] = [
     template: 'project/tools',
     path: 'tsconfig.json',
     equivalents: ['tsconfig.json'],
-    note: 'the example uses .ts imports; tsc needs allowImportingTsExtensions with noEmit for that',
   },
   {
     template: 'project/tools',
@@ -163,6 +123,15 @@ export const toolConfigFiles: readonly ToolConfigFile[] = [
   },
   editorTasks,
 ];
+
+/** A new config of Vitest or TypeScript would change how the host's own code is tested or compiled. */
+export function toolConfigFilesOf({ runner, tsconfigs }: Layout): ToolConfigFile[] {
+  const isWanted: Readonly<Record<string, boolean>> = {
+    'vitest.config.mts': runner === undefined,
+    'tsconfig.json': runner === undefined && tsconfigs.length === 0,
+  };
+  return toolConfigFiles.filter(({ path }) => isWanted[path] ?? true);
+}
 
 /** Returns those of the files that the project lacks, and advice on the others that it has. */
 export function configFilesFor(
@@ -179,7 +148,7 @@ export function configFilesFor(
   return {
     files: readTemplates(wanted.filter((each) => !kept.includes(each))),
     notes: kept
-      .filter((each) => !isOurs(each))
+      .filter((each) => each.note !== undefined && !isOurs(each))
       .map((each) => `${existingFile(each)} is kept: ${each.note}`),
   };
 }

@@ -9,7 +9,7 @@ import { findGitRoot } from '../../../base/io/gitRoot.ts';
 import { printable } from '../../../base/text/printable.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
 import type { InitReport } from '../../../results/schemas/initReport.ts';
-import type { PackageManager } from './projectSetup.ts';
+import type { PackageManager } from './packageManager.ts';
 import { readTemplate } from './templates.ts';
 
 export const workflowPath = '.github/workflows/conformance.yml';
@@ -92,7 +92,7 @@ interface Subfolder {
 function inSubfolder(text: string, { title, directory, manager }: Subfolder): string {
   const defaults = `    defaults:\n      run:\n        ${workingDirectory(directory)}\n`;
   // The lockfile of a package in a workspace is in a directory above it.
-  const lockfiles = `          cache-dependency-path: '**/${manager.lockfile}'\n`;
+  const lockfiles = `          cache-dependency-path: '**/${manager.lockfiles[0]}'\n`;
   const pattern = literalGlob(directory);
   return text
     .replace(/^name: .*/, `name: ${title}`)

@@ -42,6 +42,16 @@ const variants: Readonly<Record<string, Variant>> = {
     existing: { 'pnpm-lock.yaml': '' },
     templates: ['project/new', 'project/pnpm', 'project/tools', ...lock],
   },
+  yarn: {
+    flags: [],
+    existing: { ...existing, 'yarn.lock': '' },
+    templates: ['project/yarn', 'project/tools', ...lock],
+  },
+  bun: {
+    flags: [],
+    existing: { ...existing, 'bun.lock': '' },
+    templates: ['project/bun', 'project/tools', ...lock],
+  },
   pluscal: { flags: ['--pluscal'], existing, templates: [...npmProject, ...lock, 'lock/pluscal'] },
   async: { flags: ['--async'], existing, templates: [...npmProject, 'lease/typescript'] },
   postgres: {
@@ -133,7 +143,7 @@ describe.each(Object.entries(variants))('init for %s', (_name, variant) => {
     expect([...modelsAreComplete(files), ...mutantsApply(files)]).toEqual([]);
     const config = files.get('bisim.config.ts')!;
     expect(/exec: '(.+?)'/.exec(config)?.[1]).toBe(/--exec "(.+)"/.exec(next.join('\n'))?.[1]);
-    const [gapSettings] = /^ +\/\/[^]*gaps: .*accept: \{/m.exec(configText([], []))!;
+    const [gapSettings] = /^ +\/\/.*\n.*\n +gaps: .*accept: \{/m.exec(configText([], []))!;
     expect(config.replaceAll(/\s+/g, ' ')).toContain(gapSettings.replaceAll(/\s+/g, ' '));
   });
 });

@@ -1,0 +1,34 @@
+name: conformance
+on: [push, pull_request]
+jobs:
+  verify:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 22
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 21
+      - uses: actions/cache@v5
+        with:
+          path: .bisim-cache
+          key: bisim-${{ github.sha }}
+          restore-keys: bisim-
+      - run: corepack enable
+      - run: yarn install --frozen-lockfile
+      - run: yarn test
+        env:
+          BISIM_CACHE: .bisim-cache
+      # On GitHub Actions, bisim also writes annotations and a job summary.
+      - run: yarn bisim verify --reporter text --reporter html=reports/bisim.html
+        env:
+          BISIM_CACHE: .bisim-cache
+      - if: always()
+        uses: actions/upload-artifact@v6
+        with:
+          name: conformance
+          path: reports/
+          if-no-files-found: ignore
