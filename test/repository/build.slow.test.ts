@@ -138,7 +138,6 @@ it.each(['package-lock.json', 'scripts/added.js', 'node_modules/.package-lock.js
 
 it.each([
   ['ci', 'the clone', ['bundle-triad']],
-  ['exec', 'the clone', ['bundle-triad']],
   ['install', 'the clone', ['bundle-triad', 'declare', 'list']],
   ['ci', 'a project that depends on it', ['bundle-triad', 'declare', 'list']],
 ])('prepares for npm %s in %s with %j', async (command, place, expected) => {

@@ -11,15 +11,23 @@ import { mutateEnding, mutateText } from '../../report/text/mutateText.ts';
 import { outcomeText } from '../../report/text/outcomeText.ts';
 import type { Ending } from '../../report/outcomes/outcome.ts';
 import { terminalText } from '../../report/text/terminalText.ts';
+import { verifyOutcome } from '../../report/outcomes/verifyOutcome.ts';
+import type { VerifyResult } from './verify.ts';
 
 type Report = ReplayOutcome['report'] | FuzzReport | MutateReport;
 
 /**
- * Throws an error with the command's text report, unless the verdict of `replayBinding`,
+ * Throws an error with the command's text report, unless the verdict of `verify`, `replayBinding`,
  * `mutateBinding` or `fuzzCluster` is `ok`. Otherwise it prints the gaps, and returns the result.
  * It rejects a promise at once, so that a test which forgets `await` cannot pass.
  */
-export function assertOk<Result extends ReplayOutcome | Report>(result: Result): Result {
+export function assertOk<Result extends ReplayOutcome | Report | VerifyResult>(
+  result: Result,
+): Result {
+  if (isVerifyResult(result)) {
+    assertVerified(result);
+    return result;
+  }
   const { report = result as Report, exitCode = exitCodes.ok } = Object(
     result,
   ) as Partial<ReplayOutcome>;
@@ -36,6 +44,15 @@ export function assertOk<Result extends ReplayOutcome | Report>(result: Result):
   return result;
 }
 
+const isVerifyResult = (result: unknown): result is VerifyResult =>
+  (Object(result) as Partial<VerifyResult>).report?.schema === 'bisim.verify.1';
+
+function assertVerified({ report, pictures }: VerifyResult): void {
+  const text = outcomeText(verifyOutcome(report, pictures));
+  if (report.exitCode !== exitCodes.ok) throw new ConformanceError(text.trimEnd());
+  process.stderr.write(text);
+}
+
 function describe(report: Report | undefined): [subject: string, text: string, ending: Ending] {
   if (report?.schema === 'bisim.replay.1')
     return [report.binding, replayText(report, true), replayEnding(report)];
@@ -44,6 +61,6 @@ function describe(report: Report | undefined): [subject: string, text: string, e
   if (report?.schema === 'bisim.fuzz.1')
     return [report.cluster, fuzzText(report, true), fuzzEnding(report)];
   throw new TypeError(
-    'assertOk needs the result of replayBinding, mutateBinding or fuzzCluster: await that call',
+    'assertOk needs the result of verify, replayBinding, mutateBinding or fuzzCluster: await that call',
   );
 }

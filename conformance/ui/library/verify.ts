@@ -1,22 +1,72 @@
-/** The library's `verify`. */
-import {
-  verifyProject,
-  type VerifyRequest,
-  type VerifyResult,
-} from '../../suites/verify/verify.ts';
+/**
+ * The library's `verify`. It runs in a process of its own, so that a test runner's loaders, mocks,
+ * fake timers and coverage cannot make its verdict differ from the command's.
+ */
+import { fork } from 'node:child_process';
+import { resolveWorkerPath } from '../../base/installation/bundle.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
-import { progressPrinter } from '../../report/text/verifyProgressText.ts';
+import type { VerifyRequest, VerifyResult } from '../../suites/verify/verify.ts';
+import type { VerifyJob, VerifyMessage } from './verifyProcess.ts';
 
 export type { VerifyResult };
 
-/** Options for {@link verify}. Most correspond to flags of `bisim verify`. */
+/** Options for {@link verify}. Most correspond to flags of `bisim verify`, and have their defaults. */
 export interface VerifyOptions extends VerifyRequest {
+  /** Default: no progress is shown. */
   readonly progress: ProgressSink;
+  /** Variables to add to those of this process. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** Runs all checks in the project configuration, like `bisim verify`. */
-export function verify(options: VerifyOptions): Promise<VerifyResult> {
-  const { progress: sink, environment } = options;
-  return verifyProject(options, progressPrinter({ sink, environment }));
+/**
+ * Runs all checks in the project configuration, like `bisim verify`. A failure is a result, not an
+ * error, so a test must pass the result to `assertOk`.
+ */
+export async function verify(options: Partial<VerifyOptions> = {}): Promise<VerifyResult> {
+  const { signal, progress, environment } = options;
+  const child = fork(resolveWorkerPath('./verifyProcess.js', import.meta.url), {
+    execArgv: [],
+    // Node passes this variable on, unless the child has a value of its own.
+    env: { ...process.env, ...environment, NODE_V8_COVERAGE: '' },
+    serialization: 'advanced',
+    // A test runner may use stdout for its own protocol.
+    stdio: ['ignore', 2, 2, 'ipc'],
+  });
+  // A message can fail only because the child has ended, which is reported below.
+  const abort = (): void => void child.send('abort', () => {});
+  try {
+    return await new Promise((resolve, reject) => {
+      child.on('message', (message: VerifyMessage) => {
+        if (message.type === 'progress') progress?.write(message.text);
+        else if (message.type === 'result') resolve(message.result);
+        else reject(Object.assign(new Error(), message.fields));
+      });
+      child.on('error', reject);
+      child.on('close', (code, signalName) => {
+        const cause = signalName ?? `exit code ${code}`;
+        reject(new Error(`the process of verify ended without a result: ${cause}`));
+      });
+      child.send(jobOf(options));
+      signal?.addEventListener('abort', abort);
+      if (signal?.aborted) abort();
+    });
+  } finally {
+    signal?.removeEventListener('abort', abort);
+    if (child.connected) child.disconnect();
+  }
+}
+
+function jobOf(options: Partial<VerifyOptions>): VerifyJob {
+  const { signal: _signal, environment: _environment, progress, ...request } = options;
+  return {
+    request: {
+      ...request,
+      from: request.from ?? process.cwd(),
+      tier: request.tier ?? 'fast',
+      cache: request.cache ?? true,
+      record: request.record ?? false,
+      pictures: request.pictures ?? false,
+    },
+    terminal: { isTTY: progress?.isTTY, columns: progress?.columns, rows: progress?.rows },
+  };
 }
