@@ -18,3 +18,7 @@ export function nearestConfig(start: string): string | undefined {
     configIn(folder) ?? (folder === dirname(folder) ? undefined : nearestConfig(dirname(folder)))
   );
 }
+
+/** Each config has its own baseline: that of `bisim.config.ts` is `bisim.baseline.json`. */
+export const baselinePathOf = (configPath: string): string =>
+  `${configPath.replace(/(\.config)?\.\w+$/, '')}.baseline.json`;

@@ -155,7 +155,11 @@ class Accounting {
       this.notChecked.push({ name: 'rules', reason: 'the cluster names none' });
       const unread = fields.filter((field) => !this.converging.includes(field));
       if (unread.length > 0 && this.result.failure === undefined)
-        gaps.push(gap('no-rules', `no rule judges ${unread.join(', ')} in the view`));
+        gaps.push(
+          gap('no-rules', `no rule judges ${unread.join(', ')} in the view`, {
+            items: unread.map((content) => ({ content })),
+          }),
+        );
       return;
     }
     const { runs, observations } = this.totals;

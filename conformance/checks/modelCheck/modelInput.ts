@@ -120,7 +120,8 @@ function unknownConstantGaps(cfg: Cfg, files: ModelFiles, closure: readonly stri
   if (suspicious.length === 0) return [];
   const names = suspicious.map(({ name }) => name).join(', ');
   const problem = `${basename(cfgName(files.cfg))} sets ${names}, which ${basename(files.module)} never mentions`;
-  return [gap('ignored-constant', `${problem}: TLC ignores that`)];
+  const items = suspicious.map(({ name }) => ({ content: name }));
+  return [gap('ignored-constant', `${problem}: TLC ignores that`, { items })];
 }
 
 function reducedTexts({ files, cfgText }: ModelInput, reduce: TextReducer): string[] {

@@ -205,6 +205,7 @@ function actionGaps(
     if (edges === undefined || taken === edges || !coversEdges) return [];
     const accepted = refines && { accepted: 'the binding has `refines`' };
     return gap('untaken-edges', `${name}: ${taken} of ${edges} transitions taken`, {
+      items: [{ content: name, count: edges - taken }],
       name,
       ...accepted,
     });

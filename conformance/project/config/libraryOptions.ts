@@ -52,7 +52,7 @@ const optionsSchema = z
     cache: z.boolean(),
     // Without `strict`, accepting one gap would accept all the others too.
     gaps: gapPolicySchema
-      .extend({ strict: strictnessSchema.optional() })
+      .extend({ strict: strictnessSchema.optional(), baseline: z.unknown().optional() })
       .refine(
         ({ strict, accept }) => strict !== undefined || Object.keys(accept).length === 0,
         "this replaces the project's policy, so `accept` needs `strict` beside it",

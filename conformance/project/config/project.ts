@@ -17,6 +17,9 @@ import type { ModelRow, MutantRow, ProofRow } from './manifests.ts';
 import { resolveLibraries, requireFile } from './specFiles.ts';
 import { readModels, readMutants } from './manifests.ts';
 import { positionedText, significantText } from '../../tla/modules/significantText.ts';
+import { baselinePathOf } from '../../base/io/configNames.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { readBaseline } from './baselineFile.ts';
 
 export interface BindingFile {
   readonly path: string;
@@ -98,7 +101,7 @@ export interface Project {
   readonly directories: readonly SpecDirectory[];
   /** The absolute paths of the config and of the manifests. */
   readonly settingsFiles?: readonly string[];
-  readonly gaps?: Config['gaps'];
+  readonly gaps?: GapPolicy;
   readonly libraries: readonly string[];
   readonly limits: { readonly timeoutMs: number; readonly memoryMb: number };
   readonly seed: number;
@@ -167,7 +170,7 @@ export async function readProject(loadedConfig: LoadedConfig): Promise<Project> 
       ...folders.map((folder) => join(folder, 'models.json')),
       ...mutantManifests,
     ],
-    gaps: config.gaps,
+    gaps: { ...config.gaps, baseline: readBaseline(baselinePathOf(loadedConfig.path)) },
     libraries,
     limits: { timeoutMs, memoryMb },
     seed,

@@ -1,4 +1,5 @@
-import { nearestConfig } from '../../base/io/configNames.ts';
+import { existsSync } from 'node:fs';
+import { baselinePathOf, nearestConfig } from '../../base/io/configNames.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 
 /**
@@ -10,5 +11,8 @@ export async function readGapPolicy(...folders: readonly string[]): Promise<GapP
   if (path === undefined) return {};
   // Loaded late, because `bisim linearize` outside a project needs none of it.
   const { readProjectSettings } = await import('./projectSettings.ts');
-  return (await readProjectSettings(path)).gaps ?? {};
+  const { gaps = {} } = await readProjectSettings(path);
+  if (!existsSync(baselinePathOf(path))) return gaps;
+  const { readBaseline } = await import('./baselineFile.ts');
+  return { ...gaps, baseline: readBaseline(baselinePathOf(path)) };
 }

@@ -32,6 +32,7 @@ export interface RunContext {
   readonly checker?: 'engine' | 'tlc' | 'both' | undefined;
   /** The project's decision about its gaps. */
   readonly gapPolicy?: GapPolicy | undefined;
+  readonly writesBaseline?: boolean;
   /** Whether the graphs of the engine and TLC are compared as a whole even if they are large. */
   readonly comparesGraphs?: boolean;
   /**

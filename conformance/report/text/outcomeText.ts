@@ -48,12 +48,17 @@ export function outcomeText(outcome: Outcome, verbose = false, style?: LineStyle
     [texts].flat().map((each) => `${label}: ${each}`);
   const openCount = listed.gaps?.filter(isOpen).length ?? 0;
   const gaps = openCount === 0 ? '' : `; ${counted(openCount, 'open gap')}`;
+  const carriedCount = listed.gaps?.filter(({ isCarried }) => isCarried).length ?? 0;
+  const carried = carriedCount === 0 ? '' : `; ${counted(carriedCount, 'gap')} in the baseline`;
   const body = [
     text,
     verbose ? conclusionText(listed) : briefConclusionText(listed, exitCode === exitCodes.ok),
     [...labelled('next', next), ...labelled('repeat', repeat), explore].join('\n'),
   ];
-  return paragraphs([...body.map(terminalText), lastLine(exitCode, summary + gaps, style)]);
+  return paragraphs([
+    ...body.map(terminalText),
+    lastLine(exitCode, summary + gaps + carried, style),
+  ]);
 }
 
 function paragraphs(texts: readonly string[]): string {

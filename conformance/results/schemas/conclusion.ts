@@ -1,6 +1,12 @@
 /** The fields that every report of a check has. `conformance/base/verdict/findings.ts` defines them. */
 import { z } from 'zod';
-import { claimKinds, scopes, type Claim, type Gap } from '../../base/verdict/findings.ts';
+import {
+  claimKinds,
+  scopes,
+  type Claim,
+  type Gap,
+  type GapItem,
+} from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import type { StrictVersion } from '../../base/verdict/gaps/gapKind.ts';
 import { count, type FieldsOf } from './fields.ts';
@@ -15,11 +21,21 @@ export const claimSchema: z.ZodType<Claim> = z.object({
   violation: z.string().optional(),
 } satisfies FieldsOf<Claim>);
 
+const gapItemSchema = z.object({
+  content: z.string(),
+  count: count.optional(),
+  text: z.string().optional(),
+  line: count.optional(),
+  isNew: z.boolean().optional(),
+} satisfies FieldsOf<GapItem>);
+
 export const gapSchema: z.ZodType<Gap> = z.object({
   // Any string, so that the schema also accepts the ids of later versions.
   id: z.string() as z.ZodType<GapId>,
   subject: z.string().optional(),
   name: z.string().optional(),
+  stableName: z.string().optional(),
+  items: z.array(gapItemSchema).optional(),
   group: z.string().optional(),
   count,
   text: z.string(),
@@ -27,6 +43,7 @@ export const gapSchema: z.ZodType<Gap> = z.object({
   isFatal: z.boolean(),
   isNote: z.boolean().optional(),
   accepted: z.string().optional(),
+  isCarried: z.boolean().optional(),
   since: (z.string() as z.ZodType<StrictVersion>).optional(),
   strictSince: (z.string() as z.ZodType<StrictVersion>).optional(),
   location: z.object({ file: z.string(), line: count, column: count.optional() }).optional(),

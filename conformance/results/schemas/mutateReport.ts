@@ -5,6 +5,8 @@ import { count } from './fields.ts';
 
 const mutant = z.object({
   id: z.string(),
+  /** Like `id`, but with a hash of the change in place of its line. */
+  key: z.string().optional(),
   kind: z.enum(['spec', 'code']),
   operator: z.string(),
   file: z.string(),

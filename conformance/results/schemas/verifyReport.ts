@@ -22,6 +22,7 @@ import { exploreField } from './scenario.ts';
 import { count, location } from './fields.ts';
 import { codeSchema } from '../../base/codeCoverage/schema.ts';
 import { mutateReportSchema } from './mutateReport.ts';
+import { baselineReportSchema } from './baselineReport.ts';
 
 const verdict = z.enum(['ok', 'violation', 'error', 'unknown', 'skipped']);
 
@@ -203,6 +204,7 @@ export const verifyReportSchema = z.object({
   code: codeSchema.optional(),
   /** The gaps that the config accepts although they did not occur. A partial run lists none. */
   unusedAcceptances: z.array(z.string()).optional(),
+  baseline: baselineReportSchema.optional(),
   /** The value of `--shard`, such as `2/4`. */
   shard: z.string().optional(),
   /**

@@ -40,9 +40,10 @@ export function combinationsFindings(
     .map((name): Claim => ({ ...common, name, evidence }));
   const { length: left } = generated.filter(({ status }) => status === 'not-searched');
   const text = `${formatInteger(left)} of ${formatInteger(generated.length)} generated models were not searched`;
+  const items = [{ content: subject, count: left }];
   const gaps = [
     ...gapsAmong(combinationsCaveats(report).map(warning)),
-    ...(left === 0 ? [] : [gap('unchecked-combination', text)]),
+    ...(left === 0 ? [] : [gap('unchecked-combination', text, { items })]),
   ];
   return withSubject({ claims, gaps }, subject);
 }

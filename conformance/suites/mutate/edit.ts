@@ -7,6 +7,7 @@ import { dirname, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { algorithmMapOf } from '../../tla/modules/algorithmMap.ts';
+import { fingerprintOf, withoutLayout } from '../../base/text/fingerprint.ts';
 
 export interface Edit {
   /** The mutation operator, as named by `--only`. */
@@ -32,6 +33,10 @@ export interface Mutant extends Edit {
   readonly kind: 'spec' | 'code';
   /** `operator@file:line`, followed by a number if several mutants would share that id. */
   readonly id: string;
+  /** A hash of the change, its lines and its function's name, which edits elsewhere do not alter. */
+  readonly fingerprint: string;
+  /** `operator@file#fingerprint`, by which a config or a baseline accepts it. */
+  readonly key: string;
   readonly line: number;
 }
 
@@ -124,6 +129,7 @@ export function mutantsOf(
 ): Mutant[] {
   const seen = new Set<string>();
   const idCounts = new Map<string, number>();
+  const identify = createIdentifier(options);
   const sortedEdits = [...edits].sort(
     (a, b) => compare(a.file, b.file) || a.start - b.start || compare(a.operator, b.operator),
   );
@@ -141,8 +147,27 @@ export function mutantsOf(
     const name = `${edit.operator}@${relative(options.root, edit.file)}:${idLine}`;
     const count = (idCounts.get(name) ?? 0) + 1;
     idCounts.set(name, count);
-    return [{ ...edit, kind, line, id: count === 1 ? name : `${name}#${count}` }];
+    return [
+      { ...edit, ...identify(edit), kind, line, id: count === 1 ? name : `${name}#${count}` },
+    ];
   });
+}
+
+/** Equal changes within one function are told apart by the order of the calls. */
+function createIdentifier({
+  root,
+  texts,
+}: Sources): (edit: Edit) => Pick<Mutant, 'fingerprint' | 'key'> {
+  const counts = new Map<string, number>();
+  return (edit) => {
+    const { before, after } = diffOf(texts.get(edit.file) ?? '', edit);
+    const prefix = `${edit.operator}@${relative(root, edit.file).replaceAll(sep, '/')}`;
+    const content = [prefix, edit.inside, withoutLayout(before), withoutLayout(after)].join('\n');
+    const earlierCount = counts.get(content) ?? 0;
+    counts.set(content, earlierCount + 1);
+    const fingerprint = fingerprintOf([content, earlierCount]);
+    return { fingerprint, key: `${prefix}#${fingerprint}` };
+  };
 }
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

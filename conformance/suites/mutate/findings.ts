@@ -23,9 +23,9 @@ export function mutantRow(
   judged: Pick<MutantRow, 'verdict' | 'by' | 'reason' | 'seconds' | 'cached'>,
   { root, texts }: Sources,
 ): MutantRow {
-  const { id, kind, operator, line, inside } = mutant;
+  const { id, key, kind, operator, line, inside } = mutant;
   const [file, text = ''] = [relative(root, mutant.file), texts.get(mutant.file)];
-  const row = { id, kind, operator, file, line, inside, ...diffOf(text, mutant), ...judged };
+  const row = { id, key, kind, operator, file, line, inside, ...diffOf(text, mutant), ...judged };
   if (row.verdict !== 'hole' && row.verdict !== 'outside') return row;
   const lines = ['', ...text.split(/\r?\n/)];
   for (let at = line; at === line || commentLine.test(lines[at]!); at--) {
@@ -43,7 +43,7 @@ export function survivorGap(row: MutantRow, root: string): Gap {
   const { id: name, file, line, reason, accepted } = row;
   const location = { file: relative('.', resolve(root, file)), line };
   const text = `${name} survived: ${reason}\n${mutantDiffText(row)}`;
-  return gap('surviving-mutant', text, { name, location, accepted });
+  return gap('surviving-mutant', text, { name, stableName: row.key, location, accepted });
 }
 
 export function limitGaps(rows: readonly MutantRow[]): Gap[] {

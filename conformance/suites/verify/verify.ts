@@ -30,11 +30,13 @@ import { capacityOf } from './capacity.ts';
 import { executePlan } from './executePlan.ts';
 import { loadSelected } from './loadSelected.ts';
 import { plan } from './plan.ts';
-import { summarize, type SummaryInput } from './summary.ts';
+import type { SummaryInput } from './summary.ts';
 import type { TaskResult } from './task.ts';
 import { readGuardRecord } from './guardRecord.ts';
 import { judgeGuards } from './idleGuards.ts';
 import { makeVerifyProgress, type VerifyListener } from './verifyProgress.ts';
+import { baselinePathOf } from '../../base/io/configNames.ts';
+import { summarizeWithBaseline, type BaselineUpdate } from './baselineRun.ts';
 
 /** What to verify. Most fields correspond to flags of `bisim verify`. */
 export interface VerifyRequest {
@@ -53,6 +55,7 @@ export interface VerifyRequest {
   /** Set to false to neither read nor write cached results. */
   readonly cache: boolean;
   readonly record: boolean;
+  readonly baseline?: BaselineUpdate | undefined;
   readonly checker?: RunContext['checker'];
   readonly secondOpinion?: boolean | undefined;
   readonly engineTimeoutMs?: number | undefined;
@@ -97,7 +100,7 @@ export async function verifyProject(
       transpiled: transpileCacheFolder,
     });
     const completed = await runAll({ project, titles, options }, context, listener);
-    const report = summarize({
+    const report = summarizeWithBaseline(baselinePathOf(config), options.baseline, {
       project,
       titles,
       ...completed,
@@ -180,6 +183,7 @@ function makeContext(project: Project, inputs: ContextInputs): RunContext {
     record: options.record,
     checker: options.checker,
     gapPolicy: options.gaps ?? project.gaps,
+    writesBaseline: options.baseline === 'write',
     comparesGraphs: options.tier === 'long' || options.record,
     secondOpinion: options.secondOpinion,
     engineTimeoutMs: options.engineTimeoutMs,

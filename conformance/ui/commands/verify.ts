@@ -22,6 +22,11 @@ const flags = {
     'Update the expected counts in models.json and the hint files of proofs, and save the guards and state graphs of small models to recorded/, so that verify can run without Java',
     false,
   ),
+  baseline: toggle(
+    'Write the open gaps and surviving mutants to bisim.baseline.json, so that only new ones fail',
+    false,
+  ),
+  pruneBaseline: toggle('Remove the entries that no longer occur from the baseline', false),
   tier: choice(
     tierSelections,
     'Which checks to run: first is a part of fast, rest is the other part, and long adds the large models (default: fast, and any model that --only names)',

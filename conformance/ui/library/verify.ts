@@ -11,7 +11,7 @@ import type { VerifyJob, VerifyMessage } from './verifyProcess.ts';
 export type { VerifyResult };
 
 /** Options for {@link verify}. Most correspond to flags of `bisim verify`, and have their defaults. */
-export interface VerifyOptions extends VerifyRequest {
+export interface VerifyOptions extends Omit<VerifyRequest, 'baseline'> {
   /** Default: no progress is shown. */
   readonly progress: ProgressSink;
   /** Variables to add to those of this process. */
@@ -66,6 +66,8 @@ function jobOf(options: Partial<VerifyOptions>): VerifyJob {
       cache: request.cache ?? true,
       record: request.record ?? false,
       pictures: request.pictures ?? false,
+      // Only the command writes a baseline. A test that did would pass with every new gap.
+      baseline: undefined,
     },
     terminal: { isTTY: progress?.isTTY, columns: progress?.columns, rows: progress?.rows },
   };

@@ -24,6 +24,7 @@ import { listedProblems, type ListedProblem } from '../../report/outcomes/listed
 import { problemTextWithAdvice } from '../../report/text/problemText.ts';
 import { annotationsOf, isFailure, pageOf, shownCases, titleOf } from './annotations.ts';
 import type { Annotation, ShownCase } from './annotations.ts';
+import { baselineLines } from '../../report/text/baselineText.ts';
 
 /** Returns one workflow command per line. GitHub shows one without a file on the job itself. */
 export function githubAnnotations(outcome: Outcome, workspace?: Workspace): string {
@@ -105,7 +106,11 @@ function conclusionLines(report: Concluded): string[] {
   const gaps = (report.gaps ?? []).map(
     (gap) => `${gap.id}: ${gapSentence(gap)} (${gapAdvice(gap)})`,
   );
-  return [...bulletList('Established', established), ...bulletList('Gaps', gaps)];
+  return [
+    ...bulletList('Established', established),
+    ...bulletList('Gaps', gaps),
+    ...bulletList('Baseline', baselineLines(report)),
+  ];
 }
 
 function bulletList(title: string, items: readonly string[]): string[] {

@@ -17,6 +17,7 @@ import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { ownProblems, placesOf } from '../../report/outcomes/listedProblems.ts';
 import { caseText } from '../../report/text/caseText.ts';
 import { isError } from '../../results/problem.ts';
+import { baselineLines } from '../../report/text/baselineText.ts';
 
 export function formatJunit(outcome: Outcome): string {
   const cases = [...outcome.cases, ...conclusionCases(outcome.report)];
@@ -38,7 +39,10 @@ export function formatJunit(outcome: Outcome): string {
 /** A gap is an error if it prevents a pass, and otherwise a skipped case. */
 function conclusionCases(report: Concluded): ReportCase[] {
   const { gaps = [], strict = false } = report;
+  const output = baselineLines(report).join('\n');
+  const baseline: ReportCase = { group: 'verify', name: 'baseline', verdict: 'passed', output };
   return [
+    ...(report.baseline ? [baseline] : []),
     ...establishedOf(report).map((each): ReportCase => ({
       group: 'established',
       name: establishedTitle(each),

@@ -20,6 +20,7 @@ async function presentLint(lint: Lint, context: CheckContext): Promise<Caveat> {
     ...(lint.property && { name: lint.property }),
     ...(fix !== undefined && { next: escapeControlCharacters(fix) }),
     location: { file, line, column },
+    items: [{ content: diagnostic.source?.trim() ?? '' }],
     ...(lint.since && { since: lint.since }),
   });
   const place = `${file}:${line}:${column}`;

@@ -34,7 +34,7 @@ export function conductGaps({ pendingTimerMs, firedTimerMs }: Conduct): Gap[] {
   const text = `the code set a timer of ${pendingTimerMs} ms, which never fired`;
   const next =
     'Give the spec an action for the passing of time, and bind it to runtime.advance, which needs `deterministic: true`.';
-  return [gap('unfired-timers', text, { next })];
+  return [gap('unfired-timers', text, { next, items: [{ content: `${pendingTimerMs} ms` }] })];
 }
 
 /** Whether a shorter real timer is still pending depends on the speed of the machine. */

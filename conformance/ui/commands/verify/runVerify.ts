@@ -33,6 +33,10 @@ export async function runVerify(flags: VerifyFlags, context: CommandContext): Pr
 
 function rejectConflictingFlags(flags: VerifyFlags): void {
   rejectContradictedChecker(flags);
+  if (flags.baseline && flags.pruneBaseline) {
+    const message = '--baseline cannot be combined with --prune-baseline';
+    throw new UsageError('flags', message, 'Keep only one of these flags.');
+  }
   // A recording is later replayed as a graph that TLC has checked.
   if (flags.record && flags.checker === 'engine')
     throw new UsageError('flags', '--record needs TLC', 'Omit it, or omit --checker engine.');
@@ -48,6 +52,8 @@ function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult>
     pictures: flags.reporter?.some(({ kind }) => kind === 'html') ?? false,
     cache,
     record,
+    ...(flags.baseline && { baseline: 'write' }),
+    ...(flags.pruneBaseline && { baseline: 'prune' }),
     tier: tier ?? 'fast',
     isTierExplicit: tier !== undefined,
     shard: flags.shard,

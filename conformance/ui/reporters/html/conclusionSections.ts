@@ -13,13 +13,26 @@ import type { Section } from './section.ts';
 import { badge, table } from './tables.ts';
 import { unrunBranches } from '../../../base/codeCoverage/codeCoverage.ts';
 import { branchCount, codeText } from '../../../report/text/codeText.ts';
+import { baselineLines } from '../../../report/text/baselineText.ts';
 
 const textMax = 4_000;
 /** A longer list starts collapsed, unless it explains why the run did not pass. */
 const expandedRowsMax = 12;
 
 export function conclusionSections(report: Concluded): Section[] {
-  return [...gapSections(report), ...establishedSections(report), ...codeSections(report)];
+  return [
+    ...gapSections(report),
+    ...baselineSections(report),
+    ...establishedSections(report),
+    ...codeSections(report),
+  ];
+}
+
+function baselineSections(report: Concluded): Section[] {
+  const pieces = baselineLines(report).map((line) => markup`<div class="lines">${line}</div>`);
+  return pieces.length === 0
+    ? []
+    : [{ id: 'baseline', title: 'Baseline', pieces, pluralNoun: 'lines' }];
 }
 
 function establishedSections(report: Concluded): Section[] {

@@ -1,0 +1,17 @@
+/** What a run of `verify` found about its baseline, and did to it. */
+import { z } from 'zod';
+import { baselineEntrySchema } from '../../project/config/baselineFile.ts';
+import { count } from './fields.ts';
+
+export const baselineReportSchema = z.object({
+  /** Relative to the project. */
+  file: z.string(),
+  /** How many gaps of this run it carries. They have `isCarried`. */
+  carried: count,
+  /** The entries that no longer occur. Absent if the run was partial or failed, and so cannot tell. */
+  stale: z.array(z.object(baselineEntrySchema.shape)).optional(),
+  /** Present if the run was asked to write or prune it. A run that fails is refused. */
+  update: z.object({ isRefused: z.boolean(), added: count, removed: count }).optional(),
+});
+
+export type BaselineReport = z.output<typeof baselineReportSchema>;
