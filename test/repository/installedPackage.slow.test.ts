@@ -1,6 +1,6 @@
 /**
- * End-to-end tests of the installed package: every subcommand, and the library under `node:test` and
- * Jest. CI runs this file on Node 24, with `npm run test:node24`, and the nightly workflow on Node 20.
+ * End-to-end tests of the installed package: every subcommand, and the library under `node:test`,
+ * Jest and Mocha. CI runs this file on Node 24, with `npm run test:node24`, and the nightly workflow on Node 20.
  */
 import { once } from 'node:events';
 import {
@@ -28,7 +28,7 @@ import {
   type ProcessResult,
 } from './packedPackage.ts';
 
-const jest = 'jest@30.5.2';
+const runners = ['jest@30.5.2', 'mocha@11.8.0'];
 /** vitest.config.ts sets this for the run on another Node. */
 const otherNodeMajor = process.env['BISIM_EXPECTED_NODE'];
 const nodeMajor = otherNodeMajor ?? process.versions.node.split('.')[0]!;
@@ -196,7 +196,7 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
 
   beforeAll(() => {
     // Packages resolve upwards, and the subcommands' project has no Jest among its own.
-    installWithNpm(folder, jest);
+    installWithNpm(folder, ...runners);
     project = join(productionProject, 'runners');
     cpSync(join(import.meta.dirname, 'runnerProject'), project, { recursive: true });
     const typeScript = (define: string, file: string): string =>
@@ -233,6 +233,35 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
       expect(exit, out + err).toBe(0);
       // The example has two tests, and parity.mjs has four besides those of the cases.
       expect(Number(summary.exec(out + err)?.[1])).toBe(2 + 4 + 2 * cases.length);
+    },
+    600_000,
+  );
+
+  it.each(['jest --coverage', 'mocha', 'node --test --experimental-test-coverage'])(
+    'runs verify in the CommonJS test that init writes for %s',
+    (test) => {
+      const host = mkdtempSync(join(productionProject, 'host-'));
+      const manifest = { scripts: { test }, devDependencies: { bisim: 'file:bisim.tgz' } };
+      writeFileSync(join(host, 'package.json'), JSON.stringify(manifest));
+      writeFileSync(join(host, 'package-lock.json'), '{}');
+      expect(bisim('init', host).exit).toBe(0);
+      const code = join(host, 'src/lock.ts');
+      const withUnrunBranch = readFileSync(code, 'utf8').replace(
+        /^export function ask.*/m,
+        '$&\n  if (Math.PI < 3) return undefined;',
+      );
+      writeFileSync(code, withUnrunBranch);
+      const open = run('npm', ['test'], host);
+      expect([open.exit, open.out + open.err]).toEqual([
+        1,
+        expect.stringContaining('[unrun-code]'),
+      ]);
+      expect(bisim('verify', '--baseline', '--config', join(host, 'bisim.config.ts')).exit).toBe(0);
+      const carried = run('npm', ['test'], host);
+      expect([carried.exit, carried.out + carried.err]).toEqual([
+        0,
+        expect.stringContaining('1 gap in the baseline'),
+      ]);
     },
     600_000,
   );

@@ -1,8 +1,9 @@
 /** Keeps the new files of `bisim init` from breaking the host's `tsc`. */
-import { basename, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, posix, relative } from 'node:path';
 import { createFilesMatcher, parseTsconfig, type TsConfigResult } from 'get-tsconfig';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { filesNamed, type HostProject } from './hostProject.ts';
+import type { VerifyTest } from './verifyTest.ts';
 
 /** Those in the host's folder, or else those at the root of its workspace. */
 export function readTsconfigs({ homes }: HostProject): TsConfigResult[] {
@@ -37,21 +38,36 @@ export function compilerNotes(
   { folder, manifest }: HostProject,
   tsconfigs: readonly TsConfigResult[],
   paths: readonly string[],
+  test: VerifyTest | undefined,
 ): string[] {
   return tsconfigs.flatMap((tsconfig) => {
+    const isOnlyExtended = /\bbase\b/.test(basename(tsconfig.path));
+    if (isOnlyExtended) return [];
     const { compilerOptions: options = {}, exclude = [] } = tsconfig.config;
     const forbidsImports = options.verbatimModuleSyntax && manifest.type !== 'module';
     const mayReject = options.rootDir !== undefined || options.noUnusedParameters || forbidsImports;
-    const isOnlyExtended = /\bbase\b/.test(basename(tsconfig.path));
-    if (isOnlyExtended || (options.noEmit && !mayReject)) return [];
     const isIncluded = createFilesMatcher(tsconfig);
-    const included = paths
-      .map((path) => join(folder, path))
-      .filter((path) => path.endsWith('ts') && isIncluded(path))
-      .map((path) => relative(resolve(tsconfig.path, '..'), path).replaceAll('\\', '/'));
-    if (included.length === 0) return [];
-    // The list replaces an inherited one, and the default.
-    const list = [...exclude, ...included].map((each) => JSON.stringify(each)).join(', ');
-    return `${relative(folder, tsconfig.path)} would compile files that only Bisim loads. To keep your build as it is, set:\n  "exclude": [${list}]`;
+    const included = paths.filter(
+      (path) => /[jt]sx?$/.test(path) && isIncluded(join(folder, path)),
+    );
+    const mayStay = (path: string): boolean =>
+      (options.noEmit === true && !mayReject) || (path === test?.path && test.mayBeCompiled);
+    const unwanted = included
+      .filter((path) => !mayStay(path))
+      .map((path) => relative(dirname(tsconfig.path), join(folder, path)).replaceAll('\\', '/'));
+    const name = relative(folder, tsconfig.path);
+    const notes: string[] = [];
+    if (unwanted.length > 0) {
+      // The list replaces an inherited one, and the default.
+      const list = [...exclude, ...unwanted]
+        .map((each) => JSON.stringify(posix.normalize(each)))
+        .join(', ');
+      notes.push(
+        `To keep Bisim's files out of your build, set in ${name}:\n  "exclude": [${list}]`,
+      );
+    }
+    if (included.some(mayStay) && !options.skipLibCheck)
+      notes.push(`For Bisim's types, add to compilerOptions in ${name}:\n  "skipLibCheck": true`);
+    return notes;
   });
 }

@@ -119,10 +119,9 @@ export function writeProject(
     ...content.bisimCommands.map((each) => `${manager.exec} bisim ${each}`),
   ];
   const written = [...Object.keys(files), ...laterFiles];
-  const ownFiles = written.filter((path) => path !== test?.path || !test.mayBeCompiled);
   const notes = [
     ...(test?.notes ?? []),
-    ...compilerNotes(host, tsconfigs, ownFiles),
+    ...compilerNotes(host, tsconfigs, written, test),
     ...linterNotes(host, written),
     ...tools.notes,
   ];

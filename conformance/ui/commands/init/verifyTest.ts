@@ -97,7 +97,10 @@ function testText(host: HostProject, runner: TestRunner['name'], like: TestFile)
     runner === 'vitest' ||
     /\.m[jt]s$/.test(like.path) ||
     (host.manifest.type === 'module' && !/\.c[jt]s$/.test(like.path));
-  const usesImport = isModule || /tsx?$/.test(like.path) || /^import\s/m.test(like.text);
+  // TypeScript 4 cannot parse our declarations, and reads none for a `require`.
+  const hasOldCompiler = /^\D*[1-4]\b/.test(host.manifest.devDependencies?.['typescript'] ?? '');
+  const usesImport =
+    isModule || (/tsx?$/.test(like.path) ? !hasOldCompiler : /^import\s/m.test(like.text));
   const importOf = (names: string, from: string): string =>
     usesImport ? `import { ${names} } from '${from}';` : `const { ${names} } = require('${from}');`;
   const source = runner === 'jest' ? '@jest/globals' : runner;
