@@ -25,6 +25,7 @@ export interface Tsconfig {
   readonly missingBase?: string;
   /** The tsconfigs of the projects that it references. */
   readonly references: readonly string[];
+  readonly exclude?: readonly string[] | undefined;
   readonly includes?: (file: string) => boolean;
   /** The paths that an import may stand for, by `paths` and `baseUrl`. */
   readonly aliasTargets?: ((specifier: string) => string[]) | null;
@@ -75,6 +76,7 @@ function interpret(path: string, calls: Map<string, string>): Partial<Tsconfig> 
         .map((each) => resolve(folder, each.path))
         .map((each) => (each.endsWith('.json') ? each : join(each, 'tsconfig.json')))
         .filter(isFile),
+      exclude: config.exclude,
       includes: (file) => matchFile(file) !== undefined,
       aliasTargets: createPathsMatcher({ path, config }),
     };

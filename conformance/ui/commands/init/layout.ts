@@ -1,5 +1,5 @@
 /** Decides which tests `bisim init` writes and where bindings go, to suit the host project. */
-import type { TsConfigResult } from 'get-tsconfig';
+import type { Tsconfig } from '../../../base/userCode/tsconfig.ts';
 import { importExtension, readTsconfigs } from './hostCompiler.ts';
 import { findSources, readHostProject, type HostProject } from './hostProject.ts';
 import { detectTestRunner, imports, type TestRunner } from './testRunner.ts';
@@ -7,7 +7,7 @@ import { verifyTest, type VerifyTest } from './verifyTest.ts';
 
 export interface Layout {
   readonly host: HostProject;
-  readonly tsconfigs: readonly TsConfigResult[];
+  readonly tsconfigs: readonly Tsconfig[];
   /** The host's own runner, which will call `verify`. Without one, each binding gets a Vitest suite. */
   readonly runner: TestRunner | undefined;
   readonly test: VerifyTest | undefined;
