@@ -10,6 +10,7 @@ import { joinServer, portDefault } from '../../../tla/tlc/distributed.ts';
 import { getJar } from '../../../tla/tlc/jar.ts';
 import type { WorkerFlags } from '../worker.ts';
 import { defaultMemoryMb } from './oneModel.ts';
+import { quoting, type Problem } from '../../../results/problem.ts';
 
 const defaultTimeoutSeconds = defaultLimits.searchTimeoutMs / 1_000;
 /** TLC prints this repeatedly while it waits for the server, so repeats are suppressed. */
@@ -81,14 +82,21 @@ function buildOutcome(report: WorkerReport): Outcome {
     interrupted: 'interrupted',
     error: `the worker failed: ${report.message}`,
   }[verdict];
+  const next = `Make sure that bisim check --distributed runs on ${host}:${port}, and run again.`;
+  const problem: Problem = {
+    kind: verdict,
+    severity: 'error',
+    ...quoting(message),
+    places: [],
+    next: [next],
+  };
   const result: ReportCase = {
     group: 'worker',
     name: `${host}:${port}`,
     verdict: verdict === 'ok' ? 'passed' : 'error',
     seconds,
-    message,
+    ...(verdict === 'ok' ? { message } : { problems: [problem] }),
   };
-  const next = `Make sure that bisim check --distributed runs on ${host}:${port}, and run again.`;
   const ending = { summary: message, ...(verdict !== 'ok' && { next }) };
   return { exitCode: exitCodeByVerdict[verdict], report, text: '', ending, cases: [result] };
 }

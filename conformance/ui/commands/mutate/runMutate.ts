@@ -74,17 +74,17 @@ function buildOutcome(
   const repeatOf = (id: string): string =>
     ['bisim', 'mutate', path, ...config, '--only', id].map(shellWord).join(' ');
   const cases = report.mutants.map((mutant): ReportCase => {
-    const { id, verdict, reason, seconds } = mutant;
+    const { id, file, verdict, reason, seconds } = mutant;
     const base = { group: `mutants of ${report.binding}`, name: id, seconds };
     const problems = mutantProblems(mutant, root, repeatOf(id));
     if (problems.length > 0)
       return { ...base, verdict: verdict === 'hole' ? 'failed' : 'error', problems };
     const message = `${mutantVerdictText(mutant)}: ${reason}`;
     const output = `${mutantDiffText(mutant)}\nrepeat: ${repeatOf(id)}`;
-    return { ...base, verdict: 'passed', message, output };
+    return { ...base, verdict: 'passed', file, message, output };
   });
   // As in the terminal, the first failure is a hole, if there is one.
-  cases.sort((a, b) => Number(b.verdict === 'failed') - Number(a.verdict === 'failed'));
+  cases.sort((a, b) => Number(a.verdict === 'error') - Number(b.verdict === 'error'));
   const { claims = [], gaps = [], strict } = report;
   const isInterrupted = report.verdict === 'interrupted';
   const { exitCode } = concludeAgain({ claims, gaps, isInterrupted }, strict);
