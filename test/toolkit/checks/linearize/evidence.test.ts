@@ -34,6 +34,13 @@ function write(name: string, history: readonly object[] | string): string {
 const checkFile = (history: readonly object[] | string, options: LinearizeOptions = {}) =>
   linearizeFiles([write('h', history)], options);
 
+it('calls an ignored field a field, even if its name starts with "result"', () => {
+  const resultUse = () => ({ role: 'observation', ignored: ['resultCode'] }) as const;
+  const model: Model = { name: 'lenient', init: 0, step: (state) => state, resultUse };
+  const { gaps } = checkLinearizable(calls(['get', null, { resultCode: 1 }]), model);
+  expect(gaps.find(({ id }) => id === 'ignored-result')?.text).toContain('field resultCode');
+});
+
 describe('the claims of a history', () => {
   it('are its consistency and each kind of operation', async () => {
     const { claims, gaps } = await checkFile(calls(['put', 1], ['put', 2], ['get', null, 2]));

@@ -174,3 +174,20 @@ describe('this repository', () => {
     expect(await staleTypes(repository)).toEqual([]);
   });
 });
+
+it('warns only of the variables that no invariant constrains, whatever its name', async () => {
+  const lines = [
+    '---- MODULE Flags ----',
+    'VARIABLES typed, untyped',
+    'Init == typed = TRUE /\\ untyped = TRUE',
+    "Next == typed' = ~typed /\\ UNCHANGED untyped",
+    'InitialTypes == typed \\in BOOLEAN',
+    '====',
+  ];
+  writeFileSync(path('Flags.tla'), lines.join('\n'));
+  writeFileSync(path('Flags.cfg'), 'INIT Init NEXT Next INVARIANT InitialTypes');
+  const { cases } = await runTypes(false, 'Flags.tla');
+  expect(cases[0]!.problems).toMatchObject([
+    { severity: 'warning', summary: expect.stringContaining('constrains untyped;') },
+  ]);
+});

@@ -41,7 +41,7 @@ describe.skipIf(!hasJava)('validate', () => {
       ['rejected', 2],
       ['rejected', 0],
     ]);
-    // The known-bad cases, which are corrupted copies of the accepted run, were all rejected.
+    // The negative controls, which are corrupted copies of the accepted run, were all rejected.
     expect(outcome.knownBad).toEqual({ rejected: 3, total: 3 });
   });
 

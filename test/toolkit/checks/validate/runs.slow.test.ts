@@ -155,7 +155,8 @@ describe.skipIf(!hasJava)('validation of whole runs', () => {
     expect(lastMatched).toMatchObject({ file: 'early', line: 2 });
     expect(falseGuard).toMatchObject({ action: 'Choose', file: 'Voting.tla', line: 49 });
     expect(falseGuard!.text).toMatch(/^2 \* Cardinality\(.*\) > Cardinality\(Servers\)$/);
-    expect(cases[1]).toMatchObject({ verdict: 'failed', file: 'early', line: 3 });
+    expect(cases[1]).toMatchObject({ verdict: 'failed' });
+    expect(cases[1]!.problems![0]!.places[0]).toEqual({ file: 'early', line: 3 });
     expect(page!.counterexamples).toHaveLength(1);
   });
 

@@ -57,7 +57,13 @@ describe('the verdict of a validation', () => {
 
 describe('the text of a rejection', () => {
   const differences = [
-    { variable: 'chosen', recorded: '1', expected: '2', parts: ['chosen: 1, expected 2'] },
+    {
+      variable: 'chosen',
+      recorded: '1',
+      expected: '2',
+      parts: ['chosen: 1, expected 2'],
+      isWhole: true,
+    },
   ];
   const rejection = { states: 1, enabled: [], fits: [], state: { chosen: 'None' }, differences };
 
