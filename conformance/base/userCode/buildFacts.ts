@@ -1,19 +1,12 @@
 /** What the compiled form of a file depends on besides its text, and what the loader had to assume. */
 import { dirname, sep } from 'node:path';
 import { cacheFolder } from '../cache/cacheFolder.ts';
+import type { BuildAssumption } from './buildAssumption.ts';
 import { mayHaveDecorators } from './compiler/decorators.ts';
 import { ParseError } from './compiler/parseError.ts';
 import { findPackage } from './installedPackages.ts';
 import { isTypeScript, type ProjectBuild } from './projectBuild.ts';
 import { Transpiler, type Transpiled } from './transpile.ts';
-
-/** A choice of the loader that the project's own build may not share. */
-export interface BuildAssumption {
-  readonly file: string;
-  /** A sentence whose subject, the file, is left out. */
-  readonly predicate: string;
-  readonly next: string;
-}
 
 export class BuildFacts {
   /** The settings of each file, in the order of their addition. */
