@@ -5,6 +5,7 @@ import { gap } from '../../base/verdict/findings.ts';
 import type { SearchOutcome } from './checkTypes.ts';
 import type { LivenessRun } from './engineSearch.ts';
 import type { SearchResult } from './searchResult.ts';
+import { quoting } from '../../results/problem.ts';
 
 /** `outcome` is a pass on whose safety both checkers agree, and `tlcOnly` names the properties. */
 export function confirmLiveness(
@@ -14,7 +15,7 @@ export function confirmLiveness(
   const { search: tlc, secondOpinion } = outcome;
   const { tlcOnly = [], distinct } = secondOpinion;
   const unconfirmed = (reason = ''): SearchOutcome => {
-    const text = `only TLC checked ${tlcOnly.join(', ')}: ${reason.split('\n')[0]!.replace(/\.$/, '')}`;
+    const text = `only TLC checked ${tlcOnly.join(', ')}: ${quoting(reason).summary.replace(/\.$/, '')}`;
     return { ...outcome, gaps: [gap('unconfirmed-liveness', text)] };
   };
   const { error } = liveness;

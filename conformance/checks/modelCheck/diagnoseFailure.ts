@@ -1,6 +1,6 @@
 /**
  * Finds the diagnostic for a model that could not be checked, or that has a deadlock or a false
- * ASSUME. Both checkers report such failures in TLC's format, so this serves them both.
+ * ASSUME. It serves both checkers: TLC's messages are parsed, whereas the engine states its cause.
  *
  * Invariants:
  * - Nothing here changes a verdict.
@@ -16,7 +16,7 @@ import {
   type Program,
 } from '../../tla/engine/entry/programs.ts';
 import { readProgram } from '../../tla/engine/entry/terms.ts';
-import { nextStep } from '../../results/model/nextStep.ts';
+import { tlcMessageOf, failureAdvice } from '../../results/model/searchProblem.ts';
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import { macroCallNote } from '../../tla/modules/moduleDiagnostic.ts';
 import { isUntranslated } from '../../tla/modules/pluscal.ts';
@@ -92,18 +92,19 @@ export async function diagnoseFailure(
 
 type Model = ModelContext & { readonly module: string; readonly cfgName: string };
 
-export async function diagnoseModel(
-  search: Pick<SearchResult, 'kind' | 'message' | 'location' | 'trace'>,
+async function diagnoseModel(
+  search: SearchResult,
   model: Model,
   load: () => Promise<Program>,
 ): Promise<Diagnostic | undefined> {
-  const { kind, message = '' } = search;
+  const { kind, engineCause } = search;
+  const tlcMessage = tlcMessageOf(search);
   if (kind === 'deadlock') return explainDeadlock(model);
   if (kind === 'assume') return explainAssumption(await load(), model);
   if (kind !== 'assert') {
     const isAboutCfg =
-      kind === 'config' || /^The symmetry function|a cfg without|not a TLA\+ value/.test(message);
-    const rejected = isAboutCfg ? explainRejectedCfg(model, message) : undefined;
+      kind === 'config' || engineCause === 'cfg' || tlcMessage.startsWith('The symmetry function');
+    const rejected = isAboutCfg ? explainRejectedCfg(model, tlcMessage) : undefined;
     const cfgMistake = findCfgError(model) ?? explainWrongLevel(model) ?? rejected;
     if (cfgMistake !== undefined || kind === 'config') return cfgMistake;
   }
@@ -115,20 +116,21 @@ export async function diagnoseModel(
     if (change) return change;
   } catch (error) {
     if (!(error instanceof UnsupportedError)) throw error;
-    const { what, span } = error;
+    const { construct = '', span } = error;
     const isAtFault = kind === 'unsupported' || span?.line === search.location?.line;
-    if (span && what.startsWith('DecimalNode'))
+    if (span && construct === 'DecimalNode')
       return model.texts.error(span, 'TLC has no real numbers', 'Use integers in a smaller unit.');
-    if (span && what.startsWith('Unbounded') && isAtFault) {
-      const modelValue = what.endsWith('Choose')
-        ? ' If it only stands for a fresh value, as in None == CHOOSE x : x \\notin S, write None = None under CONSTANTS in the cfg.'
-        : '';
+    if (span && construct.startsWith('$Unbounded') && isAtFault) {
+      const modelValue =
+        construct === '$UnboundedChoose'
+          ? ' If it only stands for a fresh value, as in None == CHOOSE x : x \\notin S, write None = None under CONSTANTS in the cfg.'
+          : '';
       const fix = `Give it a finite set: x \\in S : ….${modelValue}`;
       return model.texts.error(span, 'this quantifier has no set to range over', fix);
     }
   }
   const [, action, variable] =
-    /specified by action (\S+) .* not assigned: (\w+)/.exec(message) ?? [];
+    /specified by action (\S+) .* not assigned: (\w+)/.exec(tlcMessage) ?? [];
   return variable === undefined
     ? undefined
     : assignmentsOf(model, 'next')?.explainUnassigned(variable, { action });
@@ -156,10 +158,11 @@ function findCfgError({ cfg, syntax, module, texts }: Model): Diagnostic | undef
  * step later than the engine, and at an expression that is not at fault.
  */
 function repeatEvaluation(
-  { trace = [], location: at, message = '' }: Pick<SearchResult, 'message' | 'location' | 'trace'>,
+  search: SearchResult,
   program: Program,
   model: Model,
 ): Diagnostic | undefined {
+  const { trace = [], location: at, message = '' } = search;
   const location = at && { ...at, ...model.texts.module(at.file)?.originOf(at) };
   const attempts: Evaluation[] = [];
   for (const step of trace.slice(-2)) {
@@ -183,7 +186,8 @@ function repeatEvaluation(
   if (found === undefined) return undefined;
   const { file = '', line = 0, endLine = line, notes = [] } = found;
   const isSameError =
-    /not completely specified|not a legal state|is not assigned yet/.test(message) ||
+    search.engineCause === 'unassigned' ||
+    /not completely specified|not a legal state/.test(tlcMessageOf(search)) ||
     (basename(file) === location?.file &&
       // An expression in a macro may start with an argument, which is in the line of the call.
       ((line <= location.line && location.line <= endLine) ||
@@ -252,15 +256,9 @@ function explainAssumption(program: Program, model: Model): Diagnostic | undefin
 }
 
 /** The checker's own message, with the source line. */
-function locate(
-  { verdict, kind, message, location, next }: SearchResult,
-  texts: SpecTexts,
-): Diagnostic | undefined {
+function locate(search: SearchResult, texts: SpecTexts): Diagnostic | undefined {
+  const { verdict, message, location } = search;
   const module = location && texts.module(location.file);
   if (module === undefined || message === undefined || verdict !== 'error') return undefined;
-  return module.error(
-    module.tokenAt(location!) ?? location!,
-    message,
-    next ?? nextStep(kind ?? '', message),
-  );
+  return module.error(module.tokenAt(location!) ?? location!, message, failureAdvice(search));
 }

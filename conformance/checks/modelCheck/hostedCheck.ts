@@ -30,7 +30,6 @@ import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import type { TextAt } from '../../tla/spec/sourceText.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import type { SimulateMode } from '../../tla/tlc/flags.ts';
-import type { TlcOutput } from '../../tla/tlc/result.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import type { LogProgress } from '../../tla/value/conjunct.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
@@ -47,7 +46,7 @@ import { dataFolders } from './tlcInputs.ts';
 import { rejectEmptySearch } from './warnings.ts';
 import { type SearchResult, searchResult } from './searchResult.ts';
 
-type Outcome = Pick<TlcOutput, 'verdict'> & Partial<TlcOutput>;
+type Outcome = Pick<SearchResult, 'verdict'> & Partial<SearchResult>;
 
 /** An outcome whose trace is not formatted yet. */
 type Ending = Outcome & { readonly states?: readonly State[] };
@@ -250,8 +249,15 @@ export function outcomeFromError(error: unknown, options: ModelCheck, reason: st
     return { verdict: 'unknown', kind: 'unsupported', message, next };
   }
   if (error instanceof CfgMismatch) return { verdict: 'error', kind: 'config', message };
-  if (error instanceof UnsupportedError || error instanceof ValueError)
-    return { verdict: 'unknown', kind: 'unsupported', message: `${reason}, and ${message}.` };
+  if (error instanceof UnsupportedError || error instanceof ValueError) {
+    const isAboutCfg = error instanceof ValueError || error.construct === 'no-behaviour';
+    return {
+      verdict: 'unknown',
+      kind: 'unsupported',
+      message: `${reason}, and ${message}.`,
+      ...(isAboutCfg && { engineCause: 'cfg' }),
+    };
+  }
   if (error instanceof RangeError) return { verdict: 'unknown', kind: 'memory', message };
   if (!(error instanceof LimitReached)) throw error;
   return { verdict: 'unknown', kind: error.limit ?? 'memory', message };

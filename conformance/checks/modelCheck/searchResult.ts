@@ -10,6 +10,8 @@ export interface SearchResult extends Omit<TlcOutput, 'version' | 'warnings'> {
   readonly workers?: number | 'auto';
   /** A gap stands for the warning that restates it. */
   readonly warnings: readonly (string | Gap)[];
+  /** What stopped the engine, if a diagnostic needs to know: the cfg, or a variable without a value. */
+  readonly engineCause?: 'cfg' | 'unassigned';
   /** Present if TLC searched. */
   readonly tlcProcess?: Pick<TlcResult, 'version' | 'exitCode' | 'command'>;
 }

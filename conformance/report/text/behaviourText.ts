@@ -10,7 +10,7 @@ const stepsMax = 400;
 /** The text has no trailing newline. */
 export function behaviourText(behaviour: BehaviourView): string {
   const { title, reason, repeat, falseConjunct, rejection } = behaviour;
-  const lines = reason.includes(title) ? [reason] : [`${title}: ${reason}`];
+  const lines = behaviour.isTitleInReason ? [reason] : [`${title}: ${reason}`];
   // The steps would only repeat the part of the log that matches.
   if (rejection) return reason;
   if (falseConjunct) lines.push(...falseConjunctLines(falseConjunct));

@@ -45,6 +45,7 @@ export function toBehaviourView(
   return {
     title: options.title ?? failureTitle(failure) ?? failure.kind ?? failure.verdict,
     reason: options.reason ?? reasonOf(failure),
+    isTitleInReason: (options.title ?? options.reason) === undefined && explainsItself(failure),
     steps: toStepViews(steps),
     ...(failure.falseConjunct && { falseConjunct: failure.falseConjunct }),
     ...(trace.some((step) => step.unaliased ?? step.handler) && { modelSteps }),
@@ -73,6 +74,15 @@ function namedCall(
     ...(action === undefined ? {} : { action }),
     args: args.map((value, index) => ({ name: names?.[index] ?? '', value })),
   };
+}
+
+/** The messages of these failures name the limit, the goal or the property that is their title. */
+function explainsItself({ verdict, kind = '', property, diagnostic }: SearchFailure): boolean {
+  if (verdict === 'violation') return false;
+  if (kind === 'disagreement') return property !== undefined;
+  return (
+    diagnostic !== undefined || ['memory', 'disk', 'states', 'goal', 'interrupted'].includes(kind)
+  );
 }
 
 function reasonOf(finding: SearchFailure): string {

@@ -166,6 +166,8 @@ export interface ChangeView {
 export interface BehaviourView {
   readonly title: string;
   readonly reason: string;
+  /** The reason says what the title says, so a text needs only the reason. */
+  readonly isTitleInReason?: boolean;
   readonly steps: readonly StepView[];
   /** The places of the problem that the behaviour shows. */
   readonly places?: readonly Place[];

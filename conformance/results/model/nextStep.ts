@@ -2,13 +2,16 @@ import { missingConstantHint } from '../../tla/modules/pluscal.ts';
 import { javaFailureAdvice, limitAdvice } from '../../tla/tlc/limitAdvice.ts';
 import { missingModuleHint } from '../../tla/tlc/missingModule.ts';
 
-/** Returns advice for the user when TLC reached no verdict, given the error's kind and message. */
-export function nextStep(kind: string, message = ''): string {
-  if (/did not specify the (initial|next) state/.test(message)) {
+function adviceForTlcError(message: string): string | undefined {
+  if (/did not specify the (initial|next) state/.test(message))
     return 'Specify the behaviour in the cfg: INIT Init and NEXT Next, or SPECIFICATION Spec.';
-  }
   const constant = /constant parameter (\S+) is not assigned a value/.exec(message)?.[1];
   if (constant !== undefined) return missingConstantHint([constant]);
+  return missingModuleHint(message) ?? limitAdvice(message);
+}
+
+/** Returns advice for a search that reached no verdict. */
+export function nextStep(kind: string, tlcMessage = ''): string {
   const adviceByKind: Record<string, string> = {
     parse: 'Correct the spec at the reported location.',
     config: 'Correct the cfg: its constants and properties must be those of the spec.',
@@ -28,7 +31,7 @@ export function nextStep(kind: string, message = ''): string {
   };
   // These kinds of error also arise from valid TLA+ that this version of TLC cannot run.
   const advice = ['parse', 'config', 'evaluation'].includes(kind)
-    ? (missingModuleHint(message) ?? limitAdvice(message))
+    ? adviceForTlcError(tlcMessage)
     : undefined;
   return advice ?? adviceByKind[kind] ?? 'Correct the expression that could not be evaluated.';
 }

@@ -21,7 +21,14 @@ const failureFields = [
   'rejection',
 ] as const;
 
-export type SearchFailure = Pick<TlcOutput, (typeof failureFields)[number]>;
+export interface SearchFailure extends Pick<TlcOutput, (typeof failureFields)[number]> {
+  /** Present if TLC searched. */
+  readonly tlcProcess?: object;
+}
+
+/** Empty for a failure of the engine, whose messages may not be parsed. */
+export const tlcMessageOf = ({ tlcProcess, message = '' }: SearchFailure): string =>
+  tlcProcess ? message : '';
 
 export interface SearchDetail {
   readonly type: 'search';
@@ -64,7 +71,7 @@ export function searchProblem(
     summary: failureTitle(failure) ?? messageSummary(failure),
     places: place ? [place] : [],
     detail: { type: 'search', failure, ...detail },
-    next: [failureAdvice(failure)],
+    next: [failureAdvice(search)],
   };
 }
 
@@ -83,11 +90,11 @@ export function modelFailsError(problem: SearchProblem, next: string): UsageErro
 }
 
 export function failureAdvice(failure: SearchFailure): string {
-  const { verdict, kind = '', message, diagnostic, rejection, next } = failure;
+  const { verdict, kind = '', diagnostic, rejection, next } = failure;
   const known = diagnostic?.fix ?? next;
   if (known !== undefined) return known;
   if (verdict === 'violation') return violationAdvice(rejection ? 'rejected' : kind);
-  return nextStep(kind, message);
+  return nextStep(kind, tlcMessageOf(failure));
 }
 
 function placeOf(
@@ -103,8 +110,9 @@ function placeOf(
   return found && file ? { file, line: found.line, column: found.column } : undefined;
 }
 
+/** Like every summary, it has no final full stop. */
 function messageSummary({ message, kind, verdict }: SearchFailure): string {
-  return quoting(message ?? kind ?? verdict).summary.split(/\.(?: |$)/, 1)[0]!;
+  return quoting(message ?? kind ?? verdict).summary.replace(/\.$/, '');
 }
 
 /** Undefined if only the failure's message describes it. */

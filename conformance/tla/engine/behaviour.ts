@@ -242,7 +242,11 @@ function readSpecification(
   if (cfg.specification === undefined) {
     const [initial, next] = [cfg.init, cfg.next].map((name) => {
       if (name === undefined)
-        throw new UnsupportedError('a cfg without SPECIFICATION, INIT and NEXT');
+        throw new UnsupportedError(
+          'a cfg without SPECIFICATION, INIT and NEXT',
+          undefined,
+          'no-behaviour',
+        );
       return { term: resolveName(name), instances: [] };
     });
     return { initial: [initial!], next, fairness: [], unsupportedFeatures: [] };

@@ -12,6 +12,8 @@ export class UnsupportedError extends Error {
   constructor(
     readonly what: string,
     readonly span?: Span,
+    /** For diagnostics: SANY's name of the construct, or `no-behaviour` for a cfg without one. */
+    readonly construct?: string,
   ) {
     const location = span === undefined || span.line === 0 ? '' : ` (${lineText(span)})`;
     super(`the engine does not support ${what}${location}`);

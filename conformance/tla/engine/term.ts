@@ -240,7 +240,7 @@ export class TermReader {
       case 'OpArgNode':
         return this.#readOperatorArgument(element, span);
       default:
-        throw new UnsupportedError(`${element.name} of SANY`, span);
+        throw new UnsupportedError(`${element.name} of SANY`, span, element.name);
     }
   }
 

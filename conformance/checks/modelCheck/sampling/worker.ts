@@ -8,6 +8,7 @@ import {
 } from '../../../tla/engine/entry/sampling.ts';
 import {
   AssertFailed,
+  EvaluationError,
   evaluationErrorMessage,
   hashOf,
   LimitReached,
@@ -112,7 +113,9 @@ function describe(violation: SampledViolation): Finding {
   if (kind !== 'error')
     return { ...found, kind: 'action-property', message: `Property ${property} is violated.` };
   const message = evaluationErrorMessage(violation.error);
+  const problem = violation.error instanceof EvaluationError ? violation.error.problem : undefined;
+  const cause = problem?.kind === 'unassigned' && { engineCause: problem.kind };
   return violation.error instanceof AssertFailed
     ? { ...found, kind: 'assert', message }
-    : { ...found, verdict: 'error', kind: 'evaluation', message };
+    : { ...found, ...cause, verdict: 'error', kind: 'evaluation', message };
 }

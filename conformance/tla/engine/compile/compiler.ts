@@ -262,7 +262,8 @@ export class Compiler {
       }
       case 'binding': {
         const write = bindings[term.name];
-        if (write === undefined) throw new UnsupportedError(term.name.replace('$', ''), term.span);
+        if (write === undefined)
+          throw new UnsupportedError(term.name.replace('$', ''), term.span, term.name);
         return write(this, term, scope);
       }
       default:

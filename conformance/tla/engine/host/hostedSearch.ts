@@ -37,6 +37,7 @@ import { stateRecord, type Host } from './host.ts';
 
 interface FailureDetails {
   readonly next?: string;
+  readonly engineCause?: 'unassigned';
   readonly property?: string;
   readonly span?: Span | undefined;
   /**
@@ -419,6 +420,7 @@ export class HostedSearch {
       const problem = error instanceof EvaluationError ? error.problem : undefined;
       throw new SearchFailure(kind, evaluationErrorMessage(error), {
         ...(problem?.kind === 'input' && { next: problem.next }),
+        ...(problem?.kind === 'unassigned' && { engineCause: problem.kind }),
         span,
         trace: this.#pathToState(hasSuccessor),
       });
