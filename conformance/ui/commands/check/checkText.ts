@@ -81,7 +81,9 @@ export function checkEnding(
   unchecked: readonly Gap[],
 ): Ending {
   const runs = checks.map(({ run }) => run);
-  const worst = checks.find(({ run }) => run.cfg === report.cfg)!;
+  const worst =
+    checks.find(({ failures }) => failures.length > 0) ??
+    checks.find(({ run }) => run.cfg === report.cfg)!;
   const subject = runs.length === 1 ? report.cfg : `${runs.length} models`;
   const scopes = [...new Set(report.claims?.map(({ scope }) => scope))].join(' or ');
   const cached = runs.every((run) => run.cached) ? ', cached' : '';
@@ -94,11 +96,11 @@ export function checkEnding(
   const next = checks.flatMap(({ run, failures: [failure] }) =>
     (failure?.next ?? []).map((advice) => (runs.length > 1 ? `${run.cfg}: ${advice}` : advice)),
   );
-  if (report.mode === 'check' && isStopped(worst.result.search) && !isUnconfirmed(report))
+  if (report.mode === 'check' && isStopped(worst.result.search) && !isUnconfirmed(worst.run))
     next.push('To search a model of any size for deep bugs instead, use --budget SECONDS.');
   const repeat = runs.flatMap(({ search }) => search?.repeat ?? []);
   const listed = { ...report, claims, gaps };
-  return { ...modelEnding(report, worst.failures[0], passed), next, repeat, listed };
+  return { ...modelEnding(worst.run, worst.failures[0], passed), next, repeat, listed };
 }
 
 function summaryLines(run: CheckRun, result: ModelResult): string[] {

@@ -2,7 +2,7 @@
  * Helpers for the subcommands that check a model: they turn flags into options, and results into
  * report cases and endings.
  */
-import { relative, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { machine } from '../../../base/limits/machine.ts';
 import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
 import type { ModelCheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
@@ -17,11 +17,10 @@ import type { TlcKind, TlcVerdict } from '../../../tla/tlc/result.ts';
 import type { CommandEnvironment } from '../command.ts';
 import type { GraphFlags } from '../graph.ts';
 import { modelProblem, modulePath } from '../../../checks/modelCheck/modelProblem.ts';
-import { type Problem, quoting } from '../../../results/problem.ts';
+import type { Problem } from '../../../results/problem.ts';
 import type { SearchProblem } from '../../../results/model/searchProblem.ts';
 import { modelWarningText } from '../../../results/model/modelWarning.ts';
 import type { FailureOrigin } from '../../../results/failureOrigin.ts';
-import { problemText } from '../../../report/text/problemText.ts';
 
 const megabyte = 2 ** 20;
 
@@ -132,25 +131,6 @@ export function reportCase(report: ReportSummary, problems: readonly Problem[]):
     seconds,
     file: spec,
     problems,
-    ...textFields(problems),
-  };
-}
-
-function textFields(problems: readonly Problem[]): Partial<ReportCase> {
-  const warnings = problems
-    .filter((it) => (it.severity === 'warning' || it.kind === 'symmetry') && !it.restatesGap)
-    .map(modelWarningText);
-  const [first] = problems;
-  if (first?.detail?.type !== 'search') return { warnings };
-  const { verdict, message = verdict, diagnostic } = first.detail.failure;
-  const { file = '', line } = first.places[0] ?? {};
-  const text = problemText({ ...first, detail: { ...first.detail, definition: undefined } });
-  return {
-    warnings,
-    message: quoting((verdict === 'error' && diagnostic?.message) || message).summary,
-    details: diagnostic?.fix === undefined ? text : `${text}\nnext: ${diagnostic.fix}`,
-    ...(diagnostic && { diagnostics: [diagnostic] }),
-    ...(line !== undefined && { file: relative('.', file), line }),
   };
 }
 

@@ -242,7 +242,8 @@ export function buildCheckOutcome(
   unchecked: Findings = { claims: [], gaps: [] },
   verbose = false,
 ): Outcome {
-  const { run } = mostSevereCheck(checks);
+  const worst = mostSevereCheck(checks);
+  const { run } = worst;
   // The gaps of each run already have the project's reasons for accepting them.
   const findings = checks.map((each) => ({ ...each.result.findings, gaps: each.run.gaps ?? [] }));
   const { exitCode, claims, gaps } = concludeAgain(
@@ -257,15 +258,26 @@ export function buildCheckOutcome(
     gaps,
     ...(checks.length === 1 ? {} : { runs: checks.map((each) => each.run) }),
   };
-  const cases = checks.map((each, index) => toReportCase(spec, each, files[index]));
+  const ordered = withFirstFailure(checks, worst);
+  const cases = ordered.map((each) => toReportCase(spec, each, files[checks.indexOf(each)]));
   return {
     exitCode,
     report,
-    text: checks.map((each) => checkText(each, verbose)).join('\n'),
-    ending: checkEnding(checks, report, unchecked.gaps),
+    text: ordered.map((each) => checkText(each, verbose)).join('\n'),
+    ending: checkEnding(ordered, report, unchecked.gaps),
     cases,
     page: buildPage(checks, cases),
   };
+}
+
+/** The failure that decides the exit code precedes any other. */
+function withFirstFailure(
+  checks: readonly CompletedCheck[],
+  worst: CompletedCheck,
+): readonly CompletedCheck[] {
+  if (worst.failures.length === 0) return checks;
+  const first = checks.findIndex(({ failures }) => failures.length > 0);
+  return checks.filter((each) => each !== worst).toSpliced(first, 0, worst);
 }
 
 function toReportCase(
@@ -294,9 +306,6 @@ function buildPage(checks: readonly CompletedCheck[], cases: readonly ReportCase
     facts: pageFacts(checks),
     models,
     counterexamples,
-    problems: checks.flatMap(({ run }) =>
-      run.kind === 'goal' ? [`${run.cfg}: ${run.message}`] : [],
-    ),
   };
 }
 
