@@ -47,6 +47,8 @@ export interface Section {
 /** The sections of the engine's report, which establishes nothing until TLC has confirmed it. */
 export function provisionalSections(check: CompletedCheck, verbose = false): Section[] {
   const { run, result } = check;
+  // TLC searches for a loop of its own, which may differ from the engine's and need other advice.
+  if (result.search.kind === 'liveness') return [];
   const gaps = gapsText({ ...run, gaps: listedGapsOf(run, result) }).trimEnd();
   return [...detailSections(check, verbose), ...(gaps ? [{ text: `\n${gaps}`, key: gaps }] : [])];
 }

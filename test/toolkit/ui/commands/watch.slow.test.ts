@@ -96,6 +96,34 @@ describe.skipIf(!hasJava)('check --watch', () => {
     controller.abort();
     await expect(watching).rejects.toThrow(/abort/i);
   });
+
+  it('shows only the confirmed trace of a liveness failure', async () => {
+    await writeFile(
+      join(folder, 'Stuck.tla'),
+      [
+        '---- MODULE Stuck ----',
+        'VARIABLE n',
+        "Spec == n = 0 /\\ [][n' \\in {0, 1, 2}]_n",
+        'Ends == <>(n = 2)',
+        '====',
+      ].join('\n'),
+    );
+    await writeFile(join(folder, 'Stuck.cfg'), 'SPECIFICATION Spec PROPERTY Ends\n');
+    const controller = new AbortController();
+    const output = new OutputCollector();
+    const progress = { write: () => true };
+    const { signal } = controller;
+    const context = { signal, cwd: folder, environment: {}, progress, print: output.print };
+    const watching = runWatch('Stuck.tla', flags, context);
+    const [provisional, confirmed] = (await output.waitFor(/watching for changes/)).split(
+      'Result:',
+    );
+    controller.abort();
+    await expect(watching).rejects.toThrow(/abort/i);
+    expect(provisional).toContain('the engine finds Ends violated');
+    expect(provisional).not.toContain('initial state');
+    expect(confirmed).toContain('initial state');
+  });
 });
 
 it('a running watch survives a file that is briefly empty', async () => {
