@@ -48,18 +48,26 @@ async function checkOnEachChange(
   spec: string,
   flags: CheckFlags,
   context: WatchContext,
-): Promise<never> {
+): Promise<Outcome> {
   const findFiles = (): Promise<readonly SpecFiles[]> => resolveAllFiles(spec, flags, context.cwd);
   for (let change: FileChange | undefined; ;) {
     const isFirstCheck = change === undefined;
     change = await watchForChange(findFiles, context.signal, change);
     const signal = AbortSignal.any([context.signal, change.signal]);
     await checkOnce(spec, flags, { ...context, signal });
+    context.signal.throwIfAborted();
     if (!signal.aborted) context.print('watching for changes; press Ctrl-C to stop\n\n');
     if (isFirstCheck && !signal.aborted) await startParser(findFiles, flags, context.signal);
     await change.settled;
-    context.signal.throwIfAborted();
+    if (context.signal.aborted) return stoppedWatching(spec);
   }
+}
+
+/** Ctrl-C between two checks interrupts neither of them. */
+function stoppedWatching(spec: string): Outcome {
+  const summary = `stopped watching ${spec}`;
+  const outcome = errorOutcome({ what: 'check', exit: 'interrupted', message: summary });
+  return { ...outcome, text: '', cases: [], ending: { summary } };
 }
 
 /** The first check may have come from the cache, and the first edit should not wait for a JVM. */

@@ -77,7 +77,10 @@ describe.skipIf(!hasJava)('check --watch', () => {
     expect(second).toContain('\nFAILED: Counter.cfg: SmallInv does not hold\nwatching');
     expect(first + second).not.toContain('disagree');
     controller.abort();
-    await expect(watching).rejects.toThrow(/abort/i);
+    expect(await watching).toMatchObject({
+      exitCode: 130,
+      ending: { summary: expect.stringMatching(/^stopped watching/) },
+    });
   });
 
   it('counts repeated steps as TLC does, and reports no disagreement over skipped properties', async () => {
@@ -94,7 +97,10 @@ describe.skipIf(!hasJava)('check --watch', () => {
     expect(text).toMatch(/no violation in 2 distinct[^]*Twice +8 [^]*Twice.cfg: ok\n.*9 generated/);
     expect(text).not.toContain('disagree');
     controller.abort();
-    await expect(watching).rejects.toThrow(/abort/i);
+    expect(await watching).toMatchObject({
+      exitCode: 130,
+      ending: { summary: expect.stringMatching(/^stopped watching/) },
+    });
   });
 
   it('shows only the confirmed trace of a liveness failure', async () => {
@@ -119,7 +125,10 @@ describe.skipIf(!hasJava)('check --watch', () => {
       'Result:',
     );
     controller.abort();
-    await expect(watching).rejects.toThrow(/abort/i);
+    expect(await watching).toMatchObject({
+      exitCode: 130,
+      ending: { summary: expect.stringMatching(/^stopped watching/) },
+    });
     expect(provisional).toContain('the engine finds Ends violated');
     expect(provisional).not.toContain('initial state');
     expect(confirmed).toContain('initial state');
