@@ -36,6 +36,8 @@ export interface Place extends Excerpt {
   readonly label?: string | undefined;
   /** The expressions involved and their values, both as TLA+ text. */
   readonly values?: readonly { readonly name: string; readonly value: string }[] | undefined;
+  /** For a place in a PlusCal macro: the line of the macro's call. */
+  readonly callLine?: number | undefined;
   /** Further facts, such as a related location or the original text of SANY or TLC. */
   readonly notes?: readonly string[] | undefined;
 }

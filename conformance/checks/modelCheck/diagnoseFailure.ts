@@ -18,7 +18,6 @@ import {
 import { readProgram } from '../../tla/engine/entry/terms.ts';
 import { tlcMessageOf, failureAdvice } from '../../results/model/searchProblem.ts';
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
-import { macroCallNote } from '../../tla/modules/moduleDiagnostic.ts';
 import { isUntranslated } from '../../tla/modules/pluscal.ts';
 import { formatCfg, withoutSearchSections } from '../../tla/spec/cfg.ts';
 import { checkCfg } from '../../tla/spec/checkCfg.ts';
@@ -190,8 +189,7 @@ function repeatEvaluation(
     /not completely specified|not a legal state/.test(tlcMessageOf(search)) ||
     (basename(file) === location?.file &&
       // An expression in a macro may start with an argument, which is in the line of the call.
-      ((line <= location.line && location.line <= endLine) ||
-        notes.includes(macroCallNote(location.line))));
+      ((line <= location.line && location.line <= endLine) || found.callLine === location.line));
   if (isSameError) return found;
   const place = location ? ` at ${location.file}:${location.line}:${location.column}` : '';
   return {

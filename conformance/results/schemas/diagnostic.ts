@@ -11,6 +11,7 @@ const placeFields = {
   column: position,
   endLine: position,
   endColumn: position,
+  callLine: position,
   source: z.string().optional(),
   values: z.array(namedValue).optional(),
   notes: z.array(z.string()).optional(),

@@ -17,7 +17,7 @@ export function adviceAt(
   return isInAlgorithm(origin) ? advice.pluscal : advice.tla;
 }
 
-export const macroCallNote = (line: number): string => `The macro is called in line ${line}.`;
+const macroCallNote = (line: number): string => `The macro is called in line ${line}.`;
 
 /**
  * `range` refers to `text`, the module as it was checked. A line that a message cites must already
@@ -40,6 +40,7 @@ export function diagnosticAt(
   return {
     ...rest,
     ...excerptAt(file, map?.shownText ?? text, origin ?? range),
+    ...(origin?.callLine && { callLine: origin.callLine }),
     ...(notes.length + call.length > 0 && { notes: [...notes, ...call] }),
     ...(fix !== undefined && { fix }),
   };
