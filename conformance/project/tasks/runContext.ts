@@ -58,6 +58,8 @@ export interface TaskError {
   readonly stack?: string;
   /** Set for an error in a spec or a cfg. `message` and `next` say the same as text. */
   readonly diagnostic?: Diagnostic;
+  /** The `Problem` that `message` summarizes. Tasks lie below results, and only pass it on. */
+  readonly problem?: object;
 }
 
 export interface TaskTools {

@@ -40,9 +40,13 @@ const isDiagnosed = (error: unknown): error is { readonly next: string | undefin
 /** In the result, `what` names the task, `next` is the hint, and `exit` is the category. */
 export function taskError(taskName: string, error: unknown): TaskError {
   const { message, stack } = error instanceof Error ? error : new Error(String(error));
-  const { diagnostic } = (isDiagnosed(error) ? error : {}) as Pick<TaskError, 'diagnostic'>;
+  const { diagnostic, problem } = (isDiagnosed(error) ? error : {}) as Pick<
+    TaskError,
+    'diagnostic' | 'problem'
+  >;
   const details = {
     ...(diagnostic?.file !== undefined && { diagnostic }),
+    ...(typeof problem === 'object' && { problem }),
     what: taskName,
     message,
     ...(stack === undefined ? {} : { stack: stackWithCauses(error) }),
@@ -106,12 +110,4 @@ function stackWithCauses(error: unknown): string {
   for (let current = error; current instanceof Error; current = current.cause)
     stacks.push(current.stack ?? current.message);
   return stacks.join('\ncaused by ');
-}
-
-/**
- * Formats the message and the hint, for callers that cannot report an exit code or a stack trace.
- */
-export function errorText(error: unknown): string {
-  const { message, next: hint } = taskError('', error);
-  return hint === undefined ? message : `${message}\n${hint}`;
 }

@@ -1,6 +1,7 @@
 /** The outcome of a command that an exception ended. Its text goes to stderr. */
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { TaskError } from '../../project/tasks/runContext.ts';
+import { fullMessage } from '../text/errorText.ts';
 import { formatError } from '../text/formatError.ts';
 import type { Outcome } from './outcome.ts';
 
@@ -16,9 +17,10 @@ type Failure = Omit<TaskError, 'exit'> & { readonly exit: keyof typeof summaries
 
 export function errorOutcome(failure: Failure, debug = false): Outcome {
   // Reports call a subcommand a verb.
-  const { what: verb, exit, message, next, diagnostic } = failure;
+  const { what: verb, exit, next, diagnostic } = failure;
+  const message = fullMessage(failure);
   const exitCode = exitCodes[exit];
-  const text = formatError(failure, debug);
+  const text = formatError({ ...failure, message }, debug);
   const problem = { message, ...(diagnostic && { diagnostics: [diagnostic] }) };
   const verdict = exit === 'interrupted' ? exit : 'error';
   const report = { schema: 'bisim.error.1', verb, verdict, exitCode, ...problem, next } as const;

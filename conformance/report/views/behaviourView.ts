@@ -77,11 +77,12 @@ function namedCall(
 }
 
 /** The messages of these failures name the limit, the goal or the property that is their title. */
-function explainsItself({ verdict, kind = '', property, diagnostic }: SearchFailure): boolean {
+function explainsItself({ verdict, kind, property, diagnostic }: SearchFailure): boolean {
   if (verdict === 'violation') return false;
   if (kind === 'disagreement') return property !== undefined;
   return (
-    diagnostic !== undefined || ['memory', 'disk', 'states', 'goal', 'interrupted'].includes(kind)
+    diagnostic !== undefined ||
+    ['memory', 'disk', 'states', 'goal', 'interrupted'].includes(kind ?? '')
   );
 }
 

@@ -11,7 +11,7 @@ import { UsageError } from '../../../base/errors/usageError.ts';
 import { browserScript } from '../../../report/viewer/browserScript.ts';
 import type { ExplorerApi } from '../api.ts';
 import { explorerHtml } from '../page/explorerHtml.ts';
-import { errorText } from '../../../project/tasks/taskError.ts';
+import { errorText } from '../../../report/text/errorText.ts';
 
 type Method = keyof ExplorerApi;
 

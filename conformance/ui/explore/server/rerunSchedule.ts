@@ -1,6 +1,6 @@
 // Reruns the schedule of a saved failure on the current code, like `bisim replay --trace`.
 
-import { errorText } from '../../../project/tasks/taskError.ts';
+import { errorText } from '../../../report/text/errorText.ts';
 import { warningsOf } from '../../../checks/replay/findings.ts';
 import { replay } from '../../../checks/replay/replay.ts';
 import { scheduleReplay } from '../../../checks/replay/replayBinding.ts';

@@ -14,7 +14,7 @@ import type {
 } from '../api.ts';
 import { Explorer } from '../model/explorer.ts';
 import type { Scenario, Target } from '../results/target.ts';
-import { errorText } from '../../../project/tasks/taskError.ts';
+import { errorText } from '../../../report/text/errorText.ts';
 import { type ModelOptions, type OpenModel, openModel } from './openModel.ts';
 import { rerunSchedule } from './rerunSchedule.ts';
 import { savePath } from './savePath.ts';
