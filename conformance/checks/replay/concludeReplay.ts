@@ -51,6 +51,10 @@ export function concludeReplay(
   const { verdict, exitCode, claims, gaps, strict } = conclude(options.findings, options.policy);
   const { coverage, phases, guided, schedules, refusalsSkipped } = run;
   const { graph, facts } = run.target;
+  // A violation leaves out the gaps of the model, so its warnings then restate none.
+  const modelWarnings = (facts.problems ?? []).map((each) =>
+    verdict === 'violation' ? { ...each, restatesGap: false } : each,
+  );
   const report: ConcludedReplay = {
     schema: 'bisim.replay.1',
     verdict: replayVerdict(verdict),
@@ -86,7 +90,7 @@ export function concludeReplay(
     failureCount: run.failureCount,
     failureCounts: [...run.failureCounts],
     knownBad: [...run.negativeControls],
-    warnings: [...(facts.problems ?? []), ...warningsOf(run)],
+    warnings: [...modelWarnings, ...warningsOf(run)],
     seconds: options.seconds,
   };
   return { report, exitCode: options.isInterrupted ? exitCodes.interrupted : exitCode };

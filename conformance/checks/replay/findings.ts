@@ -3,15 +3,14 @@
  * action of the spec, each goal and each negative control. Their subject is the model's name.
  */
 import { unknownSettings } from '../../project/binding/fields.ts';
-import { unreachedGoalsText } from '../../results/model/goalText.ts';
 import { scheduleBoundsText } from '../../results/replay/scheduleCoverage.ts';
 import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, Findings, Gap, ClaimScope } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
-import { neverEnabledMessage } from '../../report/text/tlcOutputText.ts';
+import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
 import { unnamedAction } from '../../results/replay/failure.ts';
 import { capabilitiesOf, type CodeBinding } from './driver.ts';
-import { unreachedGoalAdvice } from './goals.ts';
+import { unreachedGoalAdvice, unreachedGoalsReason } from './goals.ts';
 import type { Comparison } from './replay.ts';
 import { controlVariables } from './rows.ts';
 import { conductGaps } from './running/conduct.ts';
@@ -97,7 +96,7 @@ export function replayFindings(run: Comparison, request: FindingsRequest): Findi
     }),
   ];
   const unreachedGoals = goals.flatMap((goal) => {
-    const text = unreachedGoalsText(request.shard.count > 1 ? 'this shard' : 'the code', [goal]);
+    const text = unreachedGoalsReason([goal], request.shard);
     const next = unreachedGoalAdvice(request.settings, request.shard);
     return text === undefined ? [] : gap('unreached-goal', text, { name: goal.name, next });
   });
@@ -129,7 +128,7 @@ function mainClaim(run: Comparison, { settings }: FindingsRequest, common: Claim
   const name = binding?.name ?? 'the binding';
   const problem = failures[0]?.summary ?? histories?.problems[0]?.summary ?? reason;
   const violation = run.verdict === 'violation' && {
-    violation: (problem ?? 'the code does not conform').split('\n')[0]!,
+    violation: quoting(problem ?? 'the code does not conform').summary,
   };
   if (settings.histories !== undefined) {
     const evidence = histories?.count ?? 0;

@@ -76,13 +76,11 @@ export function unreachedGoalAdvice({ mode }: ReplaySettings, shard?: Shard): st
     : `Test each goal on the model with bisim check --reach. ${adviceByMode[mode]}`;
 }
 
-/** Names the goals that were not reached, with the next step. Undefined if there are none. */
+/** Names the goals that were not reached. Undefined if there are none. */
 export function unreachedGoalsReason(
   goals: readonly GoalResult[] | undefined,
-  settings: ReplaySettings,
   shard?: Shard,
 ): string | undefined {
   const isPartial = shard !== undefined && shard.count > 1;
-  const problem = unreachedGoalsText(isPartial ? 'this shard' : 'the code', goals);
-  return problem && `${problem}\nnext: ${unreachedGoalAdvice(settings, shard)}`;
+  return unreachedGoalsText(isPartial ? 'this shard' : 'the code', goals);
 }

@@ -41,6 +41,7 @@ import {
   type PackedProbe,
   type PackedTraces,
 } from './shards/packedTraces.ts';
+import { warning, warningsAmong } from '../modelCheck/caveats.ts';
 
 /** The path of a trace file, or the text of an ITF trace. */
 export type TraceSource = string | { readonly itf: string };
@@ -210,7 +211,7 @@ async function loadSpecInfo(files: SpecFiles, options: GraphSettings): Promise<S
       constants: runArguments.constants,
       parameterNames: Object.fromEntries(spec.actions.map(({ name, params }) => [name, params])),
       boundedLeaves: parsedCfg.actionConstraints.length > 0,
-      warnings: runArguments.warnings ?? [],
+      problems: warningsAmong((runArguments.warnings ?? []).map(warning)),
     },
     variables: spec.declarations.variables,
     labels: wrap(spec, runArguments, parsedCfg).labels.filter(({ action }) =>

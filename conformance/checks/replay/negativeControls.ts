@@ -196,7 +196,7 @@ export function corruptedGraphs(
   graph: StateGraph,
   binding: CodeBinding,
   boundedLeaves: BoundedLeaves,
-): { readonly what: string; readonly graph: StateGraph }[] {
+): { readonly what: string; readonly title: string; readonly graph: StateGraph }[] {
   const visibleGraph = new VisibleGraph(graph, binding);
   const removableEdge = visibleGraph.findEdge((edge) => visibleGraph.hasOtherSteps(edge));
   const edge = removableEdge ?? visibleGraph.findEdge(() => true);
@@ -207,8 +207,24 @@ export function corruptedGraphs(
     (removableEdge !== undefined || !boundedLeaves) && visibleGraph.withoutEdge(edge);
   const redirected = visibleGraph.withRedirectedEdge(edge);
   return [
-    ...(withoutEdge ? [{ what: `without one edge of ${action}`, graph: withoutEdge }] : []),
-    ...(redirected ? [{ what: `with one edge of ${action} redirected`, graph: redirected }] : []),
+    ...(withoutEdge
+      ? [
+          {
+            what: `without one edge of ${action}`,
+            title: `without one step of ${action}`,
+            graph: withoutEdge,
+          },
+        ]
+      : []),
+    ...(redirected
+      ? [
+          {
+            what: `with one edge of ${action} redirected`,
+            title: `with one step of ${action} redirected`,
+            graph: redirected,
+          },
+        ]
+      : []),
   ];
 }
 

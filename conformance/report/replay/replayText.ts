@@ -9,11 +9,19 @@ import { scheduleCoverageLine } from '../text/scheduleText.ts';
 import { warningText } from '../text/tlcOutputText.ts';
 import { groupByCause } from '../../results/replay/causes.ts';
 import { unnamedAction } from '../../results/replay/failure.ts';
+import type { Problem } from '../../results/problem.ts';
+import { modelWarningText } from '../../results/model/modelWarning.ts';
+import { selfTestAdvice } from '../../results/replay/concludedReplay.ts';
 
 const uncoveredPrintedMax = 10;
 
-export function replayText(report: ReplayReport, verbose = false): string {
-  const { verdict, guided, schedules, savedTest } = report;
+/** `warnings` are those of the report as data, which says whether a gap restates one. */
+export function replayText(
+  report: ReplayReport,
+  verbose = false,
+  warnings?: readonly Problem[],
+): string {
+  const { verdict, reason, guided, schedules, savedTest } = report;
   const lines = [
     ...causeLines(report),
     ...unlistedFailureLines(report),
@@ -21,10 +29,12 @@ export function replayText(report: ReplayReport, verbose = false): string {
     ...(verbose ? [...actionLines(report), ...uncoveredLines(report)] : []),
     ...(guided === undefined ? [] : guidedLines(guided, verbose)),
     ...(schedules === undefined ? [] : [scheduleCoverageLine(schedules)]),
-    ...problemsOf(report),
+    // The reason for any other verdict is a gap.
+    ...(verdict === 'violation' && reason !== null ? [reason] : []),
     ...(verbose && verdict !== 'ok' ? [`checked: ${workText(report)}`] : []),
   ];
-  return [...lines, warningText(report.warnings, report.gaps)].join('\n');
+  const shown = warnings?.filter(({ restatesGap }) => !restatesGap).map(modelWarningText);
+  return [...lines, warningText(shown ?? report.warnings)].join('\n');
 }
 
 export function replayEnding(report: ReplayReport): Ending {
@@ -40,16 +50,9 @@ export function replayEnding(report: ReplayReport): Ending {
     '\n  To keep the failure, add --save-test FILE.test.ts (Vitest) or --save FOLDER (a trace).';
   return {
     summary: `${subject}: ${problem}${more}`,
-    next:
-      (failure?.next?.[0] ?? 'Correct the problem that is described above.') +
-      (canSave ? saving : ''),
+    next: (failure?.next?.[0] ?? selfTestAdvice) + (canSave ? saving : ''),
     repeat: failure?.repeat,
   };
-}
-
-/** The reason for a violation that has no failure. That for any other verdict is a gap. */
-export function problemsOf({ verdict, reason }: ReplayReport): string[] {
-  return verdict === 'violation' && reason !== null ? [reason] : [];
 }
 
 /** Formats one failure of each likely cause in full. The JSON report has the others. */

@@ -21,9 +21,6 @@ export function printedText(prints: readonly string[] = [], linesMax = defaultLi
 export const otherThanGaps = (warnings: readonly string[], gaps: readonly Gap[] = []): string[] =>
   warnings.filter((warning) => !gaps.some((gap) => isWarningOf(gap, warning)));
 
-export const neverEnabledMessage = (action: string, scope = 'this model'): string =>
-  `${action}: never enabled in ${scope}, so its code was not tested`;
-
 export const withFix = (text: string, fix: string): string => `${text}\n  fix: ${fix}`;
 
 /** The warning of a lint ends with the fix that its gap has as the next step. */

@@ -31,7 +31,8 @@ import type {
 import type { Fact } from '../views/reportPage.ts';
 import { protocolFacts } from '../views/verifyPage.ts';
 import { sum } from '../../base/collections/sum.ts';
-import { neverEnabledMessage, otherThanGaps, warningText } from './tlcOutputText.ts';
+import { otherThanGaps, warningText } from './tlcOutputText.ts';
+import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
 import { guardLines } from './guardsText.ts';
 import { describeFailures } from './verifyFailures.ts';
 

@@ -42,18 +42,22 @@ import {
   type MatchedStep,
   type ValidateOutcome,
 } from '../../checks/validate/validateTraces.ts';
-import { problemText } from '../../report/text/problemText.ts';
 import { failureProblem } from '../../results/replay/failure.ts';
-import { modelWarningText } from '../../results/model/modelWarning.ts';
+import { quoting, type Problem } from '../../results/problem.ts';
+import { reasonProblems } from '../../results/replay/concludedReplay.ts';
+import type { Place } from '../../base/errors/diagnostic.ts';
 
 interface CoverOptions extends ReplayBindingOptions {
   readonly files: readonly string[];
   /** The directory of the result cache. */
   readonly cacheFolder: string;
+  /** Receives the warnings of the replay that are not gaps. */
+  readonly onReplayWarning: (warning: Problem) => void;
 }
 
 export interface BindingCoverage {
-  readonly covered: CoveredBinding;
+  readonly covered: Omit<CoveredBinding, 'problems'>;
+  readonly problems: readonly Problem[];
   readonly findings: Findings;
 }
 
@@ -65,7 +69,7 @@ interface CoverageData {
   readonly recorded: Map<string, number>;
   /** Where the coverage came from: trace files, or a description of the replay. */
   readonly from: string[];
-  readonly problems: string[];
+  readonly problems: Problem[];
   /** Those of the runs or traces that the coverage came from. */
   readonly claims: Claim[];
   readonly gaps: Gap[];
@@ -90,14 +94,13 @@ export async function coverBinding(
     model: boundModel.files.name,
     ...summary,
     from: sources,
-    problems,
   };
-  return { covered, findings: coverageFindings(covered, collected) };
+  return { covered, problems, findings: coverageFindings(covered, collected) };
 }
 
 /** Adds a claim for each action that the runs have not claimed themselves. */
 function coverageFindings(
-  { binding, model: subject, actions, reached }: CoveredBinding,
+  { binding, model: subject, actions, reached }: BindingCoverage['covered'],
   { claims, gaps, recorded }: CoverageData,
 ): Findings {
   const claimed = new Set([...claims, ...gaps].map(({ name }) => name));
@@ -134,12 +137,11 @@ async function collectFromReplay(
     graph,
   } = await replayBoundModel(boundModel, { ...rest, ...(mode && { mode }) });
   const model = graph!;
-  const { phases = [], claims = [], gaps = [], warnings = [] } = report;
+  const { phases = [], claims = [], gaps = [], warnings } = report;
   for (const warning of warnings) {
-    if (!warning.restatesGap) options.onWarning?.(`warning: ${modelWarningText(warning)}`);
+    if (!warning.restatesGap) options.onReplayWarning(warning);
   }
-  const problems = report.failures.map(failureProblem).map(problemText);
-  if (report.reason !== null) problems.push(report.reason);
+  const problems = [...report.failures.map(failureProblem), ...reasonProblems(report)];
   return {
     model,
     takenEdges: takenEdges ?? new Uint8Array(model.graph.edgeCount),
@@ -197,6 +199,17 @@ function isRecording(path: string): boolean {
   return startsAsRecording(String(readHead(path, 4096)));
 }
 
+function rejectedTrace(summary: string, place: Place): Problem {
+  const next = ['Correct that failure first. bisim replay or bisim validate explains it.'];
+  return { kind: 'rejected', severity: 'error', summary, places: [place], next };
+}
+
+function traceWarning(text: string): Problem {
+  return { kind: 'trace', severity: 'warning', ...quoting(text), places: [] };
+}
+
+const gapProblem = (text: string): Problem => ({ ...traceWarning(text), restatesGap: true });
+
 function addStateTraces(
   { binding }: BoundModel,
   files: readonly string[],
@@ -235,8 +248,12 @@ function addStateTraces(
         ? 'is not allowed by the model at that point'
         : 'has too many paths to it';
     const text = `${name}: state ${matched + 2} ${problem}`;
-    if (verdict !== 'accepted') problems.push(text);
-    if (verdict === 'unknown') collected.gaps.push(gap('unfinished', text, { name }));
+    if (verdict === 'rejected')
+      problems.push(rejectedTrace(text, { file: files[i] ?? files.at(-1) }));
+    if (verdict === 'unknown') {
+      problems.push(gapProblem(text));
+      collected.gaps.push(gap('unfinished', text, { name }));
+    }
     collected.claims.push({
       kind: 'trace',
       name,
@@ -276,9 +293,15 @@ async function addRecordings(
   if (validation.verdict === 'error')
     collected.gaps.push(...validation.problems.map((text) => gap('undecided', text)));
   const rejected = validation.traces.filter(({ verdict }) => verdict !== 'accepted');
-  for (const { name, matched, events } of rejected)
-    problems.push(`${name}: ${matched} of ${events} events are steps of the spec`);
-  problems.push(...validation.problems);
+  for (const { name, matched, events, rejection } of rejected) {
+    const summary = `${name}: ${matched} of ${events} events are steps of the spec`;
+    const { file, line } = rejection?.event ?? {};
+    problems.push(rejection ? rejectedTrace(summary, { file, line }) : traceWarning(summary));
+  }
+  // Beside a violation, an accepted negative control has no gap.
+  problems.push(
+    ...validation.problems.map(validation.verdict === 'violation' ? traceWarning : gapProblem),
+  );
 }
 
 /**
@@ -297,7 +320,7 @@ async function markRecordedEdges(
 ): Promise<void> {
   const { model, takenEdges, problems, gaps } = context.collected;
   const leaveGraph = (name: string, text: string): void => {
-    problems.push(text);
+    problems.push(gapProblem(text));
     gaps.push(gap('beyond-graph', text, { name }));
   };
   const { graph, facts } = model;

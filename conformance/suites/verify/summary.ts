@@ -1,6 +1,7 @@
 /** Combines the results of all tasks into the `verify` report, and concludes from their findings. */
 import { checksOf, type Check, type Checks } from '../../results/verify/protocolChecks.ts';
-import { isWarningOf, neverEnabledMessage } from '../../report/text/tlcOutputText.ts';
+import { isWarningOf } from '../../report/text/tlcOutputText.ts';
+import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import { applyControlVerdicts } from '../mutate/judge/verdict.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';

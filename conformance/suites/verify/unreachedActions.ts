@@ -4,7 +4,7 @@
  */
 import { basename } from 'node:path';
 import type { Model, Project } from '../../project/config/project.ts';
-import { neverEnabledMessage } from '../../report/text/tlcOutputText.ts';
+import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
 import type { ModelReport } from '../../results/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 

@@ -4,7 +4,7 @@
 import { dirname, resolve } from 'node:path';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { bindingFiles } from '../../project/config/bindingFiles.ts';
-import type { CoverageReport, CoveredBinding } from '../../results/schemas/coverageReport.ts';
+import type { CoverageReport } from '../../results/schemas/coverageReport.ts';
 import { formatColumns } from '../../report/text/columns.ts';
 import { formatInteger, listOf } from '../../base/text/quantities.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
@@ -18,6 +18,9 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { type BindingCoverage, coverBinding } from '../../suites/coverage/coverBinding.ts';
 import type { CommandEnvironment } from './command.ts';
 import type { CoverageFlags } from './coverage.ts';
+import { isError } from '../../results/problem.ts';
+import { problemText } from '../../report/text/problemText.ts';
+import { modelWarningText } from '../../results/model/modelWarning.ts';
 
 const listedMax = 5;
 
@@ -50,6 +53,7 @@ export async function runCoverage(
         ...(memory !== undefined && { memoryMb: memory }),
         onDetail: (text) => progress.detail(boundModel.binding.name, text),
         onWarning: (text) => progress.note(text),
+        onReplayWarning: (warning) => progress.note(`warning: ${modelWarningText(warning)}`),
       });
       results.push(result);
     }
@@ -100,7 +104,10 @@ function buildOutcome(
     { claims: [], gaps: unchecked },
   ]);
   const { claims, gaps, strict, ...conclusion } = conclude(findings, policy);
-  const bindings = results.map(({ covered }) => covered);
+  const bindings = results.map(({ covered, problems }) => ({
+    ...covered,
+    problems: problems.map(problemText),
+  }));
   const report: CoverageReport = {
     schema: 'bisim.coverage.1',
     verdict: reportVerdict(conclusion),
@@ -110,16 +117,11 @@ function buildOutcome(
     gaps,
     strict,
   };
-  const isGap = (problem: string): boolean => gaps.some(({ text }) => text === problem);
-  const shown = bindings.map((each) => ({
-    ...each,
-    problems: each.problems.filter((p) => !isGap(p)),
-  }));
   return {
     exitCode: conclude({ ...findings, isInterrupted: aborted }, policy).exitCode,
     report,
-    text: shown.map((each) => formatCoverage(each, verbose)).join('\n'),
-    ending: endingOf(report),
+    text: results.map((each) => formatCoverage(each, verbose)).join('\n'),
+    ending: endingOf(report, results),
     cases: results.map((result) => toReportCase(result, policy)),
     page: {
       title: 'Coverage of the spec',
@@ -130,15 +132,20 @@ function buildOutcome(
       coverage: bindings.flatMap(({ binding: group, actions }) =>
         actions.map(({ action, edges, reached }) => ({ group, action, edges, reached })),
       ),
-      problems: shown.flatMap(({ problems }) => problems),
     },
   };
 }
 
-function endingOf({ verdict, bindings, claims = [] }: CoverageReport): Ending {
-  const failed = claims.find(({ violation }) => violation !== undefined);
-  const next = 'Correct that failure first. bisim replay or bisim validate explains it.';
-  if (failed) return { summary: `${failed.name}: ${failed.violation!.split('\n')[0]}`, next };
+function endingOf(
+  { verdict, bindings }: CoverageReport,
+  results: readonly BindingCoverage[],
+): Ending {
+  for (const { covered, problems } of results) {
+    const failure = problems.find(isError);
+    if (failure === undefined) continue;
+    const { summary, next, repeat } = failure;
+    return { summary: `${covered.binding}: ${summary}`, next, repeat };
+  }
   const total = (field: 'reached' | 'edges'): string =>
     formatInteger(bindings.reduce((sum, each) => sum + each[field], 0));
   const subject = bindings.length === 1 ? bindings[0]!.binding : `${bindings.length} bindings`;
@@ -149,18 +156,19 @@ function endingOf({ verdict, bindings, claims = [] }: CoverageReport): Ending {
 const reportVerdict = ({ verdict }: Pick<Conclusion, 'verdict'>): CoverageReport['verdict'] =>
   verdict === 'ok' || verdict === 'violation' ? verdict : 'unknown';
 
-function toReportCase({ covered, findings }: BindingCoverage, policy: GapPolicy): ReportCase {
+function toReportCase(
+  { covered, problems, findings }: BindingCoverage,
+  policy: GapPolicy,
+): ReportCase {
   const { verdict } = conclude(findings, policy);
-  const { binding, model, problems } = covered;
-  const [message] = problems;
+  const { binding, model } = covered;
+  const message = problems.some(isError) ? undefined : problems[0]?.summary;
   return {
     group: 'coverage',
     name: `${binding} on ${model}`,
     verdict: verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'skipped',
-    ...(message !== undefined && {
-      message: message.split('\n')[0]!,
-      details: problems.join('\n'),
-    }),
+    problems,
+    ...(message !== undefined && { message }),
   };
 }
 
@@ -169,8 +177,10 @@ function toReportCase({ covered, findings }: BindingCoverage, policy: GapPolicy)
  * the actions that were never taken, and a guard's `forbiddenIn` counts the visited states in which
  * it is false.
  */
-function formatCoverage(coverage: CoveredBinding, verbose: boolean): string {
-  const { binding, model, from, states, statesReached, edges, reached, never, problems } = coverage;
+function formatCoverage(result: BindingCoverage, verbose: boolean): string {
+  const { covered: coverage } = result;
+  const problems = result.problems.filter(({ restatesGap }) => !restatesGap).map(problemText);
+  const { binding, model, from, states, statesReached, edges, reached, never } = coverage;
   const shown = coverage.actions.filter((row) => verbose || row.reached < Math.max(row.edges, 1));
   const actions = shown.map((row) => [
     row.action,

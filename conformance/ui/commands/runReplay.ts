@@ -13,20 +13,18 @@ import { guidedSummary } from '../../report/text/guidedText.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { terminalLines } from '../../report/text/terminalText.ts';
 import { makeProgress } from '../../report/text/progress.ts';
-import { scheduleCaseText, scheduleFacts } from '../../report/text/scheduleText.ts';
-import { otherThanGaps } from '../../report/text/tlcOutputText.ts';
-import type { ReplayReport } from '../../results/schemas/replayReport.ts';
-import type { Fact, ReportPage } from '../../report/views/reportPage.ts';
+import { scheduleCoverageLine, scheduleFacts } from '../../report/text/scheduleText.ts';
+import type { ReportPage } from '../../report/views/reportPage.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { relativeToCwd } from '../../checks/replay/concludeReplay.ts';
-import { problemsOf, replayEnding, replayText } from '../../report/replay/replayText.ts';
-import { groupByCause } from '../../results/replay/causes.ts';
+import { replayEnding, replayText } from '../../report/replay/replayText.ts';
+import { causesFirst, groupByCause } from '../../results/replay/causes.ts';
 import { replayBoundModel } from '../../checks/replay/replayBinding.ts';
 import { originOf, type FailureOrigin } from '../../results/failureOrigin.ts';
 import type { CommandEnvironment } from './command.ts';
 import type { ReplayFlags } from './replay.ts';
 import { checkTestFileName, saveTest } from './saveTest.ts';
-import type { ConcludedReplay } from '../../results/replay/concludedReplay.ts';
+import { reasonProblems, type ConcludedReplay } from '../../results/replay/concludedReplay.ts';
 import { replayJson } from '../../report/replay/replayJson.ts';
 import { failureProblem } from '../../results/replay/failure.ts';
 import { counterexampleOf } from '../../report/views/problemView.ts';
@@ -108,47 +106,45 @@ async function replayOpened(
     return {
       exitCode: replayed.exitCode,
       report,
-      text: replayText(report, flags.verbose),
+      text: replayText(report, flags.verbose, replay.warnings),
       ending: replayEnding(report),
-      cases: toReportCases(report, boundModel.path),
-      page: buildPage(report, replay, origin),
+      cases: toReportCases(replay, boundModel.path, origin),
+      page: buildPage(replay, origin),
     };
   } finally {
     progress.end();
   }
 }
 
-function toReportCases(report: ReplayReport, path: string): ReportCase[] {
-  const group = `replay ${report.binding}`;
-  const file = relativeToCwd(path);
-  const failureCases = report.failures.map((failure, i): ReportCase => ({
-    group,
-    file,
-    name: `${report.model} ${report.mode} ${i + 1}: ${failure.kind}`,
+/** A case for each failure, starting with the one that the terminal shows first, or else one case. */
+function toReportCases(
+  replay: ConcludedReplay,
+  path: string,
+  origin: FailureOrigin | undefined,
+): ReportCase[] {
+  const { binding, model, mode, failures, verdict, seconds, reason, schedules } = replay;
+  const common = { group: `replay ${binding}`, file: relativeToCwd(path) };
+  const failureCases = causesFirst(failures).map((failure): ReportCase => ({
+    ...common,
+    name: `${model} ${mode} ${failures.indexOf(failure) + 1}: ${failure.kind}`,
     verdict: 'failed',
-    message: failure.summary,
-    details: `${failure.text}\nrepeat: ${failure.repeat}`,
+    problems: [{ ...failureProblem(failure), subject: binding, origin }],
   }));
-  const { verdict, seconds, reason } = report;
+  const coverage = verdict === 'ok' && schedules && scheduleCoverageLine(schedules);
   const overallCase: ReportCase = {
-    group,
-    file,
+    ...common,
     seconds,
-    name: `${report.model} ${report.mode}${report.guided ? ' (not exhaustive)' : ''}`,
+    name: `${model} ${mode}${replay.guided ? ' (not exhaustive)' : ''}`,
     verdict: verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'skipped',
-    ...(verdict === 'ok' && report.schedules && scheduleCaseText(report.schedules)),
-    ...(reason !== null && { message: reason }),
+    ...(coverage && { message: coverage, output: coverage }),
+    ...(verdict !== 'violation' && reason !== null && { message: reason }),
   };
   const [first = overallCase, ...others] = failureCases;
-  const warnings = otherThanGaps(report.warnings ?? [], report.gaps);
-  return warnings.length === 0 ? [first, ...others] : [{ ...first, warnings }, ...others];
+  const problems = [...(first.problems ?? []), ...reasonProblems(replay), ...replay.warnings];
+  return [{ ...first, problems }, ...others];
 }
 
-function buildPage(
-  report: ReplayReport,
-  replay: ConcludedReplay,
-  origin: FailureOrigin | undefined,
-): ReportPage {
+function buildPage(report: ConcludedReplay, origin: FailureOrigin | undefined): ReportPage {
   const { binding, model, mode, paths, steps, edges, replayed, seed } = report;
   return {
     title: `Replay of ${binding}`,
@@ -164,7 +160,6 @@ function buildPage(
       ['steps', String(steps)],
       ['seed', String(seed)],
       ...scheduleFacts(report.schedules, 'schedules'),
-      ...otherThanGaps(report.warnings ?? [], report.gaps).map((text): Fact => ['warning', text]),
     ],
     coverage: report.actions.map(({ action, ...row }) => ({
       group: model,
@@ -172,10 +167,8 @@ function buildPage(
       edges: row.edges,
       reached: row.replayed,
     })),
-    counterexamples: groupByCause(replay.failures).map(({ first }) => {
-      const title = `${first.kind}${first.action === undefined ? '' : ` ${first.action}`}`;
-      return { ...counterexampleOf({ ...failureProblem(first), origin })!, title };
-    }),
-    problems: problemsOf(report),
+    counterexamples: groupByCause(report.failures).flatMap(
+      ({ first }) => counterexampleOf({ ...failureProblem(first), origin }) ?? [],
+    ),
   };
 }

@@ -28,10 +28,12 @@ export function assertOk<Result extends ReplayOutcome | Report | VerifyResult>(
     assertVerified(result);
     return result;
   }
-  const { report = result as Report, exitCode = exitCodes.ok } = Object(
-    result,
-  ) as Partial<ReplayOutcome>;
-  const [subject, text, ending] = describe(report);
+  const {
+    report = result as Report,
+    exitCode = exitCodes.ok,
+    warnings,
+  } = Object(result) as Partial<ReplayOutcome>;
+  const [subject, text, ending] = describe(report, warnings);
   if (report.verdict !== 'ok') {
     const code = exitCodes[report.verdict === 'unknown' ? 'inconclusive' : report.verdict];
     const message = outcomeText({ exitCode: code, report, text, ending, cases: [] }, true);
@@ -53,9 +55,12 @@ function assertVerified({ report, pictures }: VerifyResult): void {
   process.stderr.write(text);
 }
 
-function describe(report: Report | undefined): [subject: string, text: string, ending: Ending] {
+function describe(
+  report: Report | undefined,
+  warnings: ReplayOutcome['warnings'],
+): [subject: string, text: string, ending: Ending] {
   if (report?.schema === 'bisim.replay.1')
-    return [report.binding, replayText(report, true), replayEnding(report)];
+    return [report.binding, replayText(report, true, warnings), replayEnding(report)];
   if (report?.schema === 'bisim.mutate.1')
     return [report.binding, mutateText(report, true), mutateEnding(report)];
   if (report?.schema === 'bisim.fuzz.1')

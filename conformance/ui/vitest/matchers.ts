@@ -22,6 +22,7 @@ import { assertPassed, causesText, replayInThisThread, suiteSettings } from './r
 import { afterTestPasses, requireAwait } from './requireAwait.ts';
 import { testFile } from './testFile.ts';
 import { stepFindings, traceFailure, traceSteps } from './traceSteps.ts';
+import { problemText } from '../../report/text/problemText.ts';
 
 /** Options for the `toConform` matcher. */
 export interface ConformOptions {
@@ -70,7 +71,9 @@ async function toConform(
   const policy = await gapPolicyOf(from);
   if (facts === undefined) throw new ConformanceError(`${name}: ${missing ?? 'not explored'}`);
   if (graph === undefined)
-    throw new ConformanceError(facts.message ?? `TLC reports ${facts.verdict} for ${name}`);
+    throw new ConformanceError(
+      facts.failure ? problemText(facts.failure) : `TLC reports ${facts.verdict} for ${name}`,
+    );
   const settings = suiteSettings({ binding, options, timeoutMs: matcherWalksMs });
   // A timeout of 0 means no limit. Under `.not`, the failure is not shown, so the spec is not
   // needed to find its false guard.
@@ -103,7 +106,8 @@ async function toBeBehaviorOf(
   const from = testFile();
   const { graph, facts, files, name, missing } = await loadModelGraph(binding, options.model);
   if (graph === undefined || facts === undefined) {
-    throw new ConformanceError(missing ?? facts?.message ?? `${name} could not be explored`);
+    const failure = facts?.failure && problemText(facts.failure);
+    throw new ConformanceError(missing ?? failure ?? `${name} could not be explored`);
   }
   const system = new GraphSystem(graph, facts.parameterNames);
   const steps = traceSteps(received, system);

@@ -18,11 +18,12 @@ import { configSchema, findConfig, loadConfig, type Config } from '../../config.
 import type { StateGraph } from '../../tla/graph/graph.ts';
 import { actionNamesOf, modelFiles } from '../../project/config/bindingFiles.ts';
 import { projectRoot, type SpecFiles } from '../../project/config/specFiles.ts';
-import { otherThanGaps } from '../../report/text/tlcOutputText.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { configNames } from '../../base/io/configNames.ts';
 import type { Findings } from '../../base/verdict/findings.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
+import { modelWarningText } from '../../results/model/modelWarning.ts';
+import { problemText } from '../../report/text/problemText.ts';
 
 export interface ModelGraph {
   /** The cfg's file name without its extension. */
@@ -92,8 +93,9 @@ async function exploreModel(
   };
   const exploration = await exploreFiles(files, settings, maySkip);
   const { findings } = exploration;
-  for (const warning of otherThanGaps(exploration.facts?.warnings ?? [], findings.gaps))
-    process.stderr.write(`warning: ${files.name}: ${warning}\n`);
+  for (const warning of exploration.facts?.problems ?? [])
+    if (!warning.restatesGap)
+      process.stderr.write(`warning: ${files.name}: ${modelWarningText(warning)}\n`);
   const { facts: checkResult, missing: missingReason, source, isStale } = exploration;
   // A stale recorded graph is an error, because skipping would silently disable checks that the
   // user relies on.
@@ -129,6 +131,6 @@ export function modelTitle({
   return `${name}: ${isRecorded ? 'recorded graph of' : `${checker} finds nothing wrong in`} ${states}`;
 }
 
-export function assertModelPassed({ verdict, message }: ModelCheckResult): void {
-  if (verdict !== 'ok') throw new ConformanceError(message ?? verdict);
+export function assertModelPassed({ verdict, failure }: ModelCheckResult): void {
+  if (verdict !== 'ok') throw new ConformanceError(failure ? problemText(failure) : verdict);
 }

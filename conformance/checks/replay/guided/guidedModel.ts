@@ -29,6 +29,7 @@ import { EnvironmentError } from '../../../base/errors/environmentError.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { assertProcessIds } from '../../modelCheck/pluscal/processIds.ts';
 import { lineText } from '../../../tla/modules/origin.ts';
+import { warning, warningsAmong } from '../../modelCheck/caveats.ts';
 
 export interface GuidedModel {
   readonly source: SpecSource;
@@ -76,7 +77,7 @@ export async function loadGuidedModel(
     // bound (where an ACTION_CONSTRAINT cuts off all steps). In the graph of a walk, such a node
     // has merely not been expanded yet, so walks track the bounds themselves.
     boundedLeaves: false,
-    warnings: runArguments.warnings ?? [],
+    problems: warningsAmong((runArguments.warnings ?? []).map(warning)),
   };
   const allowance = { timeoutMs, memoryMb };
   const cfgText = effectiveCfg({ ...source, cfg }).text;
