@@ -41,7 +41,12 @@ export async function runCheckerControls(
   context: RunContext,
   tools: TaskTools,
 ): Promise<NegativeControl[]> {
-  const key = hashParts(['known-bad', moduleText, context.tlc?.sha256 ?? '', graphReaderHash()]);
+  const key = hashParts([
+    'negative-controls',
+    moduleText,
+    context.tlc?.sha256 ?? '',
+    graphReaderHash(),
+  ]);
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
   let cases = (await cache.getJson(key)) as NegativeControl[] | undefined;
   if (cases === undefined) {
@@ -57,7 +62,7 @@ async function runTlcCase(
   context: RunContext,
   tools: TaskTools,
 ): Promise<NegativeControl> {
-  const folder = join(context.temporary, 'known-bad');
+  const folder = join(context.temporary, 'negative-controls');
   makeFolder(folder);
   const module = join(folder, 'BisimNegativeControl.tla');
   writeFileSync(module, moduleText);

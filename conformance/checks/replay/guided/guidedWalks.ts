@@ -1,6 +1,6 @@
 // One run of guided walks, which test code on paths through a model that is evaluated on demand.
-// After the walks, the run shrinks the failure if there is one, and otherwise runs the known-bad
-// cases. Shrinking drops some steps and re-evaluates the remaining ones in the model, so every
+// After the walks, the run shrinks the failure if there is one, and otherwise runs the negative
+// controls. Shrinking drops some steps and re-evaluates the remaining ones in the model, so every
 // shrunk path is a behaviour of the model, and has failed when run on its own.
 //
 // A "probe" is one extra call after the last step of a path, which the model may forbid.

@@ -345,19 +345,20 @@ export class SteppedModel {
     for (const picked of picks.candidates(action, args, state))
       if (!calls.some((other) => isSameCall(other, { label, picked })))
         calls.push({ label, picked });
-    const unexplained = new Set<Visit | undefined>(steps);
+    const unexplained = new Set(steps);
+    let hasUnknownTarget = false;
     const pickedSteps = calls.flatMap(({ picked }) => {
       const targets = picks.successors(action, [...args, ...picked!], state).map((next) => {
         const target = { state: next, fingerprint: fingerprintOf(next) };
         return steps.find((step) => isSameState(step, target));
       });
       return [...new Set(targets)].flatMap((step) => {
-        if (step === undefined) unexplained.add(step);
+        if (step === undefined) hasUnknownTarget = true;
         else unexplained.delete(step);
         return step === undefined ? [] : [{ ...step, picked }];
       });
     });
-    if (unexplained.size === 0) return { calls, steps: pickedSteps };
+    if (unexplained.size === 0 && !hasUnknownTarget) return { calls, steps: pickedSteps };
     const message = `the arguments of ${action} cannot be determined: its picked values do not account for exactly its steps`;
     throw new UsageError('exec-picks', message, unpickableArgumentsAdvice);
   }
