@@ -1,5 +1,5 @@
 /** Formats the report of a replay as text. */
-import type { ReplayReport } from '../../results/schemas/replayReport.ts';
+import type { ReplayReport, ReportedFailure } from '../../results/schemas/replayReport.ts';
 import { formatColumns } from '../text/columns.ts';
 import { counted, formatInteger, formatSeconds } from '../../base/text/quantities.ts';
 import { caveatFor } from '../text/conclusionText.ts';
@@ -58,7 +58,7 @@ export function replayEnding(report: ReplayReport): Ending {
 /** Formats one failure of each likely cause in full. The JSON report has the others. */
 function causeLines({ failures: all, failureCounts = [] }: ReplayReport): string[] {
   return groupByCause(all).flatMap(({ first, failures }, i, causes) => {
-    const { text, steps = Infinity, foundSteps = 0, saved, repeat } = first;
+    const { text, saved, repeat } = first;
     const similar = failureCounts.filter(({ kind, action }) =>
       failures.some((each) => each.kind === kind && each.action === action),
     );
@@ -67,7 +67,7 @@ function causeLines({ failures: all, failureCounts = [] }: ReplayReport): string
     return [
       causes.length > 1 ? `failure ${i + 1} of ${causes.length}\n${text}` : text,
       ...(count > 1 ? [`this is the shortest of ${formatInteger(count)} similar failures`] : []),
-      ...(steps < foundSteps ? [`shrunk from ${foundSteps} actions to ${steps}`] : []),
+      ...shrinkLines(first),
       ...(saved
         ? [`saved to ${saved}${savedCount > 1 ? `, with ${savedCount - 1} others` : ''}`]
         : []),
@@ -75,6 +75,15 @@ function causeLines({ failures: all, failureCounts = [] }: ReplayReport): string
       repeat === causes[0]!.first.repeat ? '' : `repeat: ${repeat}\n`,
     ];
   });
+}
+
+/** Counts steps as the path numbers them: with the initial state, and a call that the model lacks. */
+function shrinkLines(failure: ReportedFailure): string[] {
+  const { steps = Infinity, foundSteps = 0, path = [], action, overlap } = failure;
+  if (steps >= foundSteps) return [];
+  const pathSteps = action === undefined ? path.length : path.length + 1;
+  const shown = 1 + (overlap === undefined ? pathSteps : steps);
+  return [`shrunk from ${shown + foundSteps - steps} steps to ${shown}`];
 }
 
 const totalOf = (counts: readonly { count: number }[]): number =>
