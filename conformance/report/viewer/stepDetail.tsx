@@ -49,10 +49,10 @@ function Divergence({ model, parts }: NonNullable<StepView['apart']>): VNode {
   );
   return (
     <div class="divergence">
-      <p>Code and reference diverge here{model !== 'model' && ` (reference: ${model})`}</p>
+      <p>Code and model diverge here{model !== 'model' && ` (model: ${model})`}</p>
       {parts.length > 0 && (
         <table>
-          {headings('Part', 'Reference', 'Code')}
+          {headings('Part', 'Model', 'Code')}
           <tbody>
             {parts.map((part) => (
               <tr>
