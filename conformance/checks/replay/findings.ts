@@ -16,6 +16,7 @@ import { controlVariables } from './rows.ts';
 import { conductGaps } from './running/conduct.ts';
 import type { ReplaySettings, Shard } from './shards/shard.ts';
 import { quoting, type Problem } from '../../results/problem.ts';
+import { stepsSetting } from '../../base/verdict/gaps/replay.ts';
 
 /** What reports name as the model of a binding without a spec. */
 export const specFreeSubject = 'its own sequential runs';
@@ -232,7 +233,10 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
     gaps.push(...conductGaps(run.conduct));
   if (run.binding?.hasSchedules && !isPrescribed && mode !== 'overlap' && mode !== 'default') {
     const text = 'calls were not overlapped, so no race was looked for';
-    const [next, accepted] = ['Also run --mode overlap.', `requested with mode ${mode}`];
+    const [next, accepted] = [
+      'Also run bisim replay --mode overlap.',
+      `requested with mode ${mode}`,
+    ];
     gaps.push(gap('calls-not-overlapped', text, { next, accepted }));
   }
   gaps.push(...scheduleBoundGaps(run));
@@ -254,7 +258,7 @@ function scheduleBoundGaps({ schedules, gaps }: Comparison): Gap[] {
   const { stepsNeeded } = schedules;
   if (stepsNeeded === undefined) return [];
   const text = 'the budget of the search of schedules ended before it completed its first bound';
-  const next = `Try --steps ${stepsNeeded} (an estimate), or that number as \`steps\` in models.json or the suite. If that is too slow, use a smaller model, or accept that schedules are only sampled.`;
+  const next = `Set ${stepsSetting} to about ${stepsNeeded}. If that is too slow, use a smaller model, or accept that schedules are only sampled.`;
   return [gap('no-schedule-bound', text, { next })];
 }
 

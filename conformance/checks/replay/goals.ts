@@ -66,8 +66,10 @@ const adviceByMode: Readonly<Record<ReplaySettings['mode'], string>> = {
   walk: 'If the model reaches it, raise --steps or --depth, or use --mode tours.',
   overlap: 'Only calls that did not overlap count: raise --steps, or omit --mode.',
   trace: 'If the model reaches it, add a trace that does.',
-  simulate: 'If the model reaches it, raise --num or --depth, or use --mode guided.',
-  guided: 'If the model reaches it, raise --budget, --steps or --depth.',
+  simulate:
+    'If the model reaches it, simulate more or longer behaviours (`simulate` in models.json, or bisim replay --num or --depth), or use the mode guided.',
+  guided:
+    'If the model reaches it, walk for longer (`guided` in models.json or the suite, or bisim replay --budget, --steps or --depth).',
 };
 
 export function unreachedGoalAdvice({ mode }: ReplaySettings, shard?: Shard): string {

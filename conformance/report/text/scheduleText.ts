@@ -55,7 +55,7 @@ function scheduleSummary(coverage: ScheduleCoverage): string {
   const { completed, notExhaustive, states, systematic, sampled } = coverage;
   const runs = `(${formatInteger(systematic)} systematic, ${formatInteger(sampled)} sampled)`;
   const { shortRaces, stepsNeeded } = coverage;
-  const advice = stepsNeeded === undefined ? 'raise --steps' : `try --steps ${stepsNeeded}`;
+  const advice = stepsNeeded === undefined ? 'allow more steps' : `try ${stepsNeeded} steps`;
   if (completed.length === 0 && notExhaustive === undefined && shortRaces?.isComplete === true)
     return `all ${shortRacesText(shortRaces)}; longer ones not exhaustive ${runs}`;
   const claim =

@@ -299,7 +299,7 @@ export async function guidedWalks(context: ReplayContext): Promise<StrategyResul
 
 function toUsageError(error: unknown): unknown {
   if (error instanceof UnsupportedError) {
-    const next = 'Use --mode simulate, in which TLC generates the behaviours.';
+    const next = 'Use bisim replay --mode simulate, in which TLC generates the behaviours.';
     return new UsageError('engine', `guided walks are not possible: ${error.message}`, next, error);
   }
   if (error instanceof EvaluationError) {
