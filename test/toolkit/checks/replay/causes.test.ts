@@ -5,8 +5,10 @@
 import { expect, it } from 'vitest';
 import { groupByCause, causesFirst } from '../../../../conformance/results/replay/causes.ts';
 
-const failure = (kind: string, action: string, pathLength: number, summary = kind) => ({
-  ...{ kind, action, summary },
+const failure = (kind: string, action: string, pathLength: number, message?: string) => ({
+  kind,
+  action,
+  ...(message !== undefined && { error: { message } }),
   path: new Array<string>(pathLength).fill(''),
 });
 
@@ -25,4 +27,9 @@ it('groups the forbidden and missing steps of an action, shortest first, and gro
     longPath,
     errors[1],
   ]);
+});
+
+it('keeps exceptions with different messages apart', () => {
+  const errors = ['no holder', 'no key'].map((message) => failure('threw', 'Ask', 1, message));
+  expect(groupByCause(errors)).toHaveLength(2);
 });
