@@ -19,6 +19,7 @@ import type {
   MutantReport,
   VerifiedProof,
   VerifyReport,
+  SampledMutant,
 } from '../../results/schemas/verifyReport.ts';
 import { otherThanGaps } from '../text/tlcOutputText.ts';
 import { verifyOnlyCommand } from '../../results/verify/labels.ts';
@@ -56,6 +57,7 @@ function casesOf(report: VerifyReport): ReportCase[] {
     ...harnesses.map((it) => tieredCase(it, `${runsSummary(it)}: ${countsSummary(it.counts)}`)),
     ...clusters.map((cluster) => fuzzCase(cluster, cluster.name)),
     ...mutants.map((each) => mutantCase(each, [...models, ...proofs])),
+    ...(report.sampledMutants ?? []).map(sampledMutantCase),
   ];
   return [
     ...cases.map((it) => ({ ...it, warnings: otherThanGaps(it.warnings ?? [], report.gaps) })),
@@ -150,6 +152,13 @@ function mutantCase(mutant: MutantReport, checks: (ModelReport | VerifiedProof)[
     // A mutant that was not judged says nothing about its file.
     ...(verdict === 'survived' && { file }),
   };
+}
+
+/** A survivor is a gap, whose own case fails if the project is strict about it. */
+function sampledMutantCase({ id, model, verdict, reason, seconds }: SampledMutant): ReportCase {
+  const base = { group: `sampled mutants of ${model}`, name: id, seconds };
+  if (verdict === 'killed') return { ...base, verdict: 'passed' };
+  return { ...base, verdict: 'skipped', message: `survived: ${reason}` };
 }
 
 function negativeControlsCase({ rejected, total }: VerifyReport['knownBad']): ReportCase {

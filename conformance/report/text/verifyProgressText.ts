@@ -9,6 +9,7 @@ import type {
   PlannedTask,
   TaskListener,
   VerifyListener,
+  TaskEnding,
 } from '../../suites/verify/verifyProgress.ts';
 import { combinationsSummary } from './combinationsText.ts';
 import { fuzzWork } from '../../checks/fuzz/fuzzProblems.ts';
@@ -18,17 +19,30 @@ import { makeProgress, type ProgressOptions, type WeightedTask } from './progres
 import { proofSummary } from '../../checks/prove/proofSummary.ts';
 import { matchedText } from '../../results/model/logText.ts';
 import { sampleSummary } from './sampleText.ts';
+import { killedMutants } from '../../results/verify/counts.ts';
+import { shareText } from '../../results/verify/labels.ts';
+import { terminalText } from './terminalText.ts';
+import { revisions } from './verifyRevisions.ts';
 
 type Output = Pick<ProgressOptions, 'sink' | 'environment'>;
 
 export function progressPrinter(output: Output): VerifyListener {
+  const printed: TaskEnding[] = [];
+  const notice = (text: string): void => void output.sink.write(`${terminalText(text)}\n`);
   return {
-    notice: (text) => void output.sink.write(`${text}\n`),
-    planned: (tasks) => taskPrinter(tasks, output),
+    notice,
+    planned: (tasks) => taskPrinter(tasks, output, (ending) => printed.push(ending)),
+    concluded(report) {
+      for (const text of revisions(printed, report)) notice(`In the end: ${text}`);
+    },
   };
 }
 
-function taskPrinter(tasks: readonly PlannedTask[], output: Output): TaskListener {
+function taskPrinter(
+  tasks: readonly PlannedTask[],
+  output: Output,
+  onPrinted: (ending: TaskEnding) => void,
+): TaskListener {
   const shown = new Map<Task, WeightedTask>();
   for (const { task, protocol, seconds } of tasks)
     shown.set(task, { name: task.name, group: protocol, weight: seconds });
@@ -46,10 +60,12 @@ function taskPrinter(tasks: readonly PlannedTask[], output: Output): TaskListene
       const { group } = shown.get(task)!;
       progress.note(`warning: ${group === undefined ? '' : `${group}: `}${text}`);
     },
-    finished(task, { result, verdict = '', seconds }) {
+    finished(ending) {
+      const { task, result, verdict = '', seconds } = ending;
       const parts = [plainVerdict(verdict), result.stopReason ?? workText(task, result)];
       const text = parts.filter((part) => part !== '').join(', ');
       progress.finished(shown.get(task)!, `${text} (${formatSeconds(seconds)} s)`);
+      onPrinted(ending);
     },
     dropped: (task) => progress.dropped(shown.get(task)!),
     judged: (verdict) => progress.note(verdictLine(verdict), { isBold: true }),
@@ -59,6 +75,7 @@ function taskPrinter(tasks: readonly PlannedTask[], output: Output): TaskListene
 
 function workText({ kind }: Task, result: TaskResult): string {
   const { models, mutants, sampledMutants = [], negativeControls } = result;
+  const killed = shareText(killedMutants(result));
   switch (kind) {
     case 'model':
       return modelText(models[0]!, result);
@@ -67,7 +84,7 @@ function workText({ kind }: Task, result: TaskResult): string {
     case 'sample': {
       const all = [...mutants, ...sampledMutants];
       const isCached = all.length > 0 && all.every(({ cached }) => cached);
-      return `${killedShare(all)} killed${isCached ? ', cached' : ''}`;
+      return `${killed} killed${isCached ? ', cached' : ''}`;
     }
     case 'combinations':
       return combinationsSummary(result.combinations!);
@@ -77,17 +94,13 @@ function workText({ kind }: Task, result: TaskResult): string {
       return fuzzWork(result.clusters![0]!);
     case 'proof': {
       const summary = proofSummary(result.proofs![0]!);
-      return mutants.length === 0 ? summary : `${summary}; ${killedShare(mutants)} mutants killed`;
+      return mutants.length === 0 ? summary : `${summary}; ${killed} mutants killed`;
     }
     case 'negative-controls': {
       const rejectedCount = negativeControls.filter(({ rejected }) => rejected).length;
       return `${rejectedCount} of ${negativeControls.length} deliberately wrong inputs rejected`;
     }
   }
-}
-
-function killedShare(mutants: readonly { verdict: string }[]): string {
-  return `${mutants.filter(({ verdict }) => verdict === 'killed').length} of ${mutants.length}`;
 }
 
 function modelText(report: ModelReport, { expectsViolation, log }: TaskResult): string {

@@ -10,7 +10,7 @@ import {
 import { caveatFor } from './conclusionText.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { countsSummary, runsSummary } from './harnessText.ts';
-import { deviationText, nonZeroCounts } from '../../results/verify/labels.ts';
+import { deviationText, nonZeroCounts, shareText } from '../../results/verify/labels.ts';
 import { fuzzWork } from '../../checks/fuzz/fuzzProblems.ts';
 import {
   allChecks,
@@ -21,6 +21,7 @@ import {
   plainVerdict,
   titleOf,
   unselectedChecks,
+  type Checks,
 } from '../../results/verify/protocolChecks.ts';
 import { omittedChecksText } from '../../results/verify/labels.ts';
 import type {
@@ -35,6 +36,7 @@ import { otherThanGaps, warningText } from './tlcOutputText.ts';
 import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
 import { guardLines } from './guardsText.ts';
 import { describeFailures } from './verifyFailures.ts';
+import { countsOf, killedMutants, type Share } from '../../results/verify/counts.ts';
 
 const namesMax = 2;
 const omittedKindsMax = 3;
@@ -52,7 +54,7 @@ export function verifyText(
   report: VerifyReport,
   { verbose = false, htmlFile }: PageOptions = {},
 ): { text: string; ending: Ending } {
-  const { models, combinations = [], gaps = [] } = report;
+  const { models, combinations = [] } = report;
   const isLarge = new Set(models.map(({ room }) => room)).size > 1 || models.length > modelRowsMax;
   const isSummary = isLarge && !verbose;
   const failures = describeFailures(report);
@@ -73,11 +75,9 @@ export function verifyText(
     formatColumns(rows, { indent: '' }).join('\n'),
     warningList(report, verbose),
   ];
-  // The rows "Not checked" show the other gaps.
-  const listedGaps = gaps.filter(({ id }) => id !== 'other-tier' && id !== 'not-selected');
   return {
     text: `${parts.filter(Boolean).join('\n\n')}\n`,
-    ending: { summary: scopeSummary(report), ...failures, listed: { ...report, gaps: listedGaps } },
+    ending: { summary: scopeSummary(report), ...failures },
   };
 }
 
@@ -94,21 +94,20 @@ function table(report: VerifyReport, isSummary: boolean, verbose: boolean): stri
   const header = [...lead, 'states', 'transitions', 'histories', 'mutants killed', 'verdict'];
   const groups = isSummary ? checksByDirectory(report) : checksByName(report, 'models');
   const rows = groups.map(({ name, checks, systemRuns, verdict }) => {
-    const { models, mutants } = checks;
-    const total = (key: 'distinct' | 'depth' | 'edges' | 'replayed'): number =>
-      sum(models, (model) => model[key]);
+    const { models } = checks;
+    const counts = countsOf({ checks, systemRuns });
     const notes = [
       !isSummary && models[0]!.source === 'recording' && 'recorded graph',
       !isSummary && models[0]!.constraintNote && 'bounded',
       cacheNoteOf(checks) === 'cached' && 'cached',
     ].filter(Boolean);
     return [
-      ...(isSummary ? [titleOf(report, name), fraction(models.length)] : [name]),
-      ...(verbose ? [fraction(total('depth')), checkTimeText(models[0]!)] : []),
-      fraction(total('distinct')),
-      fraction(total('replayed'), total('edges')),
-      fraction(sum([...models, ...systemRuns], ({ histories = 0 }) => histories)),
-      fraction(mutants.filter((each) => each.verdict === 'killed').length, mutants.length),
+      ...(isSummary ? [titleOf(report, name), countCell(counts.models)] : [name]),
+      ...(verbose ? [countCell(models[0]!.depth), checkTimeText(models[0]!)] : []),
+      countCell(counts.states),
+      shareCell(counts.replayedTransitions),
+      countCell(counts.histories),
+      shareCell(counts.killedMutants),
       plainVerdict(verdict) + (notes.length === 0 ? '' : ` (${notes.join(', ')})`),
     ];
   });
@@ -116,10 +115,10 @@ function table(report: VerifyReport, isSummary: boolean, verbose: boolean): stri
   return formatColumns([header, ...rows], { indent: '', rightAligned }).join('\n');
 }
 
-function fraction(part: number, whole = part): string {
-  if (whole === 0) return '-';
-  return formatInteger(part) + (part === whole ? '' : ` of ${formatInteger(whole)}`);
-}
+const countCell = (count: number): string => (count === 0 ? '-' : formatInteger(count));
+
+const shareCell = (share: Share): string =>
+  share.part === share.whole ? countCell(share.whole) : shareText(share);
 
 /** The seconds of a cached check are those of an earlier run. */
 function checkTimeText(model: ModelReport): string {
@@ -155,19 +154,20 @@ function summaryRows(report: VerifyReport): Fact[] {
 }
 
 function totalRows(report: VerifyReport, verbose: boolean): Fact[] {
-  const { harnesses = [], combinations = [], edges, edgesTotal, mutants, guards } = report;
+  const { harnesses = [], combinations = [], edges, edgesTotal, guards } = report;
+  const mutants = killedMutants(allChecks(report));
   const ofSystem = sum(harnesses, ({ histories = 0 }) => histories);
   const histories = report.histories + ofSystem;
   const share = ofSystem === 0 ? '' : `, ${formatInteger(ofSystem)} of them from the whole system`;
   const replayed = `${formatInteger(edges)} of ${formatInteger(edgesTotal)} replayed on the code`;
   const soFar = report.verdict === 'interrupted' ? ' before the interruption' : '';
-  const killed = `${mutants.killed} of ${mutants.total} planted bugs detected${soFar}`;
+  const killed = `${shareText(mutants)} planted bugs detected${soFar}`;
   const generated = combinations.length > 0 ? combinationsSummary(combinations).split('; ') : [];
   const byTlc = report.models.filter(({ secondOpinion }) => secondOpinion?.status === 'off');
   return [
     ...rowIf(edgesTotal, 'Transitions', replayed + (verbose ? leastReplayed(report) : '')),
-    ...rowIf(histories, 'Histories', `${fraction(histories)} checked for linearizability${share}`),
-    ...rowIf(mutants.total, 'Mutants', killed + killsByKind(mutants.list)),
+    ...rowIf(histories, 'Histories', `${countCell(histories)} checked for linearizability${share}`),
+    ...rowIf(mutants.whole, 'Mutants', killed + killsByKind(allChecks(report))),
     ...labelled('Guards', guards ? guardLines(guards, verbose) : []),
     ...labelled('Combinations', generated),
     ...rowIf(byTlc.length, 'Checker', 'TLC only, for the models that were not given to the engine'),
@@ -227,11 +227,13 @@ function leastReplayed({ models }: VerifyReport): string {
   return least === undefined ? '' : `; least replayed: ${least[0]} ${formatInteger(least[1])}`;
 }
 
-function killsByKind(list: readonly MutantReport[]): string {
-  const kinds = groupedBy(list, ({ file }) => file.endsWith('.tla')).map((group) => {
-    const killed = group.filter(({ verdict }) => verdict === 'killed');
-    return `${group[0]!.file.endsWith('.tla') ? 'spec' : 'code'} ${killed.length} of ${group.length}`;
-  });
+function killsByKind({ mutants, sampledMutants }: Checks): string {
+  const kindOf = ({ file }: MutantReport): string => (file.endsWith('.tla') ? 'spec' : 'code');
+  const kinds = groupedBy(mutants, kindOf).map(
+    (group) => `${kindOf(group[0]!)} ${shareText(killedMutants({ mutants: group }))}`,
+  );
+  if (sampledMutants.length > 0)
+    kinds.push(`sampled ${shareText(killedMutants({ sampledMutants }))}`);
   return kinds.length < 2 ? '' : ` (${kinds.join(', ')})`;
 }
 

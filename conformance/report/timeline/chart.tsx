@@ -54,10 +54,14 @@ export function Chart(props: ChartProps): VNode {
       </div>
       <div class="tl-rows">
         <div class="tl-clients">
-          {rows.map(({ row }) => {
+          {rows.map(({ row }, index) => {
             const name =
               row === undefined ? 'others' : analysis.data.clients[layout.rows[row] as number];
-            return <div title={name}>{name}</div>;
+            // A client has further rows where its operations overlap.
+            const above = rows[index - 1]?.row;
+            const isFurther =
+              row !== undefined && above !== undefined && layout.rows[above] === layout.rows[row];
+            return <div title={name}>{isFurther ? '\u00a0' : name}</div>;
           })}
         </div>
         <div class="tl-plot" style={{ width: px(view.width), height: px(topOf(rows.length)) }}>

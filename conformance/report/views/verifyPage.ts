@@ -28,7 +28,7 @@ import {
   type Checks,
   type ProtocolChecks,
 } from '../../results/verify/protocolChecks.ts';
-import { omittedChecksText } from '../../results/verify/labels.ts';
+import { omittedChecksText, shareText } from '../../results/verify/labels.ts';
 import type {
   Fact,
   Figure,
@@ -38,11 +38,19 @@ import type {
   ProtocolView,
   ReportAttachments,
   ReportPage,
+  MutantView,
 } from './reportPage.ts';
 import { failuresByCause } from '../text/verifyFailures.ts';
 import { scheduleFacts } from '../text/scheduleText.ts';
-import type { ModelReport, OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
+import type {
+  ModelReport,
+  OmittedTier,
+  VerifyReport,
+  MutantReport,
+  SampledMutant,
+} from '../../results/schemas/verifyReport.ts';
 import { sum } from '../../base/collections/sum.ts';
+import { countsOf, type Share } from '../../results/verify/counts.ts';
 
 /** The most names that the overview lists in one place. */
 const namesMax = 3;
@@ -141,7 +149,7 @@ function tierOmission(
   return {
     text: `Only with --tier ${tier}: ${omittedChecksText(omitted)}.`,
     command,
-    ...(titles.length > 0 && { note: `Not checked at all: ${titles.join(', ')}.` }),
+    ...(titles.length > 0 && { note: `This run checked nothing of: ${titles.join(', ')}.` }),
   };
 }
 
@@ -207,46 +215,53 @@ function figuresOf(
   systemRuns: ProtocolChecks['systemRuns'],
   attachments: ReportAttachments,
 ): ProtocolView['figures'] {
-  const { models, proofs, mutants } = checks;
+  const { models, proofs } = checks;
+  const counts = countsOf({ checks, systemRuns });
+  const { killedMutants: mutants } = counts;
   const searched = models.filter((model) => isSearchComplete(model, attachments));
   const replayed = models.filter(({ edges }) => edges > 0);
   const figure = (count: number, note = ''): Figure[] =>
     count === 0 ? [] : [{ value: formatInteger(count), note }];
-  const share = (part: number, whole: number, note = ''): Figure[] => {
-    const value = `${formatInteger(part)} of ${formatInteger(whole)}`;
-    return part < whole ? [{ value, note, isShort: true }] : figure(whole, note);
-  };
-  const killedCount = mutants.filter(({ verdict }) => verdict === 'killed').length;
+  const share = (count: Share, note = ''): Figure[] =>
+    count.part < count.whole
+      ? [{ value: shareText(count), note, isShort: true }]
+      : figure(count.whole, note);
+  // A model may be meant to be sampled, or to stop at a violation, so this is no shortfall.
+  const exhaustive = (part: number, whole: number): Figure[] =>
+    part < whole ? [{ value: shareText({ part, whole }) }] : figure(whole);
   const isRecorded = models.some(({ source }) => source === 'recording');
   return {
-    models: figure(searched.length),
-    states: figure(sum(searched, ({ distinct }) => distinct)),
+    models: exhaustive(searched.length, counts.models),
+    states: exhaustive(
+      sum(searched, ({ distinct }) => distinct),
+      counts.states,
+    ),
     checkers: [
       ...(searched.length === 0 ? [] : [{ value: checkersText(searched) }]),
       ...(isRecorded ? [{ value: 'none: recorded graph', isShort: true }] : []),
     ],
     replayed: share(
-      sum(replayed, (model) => model.replayed),
-      sum(replayed, ({ edges }) => edges),
+      counts.replayedTransitions,
       replayed.length === searched.length ? '' : `in ${counted(replayed.length, 'model')}`,
     ),
     schedules: figure(
       sum(models, ({ schedules }) => (schedules?.completed.length ? schedules.systematic : 0)),
       'within a bound',
     ),
-    proofs: share(proofs.filter(({ verdict }) => verdict === 'ok').length, proofs.length),
+    proofs: share({
+      part: proofs.filter(({ verdict }) => verdict === 'ok').length,
+      whole: proofs.length,
+    }),
     sampled: sampledFigures(checks, systemRuns),
     mutants:
-      mutants.length === 0
+      mutants.whole === 0
         ? []
-        : [{ value: `${killedCount} of ${mutants.length}`, isShort: killedCount < mutants.length }],
+        : [{ value: shareText(mutants), isShort: mutants.part < mutants.whole }],
   };
 }
 
-function sampledFigures(
-  { models, combinations, clusters }: Checks,
-  systemRuns: ProtocolChecks['systemRuns'],
-): Figure[] {
+function sampledFigures(checks: Checks, systemRuns: ProtocolChecks['systemRuns']): Figure[] {
+  const { models, combinations, clusters } = checks;
   const randomSchedules = ({ schedules }: ModelReport): number =>
     schedules ? schedules.sampled + (schedules.completed.length > 0 ? 0 : schedules.systematic) : 0;
   // Generated models sample the combinations of constants, even if each is searched completely.
@@ -255,7 +270,7 @@ function sampledFigures(
     .filter(({ status }) => status === 'complete' || status === 'partial');
   const counts = [
     [sum(systemRuns, ({ runs }) => runs), 'system run'],
-    [sum([...models, ...systemRuns], ({ histories = 0 }) => histories), 'history', 'histories'],
+    [countsOf({ checks, systemRuns }).histories, 'history', 'histories'],
     [sum(models.filter(isSampled), ({ behaviours }) => behaviours), 'walk'],
     [sum(models, randomSchedules), 'schedule'],
     [generated.length, 'generated model'],
@@ -310,7 +325,7 @@ function modelRow(model: ModelReport, attachments: ReportAttachments): ModelRow 
 }
 
 function sectionsOf(checks: Checks, attachments: ReportAttachments): PageSections {
-  const { models, proofs, combinations, harnesses, mutants } = checks;
+  const { models, proofs, combinations, harnesses, mutants, sampledMutants } = checks;
   const names = new Set<string | undefined>(models.map(({ name }) => name));
   return {
     models: models.map((model) => modelRow(model, attachments)),
@@ -323,13 +338,38 @@ function sectionsOf(checks: Checks, attachments: ReportAttachments): PageSection
     coverage: models.flatMap(({ name: group, actions }) =>
       actions.map(({ action, edges, replayed }) => ({ group, action, edges, reached: replayed })),
     ),
-    mutants: mutants.map(({ id, title, file, model, property, verdict, reason }) => ({
-      id,
-      file,
-      description: title,
-      verdict,
-      by: `${property} in ${model}`,
-      reason,
-    })),
+    mutants: [...mutants.map(mutantView), ...sampledMutants.map(sampledMutantView)],
+  };
+}
+
+function mutantView({
+  id,
+  title,
+  file,
+  model,
+  property,
+  verdict,
+  reason,
+}: MutantReport): MutantView {
+  return { id, file, description: title, verdict, by: `${property} in ${model}`, reason };
+}
+
+function sampledMutantView({
+  id,
+  file,
+  operator,
+  inside,
+  verdict,
+  by,
+  reason,
+}: SampledMutant): MutantView {
+  const description = `sampled: ${operator} in ${inside}`;
+  return {
+    id,
+    file,
+    description,
+    verdict: verdict === 'killed' ? verdict : 'survived',
+    by,
+    reason,
   };
 }

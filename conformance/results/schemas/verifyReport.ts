@@ -139,6 +139,11 @@ const mutantReport = z.object({
   breaks: breach.nullable().optional(),
 });
 
+const sampledMutant = mutateReportSchema.shape.mutants.element.extend({
+  /** The model under which it is counted. Absent in reports of earlier releases. */
+  model: z.string().optional(),
+});
+
 /** The checks of one tier that a run left out, because it ran another tier. */
 const omittedTier = z.object({
   tier: z.enum(tiers),
@@ -237,7 +242,7 @@ export const verifyReportSchema = z.object({
   histories: count,
   mutants: z.object({ killed: count, total: count, list: z.array(mutantReport) }),
   /** The generated mutants that the config's `sampleMutants` asks for. A survivor is a `hole`. */
-  sampledMutants: mutateReportSchema.shape.mutants.optional(),
+  sampledMutants: z.array(sampledMutant).optional(),
   /** The negative controls: deliberately wrong cases that the checks must reject. */
   knownBad: z.object({ rejected: count, total: count }),
   skipped: z.array(
@@ -271,6 +276,7 @@ export type VerifyReport = z.output<typeof verifyReportSchema>;
 export type TaskTime = z.output<typeof taskTime>;
 export type VerifiedProof = z.output<typeof verifiedProof>;
 export type VerifiedCluster = z.output<typeof verifiedCluster>;
+export type SampledMutant = z.output<typeof sampledMutant>;
 export type OtherProblem = z.output<typeof otherProblem>;
 export type OmittedTier = z.output<typeof omittedTier>;
 export type GuardsReport = z.output<typeof guardsReport>;

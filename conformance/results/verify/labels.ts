@@ -1,8 +1,9 @@
 /** The phrases that both the gaps and problems of `verify` and its report use. */
 import { shellWord } from '../../base/text/shellWord.ts';
-import { counted, listOf } from '../../base/text/quantities.ts';
+import { counted, listOf, formatInteger } from '../../base/text/quantities.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
 import type { GuardsReport, OmittedTier } from '../schemas/verifyReport.ts';
+import type { Share } from './counts.ts';
 
 /**
  * The `bisim verify` command that reruns one model or mutant, with its name quoted for the shell.
@@ -46,3 +47,6 @@ export function omittedChecksText(omitted: OmittedTier, kindsMax = Infinity): st
   if (omitted.harnesses > 0) kinds.push('more whole-system runs');
   return (kinds.length > kindsMax ? [...kinds.slice(0, kindsMax), '…'] : kinds).join(', ');
 }
+
+export const shareText = ({ part, whole }: Share): string =>
+  `${formatInteger(part)} of ${formatInteger(whole)}`;

@@ -12,6 +12,7 @@ import type {
   VerifiedCluster,
   VerifiedProof,
   VerifyReport,
+  SampledMutant,
 } from '../schemas/verifyReport.ts';
 import type { Status } from '../status.ts';
 import { sharesOf } from './systemRuns.ts';
@@ -23,6 +24,7 @@ export interface Checks {
   readonly harnesses: readonly HarnessReport[];
   readonly clusters: readonly VerifiedCluster[];
   readonly mutants: readonly MutantReport[];
+  readonly sampledMutants: readonly SampledMutant[];
 }
 
 export interface ProtocolChecks extends Status {
@@ -35,9 +37,9 @@ export interface ProtocolChecks extends Status {
 
 export function checksByDirectory(report: VerifyReport): ProtocolChecks[] {
   const all = allChecks(report);
-  const rooms = new Set(checksOf(all).flatMap((check) => ('room' in check ? check.room : [])));
-  const shares = all.harnesses.flatMap((harness) => sharesOf(harness, rooms));
-  return groupedBy([...rooms], (each) => titleOf(report, each)).map((directories) => {
+  const checked = new Set(checksOf(all).flatMap((check) => ('room' in check ? check.room : [])));
+  const shares = all.harnesses.flatMap((harness) => sharesOf(harness, checked));
+  return groupedBy([...checked], (each) => titleOf(report, each)).map((directories) => {
     const checks = checksIn(all, directories);
     const systemRuns = shares.filter(({ room }) => directories.includes(room));
     const results = { checks, systemRuns };
@@ -57,16 +59,23 @@ export function checksByName(
   const all = allChecks(report);
   return groupedBy<Check>(all[kind], ({ name }) => name).map((group) => {
     const { name, verdict } = group[0]!;
-    const mutants = all.mutants.filter(({ model }) => model === name && verdict === 'ok');
-    const checks = { ...checksIn(all), [kind]: group, mutants };
-    const results = { checks, systemRuns: [] };
-    return { name, ...results, ...verdictInRun([name], results, report) };
+    const checks = { ...checksIn(all), [kind]: group, ...mutantsOf(all, [name]) };
+    // The mutants of a model that did not pass cannot be judged, which is no further error.
+    const judged = {
+      checks: verdict === 'ok' ? checks : { ...checks, mutants: [] },
+      systemRuns: [],
+    };
+    return { name, checks, systemRuns: [], ...verdictInRun([name], judged, report) };
   });
 }
 
 export function allChecks(report: VerifyReport): Checks {
   const { models, proofs = [], combinations = [], harnesses = [], clusters = [] } = report;
-  return { models, proofs, combinations, harnesses, clusters, mutants: report.mutants.list };
+  const {
+    mutants: { list: mutants },
+    sampledMutants = [],
+  } = report;
+  return { models, proofs, combinations, harnesses, clusters, mutants, sampledMutants };
 }
 
 /** Qualifies the verdict of a protocol whose checks passed by what else the run found. */
@@ -94,18 +103,28 @@ function verdictInRun(
 function checksIn(all: Checks, directories: readonly string[] = []): Checks {
   const isInside = ({ room }: { room: string }): boolean => directories.includes(room);
   const [models, proofs] = [all.models.filter(isInside), all.proofs.filter(isInside)];
-  const names = new Set([...models, ...proofs].map(({ name }) => name));
+  const names = [...models, ...proofs].map(({ name }) => name);
   return {
     models,
     proofs,
     combinations: all.combinations.filter(isInside),
     harnesses: all.harnesses.filter(isInside),
     clusters: [],
-    mutants: all.mutants.filter(({ model }) => names.has(model)),
+    ...mutantsOf(all, names),
   };
 }
 
-export type Check = Checks[Exclude<keyof Checks, 'mutants'>][number];
+function mutantsOf(
+  all: Checks,
+  names: readonly string[],
+): Pick<Checks, 'mutants' | 'sampledMutants'> {
+  return {
+    mutants: all.mutants.filter(({ model }) => names.includes(model)),
+    sampledMutants: all.sampledMutants.filter(({ model = '' }) => names.includes(model)),
+  };
+}
+
+export type Check = Checks[Exclude<keyof Checks, 'mutants' | 'sampledMutants'>][number];
 
 export function checksOf(checks: Partial<Checks>): Check[] {
   const { models = [], proofs = [], combinations = [], harnesses = [], clusters = [] } = checks;

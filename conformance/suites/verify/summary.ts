@@ -49,6 +49,7 @@ export function summarize(input: SummaryInput): VerifyReport {
     harnesses,
     clusters,
     mutants,
+    sampledMutants,
     skipped,
   };
   const checks = checksOf(run);

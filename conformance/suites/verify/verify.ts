@@ -117,6 +117,7 @@ export async function verifyProject(
       interrupted: options.signal.aborted,
       seconds: (performance.now() - startMs) / 1_000,
     });
+    listener.concluded(report);
     const errors = completed.results.flatMap((result) => result.errors);
     const attachments = mergeAttachments(completed.results, project);
     return { report, pictures: attachments, stacks: errors.flatMap(({ stack }) => stack ?? []) };

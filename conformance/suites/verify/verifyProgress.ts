@@ -5,7 +5,7 @@ import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { Project } from '../../project/config/project.ts';
 import { checksOf, verdictWord } from '../../results/verify/protocolChecks.ts';
-import type { OmittedTier } from '../../results/schemas/verifyReport.ts';
+import type { OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
 import { EarlyVerdicts, type EarlyVerdict } from './earlyVerdicts.ts';
 import type { Plan } from './plan.ts';
 import { taskFindings } from './runFindings.ts';
@@ -40,6 +40,7 @@ export interface VerifyListener {
   /** Announces slow work before the tasks, such as a download. */
   readonly notice: (text: string) => void;
   readonly planned: (tasks: readonly PlannedTask[]) => TaskListener;
+  readonly concluded: (report: VerifyReport) => void;
 }
 
 export interface PlannedTask {
@@ -50,12 +51,16 @@ export interface PlannedTask {
   readonly seconds: number;
 }
 
+export interface TaskEnding {
+  readonly task: Task;
+  readonly result: TaskResult;
+  /** Only a task that is a check, such as a model or a proof, has one. */
+  readonly verdict: string | undefined;
+  readonly seconds: number;
+}
+
 export interface TaskListener extends Omit<VerifyProgress, 'finished'> {
-  /** Only a task that is a check, such as a model or a proof, has a verdict. */
-  finished(
-    task: Task,
-    ending: { result: TaskResult; verdict: string | undefined; seconds: number },
-  ): void;
+  finished(ending: TaskEnding): void;
   judged(verdict: EarlyVerdict): void;
 }
 
@@ -82,7 +87,7 @@ export function makeVerifyProgress(
   return {
     ...listener,
     finished(task, result, seconds) {
-      listener.finished(task, { result, verdict: taskVerdict(result, policy), seconds });
+      listener.finished({ task, result, verdict: taskVerdict(result, policy), seconds });
       judge(task, result);
     },
     dropped(task, result) {

@@ -83,7 +83,7 @@ describe('a row of the overview', () => {
       {
         title: 'Locking',
         verdict: 'ok',
-        models: '2',
+        models: '2 of 4',
         states: '1,200',
         checkers: 'TLC, Bisim (1 of 2)',
         replayed: '1,000 in 1 model',
@@ -118,7 +118,7 @@ describe('a row of the overview', () => {
     ];
     const counterexamples = [{ ...inconsistentCommit(), expectedBy: 'Expected' }];
     const rows = await rowsOf(outcomeOf({ models }, { counterexamples }));
-    expect(rows).toMatchObject([{ models: '1', states: '600' }]);
+    expect(rows).toMatchObject([{ models: '1 of 5', states: '600 of 3,000' }]);
   });
 
   it.each([
@@ -164,7 +164,7 @@ describe('the first screen', () => {
     const text = textOf(await firstScreen(outcome));
     expect(text).toMatch(/first tier only.*Every check that ran is ok, in 1 of 2 protocols\./);
     expect(text).toMatch(
-      /Not checked Only with --tier fast: 25 models, 39 mutants, 1 proof\. Run npm run verify:all ?Not checked at all: Write-ahead log\. Only with --tier long: 25 models, 39 mutants\. Run npm run long$/,
+      /Not checked Only with --tier fast: 25 models, 39 mutants, 1 proof\. Run npm run verify:all ?This run checked nothing of: Write-ahead log\. Only with --tier long: 25 models, 39 mutants\. Run npm run long$/,
     );
     // The summary of a GitHub job must not imply more either.
     expect(githubSummary(outcome)).toMatch(

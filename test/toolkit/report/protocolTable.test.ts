@@ -11,6 +11,7 @@ import type {
   ModelReport,
   MutantReport,
   VerifyReport,
+  SampledMutant,
 } from '../../../conformance/results/schemas/verifyReport.ts';
 import { verifyPage } from '../../../conformance/report/views/verifyPage.ts';
 import { verifyOutcome } from '../../../conformance/report/outcomes/verifyOutcome.ts';
@@ -155,7 +156,7 @@ it('calls no protocol ok after a problem that could concern any of them', () => 
   expect(rowCells(text, 'specs/queue')?.at(-1)).toBe('incomplete');
 });
 
-it('counts the checks of other tiers once, and still lists other skipped checks', () => {
+it('counts the checks of other tiers, and still lists other skipped checks', () => {
   const counts = { models: 1, mutants: 0, proofs: 0, combinations: 0, clusters: 0, harnesses: 0 };
   const omitted = [{ tier: 'fast' as const, command: 'bisim verify', directories: [], ...counts }];
   const text = formatVerifyReport({
@@ -171,7 +172,7 @@ it('counts the checks of other tiers once, and still lists other skipped checks'
     ),
   });
   expect(text).toMatch(/Not checked +bisim verify: 1 model\n[^]*\[skipped-check\] .*no solver\n/);
-  expect(text).not.toContain('other-tier');
+  expect(text).toContain('1 accepted gap (see --verbose): other-tier');
 });
 
 it('names the HTML report only if one was requested', () => {
@@ -268,4 +269,22 @@ it('names the actions that are left to unselected models', () => {
   const fields = { subject: report.models[0]!.room, name: 'Expire', accepted: 'not selected' };
   const text = formatVerifyReport({ ...report, gaps: [gap('unchecked-action', '', fields)] });
   expect(text).toContain('actions that these models never enable: Expire');
+});
+
+it('counts sampled mutants in the terminal, on the page and among the cases', () => {
+  const sampledMutants = ['killed', 'killed', 'hole'].map(
+    (verdict, index) =>
+      ({ id: `S${index}`, model: 'LockOne', verdict, seconds: 2 }) as SampledMutant,
+  );
+  const { text, page, cases } = verifyOutcome({ ...sampleReport(), sampledMutants }, noAttachments);
+  expect(rowCells(text, 'Locking')?.at(-2)).toBe('3 of 4');
+  expect(rowCells(text, 'Mutants')?.[1]).toMatch(/^3 of 4 /);
+  const [locking] = page!.overview!.protocols;
+  expect(locking!.figures.mutants).toMatchObject([{ value: '3 of 4' }]);
+  expect(locking!.sections.mutants).toHaveLength(4);
+  expect(cases.filter(({ seconds }) => seconds === 2).map(({ verdict }) => verdict)).toEqual([
+    'passed',
+    'passed',
+    'skipped',
+  ]);
 });

@@ -117,7 +117,7 @@ export function sampleFigure(sample: HistorySample, width: number): Markup {
   });
   return markup`<section id="sample" aria-labelledby="sample-title">
 <h2 id="sample-title">A linearizable client history <span class="count">from ${truncateText(source, textMax)}</span></h2>
-<p>${size} calls, on the key <code>${key}</code>. Each takes effect at its dot, and that order explains every result.</p>
+<p>${size} calls, on the key <code>${key}</code>. Each takes effect at its dot, and that order explains every result. Time is not to scale.</p>
 ${Markup.trusted(timeline)}</section>
 `;
 }

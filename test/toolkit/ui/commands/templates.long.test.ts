@@ -24,7 +24,7 @@ it.skipIf(!hasJava).each(['--pluscal', '--async', '--async --postgres'])(
     symlinkSync(repository, join(project.root, 'node_modules/bisim'));
     const { exitCode, stdout, stderr } = await runInProcess(project, ['verify', '--no-cache']);
     expect(exitCode, stdout + stderr).toBe(0);
-    expect(stdout).toMatch(/Mutants +2 of 2 planted bugs detected/);
+    expect(stdout).toMatch(/Mutants +\d+ of \d+ planted bugs detected \(\w+ 1 of 1, \w+ 1 of 1/);
   },
   1_800_000,
 );

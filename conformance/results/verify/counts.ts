@@ -1,0 +1,39 @@
+/** The counts of `verify`. The progress, the terminal, the HTML page and GitHub all take them from here. */
+import { sum } from '../../base/collections/sum.ts';
+import type { Checks, ProtocolChecks } from './protocolChecks.ts';
+
+export interface Share {
+  readonly part: number;
+  readonly whole: number;
+}
+
+export interface ProtocolCounts {
+  readonly models: number;
+  readonly states: number;
+  readonly replayedTransitions: Share;
+  readonly histories: number;
+  readonly killedMutants: Share;
+}
+
+export function countsOf({
+  checks,
+  systemRuns,
+}: Pick<ProtocolChecks, 'checks' | 'systemRuns'>): ProtocolCounts {
+  const { models } = checks;
+  return {
+    models: models.length,
+    states: sum(models, ({ distinct }) => distinct),
+    replayedTransitions: {
+      part: sum(models, ({ replayed }) => replayed),
+      whole: sum(models, ({ edges }) => edges),
+    },
+    histories: sum([...models, ...systemRuns], ({ histories = 0 }) => histories),
+    killedMutants: killedMutants(checks),
+  };
+}
+
+/** Counts the mutants of mutants.json and the sampled ones together. */
+export function killedMutants({ mutants = [], sampledMutants = [] }: Partial<Checks>): Share {
+  const all = [...mutants, ...sampledMutants];
+  return { part: all.filter(({ verdict }) => verdict === 'killed').length, whole: all.length };
+}
