@@ -71,6 +71,7 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const modelName =
     model ?? [...new Set(results.map((each) => each.model))].filter(Boolean).join(', ');
   const common = { schema: 'bisim.linearize.1', exitCode, model: modelName, consistency } as const;
+  const { files: _files, ...summary } = combined;
   const fileReports = results.map(
     ({
       view: _view,
@@ -81,7 +82,7 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
       ...rest
     }) => rest,
   );
-  const report = { ...common, ...combined, strict, files: fileReports, repeat: repeat(files) };
+  const report = { ...common, ...summary, strict, files: fileReports, repeat: repeat(files) };
   const inputs = results.map((each) => toInput(withoutGapTexts(each), cwd));
   const cases = results.map((result) => toReportCase(result, repeat([result.file])));
   const failure = cases.find(({ verdict }) => verdict === 'failed')?.problems?.[0];
