@@ -62,6 +62,10 @@ write('elsewhere/Counter.cfg', 'INIT Init NEXT Next CONSTANT Limit = 3\n');
 describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
   it('writes a skeleton that compiles and fails, and passes once it is filled in', async () => {
     createProject('fresh');
+    write(
+      'fresh/src/counter.ts',
+      'export const add = (count: number, step: number) => count + step;',
+    );
     expect(await bisim('fresh', 'init', '--from', '../elsewhere/Counter.tla')).toEqual({
       status: 0,
       output: expect.stringContaining('run init again with --async'),
@@ -80,9 +84,10 @@ describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
       .replace("todo('Reset')", '(code.count === 3 ? { count: 0 } : undefined)')
       .replace(
         "todo('Add')",
-        '(code.count + args.new > 3 ? undefined : { count: code.count + args.new })',
+        '(code.count + args.new > 3 ? undefined : { count: add(code.count, args.new) })',
       );
-    write('fresh/test/counterBinding.ts', filled);
+    write('fresh/test/counterBinding.ts', `import { add } from '../src/counter.ts';\n${filled}`);
+    expect(read('fresh/bisim.config.ts')).toMatch(/code: \['src'\][^]*sampleMutants: true/);
     expect(await bisim('fresh', 'verify')).toMatchObject({ status: 0 });
   });
 
