@@ -5,3 +5,13 @@ export async function runAfterAwait<T>(work: () => T): Promise<T> {
   await Promise.resolve();
   return work();
 }
+
+export async function runAndSetTimers<T>(work: () => T): Promise<T> {
+  setTimeout(() => undefined, 1_000);
+  queueMicrotask(() => undefined);
+  return work();
+}
+
+export function runInCallback<T>(work: () => T): Promise<T> {
+  return new Promise((resolve) => queueMicrotask(() => resolve(work())));
+}

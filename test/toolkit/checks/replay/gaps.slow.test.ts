@@ -8,7 +8,7 @@ import { replaySettings } from '../../../../conformance/checks/replay/shards/sha
 import type { InterleaveOptions, Runtime } from '../../../../conformance/base/runtime/runtime.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import type { TlaValue } from '../../../../conformance/tla/value/value.ts';
-import { runAfterAwait, runAtOnce } from './asyncCode.ts';
+import { runAfterAwait, runAndSetTimers, runAtOnce, runInCallback } from './asyncCode.ts';
 import { emptyResult } from '../../../../conformance/checks/replay/strategyResult.ts';
 
 function modelOf<S extends Record<string, TlaValue>>(
@@ -348,6 +348,8 @@ describe('overlapping calls', () => {
 
   it.each([
     ['a note if only the binding awaits', runAtOnce, true],
+    ['a note if the code only sets timers for later', runAndSetTimers, true],
+    ['a gap if the code waits for a callback', runInCallback, undefined],
     ['a gap if the code awaits', runAfterAwait, undefined],
   ])('have %s', async (_, method, isNote) => {
     const Add = async (row: Row) => (await method(() => unpaused.actions.Add(row))) !== false;
