@@ -20,8 +20,11 @@ export function mergeCodeCoverage(
   const parts = given.filter((part) => part !== undefined);
   if (parts.length === 0) return undefined;
   const blocks = new Map<string, CodeBlock>();
-  for (const block of parts.flatMap((part) => part.blocks))
-    if (!blocks.get(block.file + block.id)?.ran) blocks.set(block.file + block.id, block);
+  for (const block of parts.flatMap((part) => part.blocks)) {
+    const known = blocks.get(block.file + block.id);
+    const isStronger = !known?.ran || (known.onlyInStart && block.ran);
+    if (isStronger) blocks.set(block.file + block.id, block);
+  }
   const unmeasured = parts.flatMap((part) => part.unmeasured);
   return {
     blocks: [...blocks.values()].sort((a, b) => a.file.localeCompare(b.file) || a.line - b.line),
@@ -36,12 +39,30 @@ export function relocate(code: CodeCoverage, from: string, to: string): CodeCove
   return {
     blocks: code.blocks.map((block) => ({ ...block, file: move(block.file) })),
     files: Object.fromEntries(Object.entries(code.files).map(([file, kind]) => [move(file), kind])),
-    unmeasured: code.unmeasured.map(({ file, reason }) => ({ file: file && move(file), reason })),
+    unmeasured: code.unmeasured.map((each) => ({ ...each, file: each.file && move(each.file) })),
   };
 }
+
+/** Returns a lookup of the function that a block is, or is a branch of. */
+export function functionFinder(blocks: readonly CodeBlock[]): (block: CodeBlock) => CodeBlock {
+  const byId = new Map(blocks.map((block) => [block.file + block.id, block]));
+  const functionOf = (block: CodeBlock): CodeBlock => {
+    const parent = block.parent && byId.get(block.file + block.parent);
+    return parent ? functionOf(parent) : block;
+  };
+  return functionOf;
+}
+
+/** It is not stored in a block, because the action of another check may call the same function. */
+export const startExcuse = 'its function ran only in start';
 
 /** The outermost branches that never ran in functions that did, whether excused or not. */
 export function unrunBranches({ blocks }: CodeCoverage): CodeBlock[] {
   const entered = new Set(blocks.filter(({ ran }) => ran).map(({ file, id }) => file + id));
-  return blocks.filter(({ ran, file, parent }) => !ran && parent && entered.has(file + parent));
+  const functionOf = functionFinder(blocks);
+  return blocks
+    .filter(({ ran, file, parent }) => !ran && parent && entered.has(file + parent))
+    .map((block) =>
+      functionOf(block).onlyInStart ? { ...block, excuse: block.excuse ?? startExcuse } : block,
+    );
 }

@@ -5,6 +5,7 @@
 import { createHook, executionAsyncResource, type AsyncHook } from 'node:async_hooks';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { withoutOwnScheme } from './scriptUrl.ts';
 
 const frame = /^\s+at (?:async )?(?:.*\()?(.+):(\d+):\d+\)?$/gm;
 /** The frames of Node, and of Bisim wherever it is installed. */
@@ -57,7 +58,7 @@ export function sourceOf(stack = '', origin?: CallSite): { source?: string } {
   let library: { source: string } | undefined;
   for (let site: CallSite | undefined = { stack, origin }; site; site = site.origin) {
     for (const [, at, line] of site.stack!.matchAll(frame)) {
-      const file = at!.startsWith('file:') ? fileURLToPath(at!) : at!;
+      const file = at!.startsWith('file:') ? fileURLToPath(at!) : withoutOwnScheme(at!);
       if (toolkitFile.test(file)) continue;
       const found = { source: `${relative(process.cwd(), file)}:${line!}` };
       if (!libraryFile.test(file)) return found;

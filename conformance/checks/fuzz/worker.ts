@@ -16,7 +16,7 @@ const progressIntervalMs = 100;
 export const run = createJobHandler<FuzzJob, FuzzReport, [string, boolean] | FuzzReport>(
   'fuzz',
   async (job, { signal, report }) => {
-    const takeCode = await measureCode(job.path, true);
+    const meter = await measureCode(job.path, true);
     const nodes = watched(new LocalNodes(await loadCluster(job.path)), job);
     let reportedMs = -Infinity;
     const onProgress = (text: string, isFailure = false): void => {
@@ -26,7 +26,7 @@ export const run = createJobHandler<FuzzJob, FuzzReport, [string, boolean] | Fuz
       report([text, isFailure]);
     };
     const result = await fuzzNodes(nodes, { ...job.search, signal, onProgress, onFailure: report });
-    return { ...result, code: await takeCode() };
+    return { ...result, code: await meter.finish() };
   },
 );
 

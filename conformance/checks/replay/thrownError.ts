@@ -1,4 +1,5 @@
 /** Converts an exception to data. Nothing else in a replay reads the text of its stack. */
+import { withoutOwnScheme } from '../../base/runtime/scriptUrl.ts';
 import type { StackFrame, ThrownError } from '../../results/thrownError.ts';
 
 /**
@@ -36,5 +37,12 @@ export function parseFrame(text: string): StackFrame[] {
   if (match === null) return [];
   const name = match[1];
   const [file, line, column] = match.slice(name === undefined ? 5 : 2);
-  return [{ ...(name && { name }), file: file!, line: Number(line), column: Number(column) }];
+  return [
+    {
+      ...(name && { name }),
+      file: withoutOwnScheme(file!),
+      line: Number(line),
+      column: Number(column),
+    },
+  ];
 }

@@ -60,8 +60,11 @@ export class WorkerPool<Job, Result, Message = never> {
       maxThreads: threads,
       idleTimeout: Infinity,
       workerData: setup,
-      // Code from Node's compile cache has no counters for coverage.
-      ...(process.env['NODE_COMPILE_CACHE'] && { env: { ...process.env, NODE_COMPILE_CACHE: '' } }),
+      // Code from Node's compile cache has no counters for coverage, and another coverage tool would
+      // share the counters, and attribute what mutants ran to the project's tests.
+      ...((process.env['NODE_COMPILE_CACHE'] || process.env['NODE_V8_COVERAGE']) && {
+        env: { ...process.env, NODE_COMPILE_CACHE: '', NODE_V8_COVERAGE: '' },
+      }),
       ...(memoryMb !== undefined && { resourceLimits: { maxOldGenerationSizeMb: memoryMb } }),
     });
     this.#onThreadEnded = onThreadEnded;

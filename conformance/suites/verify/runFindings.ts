@@ -83,7 +83,7 @@ export function judgeRun(
   };
 }
 
-/** Merges the coverage of the checks that passed. No branch is left to the long tier. */
+/** Merges the coverage of the checks. No branch is left to the long tier. */
 export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<typeof judgeCode> {
   const { root, models, clusters, directories } = project;
   const declared = [
@@ -104,14 +104,15 @@ export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<t
   let isPartial = false;
   const checks = declared.flatMap<MeasuredCheck>(
     ({ name, file, isMeasured, folders, shards = 1, tier: own, subject }) => {
-      const passed = results.filter((result) => {
+      const runs = results.flatMap((result) => {
         const check = result.models[0] ?? result.clusters?.[0];
-        return check?.name === name && check.verdict === 'ok';
+        return check?.name === name ? { code: result.code, hasFailed: check.verdict !== 'ok' } : [];
       });
+      const passed = runs.filter(({ hasFailed }) => !hasFailed);
       if (isMeasured && passed.length < shards && (own !== 'long' || tier === 'long'))
         isPartial = true;
-      return passed.flatMap(({ code }) =>
-        code ? { entry: resolve(root, file ?? '.'), folders, code, subject } : [],
+      return runs.flatMap(({ code, hasFailed }) =>
+        code ? { entry: resolve(root, file ?? '.'), folders, code, subject, hasFailed } : [],
       );
     },
   );

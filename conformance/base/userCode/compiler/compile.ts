@@ -45,7 +45,7 @@ export interface Compiled {
 }
 
 /** The name of the source in the inline map, which serves every file with the same content. */
-export const ownSource = '#source';
+const ownSource = '#source';
 
 /** Throws a ParseError if the source is invalid. */
 export function compile(request: CompileRequest, types?: TypeSources): Compiled {

@@ -7,6 +7,7 @@
  *
  * If several results of a step have the same view, replay continues with the first.
  */
+import { asStart } from '../../../base/codeCoverage/starts.ts';
 import type { EdgeLabel, StateGraph } from '../../../tla/graph/graph.ts';
 import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import { type Path, pathTree } from '../../../tla/graph/tour.ts';
@@ -167,7 +168,7 @@ export class BehaviourRunner<S> {
     const { binding } = this;
     if (trace.length === 0)
       throw new RejectionError({ kind: 'empty', summary: 'the behaviour has no states' });
-    const initial = callBinding('init', () => binding.init(this.options.constants));
+    const initial = callBinding('init', () => asStart(() => binding.init(this.options.constants)));
     rejectPromise('init', initial);
     for (const state of Array.isArray(initial) ? (initial as readonly S[]) : [initial as S]) {
       checkView(

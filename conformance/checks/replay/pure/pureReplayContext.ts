@@ -4,6 +4,7 @@
  * pairs of a node and a code state. The constructor throws a BindingError if the binding does not
  * fit the graph.
  */
+import { asStart } from '../../../base/codeCoverage/starts.ts';
 import { type BoundedLeaves, isOnBound } from '../../../tla/graph/boundedLeaves.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { type Binding, type Constants, type CodeView } from '../../../project/binding/binding.ts';
@@ -187,7 +188,7 @@ export class PureReplayContext<S> {
     const { binding, options } = this;
     let states: readonly S[];
     try {
-      const initial = binding.init(options.constants);
+      const initial = asStart(() => binding.init(options.constants));
       states = Array.isArray(initial) ? (initial as readonly S[]) : [initial as S];
     } catch (error) {
       this.reportException(new BindingCallError('init', error), undefined, () => ({}));

@@ -18,6 +18,7 @@ import type {
   RunningChoices,
 } from '../../../project/binding/runningBinding.ts';
 import type { EdgeLabel } from '../../../tla/graph/graph.ts';
+import { beginStart } from '../../../base/codeCoverage/starts.ts';
 import { Random } from '../../../base/runtime/random.ts';
 import { realTimers } from '../../../base/runtime/realTimers.ts';
 import type { Runtime } from '../../../base/runtime/runtime.ts';
@@ -106,6 +107,7 @@ export class InstanceFactory<S> {
     const runtime = binding.deterministic ? await this.#createRuntime(seed) : undefined;
     if (binding.close !== undefined) noteLatestHost(binding.name, runtime);
     let startResult: Awaitable<S> | undefined;
+    const endStart = beginStart();
     const recordEnd = this.options.startTimes?.begin();
     try {
       startResult =
@@ -123,6 +125,7 @@ export class InstanceFactory<S> {
       throw toCallError('start', error);
     } finally {
       recordEnd?.();
+      endStart?.();
     }
   }
 

@@ -10,6 +10,7 @@ import {
 import { groupedBy } from '../../../base/collections/groupBy.ts';
 import { markup, truncateText, type Markup } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
+import { sourceSections } from './sourceSection.ts';
 import { badge, table } from './tables.ts';
 import { unrunBranches } from '../../../base/codeCoverage/codeCoverage.ts';
 import { branchCount, codeText } from '../../../report/text/codeText.ts';
@@ -25,6 +26,7 @@ export function conclusionSections(report: Concluded): Section[] {
     ...baselineSections(report),
     ...establishedSections(report),
     ...codeSections(report),
+    ...sourceSections(report.code),
   ];
 }
 
@@ -72,7 +74,7 @@ function gapSections({ gaps = [], strict = false }: Concluded): Section[] {
 }
 
 function codeSections({ code }: Concluded): Section[] {
-  if (code === undefined) return [];
+  if (code === undefined || code.isCutShort) return [];
   const pieces = groupedBy(code.blocks, ({ file }) => file).map((blocks) => {
     const uncalled = blocks.filter(({ ran, parent }) => !ran && !parent);
     const lines = [...unrunBranches({ ...code, blocks }), ...uncalled].map(

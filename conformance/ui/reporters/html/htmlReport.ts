@@ -59,6 +59,7 @@ const budgetOrder = [
   'established',
   'models',
   'proofs',
+  'code',
   'coverage',
   'checks',
   'mutants',
@@ -89,8 +90,11 @@ export async function htmlReport(outcome: Outcome, bytesMax = reportBytesMax): P
   const emptyDocument = documentWith(() => noMarkup);
   let bytesLeft = bytesMax - emptyDocument.bytes - sectionBytesMin * sections.length;
   const html = new Map<Section, Markup>();
-  const rank = ({ id, scope }: Section): number =>
-    budgetOrder.indexOf(id) + (scope === undefined ? 0 : budgetOrder.length);
+  const rank = ({ id, scope }: Section): number => {
+    // The reader has the source anyway, so it comes even after the details of each protocol.
+    if (id === 'source') return 2 * budgetOrder.length;
+    return budgetOrder.indexOf(id) + (scope === undefined ? 0 : budgetOrder.length);
+  };
   for (const section of sections.toSorted((a, b) => rank(a) - rank(b))) {
     const fitted = renderWithinBudget(section, bytesLeft);
     bytesLeft -= fitted.bytes;

@@ -6,6 +6,7 @@ import { timelineStyle } from '../../../report/timeline/style.ts';
 import { scheduleStyle } from '../../../report/viewer/scheduleLanes.tsx';
 import { theme } from '../../../report/viewer/theme.ts';
 import { traceStyle } from '../../../report/viewer/traceStyle.ts';
+import { sourceStyle } from './sourceSection.ts';
 
 const base = `
 html{scroll-padding-top:4rem;-webkit-text-size-adjust:100%}
@@ -154,4 +155,5 @@ export const pageStyle = [
   scheduleStyle,
   timelineStyle,
   graphs,
+  sourceStyle,
 ].join('');

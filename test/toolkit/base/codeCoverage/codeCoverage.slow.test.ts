@@ -1,4 +1,5 @@
 /** Tests which lines of real modules are reported as unrun, excused or not measured. */
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
@@ -11,6 +12,8 @@ import { replaySettings } from '../../../../conformance/checks/replay/shards/sha
 import { judgeCode, type MeasuredCheck } from '../../../../conformance/project/config/codeScope.ts';
 import { codeText } from '../../../../conformance/report/text/codeText.ts';
 import { formatLcov } from '../../../../conformance/ui/reporters/lcov.ts';
+import { sourceSections } from '../../../../conformance/ui/reporters/html/sourceSection.ts';
+import { brokenLcovRules, genhtmlError, hasGenhtml } from '../../report/lcovRules.ts';
 import { ToyProject } from '../../toyProject.ts';
 
 const project = new ToyProject();
@@ -32,9 +35,16 @@ for (const n of [${inputs.join()}]) try { await run(n); } catch {}
 export default { name: 'flip', spec: 'Flip.tla', init: () => ({ on: false }), view: (s) => s ?? 0,
   actions: { Flip: ({ on }) => ({ on: !on }) } };`,
   });
+  return replayFlip(reusesThread);
+}
+
+async function replayFlip(
+  reusesThread = true,
+  settings = replaySettings(),
+): Promise<MeasuredCheck> {
   const path = join(project.root, 'flip.ts');
   const { signal } = new AbortController();
-  const request = { path, settings: replaySettings(), signal, timeoutMs: 120_000, reusesThread };
+  const request = { path, settings, signal, timeoutMs: 120_000, reusesThread };
   const { verdict, code } = await replay({ graph, facts }, request);
   expect(verdict).toBe('ok');
   return { entry: path, folders: [], code: code! };
@@ -46,6 +56,7 @@ const judge = (...checks: MeasuredCheck[]) => judgeCode(checks, project.root);
 function expectMarkedLines(check: MeasuredCheck, source: string): void {
   const { code } = judge(check);
   expect(code!.unmeasured).toEqual([]);
+  expect(brokenLcovRules(formatLcov({ code }), project.root)).toEqual([]);
   expect(
     unrunBranches(code!).map(({ line, excuse }) => `${line} ${excuse ? 'EXCUSED' : 'UNRUN'}`),
   ).toEqual(
@@ -167,9 +178,20 @@ it('merges checks, and names the files and directories that remain', async () =>
     ['unrun-code:app/sign.ts', 'unrun-code:app', 'unrun-code'],
   ]);
   expect(formatLcov(judge(zero))).toMatch(
-    /SF:app\/sign.ts\n[^]*\nDA:3,0\nDA:4,1\n[^]*BRF:2\nBRH:1/,
+    /SF:app\/sign.ts\n[^]*BRF:2\nBRH:1[^]*\nDA:3,0\nDA:4,1\n/,
   );
   expect(judge(zero, one).gaps).toEqual([]);
+  expect(judge(zero, { ...one, hasFailed: true }).gaps).toEqual(judge(zero).gaps);
+  const failed = judge({ ...zero, hasFailed: true });
+  expect([failed.gaps, formatLcov(failed)]).toEqual([[], formatLcov(judge(zero))]);
+  project.write({
+    'app/deep/idle.ts': 'export const idle = () => 1;',
+    'app/types.ts': 'export interface Sign {\n  of(n: number): number;\n}',
+    'app/sign.test.ts': 'test();',
+  });
+  const { code } = judge({ ...zero, folders: ['app'] });
+  expect(code!.unloaded).toEqual(['app/deep/idle.ts']);
+  expect(codeText(code, 0)).toContain('app/deep/idle.ts');
   expect(judge({ ...zero, folders: ['other'] }).gaps).toMatchObject([{ name: 'other' }]);
 });
 
@@ -211,9 +233,153 @@ it("bypasses Node's compile cache", async () => {
   expectMarkedLines(await measure('kept.mjs', [0, 1], false), source);
 });
 
-it('leaves the counters to another coverage tool', async () => {
+it('measures under another coverage tool, and adds nothing to its data', async () => {
   project.write({ 'other.ts': branches });
   vi.stubEnv('NODE_V8_COVERAGE', join(project.root, 'coverage'));
-  const { code, gaps } = judge({ ...(await measure('other.ts', [0], false)), folders: ['src'] });
-  expect([codeText(code), gaps]).toEqual(['Code: not measured (NODE_V8_COVERAGE is set)\n', []]);
+  expectMarkedLines(await measure('other.ts', [0, 1], false), branches);
+  expect(existsSync(join(project.root, 'coverage'))).toBe(false);
+});
+
+it('reports a guard against corrupt data, but not to the strictness that excused it', async () => {
+  const guards = `if (n === 2) throw new Error('the record is corrupt');\nif (n === 1) return;`;
+  project.write({ 'record.ts': `export function run(n) {\n${guards}\n}` });
+  expect(judge(await measure('record.ts')).gaps).toMatchObject([{ since: '0.5' }]);
+  const [both] = judge(await measure('record.ts', [0])).gaps;
+  expect(both!.since).toBeUndefined();
+  expect(both!.locations).toMatchObject([
+    { line: 2, column: 14 },
+    { line: 3, column: 14 },
+  ]);
+});
+
+type Build = Readonly<{ code: string; mappings: string }>;
+
+const builds = JSON.parse(readFileSync(new URL('builds.json', import.meta.url), 'utf8')) as Record<
+  'swc' | 'esbuild' | 'minified',
+  Build
+> & { source: string };
+
+function buildWithTsc(): Build {
+  const compilerOptions = { sourceMap: true, target: ts.ScriptTarget.ES2019 };
+  const { outputText, sourceMapText } = ts.transpileModule(builds.source, { compilerOptions });
+  return { code: outputText, mappings: (JSON.parse(sourceMapText!) as Build).mappings };
+}
+
+function measureBuild(name: string, { code, mappings }: Build): Promise<MeasuredCheck> {
+  project.write({
+    'gate.ts': builds.source,
+    [`${name}.mjs`]: `${code}\n//# sourceMappingURL=${name}.map`,
+    [`${name}.map`]: {
+      version: 3,
+      sources: ['gate.ts'],
+      sourcesContent: [builds.source],
+      mappings,
+    },
+  });
+  return measure(`${name}.mjs`);
+}
+
+it.each([
+  ['tsc', buildWithTsc()],
+  ['swc', builds.swc],
+  ['esbuild', builds.esbuild],
+])('gives a build by %s the coverage of its source', async (name, build) => {
+  const check = await measureBuild(name, build);
+  expectMarkedLines(check, builds.source);
+  expect(check.code.blocks).toEqual((await measure('gate.ts')).code.blocks);
+});
+
+it('has a gap for the branches that a minifier has merged', async () => {
+  const { gaps } = judge(await measureBuild('minified', builds.minified));
+  expect(gaps).toContainEqual(expect.objectContaining({ id: 'unmeasured-code', name: 'gate.ts' }));
+});
+
+it('has a gap wherever a source map stops before the last branch', async () => {
+  const { code, mappings } = buildWithTsc();
+  const lastBranch = code.split('\n').findIndex((line) => line.includes('return false'));
+  for (let length = 0; length <= lastBranch; length += 1) {
+    const cut = { code, mappings: mappings.split(';').slice(0, length).join(';') };
+    const { gaps } = judge(await measureBuild(`cut${length}`, cut));
+    expect(
+      gaps.map(({ id, since }) => [id, since]),
+      `${length} lines`,
+    ).toEqual([['unmeasured-code', undefined]]);
+  }
+});
+
+it('excuses the functions that only start runs', async () => {
+  const source = `const limitOf = (options) => options.limit ?? 10; // EXCUSED
+const checked = (on) => on ?? false; // UNRUN
+export class Lamp {
+  constructor(options) {
+    if (limitOf(options) < 1) throw new RangeError('too low'); // EXCUSED
+    this.on = checked(false);
+    void this.watch();
+  }
+  async watch() {
+    await new Promise((resolve) => (this.wake = resolve));
+    if (this.on === 3) this.on = false; // UNRUN
+  }
+  flip() { this.on = checked(!this.on); this.wake(); }
+}`;
+  const measureWith = (flip: string): Promise<MeasuredCheck> => {
+    project.write({
+      'lamp.ts': source,
+      'flip.ts': `import { Lamp } from './lamp.ts';
+const start = () => new Lamp({ limit: 2 });
+export default { name: 'flip', spec: 'Flip.tla', overlap: false, start, observe: ({ on }) => ({ on }),
+  actions: { Flip: (lamp) => { ${flip} } } };`,
+    });
+    return replayFlip(true, replaySettings({ mode: 'walk', steps: 2_000 }));
+  };
+  const plain = await measureWith('lamp.flip();');
+  expectMarkedLines(plain, source);
+  const restarting = await measureWith('start(); lamp.flip();');
+  expectMarkedLines(restarting, source.replaceAll('EXCUSED', 'UNRUN'));
+  expect(judge(plain, restarting).gaps).toEqual(judge(restarting).gaps);
+  expect(judge(restarting, plain).gaps).toEqual(judge(restarting).gaps);
+});
+
+it('writes LCOV for shared lines, unreached decisions and unusual names', async () => {
+  project.write({
+    'lines.ts': `export function run(
+  n,
+) {
+  n += n < 9 ? 1 : 2;
+  if (n > 9) return;
+}
+const idle = { 'a,b': (n) => n || 1 };`,
+  });
+  const lcov = formatLcov(judge(await measure('lines.ts')));
+  expect(lcov.match(/^(FN|BRDA):.*/gm)).toEqual([
+    'FN:1,run:3:3()',
+    "FN:7,'a b':7:30()",
+    'BRDA:4,0,0,1',
+    'BRDA:4,0,1,0',
+    'BRDA:5,0,0,0',
+    'BRDA:5,0,1,1',
+    'BRDA:7,0,0,-',
+  ]);
+  expect(brokenLcovRules(lcov, project.root)).toEqual([]);
+  expect(brokenLcovRules(lcov.replace('\nDA:4,1', '\nDA:4,0'), project.root)).toContain(
+    'lines.ts: line 4 contradicts its branches',
+  );
+});
+
+it.skipIf(!hasGenhtml)('writes LCOV that genhtml accepts', async () => {
+  project.write({ 'all.ts': branches });
+  const lcov = formatLcov(judge(await measure('all.ts')));
+  expect(genhtmlError(lcov, project.root)).toBeUndefined();
+  expect(genhtmlError(lcov.replace('\nDA:1,1', '\nDA:1,0'), project.root)).toContain(
+    'inconsistent',
+  );
+});
+
+it('marks the unrun part of a line in the HTML, unless the file has changed', async () => {
+  project.write({ 'page.ts': 'export const run = (n) => (n > 5 ? n<script : n);' });
+  const { code } = judge(await measure('page.ts'));
+  const marks = () => sourceSections(code)[0]!.pieces[0]!.text.match(/<mark.*?<\/mark>/g);
+  expect(marks()).toEqual(['<mark class="unrun" title="never ran">n&#60;script</mark>']);
+  project.write({ 'page.ts': 'export const run = (n) => (n > 6 ? n<script : n);' });
+  expect(marks()).toBeNull();
 });
