@@ -5,9 +5,9 @@ import { mutantsOf } from '../../../../conformance/suites/mutate/edit.ts';
 import { mutantRow } from '../../../../conformance/suites/mutate/findings.ts';
 import { inSampleOrder } from '../../../../conformance/suites/mutate/sampleOrder.ts';
 
-function survivorsOf(text: string, blocks: CodeBlock[] = []) {
+function survivorsOf(text: string, blocks: CodeBlock[] = [], strictVersion?: '0.4') {
   const code = { files: { 'f.ts': 'source' }, blocks, unmeasured: [] as never[] } as const;
-  const sources = { root: '/', seed: 1, code, texts: new Map([['/f.ts', text]]) };
+  const sources = { root: '/', seed: 1, code, strictVersion, texts: new Map([['/f.ts', text]]) };
   const hole = { verdict: 'hole', by: '', reason: '', seconds: 0, cached: false } as const;
   const mutants = mutantsOf('code', codeEdits('/f.ts', text), sources);
   return inSampleOrder(mutants, sources).map((mutant) => mutantRow(mutant, hole, sources));
@@ -28,6 +28,22 @@ it('spreads the sample over functions, in an order that other functions do not c
 it('leaves a branch that never ran, and its condition, to coverage', () => {
   const block = { file: 'f.ts', id: '3:1', line: 3, endLine: 3, text: '', ran: false };
   expect(survivorsOf(functions('a'), [block]).map(({ line }) => line)).toEqual([5]);
+});
+
+it('tries events and clean-up last, except under the strictness of an earlier sample', () => {
+  const text = `function f(s) {\ns.emit('x');\nclearTimeout(s.t);\nconst y = s.a + s.b;\n}`;
+  expect(survivorsOf(text)[0]!.line).toBe(4);
+  expect(survivorsOf(text, [], '0.4').at(-1)!.line).toBe(4);
+});
+
+it('leaves out a function that ran only in start, but not the callbacks that it created', () => {
+  const text = 'function create(s) {\ns.x++;\nconst f = () => s.a + s.b;\n}';
+  const ran = { file: 'f.ts', text: '', ran: true };
+  const blocks: CodeBlock[] = [
+    { ...ran, id: '1:20()', line: 1, column: 20, endLine: 4, endColumn: 2, onlyInStart: true },
+    { ...ran, id: '3:17()', line: 3, column: 17, endLine: 3, endColumn: 26 },
+  ];
+  expect(survivorsOf(text, blocks).map(({ line }) => line)).toEqual([3, 3]);
 });
 
 it.each([

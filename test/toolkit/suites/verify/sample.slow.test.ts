@@ -120,6 +120,18 @@ describe.skipIf(!hasJava)('generated mutants', { timeout: 240_000 }, () => {
     });
   });
 
+  it('leave an open gap if there are none', async () => {
+    project.write({
+      'src/jar.ts': 'export function add() {}',
+      'test/jar.ts': binding('add() ?? (n + k > 3 || k === 2 ? undefined : n + k)'),
+    });
+    const flags = ['--checker', 'engine', '--jar', (await testJar()).path];
+    const { report } = await verifyInProcess(project, flags);
+    expect(report.gaps).toContainEqual(
+      expect.objectContaining({ id: 'unsampled-code', strictSince: '0.5' }),
+    );
+  });
+
   it('are holes in mutate if the binding swallows exceptions, and can be accepted there', async () => {
     project.write({
       'src/jar.ts': `export const add = (n) => n - 1; // bisim-accept-mutant: only logged`,
