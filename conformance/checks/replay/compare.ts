@@ -102,6 +102,8 @@ interface CodeStep {
   readonly isEnabled: boolean;
   /** Running code reported a step, but its observed state did not change. */
   readonly isStateUnchanged?: boolean;
+  /** The binding named this action with `outcome`, so it did not merely forget to return false. */
+  readonly isOutcome?: boolean;
 }
 
 export function forbiddenStep(
@@ -111,9 +113,10 @@ export function forbiddenStep(
 ): RejectedStep {
   const { choice, row, isEnabled, isStateUnchanged = false } = step;
   const name = callText(values, label);
-  const hint = isStateUnchanged
-    ? ' (the state is unchanged, but a disabled action must return false)'
-    : '';
+  const cause = step.isOutcome
+    ? `the call reported ${label.action} as its outcome`
+    : 'a disabled action must return false';
+  const hint = isStateUnchanged ? ` (the state is unchanged, but ${cause})` : '';
   const summary = !isEnabled
     ? `the code can do ${name} here, the model cannot${hint}`
     : isStateUnchanged

@@ -63,6 +63,8 @@ export class Session<S> implements Execution {
   nodes: Nodes = [];
   /** The most recent call since the last step, for failure reports. */
   lastRequest: RequestedCall | undefined;
+  /** Whether the latest call returned an `outcome`. */
+  private hasNamedOutcome = false;
   /**
    * The call that the code last performed. With several outcomes, it may not be the requested one.
    */
@@ -305,6 +307,7 @@ export class Session<S> implements Execution {
 
   private recordResult(call: Call<S>, result: boolean | string): boolean {
     this.performedCall = typeof result === 'string' ? this.driver.outcome(call, result) : call;
+    this.hasNamedOutcome = typeof result === 'string';
     return result !== false;
   }
 
@@ -385,6 +388,7 @@ export class Session<S> implements Execution {
     const forbidden = forbiddenStep(graph, label, {
       ...step,
       isStateUnchanged: this.isUnchanged(),
+      isOutcome: this.hasNamedOutcome,
     });
     const summary = `the code refused ${callText(graph, label)} here, but its state changed`;
     throw new RejectionError({

@@ -157,7 +157,13 @@ class FailureDescriber<S> {
       return { ...missingEdge(graph, edge!), refused: [callText(graph, performed)] };
     }
     const isEnabled = edgesOf(driver, nodes, graph.labels.indexOf(performed)).length > 0;
-    const forbidden = forbiddenStep(graph, performed, { choice, row, isEnabled, isStateUnchanged });
+    const forbidden = forbiddenStep(graph, performed, {
+      choice,
+      row,
+      isEnabled,
+      isStateUnchanged,
+      isOutcome: typeof answer === 'string',
+    });
     const summary = `the code refused ${callText(graph, performed)} here, but its state changed`;
     return answer === false ? { ...forbidden, kind: 'mutated', summary } : forbidden;
   }
