@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { isFile } from '../io/isFile.ts';
 import { fingerprintOf, withoutLayout } from '../text/fingerprint.ts';
 import type { GapItem } from '../verdict/findings.ts';
-import type { CodeBlock, CodeCoverage } from './codeCoverage.ts';
+import { functionFinder, type CodeBlock, type CodeCoverage } from './codeCoverage.ts';
 
 /**
  * `branches` are in the file at `path`. The content of each is its function's name and all its source,
@@ -15,10 +15,7 @@ export function branchItems(
   path: string,
 ): GapItem[] {
   const lines = isFile(path) ? readFileSync(path, 'utf8').split('\n') : [];
-  const functionOf = (block: CodeBlock): CodeBlock => {
-    const parent = code.blocks.find(({ file, id }) => file === block.file && id === block.parent);
-    return parent === undefined ? block : functionOf(parent);
-  };
+  const functionOf = functionFinder(code.blocks.filter(({ file }) => file === branches[0]?.file));
   return branches.map((branch) => {
     const { line, endLine, text } = branch;
     const previous = lines[line - 2] ?? '';
