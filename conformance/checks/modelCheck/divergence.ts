@@ -2,6 +2,7 @@
 // disagreement. It never changes a verdict and stays within the given limits. If it finds no
 // expression, the message gives the reason.
 
+import { writtenLocation } from '../../tla/tlc/writtenLocations.ts';
 import {
   falseAssumption,
   runYielding,
@@ -63,7 +64,8 @@ export async function describeDivergence(
 ): Promise<string> {
   const { kind, location, verdict, distinct } = tlcFinding;
   if ((kind === 'assume' || kind === 'assert') && location) {
-    const position = `${location.file}:${location.line}:${location.column}`;
+    const { file, line, column } = writtenLocation(request, location);
+    const position = `${file}:${line}:${column}`;
     return `They diverge at ${position}: TLC finds it false, the engine does not.`;
   }
   try {

@@ -13,6 +13,7 @@ import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { writtenLocation } from './writtenLocations.ts';
 import { cfgText } from './cfgText.ts';
 import { classArchive, classPathOf } from './classArchive.ts';
 import { FrameReader } from './frames.ts';
@@ -235,7 +236,11 @@ async function runServer(
   await workersExited;
   clearTimeout(timer);
   frames.end();
-  const output = applyExitStatus(reader.finish(serverRun.exitCode), serverRun, options);
+  const output = applyExitStatus(
+    reader.finish(serverRun.exitCode, (location) => writtenLocation(options, location)),
+    serverRun,
+    options,
+  );
   const allWorkersDied = serverRun.end === 'aborted' && !options.signal?.aborted;
   distribution.history.haveAllWorkersDied = allWorkersDied;
   return {

@@ -107,7 +107,10 @@ export class TlcReader {
   /**
    * Returns the result after the output has ended. `exitCode` is undefined if the run was killed.
    */
-  finish(exitCode: number | undefined): TlcOutput {
+  finish(
+    exitCode: number | undefined,
+    locateWarning?: (location: TlcLocation) => TlcLocation,
+  ): TlcOutput {
     const { first } = this.#findings;
     const conclusion = first ?? this.#outcomeFromExit(exitCode);
     const outcome = conclusion.outcome;
@@ -132,7 +135,7 @@ export class TlcReader {
       ...(first?.lasso === undefined ? {} : { lasso: first.lasso }),
       ...(first?.back === undefined ? {} : { back: first.back }),
       prints: this.#version === '' ? this.#jvmOutput : this.#prints,
-      warnings: [...this.#sany.warnings(), ...this.#warnings],
+      warnings: [...this.#sany.warnings(locateWarning), ...this.#warnings],
       version: this.#version,
     };
   }

@@ -6,6 +6,7 @@
 import { open, readdir, readFile, statfs, type FileHandle } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { writtenLocation } from './writtenLocations.ts';
 import { cfgText } from './cfgText.ts';
 import { refreshTranslations } from './currentTranslation.ts';
 import { classArchive, classPathOf, noArchive, type ClassArchive } from './classArchive.ts';
@@ -363,7 +364,11 @@ async function runStaged(options: TlcOptions, staged: StagedRun): Promise<TlcRes
     return retryWithoutArchive(options, staged);
   // A JVM that was killed may have written only part of the archive.
   if (jvmRun.end === 'exited' && jvmRun.exitCode !== undefined) await staged.archive.saveToCache();
-  const output = applyExitStatus(reader.finish(jvmRun.exitCode), jvmRun, options);
+  const output = applyExitStatus(
+    reader.finish(jvmRun.exitCode, (location) => writtenLocation(options, location)),
+    jvmRun,
+    options,
+  );
   // If TLC reports a problem, its graph is partial and the reader may reject it.
   if (failure && (jvmRun.end === 'stopped' || output.verdict === 'ok')) throw failure.error;
   return {

@@ -1,6 +1,7 @@
 // Collects the output of SANY, the TLA+ parser, and extracts the first error from it, with its
 // location and message.
 
+import { locationPrefix } from '../../base/errors/diagnostic.ts';
 import type { TlcLocation } from './result.ts';
 
 const linesMax = 2_000;
@@ -25,8 +26,13 @@ export class SanyMessages {
     this.#warnings.line(text);
   }
 
-  warnings(): readonly string[] {
-    return this.#warnings.read();
+  /** `locate` converts a location to the one that its warning cites. */
+  warnings(locate = (location: TlcLocation): TlcLocation => location): readonly string[] {
+    return this.#warnings
+      .read()
+      .map(({ location, message }) =>
+        location ? locationPrefix(locate(location)) + message : message,
+      );
   }
 
   /** The first error that SANY reported, or undefined if there is none. */
@@ -115,9 +121,9 @@ const errorHeadingPattern =
 const locationPattern = /^line (\d+), col (\d+) to line \d+, col \d+ of module (\S+)$/;
 
 export class SanyWarnings {
-  readonly #messages: string[] = [];
+  readonly #messages: SanyProblem[] = [];
   #inErrors = false;
-  #locationPrefix = '';
+  #location: TlcLocation | undefined;
   #pendingLines: string[] = [];
 
   line(text: string): void {
@@ -135,11 +141,15 @@ export class SanyWarnings {
     if (isErrorHeading) this.#inErrors = true;
     else if (isHeading) this.#inErrors = false;
     else if (locationMatch)
-      this.#locationPrefix = `${locationMatch[3]}.tla:${locationMatch[1]}:${locationMatch[2]}: `;
+      this.#location = {
+        file: `${locationMatch[3]}.tla`,
+        line: Number(locationMatch[1]),
+        column: Number(locationMatch[2]),
+      };
     else if (trimmed !== '' && !this.#inErrors) this.#pendingLines.push(trimmed);
   }
 
-  read(): readonly string[] {
+  read(): readonly SanyProblem[] {
     this.#flush();
     return this.#messages;
   }
@@ -151,8 +161,9 @@ export class SanyWarnings {
       .replace(/^(!! )?warning: /i, '')
       // Repairs TLC's wording for the case that both the algorithm and its translation were edited.
       .replace(/(in module \S+) filename since/, '$1 have changed since');
-    if (this.#messages.length < warningsMax) this.#messages.push(`${this.#locationPrefix}${text}`);
+    if (this.#messages.length < warningsMax)
+      this.#messages.push({ message: text, ...(this.#location && { location: this.#location }) });
     this.#pendingLines = [];
-    this.#locationPrefix = '';
+    this.#location = undefined;
   }
 }

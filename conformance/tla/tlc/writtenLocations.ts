@@ -1,5 +1,8 @@
 /** Moves the locations in a checker's result from a PlusCal translation to the user's text. */
+import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
+import type { SpecModules } from './stage.ts';
+import { specClosure } from '../modules/specClosure.ts';
 import type { SourceRange } from '../../base/errors/diagnostic.ts';
 import { algorithmMapOf, type AlgorithmMap } from '../modules/algorithmMap.ts';
 import { readModule } from '../modules/readModule.ts';
@@ -15,8 +18,20 @@ export function algorithmMapsOf(paths: readonly string[]): ReadonlyMap<string, A
   );
 }
 
+/** Moves one location that TLC or SANY gave, so that a message can cite it. */
+export function writtenLocation(
+  { module, libraryPaths = [] }: Pick<SpecModules, 'module' | 'libraryPaths'>,
+  location: TlcLocation,
+): TlcLocation {
+  // A generated module has no file, and the user's may have been deleted since the run began.
+  if (!existsSync(module)) return location;
+  const maps = algorithmMapsOf(specClosure(module, libraryPaths).files);
+  const { line, column } = maps.get(location.file)?.originOf(location) ?? location;
+  return { ...location, line, column };
+}
+
+/** How TLC and SANY cite a range. Our own messages cite the user's text from the start. */
 const rangePattern = /line (\d+), col (\d+) to line (\d+), col (\d+) of module (\w+)/g;
-const positionPattern = /\b(\w+\.tla):(\d+):(\d+)/g;
 
 export function withWrittenLocations<
   Result extends Omit<TlcOutput, 'version' | 'warnings'> & { warnings: readonly unknown[] },
@@ -30,16 +45,11 @@ export function withWrittenLocations<
     return { ...item, location: { ...item.location, line, column } };
   };
   const renumber = (text: string): string =>
-    text
-      .replace(rangePattern, (_, ...[a, b, c, d, module]: string[]) => {
-        const range = { line: +a!, column: +b!, endLine: +c!, endColumn: +d! };
-        const { line, column, endLine, endColumn } = move(`${module}.tla`, range);
-        return `line ${line}, col ${column} to line ${endLine}, col ${endColumn} of module ${module}`;
-      })
-      .replace(positionPattern, (_, ...[file, a, b]: string[]) => {
-        const { line, column } = move(file!, { line: +a!, column: +b! });
-        return `${file}:${line}:${column}`;
-      });
+    text.replace(rangePattern, (_, ...[a, b, c, d, module]: string[]) => {
+      const range = { line: +a!, column: +b!, endLine: +c!, endColumn: +d! };
+      const { line, column, endLine, endColumn } = move(`${module}.tla`, range);
+      return `line ${line}, col ${column} to line ${endLine}, col ${endColumn} of module ${module}`;
+    });
   const { property, trace, diagnostic } = search;
   const { line, column } = diagnostic ?? {};
   // A stored translation keeps the position that the statement had when it was written.

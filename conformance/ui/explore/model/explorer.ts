@@ -400,7 +400,7 @@ export class Explorer implements ExplorerApi {
       const result = this.#timedOutProperties.has(name)
         ? { error: limitMessage }
         : tryEvaluate(() => (model.holds(formula, from, step.state) ? 'TRUE' : 'FALSE'));
-      if (result.error === limitMessage) this.#timedOutProperties.add(name);
+      if ('hasExceededLimit' in result) this.#timedOutProperties.add(name);
       if (result.value !== 'TRUE') failed.add(name);
       const falsePart =
         result.value === 'FALSE'

@@ -25,12 +25,15 @@ export function evaluationError(error: unknown): string {
 
 export type Outcome<T> =
   | { readonly value: T; readonly error?: undefined }
-  | { readonly value?: undefined; readonly error: string };
+  | { readonly value?: undefined; readonly error: string; readonly hasExceededLimit?: boolean };
 
 export function tryEvaluate<T>(work: () => T): Outcome<T> {
   try {
     return { value: withLimits(work) };
   } catch (error) {
-    return { error: evaluationError(error) };
+    return {
+      error: evaluationError(error),
+      ...(error instanceof LimitReached && { hasExceededLimit: true }),
+    };
   }
 }

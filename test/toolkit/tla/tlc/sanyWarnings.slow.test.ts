@@ -47,6 +47,15 @@ Something else.
     ]);
   });
 
+  it('cite the location in the text that the user wrote', () => {
+    const messages = new SanyMessages();
+    messages.line('line 30, col 2 to line 30, col 6 of module Low');
+    messages.line('Something.');
+    expect(messages.warnings((location) => ({ ...location, line: 7 }))).toEqual([
+      'Low.tla:7:2: Something.',
+    ]);
+  });
+
   it('exclude errors, but include the warnings printed with them', () => {
     const output = `Semantic errors:
 
