@@ -63,7 +63,7 @@ export type ProblemDetail =
   | { readonly type: 'quoted'; readonly text: string }
   /** The path on which code and model diverge. */
   | { readonly type: 'replay'; readonly failure: ReplayFailure }
-  /** The whole text of a problem that was read from a saved report. */
+  /** The whole text of a problem that was read from a saved report, or from an error's message. */
   | { readonly type: 'saved'; readonly text: string };
 
 export interface RejectionDetail {

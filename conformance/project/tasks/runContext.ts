@@ -54,6 +54,8 @@ export interface TaskError {
   readonly exit: 'violation' | 'usage' | 'environment' | 'inconclusive';
   readonly what: string;
   readonly message: string;
+  /** If the message starts with what `what` already says: the rest of it. */
+  readonly reason?: string;
   readonly next?: string;
   readonly stack?: string;
   /** Set for an error in a spec or a cfg. `message` and `next` say the same as text. */

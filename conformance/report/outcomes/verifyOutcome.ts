@@ -8,12 +8,10 @@ import { fuzzCase } from './fuzzOutcome.ts';
 import { countsSummary, runsSummary } from '../text/harnessText.ts';
 import type { HarnessReport } from '../../results/schemas/harnessReport.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
-import { allChecks } from '../../results/verify/protocolChecks.ts';
 import { unusedAcceptanceText, verifyText, type PageOptions } from '../text/verifyText.ts';
 import { proofCaseText, proofProblem } from '../text/proofText.ts';
 import { failedObligations } from '../../checks/prove/proofSummary.ts';
 import { scheduleCaseText } from '../text/scheduleText.ts';
-import type { ReportAttachments } from '../views/reportPage.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -24,13 +22,18 @@ import type {
 import { otherThanGaps } from '../text/tlcOutputText.ts';
 import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 import { verifyPage } from '../views/verifyPage.ts';
+import { verifyJson } from './verifyJson.ts';
+import type { Drawings, VerifyRun } from '../../results/verify/verifyRun.ts';
+import { verifyCounterexamples } from '../views/verifyCounterexamples.ts';
 
 export function verifyOutcome(
-  report: VerifyReport,
-  attachments: ReportAttachments,
+  run: VerifyRun,
+  drawings: Drawings,
   options: PageOptions = {},
 ): Outcome {
-  const { text, ending } = verifyText(report, options);
+  const report = verifyJson(run);
+  const attachments = { ...drawings, counterexamples: verifyCounterexamples(run) };
+  const { text, ending } = verifyText(run, options);
   const repeated = attachments.counterexamples.find(
     (it) => it.repeat && it.repeat === ending.repeat,
   );
@@ -40,12 +43,12 @@ export function verifyOutcome(
     text,
     ending: { ...ending, explored: options.verbose ? undefined : repeated?.title },
     cases: casesOf(report),
-    page: verifyPage(report, attachments),
+    page: verifyPage(run, attachments),
   };
 }
 
 function casesOf(report: VerifyReport): ReportCase[] {
-  const { models, proofs, combinations, harnesses, clusters, mutants } = allChecks(report);
+  const { models, proofs = [], combinations = [], harnesses = [], clusters = [] } = report;
   const { knownBad, otherProblems = [], skipped, unusedAcceptances = [] } = report;
   const cases = [
     ...models.map(modelCase),
@@ -56,7 +59,7 @@ function casesOf(report: VerifyReport): ReportCase[] {
     })),
     ...harnesses.map((it) => tieredCase(it, `${runsSummary(it)}: ${countsSummary(it.counts)}`)),
     ...clusters.map((cluster) => fuzzCase(cluster, cluster.name)),
-    ...mutants.map((each) => mutantCase(each, [...models, ...proofs])),
+    ...report.mutants.list.map((each) => mutantCase(each, [...models, ...proofs])),
     ...(report.sampledMutants ?? []).map(sampledMutantCase),
   ];
   return [

@@ -6,12 +6,12 @@
  */
 import { formatColumns } from './columns.ts';
 import { formatInteger } from '../../base/text/quantities.ts';
-import type {
-  CombinationsReport,
-  GeneratedModel,
-  TupleCoverage,
-} from '../../results/schemas/combinationsReport.ts';
-import { modelLabel, combinationsCaveats } from '../../results/model/combinations.ts';
+import type { GeneratedModel, TupleCoverage } from '../../results/schemas/combinationsReport.ts';
+import {
+  modelLabel,
+  combinationsCaveats,
+  type CombinationsFacts,
+} from '../../results/model/combinations.ts';
 
 const tuplesShownMax = 20;
 
@@ -38,7 +38,7 @@ function generatedSummary(generated: readonly GeneratedModel[]): string {
 }
 
 /** A one-line summary of one entry, or of all entries of a project. */
-export function combinationsSummary(reports: readonly CombinationsReport[]): string {
+export function combinationsSummary(reports: readonly CombinationsFacts[]): string {
   const uncovered = (kind: 'pairs' | 'triples'): string =>
     `${formatInteger(reports.reduce((sum, report) => sum + report[kind].uncovered, 0))} ${kind}`;
   const models = generatedSummary(reports.flatMap(({ generated }) => generated));
@@ -51,11 +51,11 @@ export function tupleSummary({ total, uncovered, complete, partial }: TupleCover
   return `${missing}; ${formatInteger(complete)} of them searched completely, ${formatInteger(partial)} partially`;
 }
 
-export const combinationsWarnings = (report: CombinationsReport): string[] =>
+export const combinationsWarnings = (report: CombinationsFacts): string[] =>
   combinationsCaveats(report).map((each) => (typeof each === 'string' ? each : each.text));
 
 /** Lists the uncovered pairs and triples, and each model that was searched. */
-export function combinationsDetails(report: CombinationsReport): string {
+export function combinationsDetails(report: CombinationsFacts): string {
   const tuples = (title: string, coverage: TupleCoverage): string[] => {
     if (coverage.total === 0) return [];
     const { list } = coverage;

@@ -5,9 +5,9 @@
  * "deviation".
  */
 import { formatInteger } from '../../base/text/quantities.ts';
-import type { HarnessReport } from '../../results/schemas/harnessReport.ts';
+import type { HarnessFacts } from '../../results/verify/verifyRun.ts';
 
-export function runsSummary({ tours, counterexamples, seeds }: HarnessReport): string {
+export function runsSummary({ tours, counterexamples, seeds }: HarnessFacts): string {
   const parts = [
     tours.run > 0 && `${tours.followed} of ${tours.run} paths through the model followed`,
     counterexamples.run > 0 &&
@@ -17,7 +17,7 @@ export function runsSummary({ tours, counterexamples, seeds }: HarnessReport): s
   return parts.filter((part) => part !== false).join(', ') || 'no run';
 }
 
-export function countsSummary(counts: HarnessReport['counts']): string {
+export function countsSummary(counts: HarnessFacts['counts']): string {
   return Object.entries(counts)
     .map(([name, count]) => `${formatInteger(count)} ${name}`)
     .join(', ');

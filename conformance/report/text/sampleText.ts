@@ -1,5 +1,4 @@
 /** Words what a search within a budget reached. */
-import { shellWord } from '../../base/text/shellWord.ts';
 import type { Sample, VerifiedSample } from '../../results/schemas/sample.ts';
 import { counted, formatInteger } from '../../base/text/quantities.ts';
 
@@ -30,16 +29,4 @@ export function sampleFacts(cfg: string, sample: Sample): [string, string][] {
     ['Evaluations', evaluations.join('; ') || 'none'],
     ['Repeat', sample.repeat ?? ''],
   ];
-}
-
-/** Adds the command that repeats the search, if it took a step. */
-export function withRepeat(
-  sample: Sample,
-  spec: string,
-  cfg: string,
-  flags: readonly string[],
-): Sample {
-  const model = `bisim check ${shellWord(spec)} --config ${shellWord(cfg)}`;
-  const budget = `--seed ${sample.seed} --steps ${sample.repeatSteps.join()}`;
-  return sample.steps > 0 ? { ...sample, repeat: [model, ...flags, budget].join(' ') } : sample;
 }

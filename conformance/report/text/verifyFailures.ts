@@ -4,7 +4,6 @@
  */
 import type { Claim } from '../../base/verdict/findings.ts';
 import type { Ending } from '../outcomes/outcome.ts';
-import { allChecks, type Checks } from '../../results/verify/protocolChecks.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -13,7 +12,7 @@ import type {
 import { listOf } from '../../base/text/quantities.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { proofProblem } from './proofText.ts';
-import { verifyOnlyCommand } from '../../results/verify/labels.ts';
+import { verifyOnlyCommand, mutantSentence } from '../../results/verify/labels.ts';
 import { clusterProblems } from '../../checks/fuzz/fuzzProblems.ts';
 import { problemTextWithAdvice } from './problemText.ts';
 
@@ -28,21 +27,20 @@ interface Failure {
 const briefLinesMax = 12;
 const namesMax = 5;
 
-export function checkFailures(checks: Checks): Failure[] {
+function checkFailures(report: VerifyReport): Failure[] {
+  const { models, proofs = [], combinations = [], harnesses = [], clusters = [] } = report;
   const failure = (name: string, problems: readonly string[], flags = ''): Failure => ({
     name,
     problems: problems.map((text) => `${name}: ${text}`),
     repeat: verifyOnlyCommand(name) + flags,
   });
   return [
-    ...checks.models.map((it) => ({ ...failure(it.name, it.problems), next: adviceFor(it) })),
-    ...[...checks.combinations, ...checks.harnesses].map(({ name, problems, tier }) =>
+    ...models.map((it) => ({ ...failure(it.name, it.problems), next: adviceFor(it) })),
+    ...[...combinations, ...harnesses].map(({ name, problems, tier }) =>
       failure(name, problems, ` --tier ${tier}`),
     ),
-    ...checks.clusters.map((each) =>
-      failure(each.name, clusterProblems(each).map(problemTextWithAdvice)),
-    ),
-    ...checks.proofs
+    ...clusters.map((each) => failure(each.name, clusterProblems(each).map(problemTextWithAdvice))),
+    ...proofs
       .filter(({ verdict }) => verdict !== 'ok')
       .map((each) => ({ ...failure(each.name, []), problems: [proofProblem(each)] })),
   ].filter(({ problems }) => problems.length > 0);
@@ -51,10 +49,6 @@ export function checkFailures(checks: Checks): Failure[] {
 function adviceFor({ failedBinding, falseConjunct }: ModelReport): string | undefined {
   if (failedBinding) return 'Correct the code or its binding or, if those are right, the spec.';
   return falseConjunct && 'Correct the action that leads to the last state, or else the property.';
-}
-
-export function mutantProblem({ id, title, file, model, verdict, reason }: MutantReport): string {
-  return `mutant ${id} (${title}; ${file}) ${verdict === 'error' ? 'could not be judged' : verdict} in ${model}: ${reason}`;
 }
 
 const violatedBy = ({ claims = [] }: VerifyReport, { name }: Failure): Claim[] =>
@@ -66,10 +60,10 @@ export function failuresByCause(report: VerifyReport): Failure[][] {
   const mutantsWith = (wanted: MutantReport['verdict'], next: string): Failure[] =>
     mutants.list.flatMap((each) => {
       const own = { name: `mutant ${each.id}`, next, repeat: verifyOnlyCommand(each.model) };
-      return each.verdict === wanted ? { ...own, problems: [mutantProblem(each)] } : [];
+      return each.verdict === wanted ? { ...own, problems: [mutantSentence(each)] } : [];
     });
   const failures = [
-    ...checkFailures(allChecks(report)),
+    ...checkFailures(report),
     ...otherProblems.map(({ text }) => ({ name: text.split(': ', 1)[0]!, problems: [text] })),
     ...mutantsWith('survived', 'Extend the model or its properties until they detect this mutant.'),
   ];

@@ -1,7 +1,6 @@
 /** What `verify` prints while its tasks run. */
 import { counted, formatInteger, formatSeconds } from '../../base/text/quantities.ts';
 import { sum } from '../../base/collections/sum.ts';
-import type { ModelReport } from '../../results/schemas/verifyReport.ts';
 import { plainVerdict } from '../../results/verify/protocolChecks.ts';
 import type { EarlyVerdict } from '../../suites/verify/earlyVerdicts.ts';
 import type { Task, TaskResult } from '../../suites/verify/task.ts';
@@ -23,6 +22,7 @@ import { killedMutants } from '../../results/verify/counts.ts';
 import { shareText } from '../../results/verify/labels.ts';
 import { terminalText } from './terminalText.ts';
 import { revisions } from './verifyRevisions.ts';
+import type { ModelCheck } from '../../results/verify/verifyRun.ts';
 
 type Output = Pick<ProgressOptions, 'sink' | 'environment'>;
 
@@ -103,7 +103,7 @@ function workText({ kind }: Task, result: TaskResult): string {
   }
 }
 
-function modelText(report: ModelReport, { expectsViolation, log }: TaskResult): string {
+function modelText(report: ModelCheck, { expectsViolation, log }: TaskResult): string {
   const { verdict, distinct, edges, replayed, histories, search, guided, cached } = report;
   const share = replayed < edges ? `${formatInteger(replayed)} of ` : '';
   const isExpectedFailure = verdict === 'ok' && expectsViolation;

@@ -4,13 +4,14 @@
  */
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { listOf } from '../../base/text/quantities.ts';
-import type { MutantReport, VerifyReport } from '../../results/schemas/verifyReport.ts';
+import type { MutantReport } from '../../results/schemas/verifyReport.ts';
 import { checksByName, checksOf, plainVerdict } from '../../results/verify/protocolChecks.ts';
 import type { TaskEnding } from '../../suites/verify/verifyProgress.ts';
+import type { VerifyRun } from '../../results/verify/verifyRun.ts';
 
 const namesMax = 5;
 
-export function revisions(printed: readonly TaskEnding[], report: VerifyReport): string[] {
+export function revisions(printed: readonly TaskEnding[], report: VerifyRun): string[] {
   if (report.verdict === 'interrupted') return [];
   return [
     ...withdrawnPasses(printed, report),
@@ -20,7 +21,7 @@ export function revisions(printed: readonly TaskEnding[], report: VerifyReport):
 }
 
 /** A row also counts the check's mutants, and the gaps that it shares with other checks. */
-function withdrawnPasses(printed: readonly TaskEnding[], report: VerifyReport): string[] {
+function withdrawnPasses(printed: readonly TaskEnding[], report: VerifyRun): string[] {
   const passed = printed.flatMap(({ verdict, result }) =>
     verdict === 'ok' ? checksOf(result) : [],
   );
@@ -34,7 +35,7 @@ function withdrawnPasses(printed: readonly TaskEnding[], report: VerifyReport): 
 }
 
 /** A kill counts only if the mutant's control has passed. */
-function withdrawnKills(printed: readonly TaskEnding[], { mutants }: VerifyReport): string[] {
+function withdrawnKills(printed: readonly TaskEnding[], { mutants }: VerifyRun): string[] {
   const keyOf = ({ id, file, model }: MutantReport): string => JSON.stringify([id, file, model]);
   const isKilled = ({ verdict }: MutantReport): boolean => verdict === 'killed';
   const killed = new Set(
@@ -48,7 +49,7 @@ function withdrawnKills(printed: readonly TaskEnding[], { mutants }: VerifyRepor
 }
 
 /** The task of that name tests only the checkers. Replays and harnesses have controls of their own. */
-function allNegativeControls(printed: readonly TaskEnding[], report: VerifyReport): string[] {
+function allNegativeControls(printed: readonly TaskEnding[], report: VerifyRun): string[] {
   const { rejected, total } = report.knownBad;
   const own = printed.find(({ task }) => task.kind === 'negative-controls');
   if (own === undefined || own.result.negativeControls.length === total) return [];

@@ -2,11 +2,7 @@
 import type { Ending } from '../outcomes/outcome.ts';
 import { formatColumns } from './columns.ts';
 import { counted, formatInteger, formatSeconds, listOf } from '../../base/text/quantities.ts';
-import {
-  combinationsDetails,
-  combinationsSummary,
-  combinationsWarnings,
-} from './combinationsText.ts';
+import { combinationsDetails, combinationsSummary } from './combinationsText.ts';
 import { caveatFor } from './conclusionText.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { countsSummary, runsSummary } from './harnessText.ts';
@@ -24,19 +20,18 @@ import {
   type Checks,
 } from '../../results/verify/protocolChecks.ts';
 import { omittedChecksText } from '../../results/verify/labels.ts';
-import type {
-  ModelReport,
-  MutantReport,
-  VerifyReport,
-} from '../../results/schemas/verifyReport.ts';
+import type { MutantReport } from '../../results/schemas/verifyReport.ts';
 import type { Fact } from '../views/reportPage.ts';
 import { protocolFacts } from '../views/verifyPage.ts';
 import { sum } from '../../base/collections/sum.ts';
-import { otherThanGaps, warningText } from './tlcOutputText.ts';
-import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
+import { warningText } from './tlcOutputText.ts';
 import { guardLines } from './guardsText.ts';
 import { describeFailures } from './verifyFailures.ts';
 import { countsOf, killedMutants, type Share } from '../../results/verify/counts.ts';
+import type { ModelCheck, VerifyRun } from '../../results/verify/verifyRun.ts';
+import { verifyJson } from '../outcomes/verifyJson.ts';
+import { isError, type Problem } from '../../results/problem.ts';
+import { modelWarningText } from '../../results/model/modelWarning.ts';
 
 const namesMax = 2;
 const omittedKindsMax = 3;
@@ -51,13 +46,13 @@ export interface PageOptions {
 }
 
 export function verifyText(
-  report: VerifyReport,
+  report: VerifyRun,
   { verbose = false, htmlFile }: PageOptions = {},
 ): { text: string; ending: Ending } {
   const { models, combinations = [] } = report;
   const isLarge = new Set(models.map(({ room }) => room)).size > 1 || models.length > modelRowsMax;
   const isSummary = isLarge && !verbose;
-  const failures = describeFailures(report);
+  const failures = describeFailures(verifyJson(report));
   const rows = [
     ...(isSummary && !failures ? summaryRows(report) : []),
     ...(verbose || !failures ? totalRows(report, verbose) : []),
@@ -68,7 +63,7 @@ export function verifyText(
   ];
   const parts = [
     heading(report),
-    verbose ? report.problems.join('\n\n') : failures?.text,
+    verbose ? verifyJson(report).problems.join('\n\n') : failures?.text,
     models.length > 0 && table(report, isSummary, verbose),
     !isSummary && formatColumns(checkRows(report, verbose), { indent: '' }).join('\n'),
     ...(verbose ? combinations.map(combinationsDetails) : []),
@@ -81,14 +76,14 @@ export function verifyText(
   };
 }
 
-function heading({ environment, seed }: VerifyReport): string {
+function heading({ environment, seed }: VerifyRun): string {
   const java = environment.java === null ? 'no Java' : `Java ${environment.java}`;
   const tlc = environment.tlc === null ? 'no TLC' : `TLC ${environment.tlc}`;
   return `bisim verify: ${tlc}, ${java}, Node ${environment.node}, seed ${seed}`;
 }
 
 /** Has a row for each protocol in a summary, and otherwise for each model. */
-function table(report: VerifyReport, isSummary: boolean, verbose: boolean): string {
+function table(report: VerifyRun, isSummary: boolean, verbose: boolean): string {
   const lead = isSummary ? ['Protocol', 'models'] : ['Model'];
   if (verbose) lead.push('depth', 'TLC s');
   const header = [...lead, 'states', 'transitions', 'histories', 'mutants killed', 'verdict'];
@@ -121,7 +116,7 @@ const shareCell = (share: Share): string =>
   share.part === share.whole ? countCell(share.whole) : shareText(share);
 
 /** The seconds of a cached check are those of an earlier run. */
-function checkTimeText(model: ModelReport): string {
+function checkTimeText(model: ModelCheck): string {
   if (model.source !== 'tlc') return '';
   return model.cached || model.modelCheckCached === true ? 'cached' : formatSeconds(model.seconds);
 }
@@ -134,9 +129,9 @@ const labelled = (label: string, lines: readonly string[]): Fact[] =>
   lines.map((line, index) => [index === 0 ? label : '', line]);
 
 /** Counts what the table of protocols does not show. */
-function summaryRows(report: VerifyReport): Fact[] {
+function summaryRows(report: VerifyRun): Fact[] {
   const { models, proofs = [], harnesses = [], clusters = [], claims = [] } = report;
-  const scopeText = (model: ModelReport): string => {
+  const scopeText = (model: ModelCheck): string => {
     if (isSampled(model) && model.verdict === 'ok') return 'sampled';
     if (!model.modelChecked) return 'not checked';
     // A model that must fail establishes no property.
@@ -153,7 +148,7 @@ function summaryRows(report: VerifyReport): Fact[] {
   ];
 }
 
-function totalRows(report: VerifyReport, verbose: boolean): Fact[] {
+function totalRows(report: VerifyRun, verbose: boolean): Fact[] {
   const { harnesses = [], combinations = [], edges, edgesTotal, guards } = report;
   const mutants = killedMutants(allChecks(report));
   const ofSystem = sum(harnesses, ({ histories = 0 }) => histories);
@@ -175,7 +170,7 @@ function totalRows(report: VerifyReport, verbose: boolean): Fact[] {
 }
 
 /** What the table of models does not show. */
-function checkRows(report: VerifyReport, verbose: boolean): Fact[] {
+function checkRows(report: VerifyRun, verbose: boolean): Fact[] {
   const checks = allChecks(report);
   const systems = [...checksByName(report, 'clusters'), ...checksByName(report, 'harnesses')];
   const verdicts = new Map(systems.map(({ name, verdict }) => [name, plainVerdict(verdict)]));
@@ -193,7 +188,7 @@ function checkRows(report: VerifyReport, verbose: boolean): Fact[] {
   ];
 }
 
-function changedCountRows({ models }: VerifyReport): Fact[] {
+function changedCountRows({ models }: VerifyRun): Fact[] {
   return models.flatMap(({ name, verdict, changedCounts = {} }) => {
     const counts = verdict === 'ok' ? Object.entries(changedCounts) : [];
     const text = counts.map((each) => each.join(' ')).join(', ');
@@ -201,7 +196,7 @@ function changedCountRows({ models }: VerifyReport): Fact[] {
   });
 }
 
-function verboseRows({ behaviours, mutants, knownBad, tasks = [] }: VerifyReport): Fact[] {
+function verboseRows({ behaviours, mutants, knownBad, tasks = [] }: VerifyRun): Fact[] {
   const slowest = tasks
     .toSorted((a, b) => b.seconds - a.seconds)
     .map(({ name, seconds }) => `${name}: ${formatSeconds(seconds)} s`);
@@ -215,7 +210,7 @@ function verboseRows({ behaviours, mutants, knownBad, tasks = [] }: VerifyReport
 }
 
 // Names the action with the fewest replayed edges, which is the weakest evidence in the report.
-function leastReplayed({ models }: VerifyReport): string {
+function leastReplayed({ models }: VerifyRun): string {
   const sums = new Map<string, number>();
   for (const { room, actions } of models) {
     for (const { action, replayed } of actions) {
@@ -252,7 +247,7 @@ function breachRows(list: readonly MutantReport[]): Fact[] {
   return [['Code mutants', `${identified} of ${analysed.length} explained: ${breakdown}`]];
 }
 
-function omittedRows(report: VerifyReport, verbose: boolean): Fact[] {
+function omittedRows(report: VerifyRun, verbose: boolean): Fact[] {
   const unselected = groupedBy(unselectedChecks(report), ({ reason }) => reason).map(
     (group) => `${counted(group.length, 'check')} ${group[0]!.reason}`,
   );
@@ -274,15 +269,17 @@ export function unusedAcceptanceText(key: string): string {
 }
 
 /** A constraint is shown as the scope of its model, like the constants, and so is no warning. */
-function warningList(report: VerifyReport, verbose: boolean): string {
-  const { models, combinations = [], unusedAcceptances = [], gaps } = report;
-  const generated = combinations.map((it) => ({ ...it, warnings: combinationsWarnings(it) }));
-  const scopes = new Set(models.map(({ constraintNote }) => constraintNote));
+function warningList(report: VerifyRun, verbose: boolean): string {
+  const { models, combinations = [], unusedAcceptances = [] } = report;
+  const generated = combinations.map(({ name, problems }) => ({
+    name,
+    warnings: problems.filter((each) => !isError(each)),
+  }));
   // An action that none of the selected models enables is among the gaps.
-  const actions = verbose ? [] : models.flatMap((model) => model.actions);
-  for (const { action } of actions) scopes.add(neverEnabledMessage(action));
+  const isShown = ({ kind, restatesGap }: Problem): boolean =>
+    !restatesGap && kind !== 'constraint' && (verbose || kind !== 'never-enabled');
   const all = [...models, ...generated].flatMap(({ name, warnings = [] }) =>
-    otherThanGaps(warnings, gaps).flatMap((text) => (scopes.has(text) ? [] : { name, text })),
+    warnings.filter(isShown).map((warning) => ({ name, text: modelWarningText(warning) })),
   );
   const texts = groupedBy(all, ({ text }) => text).map((group) => {
     const names = group.map(({ name }) => name);
@@ -291,7 +288,7 @@ function warningList(report: VerifyReport, verbose: boolean): string {
   return warningText([...texts, ...unusedAcceptances.map(unusedAcceptanceText)]).trimEnd();
 }
 
-function scopeSummary(report: VerifyReport): string {
+function scopeSummary(report: VerifyRun): string {
   const { models, proofs = [], harnesses = [], clusters = [], tier, omitted: [rest] = [] } = report;
   const systems = new Set([...harnesses, ...clusters].map(({ name }) => name)).size;
   const counts = nonZeroCounts([

@@ -8,15 +8,15 @@ import type { LogRejection, QuotedConjunct } from '../../tla/value/conjunct.ts';
 import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import type { GivenStep, StepText } from '../../tla/value/stepText.ts';
 import type { Status } from '../../results/status.ts';
-import type { CombinationsReport } from '../../results/schemas/combinationsReport.ts';
 import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
-import type { HarnessReport } from '../../results/schemas/harnessReport.ts';
 import type { ProofReport } from '../../results/schemas/proveReport.ts';
 import type { ScheduleReport } from '../../results/schemas/schedule.ts';
 import type { FalseGuard } from '../../results/schemas/validateReport.ts';
 import type { FailureOrigin } from '../../results/failureOrigin.ts';
 import type { GraphView } from '../../results/graphView.ts';
 import type { HistorySample, HistoryView } from '../../results/history/evidence.ts';
+import type { Drawings, HarnessFacts } from '../../results/verify/verifyRun.ts';
+import type { CombinationsFacts } from '../../results/model/combinations.ts';
 
 export type Fact = readonly [label: string, value: string];
 
@@ -76,18 +76,15 @@ export interface Figure {
 }
 
 /** Content for the page of `bisim verify` that is too large to include in the JSON report. */
-export interface ReportAttachments {
-  readonly graphs: readonly GraphView[];
+export interface ReportAttachments extends Drawings {
   readonly counterexamples: readonly BehaviourView[];
-  readonly histories: readonly HistoryView[];
-  readonly sample?: HistorySample | undefined;
 }
 
 export interface PageSections {
   readonly models?: readonly ModelRow[];
   readonly proofs?: readonly ProofView[];
-  readonly combinations?: readonly CombinationsReport[];
-  readonly harnesses?: readonly HarnessReport[];
+  readonly combinations?: readonly CombinationsFacts[];
+  readonly harnesses?: readonly HarnessFacts[];
   readonly graphs?: readonly GraphView[];
   readonly coverage?: readonly CoverageRow[];
   readonly counterexamples?: readonly BehaviourView[];

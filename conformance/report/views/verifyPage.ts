@@ -43,24 +43,26 @@ import type {
 import { failuresByCause } from '../text/verifyFailures.ts';
 import { scheduleFacts } from '../text/scheduleText.ts';
 import type {
-  ModelReport,
   OmittedTier,
-  VerifyReport,
   MutantReport,
   SampledMutant,
 } from '../../results/schemas/verifyReport.ts';
 import { sum } from '../../base/collections/sum.ts';
 import { countsOf, type Share } from '../../results/verify/counts.ts';
+import type { ModelCheck, VerifyRun } from '../../results/verify/verifyRun.ts';
+import { verifyJson } from '../outcomes/verifyJson.ts';
 
 /** The most names that the overview lists in one place. */
 const namesMax = 3;
 
-export function verifyPage(report: VerifyReport, attachments: ReportAttachments): ReportPage {
+export function verifyPage(report: VerifyRun, attachments: ReportAttachments): ReportPage {
   const protocols = protocolsOf(report, attachments);
   return {
     title: 'bisim verify',
     facts: factsOf(report),
-    problems: failuresByCause(report).map((group) => group.flatMap((it) => it.problems).join('\n')),
+    problems: failuresByCause(verifyJson(report)).map((group) =>
+      group.flatMap((it) => it.problems).join('\n'),
+    ),
     counterexamples: attachments.counterexamples.filter(({ expectedBy }) => !expectedBy),
     histories: attachments.histories,
     overview: {
@@ -74,7 +76,7 @@ export function verifyPage(report: VerifyReport, attachments: ReportAttachments)
 }
 
 /** The titles of these spec directories, except those of which another directory was checked. */
-function uncheckedTitles(report: VerifyReport, directories: readonly string[]): string[] {
+function uncheckedTitles(report: VerifyRun, directories: readonly string[]): string[] {
   // With --only, the report does not name every directory that was left out.
   if (unselectedChecks(report).length > 0) return [];
   const titles = new Set(directories.map((each) => titleOf(report, each)));
@@ -82,7 +84,7 @@ function uncheckedTitles(report: VerifyReport, directories: readonly string[]): 
   return [...titles];
 }
 
-function leadOf(report: VerifyReport, protocols: readonly ProtocolView[]): string {
+function leadOf(report: VerifyRun, protocols: readonly ProtocolView[]): string {
   const { verdict, omitted = [], knownBad } = report;
   const directories = omitted.flatMap((each) => each.directories);
   const uncheckedCount = uncheckedTitles(report, directories).length;
@@ -105,7 +107,7 @@ function leadOf(report: VerifyReport, protocols: readonly ProtocolView[]): strin
   ].join(' ');
 }
 
-function factsOf({ environment, proofs = [], seed, seconds }: VerifyReport): Fact[] {
+function factsOf({ environment, proofs = [], seed, seconds }: VerifyRun): Fact[] {
   return [
     ['TLC', environment.tlc ?? ''],
     ['Solver', proofs[0] ? solverText(proofs[0]) : ''],
@@ -116,7 +118,7 @@ function factsOf({ environment, proofs = [], seed, seconds }: VerifyReport): Fac
   ];
 }
 
-function omissionsOf(report: VerifyReport): Omission[] {
+function omissionsOf(report: VerifyRun): Omission[] {
   const { omitted = [], tier = 'fast' } = report;
   const namesByReason = new Map<string, string[]>();
   for (const { what, reason } of report.skipped.filter(({ cause }) => cause !== 'tier')) {
@@ -139,7 +141,7 @@ function omissionsOf(report: VerifyReport): Omission[] {
 }
 
 function tierOmission(
-  report: VerifyReport,
+  report: VerifyRun,
   omitted: OmittedTier,
   earlier: readonly OmittedTier[],
 ): Omission {
@@ -153,7 +155,7 @@ function tierOmission(
   };
 }
 
-function protocolsOf(report: VerifyReport, attachments: ReportAttachments): ProtocolView[] {
+function protocolsOf(report: VerifyRun, attachments: ReportAttachments): ProtocolView[] {
   const viewOf = ({
     checks,
     systemRuns,
@@ -163,7 +165,7 @@ function protocolsOf(report: VerifyReport, attachments: ReportAttachments): Prot
     kind,
     verdict,
     cacheNote: cacheNoteOf(checks),
-    figures: figuresOf(checks, systemRuns, attachments),
+    figures: figuresOf(checks, systemRuns),
     facts: protocolFacts(checks),
     sections: sectionsOf(checks, attachments),
   });
@@ -189,18 +191,18 @@ function protocolsOf(report: VerifyReport, attachments: ReportAttachments): Prot
  * A search stops at a violation, even at one that models.json expects. Replay starts only after a
  * complete search, so a model with edges was searched completely even if its code failed.
  */
-function isSearchComplete(model: ModelReport, { counterexamples }: ReportAttachments): boolean {
+function isSearchComplete(model: ModelCheck): boolean {
   if (isSampled(model) || !model.modelChecked || model.distinct === 0) return false;
-  if (counterexamples.some(({ expectedBy }) => expectedBy === model.name)) return false;
+  if (model.searchFailure) return false;
   return model.verdict === 'ok' || model.edges > 0;
 }
 
-const isByTlc = ({ decidedBy }: ModelReport): boolean => decidedBy !== 'engine';
-const isByEngine = ({ decidedBy, secondOpinion }: ModelReport): boolean =>
+const isByTlc = ({ decidedBy }: ModelCheck): boolean => decidedBy !== 'engine';
+const isByEngine = ({ decidedBy, secondOpinion }: ModelCheck): boolean =>
   decidedBy === 'engine' || secondOpinion?.status === 'agreed';
 
 /** For example, "TLC, Bisim (6 of 7)". The engine is called Bisim, for readers who are new to it. */
-function checkersText(models: readonly ModelReport[], separator = ', '): string {
+function checkersText(models: readonly ModelCheck[], separator = ', '): string {
   const counts = { TLC: models.filter(isByTlc).length, Bisim: models.filter(isByEngine).length };
   const names = Object.entries(counts)
     .filter(([, count]) => count > 0)
@@ -213,12 +215,11 @@ function checkersText(models: readonly ModelReport[], separator = ', '): string 
 function figuresOf(
   checks: Checks,
   systemRuns: ProtocolChecks['systemRuns'],
-  attachments: ReportAttachments,
 ): ProtocolView['figures'] {
   const { models, proofs } = checks;
   const counts = countsOf({ checks, systemRuns });
   const { killedMutants: mutants } = counts;
-  const searched = models.filter((model) => isSearchComplete(model, attachments));
+  const searched = models.filter(isSearchComplete);
   const replayed = models.filter(({ edges }) => edges > 0);
   const figure = (count: number, note = ''): Figure[] =>
     count === 0 ? [] : [{ value: formatInteger(count), note }];
@@ -262,7 +263,7 @@ function figuresOf(
 
 function sampledFigures(checks: Checks, systemRuns: ProtocolChecks['systemRuns']): Figure[] {
   const { models, combinations, clusters } = checks;
-  const randomSchedules = ({ schedules }: ModelReport): number =>
+  const randomSchedules = ({ schedules }: ModelCheck): number =>
     schedules ? schedules.sampled + (schedules.completed.length > 0 ? 0 : schedules.systematic) : 0;
   // Generated models sample the combinations of constants, even if each is searched completely.
   const generated = combinations
@@ -300,27 +301,26 @@ export function protocolFacts({ models, proofs, clusters }: Checks): Fact[] {
   ].filter(([, text]) => text !== '');
 }
 
-function searchText(model: ModelReport, attachments: ReportAttachments): string {
-  const { mode, source, secondOpinion, name } = model;
+function searchText(model: ModelCheck): string {
+  const { mode, source, secondOpinion } = model;
   if (source === 'recording') return 'recorded graph';
   if (model.verdict === 'skipped') return '';
   if (mode === 'search') return 'sampled by a search';
   if (isSampled(model)) return `sampled by ${mode === 'guided' ? 'guided' : 'random'} walks`;
-  if (attachments.counterexamples.some(({ expectedBy }) => expectedBy === name))
-    return 'stopped at the expected violation';
-  if (!isSearchComplete(model, attachments)) return 'not completed';
+  if (model.verdict === 'ok' && model.searchFailure) return 'stopped at the expected violation';
+  if (!isSearchComplete(model)) return 'not completed';
   const hasLiveness = isByEngine(model) && (secondOpinion?.tlcOnly ?? []).length > 0;
   return `exhaustive, by ${checkersText([model], ' and ')}${hasLiveness ? '; liveness by TLC only' : ''}`;
 }
 
-function modelRow(model: ModelReport, attachments: ReportAttachments): ModelRow {
+function modelRow(model: ModelCheck): ModelRow {
   const { source, verdict, cached } = model;
   return {
     ...model,
     kind: verdict,
     verdict: verdict === 'ok' && isSampled(model) ? 'ok, sampled' : verdictWord(model),
     ...(verdict === 'ok' && source === 'recording' && onlyReplayed),
-    search: searchText(model, attachments) + (cached || model.modelCheckCached ? ' (cached)' : ''),
+    search: searchText(model) + (cached || model.modelCheckCached ? ' (cached)' : ''),
   };
 }
 
@@ -328,7 +328,7 @@ function sectionsOf(checks: Checks, attachments: ReportAttachments): PageSection
   const { models, proofs, combinations, harnesses, mutants, sampledMutants } = checks;
   const names = new Set<string | undefined>(models.map(({ name }) => name));
   return {
-    models: models.map((model) => modelRow(model, attachments)),
+    models: models.map(modelRow),
     proofs,
     combinations,
     harnesses,

@@ -2,7 +2,7 @@
 import { shellWord } from '../../base/text/shellWord.ts';
 import { counted, listOf, formatInteger } from '../../base/text/quantities.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
-import type { GuardsReport, OmittedTier } from '../schemas/verifyReport.ts';
+import type { GuardsReport, OmittedTier, MutantReport } from '../schemas/verifyReport.ts';
 import type { Share } from './counts.ts';
 
 /**
@@ -50,3 +50,10 @@ export function omittedChecksText(omitted: OmittedTier, kindsMax = Infinity): st
 
 export const shareText = ({ part, whole }: Share): string =>
   `${formatInteger(part)} of ${formatInteger(whole)}`;
+
+export const mutantName = ({ id, file }: Pick<MutantReport, 'id' | 'file'>): string =>
+  `mutant ${id} (${file})`;
+
+export function mutantSentence({ id, title, file, model, verdict, reason }: MutantReport): string {
+  return `mutant ${id} (${title}; ${file}) ${verdict === 'error' ? 'could not be judged' : verdict} in ${model}: ${reason}`;
+}

@@ -4,25 +4,25 @@
  */
 import { preventsPass } from '../../base/verdict/conclude.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
-import type { CombinationsReport } from '../schemas/combinationsReport.ts';
-import type { HarnessReport, HarnessShare } from '../schemas/harnessReport.ts';
-import type {
-  ModelReport,
-  MutantReport,
-  VerifiedCluster,
-  VerifiedProof,
-  VerifyReport,
-  SampledMutant,
-} from '../schemas/verifyReport.ts';
+import type { HarnessShare } from '../schemas/harnessReport.ts';
+import type { MutantReport, SampledMutant } from '../schemas/verifyReport.ts';
 import type { Status } from '../status.ts';
 import { sharesOf } from './systemRuns.ts';
+import type {
+  ModelCheck,
+  VerifyRun,
+  ProofCheck,
+  ClusterCheck,
+  HarnessCheck,
+  CombinationsCheck,
+} from './verifyRun.ts';
 
 export interface Checks {
-  readonly models: readonly ModelReport[];
-  readonly proofs: readonly VerifiedProof[];
-  readonly combinations: readonly CombinationsReport[];
-  readonly harnesses: readonly HarnessReport[];
-  readonly clusters: readonly VerifiedCluster[];
+  readonly models: readonly ModelCheck[];
+  readonly proofs: readonly ProofCheck[];
+  readonly combinations: readonly CombinationsCheck[];
+  readonly harnesses: readonly HarnessCheck[];
+  readonly clusters: readonly ClusterCheck[];
   readonly mutants: readonly MutantReport[];
   readonly sampledMutants: readonly SampledMutant[];
 }
@@ -35,7 +35,7 @@ export interface ProtocolChecks extends Status {
   readonly systemRuns: readonly HarnessShare[];
 }
 
-export function checksByDirectory(report: VerifyReport): ProtocolChecks[] {
+export function checksByDirectory(report: VerifyRun): ProtocolChecks[] {
   const all = allChecks(report);
   const checked = new Set(checksOf(all).flatMap((check) => ('room' in check ? check.room : [])));
   const shares = all.harnesses.flatMap((harness) => sharesOf(harness, checked));
@@ -47,13 +47,13 @@ export function checksByDirectory(report: VerifyReport): ProtocolChecks[] {
   });
 }
 
-export function titleOf({ titles = {} }: Pick<VerifyReport, 'titles'>, directory: string): string {
+export function titleOf({ titles = {} }: Pick<VerifyRun, 'titles'>, directory: string): string {
   return Object.hasOwn(titles, directory) ? titles[directory]! : directory || '.';
 }
 
 /** Each model with its mutants, each cluster with its shards, or each harness. */
 export function checksByName(
-  report: VerifyReport,
+  report: VerifyRun,
   kind: 'models' | 'clusters' | 'harnesses',
 ): ProtocolChecks[] {
   const all = allChecks(report);
@@ -69,7 +69,7 @@ export function checksByName(
   });
 }
 
-export function allChecks(report: VerifyReport): Checks {
+export function allChecks(report: VerifyRun): Checks {
   const { models, proofs = [], combinations = [], harnesses = [], clusters = [] } = report;
   const {
     mutants: { list: mutants },
@@ -82,11 +82,11 @@ export function allChecks(report: VerifyReport): Checks {
 function verdictInRun(
   names: readonly string[],
   { checks, systemRuns }: Pick<ProtocolChecks, 'checks' | 'systemRuns'>,
-  report: VerifyReport,
+  report: VerifyRun,
 ): Status {
-  const { otherProblems = [], gaps = [], strict = false } = report;
-  const ownProblems = otherProblems.filter(
-    ({ room }) => room === undefined || names.includes(room),
+  const { problems, gaps = [], strict = false } = report;
+  const ownProblems = problems.filter(
+    ({ specDirectory }) => specDirectory === undefined || names.includes(specDirectory),
   );
   if (ownProblems.some(({ isViolation }) => isViolation)) return status('violation');
   const runVerdicts = systemRuns.map(({ verdict }) => verdict);
@@ -133,7 +133,7 @@ export function checksOf(checks: Partial<Checks>): Check[] {
 
 const listOf = (all: Checks): (Check | MutantReport)[] => [...checksOf(all), ...all.mutants];
 
-export const isSampled = ({ mode }: ModelReport): boolean =>
+export const isSampled = ({ mode }: ModelCheck): boolean =>
   mode === 'guided' || mode === 'simulate' || mode === 'search';
 
 /** A changed count fails the run as a violation does, but is no fault of the spec or the code. */
@@ -145,7 +145,7 @@ export function verdictWord(check: { verdict: string; changedCounts?: unknown })
 export const plainVerdict = (verdict: string): string =>
   ({ violation: 'failed', unknown: 'inconclusive' })[verdict] ?? verdict;
 
-export const hasOnlyChangedCounts = ({ verdict, claims, models }: VerifyReport): boolean =>
+export const hasOnlyChangedCounts = ({ verdict, claims, models }: VerifyRun): boolean =>
   verdict === 'violation' &&
   claims !== undefined &&
   claims.every(
@@ -184,12 +184,12 @@ export function cacheNoteOf(checks: Checks): string | undefined {
 }
 
 /** The checks that `--only` or `--shard` left out. */
-export function unselectedChecks({ skipped }: VerifyReport): VerifyReport['skipped'] {
+export function unselectedChecks({ skipped }: VerifyRun): VerifyRun['skipped'] {
   return skipped.filter(({ cause }) => cause === 'only' || cause === 'shard');
 }
 
 /** The verdict of a run that is smaller than the default must not be taken for the project's. */
-export function scopeOf({ tier, skipped, shard }: VerifyReport): string[] {
+export function scopeOf({ tier, skipped, shard }: VerifyRun): string[] {
   return [
     ...(tier === 'first' ? ['first tier only'] : []),
     ...(tier === 'rest' ? ['without the first tier'] : []),

@@ -1,12 +1,13 @@
 /** Divides the runs of the harnesses among the spec directories under which they count. */
-import type { HarnessReport, HarnessShare } from '../schemas/harnessReport.ts';
+import type { HarnessShare } from '../schemas/harnessReport.ts';
+import type { HarnessCheck } from './verifyRun.ts';
 
 /**
  * `shownDirectories` are those that have a check in the report. A run that names any other stays with
  * its harness, so that every run is counted once.
  */
 export function sharesOf(
-  harness: HarnessReport,
+  harness: HarnessCheck,
   shownDirectories: ReadonlySet<string>,
 ): HarnessShare[] {
   const { room, verdict, tours, counterexamples, seeds, histories = 0, shares = [] } = harness;

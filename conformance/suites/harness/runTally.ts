@@ -5,10 +5,10 @@ import type { HarnessRun, ModelBehaviour } from '../../project/binding/harness.t
 import { CombinedEvidence, recordingGaps } from '../../checks/linearize/evidence.ts';
 import type { DeclaredHarness } from '../../project/config/project.ts';
 import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
-import { deviationText } from '../../results/verify/labels.ts';
+import { deviationText, verifyOnlyCommand } from '../../results/verify/labels.ts';
 import { sampleHistory, violationView } from '../../checks/linearize/historyView.ts';
 import type { HistorySample, HistoryView } from '../../results/history/evidence.ts';
-import type { HarnessReport, HarnessShare } from '../../results/schemas/harnessReport.ts';
+import type { HarnessShare } from '../../results/schemas/harnessReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import {
@@ -21,6 +21,8 @@ import {
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { CheckedRun } from './worker.ts';
+import { type HarnessCheck, plainError } from '../../results/verify/verifyRun.ts';
+import type { Problem } from '../../results/problem.ts';
 
 export interface PlannedRun {
   readonly kind: 'seeds' | 'counterexamples' | 'tours';
@@ -30,7 +32,7 @@ export interface PlannedRun {
 }
 
 export interface HarnessResult {
-  readonly report: Omit<HarnessReport, 'seconds'>;
+  readonly report: Omit<HarnessCheck, 'seconds'>;
   readonly findings: Findings;
   readonly negativeControls: readonly NegativeControl[];
   /** The timelines of the histories that are not linearizable. */
@@ -42,8 +44,8 @@ export interface HarnessResult {
 const deviationsShownMax = 3;
 
 export class RunTally {
-  /** Describes each run that failed. */
-  readonly failures: string[] = [];
+  /** One for each run that failed. */
+  readonly failures: Problem[] = [];
   readonly #harness: DeclaredHarness;
   readonly #tier: TierSelection;
   readonly #runs = {
@@ -51,8 +53,8 @@ export class RunTally {
     counterexamples: { run: 0, followed: 0 },
     seeds: { run: 0, followed: 0 },
   };
-  readonly #deviations: HarnessReport['deviations'] = [];
-  readonly #tourDeviations: HarnessReport['deviations'] = [];
+  readonly #deviations: HarnessCheck['deviations'] = [];
+  readonly #tourDeviations: HarnessCheck['deviations'] = [];
   readonly #counts = new Map<string, number>();
   readonly #timelines: HistoryView[] = [];
   readonly #negativeControls: NegativeControl[] = [];
@@ -68,7 +70,12 @@ export class RunTally {
   constructor(harness: DeclaredHarness, tier: TierSelection, directories: readonly string[]) {
     this.#harness = harness;
     this.#tier = tier;
-    this.#shares = directories.map((room) => ({ room, runs: 0, histories: 0, verdict: 'ok' }));
+    this.#shares = directories.map((directory) => ({
+      room: directory,
+      runs: 0,
+      histories: 0,
+      verdict: 'ok',
+    }));
   }
 
   addGap(id: GapId, text: string, details: GapDetails = {}): void {
@@ -91,7 +98,7 @@ export class RunTally {
       if (count > 0) this.addGap('skipped-by-harness', `not checked: ${name}`, { name, count });
     if (failure !== undefined) {
       const path = steps.length === 0 ? '' : `\nbehaviour: ${steps.join(', ')}`;
-      this.failures.push(`${title} (seed ${seed}): ${failure}${path}`);
+      this.failures.push(this.#problem('harness', `${title} (seed ${seed}): ${failure}${path}`));
     }
     await this.#addHistory(`${title} (seed ${seed})`, run);
     this.#addToShare(title, run);
@@ -180,8 +187,14 @@ export class RunTally {
     return { kind, name, subject: this.#harness.name, evidence, scope: 'sampled' };
   }
 
+  #problem(kind: string, message: string): Problem {
+    const { name: subject, path: file } = this.#harness;
+    const repeat = `${verifyOnlyCommand(subject)} --tier ${this.#tier}`;
+    return { ...plainError(kind, message), subject, places: [{ file }], repeat };
+  }
+
   #findings(): Findings {
-    const violation = this.failures[0]?.split('\n', 1)[0];
+    const violation = this.failures[0]?.summary;
     const runs = this.#claim('rule', 'whole-system runs', this.#runCount);
     const histories = this.#claim(
       'history',
@@ -218,7 +231,10 @@ export class RunTally {
       ...(shares.length > 0 && { shares }),
       deviations: this.#deviations,
       counts: Object.fromEntries(this.#counts),
-      problems: [...this.failures, ...gaps.flatMap(({ isFatal, text }) => (isFatal ? text : []))],
+      problems: [
+        ...this.failures,
+        ...gaps.flatMap(({ isFatal, id, text }) => (isFatal ? this.#problem(id, text) : [])),
+      ],
     };
   }
 }

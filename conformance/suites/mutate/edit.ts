@@ -83,24 +83,27 @@ function countOccurrences(text: string, find: string): number {
 /** Throws unless the text to find occurs exactly once: a stale patch must never pass. */
 export function applyPatch(text: string, patch: Patch): string {
   if (patch.find === '') {
-    throw new UsageError(
+    throw new PatchError(
+      patch,
       'empty-find',
-      `${patch.id} (${patch.file}): find is empty`,
+      'find is empty',
       'Give the text that the mutant replaces.',
     );
   }
   const count = countOccurrences(text, patch.find);
   if (count !== 1) {
-    throw new UsageError(
+    throw new PatchError(
+      patch,
       'patch-does-not-apply',
-      `${patch.id} (${patch.file}): find occurs ${count} times in the file, not once`,
+      `find occurs ${count} times in the file, not once`,
       'Correct find in mutants.json so that it matches exactly one place in the current source.',
     );
   }
   if (patch.find === patch.replace) {
-    throw new UsageError(
+    throw new PatchError(
+      patch,
       'patch-changes-nothing',
-      `${patch.id} (${patch.file}): replace equals find`,
+      'replace equals find',
       'Give a replacement that seeds the bug.',
     );
   }
@@ -202,4 +205,14 @@ const toolkitDirectory = dirname(dirname(dirname(fileURLToPath(import.meta.url))
 export function isToolkit(path: string): boolean {
   const folders = [toolkitDirectory, toolkitDirectory.replace(`${sep}dist${sep}`, sep)];
   return folders.some((folder) => path.startsWith(`${folder}${sep}`));
+}
+
+export class PatchError extends UsageError {
+  /** The message, without the name of the mutant. */
+  readonly reason: string;
+
+  constructor({ id, file }: Patch, code: string, reason: string, next: string) {
+    super(code, `${id} (${file}): ${reason}`, next);
+    this.reason = reason;
+  }
 }

@@ -17,8 +17,8 @@ import { isOpen } from '../../base/verdict/conclude.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import { writeBaseline } from '../../project/config/baselineFile.ts';
 import type { BaselineReport } from '../../results/schemas/baselineReport.ts';
-import type { VerifyReport } from '../../results/schemas/verifyReport.ts';
 import { summarize, type SummaryInput } from './summary.ts';
+import type { VerifyRun } from '../../results/verify/verifyRun.ts';
 
 export type BaselineUpdate = 'write' | 'prune';
 
@@ -29,7 +29,7 @@ export function summarizeWithBaseline(
   path: string,
   update: BaselineUpdate | undefined,
   input: SummaryInput,
-): VerifyReport {
+): VerifyRun {
   const report = summarize(input);
   const existing = input.policy?.baseline;
   if (existing === undefined && update === undefined) return report;
@@ -67,10 +67,10 @@ function samplesOf({ results }: SummaryInput, kept: Baseline['samples']): Baseli
 }
 
 function withBaseline(
-  report: VerifyReport,
+  report: VerifyRun,
   path: string,
   fields: Pick<BaselineReport, 'stale' | 'update'>,
-): VerifyReport {
+): VerifyRun {
   const carried = report.gaps?.filter(({ isCarried }) => isCarried).length ?? 0;
   return { ...report, baseline: { file: basename(path), carried, ...fields } };
 }

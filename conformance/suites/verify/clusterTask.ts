@@ -2,11 +2,13 @@
  * Fuzzes a cluster, or one shard of it, as a task of `verify`. The result is never cached, because
  * Bisim cannot know every file on which the nodes depend.
  */
+import { resolve } from 'node:path';
 import { fuzzSource } from '../../checks/fuzz/fuzzCluster.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
-import { fuzzCounterexamples } from '../../report/outcomes/fuzzOutcome.ts';
 import { withSubject } from '../../base/verdict/findings.ts';
-import { emptyResult, noAttachments, type ClusterTask, type TaskResult } from './task.ts';
+import { emptyResult, type ClusterTask, type TaskResult } from './task.ts';
+import { clusterProblems } from '../../checks/fuzz/fuzzProblems.ts';
+import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 
 export async function runClusterTask(
   { cluster, shard }: ClusterTask,
@@ -32,11 +34,13 @@ export async function runClusterTask(
   const { claims = [], gaps = [], strict: _, code, ...fields } = report;
   // The other shards are tasks of the same run.
   const ownGaps = gaps.filter(({ id }) => id !== 'other-shards');
+  const problems = clusterProblems(report, name, file && resolve(context.root, file)).map(
+    (each) => ({ ...each, repeat: each.repeat ?? verifyOnlyCommand(name) }),
+  );
   return {
     ...emptyResult,
     findings: withSubject({ claims, gaps: ownGaps }, name),
     code,
-    clusters: [{ name, ...fields }],
-    pictures: { ...noAttachments, counterexamples: fuzzCounterexamples(report) },
+    clusters: [{ name, ...fields, problems }],
   };
 }

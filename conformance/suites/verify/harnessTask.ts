@@ -9,7 +9,7 @@ import type { BehaviourSource } from '../harness/runSlots.ts';
 import { estimateMemoryMb } from './estimates.ts';
 import { namesOf, secondsSince, type Execution, type TimedResult } from './execution.ts';
 import { Scheduler, type Job, type Scheduled } from './schedule.ts';
-import { directoryOf, emptyResult, errorResult, noAttachments } from './task.ts';
+import { directoryOf, emptyResult, errorResult } from './task.ts';
 import type { BehavioursTask, HarnessTask, TaskResult } from './task.ts';
 
 /** Carries the result of a worker that could not compute a harness's behaviours. */
@@ -63,9 +63,9 @@ async function runInSteps(
     const { report: untimed, findings, negativeControls, ...drawn } = outcome;
     const time = host.time();
     const report = { ...untimed, seconds: time.seconds };
-    const pictures = { ...noAttachments, ...drawn };
+    const drawings = { graphs: [], ...drawn };
     return {
-      result: { ...emptyResult, findings, harnesses: [report], negativeControls, pictures },
+      result: { ...emptyResult, findings, harnesses: [report], negativeControls, drawings },
       time,
     };
   } catch (error) {

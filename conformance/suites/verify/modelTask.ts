@@ -4,7 +4,7 @@
  * histories of the model's behaviours.
  *
  * An exploration is a run of the model checker: its `facts` are the result, or else `missing` says
- * why it could not run. `pictures` are the attachments for the report.
+ * why it could not run.
  *
  * Invariants:
  * - A part that did not run is reported as skipped.
@@ -14,18 +14,10 @@ import { pathOfModule } from '../../tla/modules/specClosure.ts';
 import { basename, dirname, join, relative } from 'node:path';
 import { Cache } from '../../base/cache/cache.ts';
 import { drawnStatesMax, toGraphView } from '../../results/graphView.ts';
-import type { ReportAttachments } from '../../report/views/reportPage.ts';
-import type { ModelReport } from '../../results/schemas/verifyReport.ts';
 import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 import { readCfg } from '../../tla/spec/cfg.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
-import {
-  emptyReport,
-  noAttachments,
-  emptyResult,
-  type ModelTask,
-  type TaskResult,
-} from './task.ts';
+import { emptyReport, emptyResult, type ModelTask, type TaskResult } from './task.ts';
 import { isUnchanged } from '../../project/config/bindingFiles.ts';
 import type { Exploration, ModelCheckResult } from '../../checks/modelCheck/modelGraph.ts';
 import { explore, isRepeatable, isModelUnchanged } from '../../checks/modelCheck/modelGraph.ts';
@@ -36,6 +28,7 @@ import {
   walkModel,
   type ModelReplayResult,
   type ReplayTaskContext,
+  warningsBeside,
 } from './replayTask.ts';
 import { hasLockfile } from '../../project/config/environmentHash.ts';
 import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
@@ -51,9 +44,12 @@ import {
 import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { judgeWithCache } from '../mutate/judge/verdict.ts';
 import { guardsOfModel } from './idleGuards.ts';
-import { constraintText } from '../../checks/modelCheck/warnings.ts';
 import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 import { modelWarningText } from '../../results/model/modelWarning.ts';
+import { type ModelCheck, plainError, type Drawings } from '../../results/verify/verifyRun.ts';
+import { isError, type Problem } from '../../results/problem.ts';
+import { originOf } from '../../results/failureOrigin.ts';
+import { introduced } from '../../results/model/searchProblem.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {
   readonly cache: Cache;
@@ -77,7 +73,28 @@ export async function runModel(
     mode === 'check' || mode === 'liveness'
       ? checkExhaustively(task, each)
       : checkBySampling(task, each);
-  return task.model.exec === undefined ? check(taskContext) : checkWithAdapter(taskContext, check);
+  const result = await (task.model.exec === undefined
+    ? check(taskContext)
+    : checkWithAdapter(taskContext, check));
+  return { ...result, models: result.models.map((each) => withOrigin(each, taskContext)) };
+}
+
+/** Says how to repeat each failure of the model, and how to open it in the explorer. */
+function withOrigin(check: ModelCheck, { model, context }: ModelTaskContext): ModelCheck {
+  const { name: subject, binding, exec } = model;
+  const { root, seed, libraries: libraryPaths } = context;
+  const code = exec === undefined ? { binding: binding?.path } : { exec, execDirectory: root };
+  const origin =
+    check.verdict === 'ok' ? undefined : { ...originOf({ ...model, libraryPaths }), ...code, seed };
+  const complete = (problem: Problem): Problem =>
+    isError(problem)
+      ? { ...problem, subject, origin, repeat: problem.repeat ?? verifyOnlyCommand(subject) }
+      : { ...problem, subject };
+  return {
+    ...check,
+    problems: check.problems.map(complete),
+    ...(check.searchFailure && { searchFailure: complete(check.searchFailure) }),
+  };
 }
 
 /**
@@ -116,11 +133,7 @@ async function checkExhaustively(
   const mismatchProblems =
     context.tlc === undefined || (changedCounts && context.record)
       ? []
-      : expectationMismatches(task.model, checkResult, exploration);
-  if (changedCounts && !context.record)
-    mismatchProblems.push(
-      `${mismatchProblems.pop()}\nnext: If you meant to change the model, run bisim verify --record to update models.json.`,
-    );
+      : expectationMismatches(task.model, checkResult, exploration, changedCounts !== undefined);
   // The result counts as cached only if the code was not run again, even if the model check was
   // cached.
   const cached = exploration.cached && codeRun?.cached !== false;
@@ -150,7 +163,7 @@ async function checkExhaustively(
     negativeControls: negativeControlsOf(codeRun?.result),
     skipped: exploration.source === 'recording' ? skippedModelChecks(task.model) : [],
     errors: explorationError === undefined ? [] : [explorationError],
-    pictures: await collectAttachments(taskContext, {
+    drawings: await collectDrawings(taskContext, {
       exploration,
       facts: checkResult,
       codeResults: codeRun?.result,
@@ -201,34 +214,39 @@ function skippedModelChecks({ name, row: { reach = [] } }: Model): TaskResult['s
 
 /** Lists the ways in which the model check differs from the expectation in models.json. */
 function expectationMismatches(
-  { row }: Model,
+  { row, cfg }: Model,
   checkResult: ModelCheckResult,
   { decidedBy }: Exploration,
-): string[] {
+  areCountsRecordable: boolean,
+): Problem[] {
   const checker = decidedBy === 'engine' ? 'the engine' : 'TLC';
   const { expect } = row;
+  const { verdict, kind, property, failure } = checkResult;
+  const places = [{ file: join(dirname(cfg), 'models.json') }];
+  const mismatch = (text: string, next?: string): Problem => ({
+    ...plainError('expectation', text, next),
+    places,
+  });
   // A model without states is always an error, even if it is expected to fail.
-  if (checkResult.kind === 'empty') {
-    return [
-      `${checkResult.message ?? ''}\nnext: Correct Init, or the constants that the cfg gives it.`,
-    ];
+  if (failure && kind === 'empty')
+    return [{ ...failure, next: ['Correct Init, or the constants that the cfg gives it.'] }];
+  if (verdict !== expect.verdict) {
+    const summary = `models.json expects ${expect.verdict}; ${checker} says ${verdict}`;
+    return failure
+      ? [{ ...introduced(`${summary}:\n`, failure), summary: failure.summary }]
+      : [{ ...mismatch(summary), detail: { type: 'saved', text: `${summary}:\n${verdict}` } }];
   }
-  if (checkResult.verdict !== expect.verdict) {
-    const found = checkResult.message ?? checkResult.verdict;
-    return [
-      `models.json expects ${expect.verdict}; ${checker} says ${checkResult.verdict}:\n${found}`,
-    ];
+  const found: Problem[] = [];
+  if (expect.property !== undefined && property !== expect.property) {
+    const failed = property ?? `the check (${kind})`;
+    found.push(mismatch(`models.json expects ${expect.property} to fail; ${failed} failed`));
   }
-  const found: string[] = [];
-  if (expect.property !== undefined && checkResult.property !== expect.property) {
-    const failed = checkResult.property ?? `the check (${checkResult.kind})`;
-    found.push(`models.json expects ${expect.property} to fail; ${failed} failed`);
+  if (verdict !== 'ok') return found;
+  const next = 'If you meant to change the model, run bisim verify --record to update models.json.';
+  for (const name of differingCounts(row, checkResult)) {
+    const text = `models.json expects ${name} ${expect[name]}; ${checker} finds ${checkResult[name]}`;
+    found.push(mismatch(text, areCountsRecordable ? next : undefined));
   }
-  if (checkResult.verdict !== 'ok') return found;
-  for (const name of differingCounts(row, checkResult))
-    found.push(
-      `models.json expects ${name} ${expect[name]}; ${checker} finds ${checkResult[name]}`,
-    );
   return found;
 }
 
@@ -248,7 +266,7 @@ function countsToRecord(
   { model, context }: ModelTaskContext,
   { facts, source, findings }: Exploration,
   code: CodeResults | undefined,
-): ModelReport['changedCounts'] {
+): ModelCheck['changedCounts'] {
   const { verdict, property } = model.row.expect;
   if (source !== 'tlc' || facts?.verdict !== 'ok' || verdict !== 'ok' || property) return undefined;
   const names = differingCounts(model.row, facts);
@@ -267,7 +285,7 @@ function countsToRecord(
 function expectationFindings(
   { name: subject, cfg, row: { expect } }: Model,
   { findings, facts, sharedGaps = [] }: Exploration,
-  [mismatch]: readonly string[],
+  [mismatch]: readonly Problem[],
 ): Findings {
   const violated = findings.claims.find(({ violation }) => violation !== undefined);
   if (violated && expect.verdict === 'violation' && mismatch === undefined) {
@@ -293,7 +311,7 @@ function expectationFindings(
     subject,
     evidence: 1,
     scope: 'exhaustive',
-    violation: mismatch.split('\n')[0]!.replace(/:$/, ''),
+    violation: mismatch.summary,
   };
   return { ...findings, claims: [expectation, ...findings.claims], gaps };
 }
@@ -374,27 +392,15 @@ function negativeControlsOf(result: CodeResults | undefined): NegativeControl[] 
   ];
 }
 
-/**
- * Collects graphs, counterexamples and histories for the report. A model that is expected to fail
- * also shows its counterexample, since that is its purpose.
- */
-async function collectAttachments(
+async function collectDrawings(
   { model, context }: ModelTaskContext,
   { exploration, facts: checkResult, codeResults }: Omit<ReportInputs, 'mismatchProblems'>,
-): Promise<ReportAttachments> {
+): Promise<Drawings> {
   const isDrawn =
     context.pictures && checkResult.verdict === 'ok' && checkResult.distinct <= drawnStatesMax;
   const graph = isDrawn ? await exploration.graph() : undefined;
-  const { shown: counterexample } = checkResult;
-  const titleSuffix =
-    model.row.expect.verdict === checkResult.verdict ? ' (as models.json expects)' : '';
-  const title = `${model.name}: ${counterexample?.title ?? ''}${titleSuffix}`;
-  const repeatCommand = verifyOnlyCommand(model.name);
-  const modelCounterexamples =
-    counterexample === undefined ? [] : [{ ...counterexample, title, repeat: repeatCommand }];
   return {
     graphs: graph === undefined ? [] : [toGraphView(model.name, graph)],
-    counterexamples: [...modelCounterexamples, ...(codeResults?.replayed?.counterexamples ?? [])],
     histories: codeResults?.histories?.timelines ?? [],
     sample: codeResults?.histories?.sample,
   };
@@ -403,22 +409,27 @@ async function collectAttachments(
 interface ReportInputs {
   readonly exploration: Exploration;
   readonly facts: ModelCheckResult;
-  readonly mismatchProblems: readonly string[];
+  readonly mismatchProblems: readonly Problem[];
   readonly codeResults: CodeResults | undefined;
 }
 
 function buildModelReport(
-  { name, specDirectory, row, module, cfg, closure, binding }: Model,
+  { name, specDirectory, row, module, closure, binding }: Model,
   { exploration, facts: checkResult, mismatchProblems, codeResults }: ReportInputs,
-): ModelReport {
+): ModelCheck {
   const { replayed, histories } = codeResults ?? {};
   const problems = [
     ...mismatchProblems,
     ...(replayed?.problems ?? []),
     ...(histories?.problems ?? []),
   ];
-  const warnings = [...(checkResult.warnings ?? []), ...(replayed?.warnings ?? [])];
-  const constraintNote = warnings.find((each) => each === constraintText(readCfg(cfg)));
+  const { failure, problems: caveats = [] } = checkResult;
+  const isViolatedAsExpected = checkResult.verdict === 'violation' && problems.length === 0;
+  const warnings = [
+    ...(isViolatedAsExpected ? warningsBeside([], caveats) : caveats),
+    ...(replayed?.warnings ?? []),
+  ];
+  const constraint = warnings.find(({ kind }) => kind === 'constraint');
   const falsePremises = (exploration.sharedGaps ?? []).flatMap(({ premise, models }) =>
     premise ? { place: premise.place, models, warning: modelWarningText(premise.warning) } : [],
   );
@@ -428,7 +439,7 @@ function buildModelReport(
     mismatchProblems.length > 0 ||
     replayed?.verdict === 'violation' ||
     histories?.verdict === 'violation';
-  const conjunct = mismatchProblems.length > 0 ? checkResult.shown?.falseConjunct : undefined;
+  const conjunct = mismatchProblems.length > 0 ? failure?.detail.failure.falseConjunct : undefined;
   const falseConjunct = conjunct && {
     ...conjunct,
     file:
@@ -463,14 +474,16 @@ function buildModelReport(
     ...(falsePremises.length > 0 && { falsePremises: [...falsePremises] }),
     behaviours: histories?.paths ?? 0,
     histories: histories?.histories ?? 0,
-    ...(constraintNote && { constraintNote }),
+    ...(constraint && { constraintNote: modelWarningText(constraint) }),
     ...(falseConjunct && { falseConjunct }),
     ...(binding &&
       replayed?.verdict === 'violation' && {
         failedBinding: join(specDirectory, relative(dirname(module), binding.path)),
       }),
     problems: isModelUndecided ? [] : problems,
-    ...((checkResult.warnings ?? replayed?.warnings) && { warnings }),
+    ...((warnings.length > 0 || replayed) && { warnings }),
+    ...(failure &&
+      (isModelUndecided || problems[0]?.detail?.type !== 'search') && { searchFailure: failure }),
   };
 }
 
@@ -512,7 +525,7 @@ async function checkBySampling(
   }));
   const { verdict, paths, seconds, histories, guided, search, negativeControls, ...rest } =
     result.replayed!;
-  const report: ModelReport = {
+  const report: ModelCheck = {
     ...emptyReport(model),
     verdict,
     cached,
@@ -526,18 +539,12 @@ async function checkBySampling(
     problems: [...rest.problems],
     warnings: [...rest.warnings],
   };
-  const attachments = {
-    ...noAttachments,
-    counterexamples: rest.counterexamples,
-    histories: rest.timelines,
-    sample: rest.sample,
-  };
   return {
     ...emptyResult,
     findings: withSubject(mergeFindings(codeFindings(result)), model.name),
     code: rest.code,
     models: [report],
     negativeControls,
-    pictures: attachments,
+    drawings: { graphs: [], histories: rest.timelines, sample: rest.sample },
   };
 }

@@ -11,14 +11,15 @@ import { unusedSiblingBindings } from '../../project/config/siblingBindings.ts';
 import { counted } from '../../base/text/quantities.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { omittedChecksText } from '../../results/verify/labels.ts';
-import type { ModelReport, OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
+import type { OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { includesModule, specClosure, type SpecClosure } from '../../tla/modules/specClosure.ts';
 import { gap, mergeFindings, type Findings, type Gap } from '../../base/verdict/findings.ts';
+import type { ModelCheck } from '../../results/verify/verifyRun.ts';
 
 interface Run {
   readonly project: Project;
-  readonly models: readonly ModelReport[];
+  readonly models: readonly ModelCheck[];
   readonly tier: TierSelection;
 }
 
@@ -135,7 +136,7 @@ function bindingFindings(
   { project, models, tier }: Run,
 ): Findings {
   const reports = models.filter((report) => users.some((model) => model.name === report.name));
-  const passedWithoutCode = ({ verdict, replayed, behaviours, guided }: ModelReport): boolean =>
+  const passedWithoutCode = ({ verdict, replayed, behaviours, guided }: ModelCheck): boolean =>
     verdict === 'ok' && replayed + behaviours + (guided?.steps ?? 0) === 0;
   if (reports.length === users.length && reports.every(passedWithoutCode)) {
     const text = `the ${kind} ${name} was never run: no model replays it`;

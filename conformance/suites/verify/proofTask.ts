@@ -16,12 +16,17 @@ import { openSolver } from '../../checks/prove/solver/solver.ts';
 import { specGaps } from '../../checks/prove/specGaps.ts';
 import { hintsPath, proveWithStoredHints } from '../../checks/prove/storedHints.ts';
 import { proofFindings } from '../../checks/prove/proofFindings.ts';
-import type { VerifiedProof } from '../../results/schemas/verifyReport.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
 import type { GeneratedModule } from '../../tla/tlc/stage.ts';
 import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { emptyResult, type ProofTask, type TaskResult } from './task.ts';
+import type { ProofCheck } from '../../results/verify/verifyRun.ts';
+import { disabledActionProblems, proofProblems } from '../../checks/prove/proofProblems.ts';
+import { originOf } from '../../results/failureOrigin.ts';
+import type { Problem } from '../../results/problem.ts';
+import type { ProofReport } from '../../results/schemas/proveReport.ts';
+import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 
 interface ProofTaskContext {
   readonly proof: DeclaredProof;
@@ -41,7 +46,7 @@ async function buildProofRequest(
 
 async function judgeMutant(
   row: MutantRow,
-  unmutatedProof: VerifiedProof,
+  unmutatedProof: ProofCheck,
   taskContext: ProofTaskContext,
 ) {
   if (unmutatedProof.verdict !== 'ok') {
@@ -55,6 +60,16 @@ async function judgeMutant(
     taskContext.prover,
   );
   return { ...proofVerdict(report, row.property), seconds: report.seconds, cached: report.cached };
+}
+
+function failuresOf(report: ProofReport, { proof, context }: ProofTaskContext): Problem[] {
+  const { name: subject } = proof;
+  const origin = originOf({ ...proof, libraryPaths: context.libraries });
+  const problems = [
+    ...proofProblems(report, { subject, origin }),
+    ...disabledActionProblems(report, subject),
+  ];
+  return problems.map((each) => ({ ...each, repeat: verifyOnlyCommand(subject) }));
 }
 
 async function proveWithMutants(
@@ -75,11 +90,13 @@ async function proveWithMutants(
     needsEveryAction: true,
     sourceGaps: [...sourceGaps, ...specGaps(request, report)],
   });
+  const verdict = verdictBeforePolicy(findings) as ProofCheck['verdict'];
   const verifiedProof = {
     name: proof.name,
     room: proof.specDirectory,
-    verdict: verdictBeforePolicy(findings) as VerifiedProof['verdict'],
+    verdict,
     ...report,
+    failures: verdict === 'ok' ? [] : failuresOf(report, taskContext),
   };
   const { mutants, errors } = await judgeEach(
     rows.map((row) => ({ row, model: proof })),

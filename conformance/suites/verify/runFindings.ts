@@ -9,15 +9,8 @@ import type { Project } from '../../project/config/project.ts';
 import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
 import type { TaskError } from '../../project/tasks/runContext.ts';
 import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
-import { checkFailures, mutantProblem } from '../../report/text/verifyFailures.ts';
 import { checksOf, type Check, type Checks } from '../../results/verify/protocolChecks.ts';
-import type {
-  ModelReport,
-  MutantReport,
-  OmittedTier,
-  OtherProblem,
-  VerifyReport,
-} from '../../results/schemas/verifyReport.ts';
+import type { MutantReport, OmittedTier } from '../../results/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude, verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { gap, mergeFindings, type Claim, type Findings } from '../../base/verdict/findings.ts';
@@ -29,13 +22,21 @@ import { unreachedActions, type UnreachedAction } from './unreachedActions.ts';
 import { newGuardGaps } from './idleGuards.ts';
 import { notMeasured } from '../../base/codeCoverage/codeCoverage.ts';
 import { judgeCode, type MeasuredCheck } from '../../project/config/codeScope.ts';
+import {
+  type VerifyRun,
+  plainError,
+  type RunProblem,
+  type ModelCheck,
+} from '../../results/verify/verifyRun.ts';
+import { diagnosticProblem, quoting, type Problem } from '../../results/problem.ts';
+import { mutantName, mutantSentence } from '../../results/verify/labels.ts';
 
 export interface Run extends Checks {
   readonly project: Project;
   readonly results: readonly TaskResult[];
-  readonly skipped: VerifyReport['skipped'];
+  readonly skipped: VerifyRun['skipped'];
   readonly omitted: readonly OmittedTier[];
-  readonly guards?: VerifyReport['guards'];
+  readonly guards?: VerifyRun['guards'];
   readonly tier: TierSelection;
   /** False if `--only` was given. */
   readonly complete: boolean;
@@ -45,14 +46,14 @@ export interface Run extends Checks {
 
 type RunSoFar = Pick<Run, 'project' | 'results' | 'tier'>;
 
-/** Findings, with the text of a failure that no check's report has. */
+/** Findings, with the problem of a failure that no check's result has. */
 interface Part extends Findings {
-  readonly problem?: OtherProblem;
+  readonly problem?: RunProblem;
 }
 
 export function judgeRun(
   run: Run,
-): { findings: Findings; otherProblems: OtherProblem[] } & Pick<VerifyReport, 'code'> {
+): { findings: Findings; problems: RunProblem[] } & Pick<VerifyRun, 'code'> {
   const { project, results, complete, interrupted } = run;
   const checkedDirectories = new Set(results.map(({ directory }) => directory));
   const isUnfiltered = complete || !run.skipped.some(({ cause }) => cause === 'only');
@@ -79,7 +80,7 @@ export function judgeRun(
   return {
     code,
     findings: mergeFindings(parts),
-    otherProblems: parts.flatMap(({ problem }) => problem ?? []),
+    problems: parts.flatMap(({ problem }) => problem ?? []),
   };
 }
 
@@ -132,7 +133,7 @@ function sharedFindings({ project, models, results, policy }: Run): Findings {
 }
 
 function violated(kind: Claim['kind'], name: string, subject: string, text: string): Findings {
-  const violation = text.split('\n', 1)[0]!;
+  const violation = quoting(text).summary;
   return { claims: [{ kind, name, subject, evidence: 1, scope: 'sampled', violation }], gaps: [] };
 }
 
@@ -161,7 +162,7 @@ export function taskFindings(result: TaskResult): Findings {
 }
 
 /** `actionFindings` judges these, across all models of the spec directory. */
-function withoutUnreachedActions(findings: Findings, models: readonly ModelReport[]): Findings {
+function withoutUnreachedActions(findings: Findings, models: readonly ModelCheck[]): Findings {
   const actions = models.flatMap((model) => model.actions);
   const unreached = new Set(actions.filter(({ edges }) => edges === 0).map(({ action }) => action));
   return {
@@ -194,7 +195,13 @@ function actionFindings(run: Run): Part[] {
         unselected.some(({ what }) => what === model.name),
     );
     if (complete && !isLeftToOthers) {
-      const problem = { text: `${subject}: ${text}`, room: subject, isViolation: true };
+      const next = 'Replay a model whose constants enable that action, or correct its guards.';
+      const places = [{ file: resolve(project.root, subject, 'models.json') }];
+      const problem = {
+        problem: { ...plainError('unreached-action', text, next), subject, places },
+        specDirectory: subject,
+        isViolation: true,
+      };
       return { ...violated('action', name, subject, text), problem };
     }
     const accepted = isLeftToOthers ? 'left to the models that were not selected' : undefined;
@@ -213,7 +220,7 @@ function mutantFindings(mutant: MutantReport, run: Run): Findings {
     (verdict === 'error' &&
       (hasTaskError(mutant, run) ||
         checksOf(run).some((check) => check.verdict !== 'ok' && check.verdict !== 'skipped')));
-  return isExplained ? noFindings : violated('mutant', name, subject, mutantProblem(mutant));
+  return isExplained ? noFindings : violated('mutant', name, subject, mutantSentence(mutant));
 }
 
 function unsampledFindings(run: Run): Findings {
@@ -227,8 +234,8 @@ function unsampledFindings(run: Run): Findings {
   return { claims: [], gaps };
 }
 
-function hasTaskError({ id, file }: MutantReport, { results }: Run): boolean {
-  return results.some(({ errors }) => errors.some(({ what }) => what === `mutant ${id} (${file})`));
+function hasTaskError(mutant: MutantReport, { results }: Run): boolean {
+  return results.some(({ errors }) => errors.some(({ what }) => what === mutantName(mutant)));
 }
 
 /** Without a negative control, a passing check proves nothing, because it might be unable to fail. */
@@ -246,41 +253,49 @@ function negativeControlFindings({ results, models }: Run): Part[] {
     const text = `${check} did not reject a negative control: ${what}`;
     return {
       ...(couldRun ? violated('control', what, check, text) : noFindings),
-      problem: { text },
+      problem: {
+        problem: plainError('control', text),
+        releasedName: `${check} did not reject a known-bad case: ${what}`,
+      },
     };
   };
   return cases.filter(({ rejected }) => !rejected).map(accepted);
 }
 
+function errorProblem(error: TaskError): Problem {
+  const { exit, what: subject, message, reason = message, next, diagnostic } = error;
+  const plain = { ...plainError(exit, reason, next), subject };
+  if (error.problem) return { ...(error.problem as Problem), subject, next: plain.next };
+  if (diagnostic === undefined) return plain;
+  const { summary, places } = diagnosticProblem(exit, diagnostic);
+  return { ...plain, summary, places, detail: { type: 'saved', text: message } };
+}
+
 function errorFindings(
-  { exit, what, message, next, diagnostic }: TaskError,
-  room: string | undefined,
+  error: TaskError,
+  specDirectory: string | undefined,
   task = noFindings,
 ): Part {
-  const text = [`${what}: ${message}`, ...(next === undefined ? [] : [`next: ${next}`])].join('\n');
-  const problem = { text, ...(room !== undefined && { room }), ...(diagnostic && { diagnostic }) };
+  const { exit, what, message, reason, next, diagnostic } = error;
+  const problem = {
+    problem: errorProblem(error),
+    specDirectory,
+    diagnostic,
+    ...(reason !== undefined && { releasedMessage: message }),
+  };
   if (exit === 'violation') return { ...violated('property', what, what, message), problem };
   if (exit !== 'inconclusive') return { ...noFindings, errors: [exit], problem };
   if (task.gaps.some(({ isFatal }) => isFatal)) return { ...noFindings, problem };
   const details = { subject: what, ...(next !== undefined && { next }) };
-  return { claims: [], gaps: [gap('undecided', message.split('\n', 1)[0]!, details)], problem };
+  return { claims: [], gaps: [gap('undecided', quoting(message).summary, details)], problem };
 }
 
 function nothingRanFindings(checks: readonly Check[]): Part[] {
   if (checks.length === 0 || checks.some(({ verdict }) => verdict !== 'skipped')) return [];
-  const text =
-    'nothing was verified: there is no Java, and no recorded graph fits the specs\n' +
-    'next: Install Java 11 or newer, or take specs/**/recorded/ from a machine that has it (bisim verify --record).';
-  return [{ ...noFindings, errors: ['environment'], problem: { text } }];
-}
-
-/** Describes the failures that the reports of checks and mutants have. */
-export function checkProblems(run: Run): string[] {
-  return [
-    ...checkFailures(run).flatMap(({ problems }) => problems),
-    ...run.mutants
-      .filter(({ verdict }) => verdict === 'survived' || verdict === 'error')
-      .filter((mutant) => !hasTaskError(mutant, run))
-      .map(mutantProblem),
-  ];
+  const problem = plainError(
+    'environment',
+    'nothing was verified: there is no Java, and no recorded graph fits the specs',
+    'Install Java 11 or newer, or take specs/**/recorded/ from a machine that has it (bisim verify --record).',
+  );
+  return [{ ...noFindings, errors: ['environment'], problem: { problem } }];
 }

@@ -18,11 +18,17 @@ import { labelPaths } from '../../checks/replay/guided/labelPaths.ts';
 import { walkLimits } from '../../checks/replay/guided/walkLimits.ts';
 import { replayVerdict } from '../../checks/replay/replay.ts';
 import type { Mutant } from '../../project/config/project.ts';
-import { withRepeat } from '../../report/text/sampleText.ts';
+import { withRepeat } from '../../results/model/sampleRepeat.ts';
 import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 import { scoreSearch } from '../mutate/searchScore.ts';
-import { replayModel, type ModelReplayResult, type ReplayTaskContext } from './replayTask.ts';
+import {
+  replayModel,
+  type ModelReplayResult,
+  type ReplayTaskContext,
+  warningsBeside,
+} from './replayTask.ts';
 import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
+import { groupedBy } from '../../base/collections/groupBy.ts';
 
 /** The budget of `specOnly` counts steps that evaluate every action, and so cost about this much more. */
 const stepsPerGuidedStep = 50;
@@ -58,12 +64,11 @@ async function search(
   if (facts.verdict === 'error')
     throw modelFailureError(files, facts, ['its search', ''], 'the engine');
   const { findings, goals } = result;
-  const { warnings = [], seconds } = facts;
+  const { problems: warnings = [], failure, seconds } = facts;
   const flags = libraries.map((path) => `--library ${shellWord(relative(root, path) || '.')}`);
   const sample =
     result.sample &&
     withRepeat(result.sample, relative(root, files.module), relative(root, files.cfg), flags);
-  const { message, shown } = facts;
   // `bisim check` has no limit on the depth.
   const repeat = (budget.depth === undefined && sample?.repeat) || verifyOnlyCommand(name);
   const searched: ModelReplayResult = {
@@ -77,8 +82,7 @@ async function search(
     }),
     ...(goals && { goals: [...goals] }),
     // A problem also keeps the result out of the cache.
-    problems: message === undefined ? [] : [`${message}\nrepeat: ${repeat}`],
-    counterexamples: shown ? [{ ...shown, title: `${name}: ${shown.title}`, repeat }] : [],
+    problems: failure === undefined ? [] : [{ ...failure, repeat }],
   };
   return [searched, result];
 }
@@ -118,7 +122,10 @@ export function followedBy(passed: ModelReplayResult, next: ModelReplayResult): 
     ...next,
     code: mergeCodeCoverage([passed.code, next.code]),
     findings: mergeFindings([passed.findings, next.findings]),
-    warnings: [...new Set([...passed.warnings, ...next.warnings])],
+    warnings: groupedBy([...passed.warnings, ...next.warnings], ({ summary, places }) => [
+      summary,
+      places,
+    ]).map(([first]) => first!),
     negativeControls: [...passed.negativeControls, ...next.negativeControls],
     paths: passed.paths + next.paths,
     histories: passed.histories + next.histories,
@@ -164,5 +171,7 @@ export async function searchSpecOnly(taskContext: ReplayTaskContext): Promise<Mo
   const claims = searched.findings.claims.map((claim) =>
     guided.checked.includes(claim.name) ? { ...claim, evidence: sample.states } : claim,
   );
-  return { ...searched, guided, findings: { claims, gaps: [...untaken, ...specGaps] } };
+  const gaps = [...untaken, ...specGaps];
+  const warnings = warningsBeside(gaps, searched.warnings);
+  return { ...searched, guided, warnings, findings: { claims, gaps } };
 }

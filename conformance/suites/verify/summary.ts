@@ -1,30 +1,32 @@
 /** Combines the results of all tasks into the `verify` report, and concludes from their findings. */
 import { checksOf, type Check, type Checks } from '../../results/verify/protocolChecks.ts';
-import { isWarningOf } from '../../report/text/tlcOutputText.ts';
 import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import { applyControlVerdicts } from '../mutate/judge/verdict.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
-import type { ModelReport, OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
+import type { OmittedTier } from '../../results/schemas/verifyReport.ts';
 import { sum } from '../../base/collections/sum.ts';
 import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';
-import type { Gap } from '../../base/verdict/findings.ts';
-import { checkProblems, judgeRun, type Run } from './runFindings.ts';
+import { judgeRun, type Run } from './runFindings.ts';
+import type { ModelCheck, VerifyRun } from '../../results/verify/verifyRun.ts';
+import type { Problem } from '../../results/problem.ts';
+import type { SharedGap } from '../../checks/modelCheck/checkTypes.ts';
 
 export interface SummaryInput extends Omit<Run, keyof Checks> {
   /** Keyed by spec directory. */
   readonly titles: ReadonlyMap<string, string>;
   readonly omitted: OmittedTier[];
-  readonly environment: VerifyReport['environment'];
+  readonly environment: VerifyRun['environment'];
   readonly shard?: Shard | undefined;
-  readonly times?: VerifyReport['tasks'];
+  readonly times?: VerifyRun['tasks'];
   readonly seconds: number;
 }
 
-export function summarize(input: SummaryInput): VerifyReport {
+export function summarize(input: SummaryInput): VerifyRun {
   const { project, results, tier, shard, policy = {} } = input;
   const shared = results.flatMap((result) => result.sharedGaps ?? []);
-  const sharedGaps = gapsOfAllModels(shared, new Set(), policy);
+  const reported = gapsOfAllModels(shared, new Set(), policy);
+  const sharedGaps = shared.filter(({ gap }) => reported.includes(gap));
   const models = inOrderOf(project.models, results, (result) => result.models)
     .map((model) => withPremiseWarnings(model, sharedGaps))
     .map((model) => (input.complete ? model : withNeverEnabledWarnings(model)));
@@ -57,7 +59,7 @@ export function summarize(input: SummaryInput): VerifyReport {
   const diagnostics = results
     .flatMap(({ errors }) => errors)
     .flatMap(({ diagnostic }) => diagnostic ?? []);
-  const { findings, otherProblems, code } = judgeRun(run);
+  const { findings, problems, code } = judgeRun(run);
   const conclusion = conclude(findings, policy);
   // A run that is partial or has failed may not have come to a gap.
   const isWhole =
@@ -98,8 +100,7 @@ export function summarize(input: SummaryInput): VerifyReport {
       total: negativeControls.length,
     },
     skipped,
-    problems: [...checkProblems(run), ...otherProblems.map(({ text }) => text)],
-    ...(otherProblems.length > 0 && { otherProblems }),
+    problems,
     cached:
       checks.length > 0 &&
       [...checks, ...mutants, ...sampledMutants].every((each) => 'cached' in each && each.cached),
@@ -123,20 +124,23 @@ function inOrderOf<T extends Check & { shard?: string | null | undefined }>(
 }
 
 /** For programs that read `warnings`: repeats the gaps of premises that held in no model. */
-function withPremiseWarnings(model: ModelReport, gaps: readonly Gap[]): ModelReport {
-  const added = (model.falsePremises ?? [])
-    .map(({ warning }) => warning)
-    .filter((warning) =>
-      gaps.some((gap) => gap.subject === model.name && isWarningOf(gap, warning)),
-    );
+function withPremiseWarnings(model: ModelCheck, gaps: readonly SharedGap[]): ModelCheck {
+  const added = gaps.flatMap(({ gap, premise }) =>
+    premise && gap.subject === model.name ? { ...premise.warning, restatesGap: true } : [],
+  );
   return added.length === 0 ? model : { ...model, warnings: [...(model.warnings ?? []), ...added] };
 }
 
 /** A run of some models cannot tell whether another model enables an action, so it only warns. */
-function withNeverEnabledWarnings(model: ModelReport): ModelReport {
+function withNeverEnabledWarnings(model: ModelCheck): ModelCheck {
   const neverEnabled =
     model.verdict === 'ok' ? model.actions.filter(({ edges }) => edges === 0) : [];
   if (neverEnabled.length === 0) return model;
-  const added = neverEnabled.map(({ action }) => neverEnabledMessage(action));
+  const added = neverEnabled.map(({ action }): Problem => ({
+    kind: 'never-enabled',
+    severity: 'warning',
+    summary: neverEnabledMessage(action),
+    places: [],
+  }));
   return { ...model, warnings: [...(model.warnings ?? []), ...added] };
 }

@@ -5,8 +5,8 @@
 import { basename } from 'node:path';
 import type { Model, Project } from '../../project/config/project.ts';
 import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
-import type { ModelReport } from '../../results/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
+import type { ModelCheck } from '../../results/verify/verifyRun.ts';
 
 export interface UnreachedAction {
   readonly specDirectory: string;
@@ -19,7 +19,7 @@ export interface UnreachedAction {
  * directory has an action of the same name. `rest` therefore need not reach those actions again.
  */
 export function unreachedActions(
-  reports: readonly ModelReport[],
+  reports: readonly ModelCheck[],
   project: Project,
   tier: TierSelection,
 ): UnreachedAction[] {

@@ -13,11 +13,7 @@ import type { RunContext } from '../../project/tasks/runContext.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { environmentHash } from '../../project/config/environmentHash.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
-import { originOf } from '../../results/failureOrigin.ts';
 import { betterSample } from '../../checks/linearize/historyView.ts';
-import { confirmedCounterexamples } from '../../report/outcomes/proveOutcome.ts';
-import type { BehaviourView, ReportAttachments } from '../../report/views/reportPage.ts';
-import type { VerifyReport } from '../../results/schemas/verifyReport.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { getJar, type Jar, type JarOptions } from '../../tla/tlc/jar.ts';
@@ -37,6 +33,7 @@ import { judgeGuards } from './idleGuards.ts';
 import { makeVerifyProgress, type VerifyListener } from './verifyProgress.ts';
 import { baselinePathOf } from '../../base/io/configNames.ts';
 import { summarizeWithBaseline, type BaselineUpdate } from './baselineRun.ts';
+import type { VerifyRun, Drawings } from '../../results/verify/verifyRun.ts';
 
 /** What to verify. Most fields correspond to flags of `bisim verify`. */
 export interface VerifyRequest {
@@ -65,10 +62,9 @@ export interface VerifyRequest {
   readonly pictures: boolean;
 }
 
-/** The result of {@link verify}. */
-export interface VerifyResult {
-  readonly report: VerifyReport;
-  readonly pictures: ReportAttachments;
+export interface VerifiedProject {
+  readonly run: VerifyRun;
+  readonly drawings: Drawings;
   /** Stack traces of errors, which `--debug` prints. */
   readonly stacks: readonly string[];
 }
@@ -77,7 +73,7 @@ export interface VerifyResult {
 export async function verifyProject(
   options: VerifyRequest,
   listener: VerifyListener,
-): Promise<VerifyResult> {
+): Promise<VerifiedProject> {
   const startMs = performance.now();
   rejectInvalidOptions('verify', { parallel: options.parallel });
   const transpileCacheFolder = cacheFolder('transpiled');
@@ -100,7 +96,7 @@ export async function verifyProject(
       transpiled: transpileCacheFolder,
     });
     const completed = await runAll({ project, titles, options }, context, listener);
-    const report = summarizeWithBaseline(baselinePathOf(config), options.baseline, {
+    const run = summarizeWithBaseline(baselinePathOf(config), options.baseline, {
       project,
       titles,
       ...completed,
@@ -117,10 +113,10 @@ export async function verifyProject(
       interrupted: options.signal.aborted,
       seconds: (performance.now() - startMs) / 1_000,
     });
-    listener.concluded(report);
+    listener.concluded(run);
     const errors = completed.results.flatMap((result) => result.errors);
-    const attachments = mergeAttachments(completed.results, project);
-    return { report, pictures: attachments, stacks: errors.flatMap(({ stack }) => stack ?? []) };
+    const drawings = mergeDrawings(completed.results, project);
+    return { run, drawings, stacks: errors.flatMap(({ stack }) => stack ?? []) };
   } finally {
     await releaseParser();
     rmSync(temporaryFolder, { recursive: true, force: true, maxRetries: 3 });
@@ -135,24 +131,20 @@ function titlesOf({ root, config }: LoadedConfig): ReadonlyMap<string, string> {
   return titles;
 }
 
-/**
- * Merges the tasks' report attachments in the project's order, regardless of which task finished
- * first.
- */
-function mergeAttachments(results: readonly TaskResult[], project: Project): ReportAttachments {
-  const names = [...project.models, ...project.proofs].map(({ name }) => name);
-  const projectIndex = ({ models, proofs }: TaskResult): number =>
-    names.indexOf((models[0] ?? proofs?.[0])?.name ?? '');
-  const sortedResults = [...results].sort((a, b) => projectIndex(a) - projectIndex(b));
+/** Merges the tasks' drawings in the project's order, regardless of which task finished first. */
+function mergeDrawings(results: readonly TaskResult[], project: Project): Drawings {
+  const projectIndex = ({ models }: TaskResult): number =>
+    project.models.findIndex(({ name }) => name === models[0]?.name);
+  const sorted = results.toSorted((a, b) => projectIndex(a) - projectIndex(b));
   return {
-    graphs: sortedResults.flatMap(({ pictures: attachments }) => attachments.graphs),
-    counterexamples: sortedResults.flatMap((result) => counterexamplesOf(result, project)),
-    histories: sortedResults.flatMap(({ pictures: attachments }) => attachments.histories),
-    sample: sortedResults.map(sampleOf).reduce(betterSample, undefined),
+    graphs: sorted.flatMap(({ drawings }) => drawings?.graphs ?? []),
+    histories: sorted.flatMap(({ drawings }) => drawings?.histories ?? []),
+    sample: sorted.map(sampleOf).reduce(betterSample, undefined),
   };
 }
 
-function sampleOf({ models, pictures: { sample } }: TaskResult): ReportAttachments['sample'] {
+function sampleOf({ models, drawings }: TaskResult): Drawings['sample'] {
+  const sample = drawings?.sample;
   return sample && models[0]?.cached ? { ...sample, source: `${sample.source} (cached)` } : sample;
 }
 
@@ -215,27 +207,4 @@ async function runAll(
   } finally {
     progress.end();
   }
-}
-
-/**
- * Returns a task's counterexamples. Those that fail the run get an `origin`, which the explorer
- * needs to open them.
- */
-function counterexamplesOf(result: TaskResult, project: Project): readonly BehaviourView[] {
-  const { libraries: libraryPaths, root, seed } = project;
-  const [proof] = result.proofs ?? [];
-  const declaredProof = project.proofs.find(({ name }) => name === proof?.name);
-  if (proof && declaredProof)
-    return confirmedCounterexamples(proof, originOf({ ...declaredProof, libraryPaths }));
-  const { counterexamples } = result.pictures;
-  const failedModel = result.models.find(({ verdict }) => verdict !== 'ok');
-  const model = project.models.find(({ name }) => name === failedModel?.name);
-  const [passedModel] = failedModel ? [] : result.models;
-  if (passedModel)
-    return counterexamples.map((each) => ({ ...each, expectedBy: passedModel.name }));
-  if (model === undefined) return counterexamples;
-  const { binding, exec } = model;
-  const code = exec === undefined ? { binding: binding?.path } : { exec, execDirectory: root };
-  const origin = { ...originOf({ ...model, libraryPaths }), ...code, seed };
-  return counterexamples.map((counterexample) => ({ ...counterexample, origin }));
 }

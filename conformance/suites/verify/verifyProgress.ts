@@ -5,11 +5,12 @@ import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { Project } from '../../project/config/project.ts';
 import { checksOf, verdictWord } from '../../results/verify/protocolChecks.ts';
-import type { OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
+import type { OmittedTier } from '../../results/schemas/verifyReport.ts';
 import { EarlyVerdicts, type EarlyVerdict } from './earlyVerdicts.ts';
 import type { Plan } from './plan.ts';
 import { taskFindings } from './runFindings.ts';
 import type { Task, TaskResult } from './task.ts';
+import type { VerifyRun } from '../../results/verify/verifyRun.ts';
 
 export interface VerifyProgressInput {
   readonly project: Project;
@@ -40,7 +41,7 @@ export interface VerifyListener {
   /** Announces slow work before the tasks, such as a download. */
   readonly notice: (text: string) => void;
   readonly planned: (tasks: readonly PlannedTask[]) => TaskListener;
-  readonly concluded: (report: VerifyReport) => void;
+  readonly concluded: (report: VerifyRun) => void;
 }
 
 export interface PlannedTask {

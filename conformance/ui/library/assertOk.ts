@@ -11,7 +11,6 @@ import { mutateEnding, mutateText } from '../../report/text/mutateText.ts';
 import { outcomeText } from '../../report/text/outcomeText.ts';
 import type { Ending } from '../../report/outcomes/outcome.ts';
 import { terminalText } from '../../report/text/terminalText.ts';
-import { verifyOutcome } from '../../report/outcomes/verifyOutcome.ts';
 import type { VerifyResult } from './verify.ts';
 
 type Report = ReplayOutcome['report'] | FuzzReport | MutateReport;
@@ -49,8 +48,7 @@ export function assertOk<Result extends ReplayOutcome | Report | VerifyResult>(
 const isVerifyResult = (result: unknown): result is VerifyResult =>
   (Object(result) as Partial<VerifyResult>).report?.schema === 'bisim.verify.1';
 
-function assertVerified({ report, pictures }: VerifyResult): void {
-  const text = outcomeText(verifyOutcome(report, pictures));
+function assertVerified({ report, text = report.problems.join('\n') }: VerifyResult): void {
   if (report.exitCode !== exitCodes.ok) throw new ConformanceError(text.trimEnd());
   process.stderr.write(text);
 }

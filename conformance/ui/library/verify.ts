@@ -5,8 +5,9 @@
 import { fork } from 'node:child_process';
 import { resolveWorkerPath } from '../../base/installation/bundle.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
-import type { VerifyRequest, VerifyResult } from '../../suites/verify/verify.ts';
+import type { VerifyRequest } from '../../suites/verify/verify.ts';
 import type { VerifyJob, VerifyMessage } from './verifyProcess.ts';
+import type { VerifyResult } from './verifyResult.ts';
 
 export type { VerifyResult };
 

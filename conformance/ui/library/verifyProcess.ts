@@ -6,11 +6,8 @@ import { onTerminationSignal } from '../../base/io/signals.ts';
 import { markBindingsAsIdle } from '../../base/runtime/storeScopes.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
 import { progressPrinter } from '../../report/text/verifyProgressText.ts';
-import {
-  verifyProject,
-  type VerifyRequest,
-  type VerifyResult,
-} from '../../suites/verify/verify.ts';
+import { verifyProject, type VerifyRequest } from '../../suites/verify/verify.ts';
+import { verifyResult, type VerifyResult } from './verifyResult.ts';
 
 export interface VerifyJob {
   readonly request: Omit<VerifyRequest, 'signal'>;
@@ -35,7 +32,7 @@ async function run({ request, terminal }: VerifyJob): Promise<void> {
   try {
     const printer = progressPrinter({ sink, environment: process.env });
     const result = await verifyProject({ ...request, signal: controller.signal }, printer);
-    send({ type: 'result', result });
+    send({ type: 'result', result: verifyResult(result) });
   } catch (error) {
     // A cloned error would lose its name and its own fields, such as `code` and `next`.
     const { name, message, stack, ...fields } = Object(error) as Error;

@@ -8,7 +8,7 @@ import {
 import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts';
 import type { Outcome } from '../../../conformance/report/outcomes/outcome.ts';
 import { gap } from '../../../conformance/base/verdict/findings.ts';
-import { fullPage, inconsistentCommit } from './pages.ts';
+import { fullPage } from './pages.ts';
 import {
   busyHistory,
   call,
@@ -20,7 +20,14 @@ import {
   omittedTier,
   outcomeOf,
   proof,
+  failure,
+  warning,
 } from './verifyReports.ts';
+import type { Problem } from '../../../conformance/results/problem.ts';
+import {
+  searchProblem,
+  type SearchFailure,
+} from '../../../conformance/results/model/searchProblem.ts';
 
 const textOf = (html: string): string =>
   html
@@ -45,6 +52,11 @@ async function rowsOf(outcome: Outcome): Promise<Record<string, string>[]> {
     const texts = cells.map(([, column = '', html = '']) => [column, textOf(html)] as const);
     return { title, ...Object.fromEntries(texts) };
   });
+}
+
+function violated(subject: string, property: string): Problem {
+  const trace = [{ state: { holders: '2' } }] as unknown as NonNullable<SearchFailure['trace']>;
+  return searchProblem({ verdict: 'violation', kind: 'invariant', property, trace }, { subject });
 }
 
 const unreplayed = { edges: 0, replayed: 0 };
@@ -111,32 +123,39 @@ describe('a row of the overview', () => {
   it('does not count a search that stopped early as exhaustive', async () => {
     const models = [
       model('Lock'),
-      model('Expected', unreplayed),
+      model('Expected', { ...unreplayed, searchFailure: violated('Expected', 'Safe') }),
       model('Violated', { ...unreplayed, verdict: 'violation' }),
       model('TimedOut', { ...unreplayed, verdict: 'unknown' }),
       model('Recorded', { source: 'recording', modelChecked: false }),
     ];
-    const counterexamples = [{ ...inconsistentCommit(), expectedBy: 'Expected' }];
-    const rows = await rowsOf(outcomeOf({ models }, { counterexamples }));
+    const rows = await rowsOf(outcomeOf({ models }));
     expect(rows).toMatchObject([{ models: '1 of 5', states: '600 of 3,000' }]);
   });
 
   it.each([
+    [{ harnesses: [harness({ verdict: 'violation' })] }, ['failed', 'ok']],
+    [{ proofs: [proof({ verdict: 'unknown' })] }, ['inconclusive', 'ok']],
+    [{ list: [mutant('M1', 'Queue', 'survived')] }, ['ok', 'failed']],
     [
-      { harnesses: [harness({ verdict: 'violation' })], problems: ['nodes: lost'] },
-      ['failed', 'ok'],
-    ],
-    [
-      { proofs: [proof({ verdict: 'unknown' })], problems: ['LockProof: slow'] },
-      ['inconclusive', 'ok'],
-    ],
-    [{ list: [mutant('M1', 'Queue', 'survived')], problems: ['mutant M1 (x)'] }, ['ok', 'failed']],
-    [
-      { otherProblems: [{ text: 'no Pop', room: 'specs/queue', isViolation: true }] },
+      {
+        problems: [
+          {
+            problem: failure(undefined, 'no Pop'),
+            specDirectory: 'specs/queue',
+            isViolation: true,
+          },
+        ],
+      },
       ['ok', 'failed'],
     ],
-    [{ otherProblems: [{ text: 'the worker crashed' }] }, ['incomplete', 'incomplete']],
-    [{ otherProblems: [{ text: 'no spec', room: 'specs/lock' }] }, ['incomplete', 'ok']],
+    [
+      { problems: [{ problem: failure(undefined, 'the worker crashed') }] },
+      ['incomplete', 'incomplete'],
+    ],
+    [
+      { problems: [{ problem: failure(undefined, 'no spec'), specDirectory: 'specs/lock' }] },
+      ['incomplete', 'ok'],
+    ],
     [
       { strict: true, gaps: [gap('no-property', 'none', { subject: 'Queue' })] },
       ['ok', 'inconclusive'],
@@ -188,7 +207,9 @@ describe('the first screen', () => {
 
   it('shows warnings, and adds up the shards of a cluster', async () => {
     const clusters = ['1/2', '2/2'].map((shard) => cluster({ shard }));
-    const models = ['A', 'B'].map((name) => model(name, { warnings: ['a VIEW merges states'] }));
+    const models = ['A', 'B'].map((name) =>
+      model(name, { warnings: [warning('a VIEW merges states')] }),
+    );
     const outcome = outcomeOf({ models, clusters });
     const html = await firstScreen(outcome);
     expect(html).not.toContain('<details');
@@ -202,30 +223,27 @@ describe('the first screen', () => {
   });
 
   it('begins with a failure, but not with a violation that models.json expects', async () => {
-    const failure = { ...inconsistentCommit(), title: 'Lock: Safe does not hold' };
-    const expected = { ...inconsistentCommit(), title: 'as expected', expectedBy: 'Old' };
-    const outcome = outcomeOf(
-      {
-        verdict: 'violation',
-        titles: { 'specs/lock': 'Locking' },
-        models: [
-          model('Lock', {
-            verdict: 'violation',
-            problems: ['Safe does not hold\nthe trace as text'],
-          }),
-          model('Old', unreplayed),
-        ],
-        harnesses: [harness({ verdict: 'violation', problems: ['lost\nthe only details'] })],
-      },
-      { counterexamples: [expected, failure] },
-    );
+    const outcome = outcomeOf({
+      verdict: 'violation',
+      titles: { 'specs/lock': 'Locking' },
+      models: [
+        model('Lock', {
+          verdict: 'violation',
+          problems: [violated('Lock', 'Safe')],
+        }),
+        model('Old', { ...unreplayed, searchFailure: violated('Old', 'Former') }),
+      ],
+      harnesses: [
+        harness({ verdict: 'violation', problems: [failure('nodes', 'lost\nthe only details')] }),
+      ],
+    });
     const html = await firstScreen(outcome);
     expect(html).toMatch(
-      /A check failed in Locking\.[^]*RMAbort[^]*id="problems"[^]*id="overview"/,
+      /A check failed in Locking\.[^]*Lock: Safe does not hold[^]*id="problems"[^]*id="overview"/,
     );
     expect(html).toMatch(/<details open><summary class="first">nodes: lost/);
-    expect(html).not.toContain('as expected');
-    expect(await htmlReport(outcome)).toMatch(/id="p0-counterexamples"[^]*as expected/);
+    expect(html).not.toContain('Former');
+    expect(await htmlReport(outcome)).toMatch(/id="p0-counterexamples"[^]*Former does not hold/);
   });
 
   it('draws an accepted history, with a linearization point for each operation', async () => {

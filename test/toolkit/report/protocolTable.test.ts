@@ -5,31 +5,29 @@
  */
 import { expect, it } from 'vitest';
 import { modelRow } from '../../../conformance/project/config/manifests.ts';
-import { harness } from './verifyReports.ts';
-import { formatVerifyReport } from './verifyTerminal.ts';
+import { harness, failure, warning } from './verifyReports.ts';
+import { formatVerifyReport, noDrawings } from './verifyTerminal.ts';
 import type {
-  ModelReport,
   MutantReport,
-  VerifyReport,
   SampledMutant,
 } from '../../../conformance/results/schemas/verifyReport.ts';
-import { verifyPage } from '../../../conformance/report/views/verifyPage.ts';
 import { verifyOutcome } from '../../../conformance/report/outcomes/verifyOutcome.ts';
 import { annotationsOf } from '../../../conformance/ui/reporters/annotations.ts';
 import { gap } from '../../../conformance/base/verdict/findings.ts';
 import { skipGaps } from '../../../conformance/suites/verify/projectFindings.ts';
-import { emptyReport, noAttachments } from '../../../conformance/suites/verify/task.ts';
+import { emptyReport } from '../../../conformance/suites/verify/task.ts';
+import type { ModelCheck, VerifyRun } from '../../../conformance/results/verify/verifyRun.ts';
 
-function passingModel(name: string, directory: string): ModelReport {
+function passingModel(name: string, directory: string): ModelCheck {
   const row = modelRow.parse({ model: name, cfg: `${name}.cfg`, mode: 'check' });
   const empty = emptyReport({ name, specDirectory: directory, row });
   return { ...empty, verdict: 'ok', source: 'tlc', distinct: 600, edges: 10, replayed: 10 };
 }
 
 function sampleReport(
-  secondModelOverrides: Partial<ModelReport> = {},
+  secondModelOverrides: Partial<ModelCheck> = {},
   mutantVerdict: MutantReport['verdict'] = 'killed',
-): VerifyReport {
+): VerifyRun {
   const list = [{ model: 'LockTwo', file: 'Lock.tla', verdict: mutantVerdict } as MutantReport];
   return {
     schema: 'bisim.verify.1',
@@ -98,7 +96,7 @@ it('lists every model with --verbose', () => {
 });
 
 it('shows no seconds for a cached model check, even if the code ran again', () => {
-  const cellsOf = (overrides: Partial<ModelReport>) =>
+  const cellsOf = (overrides: Partial<ModelCheck>) =>
     rowCells(
       formatVerifyReport(sampleReport({ seconds: 7, ...overrides }), { verbose: true }),
       'LockTwo',
@@ -151,7 +149,7 @@ it('shows a failed harness in the row of its protocol', () => {
 it('calls no protocol ok after a problem that could concern any of them', () => {
   const text = formatVerifyReport({
     ...sampleReport(),
-    otherProblems: [{ text: 'a thread crashed' }],
+    problems: [{ problem: failure(undefined, 'a thread crashed') }],
   });
   expect(rowCells(text, 'specs/queue')?.at(-1)).toBe('incomplete');
 });
@@ -186,18 +184,27 @@ it('gives directories with one title one row and their worst verdict, on the pag
   const report = {
     ...sampleReport(),
     titles: { 'specs/lock': 'Both', 'specs/queue': 'Both' },
-    otherProblems: [{ text: 'an action is unreached', room: 'specs/queue', isViolation: true }],
+    problems: [
+      {
+        problem: failure(undefined, 'an action is unreached'),
+        specDirectory: 'specs/queue',
+        isViolation: true,
+      },
+    ],
   };
   expect(rowCells(formatVerifyReport(report), 'Both')?.join(' ')).toBe(
     'Both 3 1,800 30 - 1 failed',
   );
-  expect(verifyPage(report, noAttachments).overview?.protocols).toMatchObject([
+  expect(verifyOutcome(report, noDrawings).page!.overview?.protocols).toMatchObject([
     { title: 'Both', verdict: 'violation' },
   ]);
 });
 
 it('shows a constraint as the scope of its model, and still prints other warnings', () => {
-  const report = sampleReport({ warnings: ['cut off', 'odd'], constraintNote: 'cut off' });
+  const report = sampleReport({
+    warnings: [warning('cut off', 'constraint'), warning('odd')],
+    constraintNote: 'cut off',
+  });
   const text = formatVerifyReport(report, { verbose: true });
   expect(rowCells(text, 'LockTwo')?.at(-1)).toBe('ok (bounded)');
   expect(text.match(/^warning: .*/gm)).toEqual(['warning: LockTwo: odd']);
@@ -224,14 +231,19 @@ it('shows each failed action once, with at most one long counterexample', () => 
     ['Long', 'Pop', 'step\n'.repeat(20)],
     ['Longer', 'Peek', 'a longer path\n'.repeat(20)],
   ] as const;
-  const report: VerifyReport = {
+  const report: VerifyRun = {
     ...sampleReport({}, 'error'),
     verdict: 'violation',
     exitCode: 1,
     models: failures.map(([name, action, path]) => ({
       ...passingModel(name, 'specs'),
       verdict: 'violation',
-      problems: [`${action} differs\n${path}\nnext: Correct ${action}.`],
+      problems: [
+        {
+          ...failure(name, `${action} differs\n${path}`, `Correct ${action}.`),
+          repeat: `bisim verify --only ${name}`,
+        },
+      ],
     })),
     claims: failures.map(([subject, name]) => ({
       kind: 'action',
@@ -257,8 +269,11 @@ it('shows each failed action once, with at most one long counterexample', () => 
 });
 
 it('annotates warnings, but not a constraint', () => {
-  const report = sampleReport({ warnings: ['cut off', 'odd'], constraintNote: 'cut off' });
-  const annotations = annotationsOf(verifyOutcome(report, noAttachments));
+  const report = sampleReport({
+    warnings: [warning('cut off', 'constraint'), warning('odd')],
+    constraintNote: 'cut off',
+  });
+  const annotations = annotationsOf(verifyOutcome(report, noDrawings));
   expect(annotations.filter(({ severity }) => severity === 'warning')).toMatchObject([
     { text: 'odd' },
   ]);
@@ -276,7 +291,7 @@ it('counts sampled mutants in the terminal, on the page and among the cases', ()
     (verdict, index) =>
       ({ id: `S${index}`, model: 'LockOne', verdict, seconds: 2 }) as SampledMutant,
   );
-  const { text, page, cases } = verifyOutcome({ ...sampleReport(), sampledMutants }, noAttachments);
+  const { text, page, cases } = verifyOutcome({ ...sampleReport(), sampledMutants }, noDrawings);
   expect(rowCells(text, 'Locking')?.at(-2)).toBe('3 of 4');
   expect(rowCells(text, 'Mutants')?.[1]).toMatch(/^3 of 4 /);
   const [locking] = page!.overview!.protocols;

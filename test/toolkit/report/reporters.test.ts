@@ -10,9 +10,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { githubAnnotations, githubSummary } from '../../../conformance/ui/reporters/github.ts';
 import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts';
 import { formatJunit } from '../../../conformance/ui/reporters/junit.ts';
-import { formatVerifyReport } from './verifyTerminal.ts';
 import { printOutcome } from '../../../conformance/ui/reporters/reporters.ts';
-import type { VerifyReport } from '../../../conformance/results/schemas/verifyReport.ts';
 import { fullOutcome } from './pages.ts';
 import { anyCodePoint } from '../../anyCodePoint.ts';
 
@@ -128,19 +126,6 @@ describe('warnings about a model that passed', () => {
     );
     expect(githubSummary(outcome)).toContain(`warning: ${warnings[0]}`);
     expect(await htmlReport(outcome)).toMatch(/<section id="warnings"[^]*has changed since/);
-  });
-
-  it('appear in the text output of verify, with the name of their model', () => {
-    const report = {
-      schema: 'bisim.verify.1',
-      models: [{ name: 'A', verdict: 'ok', actions: [], problems: [], warnings }],
-      mutants: { killed: 0, total: 0, list: [] },
-      knownBad: { rejected: 0, total: 0 },
-      environment: { java: null, tlc: null, node: '20' },
-      skipped: [],
-      problems: [],
-    } as unknown as VerifyReport;
-    expect(formatVerifyReport(report)).toContain(`warning: A: ${warnings[0]}\n`);
   });
 });
 

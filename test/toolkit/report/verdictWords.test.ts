@@ -4,7 +4,7 @@ import { editorProblems } from '../../../conformance/ui/reporters/editor.ts';
 import { githubSummary } from '../../../conformance/ui/reporters/github.ts';
 import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts';
 import { formatJunit } from '../../../conformance/ui/reporters/junit.ts';
-import { model, mutant, outcomeOf } from './verifyReports.ts';
+import { model, mutant, outcomeOf, failure } from './verifyReports.ts';
 
 it.each([
   [0, 'ok', 'good'],
@@ -21,7 +21,9 @@ it.each([
 });
 
 it('calls an inconclusive check inconclusive wherever it appears', async () => {
-  const models = [model('Lock', { verdict: 'unknown', problems: ['out of time'] })];
+  const models = [
+    model('Lock', { verdict: 'unknown', problems: [failure('Lock', 'out of time')] }),
+  ];
   const outcome = outcomeOf({ verdict: 'unknown', exitCode: 4, models });
   const badges = (await htmlReport(outcome)).toLowerCase().match(/(?<=class="badge )\w+">[^<]+/g);
   expect(new Set(badges)).toEqual(new Set(['warn">inconclusive']));
@@ -29,8 +31,9 @@ it('calls an inconclusive check inconclusive wherever it appears', async () => {
 });
 
 it('counts one bug once, although it fails two models and blocks a mutant', async () => {
-  const problems = ['the code can do Grant', 'and 11 more similar failures'];
-  const models = ['A', 'B'].map((name) => model(name, { verdict: 'violation', problems }));
+  const models = ['A', 'B'].map((name) =>
+    model(name, { verdict: 'violation', problems: [failure(name, 'the code can do Grant')] }),
+  );
   const list = [mutant('M1', 'A', 'error')];
   const outcome = outcomeOf({ verdict: 'violation', exitCode: 1, models, list });
   expect(await htmlReport(outcome)).toContain('Problems <span class="count">1<');

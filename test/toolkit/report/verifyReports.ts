@@ -3,21 +3,26 @@ import type { Operation } from '../../../conformance/project/binding/operation.t
 import { modelRow } from '../../../conformance/project/config/manifests.ts';
 import { sampleHistory } from '../../../conformance/checks/linearize/historyView.ts';
 import type { Outcome } from '../../../conformance/report/outcomes/outcome.ts';
-import type { ReportAttachments } from '../../../conformance/report/views/reportPage.ts';
-import type { HarnessReport } from '../../../conformance/results/schemas/harnessReport.ts';
 import type {
-  ModelReport,
   MutantReport,
   OmittedTier,
-  VerifiedCluster,
-  VerifiedProof,
-  VerifyReport,
 } from '../../../conformance/results/schemas/verifyReport.ts';
 import { verifyOutcome } from '../../../conformance/report/outcomes/verifyOutcome.ts';
 import type { Findings } from '../../../conformance/base/verdict/findings.ts';
-import { emptyReport, noAttachments } from '../../../conformance/suites/verify/task.ts';
+import { emptyReport } from '../../../conformance/suites/verify/task.ts';
+import {
+  type ModelCheck,
+  type VerifyRun,
+  type ProofCheck,
+  type ClusterCheck,
+  type HarnessCheck,
+  plainError,
+  type Drawings,
+} from '../../../conformance/results/verify/verifyRun.ts';
+import type { Problem } from '../../../conformance/results/problem.ts';
+import { noDrawings } from './verifyTerminal.ts';
 
-export function model(name: string, changes: Partial<ModelReport> = {}): ModelReport {
+export function model(name: string, changes: Partial<ModelCheck> = {}): ModelCheck {
   const row = modelRow.parse({ model: 'M', cfg: 'M.cfg', mode: 'check' });
   return {
     ...emptyReport({ name, specDirectory: 'specs/lock', row }),
@@ -31,6 +36,16 @@ export function model(name: string, changes: Partial<ModelReport> = {}): ModelRe
     ...changes,
   };
 }
+
+export const failure = (subject: string | undefined, message: string, next?: string): Problem => ({
+  ...plainError('test', message, next),
+  subject,
+});
+
+export const warning = (message: string, kind = 'model'): Problem => ({
+  ...plainError(kind, message),
+  severity: 'warning',
+});
 
 export function passingFindings(subject: string): Findings {
   const claim = { kind: 'property', name: 'Safe', evidence: 600, scope: 'exhaustive' } as const;
@@ -46,7 +61,7 @@ export function mutant(
   return { id, ...text, model: killedBy, verdict, cached: false, seconds: 1 };
 }
 
-export function harness(changes: Partial<HarnessReport> = {}): HarnessReport {
+export function harness(changes: Partial<HarnessCheck> = {}): HarnessCheck {
   const runs = {
     tours: { run: 2, followed: 2 },
     counterexamples: { run: 1, followed: 0 },
@@ -64,21 +79,22 @@ export function harness(changes: Partial<HarnessReport> = {}): HarnessReport {
   };
 }
 
-export function proof(changes: Partial<VerifiedProof> = {}): VerifiedProof {
+export function proof(changes: Partial<ProofCheck> = {}): ProofCheck {
   return {
     ...{ name: 'LockProof', room: 'specs/lock', verdict: 'ok', result: 'proved' },
     ...{ invariants: ['Safe'], properties: [], lemmas: [], constants: [], obligations: [] },
     ...{ satisfiability: [], problems: [], unused: [], notes: [], cached: false, seconds: 1 },
+    failures: [],
     solver: { name: 'z3', version: '5.2.0', build: 'wasm', rlimit: 1 },
     ...changes,
   };
 }
 
-export function cluster(changes: Partial<VerifiedCluster> = {}): VerifiedCluster {
+export function cluster(changes: Partial<ClusterCheck> = {}): ClusterCheck {
   return {
     ...{ schema: 'bisim.fuzz.1', name: 'raft', cluster: 'raft', verdict: 'ok', reason: null },
     ...{ nodes: [], seed: 1, shard: null, runs: 50, events: 900, states: 40, eventCounts: {} },
-    ...{ checked: [], notChecked: [], goals: [], waivers: [], seconds: 1 },
+    ...{ checked: [], notChecked: [], goals: [], waivers: [], problems: [], seconds: 1 },
     ...changes,
   };
 }
@@ -89,11 +105,11 @@ export function omittedTier(changes: Partial<OmittedTier>): OmittedTier {
 }
 
 export function outcomeOf(
-  changes: Partial<VerifyReport> & { readonly list?: MutantReport[] } = {},
-  attachments: Partial<ReportAttachments> = {},
+  changes: Partial<VerifyRun> & { readonly list?: MutantReport[] } = {},
+  drawings: Partial<Drawings> = {},
 ): Outcome {
   const { list = [], ...rest } = changes;
-  const report: VerifyReport = {
+  const report: VerifyRun = {
     ...{ schema: 'bisim.verify.1', verdict: 'ok', exitCode: 0, models: [model('Lock')] },
     ...{ edges: 0, edgesTotal: 0, behaviours: 0, histories: 0, skipped: [], problems: [] },
     mutants: { killed: 0, total: list.length, list },
@@ -102,7 +118,7 @@ export function outcomeOf(
     ...{ cached: false, seed: 1, seconds: 1_000 },
     ...rest,
   };
-  return verifyOutcome(report, { ...noAttachments, ...attachments });
+  return verifyOutcome(report, { ...noDrawings, ...drawings });
 }
 
 /** A put of `value`, or a get that returns it. */
@@ -144,7 +160,7 @@ export function largeOutcome(protocolCount: number, suffix = ''): Outcome {
       edges: 0,
       replayed: 0,
       cached: true,
-      warnings: index < 5 ? warnings : [],
+      warnings: index < 5 ? warnings.map((text) => warning(text)) : [],
     }),
   ]);
   const operations = busyHistory(suffix);

@@ -1,9 +1,11 @@
-import type { VerifyReport } from '../../../conformance/results/schemas/verifyReport.ts';
+import { verifyOutcome } from '../../../conformance/report/outcomes/verifyOutcome.ts';
 import { outcomeText } from '../../../conformance/report/text/outcomeText.ts';
-import { verifyText, type PageOptions } from '../../../conformance/report/text/verifyText.ts';
+import type { PageOptions } from '../../../conformance/report/text/verifyText.ts';
+import type { Drawings, VerifyRun } from '../../../conformance/results/verify/verifyRun.ts';
 
-/** What `bisim verify` prints on stdout for this report. */
-export function formatVerifyReport(report: VerifyReport, options: PageOptions = {}): string {
-  const outcome = { report, exitCode: report.exitCode, cases: [], ...verifyText(report, options) };
-  return outcomeText(outcome, options.verbose);
+export const noDrawings: Drawings = { graphs: [], histories: [] };
+
+/** What `bisim verify` prints on stdout for this run. */
+export function formatVerifyReport(run: VerifyRun, options: PageOptions = {}): string {
+  return outcomeText(verifyOutcome(run, noDrawings, options), options.verbose);
 }

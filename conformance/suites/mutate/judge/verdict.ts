@@ -3,9 +3,10 @@
  * it, and otherwise survives.
  */
 import type { Mutant, Project } from '../../../project/config/project.ts';
-import type { Breach, ModelReport, MutantReport } from '../../../results/schemas/verifyReport.ts';
+import type { Breach, MutantReport } from '../../../results/schemas/verifyReport.ts';
 import type { Cache } from '../../../base/cache/cache.ts';
 import { verdictWord } from '../../../results/verify/protocolChecks.ts';
+import type { ModelCheck } from '../../../results/verify/verifyRun.ts';
 
 /** The verdict on a generated mutant, which any check may kill. */
 export interface GeneratedVerdict {
@@ -87,7 +88,7 @@ export async function judgeWithCache<Verdict extends object>(
 export function applyControlVerdicts(
   mutants: readonly MutantReport[],
   project: Project,
-  models: readonly ModelReport[],
+  models: readonly ModelCheck[],
 ): MutantReport[] {
   // Mutants of different directories may have the same id, and edit the same library module.
   const keyOf = ({ id, file, model }: Pick<MutantReport, 'id' | 'file' | 'model'>): string =>

@@ -8,7 +8,7 @@ import type {
 } from '../../../checks/modelCheck/checkTypes.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { counted, formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
-import { withRepeat } from '../../../report/text/sampleText.ts';
+import { withRepeat } from '../../../results/model/sampleRepeat.ts';
 import type { TlcTraceStep } from '../../../tla/tlc/result.ts';
 import type { CheckRun } from '../../../results/schemas/checkReport.ts';
 import { failedInputGap, type Gap } from '../../../base/verdict/findings.ts';

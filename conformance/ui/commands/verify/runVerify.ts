@@ -11,7 +11,7 @@ import { taskError } from '../../../project/tasks/taskError.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import {
   verifyProject,
-  type VerifyResult,
+  type VerifiedProject,
   type VerifyRequest,
 } from '../../../suites/verify/verify.ts';
 import type { CommandContext } from '../command.ts';
@@ -21,10 +21,10 @@ import { progressPrinter } from '../../../report/text/verifyProgressText.ts';
 
 export async function runVerify(flags: VerifyFlags, context: CommandContext): Promise<Outcome> {
   try {
-    const { report, stacks, pictures: attachments } = await run(flags, context);
+    const { run, drawings, stacks } = await verifyWith(flags, context);
     if (flags.debug) for (const stack of stacks) context.progress.write(`${stack}\n`);
     const htmlFile = flags.reporter?.find(({ kind }) => kind === 'html')?.file;
-    return verifyOutcome(report, attachments, { verbose: flags.verbose, htmlFile });
+    return verifyOutcome(run, drawings, { verbose: flags.verbose, htmlFile });
   } catch (error) {
     if (context.signal.aborted) throw error;
     return failedOutcome(taskError('verify', error), flags.debug);
@@ -43,7 +43,7 @@ function rejectConflictingFlags(flags: VerifyFlags): void {
 }
 
 /** The option `pictures` asks for the attachments that only an HTML report shows. */
-function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult> {
+function verifyWith(flags: VerifyFlags, context: CommandContext): Promise<VerifiedProject> {
   const { cache, record, tier, config, only, jar } = flags;
   const { cwd, progress: sink, environment, ...rest } = context;
   rejectConflictingFlags(flags);

@@ -5,22 +5,18 @@
 import { embeddedTimeline } from '../../../report/timeline/timelineHtml.tsx';
 import { formatInteger } from '../../../base/text/quantities.ts';
 import { combinationsSummary, tupleSummary } from '../../../report/text/combinationsText.ts';
-import { modelLabel } from '../../../results/model/combinations.ts';
+import { modelLabel, type CombinationsFacts } from '../../../results/model/combinations.ts';
 import { countsSummary, runsSummary } from '../../../report/text/harnessText.ts';
 import { constantText, obligationCounts, suggestionText } from '../../../report/text/proofText.ts';
 import { obligationTitle } from '../../../checks/prove/proofSummary.ts';
 import type { ProofView } from '../../../report/views/reportPage.ts';
 import type { HistoryView } from '../../../results/history/evidence.ts';
-import type {
-  CombinationsReport,
-  GeneratedModel,
-  TupleCoverage,
-} from '../../../results/schemas/combinationsReport.ts';
-import type { HarnessReport } from '../../../results/schemas/harnessReport.ts';
+import type { GeneratedModel, TupleCoverage } from '../../../results/schemas/combinationsReport.ts';
 import type { ObligationReport } from '../../../results/schemas/proveReport.ts';
 import { Markup, markup, noMarkup, truncateText } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
 import { badge, factList, table } from './tables.ts';
+import type { HarnessFacts } from '../../../results/verify/verifyRun.ts';
 
 /**
  * The symbol for each status of a proof obligation, worst first. A cell with several obligations
@@ -108,7 +104,7 @@ function modelRow(model: GeneratedModel): Markup {
 <td class="n">${formatInteger(distinct)}</td><td class="n">${depth}</td><td class="why">${truncateText(reason, 600)}</td></tr>\n`;
 }
 
-function combinationsArticle(report: CombinationsReport): Markup {
+function combinationsArticle(report: CombinationsFacts): Markup {
   const { name, verdict, narrowest, listed, generated } = report;
   const models = table(['Model', 'Search', 'States', 'Depth', 'Reason'], generated.map(modelRow));
   return markup`<article><h3>${name} ${badge(verdict)} <span class="muted">${combinationsSummary([report])}</span></h3>
@@ -120,13 +116,13 @@ ${tupleList('Pairs', report.pairs)}${tupleList('Triples', report.triples)}
 /**
  * Shows the uncovered pairs and triples, and the generated models, of each `combinations` entry.
  */
-export function combinationsSection(reports: readonly CombinationsReport[]): Section {
+export function combinationsSection(reports: readonly CombinationsFacts[]): Section {
   const pieces = reports.map(combinationsArticle);
   const count = reports.length;
   return { id: 'combinations', title: 'Combinations', count, pieces, pluralNoun: 'entries' };
 }
 
-function deviationList({ deviations }: HarnessReport): Markup {
+function deviationList({ deviations }: HarnessFacts): Markup {
   if (deviations.length === 0) return noMarkup;
   const rows = deviations.map(
     ({ behaviour, step, action, reason }) =>
@@ -135,7 +131,7 @@ function deviationList({ deviations }: HarnessReport): Markup {
   return markup`<details><summary>Behaviours not followed to their end: ${deviations.length}</summary>${table(['Behaviour', 'Step', 'Action', 'Reason'], rows)}</details>`;
 }
 
-function harnessArticle(report: HarnessReport): Markup {
+function harnessArticle(report: HarnessFacts): Markup {
   const { counts, histories } = report;
   const covered = countsSummary({
     ...counts,
@@ -146,7 +142,7 @@ ${covered && markup`<p>Covered: ${covered}</p>`}${deviationList(report)}</articl
 }
 
 /** Shows each harness's runs, their coverage, and the behaviours that the system did not follow. */
-export function harnessSection(reports: readonly HarnessReport[]): Section {
+export function harnessSection(reports: readonly HarnessFacts[]): Section {
   const [pieces, count] = [reports.map(harnessArticle), reports.length];
   return { id: 'harnesses', title: 'Whole system', count, pieces, pluralNoun: 'harnesses' };
 }

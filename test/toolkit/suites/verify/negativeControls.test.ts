@@ -21,6 +21,7 @@ import { replaySettings } from '../../../../conformance/checks/replay/shards/sha
 import { passingFindings } from '../../report/verifyReports.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { shardResult } from '../../../../conformance/checks/replay/shards/shardResult.ts';
+import { verifyJson } from '../../../../conformance/report/outcomes/verifyJson.ts';
 
 const model = { name: 'M', specDirectory: 'specs', row: { mode: 'check' } } as Parameters<
   typeof emptyReport
@@ -52,7 +53,7 @@ function reportWith(negativeControls: TaskResult['negativeControls']) {
 }
 
 function exitCodeAndProblems(negativeControls: TaskResult['negativeControls']) {
-  const { exitCode, problems, gaps = [] } = reportWith(negativeControls);
+  const { exitCode, problems, gaps = [] } = verifyJson(reportWith(negativeControls));
   return [exitCode, [...problems, ...gaps.map(({ id }) => id)].join()];
 }
 
@@ -75,7 +76,6 @@ describe('verify', () => {
     const report = reportWith([{ ...staleReadCase, rejected: false }]);
     const { text, ending, cases } = verifyOutcome(report, {
       graphs: [],
-      counterexamples: [],
       histories: [],
     });
     expect(text + ending!.summary).not.toContain('negative-controls');

@@ -11,7 +11,8 @@ import { plan, type PlanOptions } from '../../../../conformance/suites/verify/pl
 import { summarize } from '../../../../conformance/suites/verify/summary.ts';
 import { emptyReport, emptyResult } from '../../../../conformance/suites/verify/task.ts';
 import type { Shard } from '../../../../conformance/checks/replay/shards/shard.ts';
-import { passingFindings } from '../../report/verifyReports.ts';
+import { passingFindings, warning as warningProblem } from '../../report/verifyReports.ts';
+import { verifyJson } from '../../../../conformance/report/outcomes/verifyJson.ts';
 
 function modelOf(name: string, tier: Tier, spec: string, specDirectory = 'locks'): Model {
   const row = modelRow.parse({ model: name, cfg: 'M.cfg', mode: 'check', replay: true, tier });
@@ -134,7 +135,7 @@ function reportOf(
         return { action, edges, replayed: edges };
       }),
     }));
-  const knownBad = [{ check: 'history', what: 'a stale read', rejected: true }];
+  const negativeControls = [{ check: 'history', what: 'a stale read', rejected: true }];
   return summarize({
     project: of,
     titles: new Map(),
@@ -142,7 +143,7 @@ function reportOf(
       ...emptyResult,
       models: [model],
       findings: passingFindings(model.name),
-      knownBad,
+      negativeControls,
     })),
     skipped,
     tier,
@@ -173,6 +174,7 @@ describe('the report', () => {
       falsePremises.map(({ place, warning }) => ({
         gap: gap('false-premise', warning, { subject }),
         key: place,
+        premise: { place, warning: warningProblem(warning) },
         models: 2,
         names: [tiny.name, usual.name],
       })),
@@ -189,7 +191,10 @@ describe('the report', () => {
       interrupted: false,
       seconds: 1,
     });
-    expect(report.models.map(({ warnings }) => warnings)).toEqual([['in neither'], undefined]);
+    expect(verifyJson(report).models.map(({ warnings }) => warnings)).toEqual([
+      ['in neither'],
+      undefined,
+    ]);
   });
 
   it('of the first tier counts what it left out, and ends with the command for it', () => {
@@ -215,7 +220,7 @@ describe('the report', () => {
 
   it('fails if the first tier misses an action that only a larger model reaches', () => {
     expect(reportOf('fast', { Tiny: 'Tick' }).verdict).toBe('ok');
-    expect(reportOf('first', { Tiny: 'Tick' }).problems).toEqual([
+    expect(verifyJson(reportOf('first', { Tiny: 'Tick' })).problems).toEqual([
       expect.stringContaining('Tick: never enabled in the first tier of Lock'),
     ]);
   });

@@ -1,0 +1,42 @@
+/** The counterexamples of a run of `verify`, for its page and the explorer. */
+import type { Problem } from '../../results/problem.ts';
+import { allChecks } from '../../results/verify/protocolChecks.ts';
+import type { ModelCheck, VerifyRun } from '../../results/verify/verifyRun.ts';
+import { counterexampleOf } from './problemView.ts';
+import type { BehaviourView } from './reportPage.ts';
+
+const counterexamplesPerModelMax = 5;
+
+export function verifyCounterexamples(run: VerifyRun): BehaviourView[] {
+  const { models, proofs, combinations, clusters } = allChecks(run);
+  return [
+    ...[...combinations, ...clusters].flatMap(({ problems }) => problems.flatMap(titledViews)),
+    ...models.flatMap((model) => [
+      ...searchViews(model),
+      ...model.problems.flatMap(titledViews).slice(0, counterexamplesPerModelMax),
+    ]),
+    ...proofs.flatMap(({ failures }) => failures.flatMap(titledViews)),
+  ];
+}
+
+/** The problem's counterexample, if it has one, under a title that tells it from those of other checks. */
+export function titledViews(problem: Problem): BehaviourView[] {
+  const { subject, summary, detail } = problem;
+  const view = counterexampleOf(problem);
+  if (view === undefined) return [];
+  if (detail?.type === 'search') return [{ ...view, title: `${subject}: ${view.title}` }];
+  if (detail?.type !== 'replay') return [view];
+  // The path of a failure in a check of histories is not shrunk, and usually repeats another.
+  return detail.failure.foundIn === undefined ? [{ ...view, title: `${subject}: ${summary}` }] : [];
+}
+
+/** A model that is expected to fail also shows its counterexample, since that is its purpose. */
+function searchViews({ name, verdict, searchFailure }: ModelCheck): BehaviourView[] {
+  const views = searchFailure ? titledViews(searchFailure) : [];
+  if (verdict !== 'ok') return views;
+  return views.map((view) => ({
+    ...view,
+    title: `${view.title} (as models.json expects)`,
+    expectedBy: name,
+  }));
+}

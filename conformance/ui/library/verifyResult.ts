@@ -1,0 +1,27 @@
+/** Gives the result of `verify` the shape in which the library returns it. */
+import { verifyJson } from '../../report/outcomes/verifyJson.ts';
+import { verifyOutcome } from '../../report/outcomes/verifyOutcome.ts';
+import { outcomeText } from '../../report/text/outcomeText.ts';
+import type { ReportAttachments } from '../../report/views/reportPage.ts';
+import { verifyCounterexamples } from '../../report/views/verifyCounterexamples.ts';
+import type { VerifyReport } from '../../results/schemas/verifyReport.ts';
+import type { VerifiedProject } from '../../suites/verify/verify.ts';
+
+/** The result of {@link verify}. */
+export interface VerifyResult {
+  readonly report: VerifyReport;
+  readonly pictures: ReportAttachments;
+  /** Stack traces of errors, which `--debug` prints. */
+  readonly stacks: readonly string[];
+  /** What `bisim verify` would have printed. */
+  readonly text?: string;
+}
+
+export function verifyResult({ run, drawings, stacks }: VerifiedProject): VerifyResult {
+  return {
+    report: verifyJson(run),
+    pictures: { ...drawings, counterexamples: verifyCounterexamples(run) },
+    stacks,
+    text: outcomeText(verifyOutcome(run, drawings)),
+  };
+}
