@@ -37,6 +37,7 @@ export const gapSchema: z.ZodType<Gap> = z.object({
   stableName: z.string().optional(),
   items: z.array(gapItemSchema).optional(),
   group: z.string().optional(),
+  isStop: z.boolean().optional(),
   count,
   text: z.string(),
   next: z.string(),
