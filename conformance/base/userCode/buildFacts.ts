@@ -56,7 +56,7 @@ export class BuildFacts {
     // In a workspace, an alias often leads to the source of the package itself.
     if (folder === undefined || (target + sep).startsWith(folder + sep)) return;
     this.#assume(
-      this.#build.tsconfigOf(importer)!.path,
+      this.#build.editorTsconfigOf(importer)!.path,
       `makes ${name} an alias, but the installed package of that name was loaded`,
       'If your build follows the alias, rename it.',
     );

@@ -91,6 +91,9 @@ function withDefaultExport(exports: unknown): unknown {
 
 /** A proxy stays callable, which `import * as name` needs in a build without `esModuleInterop`. */
 function asOwnDefault(exports: unknown): object {
+  // A proxy may not hide a constant property.
+  if (Object.getOwnPropertyDescriptor(Object(exports), 'default')?.configurable === false)
+    return { ...(exports as object), default: exports };
   return new Proxy(Object(exports) as object, {
     get: (members, key): unknown => (key === 'default' ? exports : Reflect.get(members, key)),
   });

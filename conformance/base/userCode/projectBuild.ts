@@ -1,6 +1,7 @@
 /** What the user's own build would do with a file: how it is compiled, and what its imports mean. */
+import { existsSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
-import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { findTsconfig } from 'get-tsconfig';
 import { cached } from '../collections/cached.ts';
 import { isFile } from '../io/isFile.ts';
@@ -45,8 +46,21 @@ export class ProjectBuild {
     this.#entry = originalOf(entry);
   }
 
-  /** The nearest tsconfig, unless it leaves the file to a project that it references. */
+  /** By convention, a project that has a tsconfig.build.json is built with it. */
   tsconfigOf(file: string): Tsconfig | undefined {
+    const own = this.editorTsconfigOf(file);
+    if (own?.options === undefined || basename(own.path) !== 'tsconfig.json') return own;
+    const path = join(dirname(own.path), 'tsconfig.build.json');
+    if (!existsSync(path)) return own;
+    const ofBuild = this.#read(path);
+    return ofBuild.includes?.(originalOf(file)) === false ? own : ofBuild;
+  }
+
+  /**
+   * The nearest tsconfig, unless it leaves the file to a project that it references. Aliases come from
+   * this one, because a build often drops those that lead to sources.
+   */
+  editorTsconfigOf(file: string): Tsconfig | undefined {
     const original = originalOf(file);
     if (!isLinked(original)) return undefined;
     const path = this.#nearestPath(dirname(original)) ?? this.#nearestPath(dirname(this.#entry));
@@ -122,7 +136,7 @@ export class ProjectBuild {
 
   #aliasTargets(importer: string, specifier: string): string[] {
     const isPath = /^(\.|file:|data:)/.test(specifier) || isAbsolute(specifier);
-    const tsconfig = isPath || isBuiltin(specifier) ? undefined : this.tsconfigOf(importer);
+    const tsconfig = isPath || isBuiltin(specifier) ? undefined : this.editorTsconfigOf(importer);
     if (tsconfig?.options === undefined) return [];
     // A binding often lies outside all the projects of a solution.
     const projects = tsconfig.includes!(importer) ? [tsconfig] : this.#withReferences(tsconfig);

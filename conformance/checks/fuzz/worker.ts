@@ -1,4 +1,6 @@
 /** The worker thread that loads a cluster's file and fuzzes it. See fuzzInThread.ts. */
+import { codeClosure } from '../../base/userCode/codeClosure.ts';
+import { assumedBuildGaps } from '../../project/config/assumedBuild.ts';
 import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
 import { createJobHandler } from '../../project/tasks/workerJob.ts';
 import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
@@ -77,7 +79,11 @@ function watched(nodes: Nodes, { cells, fatal, path }: FuzzJob): Nodes {
       const subject = isReset ? 'the stop function of a node' : `node ${request.node}`;
       throw new NodeError(known.kind, `${subject} ${known.problem}`);
     },
-    gaps: () => [...(nodes.gaps?.() ?? []), ...repeatedKeyGaps(path)],
+    gaps: () => [
+      ...(nodes.gaps?.() ?? []),
+      ...repeatedKeyGaps(path),
+      ...assumedBuildGaps(codeClosure(path)),
+    ],
     // After a fatal request, stopping the nodes might cost this thread too.
     close: () => (fatal.length > 0 ? Promise.resolve() : watch(() => nodes.close())),
   };

@@ -10,6 +10,8 @@
  * Invariant: the runs are counted in the order of their seeds, whenever they ended, so the result
  * does not depend on the number of threads.
  */
+import { codeClosure } from '../../base/userCode/codeClosure.ts';
+import { assumedBuildGaps } from '../../project/config/assumedBuild.ts';
 import { parallelMax } from '../../base/limits/limits.ts';
 import { includesTier } from '../../base/limits/tiers.ts';
 import type { RunContext } from '../../project/tasks/runContext.ts';
@@ -72,6 +74,8 @@ export async function runHarness(
         'no-tours',
         `no model of ${request.harness.specDirectory} is replayed, so no path through a model was run`,
       );
+    for (const { id, text, ...details } of assumedBuildGaps(codeClosure(request.harness.path)))
+      tally.addGap(id, text, details);
     const runner = new Runner({ host, signal, threads, tally, description, slots });
     await runner.makeRuns(tours);
     if (tally.failures.length > 0) return tally.result();

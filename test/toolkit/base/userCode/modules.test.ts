@@ -51,6 +51,10 @@ const lenientPrograms: Readonly<Record<string, Files>> = {
       export class C { url = import.meta.url; constructor(readonly a: number) {} }
       export const result = new C(N.a).a;`,
   },
+  'a frozen CommonJS export with a key default': {
+    'main.ts': `import sizes from './sizes.cjs'; export const result = sizes.default;`,
+    'sizes.cjs': `module.exports = Object.freeze({ default: 1 });`,
+  },
   'a CommonJS export that has a method then': {
     'main.ts': `import app from './app.cjs'; export const result = app.port;`,
     'app.cjs': `const app = { port: 1, then: (done) => done(2) }; module.exports = app;`,

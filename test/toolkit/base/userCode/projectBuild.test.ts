@@ -25,6 +25,16 @@ describe('a declared field', () => {
       true,
     ],
     ['the defaults of TypeScript 7', { ...tsconfig({}), ...installed('7.0.2') }, true],
+    [
+      'tsconfig.build.json',
+      { ...tsconfig({}), 'tsconfig.build.json': { compilerOptions: { target: 'es2020' } } },
+      false,
+    ],
+    [
+      'tsconfig.json outside the build',
+      { ...tsconfig({ target: 'es2020' }), 'tsconfig.build.json': { include: ['src'] } },
+      false,
+    ],
     ['an empty tsconfig', { 'tsconfig.json': '// nothing\n' }, true],
     [
       'the last of several bases',
