@@ -51,9 +51,10 @@ export function concludeReplay(
   const { verdict, exitCode, claims, gaps, strict } = conclude(options.findings, options.policy);
   const { coverage, phases, guided, schedules, refusalsSkipped } = run;
   const { graph, facts } = run.target;
-  // A violation leaves out the gaps of the model, so its warnings then restate none.
+  // Without the gaps of the model, its warnings restate none.
+  const omitsModelGaps = verdict === 'violation' || settings.mode === 'trace';
   const modelWarnings = (facts.problems ?? []).map((each) =>
-    verdict === 'violation' ? { ...each, restatesGap: false } : each,
+    omitsModelGaps ? { ...each, restatesGap: false } : each,
   );
   const report: ConcludedReplay = {
     schema: 'bisim.replay.1',

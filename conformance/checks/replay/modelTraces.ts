@@ -154,10 +154,10 @@ export async function simulatedTraces(
   });
   const { variables, values } = traces[0]!;
   const packed = packTraces(values, traces, { variables, labels: [] });
-  const { constants, parameterNames, boundedLeaves, warnings = [] } = facts;
+  const { constants, parameterNames, boundedLeaves, problems = [] } = facts;
   return {
     traces: packed,
-    facts: { constants, parameterNames, boundedLeaves, warnings },
+    facts: { constants, parameterNames, boundedLeaves, problems },
     findings,
     // The spec decides which actions are disabled along the traces, so it is part of the key.
     key: hashParts([hashTraces(packed), key]),
