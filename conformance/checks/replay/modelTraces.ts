@@ -21,8 +21,6 @@ import { SimulationReader, type Trace } from '../../tla/graph/traces/simulation.
 import { parameterNamesOf, argumentWarnings } from '../../tla/graph/traces/traceFile.ts';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { requireFile, type SpecFiles } from '../../project/config/specFiles.ts';
-import { behaviourText } from '../../report/text/behaviourText.ts';
-import { toBehaviourView } from '../../report/views/behaviourView.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import { decodeText, readDecompressed } from '../../base/io/textEncoding.ts';
@@ -42,6 +40,7 @@ import {
   type PackedTraces,
 } from './shards/packedTraces.ts';
 import { warning, warningsAmong } from '../modelCheck/caveats.ts';
+import { introduced, modelFailsError, searchProblem } from '../../results/model/searchProblem.ts';
 
 /** The path of a trace file, or the text of an ITF trace. */
 export type TraceSource = string | { readonly itf: string };
@@ -197,13 +196,8 @@ async function loadSpecInfo(files: SpecFiles, options: GraphSettings): Promise<S
   );
   if (model === undefined) {
     if (options.signal.aborted) throw new ModelUndecided('interrupted');
-    const problem =
-      tlcFailure === undefined ? 'it cannot be read' : behaviourText(toBehaviourView(tlcFailure));
-    throw new UsageError(
-      'model-fails',
-      `TLC rejects the model: ${problem}`,
-      'Run bisim check first.',
-    );
+    const problem = introduced('TLC rejects the model: ', searchProblem(tlcFailure!));
+    throw modelFailsError(problem, 'Run bisim check first.');
   }
   const { spec, cfg: parsedCfg, arguments: runArguments } = model;
   return {

@@ -13,3 +13,10 @@ export function errorText(error: unknown): string {
   const failure = taskError('', error);
   return [fullMessage(failure), failure.next ?? []].flat().join('\n');
 }
+
+/** For the library, whose callers see only an error's message. */
+export function throwWithFullMessage(error: unknown): never {
+  const failure = taskError('', error);
+  if (error instanceof Error && failure.problem !== undefined) error.message = fullMessage(failure);
+  throw error;
+}

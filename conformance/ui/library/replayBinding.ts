@@ -18,6 +18,7 @@ import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
 import { replayJson } from '../../report/replay/replayJson.ts';
 import type { Problem } from '../../results/problem.ts';
 import type { ReplayReport } from '../../results/schemas/replayReport.ts';
+import { throwWithFullMessage } from '../../report/text/errorText.ts';
 
 const optionNames = exhaustiveFieldList<ReplayBindingOptions>()([
   'config',
@@ -68,18 +69,20 @@ export async function replayBinding<S>(
   options: ReplayBindingOptions = {},
 ): Promise<ReplayOutcome> {
   acceptMainContextInstances();
-  if (isBoundModel(source)) return withText(await replayBoundModel(source, options));
+  if (isBoundModel(source)) return replayWithText(source, options);
   rejectUnknownOptions('replayBinding', options, optionNames);
   rejectInvalidOptions('replayBinding', options);
   const { config: cfg, timeoutMs } = options;
   const from = resolve(options.from ?? '.');
   const bound = await openAnyBinding(source, { from, cfg, timeout: timeoutMs && timeoutMs / 1000 });
-  return withText(
-    await replayBoundModel(bound, { ...options, from, ...(bound.isInMemory && { here: true }) }),
-  );
+  return replayWithText(bound, { ...options, from, ...(bound.isInMemory && { here: true }) });
 }
 
-function withText({ report, ...rest }: BindingReplay): ReplayOutcome {
+async function replayWithText(
+  bound: BoundModel | BoundCode,
+  options: ReplayBindingOptions,
+): Promise<ReplayOutcome> {
+  const { report, ...rest } = await replayBoundModel(bound, options).catch(throwWithFullMessage);
   const traces = report.failures.map(({ trace }) => trace);
   return { ...rest, report: replayJson(report), traces, warnings: report.warnings };
 }

@@ -27,6 +27,7 @@ import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { assertPassed, replayInThisThread } from './replayTests.ts';
 import { requireAwait } from './requireAwait.ts';
 import { testFile } from './testFile.ts';
+import { throwWithFullMessage } from '../../report/text/errorText.ts';
 
 /** An adapter in any language, as for `bisim replay --exec`. Paths are relative to the test file. */
 export interface ExecProgram {
@@ -163,7 +164,7 @@ export async function checkTraceFile(
     const settings = replaySettings({ mode: 'trace', seed });
     return { target: { facts: traces.facts, traces }, settings };
   };
-  const { target, settings } = await load();
+  const { target, settings } = await load().catch(throwWithFullMessage);
   const run = await replayInThisThread(target, check, { settings, keepsOpen: true });
   assertPassed(run);
   // A regression test is about its own steps, and not about all that the binding leaves out.

@@ -15,10 +15,7 @@ import {
 } from '../../modelCheck/modelGraph.ts';
 import { ModelUndecided } from '../../../base/errors/modelUndecided.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
-import { behaviourText } from '../../../report/text/behaviourText.ts';
-import { toBehaviourView } from '../../../report/views/behaviourView.ts';
 import { Cache } from '../../../base/cache/cache.ts';
-import { UsageError } from '../../../base/errors/usageError.ts';
 import { parseCfg } from '../../../tla/spec/cfg.ts';
 import { effectiveCfg } from '../../../tla/spec/effectiveCfg.ts';
 import { type PreparedModel, prepareModel } from '../../../tla/spec/graphOf.ts';
@@ -30,6 +27,11 @@ import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { assertProcessIds } from '../../modelCheck/pluscal/processIds.ts';
 import { lineText } from '../../../tla/modules/origin.ts';
 import { warning, warningsAmong } from '../../modelCheck/caveats.ts';
+import {
+  introduced,
+  modelFailsError,
+  searchProblem,
+} from '../../../results/model/searchProblem.ts';
 
 export interface GuidedModel {
   readonly source: SpecSource;
@@ -62,12 +64,8 @@ export async function loadGuidedModel(
   );
   if (prepared === undefined) {
     if (signal.aborted) throw new ModelUndecided('interrupted');
-    const message = behaviourText(toBehaviourView(tlcResult!));
-    throw new UsageError(
-      'model-fails',
-      `TLC rejects the model: ${message}`,
-      'Run bisim check first.',
-    );
+    const problem = introduced('TLC rejects the model: ', searchProblem(tlcResult!));
+    throw modelFailsError(problem, 'Run bisim check first.');
   }
   const { spec, arguments: runArguments } = prepared;
   const facts = {
