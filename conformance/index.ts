@@ -90,7 +90,7 @@ export type {
   TypedSpec,
 } from './checks/types/typedBinding.ts';
 export { typesReportSchema } from './results/schemas/typesReport.ts';
-export { mutateBinding } from './suites/mutate/mutateBinding.ts';
+export { mutateBinding } from './ui/library/mutateBinding.ts';
 export type { MutateBindingOptions } from './suites/mutate/mutateBinding.ts';
 export { mutateReportSchema } from './results/schemas/mutateReport.ts';
 export type { MutateReport } from './results/schemas/mutateReport.ts';

@@ -62,7 +62,7 @@ export type ProblemDetail =
   /** Text of another program or of the user's code, which is shown as it is. */
   | { readonly type: 'quoted'; readonly text: string }
   /** The path on which code and model diverge. */
-  | { readonly type: 'replay'; readonly failure: ReplayFailure }
+  | { readonly type: 'replay'; readonly failure: ReplayFailure; readonly introduction?: string }
   /** The whole text of a problem that was read from a saved report, or from an error's message. */
   | { readonly type: 'saved'; readonly text: string };
 

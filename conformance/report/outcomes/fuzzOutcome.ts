@@ -2,11 +2,10 @@
 import { formatSeconds } from '../../base/text/quantities.ts';
 import { concludeAgain } from '../../base/verdict/conclude.ts';
 import { eventsText, fuzzEnding, fuzzSummary, fuzzText } from '../text/fuzzText.ts';
-import { fuzzWork } from '../../checks/fuzz/fuzzProblems.ts';
+import { clusterProblems, fuzzWork } from '../../checks/fuzz/fuzzProblems.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import type { BehaviourView, ReportPage } from '../views/reportPage.ts';
 import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
-import { clusterProblems } from '../../checks/fuzz/fuzzProblems.ts';
 import { counterexampleOf } from '../views/problemView.ts';
 
 const caseVerdicts = { ok: 'passed', violation: 'failed', unknown: 'error' } as const;

@@ -49,8 +49,10 @@ export function problemParts(problem: Problem): ProblemParts {
     }
     case 'quoted':
       return { heading: summary, body: [detail.text, ...places.flatMap(placeLines)] };
-    case 'replay':
-      return failureParts(detail.failure);
+    case 'replay': {
+      const { heading, body } = failureParts(detail.failure);
+      return { heading: (detail.introduction ?? '') + heading, body };
+    }
     case 'saved': {
       const [heading = '', ...body] = detail.text.split('\n');
       return { heading, body };

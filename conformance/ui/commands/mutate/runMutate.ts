@@ -19,7 +19,7 @@ import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import { makeProgress, type Progress } from '../../../report/text/progress.ts';
 import type { ReportPage } from '../../../report/views/reportPage.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
-import { mutateBinding } from '../../../suites/mutate/mutateBinding.ts';
+import { runMutation } from '../../../suites/mutate/mutateBinding.ts';
 import type { CommandEnvironment } from '../command.ts';
 import type { MutateFlags } from '../mutate.ts';
 import { mutantProblems } from '../../../suites/mutate/mutantProblems.ts';
@@ -36,7 +36,7 @@ export async function runMutate(
   // Without --spec or --code, both are mutated.
   const mutatesBoth = flags.spec === flags.code;
   try {
-    const report = await mutateBinding(boundModel, {
+    const report = await runMutation(boundModel, {
       only,
       seed,
       cache,

@@ -36,7 +36,13 @@ const checkFile = (history: readonly object[] | string, options: LinearizeOption
 
 it('calls an ignored field a field, even if its name starts with "result"', () => {
   const resultUse = () => ({ role: 'observation', ignored: ['resultCode'] }) as const;
-  const model: Model = { name: 'lenient', init: 0, step: (state) => state, resultUse };
+  const model: Model = {
+    name: 'lenient',
+    operations: ['get'],
+    init: 0,
+    step: (state) => state,
+    resultUse,
+  };
   const { gaps } = checkLinearizable(calls(['get', null, { resultCode: 1 }]), model);
   expect(gaps.find(({ id }) => id === 'ignored-result')?.text).toContain('field resultCode');
 });

@@ -15,7 +15,7 @@ import { createEmptyCache } from '../../toyProject.ts';
 import { bindingFiles } from '../../../../conformance/project/config/bindingFiles.ts';
 import { codeEdits, codeOperators } from '../../../../conformance/suites/mutate/codeEdits.ts';
 import { applyEdit, mutantsOf, randomSample } from '../../../../conformance/suites/mutate/edit.ts';
-import { mutateBinding } from '../../../../conformance/suites/mutate/mutateBinding.ts';
+import { mutateBinding } from '../../../../conformance/ui/library/mutateBinding.ts';
 import { runMutate } from '../../../../conformance/ui/commands/mutate/runMutate.ts';
 import {
   mutateReportSchema,
