@@ -4,7 +4,7 @@ import { concludeAgain } from '../../base/verdict/conclude.ts';
 import { eventsText, fuzzEnding, fuzzSummary, fuzzText } from '../text/fuzzText.ts';
 import { clusterProblems, fuzzWork } from '../../checks/fuzz/fuzzProblems.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
-import type { BehaviourView, ReportPage } from '../views/reportPage.ts';
+import type { ReportPage } from '../views/reportPage.ts';
 import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import { counterexampleOf } from '../views/problemView.ts';
 
@@ -18,6 +18,8 @@ export function fuzzOutcome(
   file?: string,
 ): Outcome {
   const { cluster, seconds, claims = [], gaps = [], strict } = report;
+  const reportCase = fuzzCase(report, cluster, file);
+  const { problems = [] } = reportCase;
   const page: ReportPage = {
     title: `bisim fuzz: ${cluster}`,
     facts: [
@@ -25,12 +27,11 @@ export function fuzzOutcome(
       ['Events', eventsText(report) || 'none'],
       ['Seconds', formatSeconds(seconds)],
     ],
-    counterexamples: fuzzCounterexamples(report),
+    counterexamples: problems.flatMap((each) => counterexampleOf(each) ?? []),
   };
-  const cases = [fuzzCase(report, cluster, file)];
   const { exitCode } = concludeAgain({ claims, gaps, isInterrupted }, strict);
   const text = fuzzText(report, verbose);
-  return { exitCode, report, text, ending: fuzzEnding(report), cases, page };
+  return { exitCode, report, text, ending: fuzzEnding(report), cases: [reportCase], page };
 }
 
 export function fuzzCase(report: FuzzReport, name = report.cluster, file?: string): ReportCase {
@@ -46,8 +47,4 @@ export function fuzzCase(report: FuzzReport, name = report.cluster, file?: strin
     }),
     seconds,
   };
-}
-
-export function fuzzCounterexamples(report: FuzzReport): BehaviourView[] {
-  return clusterProblems(report).flatMap((each) => counterexampleOf(each) ?? []);
 }

@@ -13,9 +13,7 @@ import {
   solverText,
 } from '../text/proofText.ts';
 import { obligationTitle, scopeText } from '../../checks/prove/proofSummary.ts';
-import type { BehaviourView } from '../views/reportPage.ts';
 import type { ProofReport, ProveReport } from '../../results/schemas/proveReport.ts';
-import type { FailureOrigin } from '../../results/failureOrigin.ts';
 import { proofProblems, type ProofSource } from '../../checks/prove/proofProblems.ts';
 import { counterexampleOf } from '../views/problemView.ts';
 import type { Problem } from '../../results/problem.ts';
@@ -56,13 +54,6 @@ function proofCases(
     ...proofCaseText(proof),
   };
   return [overall, ...problems.map((each) => problemCase(group, name, each))];
-}
-
-export function confirmedCounterexamples(
-  proof: ProofReport,
-  model?: FailureOrigin,
-): BehaviourView[] {
-  return proofProblems(proof, { origin: model }).flatMap((each) => counterexampleOf(each) ?? []);
 }
 
 interface ProveOutcomeOptions
@@ -111,7 +102,7 @@ export function proveOutcome(
         ['Seconds', formatSeconds(proof.seconds)],
       ],
       proofs: [{ name, ...proof }],
-      counterexamples: confirmedCounterexamples(proof, origin),
+      counterexamples: problems.flatMap((each) => counterexampleOf(each) ?? []),
     },
   };
 }

@@ -13,8 +13,13 @@ import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { readLine } from '../../base/io/readHead.ts';
 import { counted } from '../../base/text/quantities.ts';
 import { historyLines, historyNotes } from '../../report/text/historyText.ts';
-import { inputsSummary, inputsText, quotedLines } from '../../report/text/inputsText.ts';
-import type { CheckedInput, Place } from '../../report/text/inputsText.ts';
+import {
+  inputsSummary,
+  inputsText,
+  quotedLines,
+  type CheckedInput,
+  type Place,
+} from '../../report/text/inputsText.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { UsageError } from '../../base/errors/usageError.ts';

@@ -1,7 +1,6 @@
 /** The library's mutation testing, whose errors have their evidence in their messages. */
 import { UsageError } from '../../base/errors/usageError.ts';
-import type { BindingSource } from '../../project/config/bindingFiles.ts';
-import type { BoundModel } from '../../project/config/bindingFiles.ts';
+import type { BindingSource, BoundModel } from '../../project/config/bindingFiles.ts';
 import { fullMessage } from '../../report/text/errorText.ts';
 import type { MutateReport } from '../../results/schemas/mutateReport.ts';
 import { runMutation, type MutateBindingOptions } from '../../suites/mutate/mutateBinding.ts';
