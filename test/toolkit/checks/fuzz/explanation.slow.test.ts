@@ -20,7 +20,7 @@ import { entries, load, nodes, restart, violationsOf, type Step } from './script
 
 it('blames no node for being in the set of all nodes', () => {
   const cause = { operands: [setOf(nodes.map((node) => string(node)))] } as unknown as RuleCause;
-  expect(locateViolation('', cause, 'c', nodes).nodes).toEqual(['c']);
+  expect(locateViolation({ name: '' }, cause, 'c', nodes).nodes).toEqual(['c']);
 });
 
 describe.skipIf(!hasJava)('a violation of a shipped rule', { timeout: 60_000 }, () => {
@@ -43,7 +43,7 @@ describe.skipIf(!hasJava)('a violation of a shipped rule', { timeout: 60_000 }, 
     const [violation] = violationsOf(rules, [...committed, step]);
     // The search goes on to other runs before a report asks for the explanation.
     violationsOf(rules, []);
-    const place = locateViolation('', violation!.explain!(), step[0], nodes);
+    const place = locateViolation({ name: '' }, violation!.explain!(), step[0], nodes);
     expect([place.falseConjunct?.definitions[0], place.nodes, place.index]).toEqual([
       rule,
       named,

@@ -188,7 +188,7 @@ const validators: Readonly<Record<string, Validate>> = {
     const undecided = {
       decided: new Map(),
       errors: new Map(),
-      knownBad: { rejected: 0, total: 0 },
+      negativeControls: { rejected: 0, total: 0 },
     };
     vi.spyOn(EngineValidator.prototype, 'judge').mockResolvedValue(undecided);
     return [await validateTraces(target, [right, wrong], { explain: false, ...options })];
