@@ -7,11 +7,7 @@
 import { formatColumns } from './columns.ts';
 import { formatInteger } from '../../base/text/quantities.ts';
 import type { GeneratedModel, TupleCoverage } from '../../results/schemas/combinationsReport.ts';
-import {
-  modelLabel,
-  combinationsCaveats,
-  type CombinationsFacts,
-} from '../../results/model/combinations.ts';
+import { modelLabel, type CombinationsFacts } from '../../results/model/combinations.ts';
 
 const tuplesShownMax = 20;
 
@@ -50,9 +46,6 @@ export function tupleSummary({ total, uncovered, complete, partial }: TupleCover
   if (uncovered === 0) return missing;
   return `${missing}; ${formatInteger(complete)} of them searched completely, ${formatInteger(partial)} partially`;
 }
-
-export const combinationsWarnings = (report: CombinationsFacts): string[] =>
-  combinationsCaveats(report).map((each) => (typeof each === 'string' ? each : each.text));
 
 /** Lists the uncovered pairs and triples, and each model that was searched. */
 export function combinationsDetails(report: CombinationsFacts): string {

@@ -83,9 +83,3 @@ export function scheduleFacts(
 ): [label: string, value: string][] {
   return coverage === undefined ? [] : [[label, scheduleSummary(coverage)]];
 }
-
-/** The coverage as the message and details of a case that passed. */
-export function scheduleCaseText(coverage: ScheduleCoverage): { message: string; details: string } {
-  const line = scheduleCoverageLine(coverage);
-  return { message: line, details: line };
-}

@@ -2,131 +2,96 @@
  * Words the failures of `bisim verify`. One bug usually fails several models, each on many paths, so
  * the terminal shows one counterexample, and a line for each other violated action or property.
  */
-import type { Claim } from '../../base/verdict/findings.ts';
-import type { Ending } from '../outcomes/outcome.ts';
-import type {
-  ModelReport,
-  MutantReport,
-  VerifyReport,
-} from '../../results/schemas/verifyReport.ts';
-import { listOf } from '../../base/text/quantities.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
-import { proofProblem } from './proofText.ts';
-import { verifyOnlyCommand, mutantSentence } from '../../results/verify/labels.ts';
-import { clusterProblems } from '../../checks/fuzz/fuzzProblems.ts';
-import { problemTextWithAdvice } from './problemText.ts';
+import { listOf } from '../../base/text/quantities.ts';
+import { isError, quoting, type Problem } from '../../results/problem.ts';
+import type { FailedCase } from '../outcomes/failuresByCause.ts';
+import type { Ending, ReportCase } from '../outcomes/outcome.ts';
+import { adviceLines, problemParts, problemText } from './problemText.ts';
 
-interface Failure {
-  readonly name: string;
-  readonly problems: readonly string[];
-  readonly next?: string | undefined;
-  readonly repeat?: string;
+export interface Failures {
+  /** All cases, starting with those of `causes`. */
+  readonly cases: readonly ReportCase[];
+  readonly causes: readonly (readonly FailedCase[])[];
 }
 
 /** A failure with more lines is shown in full only if it is the first such. */
 const briefLinesMax = 12;
+/** A check's further problems are shown in full only if they are this short. */
+const remarkLinesMax = 2;
 const namesMax = 5;
 
-function checkFailures(report: VerifyReport): Failure[] {
-  const { models, proofs = [], combinations = [], harnesses = [], clusters = [] } = report;
-  const failure = (name: string, problems: readonly string[], flags = ''): Failure => ({
-    name,
-    problems: problems.map((text) => `${name}: ${text}`),
-    repeat: verifyOnlyCommand(name) + flags,
-  });
+const named = ({ subject }: Problem, text: string): string =>
+  subject === undefined ? text : `${subject}: ${text}`;
+
+const lineCount = (problem: Problem): number => problemText(problem).split('\n').length;
+
+const failuresOf = ({ problems = [] }: ReportCase): Problem[] =>
+  problems.filter((each) => isError(each) || each.kind === 'similar-failures');
+
+/** The heading of an error in the input also says where it is. */
+function headline({ error, violated }: FailedCase): string {
+  const text = violated.length > 0 ? error.summary : problemParts(error).heading;
+  return named(error, quoting(text).summary);
+}
+
+/** The ending has the advice for the first failure. */
+function fullText(problem: Problem, hasAdvice: boolean): string {
+  const advice = hasAdvice ? adviceLines({ next: problem.next }) : [];
+  return [named(problem, problemText(problem)), ...advice].join('\n');
+}
+
+/** The first problem and the short remarks of one check. */
+const shownOf = ({ reportCase }: FailedCase): Problem[] =>
+  failuresOf(reportCase).filter((each, i) => i === 0 || lineCount(each) <= remarkLinesMax);
+
+/** Many paths may fail at one action, and many histories in the same way. */
+function faultOf({ kind, summary, detail }: Problem): unknown {
+  if (detail?.type === 'replay') return [kind, detail.failure.action];
+  return kind === 'history' || kind === 'harness' ? kind : summary;
+}
+
+function caseLines(failure: FailedCase, isFirst: boolean): string[] {
+  const shown = shownOf(failure);
+  const omitted = groupedBy(failuresOf(failure.reportCase), faultOf).filter(
+    (group) => !group.some((each) => shown.includes(each)),
+  );
   return [
-    ...models.map((it) => ({ ...failure(it.name, it.problems), next: adviceFor(it) })),
-    ...[...combinations, ...harnesses].map(({ name, problems, tier }) =>
-      failure(name, problems, ` --tier ${tier}`),
-    ),
-    ...clusters.map((each) => failure(each.name, clusterProblems(each).map(problemTextWithAdvice))),
-    ...proofs
-      .filter(({ verdict }) => verdict !== 'ok')
-      .map((each) => ({ ...failure(each.name, []), problems: [proofProblem(each)] })),
-  ].filter(({ problems }) => problems.length > 0);
-}
-
-function adviceFor({ failedBinding, falseConjunct }: ModelReport): string | undefined {
-  if (failedBinding) return 'Correct the code or its binding or, if those are right, the spec.';
-  return falseConjunct && 'Correct the action that leads to the last state, or else the property.';
-}
-
-const violatedBy = ({ claims = [] }: VerifyReport, { name }: Failure): Claim[] =>
-  claims.filter((each) => each.subject === name && each.violation && each.kind !== 'mutant');
-
-/** Groups the failures by what they violate. The most informative ones come first. */
-export function failuresByCause(report: VerifyReport): Failure[][] {
-  const { otherProblems = [], mutants } = report;
-  const mutantsWith = (wanted: MutantReport['verdict'], next: string): Failure[] =>
-    mutants.list.flatMap((each) => {
-      const own = { name: `mutant ${each.id}`, next, repeat: verifyOnlyCommand(each.model) };
-      return each.verdict === wanted ? { ...own, problems: [mutantSentence(each)] } : [];
-    });
-  const failures = [
-    ...checkFailures(report),
-    ...otherProblems.map(({ text }) => ({ name: text.split(': ', 1)[0]!, problems: [text] })),
-    ...mutantsWith('survived', 'Extend the model or its properties until they detect this mutant.'),
+    ...shown.map((each, index) => fullText(each, !isFirst && index === 0)),
+    ...omitted.map(([each]) => `Also: ${each!.summary}`),
   ];
-  // A failed model leaves all its mutants without a verdict, which is no further failure.
-  if (failures.length === 0) failures.push(...mutantsWith('error', 'Correct it in mutants.json.'));
-  const causeOf = (failure: Failure): string => {
-    const violated = violatedBy(report, failure);
-    const actions = violated.flatMap(({ kind, name }) => (kind === 'action' ? name : [])).join();
-    return actions || (violated[0]?.violation ?? failure.problems[0]!.replace(failure.name, ''));
-  };
-  // Only a failure that is located in the spec or the code has advice.
-  const rank = (it: Failure): number => (violatedBy(report, it).length === 0 ? 2 : it.next ? 0 : 1);
-  failures.sort((a, b) => rank(a) - rank(b) || a.problems[0]!.length - b.problems[0]!.length);
-  return groupedBy(failures, causeOf);
 }
 
-/** The first counterexample and the short remarks of one check, and a line for all else. */
-function detailText(failure: Failure, report: VerifyReport): string {
-  const shown = failure.problems.filter((text, i) => i === 0 || text.split('\n').length <= 2);
-  const omitted = shown.length < failure.problems.length ? violatedBy(report, failure) : [];
-  for (const { violation = '' } of omitted)
-    if (!shown.some((text) => text.includes(violation))) shown.push(`Also: ${violation}`);
-  return shown.join('\n');
+/** Empty if nothing failed. */
+export function failuresText({ cases, causes }: Failures, verbose: boolean): string {
+  const all = cases.flatMap(failuresOf);
+  if (verbose) return all.map((each, index) => fullText(each, index > 0)).join('\n\n');
+  const leads = causes.map(([lead]) => lead!);
+  const abridged = leads.filter(({ error }) => lineCount(error) > briefLinesMax).slice(1);
+  const texts = leads.map((lead, index) => {
+    const lines = abridged.includes(lead) ? [headline(lead)] : caseLines(lead, index === 0);
+    const names = causes[index]!.slice(1).map(
+      ({ error, reportCase }) => error.subject ?? reportCase.name,
+    );
+    if (names.length > 0) lines.push(`Likewise: ${listOf(names, namesMax)}`);
+    return lines.join('\n');
+  });
+  const shown = leads.filter((lead) => !abridged.includes(lead)).flatMap(shownOf);
+  if (shown.length < all.length)
+    texts.push('--verbose shows every failure in full, and any mutants that could not be judged.');
+  return texts.join('\n\n');
 }
 
-/** A problem may have its own lines of advice, which belong in the ending. */
-const adviceLine = /\n(next|repeat): (.*(?:\n .*)*)/g;
-/** A mutant's task and its error may both name it. JUnit has that text as the name of a case. */
-const repeatedName = /(?<=^mutant )(.+?: )\1/gm;
-
-/** A spec directory as a whole fails on an action only if none of its models reaches it. */
-function defaultAdvice(failure: Failure, report: VerifyReport): string {
-  const isDirectory = report.otherProblems?.some(({ room }) => room === failure.name);
-  return isDirectory && violatedBy(report, failure).some(({ kind }) => kind === 'action')
-    ? 'Replay a model whose constants enable that action, or correct its guards.'
-    : 'Correct the first failure above.';
-}
-
-/** Returns undefined if nothing failed. */
-export function describeFailures(report: VerifyReport): (Ending & { text: string }) | undefined {
-  const causes = failuresByCause(report);
+/** Undefined if nothing failed. The gaps of an inconclusive run already say what to do. */
+export function failuresEnding({ causes }: Failures, isInconclusive: boolean): Ending | undefined {
   const [first, ...others] = causes.flat();
   if (first === undefined) return undefined;
-  const headline = (failure: Failure): string => {
-    const [claim] = violatedBy(report, failure);
-    return claim ? `${failure.name}: ${claim.violation}` : failure.problems[0]!.split('\n', 1)[0]!;
-  };
-  const long = causes.filter(([each]) => each!.problems[0]!.split('\n').length > briefLinesMax);
-  const [lead = '', ...texts] = causes.map((group) => {
-    const text = long.indexOf(group) > 0 ? headline(group[0]!) : detailText(group[0]!, report);
-    const names = group.slice(1).map(({ name }) => name);
-    return names.length === 0 ? text : `${text}\nLikewise: ${listOf(names, namesMax)}`;
-  });
-  const own = new Map([...lead.matchAll(adviceLine)].map(([, label, text]) => [label, text]));
-  if (report.problems.some((problem) => ![lead, ...texts].some((text) => text.includes(problem))))
-    texts.push('--verbose shows every failure in full, and any mutants that could not be judged.');
+  const { next = [], repeat } = first.error;
   const more = others.length === 0 ? '' : `; ${others.length} more did not pass`;
-  // The gaps of an inconclusive run say what to do.
-  const advice = report.verdict === 'unknown' ? undefined : defaultAdvice(first, report);
   return {
-    text: [lead.replaceAll(adviceLine, ''), ...texts].join('\n\n').replace(repeatedName, '$1'),
-    summary: headline(first).replace(repeatedName, '$1').replace(/[.:]$/, '') + more,
-    next: own.get('next') ?? first.next ?? advice,
-    repeat: own.get('repeat') ?? first.repeat,
+    // The line goes on, so it has no closing punctuation.
+    summary: headline(first).replace(/[.:]$/, '') + more,
+    next: next.length > 0 || isInconclusive ? next : 'Correct the first failure above.',
+    repeat,
   };
 }

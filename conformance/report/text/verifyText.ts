@@ -6,7 +6,12 @@ import { combinationsDetails, combinationsSummary } from './combinationsText.ts'
 import { caveatFor } from './conclusionText.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { countsSummary, runsSummary } from './harnessText.ts';
-import { deviationText, nonZeroCounts, shareText } from '../../results/verify/labels.ts';
+import {
+  deviationText,
+  nonZeroCounts,
+  shareText,
+  unusedAcceptanceText,
+} from '../../results/verify/labels.ts';
 import { fuzzWork } from '../../checks/fuzz/fuzzProblems.ts';
 import {
   allChecks,
@@ -26,10 +31,9 @@ import { protocolFacts } from '../views/verifyPage.ts';
 import { sum } from '../../base/collections/sum.ts';
 import { warningText } from './tlcOutputText.ts';
 import { guardLines } from './guardsText.ts';
-import { describeFailures } from './verifyFailures.ts';
+import { failuresEnding, failuresText, type Failures } from './verifyFailures.ts';
 import { countsOf, killedMutants, type Share } from '../../results/verify/counts.ts';
 import type { ModelCheck, VerifyRun } from '../../results/verify/verifyRun.ts';
-import { verifyJson } from '../outcomes/verifyJson.ts';
 import { isError, type Problem } from '../../results/problem.ts';
 import { modelWarningText } from '../../results/model/modelWarning.ts';
 
@@ -47,15 +51,16 @@ export interface PageOptions {
 
 export function verifyText(
   report: VerifyRun,
-  { verbose = false, htmlFile }: PageOptions = {},
+  failures: Failures,
+  { verbose = false, htmlFile }: PageOptions,
 ): { text: string; ending: Ending } {
   const { models, combinations = [] } = report;
   const isLarge = new Set(models.map(({ room }) => room)).size > 1 || models.length > modelRowsMax;
   const isSummary = isLarge && !verbose;
-  const failures = describeFailures(verifyJson(report));
+  const failure = failuresEnding(failures, report.verdict === 'unknown');
   const rows = [
-    ...(isSummary && !failures ? summaryRows(report) : []),
-    ...(verbose || !failures ? totalRows(report, verbose) : []),
+    ...(isSummary && !failure ? summaryRows(report) : []),
+    ...(verbose || !failure ? totalRows(report, verbose) : []),
     ...(verbose ? verboseRows(report) : []),
     ...changedCountRows(report),
     ...omittedRows(report, verbose),
@@ -63,7 +68,7 @@ export function verifyText(
   ];
   const parts = [
     heading(report),
-    verbose ? verifyJson(report).problems.join('\n\n') : failures?.text,
+    failuresText(failures, verbose),
     models.length > 0 && table(report, isSummary, verbose),
     !isSummary && formatColumns(checkRows(report, verbose), { indent: '' }).join('\n'),
     ...(verbose ? combinations.map(combinationsDetails) : []),
@@ -72,7 +77,7 @@ export function verifyText(
   ];
   return {
     text: `${parts.filter(Boolean).join('\n\n')}\n`,
-    ending: { summary: scopeSummary(report), ...failures },
+    ending: failure ?? { summary: scopeSummary(report) },
   };
 }
 
@@ -262,10 +267,6 @@ function omittedRows(report: VerifyRun, verbose: boolean): Fact[] {
     .flatMap((gap) => (report.models.some(({ room }) => room === gap.subject) ? gap.name! : []));
   const unreached = `actions that these models never enable: ${listOf(actions, namesMax)}`;
   return labelled('Not checked', [...unselected, ...(actions[0] ? [unreached] : []), ...tiers]);
-}
-
-export function unusedAcceptanceText(key: string): string {
-  return `bisim.config.ts accepts the gap ${key}, which did not occur; remove it, unless another command or --tier needs it`;
 }
 
 /** A constraint is shown as the scope of its model, like the constants, and so is no warning. */

@@ -7,16 +7,15 @@ import type { BehaviourView } from './reportPage.ts';
 
 const counterexamplesPerModelMax = 5;
 
-export function verifyCounterexamples(run: VerifyRun): BehaviourView[] {
+export function verifyCounterexamples(run: VerifyRun, first?: Problem): BehaviourView[] {
   const { models, proofs, combinations, clusters } = allChecks(run);
-  return [
-    ...[...combinations, ...clusters].flatMap(({ problems }) => problems.flatMap(titledViews)),
-    ...models.flatMap((model) => [
-      ...searchViews(model),
-      ...model.problems.flatMap(titledViews).slice(0, counterexamplesPerModelMax),
-    ]),
-    ...proofs.flatMap(({ failures }) => failures.flatMap(titledViews)),
+  const problems = [
+    ...[...combinations, ...clusters].flatMap((check) => check.problems),
+    ...models.flatMap((model) => model.problems.slice(0, counterexamplesPerModelMax)),
+    ...proofs.flatMap(({ failures }) => failures),
   ];
+  problems.sort((a, b) => Number(b === first) - Number(a === first));
+  return [...problems.flatMap(titledViews), ...models.flatMap(searchViews)];
 }
 
 /** The problem's counterexample, if it has one, under a title that tells it from those of other checks. */

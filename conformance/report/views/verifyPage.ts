@@ -40,7 +40,6 @@ import type {
   ReportPage,
   MutantView,
 } from './reportPage.ts';
-import { failuresByCause } from '../text/verifyFailures.ts';
 import { scheduleFacts } from '../text/scheduleText.ts';
 import type {
   OmittedTier,
@@ -50,7 +49,6 @@ import type {
 import { sum } from '../../base/collections/sum.ts';
 import { countsOf, type Share } from '../../results/verify/counts.ts';
 import type { ModelCheck, VerifyRun } from '../../results/verify/verifyRun.ts';
-import { verifyJson } from '../outcomes/verifyJson.ts';
 
 /** The most names that the overview lists in one place. */
 const namesMax = 3;
@@ -60,9 +58,6 @@ export function verifyPage(report: VerifyRun, attachments: ReportAttachments): R
   return {
     title: 'bisim verify',
     facts: factsOf(report),
-    problems: failuresByCause(verifyJson(report)).map((group) =>
-      group.flatMap((it) => it.problems).join('\n'),
-    ),
     counterexamples: attachments.counterexamples.filter(({ expectedBy }) => !expectedBy),
     histories: attachments.histories,
     overview: {

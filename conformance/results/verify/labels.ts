@@ -57,3 +57,7 @@ export const mutantName = ({ id, file }: Pick<MutantReport, 'id' | 'file'>): str
 export function mutantSentence({ id, title, file, model, verdict, reason }: MutantReport): string {
   return `mutant ${id} (${title}; ${file}) ${verdict === 'error' ? 'could not be judged' : verdict} in ${model}: ${reason}`;
 }
+
+export function unusedAcceptanceText(key: string): string {
+  return `bisim.config.ts accepts the gap ${key}, which did not occur; remove it, unless another command or --tier needs it`;
+}

@@ -266,6 +266,7 @@ it('shows each failed action once, with at most one long counterexample', () => 
     '',
     'FAILED: LockTwo: Take differs; 4 more did not pass (exit 1)',
   ]);
+  expect(verifyOutcome(report, noDrawings).cases[0]!.name).toBe('LockTwo');
 });
 
 it('annotates warnings, but not a constraint', () => {
@@ -302,4 +303,20 @@ it('counts sampled mutants in the terminal, on the page and among the cases', ()
     'passed',
     'skipped',
   ]);
+});
+
+it('ends with the failure that it shows, even if a claim names another of the same action', () => {
+  const problems = [failure('LockTwo', 'Trip("a") differs')];
+  const claim = {
+    kind: 'action',
+    name: 'Trip',
+    subject: 'LockTwo',
+    evidence: 1,
+    scope: 'sampled',
+  } as const;
+  const run = {
+    ...sampleReport({ verdict: 'violation', problems }),
+    claims: [{ ...claim, violation: 'Trip("b") differs' }],
+  };
+  expect(verifyOutcome(run, noDrawings).ending!.summary).toBe('LockTwo: Trip("a") differs');
 });

@@ -30,13 +30,13 @@ it('calls an inconclusive check inconclusive wherever it appears', async () => {
   expect(githubSummary(outcome)).not.toMatch(/unknown|failed|error/);
 });
 
-it('counts one bug once, although it fails two models and blocks a mutant', async () => {
+it('counts a problem for each failed model, and none for the mutant that they block', async () => {
   const models = ['A', 'B'].map((name) =>
     model(name, { verdict: 'violation', problems: [failure(name, 'the code can do Grant')] }),
   );
   const list = [mutant('M1', 'A', 'error')];
   const outcome = outcomeOf({ verdict: 'violation', exitCode: 1, models, list });
-  expect(await htmlReport(outcome)).toContain('Problems <span class="count">1<');
+  expect(await htmlReport(outcome)).toContain('Problems <span class="count">2<');
   expect(githubSummary(outcome)).toContain('2 failed, 1 skipped');
   expect(editorProblems(outcome)).toMatch(/^note: 1 skipped\n.*\n {2}M1/m);
   expect(formatJunit(outcome)).toContain('failures="2" errors="1" skipped="0"');
@@ -48,7 +48,7 @@ it('reports a broken mutant of a correct model as an error, and names the severi
     exitCode: 2,
     list: [mutant('M1', 'Lock', 'error')],
   });
-  expect(editorProblems(outcome)).toMatch(/^error: Safe fails\n/);
+  expect(editorProblems(outcome)).toMatch(/^error: mutant M1 .*: Safe fails\n/);
 });
 
 it('omits a fact without a value', async () => {

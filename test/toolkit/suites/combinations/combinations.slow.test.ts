@@ -19,12 +19,12 @@ import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
 import { loadConfig } from '../../../../conformance/config.ts';
 import { loadProject } from '../../../../conformance/project/config/bindModels.ts';
 import type { RunContext } from '../../../../conformance/project/tasks/runContext.ts';
-import { combinationsWarnings } from '../../../../conformance/report/text/combinationsText.ts';
 import type { CombinationsReport } from '../../../../conformance/results/schemas/combinationsReport.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { waitForExit, assertBuildIsFresh, ToyProject } from '../../toyProject.ts';
+import { combinationsCaveats } from '../../../../conformance/results/model/combinations.ts';
 
 const spec = String.raw`---- MODULE Payment ----
 EXTENDS Naturals, FiniteSets, TLC
@@ -251,10 +251,10 @@ describe.skipIf(!hasJava)('generated models', () => {
     const entry = { vary: { Ticks: [0, 1] } };
     const symmetric = await check({ ...entry, cfg: 'Alike.cfg' });
     expect(symmetric.generated.map(({ symmetry }) => symmetry?.status)).toEqual(['holds', 'holds']);
-    expect(combinationsWarnings(symmetric)).toEqual([]);
+    expect(combinationsCaveats(symmetric)).toEqual([]);
     const asymmetric = await check({ ...entry, cfg: 'Unalike.cfg' });
     expect(asymmetric.verdict).toBe('violation');
-    expect(combinationsWarnings(asymmetric).join()).toContain('SYMMETRY Alike is false');
+    expect(JSON.stringify(combinationsCaveats(asymmetric))).toContain('SYMMETRY Alike is false');
   });
 
   it.each<[object, string]>([
