@@ -17,18 +17,19 @@ import { modelHash, type Model } from '../../project/config/project.ts';
 import type { RunContext, TaskError, TaskTools } from '../../project/tasks/runContext.ts';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
 import { nextStep } from '../../results/model/nextStep.ts';
-import type { BehaviourView } from '../../report/views/reportPage.ts';
 import type { SecondOpinion } from '../../results/schemas/secondOpinion.ts';
 import { secondOpinionText } from '../../results/model/secondOpinionText.ts';
-import { toBehaviourView } from '../../report/views/behaviourView.ts';
-import { type SearchProblem, failureAdvice } from '../../results/model/searchProblem.ts';
+import {
+  type SearchProblem,
+  introduced,
+  modelFailsError,
+} from '../../results/model/searchProblem.ts';
 import type { Problem } from '../../results/problem.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import { hashParts, isHashUnchanged } from '../../base/cache/contentHash.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
-import { UsageError } from '../../base/errors/usageError.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 import { readCfgText } from '../../tla/tlc/cfgText.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
@@ -55,7 +56,6 @@ import { type Caveat, warning, gapsAmong, problemsAmong, warningsAmong } from '.
 import { modelProblem } from './modelProblem.ts';
 import { modelWarningText } from '../../results/model/modelWarning.ts';
 import { originOf } from '../../results/failureOrigin.ts';
-import { problemText } from '../../report/text/problemText.ts';
 
 /** A model's actions and constants, as plain data. */
 export interface ModelFacts {
@@ -64,7 +64,6 @@ export interface ModelFacts {
   readonly parameterNames: ParameterNames;
   /** Which states without outgoing edges lie on the bound of a constraint, and are not deadlocks. */
   readonly boundedLeaves: BoundedLeaves;
-  readonly warnings?: readonly string[];
   /** The warnings and notes about the model. */
   readonly problems?: readonly Problem[];
 }
@@ -75,24 +74,12 @@ export interface ModelCheckResult
     ModelFacts,
     Pick<
       SearchResult,
-      | 'verdict'
-      | 'kind'
-      | 'property'
-      | 'distinct'
-      | 'generated'
-      | 'depth'
-      | 'seconds'
-      | 'diagnostic'
+      'verdict' | 'kind' | 'property' | 'distinct' | 'generated' | 'depth' | 'seconds'
     > {
   readonly log?: NonNullable<SearchResult['log']> & { readonly isComplete: boolean };
   readonly specKind?: CheckedAs;
-  readonly next?: string;
   /** Present unless the verdict is ok. */
   readonly failure?: SearchProblem;
-  /** The failure and its counterexample, as text. */
-  readonly message?: string;
-  /** The same failure as structured data, for HTML reports. */
-  readonly shown?: BehaviourView;
 }
 
 /** The outcome of checking a model or loading its recording, with access to its graph. */
@@ -370,28 +357,25 @@ export async function modelBehaviours(
  */
 export function modelFailureError(
   { name, module, cfg }: SpecFiles,
-  { verdict, kind, message, diagnostic, next }: ModelCheckResult,
+  { verdict, kind, failure }: ModelCheckResult,
   [activity, adviceIfUnfinished]: readonly [string, string],
   checker = 'TLC',
 ): Error {
-  const problem = message ?? kind ?? verdict;
+  if (failure === undefined) return new Error(`${name} passed, but ${activity} is missing`);
+  const { message = failure.summary, diagnostic } = failure.detail.failure;
   const exit = endingOf(verdict, kind);
   if (exit === 'interrupted') return new ModelUndecided('interrupted');
-  if (exit === 'environment')
-    return new EnvironmentError(
-      kind === 'disk' ? kind : 'tlc-start',
-      `${name}: ${problem}`,
-      nextStep(kind ?? ''),
-    );
+  if (exit === 'environment') {
+    const code = kind === 'disk' ? kind : 'tlc-start';
+    return new EnvironmentError(code, `${name}: ${message}`, nextStep(kind ?? ''));
+  }
   if (exit === 'inconclusive') {
-    const advice =
-      kind === 'timeout' || kind === 'memory'
-        ? adviceIfUnfinished
-        : (next ?? nextStep(kind ?? '', problem));
-    return new ModelUndecided(
-      `${name}: ${checker} did not finish ${activity} (${problem})`,
-      advice,
-    );
+    const next = kind === 'timeout' || kind === 'memory' ? [adviceIfUnfinished] : failure.next;
+    const problem = {
+      ...introduced(`${name}: ${checker} did not finish ${activity}: `, failure),
+      next,
+    };
+    return Object.assign(new ModelUndecided(problem.summary, next?.[0]), { problem });
   }
   const [spec, config] = [module, cfg].map((path) => shellWord(relative(process.cwd(), path)));
   const deadlockHint =
@@ -400,31 +384,34 @@ export function modelFailureError(
       : '';
   const advice = `${deadlockHint}Run bisim check ${spec} --config ${config} ${deadlockHint === '' ? 'first' : 'to see the path'}.`;
   const fix = kind === 'deadlock' ? undefined : diagnostic?.fix;
-  const error = new UsageError(
-    'model-fails',
-    `${checker} rejects the model ${name}: ${problem}`,
+  return modelFailsError(
+    introduced(`${checker} rejects the model ${name}: `, failure),
     fix ?? advice,
   );
-  return Object.assign(error, { diagnostic });
+}
+
+/** Undefined if the model has a verdict. */
+function undecidedError(
+  name: string,
+  { verdict, kind, failure }: ModelCheckResult,
+): TaskError | undefined {
+  const exit = endingOf(verdict, kind);
+  if (failure === undefined || exit === 'ok' || exit === 'violation') return undefined;
+  const { diagnostic } = failure.detail.failure;
+  return {
+    exit: exit === 'interrupted' ? 'inconclusive' : exit,
+    what: `${name} (${kind})`,
+    message: failure.summary,
+    ...(failure.next && { next: failure.next.join('\n') }),
+    ...(diagnostic && { diagnostic }),
+    problem: failure,
+  };
 }
 
 function toExploration({ name }: SpecFiles, result: ModelResult): Exploration {
   const { search, cached, key, secondOpinion, goals } = result;
-  const { verdict, kind } = search;
   const checkResult = summarizeResult(result);
-  const { message = '' } = checkResult;
-  const exit = endingOf(verdict, kind);
-  const next = failureAdvice(search);
-  const error =
-    exit === 'ok' || exit === 'violation'
-      ? undefined
-      : {
-          exit: exit === 'interrupted' ? ('inconclusive' as const) : exit,
-          what: `${name} (${kind})`,
-          message,
-          next,
-          ...(checkResult.diagnostic && { diagnostic: checkResult.diagnostic }),
-        };
+  const error = undecidedError(name, checkResult);
   const graph = (): Promise<StateGraph | undefined> => Promise.resolve(result.graph());
   return {
     source: 'tlc',
@@ -445,20 +432,15 @@ export function summarizeResult(result: ModelResult): ModelCheckResult {
   const { search, specKind, constants = {}, parameterNames, boundedLeaves = false } = result;
   const { verdict, kind, property, distinct, generated, depth, seconds, log } = search;
   const problems = warningsAmong(result.caveats);
-  const warnings = problems.map(modelWarningText);
   const failure = verdict === 'ok' ? undefined : failureWithNotes(result);
-  const failureView = failure && toBehaviourView(search, { parameterNames });
   return {
     verdict,
     ...(kind !== undefined && { kind }),
     ...(property !== undefined && { property }),
-    ...(failure && { failure, message: problemText(failure) }),
+    ...(failure && { failure }),
     problems,
     ...(log && { log: { ...log, isComplete: search.queue === 0 } }),
     ...(specKind && { specKind }),
-    ...(search.next && { next: search.next }),
-    ...(search.diagnostic && { diagnostic: search.diagnostic }),
-    ...(failureView && failureView.steps.length > 0 && { shown: failureView }),
     distinct,
     generated,
     depth,
@@ -466,7 +448,6 @@ export function summarizeResult(result: ModelResult): ModelCheckResult {
     constants,
     parameterNames,
     boundedLeaves,
-    ...(warnings.length > 0 && { warnings }),
   };
 }
 
@@ -493,21 +474,19 @@ async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
   const bytes = await readFile(path).catch(() => undefined);
   if (bytes === undefined) return notExplored('no Java, and no recorded graph');
   const recording = readRecording(path, bytes);
-  const facts = currentFacts(recording, files);
-  if (facts === undefined) {
+  const current = currentFacts(recording, files);
+  if (current === undefined) {
     const notCheckedReason =
       'no Java, and the recorded graph is of an older spec or cfg: run bisim verify --record where there is Java';
     return { ...notExplored(notCheckedReason), isStale: true };
   }
+  const { warnings = [], ...facts } = current;
   const input = readModelInput(files);
   const inputGaps = input.gaps.map(warning);
   // A recording stores its warnings as text, among them those that restate the gaps of the input.
-  const stored = (facts.warnings ?? []).filter(
-    (text) => !input.gaps.some((it) => it.text === text),
-  );
+  const stored = warnings.filter((text) => !input.gaps.some((it) => it.text === text));
   const caveats = [...inputGaps, ...stored.map(warning), ...cfgWarnings(input)];
   const problems = warningsAmong(caveats);
-  const warnings = problems.map(modelWarningText);
   const recorded = gap('recorded-graph', 'there is no Java, so the model was not checked again');
   const findings = {
     claims: passedClaims(files.name, input.cfg, facts.distinct),
@@ -521,7 +500,6 @@ async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
     facts: {
       ...facts,
       problems,
-      ...(warnings.length > 0 && { warnings }),
     },
     graph: () => Promise.resolve(decodeGraph(recording.graph)),
   };

@@ -17,6 +17,7 @@ import { positionedText } from '../../tla/modules/significantText.ts';
 import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
+import { modelWarningText } from '../../results/model/modelWarning.ts';
 
 /** Larger models are not recorded, because recordings are committed to version control. */
 export const recordedStatesMax = 50_000;
@@ -39,12 +40,14 @@ const headerSchema = z.object({
   }),
 });
 
+type RecordedFacts = Omit<ModelCheckResult, 'problems'> & { readonly warnings?: readonly string[] };
+
 interface Recording {
   readonly hash: string;
   /** Present if there are warnings, which may cite lines. */
   readonly positionedHash?: string | undefined;
   /** The verdict, statistics and constants of the TLC run. */
-  readonly facts: ModelCheckResult;
+  readonly facts: RecordedFacts;
   /** The encoded graph, for `decodeGraph`. */
   readonly graph: Uint8Array;
 }
@@ -74,7 +77,7 @@ export function readRecording(path: string, bytes: Buffer): Recording {
 export function currentFacts(
   { hash, positionedHash, facts }: Recording,
   files: SpecFiles,
-): ModelCheckResult | undefined {
+): RecordedFacts | undefined {
   const { root, module, cfg, libraryPaths: libraries } = files;
   if (hash !== modelHash({ root, libraries }, files)) {
     // Releases up to 0.3 hashed the comments too.
@@ -110,14 +113,15 @@ function corruptRecordingError(path: string, cause?: unknown): UsageError {
  */
 export async function writeRecording(
   model: Model,
-  facts: ModelCheckResult,
+  { problems = [], ...facts }: ModelCheckResult,
   graph: StateGraph,
 ): Promise<void> {
   const path = recordingPath(model);
+  const warnings = problems.length > 0 ? problems.map(modelWarningText) : undefined;
   const header = JSON.stringify({
     hash: model.hash,
-    positionedHash: facts.warnings && model.positionedHash,
-    facts: { ...facts, problems: undefined, seconds: 0 },
+    positionedHash: warnings && model.positionedHash,
+    facts: { ...facts, seconds: 0, warnings },
   });
   const bytes = Buffer.concat([
     magic,

@@ -193,11 +193,7 @@ export function renamingNote({ span, message }: RenamingNote, context: CheckCont
   return { problem: diagnosticProblem('renamed-action', diagnostic) };
 }
 
-export function constraintText({
-  constraints,
-  actionConstraints,
-  properties,
-}: Cfg): string | undefined {
+function constraintText({ constraints, actionConstraints, properties }: Cfg): string | undefined {
   const constraintNames = [
     ...constraints.map((name) => `CONSTRAINT ${name}`),
     ...actionConstraints.map((name) => `ACTION_CONSTRAINT ${name}`),

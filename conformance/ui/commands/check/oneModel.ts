@@ -2,7 +2,7 @@
  * Helpers for the subcommands that check a model: they turn flags into options, and results into
  * report cases and endings.
  */
-import { resolve } from 'node:path';
+import { relative, resolve } from 'node:path';
 import { machine } from '../../../base/limits/machine.ts';
 import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
 import type { ModelCheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
@@ -87,7 +87,11 @@ export function failuresOf(
   const others = further.map((each) =>
     modelProblem(result, { verdict: 'violation', ...each }, spec),
   );
-  return [firstFailure(spec, result), ...others].map((problem) => ({ ...problem, origin }));
+  return [firstFailure(spec, result), ...others].map((problem) => ({
+    ...problem,
+    origin,
+    places: problem.places.map((place) => ({ ...place, file: relative(result.cwd, place.file!) })),
+  }));
 }
 
 /** Quotes the false part of the property or, if that is unknown, the property's definition. */

@@ -124,7 +124,7 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
         { ...files, name: 'Grid', root: folder },
         { timeoutMs: 120_000, memoryMb: 256, seed: 1, cache: join(folder, 'replay'), signal },
       );
-      return facts?.warnings?.join() ?? '';
+      return facts?.problems?.map(({ summary }) => summary).join() ?? '';
     };
     const { signal } = new AbortController();
     expect(await warningsAt(60)).toContain('but not each step');

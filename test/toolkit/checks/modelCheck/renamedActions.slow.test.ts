@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { reportedCheck, type ReportedCheck } from '../../reportedCheck.ts';
 import { inferTypes } from '../../../../conformance/checks/types/typesOf.ts';
 import { gapText } from '../../../../conformance/report/text/conclusionText.ts';
-import { otherThanGaps } from '../../../../conformance/report/text/tlcOutputText.ts';
+import { problemsAmong } from '../../../../conformance/checks/modelCheck/caveats.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { loadSyntax } from '../../../../conformance/tla/spec/loadSpec.ts';
 import { renamedActions } from '../../../../conformance/tla/spec/renamedActions.ts';
@@ -122,10 +122,10 @@ describe.skipIf(!hasJava)('an action that only calls a helper', { timeout: 120_0
 
 describe.skipIf(!hasJava)('the gap of a lint', { timeout: 120_000 }, () => {
   it('gives the fix as its only advice, and is not repeated as a warning', async () => {
-    const { findings, warnings, lints } = await check('Idling');
+    const { findings, caveats, lints } = await check('Idling');
     const gap = findings.gaps.find(({ id }) => id === 'assumed-property')!;
     expect(gapText(gap).match(/(?:fix|next): .*/g)).toEqual([`next: ${lints[0]!.fix}`]);
     expect(gap.next).toContain('CHECK_DEADLOCK FALSE');
-    expect(otherThanGaps(warnings, findings.gaps).join()).not.toContain('always enabled');
+    expect(problemsAmong(caveats).find(({ kind }) => kind === 'lint')?.restatesGap).toBe(true);
   });
 });
