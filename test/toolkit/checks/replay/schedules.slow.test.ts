@@ -2,7 +2,6 @@
 import { callbackify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { realTimers } from '../../../../conformance/base/runtime/realTimers.ts';
-import { graphOf } from '../../../../bench/modelGraph.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
 import { outcome } from '../../../../conformance/project/binding/outcome.ts';
 import { EdgeCoverage } from '../../../../conformance/checks/replay/coverage.ts';
@@ -12,33 +11,8 @@ import { scheduleCoverageLine } from '../../../../conformance/report/text/schedu
 import type { Runtime } from '../../../../conformance/base/runtime/runtime.ts';
 import { isLong } from '../../../tier.ts';
 import { failureText } from '../../../../conformance/report/replay/failureText.ts';
+import { modelOf, type Row } from './ruleModel.ts';
 import { totalsOf } from './totals.ts';
-
-type Row = Record<string, string | number | boolean>;
-type Rule = (state: Row, argument: string) => Row | false;
-
-/** A model from rules that return their changes. `Claim(w)` has one label per value. */
-function modelOf(initial: Row | Row[], rules: Record<string, Rule>, values = ['a', 'b']) {
-  const signatures = Object.keys(rules).map((text) => text.split(/[()]/).filter(Boolean));
-  const ruleOf = new Map(Object.values(rules).map((rule, i) => [signatures[i]![0], rule]));
-  const graph = graphOf({
-    initial: [initial].flat(),
-    labels: signatures.flatMap(([action, parameter]) =>
-      (parameter ? values.map((value) => [value]) : [[]]).map((args) => ({
-        action: action!,
-        args,
-      })),
-    ),
-    next: (state, { action, args }) => {
-      const changes = ruleOf.get(action)!(state as Row, args[0] as string);
-      return changes ? [{ ...state, ...changes }] : [];
-    },
-  });
-  const parameterNames = Object.fromEntries(
-    signatures.map(([action, ...names]) => [action!, names]),
-  );
-  return { graph, parameterNames };
-}
 
 /** A store with one row. */
 class Table {
