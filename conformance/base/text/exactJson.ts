@@ -4,8 +4,6 @@
  * (ITF), so that consecutive integers stay distinct. Also finds the repeated keys whose earlier
  * values `JSON.parse` drops.
  */
-import { addIfNew } from '../collections/addIfNew.ts';
-
 export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 
 // Character codes.
@@ -119,7 +117,8 @@ export function repeatedKeys(text: string): RepeatedKey[] {
       const key = literal.includes('\\') ? (JSON.parse(`"${literal}"`) as string) : literal;
       if (open.length === 1) field = key;
       const keys = open[open.length - 1]!;
-      if (!addIfNew(keys, key)) repeated.push({ key, field });
+      if (keys.has(key)) repeated.push({ key, field });
+      keys.add(key);
     } else if (c === comma) isAtKey = open[open.length - 1] !== undefined;
     else if (c === closeBrace || c === closeBracket) open.pop();
     else if (c === openBrace || c === openBracket) {
