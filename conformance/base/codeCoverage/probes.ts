@@ -6,7 +6,7 @@
  *
  * Invariant: a block has a probe, or was removed by a bundler, or is reported as lost.
  */
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { extname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { Cache, cacheKey } from '../cache/cache.ts';
@@ -27,8 +27,8 @@ export interface ProbedBlock extends SourceBlock {
 export interface ProbedSource {
   readonly file: string;
   readonly blocks: readonly ProbedBlock[];
-  /** The lines of the blocks that the maps do not lead to. Nobody knows whether these ran. */
-  readonly lostLines: readonly number[];
+  /** Why some of its blocks are left out. Nobody knows whether these ran. */
+  readonly loss?: string;
 }
 
 /** A checkout or a copy may write a source this long after its build. */
@@ -37,8 +37,15 @@ const checkoutMs = 1_000;
 const tokenDistanceMax = 200;
 /** A loop up to the first expression that it evaluates, as in `for (const item of `. */
 const loopOpening = /^(for\b[^;=)]*?( of | in |= )|while ?\()/;
+const functionStart = /=>|\)\s*\{/;
+const scriptFile = /\.[cm]?[jt]sx?$/;
+const dataFile = /\.(json|txt|sql|css|html|md|ya?ml)$/;
 const cache = new Cache({ folder: cacheFolder('transpiled') });
 const unchanged: ForwardMap = ({ start }) => [start];
+
+/** A map may list what the compiler generated, under a name such as `<define:DEBUG>`. */
+const isVirtual = (file: string): boolean =>
+  file.includes('\0') || (!scriptFile.test(file) && !existsSync(file));
 
 /** `script` is the file's `text`, or what the loader made of it. Throws if its source is unknown. */
 export async function probeScript(
@@ -56,11 +63,16 @@ export async function probeScript(
       throw new Error('it ran in place of its TypeScript source, and has no source map');
     return [await probeSource(path, text, toScript)];
   }
+  if (build.files.every(isVirtual) && functionStart.test(text))
+    throw new Error('its source map names no source file');
   const output = new MappedOutput(text, build.payload.mappings);
   const sources: ProbedSource[] = [];
   for (const [index, file] of build.files.entries()) {
-    // A bundle also lists packages, data, and the bundler's own helpers.
-    if (!isProjectFile(file) || !/\.[cm]?[jt]sx?$/.test(file) || file.includes('\0')) continue;
+    if (!isProjectFile(file) || dataFile.test(file) || isVirtual(file)) continue;
+    if (!scriptFile.test(file)) {
+      sources.push({ file, blocks: [], loss: 'it is neither TypeScript nor JavaScript' });
+      continue;
+    }
     const source = readBuiltSource(build, index);
     const toBuild = await withInlinedEnums(output.mapFrom(index, source), {
       file,
@@ -140,18 +152,18 @@ function readBuiltSource(
 /** Whether the blocks that have no probe may be in the code that follows the last mapping. */
 function endsEarly({ tail }: MappedOutput, sources: readonly ProbedSource[]): boolean {
   const code = tail.replace(/\/\/.*|\/\*[^]*?\*\//g, '');
-  const hasFunction = /=>|\)\s*\{/.test(code);
+  const hasFunction = functionStart.test(code);
   const hasStatement = /\n\s+\w.*;/.test(code);
   return sources.some(
-    ({ blocks, lostLines }) =>
-      (lostLines.length > 0 && (hasFunction || hasStatement)) ||
+    ({ blocks, loss }) =>
+      (loss !== undefined && (hasFunction || hasStatement)) ||
       (hasFunction && blocks.some(({ probe }) => probe === undefined)),
   );
 }
 
 async function probeSource(file: string, text: string, map: ForwardMap): Promise<ProbedSource> {
   const blocks: ProbedBlock[] = [];
-  const lostLines: number[] = [];
+  const lostLines = new Set<number>();
   for (const each of await cachedBlocks(text, extname(file))) {
     const { block, span, decision, statement } = each;
     const decisionProbe = decision && map(decision)[0];
@@ -160,9 +172,11 @@ async function probeSource(file: string, text: string, map: ForwardMap): Promise
     const probe = entryTokens(span, code, map).find((offset) => offset >= (decisionProbe ?? 0));
     const isLost = probe === undefined && map(statement).length > 0;
     if (!isLost) blocks.push({ ...each, probe, decisionProbe });
-    else if (block.excuse === undefined && !isEmptyBody(code)) lostLines.push(block.line);
+    else if (block.excuse === undefined && !isEmptyBody(code)) lostLines.add(block.line);
   }
-  return { file, blocks, lostLines };
+  if (lostLines.size === 0) return { file, blocks };
+  const lines = `${lostLines.size > 1 ? 'lines' : 'line'} ${[...lostLines].join(', ')}`;
+  return { file, blocks, loss: `the source map has no code for ${lines}` };
 }
 
 /**

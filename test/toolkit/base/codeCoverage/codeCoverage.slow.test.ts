@@ -1,11 +1,13 @@
 /** Tests which lines of real modules are reported as unrun, excused or not measured. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { graphOf } from '../../../../bench/modelGraph.ts';
 import { unrunBranches } from '../../../../conformance/base/codeCoverage/codeCoverage.ts';
 import { codeClosure, hashClosure } from '../../../../conformance/base/userCode/codeClosure.ts';
+import { loadModule } from '../../../../conformance/base/userCode/loadModule.ts';
+import { errorOf } from '../../../../conformance/checks/replay/thrownError.ts';
 import { acceptanceKeys } from '../../../../conformance/base/verdict/gapPolicy.ts';
 import { replay } from '../../../../conformance/checks/replay/replay.ts';
 import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
@@ -240,6 +242,15 @@ it('measures under another coverage tool, and adds nothing to its data', async (
   expect(existsSync(join(project.root, 'coverage'))).toBe(false);
 });
 
+it('hides compiled code from another coverage tool, but not from a failure', async () => {
+  project.write({ 'thrower.ts': 'export const error: Error = new Error();' });
+  vi.stubEnv('NODE_V8_COVERAGE', join(project.root, 'coverage'));
+  const file = realpathSync(join(project.root, 'thrower.ts'));
+  const { stack, frames } = errorOf((await loadModule(file))['error']);
+  expect(stack).toContain(`bisim:${file}`);
+  expect(frames![0]).toMatchObject({ file, line: 1 });
+});
+
 it('reports a guard against corrupt data, but not to the strictness that excused it', async () => {
   const guards = `if (n === 2) throw new Error('the record is corrupt');\nif (n === 1) return;`;
   project.write({ 'record.ts': `export function run(n) {\n${guards}\n}` });
@@ -292,6 +303,18 @@ it.each([
 it('has a gap for the branches that a minifier has merged', async () => {
   const { gaps } = judge(await measureBuild('minified', builds.minified));
   expect(gaps).toContainEqual(expect.objectContaining({ id: 'unmeasured-code', name: 'gate.ts' }));
+});
+
+it.each([
+  ['anonymous', '<anon>'],
+  ['coffee', 'gate.coffee'],
+])('has a gap for the %s source of a build', async (name, source) => {
+  project.write({
+    'gate.coffee': '',
+    [`${name}.mjs`]: `${builds.swc.code}\n//# sourceMappingURL=${name}.map`,
+    [`${name}.map`]: { version: 3, sources: [source], mappings: builds.swc.mappings },
+  });
+  expect(judge(await measure(`${name}.mjs`)).gaps).toMatchObject([{ id: 'unmeasured-code' }]);
 });
 
 it('has a gap wherever a source map stops before the last branch', async () => {
