@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
-import { afterAll, afterEach, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { graphOf } from '../../../../bench/modelGraph.ts';
 import { unrunBranches } from '../../../../conformance/base/codeCoverage/codeCoverage.ts';
 import { codeClosure, hashClosure } from '../../../../conformance/base/userCode/codeClosure.ts';
@@ -246,6 +246,10 @@ it('hides compiled code from another coverage tool, but not from a failure', asy
   project.write({ 'thrower.ts': 'export const error: Error = new Error();' });
   vi.stubEnv('NODE_V8_COVERAGE', join(project.root, 'coverage'));
   const file = realpathSync(join(project.root, 'thrower.ts'));
+  // Vitest formats stacks without the URLs of scripts.
+  const formatter: unknown = Reflect.get(Error, 'prepareStackTrace');
+  Reflect.set(Error, 'prepareStackTrace', undefined);
+  onTestFinished(() => void Reflect.set(Error, 'prepareStackTrace', formatter));
   const { stack, frames } = errorOf((await loadModule(file))['error']);
   expect(stack).toContain(`bisim:${file}`);
   expect(frames![0]).toMatchObject({ file, line: 1 });
