@@ -137,7 +137,7 @@ function reportOf(
     }));
   const negativeControls = [{ check: 'history', what: 'a stale read', rejected: true }];
   return summarize({
-    project: of,
+    project: { ...of, root: '.' },
     titles: new Map(),
     results: models.map((model) => ({
       ...emptyResult,
