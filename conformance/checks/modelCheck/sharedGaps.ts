@@ -19,6 +19,7 @@ import { isAccepted, type GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { CheckContext, SharedGap } from './checkTypes.ts';
 import type { Caveat } from './caveats.ts';
 import { subjectOf } from './modelFindings.ts';
+import { createCarrier } from '../../base/verdict/baseline.ts';
 
 interface ListedModel {
   readonly module: string;
@@ -41,16 +42,18 @@ export function sharedCaveat(shared: SharedGap, { options }: CheckContext): Cave
 /**
  * The gaps that no model has closed, each once. `shared` has those of all models that were checked.
  * A gap is accepted if one of the `unsearched` models may yet close it. It is reported under the
- * first model that has it, or under the one whose name `policy` uses to accept it.
+ * first model that has it, or under the one whose name `policy` uses to accept or carry it.
  */
 export function gapsOfAllModels(
   shared: readonly SharedGap[],
   unsearched: ReadonlySet<string> = new Set(),
   policy?: GapPolicy,
 ): Gap[] {
+  const isExcused = ({ gap: found }: SharedGap): boolean =>
+    isAccepted(found, policy) || createCarrier(policy?.baseline)(found).isCarried === true;
   return shared.flatMap((each) => {
     const same = shared.filter(({ key }) => key === each.key);
-    const reported = same.find((other) => isAccepted(other.gap, policy)) ?? same[0];
+    const reported = same.find(isExcused) ?? same[0];
     if (reported !== each) return [];
     if (same.length >= each.models) return each.gap;
     const { length: pending } = each.names.filter((name) => unsearched.has(name));

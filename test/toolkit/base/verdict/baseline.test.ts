@@ -3,6 +3,7 @@ import { entriesOf } from '../../../../conformance/base/verdict/baseline.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { gap, type Claim, type Gap } from '../../../../conformance/base/verdict/findings.ts';
 import type { GapPolicy } from '../../../../conformance/base/verdict/gapPolicy.ts';
+import { gapsOfAllModels } from '../../../../conformance/checks/modelCheck/sharedGaps.ts';
 
 const claims: Claim[] = [
   { kind: 'property', name: 'Safe', subject: 'M', evidence: 1, scope: 'exhaustive' },
@@ -43,4 +44,16 @@ it('accepts a survivor by its content, and by the key with its line', () => {
     const accept = { [`surviving-mutant:${name}`]: 'harmless' };
     expect(verdictOf([gap('surviving-mutant', '', names)], { accept })).toBe('ok');
   }
+});
+
+it('carries a gap of all models, whichever of them finishes first', () => {
+  const names = ['Small', 'Large'];
+  const shared = names.map((subject) => ({
+    gap: gap('action-never-taken', '', { subject, name: 'Put' }),
+    key: 'Put',
+    models: 2,
+    names,
+  }));
+  const policy = listing(...gapsOfAllModels(shared));
+  expect(verdictOf(gapsOfAllModels(shared.toReversed(), new Set(), policy), policy)).toBe('ok');
 });
