@@ -97,3 +97,14 @@ export function quoting(message: string): Pick<Problem, 'summary' | 'detail'> {
   if (rest.length === 0) return { summary };
   return { summary, detail: { type: 'quoted', text: rest.join('\n') } };
 }
+
+/** An error that has no evidence but its message. */
+export function plainError(kind: string, message: string, next?: string): Problem {
+  return {
+    kind,
+    severity: 'error',
+    ...quoting(message),
+    places: [],
+    ...(next !== undefined && { next: [next] }),
+  };
+}

@@ -1,6 +1,7 @@
 /** The outcome of a command that an exception ended. Its text goes to stderr. */
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { TaskError } from '../../project/tasks/runContext.ts';
+import { errorProblem } from '../../results/errorProblem.ts';
 import { fullMessage } from '../text/errorText.ts';
 import { formatError } from '../text/formatError.ts';
 import type { Outcome } from './outcome.ts';
@@ -21,10 +22,11 @@ export function errorOutcome(failure: Failure, debug = false): Outcome {
   const message = fullMessage(failure);
   const exitCode = exitCodes[exit];
   const text = formatError({ ...failure, message }, debug);
-  const problem = { message, ...(diagnostic && { diagnostics: [diagnostic] }) };
+  const cause = { message, ...(diagnostic && { diagnostics: [diagnostic] }) };
   const verdict = exit === 'interrupted' ? exit : 'error';
-  const report = { schema: 'bisim.error.1', verb, verdict, exitCode, ...problem, next } as const;
-  const cases = [{ group: verb, name: verb, verdict: 'error', details: text, ...problem }] as const;
+  const report = { schema: 'bisim.error.1', verb, verdict, exitCode, ...cause, next } as const;
+  const problems = [errorProblem(exit, failure)];
+  const cases = [{ group: verb, name: verb, verdict: 'error', problems }] as const;
   const ending = { summary: `${verb} ${summaries[exit]}` };
   return { exitCode, report, stdout: '', text, ending, cases };
 }

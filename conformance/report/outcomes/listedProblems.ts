@@ -23,15 +23,15 @@ export function listedProblems({ cases }: Pick<Outcome, 'cases'>): ListedProblem
   ];
 }
 
-/** Reporters list the gaps separately, so a problem that restates one is left out. */
-export function ownProblems({ problems = [], ...rest }: ReportCase): Problem[] {
-  if (rest.details ?? rest.warnings ?? rest.diagnostics ?? rest.line) return [];
-  return problems.filter(({ restatesGap }) => !restatesGap);
+/** The cases, starting with the one that has the run's first failure. */
+export function listedCases(outcome: Pick<Outcome, 'cases'>): readonly ReportCase[] {
+  const first = listedProblems(outcome).find(({ problem }) => isError(problem))?.reportCase;
+  return first ? [first, ...outcome.cases.filter((each) => each !== first)] : outcome.cases;
 }
 
-/** Whether a reporter that draws attention to problems should show this one. */
-export function needsAttention({ problem }: ListedProblem): boolean {
-  return problem.severity !== 'note' || problem.places.some(({ line }) => line !== undefined);
+/** Reporters list the gaps separately, so a problem that restates one is left out. */
+export function ownProblems({ problems = [] }: ReportCase): Problem[] {
+  return problems.filter(({ restatesGap }) => !restatesGap);
 }
 
 /** The places that have a file, relative to the working directory, or else the file of the case. */

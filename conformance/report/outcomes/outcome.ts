@@ -2,7 +2,6 @@
  * The result of a command, in the form that every reporter consumes: the JSON object, the text, the
  * individual cases that JUnit and GitHub annotations list, and the sections of the HTML page.
  */
-import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import type { Problem } from '../../results/problem.ts';
 import type { Concluded } from '../text/conclusionText.ts';
 import type { ReportPage } from '../views/reportPage.ts';
@@ -19,24 +18,12 @@ export interface ReportCase {
   readonly seconds?: number;
   /** Why the case did not pass, with the most important reason first, and its warnings. */
   readonly problems?: readonly Problem[];
+  /** One line about a case without an error, such as why it was skipped. */
+  readonly message?: string;
   /** What a case without an error has to say, after its `message`. */
   readonly output?: string;
-  /** A one-line summary. */
-  readonly message?: string;
-  /** The full description, including the command that reproduces the case. */
-  readonly details?: string;
-  /** The location in the user's files, for annotations. Relative to the working directory. */
+  /** Locates the problems that have no place. Relative to the working directory. */
   readonly file?: string;
-  readonly line?: number;
-  /** The warnings of TLC or SANY, regardless of the verdict. */
-  readonly warnings?: readonly string[];
-  /** The warning about a deliberate bound. Only JUnit lists it, since the claims have that scope. */
-  readonly constraintNote?: string | undefined;
-  /**
-   * Each becomes an annotation at its own place, so its `file` is relative to the working directory.
-   * The first error with a file locates the failure of the case, instead of `file` and `line`.
-   */
-  readonly diagnostics?: readonly Diagnostic[];
 }
 
 /** What a check contributes to the end of its text, which report/text/outcomeText.ts writes. */
@@ -57,6 +44,8 @@ export interface Ending {
 
 export interface Outcome {
   readonly exitCode: number;
+  /** The command describes another run, so its own success is no verdict. */
+  readonly isExplanation?: boolean;
   /**
    * The object that --json prints. `schema` is "bisim.<command>.<version>". JUnit, GitHub and HTML
    * reports list its claims and gaps, so no case or page repeats them.

@@ -8,7 +8,6 @@ import {
 } from '../../results/verify/labels.ts';
 import { allChecks } from '../../results/verify/protocolChecks.ts';
 import {
-  plainError,
   type CombinationsCheck,
   type HarnessCheck,
   type ModelCheck,
@@ -16,6 +15,7 @@ import {
   type RunProblem,
   type VerifyRun,
 } from '../../results/verify/verifyRun.ts';
+import { plainError } from '../../results/problem.ts';
 import { combinationsSummary } from '../text/combinationsText.ts';
 import { countsSummary, runsSummary } from '../text/harnessText.ts';
 import { proofCaseText } from '../text/proofText.ts';

@@ -19,12 +19,12 @@ export function caseText(reportCase: ReportCase): CaseText {
   const texts = errors.map(problemTextWithAdvice);
   return {
     message: errors[0]?.summary ?? reportCase.message ?? '',
-    details: reportCase.details ?? (texts.join('\n\n') || (reportCase.output ?? '')),
+    details: texts.join('\n\n') || (reportCase.output ?? ''),
     remarks: problems.filter((problem) => !isError(problem)).map(remarkText),
   };
 }
 
-export function remarkText(problem: Problem): string {
+function remarkText(problem: Problem): string {
   const text = problemTextWithAdvice(problem);
   return problem.detail?.type === 'diagnostic' ? text : `${problem.severity}: ${text}`;
 }

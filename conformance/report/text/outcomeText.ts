@@ -20,12 +20,14 @@ const verdictWords: Readonly<Record<number, string>> = {
   [exitCodes.interrupted]: 'INTERRUPTED',
 };
 
-export function verdictWordOf(exitCode: number): string {
+export function verdictWordOf(exitCode: number, isExplanation = false): string {
+  if (isExplanation && exitCode === exitCodes.ok) return 'explained';
   return verdictWords[exitCode] ?? 'ERROR';
 }
 
 export interface LineStyle {
   readonly hasColour?: boolean;
+  readonly isExplanation?: boolean | undefined;
   /** The process keeps running, so the line names no exit code. */
   readonly isWatching?: boolean;
 }
@@ -34,14 +36,17 @@ export interface LineStyle {
 const colours: Record<number, number> = { [exitCodes.ok]: 32, [exitCodes.inconclusive]: 33 };
 
 export function lastLine(exitCode: number, summary: string, style: LineStyle = {}): string {
-  const word = verdictWordOf(exitCode);
-  const verdict = style.hasColour ? `\u001b[1;${colours[exitCode] ?? 31}m${word}\u001b[0m` : word;
+  const word = verdictWordOf(exitCode, style.isExplanation);
+  const verdict =
+    style.hasColour && !style.isExplanation
+      ? `\u001b[1;${colours[exitCode] ?? 31}m${word}\u001b[0m`
+      : word;
   const exit = style.isWatching ? '' : ` (exit ${exitCode})`;
   return `${verdict}: ${terminalText(summary.replaceAll(/\s*\n\s*/g, ' '))}${exit}\n`;
 }
 
 export function outcomeText(outcome: Outcome, verbose = false, style?: LineStyle): string {
-  const { text, ending, report, exitCode } = outcome;
+  const { text, ending, report, exitCode, isExplanation } = outcome;
   if (ending === undefined) return terminalText(text);
   const { summary, listed = report, next, repeat, explore = '' } = ending;
   const labelled = (label: string, texts: typeof next = []): string[] =>
@@ -57,7 +62,7 @@ export function outcomeText(outcome: Outcome, verbose = false, style?: LineStyle
   ];
   return paragraphs([
     ...body.map(terminalText),
-    lastLine(exitCode, summary + gaps + carried, style),
+    lastLine(exitCode, summary + gaps + carried, { ...style, isExplanation }),
   ]);
 }
 

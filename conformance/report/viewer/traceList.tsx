@@ -174,7 +174,3 @@ export function TraceList(props: TraceListProps): VNode {
     </div>
   );
 }
-
-/** Whether `text` contains a failure's summary, which may start with its kind, as in `missing: `. */
-export const repeats = (text: string, summary: string): boolean =>
-  text.includes(summary.replace(/^[a-z]+: /, ''));

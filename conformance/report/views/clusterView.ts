@@ -11,6 +11,7 @@ export function clusterView(report: FuzzReport, failure: FuzzFailure): Behaviour
   const { summary, details = [], notes, schedule, falseConjunct } = failure;
   return {
     title: `${report.cluster}: ${summary}`,
+    hasSummaryInTitle: true,
     reason: [summary, details, notes].flat().join('\n'),
     ...(falseConjunct && { falseConjunct }),
     entryTables: entryTables(failure),

@@ -9,9 +9,9 @@ import { rejectionView } from './rejectionView.ts';
 
 /** Undefined if the problem has no steps to show. */
 export function counterexampleOf(problem: Problem): BehaviourView | undefined {
-  const { places, repeat, origin } = problem;
+  const { places, next, repeat, origin } = problem;
   const view = viewOf(problem);
-  return view && { ...view, places, origin, ...(repeat !== undefined && { repeat }) };
+  return view && { ...view, places, next, origin, ...(repeat !== undefined && { repeat }) };
 }
 
 function viewOf({ detail }: Problem): BehaviourView | undefined {

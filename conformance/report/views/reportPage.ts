@@ -90,7 +90,6 @@ export interface PageSections {
   readonly counterexamples?: readonly BehaviourView[];
   readonly histories?: readonly HistoryView[];
   readonly mutants?: readonly MutantView[];
-  readonly problems?: readonly string[];
 }
 
 export interface ProofView extends ProofReport {
@@ -166,8 +165,11 @@ export interface BehaviourView {
   /** The reason says what the title says, so a text needs only the reason. */
   readonly isTitleInReason?: boolean;
   readonly steps: readonly StepView[];
-  /** The places of the problem that the behaviour shows. */
+  /** The title already says what the first line of `reason` does. */
+  readonly hasSummaryInTitle?: boolean;
+  /** The places and the advice of the problem that the behaviour shows. */
   readonly places?: readonly Place[];
+  readonly next?: readonly string[] | undefined;
   /** The innermost false part of the violated property, in the last step. */
   readonly falseConjunct?: QuotedConjunct;
   /** The guard that forbids the last event of a recorded trace. */

@@ -26,7 +26,9 @@ export function titledViews(problem: Problem): BehaviourView[] {
   if (detail?.type === 'search') return [{ ...view, title: `${subject}: ${view.title}` }];
   if (detail?.type !== 'replay') return [view];
   // The path of a failure in a check of histories is not shrunk, and usually repeats another.
-  return detail.failure.foundIn === undefined ? [{ ...view, title: `${subject}: ${summary}` }] : [];
+  return detail.failure.foundIn === undefined
+    ? [{ ...view, title: `${subject}: ${summary}`, hasSummaryInTitle: true }]
+    : [];
 }
 
 /** A model that is expected to fail also shows its counterexample, since that is its purpose. */

@@ -1,5 +1,6 @@
 /** The fields that every report of a check has. `conformance/base/verdict/findings.ts` defines them. */
 import { z } from 'zod';
+import { problemFields } from './problem.ts';
 import {
   claimKinds,
   scopes,
@@ -62,6 +63,7 @@ export const gapSchema: z.ZodType<Gap> = z.object({
 
 /** Optional, because reports that earlier versions saved must still be read. */
 export const conclusionFields = {
+  ...problemFields,
   /** What was to be checked, each with its evidence. */
   claims: z.array(claimSchema).optional(),
   /** What was skipped, excused, narrowed or assumed. */

@@ -1,8 +1,10 @@
 /** The schema of the output of `bisim doctor --json`. */
 import { z } from 'zod';
+import { problemFields } from './problem.ts';
 
 export const doctorReportSchema = z.object({
   schema: z.literal('bisim.doctor.1'),
+  ...problemFields,
   verdict: z.enum(['ok', 'violation', 'error']),
   findings: z.array(
     z.object({

@@ -1,9 +1,11 @@
 /** The schema of the --json output of any command that could not run at all. */
 import { z } from 'zod';
+import { problemFields } from './problem.ts';
 import { diagnosticSchema } from './diagnostic.ts';
 
 export const errorReportSchema = z.object({
   schema: z.literal('bisim.error.1'),
+  ...problemFields,
   /** The command that failed. */
   verb: z.string(),
   verdict: z.enum(['error', 'interrupted']),

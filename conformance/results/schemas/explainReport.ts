@@ -1,8 +1,10 @@
 /** The schema of the output of `bisim explain --json`. */
 import { z } from 'zod';
+import { problemFields } from './problem.ts';
 
 export const explainReportSchema = z.object({
   schema: z.literal('bisim.explain.1'),
+  ...problemFields,
   /** The command whose result was explained, and the verdict of that result. */
   of: z.string(),
   verdict: z.enum(['ok', 'violation', 'error', 'unknown', 'skipped', 'interrupted']),

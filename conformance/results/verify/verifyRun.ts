@@ -6,7 +6,7 @@ import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import type { GraphView } from '../graphView.ts';
 import type { HistorySample, HistoryView } from '../history/evidence.ts';
 import type { CombinationsFacts } from '../model/combinations.ts';
-import { quoting, type Problem } from '../problem.ts';
+import { type Problem } from '../problem.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
 import type {
   ModelReport,
@@ -66,15 +66,4 @@ export interface Drawings {
   readonly graphs: readonly GraphView[];
   readonly histories: readonly HistoryView[];
   readonly sample?: HistorySample | undefined;
-}
-
-/** An error that has no evidence but its message. */
-export function plainError(kind: string, message: string, next?: string): Problem {
-  return {
-    kind,
-    severity: 'error',
-    ...quoting(message),
-    places: [],
-    ...(next !== undefined && { next: [next] }),
-  };
 }

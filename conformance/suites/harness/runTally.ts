@@ -21,7 +21,8 @@ import {
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { CheckedRun } from './worker.ts';
-import { type HarnessCheck, plainError } from '../../results/verify/verifyRun.ts';
+import { type HarnessCheck } from '../../results/verify/verifyRun.ts';
+import { plainError } from '../../results/problem.ts';
 import type { Problem } from '../../results/problem.ts';
 
 export interface PlannedRun {

@@ -7,6 +7,7 @@ import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import { hasBinding } from '../../project/config/bindModels.ts';
 import type { Project } from '../../project/config/project.ts';
 import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
+import { errorProblem } from '../../results/errorProblem.ts';
 import type { TaskError } from '../../project/tasks/runContext.ts';
 import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
 import { checksOf, type Check, type Checks } from '../../results/verify/protocolChecks.ts';
@@ -24,11 +25,11 @@ import { notMeasured } from '../../base/codeCoverage/codeCoverage.ts';
 import { judgeCode, type MeasuredCheck } from '../../project/config/codeScope.ts';
 import {
   type VerifyRun,
-  plainError,
   type RunProblem,
   type ModelCheck,
 } from '../../results/verify/verifyRun.ts';
-import { diagnosticProblem, quoting, type Problem } from '../../results/problem.ts';
+import { plainError } from '../../results/problem.ts';
+import { quoting } from '../../results/problem.ts';
 import { mutantName, mutantSentence } from '../../results/verify/labels.ts';
 
 export interface Run extends Checks {
@@ -262,15 +263,6 @@ function negativeControlFindings({ results, models }: Run): Part[] {
   return cases.filter(({ rejected }) => !rejected).map(accepted);
 }
 
-function errorProblem(error: TaskError): Problem {
-  const { exit, what: subject, message, reason = message, next, diagnostic } = error;
-  const plain = { ...plainError(exit, reason, next), subject };
-  if (error.problem) return { ...(error.problem as Problem), subject, next: plain.next };
-  if (diagnostic === undefined) return plain;
-  const { summary, places } = diagnosticProblem(exit, diagnostic);
-  return { ...plain, summary, places, detail: { type: 'saved', text: message } };
-}
-
 function errorFindings(
   error: TaskError,
   specDirectory: string | undefined,
@@ -278,7 +270,7 @@ function errorFindings(
 ): Part {
   const { exit, what, message, reason, next, diagnostic } = error;
   const problem = {
-    problem: errorProblem(error),
+    problem: { ...errorProblem(exit, error), subject: what },
     specDirectory,
     diagnostic,
     ...(reason !== undefined && { releasedMessage: message }),

@@ -1,4 +1,5 @@
 /** Gives the result of `verify` the shape in which the library returns it. */
+import { jsonReport } from '../../report/outcomes/jsonReport.ts';
 import { verifyJson } from '../../report/outcomes/verifyJson.ts';
 import { verifyOutcome } from '../../report/outcomes/verifyOutcome.ts';
 import { outcomeText } from '../../report/text/outcomeText.ts';
@@ -30,15 +31,16 @@ export interface VerifyResult {
 }
 
 export function verifyResult({ run, drawings, stacks }: VerifiedProject): VerifyResult {
+  const outcome = verifyOutcome(run, drawings);
   return {
-    report: verifyJson(run),
+    report: jsonReport({ cases: outcome.cases, report: verifyJson(run) }),
     pictures: {
       ...drawings,
       histories: drawings.histories.map(historyPage),
       counterexamples: verifyCounterexamples(run),
     },
     stacks,
-    text: outcomeText(verifyOutcome(run, drawings)),
+    text: outcomeText(outcome),
   };
 }
 

@@ -13,24 +13,23 @@ import { verdictWordOf } from '../../report/text/outcomeText.ts';
 import { terminalText } from '../../report/text/terminalText.ts';
 import { annotationsOf, type Annotation } from './annotations.ts';
 
+const lineBreak = /[\n\u2028\u2029]/;
+
 export function editorProblems(outcome: Outcome): string {
-  const verdict = `${verdictWordOf(outcome.exitCode)} (exit ${outcome.exitCode})`;
+  const verdict = `${verdictWordOf(outcome.exitCode, outcome.isExplanation)} (exit ${outcome.exitCode})`;
   return terminalText([...annotationsOf(outcome).flatMap(problemLines), verdict, ''].join('\n'));
 }
 
-/** A message may start with its own place and severity, as in `Lock.tla:4:2: error: `. */
-const ownPrefix = /^(.+?\.(tla|cfg):\d+:\d+: )?((error|warning|note): )?/;
-
-function problemLines({ severity, title, text, place }: Annotation): string[] {
-  // An editor shows only the summary, so one that ends in a colon takes the next line along.
-  const [summary = '', ...details] = text.replace(/^(.*:)\n/, '$1 ').split('\n');
+function problemLines({ severity, title, summary, details, place }: Annotation): string[] {
   const { file, line = 1, column = 1 } = place;
-  const heading =
-    file === undefined
-      ? `${severity}: ${summary.replace(ownPrefix, '$1')}`
-      : `${locationPrefix({ file, line, column })}${severity}: ${summary.replace(ownPrefix, '')}`;
+  // An editor shows only this line, so it has the whole summary.
+  const heading = `${locationPrefix({ file, line, column })}${severity}: ${summary}`;
+  const lines = [`in ${title}`, ...details].flatMap((each) => each.split(lineBreak));
   return [
-    escapeControlCharacters(heading).replaceAll('\n', ' '),
-    ...[`in ${title}`, ...details].map((each) => `  ${each.replaceAll('\n', ' ')}`.trimEnd()),
+    escapeControlCharacters(heading)
+      .split(lineBreak)
+      .map((part) => part.trim())
+      .join(' '),
+    ...lines.map((each) => `  ${each}`.trimEnd()),
   ];
 }

@@ -22,21 +22,25 @@ import { withoutControlCharacters } from '../../report/text/terminalText.ts';
 import { figureTitles, type Overview, type ProtocolView } from '../../report/views/reportPage.ts';
 import { listedProblems, type ListedProblem } from '../../report/outcomes/listedProblems.ts';
 import { problemTextWithAdvice } from '../../report/text/problemText.ts';
-import { annotationsOf, isFailure, pageOf, shownCases, titleOf } from './annotations.ts';
-import type { Annotation, ShownCase } from './annotations.ts';
+import { annotationsOf, type Annotation } from './annotations.ts';
+import { isFailure, pageOf, shownCases, titleOf, type ShownCase } from './shownCases.ts';
 import { baselineLines } from '../../report/text/baselineText.ts';
 
 /** Returns one workflow command per line. GitHub shows one without a file on the job itself. */
 export function githubAnnotations(outcome: Outcome, workspace?: Workspace): string {
-  return annotationsOf(outcome)
+  return withinLimit(annotationsOf(outcome))
     .map((annotation) => {
       const command = annotation.severity === 'note' ? 'notice' : annotation.severity;
-      const text = escapeData(truncateAnnotation(annotation.text));
+      const text = escapeData(
+        truncateAnnotation([annotation.summary, ...annotation.details].join('\n')),
+      );
       return `::${command} ${annotationProperties(annotation, workspace)}::${text}\n`;
     })
     .join('');
 }
 
+/** GitHub shows this many annotations of each severity for a step, and silently drops the rest. */
+const annotationsMax = 10;
 const annotationLengthMax = 4_000;
 const failuresInSummaryMax = 20;
 /** The runner discards the whole summary if it exceeds 1 MiB. */
@@ -44,6 +48,16 @@ const detailsLengthMax = 20_000;
 const bulletsMax = 100;
 const bulletLengthMax = 1_000;
 const namesInSummaryMax = 20;
+
+function withinLimit(annotations: readonly Annotation[]): Annotation[] {
+  return [...groupBy(annotations, (each) => each.severity)].flatMap(([severity, alike]) => {
+    if (alike.length <= annotationsMax) return alike;
+    const shown = alike.slice(0, annotationsMax - 1);
+    const summary = `${alike.length - shown.length} more ${severity}s`;
+    const details = [`GitHub shows only ${annotationsMax}. --reporter editor lists them all.`];
+    return [...shown, { severity, title: 'bisim', summary, details, place: {} }];
+  });
+}
 
 function annotationProperties({ title, place }: Annotation, workspace?: Workspace): string {
   const { line, column, endLine = line, endColumn } = place;
@@ -84,14 +98,15 @@ export function githubSummary(outcome: Outcome): string {
     it.verdict === 'passed' ? 'ok' : plainVerdict(it.verdict),
   );
   const counts = [...groups].map(([word, { length }]) => `${length} ${word}`).join(', ');
-  const verdict = [verdictWordOf(exitCode), ...(overview?.scope ?? [])].join(', ');
+  const verdict = [verdictWordOf(exitCode, outcome.isExplanation), ...(overview?.scope ?? [])].join(
+    ', ',
+  );
   const lines = [
     `### ${escapeMarkdown(title)}: ${escapeMarkdown(verdict)}`,
     ...(ending ? ['', escapeMarkdown(ending.summary.slice(0, bulletLengthMax))] : []),
     ...factTable([['Checks', counts], ...facts]),
     ...(overview ? overviewLines(overview) : []),
-    ...cases.flatMap(warningLines),
-    ...listedProblems(outcome).flatMap(remarkLines),
+    ...listedProblems(outcome).flatMap(warningLines),
     ...failed.slice(0, failuresInSummaryMax).flatMap(failureLines),
   ];
   if (failed.length > failuresInSummaryMax)
@@ -149,17 +164,10 @@ function protocolLines({ title, verdict, figures, facts }: ProtocolView): string
   ];
 }
 
-function remarkLines({ problem, reportCase }: ListedProblem): string[] {
+function warningLines({ problem, reportCase }: ListedProblem): string[] {
   if (problem.severity !== 'warning') return [];
   const text = escapeMarkdown(problemTextWithAdvice(problem));
   return ['', `${escapeMarkdown(titleOf(reportCase))}: warning: ${text}`];
-}
-
-function warningLines(reportCase: ShownCase): string[] {
-  return (reportCase.warnings ?? []).flatMap((text) => [
-    '',
-    `${escapeMarkdown(titleOf(reportCase))}: warning: ${escapeMarkdown(text)}`,
-  ]);
 }
 
 function factTable(facts: readonly (readonly [string, string])[]): string[] {
@@ -170,7 +178,7 @@ function factTable(facts: readonly (readonly [string, string])[]): string[] {
 }
 
 function failureLines(reportCase: ShownCase): string[] {
-  const { message = '', details = '' } = reportCase;
+  const { message, details } = reportCase;
   const body = details.slice(0, detailsLengthMax);
   const truncationNote =
     details.length > body.length ? ['(truncated: see the report for the full text)'] : [];

@@ -14,13 +14,18 @@ import {
   type Concluded,
 } from '../../report/text/conclusionText.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
-import { ownProblems, placesOf } from '../../report/outcomes/listedProblems.ts';
+import { listedCases, ownProblems, placesOf } from '../../report/outcomes/listedProblems.ts';
 import { caseText } from '../../report/text/caseText.ts';
 import { isError } from '../../results/problem.ts';
 import { baselineLines } from '../../report/text/baselineText.ts';
 
+/** The case of a gap has a line, although it has no problem. */
+interface JunitCase extends ReportCase {
+  readonly line?: number;
+}
+
 export function formatJunit(outcome: Outcome): string {
-  const cases = [...outcome.cases, ...conclusionCases(outcome.report)];
+  const cases = [...listedCases(outcome), ...conclusionCases(outcome.report)];
   const groups = groupBy(cases, ({ group }) => group);
   const suites = [...groups].flatMap(([group, list]) => [
     `  <testsuite${formatAttributes({ name: group, ...totals(list) })}>`,
@@ -37,7 +42,7 @@ export function formatJunit(outcome: Outcome): string {
 }
 
 /** A gap is an error if it prevents a pass, and otherwise a skipped case. */
-function conclusionCases(report: Concluded): ReportCase[] {
+function conclusionCases(report: Concluded): JunitCase[] {
   const { gaps = [], strict = false } = report;
   const output = baselineLines(report).join('\n');
   const baseline: ReportCase = { group: 'verify', name: 'baseline', verdict: 'passed', output };
@@ -47,14 +52,14 @@ function conclusionCases(report: Concluded): ReportCase[] {
       group: 'established',
       name: establishedTitle(each),
       verdict: 'passed',
-      details: each.lines.join('\n'),
+      output: each.lines.join('\n'),
     })),
-    ...gaps.map((gap): ReportCase => ({
+    ...gaps.map((gap): JunitCase => ({
       group: 'gaps',
       name: [gap.id, ...new Set([gap.subject ?? [], gap.name ?? []].flat())].join(': '),
       verdict: preventsPass(gap, strict) ? 'error' : 'skipped',
       message: gapSentence(gap).split('\n', 1)[0]!,
-      details: gapText(gap),
+      output: gapText(gap),
       ...(gap.location && { file: gap.location.file, line: gap.location.line }),
     })),
   ];
@@ -75,7 +80,7 @@ function totals(list: readonly ReportCase[]): Record<string, string> {
 
 const elementByVerdict = { failed: 'failure', error: 'error', skipped: 'skipped' } as const;
 
-function caseLines(reportCase: ReportCase): string[] {
+function caseLines(reportCase: JunitCase): string[] {
   const { group, name, verdict, seconds = 0 } = reportCase;
   const { message, details, remarks } = caseText(reportCase);
   const problem = ownProblems(reportCase).find(isError);
@@ -87,9 +92,7 @@ function caseLines(reportCase: ReportCase): string[] {
     ...(file === undefined ? {} : { file }),
     ...(line === undefined ? {} : { line: String(line) }),
   })}`;
-  const warningText =
-    reportCase.warnings?.map((text) => `warning: ${text}\n`).join('') ??
-    remarks.map((text) => `${text}\n`).join('');
+  const warningText = remarks.map((text) => `${text}\n`).join('');
   const systemErr =
     warningText === '' ? [] : [`      <system-err>${escapeXml(warningText)}</system-err>`];
   if (verdict === 'passed') {

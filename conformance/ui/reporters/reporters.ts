@@ -8,6 +8,7 @@
  * - A file that cannot be written does not stop the other reporters.
  * - Formats that end with the exit code are written last, so that they have the final one.
  */
+import { channel } from 'node:diagnostics_channel';
 import { resolve } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
@@ -70,6 +71,9 @@ export interface Sinks {
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 
+/** Lets a test try every reporter on a run, without the flags that would change that run's output. */
+const printedOutcomes = channel('bisim:outcome');
+
 const endsWithExitCode = ({ kind }: Reporter): boolean => kind === 'text' || kind === 'editor';
 
 /** Returns the outcome's exit code, or 3 if the run passed but a file could not be written. */
@@ -80,6 +84,7 @@ export async function printOutcome(
   { verbose = false, isWatching = false } = {},
 ): Promise<number> {
   checkReporters(reporters);
+  printedOutcomes.publish(outcome);
   let final = outcome;
   const textFor = (sink?: Sink): string => {
     const hasColour = sink !== undefined && usesColour({ sink, environment });
@@ -139,8 +144,10 @@ async function render(
   environment: NonNullable<Sinks['environment']>,
 ): Promise<string> {
   switch (kind) {
-    case 'json':
-      return `${terminalJson(outcome.report)}\n`;
+    case 'json': {
+      const { jsonReport } = await import('../../report/outcomes/jsonReport.ts');
+      return `${terminalJson(jsonReport(outcome))}\n`;
+    }
     case 'junit':
       return (await import('./junit.ts')).formatJunit(outcome);
     case 'github':

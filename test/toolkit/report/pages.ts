@@ -2,6 +2,7 @@
  * Sample pages for the report tests. They fill every section, and can embed an arbitrary string in
  * all user-supplied text.
  */
+import { plainError } from '../../../conformance/results/problem.ts';
 import type { HistoryResult } from '../../../conformance/checks/linearize/linearizability.ts';
 import type { Operation } from '../../../conformance/project/binding/operation.ts';
 import type { Outcome, ReportCase } from '../../../conformance/report/outcomes/outcome.ts';
@@ -169,7 +170,6 @@ export function fullPage(suffix = ''): ReportPage {
         reason: 'no model reaches it',
       },
     ],
-    problems: [`MCRegister: one edge is missing${suffix}\nnext: run it again${suffix}`],
   };
 }
 
@@ -181,12 +181,21 @@ export function fullOutcome(suffix = ''): Outcome {
       group: `specs${suffix}`,
       name: `edge${suffix}`,
       verdict: 'failed',
-      message: `missing${suffix}`,
-      details: `the code cannot${suffix}`,
-      file: `specs/A.tla${suffix}`,
-      line: 12,
+      problems: [
+        {
+          ...plainError('missing', '', `run it again${suffix}`),
+          summary: `missing${suffix}`,
+          detail: { type: 'quoted', text: `the code cannot${suffix}` },
+          places: [{ file: `specs/A.tla${suffix}`, line: 12 }],
+        },
+      ],
     },
-    { group: 'machine', name: 'java', verdict: 'error', message: `old${suffix}` },
+    {
+      group: 'machine',
+      name: 'java',
+      verdict: 'error',
+      problems: [plainError('environment', `old${suffix}`)],
+    },
     { group: 'skipped', name: 'Big', verdict: 'skipped', message: `long tier${suffix}` },
   ];
   const report = { schema: 'bisim.verify.1', verdict: 'violation' } as const;

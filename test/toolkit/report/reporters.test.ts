@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
+import { gap } from '../../../conformance/base/verdict/findings.ts';
 import { githubAnnotations, githubSummary } from '../../../conformance/ui/reporters/github.ts';
 import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts';
 import { formatJunit } from '../../../conformance/ui/reporters/junit.ts';
@@ -36,8 +37,10 @@ describe('JUnit', () => {
     expect(text).toContain(
       '<testsuites name="bisim" tests="4" failures="1" errors="1" skipped="1"',
     );
-    expect(text).toContain('<failure message="missing">the code cannot</failure>');
-    expect(text).toContain('<error message="old"/>');
+    expect(text).toContain(
+      '<failure message="missing">missing\nthe code cannot\nnext: run it again</failure>',
+    );
+    expect(text).toContain('<error message="old">old</error>');
     expect(text).toContain('<skipped message="long tier"/>');
     expect(text).toContain('<testcase name="MCRegister" classname="specs" time="1.250"/>');
     expect(text).toContain('file="specs/A.tla" line="12"');
@@ -89,6 +92,24 @@ describe('GitHub annotations', () => {
     expect(annotations()).toMatch(/^::error file=packages\/store\/specs\/A\.tla,/);
   });
 
+  it.each([
+    [10, '::error file=a.ts,line=10,title=gap%3A unrun-code::branch 10'],
+    [30, '::error title=bisim::21 more errors'],
+  ])('mark each of the %i places of a gap, and count what GitHub would drop', (length, last) => {
+    const locations = Array.from({ length }, (_, i) => ({
+      file: 'a.ts',
+      line: i + 1,
+      text: `branch ${i + 1}`,
+    }));
+    const gaps = [{ ...gap('unrun-code', 'branches never ran'), locations }];
+    const report = { schema: 'bisim.verify.1', verdict: 'unknown', strict: true, gaps } as const;
+    const lines = githubAnnotations({ exitCode: 4, report, text: '', cases: [] })
+      .trimEnd()
+      .split('\n');
+    expect(lines).toHaveLength(10);
+    expect(lines.at(-1)).toContain(last);
+  });
+
   it('have one workflow command per line, for any user-supplied text', () => {
     const expected = githubAnnotations(fullOutcome()).split('\n').length;
     fc.assert(
@@ -114,9 +135,12 @@ describe('GitHub annotations', () => {
 
 describe('warnings about a model that passed', () => {
   const warnings = ['The PlusCal algorithm in module A has changed since its last translation.'];
+  const problems = [
+    { kind: 'tlc', severity: 'warning', summary: warnings[0]!, places: [] },
+  ] as const;
   const outcome = {
     ...fullOutcome(),
-    cases: [{ group: 'A.tla', name: 'A.cfg', verdict: 'passed', file: 'A.tla', warnings }] as const,
+    cases: [{ group: 'A.tla', name: 'A.cfg', verdict: 'passed', file: 'A.tla', problems }] as const,
   };
 
   it('appear in JUnit, annotations, the summary and the HTML report', async () => {

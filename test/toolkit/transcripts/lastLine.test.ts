@@ -27,8 +27,9 @@ function hasVerdict({ subcommand, words, exitCode }: StoredCall): boolean {
 function problemsOf({ subcommand, exitCode, stdout, stderr }: StoredCall): string[] {
   const lastLines = [stdout.at(-1) ?? stderr.at(-1)];
   if (commandsWithData.includes(subcommand)) lastLines.push(stderr.at(-1));
+  const word = subcommand === 'explain' && exitCode === 0 ? 'explained' : verdicts[exitCode];
   // A transcript's own mask may cover the end of the line.
-  const ending = new RegExp(`^${verdicts[exitCode]}: .+ (\\(exit ${exitCode}\\)|<masked>)$`);
+  const ending = new RegExp(`^${word}: .+ (\\(exit ${exitCode}\\)|<masked>)$`);
   const problems: string[] = [];
   if (!lastLines.some((line = '') => ending.test(line)))
     problems.push(`its last line does not agree with exit code ${exitCode}`);

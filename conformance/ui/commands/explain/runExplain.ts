@@ -4,53 +4,78 @@ import { resolve } from 'node:path';
 import { requireFile } from '../../../project/config/specFiles.ts';
 import { isOpen } from '../../../base/verdict/conclude.ts';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
-import type { Outcome } from '../../../report/outcomes/outcome.ts';
+import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import type { ReportVerdict } from '../../../results/status.ts';
 import {
   isReportingCommand,
   reportSchema,
   type ReportingCommand,
 } from '../../../results/reportSchemas.ts';
-import type { ExplainReport } from '../../../results/schemas/explainReport.ts';
+import type { ExplainReport, Finding } from '../../../results/schemas/explainReport.ts';
 import { decodeText, readDecompressed } from '../../../base/io/textEncoding.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import { describeVerdict, explainSavedReport } from './explanations.ts';
+import { problemTextWithAdvice } from '../../../report/text/problemText.ts';
+import { isError, type Problem } from '../../../results/problem.ts';
+import type { SavedProblem } from '../../../results/schemas/problem.ts';
+import { earlierProblems } from './earlierProblems.ts';
+import { describeVerdict, overviewOf } from './explanations.ts';
+
+const findingsMax = 10;
 
 export async function runExplain(path: string, { cwd }: { cwd: string }): Promise<Outcome> {
-  const { commandName, report } = await readResult(path, cwd);
-  const explained = explainSavedReport(commandName, report);
+  const result = await readResult(path, cwd);
+  const { commandName, report } = result;
   const explainedCommand = commandName === 'error' ? String(report.verb) : commandName;
   const verdict = report.verdict as ReportVerdict;
+  const errors = problemsOf(result).filter(isError);
+  const shown = errors.slice(0, findingsMax);
+  const { summary, next: remarks = [] } = overviewOf(commandName, report);
+  const next = [...new Set([...shown.flatMap((error) => error.next ?? []), ...remarks])];
+  if (errors.length > shown.length)
+    next.push(`The result contains ${errors.length - shown.length} more.`);
   const explanation: ExplainReport = {
     schema: 'bisim.explain.1',
     of: explainedCommand,
     verdict,
-    ...explained,
+    summary,
+    findings: shown.map(findingOf),
+    next,
   };
-  const cases = explanation.findings.map(({ title, text, repeat: repeatCommand }) => ({
+  const cases = shown.map((error): ReportCase => ({
     group: explainedCommand,
-    name: title,
-    verdict: verdict === 'violation' ? ('failed' as const) : ('error' as const),
-    message: text.split('\n', 1)[0] ?? '',
-    details: repeatCommand === null ? text : `${text}\nrepeat: ${repeatCommand}`,
+    name: findingOf(error).title,
+    verdict: verdict === 'violation' ? 'failed' : 'error',
+    problems: [error],
   }));
   const { gaps = [], strict } = report as Partial<Outcome['report']>;
-  const lacksAdvice = verdict !== 'ok' && explained.next.length === 0 && !gaps.some(isOpen);
+  const lacksAdvice = verdict !== 'ok' && next.length === 0 && !gaps.some(isOpen);
   const ending = {
-    summary: `this only explains a saved report of ${explainedCommand}, in which ${describeVerdict(verdict)}`,
-    next: lacksAdvice ? 'Correct what is reported above, and repeat that run.' : explained.next,
+    summary: `a saved report of ${explainedCommand}, in which ${describeVerdict(verdict)}`,
+    next: lacksAdvice ? 'Correct what is reported above, and repeat that run.' : next,
     listed: { gaps, strict },
   };
-  const text = formatExplanation(explanation);
-  return { exitCode: exitCodes.ok, report: explanation, text, ending, cases };
+  const text = `${[`${explainedCommand}: ${summary}`, ...shown.map(paragraphOf)].join('\n\n')}\n`;
+  return { exitCode: exitCodes.ok, isExplanation: true, report: explanation, text, ending, cases };
 }
 
-function formatExplanation({ of: commandName, summary, findings }: ExplainReport): string {
-  const parts = findings.map(({ title, text, repeat: repeatCommand }) => {
-    const head = text.startsWith(title) ? text : `${title}\n${text}`;
-    return repeatCommand === null ? head : `${head}\nrepeat: ${repeatCommand}`;
-  });
-  return `${[`${commandName}: ${summary}`, ...parts].join('\n\n')}\n`;
+function problemsOf({ commandName, report }: ReadResult): Problem[] {
+  const saved = report.problemDetails as SavedProblem[] | undefined;
+  if (saved === undefined) return earlierProblems(commandName, report);
+  return saved.map(({ text, ...problem }) => ({ ...problem, detail: { type: 'saved', text } }));
+}
+
+function findingOf({ subject, summary, detail, repeat }: Problem): Finding {
+  return {
+    title: subject === undefined ? summary : `${subject}: ${summary}`,
+    text: detail !== undefined && 'text' in detail ? detail.text : summary,
+    repeat: repeat ?? null,
+  };
+}
+
+/** The ending has the advice, which many errors share. */
+function paragraphOf(error: Problem): string {
+  const text = problemTextWithAdvice({ ...error, next: [] });
+  return error.subject === undefined ? text : `In ${error.subject}:\n${text}`;
 }
 
 const bytesMax = 128 << 20;

@@ -12,10 +12,7 @@ import { h } from 'preact';
 import { renderToString } from 'preact-render-to-string';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import { verdictWordOf } from '../../../report/text/outcomeText.ts';
-import { listedProblems } from '../../../report/outcomes/listedProblems.ts';
-import { problemTextWithAdvice } from '../../../report/text/problemText.ts';
-import { isError } from '../../../results/problem.ts';
-import { pageOf, shownCases } from '../annotations.ts';
+import { pageOf, shownCases } from '../shownCases.ts';
 import { browserScript } from '../../../report/viewer/browserScript.ts';
 import { InlineScript, scriptHash } from '../../../report/viewer/pageShell.tsx';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
@@ -32,6 +29,7 @@ import { Markup, markup, noMarkup, truncateText } from '../../../report/viewer/m
 import { omissionSection, protocolId, protocolTable, sampleFigure } from './overview.ts';
 import { pageScript } from './pageScript.ts';
 import { pageStyle } from './pageStyle.ts';
+import { errorSections, warningSections } from './problemSections.ts';
 import { renderWithinBudget, type Section } from './section.ts';
 import {
   badge,
@@ -40,8 +38,6 @@ import {
   factList,
   modelSection,
   mutantSection,
-  problemSection,
-  warningSection,
 } from './tables.ts';
 import { traceSection } from './traceSection.tsx';
 
@@ -86,7 +82,7 @@ export async function htmlReport(outcome: Outcome, bytesMax = reportBytesMax): P
     ? overviewLayout(page, page.overview, outcome)
     : flatLayout(page, outcome));
   const documentWith = (render: (section: Section) => Markup): Markup =>
-    renderDocument(page, verdictWordOf(outcome.exitCode), body(render));
+    renderDocument(page, verdictWordOf(outcome.exitCode, outcome.isExplanation), body(render));
   const emptyDocument = documentWith(() => noMarkup);
   let bytesLeft = bytesMax - emptyDocument.bytes - sectionBytesMin * sections.length;
   const html = new Map<Section, Markup>();
@@ -103,10 +99,10 @@ export async function htmlReport(outcome: Outcome, bytesMax = reportBytesMax): P
   return documentWith((section) => html.get(section)!).text;
 }
 
-function heading({ title }: ReportPage, { exitCode }: Outcome): Markup {
+function heading({ title }: ReportPage, { exitCode, isExplanation }: Outcome): Markup {
   const isOpen = exitCode === exitCodes.inconclusive || exitCode === exitCodes.interrupted;
   const kind = exitCode === exitCodes.ok ? 'ok' : isOpen ? 'unknown' : 'failed';
-  return markup`<h1>${title}</h1>${badge(kind, verdictWordOf(exitCode))}`;
+  return markup`<h1>${title}</h1>${badge(isExplanation ? 'skipped' : kind, verdictWordOf(exitCode, isExplanation))}`;
 }
 
 function optionalSection<T>(
@@ -116,33 +112,12 @@ function optionalSection<T>(
   return list === undefined || list.length === 0 ? [] : [build(list)];
 }
 
-/** A warning that several checks share is listed once. */
-function warningSections(outcome: Outcome): Section[] {
-  const namesByText = new Map<string, Set<string>>();
-  for (const { name, warnings = [] } of shownCases(outcome)) {
-    for (const text of warnings)
-      namesByText.set(text, (namesByText.get(text) ?? new Set()).add(name));
-  }
-  for (const { problem, reportCase } of listedProblems(outcome)) {
-    if (problem.severity !== 'warning') continue;
-    const text = problemTextWithAdvice(problem);
-    namesByText.set(text, (namesByText.get(text) ?? new Set()).add(reportCase.name));
-  }
-  const texts = [...namesByText].map(([text, names]) => `${[...names].join(', ')}: ${text}`);
-  return optionalSection(texts, warningSection);
-}
-
 function failureSections(page: PageSections, outcome: Outcome): Section[] {
-  const errors = listedProblems(outcome)
-    .map(({ problem }) => problem)
-    .filter(isError);
-  const { problems = errors.map(problemTextWithAdvice), counterexamples = [], histories } = page;
-  const traceTitles = counterexamples.map(({ title }) => title);
-  return [
-    ...optionalSection(counterexamples, traceSection),
-    ...optionalSection(histories, historySection),
-    ...optionalSection(problems, (list) => problemSection(list, traceTitles)),
+  const drawings = [
+    ...optionalSection(page.counterexamples, traceSection),
+    ...optionalSection(page.histories, historySection),
   ];
+  return [...drawings, ...errorSections(outcome, drawings.length > 0)];
 }
 
 async function resultSections(parts: PageSections, scope = ''): Promise<Section[]> {

@@ -7,12 +7,10 @@ import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import { plainVerdict } from '../../../results/verify/protocolChecks.ts';
 import type { CoverageRow, Fact, ModelRow, MutantView } from '../../../report/views/reportPage.ts';
 import { markup, noMarkup, truncateText, type Markup } from '../../../report/viewer/markup.ts';
-import type { ShownCase } from '../annotations.ts';
+import type { ShownCase } from '../shownCases.ts';
 import type { Section } from './section.ts';
 
 const messageMax = 20_000;
-/** The number of problems that start expanded. The others show their first line until opened. */
-const expandedProblemsMax = 3;
 
 /** The verdicts and statuses of the JSON reports, by colour. */
 const kindsByTone = {
@@ -130,44 +128,6 @@ ${table(head, rows, 'mutants')}`;
   return { id: 'mutants', title: 'Mutants', count, pieces, frame, pluralNoun: 'mutants' };
 }
 
-/**
- * A problem whose trace is drawn above it shows only its first line, because the rest repeats that
- * trace as text. Both begin with the name of their check.
- */
-export function problemSection(
-  problems: readonly string[],
-  traceTitles: readonly string[],
-): Section {
-  const checkOf = (text: string): string | undefined => text.split(': ')[0];
-  const tracedChecks = new Set(traceTitles.map(checkOf));
-  const untraced = problems.filter((text) => !tracedChecks.has(checkOf(text)));
-  return textSection('problems', 'Problems', problems, untraced.slice(0, expandedProblemsMax));
-}
-
-/** Lists the warnings of TLC and SANY, which may mean that the wrong thing was checked. */
-export function warningSection(warnings: readonly string[]): Section {
-  return textSection('warnings', 'Warnings', warnings, warnings);
-}
-
-function textSection(
-  id: string,
-  title: string,
-  texts: readonly string[],
-  expanded: readonly string[],
-): Section {
-  const pieces = texts.map((text) => {
-    const [first = '', ...rest] = truncateText(text, messageMax).split('\n');
-    const open = expanded.includes(text) ? markup` open` : undefined;
-    return rest.length === 0
-      ? markup`<li><p class="first">${first}</p></li>
-`
-      : markup`<li><details${open}><summary class="first">${first}</summary><pre>${rest.join('\n')}</pre></details></li>
-`;
-  });
-  const frame = (list: readonly Markup[]): Markup => markup`<ol class="problems">${list}</ol>`;
-  return { id, title, count: texts.length, pieces, frame, pluralNoun: id };
-}
-
 export function caseSection(cases: readonly ShownCase[]): Section {
   const order = ['failed', 'error', 'unknown', 'skipped', 'passed'];
   const sorted = [...mergeSkippedCases(cases)].sort(
@@ -178,10 +138,10 @@ export function caseSection(cases: readonly ShownCase[]): Section {
   const pieces = sorted.map((item) => {
     const { group, name, verdict, message, details, seconds: time } = item;
     const detailsMarkup =
-      details === undefined
+      details === ''
         ? undefined
         : markup`<details><summary>Details</summary><pre>${truncateText(details, messageMax)}</pre></details>`;
-    const messageCell = markup`<td>${truncateText(message ?? '', 600)}${detailsMarkup}</td>`;
+    const messageCell = markup`<td>${truncateText(message, 600)}${detailsMarkup}</td>`;
     const secondsCell = markup`<td class="n">${time === undefined ? '' : formatSeconds(time)}</td>`;
     return markup`<tr><td>${badge(verdict)}</td><td>${group}</td><th scope="row">${name}</th>
 ${hasMessages ? messageCell : noMarkup}${hasSeconds ? secondsCell : noMarkup}</tr>
@@ -208,7 +168,7 @@ const mergedCasesMin = 4;
  */
 function mergeSkippedCases(cases: readonly ShownCase[]): ShownCase[] {
   const skipped = cases.filter(({ verdict }) => verdict === 'skipped');
-  const byReason = groupBy(skipped, ({ message }) => message ?? '');
+  const byReason = groupBy(skipped, ({ message }) => message);
   const rows = [...byReason].flatMap(([message, list]): ShownCase[] => {
     if (list.length < mergedCasesMin) return list;
     const details = list.map(({ name }) => name).join('\n');

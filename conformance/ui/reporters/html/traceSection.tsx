@@ -13,7 +13,7 @@ import { guardLines } from '../../../report/text/rejectionText.ts';
 import type { EntryTable } from '../../../report/views/entryTables.ts';
 import type { BehaviourView, StepView } from '../../../report/views/reportPage.ts';
 import { LassoNote } from '../../../report/viewer/stepper.tsx';
-import { repeats } from '../../../report/viewer/traceList.tsx';
+import { placeLines } from '../../../report/text/problemText.ts';
 import { StaticTrace, type TraceData } from '../../../report/viewer/traceViewer.tsx';
 import { Markup, truncateText } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
@@ -76,25 +76,25 @@ function entryTable({ title, indexes, rows, omittedCount }: EntryTable): VNode {
   );
 }
 
-/** A diagnostic in a compiler's format: a line that starts with a place, and its indented excerpt. */
-const diagnostic = /^\S.*?:\d+:\d+: .*(\n .*)+/m;
-
-/** The part of the spec that the last step contradicts, which is never collapsed. */
-function causeOf({ falseConjunct, falseGuard, rejection }: BehaviourView, text: string): string[] {
+/** The part of the spec or of the code that the last step contradicts, which is never collapsed. */
+function causeOf({ falseConjunct, falseGuard, rejection, places = [] }: BehaviourView): string[] {
   const conjunct = falseConjunct ?? rejection?.falseGuards[0];
   if (conjunct) return falseConjunctLines(conjunct);
-  return falseGuard ? guardLines(falseGuard) : (diagnostic.exec(text)?.slice(0, 1) ?? []);
+  if (falseGuard) return guardLines(falseGuard);
+  return places
+    .filter(({ source }) => source !== undefined)
+    .flatMap((place) => placeLines({ ...place, label: place.label ?? '' }));
 }
 
 function article(behaviour: BehaviourView, id: string): VNode {
   const { title, reason, steps, lasso, back: loopStep, repeat, explore } = behaviour;
   const data: TraceData = { id, steps: steps.map(truncateStep), lasso };
   const [summary = '', ...rest] = truncateText(reason, valueMax).split('\n');
-  const causeLines = causeOf(behaviour, rest.join('\n'));
+  const causeLines = causeOf(behaviour);
   return (
     <article class="behaviour" aria-label={title}>
       <h3>{title}</h3>
-      {!repeats(title, summary) && <p class="reason">{summary}</p>}
+      {!behaviour.hasSummaryInTitle && <p class="reason">{summary}</p>}
       {causeLines.length > 0 && (
         <pre class="cause" tabIndex={0}>
           {causeLines.join('\n')}
@@ -126,6 +126,9 @@ function article(behaviour: BehaviourView, id: string): VNode {
         lasso={lasso}
         loopAction={loopStep?.action && truncateText(stepTitle(loopStep), valueMax)}
       />
+      {behaviour.next?.map((advice) => (
+        <p class="repeat">next: {advice}</p>
+      ))}
       {Object.entries({ repeat, explore }).map(
         ([label, command]) =>
           command && (

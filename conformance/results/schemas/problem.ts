@@ -1,0 +1,29 @@
+/** The schema of the problems in a JSON report. `results/problem.ts` describes their fields. */
+import { z } from 'zod';
+import type { Problem } from '../problem.ts';
+import { placeSchema, severitySchema } from './diagnostic.ts';
+import type { FieldsOf } from './fields.ts';
+
+export interface SavedProblem extends Omit<Problem, 'detail' | 'origin' | 'restatesGap'> {
+  /** The summary and the evidence as the terminal shows them, without the advice and the command. */
+  readonly text: string;
+}
+
+const problemSchema: z.ZodType<SavedProblem> = z.object({
+  kind: z.string(),
+  severity: severitySchema,
+  subject: z.string().optional(),
+  summary: z.string(),
+  places: z.array(placeSchema),
+  text: z.string(),
+  next: z.array(z.string()).optional(),
+  repeat: z.string().optional(),
+} satisfies FieldsOf<SavedProblem>);
+
+export const problemFields = {
+  /**
+   * The errors, starting with the first failure, and then the warnings and notes. Absent if there
+   * are none, and before 0.5.0.
+   */
+  problemDetails: z.array(problemSchema).optional(),
+};
