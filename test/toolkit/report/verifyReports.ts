@@ -16,9 +16,9 @@ import {
   type ProofCheck,
   type ClusterCheck,
   type HarnessCheck,
-  plainError,
   type Drawings,
 } from '../../../conformance/results/verify/verifyRun.ts';
+import { plainError } from '../../../conformance/results/problem.ts';
 import type { Problem } from '../../../conformance/results/problem.ts';
 import { noDrawings } from './verifyTerminal.ts';
 

@@ -2,9 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { printWithEveryReporter } from '../../report/everyReporter.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { hasToolchain } from '../../toolchains.ts';
+import { disagreements } from './agreement.ts';
 import { differencesFromReleases } from './compareReleases.ts';
 import { expectationLines, formatTranscript, parseTranscript } from './format.ts';
 import type { Step, Transcript } from './format.ts';
@@ -34,6 +36,13 @@ export function problemsOf(step: Step, result: StepResult, isRecorded: boolean):
   ];
 }
 
+/** Only a checking command has a report, and a verdict on which reporters could disagree. */
+async function reporterProblems({ report, outcome }: StepResult): Promise<string[]> {
+  if (report === undefined) return [];
+  if (outcome === undefined) return ['the command published no outcome'];
+  return disagreements(outcome.exitCode, await printWithEveryReporter(outcome));
+}
+
 /** Runs every step, replaces its output, and returns the problems. */
 async function run(
   path: string,
@@ -50,7 +59,8 @@ async function run(
     for (const step of transcript.steps) {
       const result = await workspace.run(step.command);
       const place = `${name}:${step.line}: ${step.command.split('\n')[0]}`;
-      problems.push(...problemsOf(step, result, isRecorded).map((each) => `${place}: ${each}`));
+      const found = [...problemsOf(step, result, isRecorded), ...(await reporterProblems(result))];
+      problems.push(...found.map((each) => `${place}: ${each}`));
       if (result.report !== undefined) checkReport?.(result.report);
       const { masks } = transcript;
       step.output = maskedOutput(step.command, result, { workspace, build, masks });

@@ -1,13 +1,16 @@
 /** A temporary copy of a transcript's inputs, in which `bisim` is a given build. */
 import { execFileSync } from 'node:child_process';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { deserialize } from 'node:v8';
 import { execa } from 'execa';
 import { cacheFolder } from '../../../../conformance/base/cache/cacheFolder.ts';
 import { preventsPass } from '../../../../conformance/base/verdict/conclude.ts';
 import { exitCodes } from '../../../../conformance/base/verdict/exitCodes.ts';
 import type { Gap } from '../../../../conformance/base/verdict/findings.ts';
+import type { Outcome } from '../../../../conformance/report/outcomes/outcome.ts';
 import type { runInProcess } from '../../runInProcess.ts';
 import type { CliResult } from '../../toyProject.ts';
 import type { ResultWithGaps } from './format.ts';
@@ -17,6 +20,8 @@ export interface StepResult extends ResultWithGaps {
   readonly stderr: string;
   /** The JSON report of a checking command. */
   readonly report?: unknown;
+  /** What the command gave to its reporters. Earlier releases do not publish it. */
+  readonly outcome?: Outcome | undefined;
 }
 
 /** These have gaps. Each is also asked for a JSON report, so that no text has to be parsed. */
@@ -25,6 +30,8 @@ export const checkingCommands =
 
 /** These parts of the cache hold no results, and take longer to fill than most transcripts to run. */
 const sharedCacheKinds = ['jar', 'classes', 'transpiled'];
+
+const saveOutcome = join(import.meta.dirname, 'saveOutcome.cjs');
 
 const commandTimeoutMs = 170_000;
 /** As the program `timeout` does. */
@@ -44,6 +51,7 @@ export class Workspace {
   readonly temporary = join(this.folder, 'tmp');
   readonly cache = join(this.folder, 'cache');
   readonly #report = join(this.folder, 'report.json');
+  readonly #savedOutcome = join(this.folder, 'outcome');
   readonly #programs = join(this.folder, 'bin');
   readonly #runInProcess: typeof runInProcess | undefined;
 
@@ -51,7 +59,8 @@ export class Workspace {
   constructor(build: string, inputs: ReadonlyMap<string, string>, inProcess?: typeof runInProcess) {
     this.#runInProcess = inProcess;
     for (const folder of [this.root, this.temporary, this.cache]) fs.mkdirSync(folder);
-    for (const [name, source] of inputs) fs.cpSync(source, join(this.root, name));
+    for (const [name, source] of inputs)
+      fs.cpSync(source, join(this.root, name), { recursive: true });
     for (const kind of sharedCacheKinds) {
       fs.mkdirSync(cacheFolder(kind), { recursive: true });
       fs.symlinkSync(cacheFolder(kind), join(this.cache, kind));
@@ -74,7 +83,8 @@ export class Workspace {
 case $1 in ${checkingCommands.join('|')})
   name=$1; shift; set -- "$name" --reporter 'json=${this.#report}' "$@"
 esac
-exec '${process.execPath}' '${join(build, 'dist/conformance/cli.js')}' "$@"
+export TRANSCRIPT_OUTCOME='${this.#savedOutcome}'
+exec '${process.execPath}' --require '${saveOutcome}' '${join(build, 'dist/conformance/cli.js')}' "$@"
 `;
     fs.mkdirSync(this.#programs);
     fs.writeFileSync(join(this.#programs, 'bisim'), script, { mode: 0o755 });
@@ -94,11 +104,22 @@ exec '${process.execPath}' '${join(build, 'dist/conformance/cli.js')}' "$@"
   }
 
   async run(command: string): Promise<StepResult> {
-    fs.rmSync(this.#report, { force: true });
-    const { exitCode, stdout, stderr } = await (this.#runInProcess && isPlainCall(command)
-      ? this.#callInProcess(this.#runInProcess, command)
-      : this.#callInShell(command));
-    return { ...this.#resultOf(exitCode ?? timeoutExitCode), stdout, stderr };
+    for (const file of [this.#report, this.#savedOutcome]) fs.rmSync(file, { force: true });
+    let outcome: Outcome | undefined;
+    const onOutcome = (published: unknown): void => {
+      outcome = published as Outcome;
+    };
+    subscribe('bisim:outcome', onOutcome);
+    try {
+      const { exitCode, stdout, stderr } = await (this.#runInProcess && isPlainCall(command)
+        ? this.#callInProcess(this.#runInProcess, command)
+        : this.#callInShell(command));
+      if (fs.existsSync(this.#savedOutcome))
+        onOutcome(deserialize(fs.readFileSync(this.#savedOutcome)));
+      return { ...this.#resultOf(exitCode ?? timeoutExitCode), stdout, stderr, outcome };
+    } finally {
+      unsubscribe('bisim:outcome', onOutcome);
+    }
   }
 
   #callInProcess(run: typeof runInProcess, command: string): Promise<CliResult> {
