@@ -50,9 +50,11 @@ export interface Failure extends ReplayFailure {
 }
 
 /** Options for {@link replayGraph}. */
+// oxlint-disable-next-line typescript/no-empty-object-type -- The API reference lists the fields of an interface.
 export interface ReplayOptions extends EdgeOptions<Failure> {}
 
 /** The verdict, coverage and failures of {@link replayGraph}. */
+// oxlint-disable-next-line typescript/no-empty-object-type -- The API reference lists the fields of an interface.
 export interface ReplayResult extends EdgeResult<Failure> {}
 
 type WithText<Result> = Omit<Result, 'failure'> & { readonly failure?: Failure };
