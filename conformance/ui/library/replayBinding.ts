@@ -19,6 +19,8 @@ import { replayJson } from '../../report/replay/replayJson.ts';
 import type { Problem } from '../../results/problem.ts';
 import type { ReplayReport } from '../../results/schemas/replayReport.ts';
 import { throwWithFullMessage } from '../../report/text/errorText.ts';
+import type { ModelGraph } from '../../checks/modelCheck/modelGraph.ts';
+import { modelWarningText } from '../../results/model/modelWarning.ts';
 
 const optionNames = exhaustiveFieldList<ReplayBindingOptions>()([
   'config',
@@ -51,9 +53,14 @@ const optionNames = exhaustiveFieldList<ReplayBindingOptions>()([
   'onWarning',
 ]);
 
+interface GraphWithWarnings extends ModelGraph {
+  readonly facts: ModelGraph['facts'] & { readonly warnings?: readonly string[] };
+}
+
 /** The result of {@link replayBinding}. */
-export interface ReplayOutcome extends Omit<BindingReplay, 'report'> {
+export interface ReplayOutcome extends Omit<BindingReplay, 'report' | 'graph'> {
   readonly report: ReplayReport;
+  readonly graph?: GraphWithWarnings;
   /** For each failure of the report, the text that `save` writes for it, if it has one. */
   readonly traces?: readonly (string | undefined)[];
   /** The warnings of the report as data. */
@@ -82,7 +89,20 @@ async function replayWithText(
   bound: BoundModel | BoundCode,
   options: ReplayBindingOptions,
 ): Promise<ReplayOutcome> {
-  const { report, ...rest } = await replayBoundModel(bound, options).catch(throwWithFullMessage);
+  const { report, graph, ...rest } = await replayBoundModel(bound, options).catch(
+    throwWithFullMessage,
+  );
   const traces = report.failures.map(({ trace }) => trace);
-  return { ...rest, report: replayJson(report), traces, warnings: report.warnings };
+  return {
+    ...rest,
+    ...(graph && { graph: withWarnings(graph) }),
+    report: replayJson(report),
+    traces,
+    warnings: report.warnings,
+  };
+}
+
+function withWarnings(graph: ModelGraph): GraphWithWarnings {
+  const warnings = (graph.facts.problems ?? []).map(modelWarningText);
+  return warnings.length === 0 ? graph : { ...graph, facts: { ...graph.facts, warnings } };
 }
