@@ -34,6 +34,7 @@ export class ProjectBuild {
   readonly configFiles: Set<string> = new Set();
   readonly #entry: string;
   readonly #nearestPath = cached((folder: string) => findTsconfig(folder));
+  readonly #exists = cached((path: string) => existsSync(path));
   readonly #moduleType = cached(moduleTypeOf);
   readonly #read = cached((path: string) => {
     const tsconfig = readTsconfig(path);
@@ -51,7 +52,7 @@ export class ProjectBuild {
     const own = this.editorTsconfigOf(file);
     if (own?.options === undefined || basename(own.path) !== 'tsconfig.json') return own;
     const path = join(dirname(own.path), 'tsconfig.build.json');
-    if (!existsSync(path)) return own;
+    if (!this.#exists(path)) return own;
     const ofBuild = this.#read(path);
     return ofBuild.includes?.(originalOf(file)) === false ? own : ofBuild;
   }
@@ -80,7 +81,10 @@ export class ProjectBuild {
       return { useDefineForClassFields: true, emitDecoratorMetadata: true };
     const { jsx, jsxFactory, jsxFragmentFactory, jsxImportSource } = options;
     const hasNativeFields = !/^es([356]|201\d|202[01])$/.test(options.target ?? '');
-    const keepsImports = (options.importsNotUsedAsValues ?? 'remove') !== 'remove';
+    const keepsImports =
+      options.verbatimModuleSyntax ??
+      options.preserveValueImports ??
+      (options.importsNotUsedAsValues ?? 'remove') !== 'remove';
     return {
       decorators: options.experimentalDecorators ? 'experimental' : 'standard',
       // Without output from tsc, another tool builds the code, and those hoist imports.
@@ -89,8 +93,8 @@ export class ProjectBuild {
       useDefineForClassFields: options.useDefineForClassFields ?? hasNativeFields,
       emitDecoratorMetadata: options.emitDecoratorMetadata ?? false,
       strictNullChecks: options.strictNullChecks ?? false,
-      verbatimModuleSyntax:
-        options.verbatimModuleSyntax ?? options.preserveValueImports ?? keepsImports,
+      // No build runs a binding or a config, and released ones may import types as if they were values.
+      verbatimModuleSyntax: keepsImports && originalOf(file) !== this.#entry,
       jsx,
       jsxFactory,
       jsxFragmentFactory,

@@ -106,7 +106,8 @@ const flags = [
 
 /** Checks only what the loader uses, because a later TypeScript may have further options. */
 function findInvalidOption(options: CompilerOptions): string | undefined {
-  if (!isObject(options as unknown)) return 'compilerOptions must be an object';
+  if (typeof options !== 'object' || Array.isArray(options))
+    return 'compilerOptions must be an object';
   if (!/^es([356]|20\d\d|next)$/.test(options.target ?? 'esnext'))
     return `there is no target ${options.target}`;
   const flag = flags.find((name) => typeof (options[name] ?? false) !== 'boolean');

@@ -36,6 +36,8 @@ export interface CompileRequest {
   /** Whether the module may await its imports. A module that is required may not. */
   readonly isAsync: boolean;
   readonly semantics: Semantics;
+  /** Whether it exports names from a declaration file, which tsc erases if they are types. */
+  readonly exportsDeclarations: boolean;
 }
 
 export interface Compiled {
@@ -55,7 +57,8 @@ export function compile(request: CompileRequest, types?: TypeSources): Compiled 
   const file = parseSource(name, source.replace(/^#!/, '//'));
   // Released bindings that have no tsconfig rely on experimental decorators.
   const decorators = decoratorKindOf(file, path, semantics.decorators ?? 'experimental');
-  const program = programOf(file, compilerOptionsOf(semantics, decorators), decorators && types);
+  const usedTypes = decorators !== undefined || request.exportsDeclarations ? types : undefined;
+  const program = programOf(file, compilerOptionsOf(semantics, decorators), usedTypes);
   const error = firstParseError(program, file, path);
   if (error !== undefined) throw error;
   const { code, mappings } = keepLines(emit(program, file, request), file);

@@ -1,6 +1,6 @@
 /**
- * Creates the TypeScript program of one module. That is the module alone, unless its decorators
- * record types: for `@Column() state: State`, tsc records `String` if State is an enum or a union of
+ * Creates the TypeScript program of one module. That is the module alone, unless its code
+ * depends on types: for `@Column() state: State`, tsc records `String` if State is an enum or a union of
  * strings, wherever it is declared. The program then also has the files that declare those types.
  */
 import { readFileSync } from 'node:fs';

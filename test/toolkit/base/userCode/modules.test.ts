@@ -144,3 +144,24 @@ describe('an import', () => {
     expect(await tree.result()).toEqual(expected);
   });
 });
+
+it('erases a type that is exported from a declaration file', async () => {
+  const tree = new SourceTree({
+    'main.ts': `export { Id } from './id'; export { result } from './one.js';`,
+    'id.d.ts': 'export type Id = number;',
+    'one.d.ts': 'export const result: number;',
+    'one.js': 'exports.result = 1;',
+  });
+  expect([await tree.result(), await tree.resultOfCopy()]).toEqual([1, 1]);
+});
+
+it('runs unused imports under verbatimModuleSyntax, except those of the entry', async () => {
+  const tree = new SourceTree({
+    ...tsconfig({ verbatimModuleSyntax: true }),
+    'main.ts': `import { type T } from 'only-types'; import './a'; export { log as result } from './log';`,
+    'a.ts': `import { type B } from './b';`,
+    'b.ts': `import { log } from './log'; log.push('b'); export type B = 1;`,
+    'log.ts': 'export const log = [];',
+  });
+  expect(await tree.result()).toEqual(['b']);
+});
