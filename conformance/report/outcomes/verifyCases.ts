@@ -68,8 +68,11 @@ function modelCase(model: ModelCheck): ReportCase {
   const remarks = warnings.map((each): Problem =>
     each.kind === 'constraint' ? { ...each, severity: 'note' } : each,
   );
+  // A count that differs from models.json matters less than code that fails.
+  const rank = ({ kind }: Problem): number => (failedBinding && kind === 'expectation' ? 1 : 0);
+  const ranked = problems.toSorted((a, b) => rank(a) - rank(b));
   const seconds = model.seconds + model.replaySeconds;
-  const base = { group, name, verdict, seconds, problems: [...problems, ...remarks] };
+  const base = { group, name, verdict, seconds, problems: [...ranked, ...remarks] };
   if (problems.length > 0) {
     // The transitions that pure code did not take fail the run, although the replay passed.
     const failed = { ...base, verdict: verdict === 'passed' ? 'failed' : verdict } as const;

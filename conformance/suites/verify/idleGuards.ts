@@ -31,6 +31,7 @@ import {
   type Measurement,
 } from './guardRecord.ts';
 import type { TaskResult } from './task.ts';
+import { quoting } from '../../results/problem.ts';
 
 /** Keyed by the model's name. */
 type Measurements = ReadonlyMap<string, Measurement>;
@@ -88,7 +89,7 @@ async function measure(
   } catch (error) {
     // A spec that only TLC can evaluate must still pass.
     if (tools.signal.aborted || !(error instanceof Error)) throw error;
-    return error.message.split('\n', 1)[0]!;
+    return quoting(error.message).summary;
   }
 }
 
