@@ -118,6 +118,12 @@ export function detailLines(place: Place): string[] {
   ].map((line) => `  ${escapeControlCharacters(line)}`);
 }
 
+/** A place without a label only locates the problem, and adds nothing to its text. */
+export function placeLines(place: Place): string[] {
+  if (place.label === undefined) return [];
+  return [locationPrefix(place) + place.label, ...detailLines(place)];
+}
+
 /** A range of several lines is marked to the end of its first line. */
 function excerptLines({ source, line, column = 1, endLine, endColumn }: Excerpt): string[] {
   if (source === undefined || line === undefined) return [];

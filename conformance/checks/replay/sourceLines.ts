@@ -48,17 +48,17 @@ export async function withSpecPlaces(
     const { action = '' } = failure;
     const { falseGuard: guard, differences: [wrong] = [] } =
       diagnoses[forbidden.findIndex((each) => each.failure === failure)]?.rejection ?? {};
-    const quoting = (part: Conjunct, label: string): ReplayFailure => ({
+    const citing = (part: Conjunct, label: string): ReplayFailure => ({
       ...failure,
       ...(guard && { falseGuards: [guard.text] }),
-      specPlace: { ...excerptOf(files, part), label },
+      citations: [{ ...excerptOf(files, part), label }, ...(failure.citations ?? [])],
     });
-    if (guard) return quoting(guard, `the guard that is false there: ${guard.text}`);
+    if (guard) return citing(guard, `the guard that is false there: ${guard.text}`);
     if (wrong?.assignedBy)
-      return quoting(wrong.assignedBy, `the spec gives \`${wrong.variable}\` a different value`);
+      return citing(wrong.assignedBy, `the spec gives \`${wrong.variable}\` a different value`);
     const span = isAboutStep(failure) && syntax.named(action)?.span;
     if (!span) return failure;
-    return quoting({ ...spanLocation(span), text: action }, `the spec defines ${action} here`);
+    return citing({ ...spanLocation(span), text: action }, `the spec defines ${action} here`);
   });
 }
 

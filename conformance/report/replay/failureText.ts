@@ -7,7 +7,7 @@ import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import { afterInitialState } from '../viewer/diagramLayout.ts';
 import { bindingHints } from './bindingHints.ts';
 import type { FailureStep, ReplayFailure } from '../../results/replay/failure.ts';
-import { detailLines, locationPrefix } from '../../base/errors/diagnostic.ts';
+import { detailLines, placeLines } from '../../base/errors/diagnostic.ts';
 import { frameText, throwingFrame } from '../../results/thrownError.ts';
 
 const lineMax = 160;
@@ -128,15 +128,13 @@ export function failureText(failure: ReplayFailure): string {
 }
 
 export function failureParts(failure: ReplayFailure): { heading: string; body: string[] } {
-  const { kind, foundIn, specPlace, hints = [] } = failure;
+  const { kind, foundIn, citations = [], hints = [] } = failure;
   const [summary, ...restOfMessage] = failure.summary.split('\n');
   return {
     heading: `${foundIn === undefined ? '' : `${foundIn}: `}${kind}: ${summary}`,
     body: [
       ...restOfMessage,
-      ...(specPlace
-        ? [locationPrefix(specPlace) + specPlace.label, ...detailLines(specPlace)]
-        : []),
+      ...citations.flatMap(placeLines),
       ...evidenceLines(failure),
       ...exceptionLines(failure),
       ...bindingHints(failure),

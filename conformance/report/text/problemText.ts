@@ -3,7 +3,7 @@ import {
   detailLines,
   escapeControlCharacters,
   locationPrefix,
-  type Place,
+  placeLines,
 } from '../../base/errors/diagnostic.ts';
 import type { Problem } from '../../results/problem.ts';
 import { searchParts } from './searchText.ts';
@@ -58,12 +58,6 @@ export function problemParts(problem: Problem): ProblemParts {
       return { heading, body };
     }
   }
-}
-
-/** A place without a label only locates the problem, and adds nothing to its text. */
-export function placeLines(place: Place): string[] {
-  if (place.label === undefined) return [];
-  return [locationPrefix(place) + place.label, ...detailLines(place)];
 }
 
 export function problemText(problem: Problem): string {

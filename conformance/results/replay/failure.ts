@@ -6,11 +6,13 @@
  * 1. `failureOf` (`checks/replay/compare.ts`) builds it from the step that a driver rejected.
  * 2. `checks/replay/shards/runShard.ts` shrinks it, and adds hints and the line that threw.
  * 3. `checks/replay/replay.ts` adds the spec's line.
- * 4. `checks/replay/concludeReplay.ts` saves it, and adds the command that repeats it.
+ * 4. `checks/replay/concludeReplay.ts` saves it, and adds the command that repeats it. Only
+ *    `bisim replay` takes this step.
  * 5. `failureProblem`, below, makes it a problem, which `report/replay/failureText.ts` prints.
  *
- * To add a field, declare it here, set it in one of steps 1 to 4, and print it in step 5. The
- * compiler then asks whether the JSON has it, in `results/schemas/replayReport.ts`.
+ * To show a further place, add it to `citations`. To add another fact, declare its field here, set it
+ * in one of steps 1 to 3, and print it in step 5. The compiler then asks whether the JSON has it, in
+ * `results/schemas/replayReport.ts`.
  */
 import type { OverlapReport } from '../schemas/replayReport.ts';
 import type { ScheduleReport } from '../schemas/schedule.ts';
@@ -112,8 +114,8 @@ export interface ReplayFailure {
   readonly error?: ThrownError;
   /** Of an `init` failure: it is the code, and not the model, that has the additional state. */
   readonly isExtraInitial?: boolean;
-  /** The line of the spec that the step contradicts. */
-  readonly specPlace?: Place;
+  /** Labelled places, starting with the line of the spec that the step contradicts. */
+  readonly citations?: readonly Place[];
   /** What further runs of the code have shown about the cause, in a sentence each. */
   readonly hints?: readonly string[];
   /** A hint names the cause, so general advice would mislead. */
@@ -153,7 +155,7 @@ export function emptyFailure(reason: string): ReplayFailure {
 }
 
 export function failureProblem(failure: ReplayFailure): Problem {
-  const { kind, foundIn, specPlace, error, repeat } = failure;
+  const { kind, foundIn, citations = [], error, repeat } = failure;
   // An exception's message may have further lines, which the detail shows.
   const { summary } = quoting(failure.summary);
   const frame = error?.frames?.find(({ source }) => source !== undefined);
@@ -162,7 +164,7 @@ export function failureProblem(failure: ReplayFailure): Problem {
     kind,
     severity: 'error',
     summary: foundIn === undefined ? summary : `${foundIn}: ${summary}`,
-    places: [codePlace, specPlace].filter((place) => place !== undefined),
+    places: codePlace ? [codePlace, ...citations] : citations,
     detail: { type: 'replay', failure },
     next: [nextStepFor(failure)],
     ...(repeat !== undefined && { repeat }),

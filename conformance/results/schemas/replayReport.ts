@@ -62,7 +62,7 @@ type UnreportedField =
   | 'isExplained'
   | 'hints'
   | 'foundIn'
-  | 'specPlace';
+  | 'citations';
 
 type ReportedField = Exclude<keyof ReplayFailure, UnreportedField> | 'text' | 'places' | 'next';
 

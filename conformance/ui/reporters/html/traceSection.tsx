@@ -13,7 +13,7 @@ import { guardLines } from '../../../report/text/rejectionText.ts';
 import type { EntryTable } from '../../../report/views/entryTables.ts';
 import type { BehaviourView, StepView } from '../../../report/views/reportPage.ts';
 import { LassoNote } from '../../../report/viewer/stepper.tsx';
-import { placeLines } from '../../../report/text/problemText.ts';
+import { placeLines } from '../../../base/errors/diagnostic.ts';
 import { StaticTrace, type TraceData } from '../../../report/viewer/traceViewer.tsx';
 import { Markup, truncateText } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
