@@ -18,7 +18,9 @@ export function errorSections(outcome: Outcome, followsDrawing: boolean): Sectio
   const items = errors.map((error, index) => {
     const { subject, summary } = error;
     const title = subject === undefined ? summary : `${subject}: ${summary}`;
-    return item(title, error, !followsDrawing && index < expandedErrorsMax);
+    // No drawing shows the user's own text, such as the failure of a harness.
+    const isRepeated = followsDrawing && error.detail?.type !== 'quoted';
+    return item(title, error, !isRepeated && index < expandedErrorsMax);
   });
   return listSections('problems', 'Problems', items);
 }
