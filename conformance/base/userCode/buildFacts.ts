@@ -32,8 +32,8 @@ export class BuildFacts {
     this.settings.push(JSON.stringify([semantics, this.#build.requiredImportsOf(file)]));
     const tsconfig = this.#build.tsconfigOf(file);
     if (tsconfig?.missingBase !== undefined) {
-      const predicate = `was ignored, because it extends ${tsconfig.missingBase}, which is not installed`;
-      this.#assume(tsconfig.path, predicate, 'Install that package.');
+      const predicate = `was ignored, because it extends ${tsconfig.missingBase}, which was not found`;
+      this.#assume(tsconfig.path, predicate, 'Install or generate that file.');
     }
     if (tsconfig?.error !== undefined || !mayHaveDecorators(text)) return;
     const { decorators, typeInputs = {} } = this.#tryTranspile(file, text) ?? {};

@@ -1,4 +1,5 @@
 /** Reads one tsconfig, with those that it extends. */
+import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import {
   createFilesMatcher,
@@ -9,6 +10,7 @@ import {
 import { isObject } from '../collections/isObject.ts';
 import { UsageError } from '../errors/usageError.ts';
 import { isFile } from '../io/isFile.ts';
+import { decodeText } from '../io/textEncoding.ts';
 import { typescript } from './compiler/typescript.ts';
 import { findPackage, readManifestField } from './installedPackages.ts';
 
@@ -21,7 +23,7 @@ export interface Tsconfig {
   /** With the defaults of the project's TypeScript. Absent after an `error` or a `missingBase`. */
   readonly options?: CompilerOptions;
   readonly error?: TsconfigError;
-  /** What it extends, if that is in a package that is not installed. */
+  /** What it extends, if that has yet to be installed or generated. */
   readonly missingBase?: string;
   /** The tsconfigs of the projects that it references. */
   readonly references: readonly string[];
@@ -39,7 +41,7 @@ export class TsconfigError extends UsageError {
 }
 
 export function readTsconfig(path: string): Tsconfig {
-  const calls = new Map<string, string>();
+  const calls = new FileCalls();
   const tsconfig = interpret(path, calls);
   const texts = textsRead(calls);
   const files = [...texts.keys()];
@@ -52,11 +54,23 @@ export function readTsconfig(path: string): Tsconfig {
   return { path, files, references: [], ...tsconfig };
 }
 
-/** get-tsconfig shows which files it has read only in its cache of calls to the file system. */
+const fileReadBy = (call: string): string | undefined => /^readFileSync:(.*):utf8$/.exec(call)?.[1];
+
+/** get-tsconfig's cache of calls to the file system. It reads as tsc does, which allows UTF-16 and backslashes. */
+class FileCalls extends Map<string, string> {
+  override get(call: string): string | undefined {
+    const file = fileReadBy(call);
+    if (file !== undefined && !this.has(call))
+      this.set(call, decodeText(readFileSync(file)).replaceAll('\\\\', '/'));
+    return super.get(call);
+  }
+}
+
+/** get-tsconfig shows which files it has read only in that cache. */
 function textsRead(calls: ReadonlyMap<string, string>): Map<string, string> {
   const texts = new Map<string, string>();
   for (const [call, result] of calls) {
-    const file = /^readFileSync:(.*):utf8$/.exec(call)?.[1];
+    const file = fileReadBy(call);
     if (file !== undefined) texts.set(resolve(file), result);
   }
   return texts;
@@ -66,12 +80,12 @@ function interpret(path: string, calls: Map<string, string>): Partial<Tsconfig> 
   const folder = dirname(path);
   try {
     const config = parseTsconfig(path, calls);
-    const { compilerOptions: options = {}, references = [] } = config;
+    const { compilerOptions: options = {}, references = [] } = withoutNulls(config);
     const reason = findInvalidOption(options);
     if (reason !== undefined) return { error: new TsconfigError(path, reason) };
     const matchFile = createFilesMatcher({ path, config }, process.platform === 'linux');
     return {
-      options: { ...defaultsIn(folder, options), ...options },
+      options: { ...defaultsIn(folder, options), ...withoutNulls(options) },
       references: references
         .map((each) => resolve(folder, each.path))
         .map((each) => (each.endsWith('.json') ? each : join(each, 'tsconfig.json')))
@@ -82,10 +96,21 @@ function interpret(path: string, calls: Map<string, string>): Partial<Tsconfig> 
     };
   } catch (cause) {
     const { message } = cause as Error;
-    const base = /^File '([@\w].*)' not found/.exec(message)?.[1];
-    if (base !== undefined && findPackage(folder, base) === undefined) return { missingBase: base };
+    const base = /^File '(.*)' not found/.exec(message)?.[1];
+    if (base !== undefined && mayBeMissing(base, folder)) return { missingBase: base };
     return { error: new TsconfigError(path, message) };
   }
+}
+
+/** In a tsconfig, null restores the default. */
+function withoutNulls<T extends object>(settings: T): T {
+  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== null)) as T;
+}
+
+/** A checkout lacks its packages, and the hidden folders that SvelteKit, Nuxt and others generate. */
+function mayBeMissing(base: string, folder: string): boolean {
+  if (/^[@#\w]/.test(base)) return findPackage(folder, base) === undefined;
+  return /(^|\/)(node_modules|\.\w[^/]*)\//.test(base);
 }
 
 /** TypeScript 6 changed these defaults. A project that has no TypeScript gets the newer ones. */

@@ -41,7 +41,7 @@ export function compilerNotes(
     const { options = {}, exclude = [], includes, missingBase } = tsconfig;
     const name = relative(folder, tsconfig.path);
     if (includes === undefined)
-      return `${name} extends ${missingBase}, which is not installed. If it takes in the new files, add them to its "exclude".`;
+      return `${name} extends ${missingBase}, which was not found. If it takes in the new files, add them to its "exclude".`;
     const forbidsImports = options.verbatimModuleSyntax && manifest.type !== 'module';
     const mayReject = options.rootDir !== undefined || options.noUnusedParameters || forbidsImports;
     const included = paths.filter((path) => /[jt]sx?$/.test(path) && includes(join(folder, path)));

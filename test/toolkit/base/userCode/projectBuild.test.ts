@@ -35,6 +35,25 @@ describe('a declared field', () => {
       { ...tsconfig({ target: 'es2020' }), 'tsconfig.build.json': { include: ['src'] } },
       false,
     ],
+    [
+      'the default after null',
+      {
+        'tsconfig.json': { compilerOptions: { target: null }, references: null },
+        ...installed('5.9.2'),
+      },
+      false,
+    ],
+    [
+      'a base in the style of Windows',
+      {
+        'tsconfig.json': { extends: '.\\bases\\old.json' },
+        'bases/old.json': Buffer.from(
+          '\ufeff{ "compilerOptions": { "target": "es2020" } }',
+          'utf16le',
+        ),
+      },
+      false,
+    ],
     ['an empty tsconfig', { 'tsconfig.json': '// nothing\n' }, true],
     [
       'the last of several bases',
@@ -108,14 +127,17 @@ describe('a tsconfig', () => {
     expect(tree.closure().buildFiles).toContain(tree.path(culprit));
   });
 
-  it('that extends a package which is not installed is a gap', async () => {
-    const tree = new SourceTree({
-      'tsconfig.json': { extends: '@bases/gone' },
-      'main.ts': definesField,
-    });
-    expect(await tree.result()).toBe(true);
-    expect(gapNames(tree)).toEqual(['tsconfig.json']);
-  });
+  it.each(['@bases/gone', './node_modules/gts/google.json', './.svelte-kit/tsconfig.json'])(
+    'that extends the missing %s is a gap',
+    async (base) => {
+      const tree = new SourceTree({
+        'tsconfig.json': { extends: base },
+        'main.ts': definesField,
+      });
+      expect(await tree.result()).toBe(true);
+      expect(gapNames(tree)).toEqual(['tsconfig.json']);
+    },
+  );
 
   it('chooses the factory of JSX', async () => {
     const tree = new SourceTree({

@@ -9,7 +9,7 @@ import {
 import { loadModule } from '../../../../conformance/base/userCode/loadModule.ts';
 import { withStagedCode } from '../../../../conformance/base/userCode/stageCode.ts';
 
-/** An object is written as JSON. */
+/** A plain object is written as JSON. */
 export type Files = Readonly<Record<string, string | object>>;
 
 export const tsconfig = (compilerOptions: object): Files => ({
@@ -37,7 +37,7 @@ export class SourceTree {
       mkdirSync(dirname(this.path(name)), { recursive: true });
       writeFileSync(
         this.path(name),
-        typeof content === 'string' ? content : JSON.stringify(content),
+        typeof content === 'string' || Buffer.isBuffer(content) ? content : JSON.stringify(content),
       );
     }
   }
