@@ -7,6 +7,7 @@ import { dirname, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { types } from 'node:util';
 import type { Jiti } from 'jiti';
+import { membersOfDefaultImport } from './compiler/defaultImport.ts';
 import type { ProjectBuild } from './projectBuild.ts';
 import { withTsxSource } from './resolveImport.ts';
 
@@ -39,17 +40,22 @@ export function linkModule(module: RunningModule, build: ProjectBuild): Link {
     const name = target(specifier);
     const imported: unknown = await loader.import(name);
     if (!isRequired || !wrapsCommonJs(imported, name, loader))
-      return { exports: withDefaultExport(imported) };
+      return { exports: withDefaultExport(imported, name) };
     const exports = imported.default;
-    return {
-      exports: exports?.__esModule && 'default' in exports ? exports : asOwnDefault(exports),
-    };
+    if (!exports?.__esModule || !('default' in exports)) return { exports: asOwnDefault(exports) };
+    // Release 0.4 gave all exports as the default one, so bindings may read `lib.default` or `lib.name`.
+    const expectsAllExports =
+      build.isOutsideBuild(filename) &&
+      membersOfDefaultImport(filename, specifier).some(
+        (member) => member in exports && !(member in Object(exports.default)),
+      );
+    return { exports: expectsAllExports ? imported : exports };
   };
   const resolvePath = (specifier: string, options?: { paths?: string[] }): string =>
     loader.resolve(target(specifier), options);
   return {
     load: (specifier) => load(specifier, requiredImports !== 'none'),
-    loadSync: (specifier) => ({ exports: withDefaultExport(require(specifier)) }),
+    loadSync: (specifier) => ({ exports: withDefaultExport(require(specifier), specifier) }),
     import: async (specifier) => (await load(String(specifier), requiredImports === 'all')).exports,
     require: Object.assign(require, loader, {
       resolve: Object.assign(resolvePath, loader.resolve),
@@ -83,10 +89,12 @@ function wrapsCommonJs(
   return createRequire(path).cache[path]?.exports === exports;
 }
 
-function withDefaultExport(exports: unknown): unknown {
+function withDefaultExport(exports: unknown, name: string): unknown {
   const members = Object(exports) as object;
   const isEsModule = types.isModuleNamespaceObject(exports) || '__esModule' in members;
-  return isEsModule || 'default' in members ? exports : asOwnDefault(exports);
+  // In JSON, `default` is a key like any other.
+  const isDataKey = name.endsWith('.json') && Object.keys(members).includes('default');
+  return isEsModule || ('default' in members && !isDataKey) ? exports : asOwnDefault(exports);
 }
 
 /** A proxy stays callable, which `import * as name` needs in a build without `esModuleInterop`. */

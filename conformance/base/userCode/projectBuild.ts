@@ -85,21 +85,31 @@ export class ProjectBuild {
       options.verbatimModuleSyntax ??
       options.preserveValueImports ??
       (options.importsNotUsedAsValues ?? 'remove') !== 'remove';
+    // No build runs a binding or a config. Released ones rely on hoisted imports, and on erased types.
+    const isEntry = originalOf(file) === this.#entry;
     return {
       decorators: options.experimentalDecorators ? 'experimental' : 'standard',
       // Without output from tsc, another tool builds the code, and those hoist imports.
       importsInPlace:
-        this.#isCommonJs(file, options) && !options.noEmit && !options.emitDeclarationOnly,
+        !isEntry &&
+        this.#isCommonJs(file, options) &&
+        !options.noEmit &&
+        !options.emitDeclarationOnly,
       useDefineForClassFields: options.useDefineForClassFields ?? hasNativeFields,
       emitDecoratorMetadata: options.emitDecoratorMetadata ?? false,
       strictNullChecks: options.strictNullChecks ?? false,
-      // No build runs a binding or a config, and released ones may import types as if they were values.
-      verbatimModuleSyntax: keepsImports && originalOf(file) !== this.#entry,
+      verbatimModuleSyntax: keepsImports && !isEntry,
       jsx,
       jsxFactory,
       jsxFragmentFactory,
       jsxImportSource,
     };
+  }
+
+  /** Whether it is the entry, or a file that its tsconfig leaves out, such as a helper of bindings. */
+  isOutsideBuild(file: string): boolean {
+    const original = originalOf(file);
+    return original === this.#entry || this.tsconfigOf(file)?.includes?.(original) === false;
   }
 
   requiredImportsOf(file: string): RequiredImports {

@@ -30,6 +30,14 @@ const lenientPrograms: Readonly<Record<string, Files>> = {
     'main.ts': `export const result: A = a; import { a } from './a'; import { A } from 'types';`,
     'a.ts': `export const a = 1;`,
   },
+  'a function that uses a name above its import': {
+    'main.ts': `const read = () => a; export const result = read(); import { a } from './a';`,
+    'a.ts': `export const a = 1;`,
+  },
+  'JSON with a key default': {
+    'main.ts': `import limits from './limits.json'; export const result = limits.default;`,
+    'limits.json': { default: 1 },
+  },
   'variables with the names of CommonJS': {
     'main.ts': `import { createRequire } from 'node:module';
       const require = createRequire(import.meta.url), __dirname = import.meta.dirname;
@@ -120,6 +128,24 @@ describe('an import', () => {
     expect(await tree.result()).toEqual(expected);
   });
 
+  it.each([
+    ['main.ts', 'const result = lib()', 1],
+    ['main.ts', 'const result = (lib as any).default()', 1],
+    ['helper.ts', 'const { two: result } = lib', 2],
+    ['src/built.ts', 'const result = lib.two', undefined],
+  ])(
+    'of a default gives all exports only outside the build: %s, %s',
+    async (file, use, expected) => {
+      const tree = new SourceTree({
+        'tsconfig.json': { compilerOptions: { module: 'commonjs' }, include: ['src', 'main.ts'] },
+        'node_modules/lib/index.js': `exports.__esModule = true; exports.default = () => 1; exports.two = 2;`,
+        'main.ts': `export * from './${file}';`,
+        [file]: `import lib from 'lib'; export ${use};`,
+      });
+      expect([await tree.result(), await tree.resultOfCopy()]).toEqual([expected, expected]);
+    },
+  );
+
   it('of a function as a namespace can be called in CommonJS', async () => {
     const tree = new SourceTree({
       ...tsconfig({ module: 'commonjs' }),
@@ -139,7 +165,8 @@ describe('an import', () => {
       ...tsconfig({ module: 'nodenext' }),
       'log.ts': `export const log = [];`,
       'late.ts': `import { log } from './log.js'; log.push('late');`,
-      'main.ts': `import { log } from './log.js'; log.push('main'); import './late.js'; export const result = log;`,
+      'main.ts': `export * from './app.js';`,
+      'app.ts': `import { log } from './log.js'; log.push('main'); import './late.js'; export const result = log;`,
     });
     expect(await tree.result()).toEqual(expected);
   });
