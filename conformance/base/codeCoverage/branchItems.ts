@@ -6,8 +6,8 @@ import type { GapItem } from '../verdict/findings.ts';
 import { functionFinder, type CodeBlock, type CodeCoverage } from './codeCoverage.ts';
 
 /**
- * `branches` are in the file at `path`. The content of each is its function's name and all its source,
- * so that code which is added to an unrun branch counts as new.
+ * `branches` are in the file at `path`. The content of each is its function's name, its condition
+ * and all its source, so that code which is added to an unrun branch counts as new.
  */
 export function branchItems(
   branches: readonly CodeBlock[],
@@ -17,11 +17,26 @@ export function branchItems(
   const lines = isFile(path) ? readFileSync(path, 'utf8').split('\n') : [];
   const functionOf = functionFinder(code.blocks.filter(({ file }) => file === branches[0]?.file));
   return branches.map((branch) => {
-    const { line, endLine, text } = branch;
-    const previous = lines[line - 2] ?? '';
-    const isOwnCondition = /^[\s}]*(else )?if\s*\(.*\)\s*$|^\s*case .*:\s*$/.test(previous);
-    const source = lines.slice(isOwnCondition ? line - 2 : line - 1, endLine).join('\n') || text;
-    const content = `${functionOf(branch).text}#${fingerprintOf([withoutLayout(source)])}`;
-    return { content, text, line };
+    const { line, endLine, column = 1, sharesLine, text } = branch;
+    const opening = sharesLine
+      ? (lines[line - 1] ?? '').slice(0, column - 1)
+      : headingOf(lines, line - 1);
+    const source = lines.slice(line - 1, endLine).join('\n') || text;
+    const fingerprint = fingerprintOf([opening, source].map(withoutLayout));
+    return { content: `${functionOf(branch).text}#${fingerprint}`, text, line };
   });
+}
+
+const isCode = (line: string): boolean => !/^\s*($|\/[/*]|\*)/.test(line);
+const indentOf = (line = ''): number => line.search(/\S/);
+
+/** The `if (…) {` or the like under which the line with this index is the first, if any. */
+function headingOf(lines: readonly string[], index: number): string {
+  const above = lines.slice(0, index).filter(isCode);
+  const last = above.pop() ?? '';
+  if (indentOf(last) >= indentOf(lines[index])) return '';
+  const endsLongCondition = last.trimStart().startsWith(')');
+  if (!endsLongCondition) return last;
+  const first = above.findLastIndex((line) => indentOf(line) <= indentOf(last));
+  return [...above.slice(first), last].join('\n');
 }
