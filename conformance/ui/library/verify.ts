@@ -19,6 +19,10 @@ export interface VerifyOptions extends Omit<VerifyRequest, 'baseline'> {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
+/** The flags of Node that give code a feature or memory. Others would start a runner, a loader or a debugger. */
+const featureFlag =
+  /^--(expose.gc|harmony.*|(max.(old|semi).space|stack).size=\d+|(no-)?experimental-(eventsource|require-module|sqlite|vm-modules|wasm-modules|websocket|webstorage))$/;
+
 /**
  * Runs all checks in the project configuration, like `bisim verify`. A failure is a result, not an
  * error, so a test must pass the result to `assertOk`.
@@ -26,7 +30,7 @@ export interface VerifyOptions extends Omit<VerifyRequest, 'baseline'> {
 export async function verify(options: Partial<VerifyOptions> = {}): Promise<VerifyResult> {
   const { signal, progress, environment } = options;
   const child = fork(resolveWorkerPath('./verifyProcess.js', import.meta.url), {
-    execArgv: [],
+    execArgv: process.execArgv.filter((flag) => featureFlag.test(flag)),
     // Node passes this variable on, unless the child has a value of its own.
     env: { ...process.env, ...environment, NODE_V8_COVERAGE: '' },
     serialization: 'advanced',
@@ -40,7 +44,8 @@ export async function verify(options: Partial<VerifyOptions> = {}): Promise<Veri
       child.on('message', (message: VerifyMessage) => {
         if (message.type === 'progress') progress?.write(message.text);
         else if (message.type === 'result') resolve(message.result);
-        else reject(Object.assign(new Error(), message.fields));
+        // Under `--watch`, Node sends messages of its own.
+        else if (message.type === 'error') reject(Object.assign(new Error(), message.fields));
       });
       child.on('error', reject);
       child.on('close', (code, signalName) => {

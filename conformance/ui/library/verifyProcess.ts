@@ -22,9 +22,13 @@ export type VerifyMessage =
 const controller = new AbortController();
 let running = Promise.resolve();
 
+// The user's code must not take this process for a worker of its own, nor write to our channel.
+const sendToParent = process.send!.bind(process);
+delete process.send;
+
 function send(message: VerifyMessage): void {
   // The callback takes the error of a parent that has gone.
-  process.send!(message, () => {});
+  sendToParent(message, () => {});
 }
 
 async function run({ request, terminal }: VerifyJob): Promise<void> {
