@@ -22,6 +22,7 @@ export interface ProbedBlock extends SourceBlock {
   /** Undefined if the script has no code for the block. */
   readonly probe: number | undefined;
   readonly decisionProbe: number | undefined;
+  readonly resumableProbes: readonly (number | undefined)[];
 }
 
 export interface ProbedSource {
@@ -171,7 +172,8 @@ async function probeSource(file: string, text: string, map: ForwardMap): Promise
     // A compiler may move a part of a branch before its decision, as in `return a ? 1 : 2`.
     const probe = entryTokens(span, code, map).find((offset) => offset >= (decisionProbe ?? 0));
     const isLost = probe === undefined && map(statement).length > 0;
-    if (!isLost) blocks.push({ ...each, probe, decisionProbe });
+    const resumableProbes = each.resumable.map((part) => map(part)[0]);
+    if (!isLost) blocks.push({ ...each, probe, decisionProbe, resumableProbes });
     else if (block.excuse === undefined && !isEmptyBody(code)) lostLines.add(block.line);
   }
   if (lostLines.size === 0) return { file, blocks };

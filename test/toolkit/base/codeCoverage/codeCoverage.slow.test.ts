@@ -341,13 +341,24 @@ export class Lamp {
   constructor(options) {
     if (limitOf(options) < 1) throw new RangeError('too low'); // EXCUSED
     this.on = checked(false);
-    void this.watch();
+    void this.count(this.watch());
+    void this.prepare();
+  }
+  async prepare() {
+    this.invert = (on) => { return !on; };
+    if (this.on) this.on = false; // EXCUSED
+  }
+  async count(woken) {
+    try {
+      await woken;
+      this.wakes = 1;
+    } catch { this.on = false; } // UNRUN
   }
   async watch() {
     await new Promise((resolve) => (this.wake = resolve));
     if (this.on === 3) this.on = false; // UNRUN
   }
-  flip() { this.on = checked(!this.on); this.wake(); }
+  flip() { this.on = checked(this.invert(this.on)); this.wake(); }
 }`;
   const measureWith = (flip: string): Promise<MeasuredCheck> => {
     project.write({
