@@ -22,6 +22,7 @@ import { hashToolkitSources } from '../../base/installation/toolkitHash.ts';
 import { formatCfg, parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
 import { readEffectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { warning, problemsAmong } from '../../checks/modelCheck/caveats.ts';
+import { withoutGaps } from '../../checks/modelCheck/collectCaveats.ts';
 import { bypassGaps } from '../../checks/modelCheck/lint/staticLints.ts';
 import { contentKey, isContentUnchanged } from '../../tla/spec/contentKey.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
@@ -195,10 +196,14 @@ export async function checkCombinations(
     Promise.resolve(overrideGaps(cfgs, each)),
   );
   const gaps = [...findings.gaps, ...bypassed.map((each) => ({ ...each, subject: entry.name }))];
+  const caveats = combinationsCaveats(report).map(warning);
   return {
     report,
     findings: { ...findings, gaps },
-    problems: [...errors, ...problemsAmong(combinationsCaveats(report).map(warning))],
+    problems: [
+      ...errors,
+      ...problemsAmong(report.verdict === 'ok' ? caveats : withoutGaps(caveats)),
+    ],
   };
 }
 
