@@ -90,8 +90,8 @@ function openExecution(driver: Driver): Promise<OpenExecution> {
       ).then(throwIfPresent);
     const completion: Promise<void> = driver.execute(0, holdOpen).then(({ failure }) => {
       if (failure === undefined) return;
-      const { summary, error: { message = '' } = {} } = failure;
-      throw new Error(summary.includes(message) ? summary : `${summary}\n${message}`);
+      const { summary, error: { details } = {} } = failure;
+      throw new Error(details === undefined ? summary : `${summary}\n${details}`);
     });
     completion.then(() => reject(new Error(stoppedMessage)), reject);
   });

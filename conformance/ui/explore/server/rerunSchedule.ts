@@ -1,6 +1,7 @@
 // Reruns the schedule of a saved failure on the current code, like `bisim replay --trace`.
 
 import { errorText } from '../../../report/text/errorText.ts';
+import { problemText } from '../../../report/text/problemText.ts';
 import { warningsOf } from '../../../checks/replay/findings.ts';
 import { replay } from '../../../checks/replay/replay.ts';
 import { scheduleReplay } from '../../../checks/replay/replayBinding.ts';
@@ -23,7 +24,7 @@ export async function rerunSchedule(
     const { target, settings } = await scheduleReplay(files, { seed, decisions }, options);
     const run = await replay(target, { path, settings, signal, timeoutMs });
     if (run.verdict === 'ok')
-      return { status: 'passes', note: warningsOf(run).join('\n') || undefined };
+      return { status: 'passes', note: warningsOf(run).map(problemText).join('\n') || undefined };
     const failure = run.failures[0];
     if (failure?.schedule === undefined)
       return { status: 'unknown', note: failure?.summary ?? run.reason };

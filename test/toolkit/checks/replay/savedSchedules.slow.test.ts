@@ -14,6 +14,7 @@ import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { waitForExit, type CliResult, ToyProject } from '../../toyProject.ts';
 import { casesFolder } from '../../transcripts/runner/inputs.ts';
+import { startExplorer } from '../../ui/explore/server.ts';
 
 const jobFolder = join(casesFolder, 'replay/job');
 const racyBinding = readFileSync(join(jobFolder, 'job.ts'), 'utf8');
@@ -66,6 +67,17 @@ describe.skipIf(!hasJava)('a failing schedule', () => {
     for (const text of await verify()) expect(text).toMatch(/exhaustive from \d+ states up to/);
     const completed = expect.arrayContaining([{ calls: 2, preemptions: 1, faults: 0 }]) as unknown;
     expect(json()).toMatchObject({ verdict: 'ok', models: [{ schedules: { completed } }] });
+  });
+
+  it('passes in the explorer after the fix, with the warnings of its replay', async () => {
+    project.write({ 'job.ts': fixedBinding.replace('deterministic: true,', '$& refine: true,') });
+    const paths = ['job.ts', 'race.json'].map((file) => join(project.root, file));
+    const { api, close } = await startExplorer(paths);
+    onTestFinished(close);
+    await api.scenario({ index: 0 });
+    const { status, note } = await api.rerun({ index: 0 });
+    expect(status, note).toBe('passes');
+    expect(note).toContain('refine');
   });
 
   it.skipIf(!executablePath)('is drawn in each page, and rerun by the explorer', async () => {
