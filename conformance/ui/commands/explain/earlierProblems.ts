@@ -17,12 +17,12 @@ import type { SimulateReport } from '../../../results/schemas/simulateReport.ts'
 import type { ValidateReport } from '../../../results/schemas/validateReport.ts';
 import type { VerifyReport } from '../../../results/schemas/verifyReport.ts';
 import { toBehaviourView } from '../../../report/views/behaviourView.ts';
-import { shellWord } from '../../../base/text/shellWord.ts';
 import type { Rejection } from '../../../checks/validate/rejection.ts';
 import { rejectionLines } from '../../../report/text/rejectionText.ts';
 import type { TlcKind, TlcTraceStep, TlcVerdict } from '../../../tla/tlc/result.ts';
 import { proofProblems } from '../../../checks/prove/proofProblems.ts';
 import type { Problem } from '../../../results/problem.ts';
+import { checkCommand, repeatCommand, repeatOf } from './repeatCommands.ts';
 
 export function earlierProblems(commandName: ReportingCommand, report: object): Problem[] {
   return findingsOf(commandName, report).map(({ title, text, repeat }) => ({
@@ -66,7 +66,7 @@ function checkFindings(report: CheckReport): Finding[] {
   const runs: readonly CheckRun[] = report.runs ?? [report];
   const failed = runs.filter(({ verdict, kind }) => verdict !== 'ok' && kind !== 'gap');
   return failed.flatMap((run): Finding[] => {
-    const repeat = repeatCommand('check', run.spec, ['--config', run.cfg]);
+    const repeat = checkCommand(run);
     const title = `${run.property ?? run.kind ?? run.verdict} in ${run.cfg}`;
     const first = { title, text: formatCounterexample(run, run.trace), repeat };
     const furtherFindings = run.further.map((each) => ({
@@ -86,8 +86,8 @@ function proveFindings(report: ProveReport): Finding[] {
 }
 
 function simulateFindings(report: SimulateReport): Finding[] {
-  const { verdict, traces, spec, cfg, seed } = report;
-  const repeat = repeatCommand('simulate', spec, ['--config', cfg, '--seed', String(seed)]);
+  const { verdict, traces } = report;
+  const repeat = repeatOf('simulate', report) ?? null;
   const [trace = []] = traces;
   const title = report.property ?? report.kind ?? verdict;
   const text = formatCounterexample({ ...report, lasso: null }, trace);
@@ -102,8 +102,8 @@ function replayFindings({ failures }: ReplayReport): Finding[] {
   }));
 }
 
-function validateFindings({ traces, cfg }: ValidateReport): Finding[] {
-  const failed = traces.filter((trace) => trace.verdict !== 'accepted');
+function validateFindings(report: ValidateReport): Finding[] {
+  const failed = report.traces.filter((trace) => trace.verdict !== 'accepted');
   return failed.map((trace) => ({
     title: `${trace.name} ${trace.verdict === 'rejected' ? 'failed' : 'is inconclusive'}`,
     text: [
@@ -111,7 +111,7 @@ function validateFindings({ traces, cfg }: ValidateReport): Finding[] {
       ...trace.notes,
       ...(trace.rejection ? rejectionLines(trace.rejection as Rejection) : []),
     ].join('\n'),
-    repeat: repeatCommand('validate', 'BINDING', [trace.name, '--config', cfg]),
+    repeat: repeatOf('validate', report, trace.name) ?? null,
   }));
 }
 
@@ -209,15 +209,4 @@ function formatCounterexample(report: TlcReport, trace: CheckRun['trace']): stri
       trace: steps,
     }),
   );
-}
-
-/** Builds the shell command that repeats a run. */
-function repeatCommand(
-  commandName: string,
-  subject: string | undefined,
-  rest: readonly string[] = [],
-): string {
-  // A path that begins with a dash would be parsed as a flag.
-  const safeSubject = subject?.startsWith('-') === true ? `./${subject}` : subject;
-  return ['bisim', commandName, safeSubject ?? [], rest].flat().map(shellWord).join(' ');
 }

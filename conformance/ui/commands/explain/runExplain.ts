@@ -19,6 +19,7 @@ import { isError, type Problem } from '../../../results/problem.ts';
 import type { SavedProblem } from '../../../results/schemas/problem.ts';
 import { earlierProblems } from './earlierProblems.ts';
 import { describeVerdict, overviewOf } from './explanations.ts';
+import { repeatOf } from './repeatCommands.ts';
 
 const findingsMax = 10;
 
@@ -61,7 +62,11 @@ export async function runExplain(path: string, { cwd }: { cwd: string }): Promis
 function problemsOf({ commandName, report }: ReadResult): Problem[] {
   const saved = report.problemDetails as SavedProblem[] | undefined;
   if (saved === undefined) return earlierProblems(commandName, report);
-  return saved.map(({ text, ...problem }) => ({ ...problem, detail: { type: 'saved', text } }));
+  return saved.map(({ text, ...problem }) => ({
+    ...problem,
+    detail: { type: 'saved', text },
+    repeat: problem.repeat ?? repeatOf(commandName, report, problem.subject),
+  }));
 }
 
 function findingOf({ subject, summary, detail, repeat }: Problem): Finding {

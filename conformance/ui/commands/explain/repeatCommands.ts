@@ -1,0 +1,54 @@
+/** Builds the command that repeats a saved run, for the reports that do not contain one. */
+import { shellWord } from '../../../base/text/shellWord.ts';
+import type { ReportingCommand } from '../../../results/reportSchemas.ts';
+import type { CheckReport, CheckRun } from '../../../results/schemas/checkReport.ts';
+import type { SimulateReport } from '../../../results/schemas/simulateReport.ts';
+import type { ValidateReport } from '../../../results/schemas/validateReport.ts';
+
+/** `subject` is that of a problem: its model, or its trace. */
+export function repeatOf(
+  commandName: ReportingCommand,
+  report: object,
+  subject?: string,
+): string | undefined {
+  switch (commandName) {
+    case 'check': {
+      const run = runOf(report as CheckReport, subject);
+      return run && checkCommand(run);
+    }
+    case 'simulate': {
+      const { spec, cfg, seed } = report as SimulateReport;
+      return repeatCommand('simulate', spec, ['--config', cfg, '--seed', String(seed)]);
+    }
+    case 'validate': {
+      const { traces, cfg } = report as ValidateReport;
+      const trace = traces.find(({ name }) => name === subject);
+      return trace && repeatCommand('validate', 'BINDING', [trace.name, '--config', cfg]);
+    }
+    case 'doctor':
+      return 'bisim doctor';
+    default:
+      return undefined;
+  }
+}
+
+function runOf(report: CheckReport, subject: string | undefined): CheckRun | undefined {
+  if (report.runs === undefined) return report;
+  return report.runs.find(
+    ({ verdict, claims = [] }) => verdict !== 'ok' && claims[0]?.subject === subject,
+  );
+}
+
+export function checkCommand({ spec, cfg }: CheckRun): string {
+  return repeatCommand('check', spec, ['--config', cfg]);
+}
+
+export function repeatCommand(
+  commandName: string,
+  subject: string | undefined,
+  rest: readonly string[] = [],
+): string {
+  // A path that begins with a dash would be parsed as a flag.
+  const safeSubject = subject?.startsWith('-') === true ? `./${subject}` : subject;
+  return ['bisim', commandName, safeSubject ?? [], rest].flat().map(shellWord).join(' ');
+}
