@@ -4,6 +4,7 @@
  */
 import { formatInteger } from '../../base/text/quantities.ts';
 import type { FuzzFailure, FuzzReport } from '../../results/schemas/fuzzReport.ts';
+import { fuzzSetting } from '../../base/verdict/gaps/fuzz.ts';
 import { gap, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, ClaimKind, Findings, Gap } from '../../base/verdict/findings.ts';
 import type { RunSetup } from './clusterRun.ts';
@@ -197,8 +198,7 @@ class Accounting {
   private addGoals(): void {
     const { rules, gaps } = this;
     const { goals, failure, isStopped } = this.result;
-    const next =
-      'Raise --steps or --depth, or check that the cluster offers the timers and clients that lead there.';
+    const next = `Raise ${fuzzSetting('steps', 'depth')}, or check that the cluster offers the timers and clients that lead there.`;
     for (const { name, reached } of goals) {
       this.claim('goal', name, Number(reached));
       if (!reached && failure === undefined && !isStopped)
@@ -253,7 +253,7 @@ class Accounting {
         this.gaps.push(gap('unchecked-writes', text, { name }));
       } else {
         const text = `none of the histories with the ${answered} answered reads was decided`;
-        this.gaps.push(gap('undecided', text, { name, next: 'Lower --depth.' }));
+        this.gaps.push(gap('undecided', text, { name, next: `Lower ${fuzzSetting('depth')}.` }));
       }
     }
   }
@@ -413,7 +413,8 @@ class Accounting {
       // Whether a message can overtake another depends on the protocol.
       if (count > 0 || ['deliver', 'overtake', 'heal', 'write', 'read'].includes(kind)) continue;
       if (!networkFaults.includes(kind)) add(kind, `the event "${kind}" never happened`);
-      else if (!isSilent) add(kind, `the fault "${kind}" never happened`, 'Raise --steps.');
+      else if (!isSilent)
+        add(kind, `the fault "${kind}" never happened`, `Raise ${fuzzSetting('steps')}.`);
     }
     if (reconnect && (network.order !== 'fifo' || !(network.loss || restarts)))
       add(

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { gapKinds, type GapKind } from '../../../../conformance/base/verdict/gapKinds.ts';
+import { fuzzGaps } from '../../../../conformance/base/verdict/gaps/fuzz.ts';
 import {
   gapClassOf,
   type GapKindTable,
@@ -48,6 +49,11 @@ it('retires exactly the gaps that nothing reports', () => {
   expect(allKinds.filter(([id, { isRetired = false }]) => isReported(id) === isRetired)).toEqual(
     [],
   );
+});
+
+it('names the setting beside each flag of fuzz, since verify shows the same advice', () => {
+  const bareFlag = /(?<!bisim fuzz )--(steps|depth|reach)/;
+  expect(Object.values(fuzzGaps).filter(({ next }) => bareFlag.test(next))).toEqual([]);
 });
 
 function idsOf(release: string): string[] {
