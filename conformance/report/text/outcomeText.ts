@@ -51,7 +51,8 @@ export function outcomeText(outcome: Outcome, verbose = false, style?: LineStyle
   const { summary, listed = report, next, repeat, explore = '' } = ending;
   const labelled = (label: string, texts: typeof next = []): string[] =>
     [texts].flat().map((each) => `${label}: ${each}`);
-  const openCount = listed.gaps?.filter(isOpen).length ?? 0;
+  // A gap that the text shows as a failure is not listed again, but counts as in other reports.
+  const openCount = (report.gaps ?? listed.gaps)?.filter(isOpen).length ?? 0;
   const gaps = openCount === 0 ? '' : `; ${counted(openCount, 'open gap')}`;
   const carriedCount = listed.gaps?.filter(({ isCarried }) => isCarried).length ?? 0;
   const carried = carriedCount === 0 ? '' : `; ${counted(carriedCount, 'gap')} in the baseline`;

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { editorTasks } from '../../../conformance/ui/commands/init/projectSetup.ts';
 import { readTemplate } from '../../../conformance/ui/commands/init/templates.ts';
+import { plainError } from '../../../conformance/results/problem.ts';
 import { editorProblems } from '../../../conformance/ui/reporters/editor.ts';
 import { runInProcess } from '../runInProcess.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
@@ -36,8 +37,8 @@ it('makes no problem of text that a failure quotes, or of one without a place', 
     report: { schema: 'bisim.replay.1', verdict: 'violation' },
     text: '',
     cases: [
-      { ...failure, file: 'a b.ts', message: 'real', details: `real\n${forged}\r${forged}` },
-      { ...failure, message: forged },
+      { ...failure, file: 'a b.ts', problems: [plainError('threw', `real\n${forged}\r${forged}`)] },
+      { ...failure, problems: [plainError('threw', forged)] },
     ],
   });
   expect(problemsIn(output, verifyTask)).toEqual([
@@ -73,7 +74,7 @@ describe.skipIf(!hasJava)('in the example of init (needs Java)', () => {
 
   it.each([
     ['a misspelled name', 'Head(line)', 'Head(lin)', /^lin is not defined$/],
-    ['a false invariant', 'holder \\notin Waiting', 'holder = Nobody', /LineInv is violated/],
+    ['a false invariant', 'holder \\notin Waiting', 'holder = Nobody', /LineInv does not hold/],
     ['a gap', 'holder \\notin Waiting', '(holder = Nobody \\/ TRUE)', /^this part of LineInv/],
   ])('shows %s once, at its line', async (_, find, replace, message) => {
     const { line, problems } = await problemsAfterEdit(checkTask, 'specs/Lock.tla', find, replace);

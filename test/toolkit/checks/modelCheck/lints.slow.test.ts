@@ -245,13 +245,14 @@ Either == \/ Next /\ UNCHANGED last
     const cfg = `${constants} SPECIFICATION Spec INVARIANT NoCall`;
     const [first, second] = [await check(cfg, { cache }), await check(cfg, { cache })];
     expect([second.cached, second.lints]).toEqual([true, first.lints]);
+    const problems = second.caveats.flatMap(({ problem }) => problem ?? []);
     const annotations = githubAnnotations({
       exitCode: 0,
       report: { schema: 'bisim.verify.1', verdict: 'ok' },
       text: '',
-      cases: [{ group: 'Jobs', name: 'Jobs', verdict: 'passed', warnings: second.warnings }],
+      cases: [{ group: 'Jobs', name: 'Jobs', verdict: 'passed', problems }],
     });
-    expect(annotations).toMatch(/^::warning file=Jobs.tla,line=16,col=13,.*16 \| Is\(i, p\).*fix/);
+    expect(annotations).toMatch(/^::warning file=Jobs.tla,line=16,col=13,.*16 \| Is\(i, p\).*next/);
   });
 });
 
