@@ -106,10 +106,13 @@ export class ProjectBuild {
     };
   }
 
-  /** Whether it is the entry, or a file that its tsconfig leaves out, such as a helper of bindings. */
+  /** Whether it is the entry, a helper of tests, or another file that its tsconfig leaves out. */
   isOutsideBuild(file: string): boolean {
     const original = originalOf(file);
-    return original === this.#entry || this.tsconfigOf(file)?.includes?.(original) === false;
+    const tsconfig = this.tsconfigOf(file);
+    if (original === this.#entry || !tsconfig?.includes?.(original)) return true;
+    const folders = relative(dirname(tsconfig.path), dirname(original)).split(sep);
+    return folders.some((name) => /^(tests?|specs?|__tests__)$/.test(name));
   }
 
   requiredImportsOf(file: string): RequiredImports {

@@ -131,6 +131,11 @@ describe('an import', () => {
   it.each([
     ['main.ts', 'const result = lib()', 1],
     ['main.ts', 'const result = (lib as any).default()', 1],
+    ['main.ts', 'const all = lib as any, result = all.two', 2],
+    ['main.ts', `const result = (await import('lib')).default.default()`, 1],
+    ['main.ts', `const { default: all } = await import('lib'), result = all.two`, 2],
+    ['main.ts', `const result = names.default.two; import * as names from 'lib'`, 2],
+    ['src/test/helper.ts', 'const result = lib.two', 2],
     ['helper.ts', 'const { two: result } = lib', 2],
     ['src/built.ts', 'const result = lib.two', undefined],
   ])(
