@@ -5,8 +5,11 @@ import type { BuildAssumption } from './buildAssumption.ts';
 import { mayHaveDecorators } from './compiler/decorators.ts';
 import { ParseError } from './compiler/parseError.ts';
 import { findPackage } from './installedPackages.ts';
+import { findContraryConfig } from './otherCompilers.ts';
 import { isTypeScript, type ProjectBuild } from './projectBuild.ts';
 import { Transpiler, type Transpiled } from './transpile.ts';
+
+const decoratorAdvice = 'Set experimentalDecorators in its tsconfig.json to what your build uses.';
 
 export class BuildFacts {
   /** The settings of each file, in the order of their addition. */
@@ -40,11 +43,17 @@ export class BuildFacts {
     for (const [path, hash] of Object.entries(typeInputs)) {
       if (hash !== null) this.#typeFiles.add(path);
     }
-    if (decorators === undefined || decorators === semantics.decorators) return;
+    if (decorators === undefined) return;
+    const contrary = tsconfig && findContraryConfig(dirname(tsconfig.path), decorators);
+    if (contrary !== undefined) {
+      const predicate = `was ignored, so decorators ran as ${decorators} ones`;
+      this.#assume(contrary, predicate, decoratorAdvice);
+    }
+    if (decorators === semantics.decorators) return;
     this.#assume(
       file,
       `has decorators, which ran as ${decorators} ones although no tsconfig says so`,
-      'Set experimentalDecorators in its tsconfig.json to what your build uses.',
+      decoratorAdvice,
     );
   }
 

@@ -166,6 +166,25 @@ describe('a decorator', () => {
     expect(gapNames(tree)).toEqual(gaps);
   });
 
+  it.each([
+    ['.swcrc', '{ "jsc": { "transform": { "legacyDecorator": true } } }', true],
+    [
+      'babel.config.js',
+      `exports.plugins = [['@babel/proposal-decorators', { version: '2023-11' }]]`,
+      false,
+    ],
+  ])('is a gap if %s contradicts the tsconfig', (name, text, isExperimental) => {
+    const gapsWith = (experimentalDecorators: boolean) =>
+      gapNames(
+        new SourceTree({
+          ...tsconfig({ experimentalDecorators }),
+          [name]: text,
+          'main.ts': '@note class A {}',
+        }),
+      );
+    expect([gapsWith(isExperimental), gapsWith(!isExperimental)]).toEqual([[], [name]]);
+  });
+
   it('is not assumed where a comment or a string has an at sign', () => {
     expect(gapNames(new SourceTree({ 'main.ts': '/** {@link a} */ const a = `\n@b`;' }))).toEqual(
       [],
