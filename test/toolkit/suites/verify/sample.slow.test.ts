@@ -120,6 +120,21 @@ describe.skipIf(!hasJava)('generated mutants', { timeout: 240_000 }, () => {
     });
   });
 
+  it('of a workspace package do not fail a strictness that ran none of them', async () => {
+    project.write({
+      'notes/package.json': { exports: './index.ts' },
+      'notes/index.ts':
+        'export function add(n: number) { String(n); Number(n); Boolean(n); Object(n); }',
+      'src/jar.ts': `export * from 'notes';`,
+      'test/jar.ts': binding('add(n) ?? (n + k > 3 || k === 2 ? undefined : n + k)'),
+    });
+    symlinkSync(join(project.root, 'notes'), join(project.root, 'node_modules/notes'));
+    expect(await verify()).toMatchObject({
+      exitCode: 0,
+      survivors: Array(4).fill({ strictSince: '0.5' }),
+    });
+  });
+
   it('leave an open gap if there are none', async () => {
     project.write({
       'src/jar.ts': 'export function add() {}',
