@@ -1,6 +1,6 @@
 /**
- * The library's `verify`. It runs in a process of its own, so that a test runner's loaders, mocks,
- * fake timers and coverage cannot make its verdict differ from the command's.
+ * The library's `verify`. It usually runs in a process of its own, so that a test runner's loaders,
+ * mocks, fake timers and coverage cannot make its verdict differ from the command's.
  */
 import { fork } from 'node:child_process';
 import { resolveWorkerPath } from '../../base/installation/bundle.ts';
@@ -15,8 +15,13 @@ export type { VerifyResult };
 export interface VerifyOptions extends Omit<VerifyRequest, 'baseline'> {
   /** Default: no progress is shown. */
   readonly progress: ProgressSink;
-  /** Variables to add to those of this process. */
+  /** Variables to add to the process of its own. Without one, they only affect `progress`. */
   readonly environment: Readonly<Record<string, string | undefined>>;
+  /**
+   * Whether to run in a process of its own. Default: true, unless both `from` and `progress` are
+   * given. Every call had them up to 0.4.0, and may rely on the caller's loaders and globals.
+   */
+  readonly isolated?: boolean;
 }
 
 /** The flags of Node that give code a feature or memory. Others would start a runner, a loader or a debugger. */
@@ -28,6 +33,20 @@ const featureFlag =
  * error, so a test must pass the result to `assertOk`.
  */
 export async function verify(options: Partial<VerifyOptions> = {}): Promise<VerifyResult> {
+  const {
+    from,
+    progress,
+    environment = process.env,
+    signal = new AbortController().signal,
+  } = options;
+  const { isolated = from === undefined || progress === undefined } = options;
+  if (isolated) return verifyInChildProcess(options);
+  const { verifyInThisProcess } = await import('./verifyInThisProcess.ts');
+  const sink = progress ?? { write: () => true };
+  return verifyInThisProcess({ ...jobOf(options).request, signal }, { sink, environment });
+}
+
+async function verifyInChildProcess(options: Partial<VerifyOptions>): Promise<VerifyResult> {
   const { signal, progress, environment } = options;
   const child = fork(resolveWorkerPath('./verifyProcess.js', import.meta.url), {
     execArgv: process.execArgv.filter((flag) => featureFlag.test(flag)),
@@ -63,7 +82,13 @@ export async function verify(options: Partial<VerifyOptions> = {}): Promise<Veri
 }
 
 function jobOf(options: Partial<VerifyOptions>): VerifyJob {
-  const { signal: _signal, environment: _environment, progress, ...request } = options;
+  const {
+    signal: _signal,
+    environment: _environment,
+    isolated: _isolated,
+    progress,
+    ...request
+  } = options;
   return {
     request: {
       ...request,

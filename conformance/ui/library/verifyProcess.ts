@@ -5,9 +5,9 @@
 import { onTerminationSignal } from '../../base/io/signals.ts';
 import { markBindingsAsIdle } from '../../base/runtime/storeScopes.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
-import { progressPrinter } from '../../report/text/verifyProgressText.ts';
-import { verifyProject, type VerifyRequest } from '../../suites/verify/verify.ts';
-import { verifyResult, type VerifyResult } from './verifyResult.ts';
+import type { VerifyRequest } from '../../suites/verify/verify.ts';
+import { verifyInThisProcess } from './verifyInThisProcess.ts';
+import type { VerifyResult } from './verifyResult.ts';
 
 export interface VerifyJob {
   readonly request: Omit<VerifyRequest, 'signal'>;
@@ -34,9 +34,9 @@ function send(message: VerifyMessage): void {
 async function run({ request, terminal }: VerifyJob): Promise<void> {
   const sink = { ...terminal, write: (text: string) => send({ type: 'progress', text }) };
   try {
-    const printer = progressPrinter({ sink, environment: process.env });
-    const result = await verifyProject({ ...request, signal: controller.signal }, printer);
-    send({ type: 'result', result: verifyResult(result) });
+    const output = { sink, environment: process.env };
+    const result = await verifyInThisProcess({ ...request, signal: controller.signal }, output);
+    send({ type: 'result', result });
   } catch (error) {
     // A cloned error would lose its name and its own fields, such as `code` and `next`.
     const { name, message, stack, ...fields } = Object(error) as Error;

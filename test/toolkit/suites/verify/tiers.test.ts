@@ -4,7 +4,7 @@ import { runSlots } from '../../../../conformance/suites/harness/runSlots.ts';
 import { modelRow } from '../../../../conformance/project/config/manifests.ts';
 import type { Model, Mutant, Project } from '../../../../conformance/project/config/project.ts';
 import type { Tier, TierSelection } from '../../../../conformance/base/limits/tiers.ts';
-import type { VerifyReport } from '../../../../conformance/results/schemas/verifyReport.ts';
+import type { VerifyRun } from '../../../../conformance/results/verify/verifyRun.ts';
 import { formatVerifyReport } from '../../report/verifyTerminal.ts';
 import { gap } from '../../../../conformance/base/verdict/findings.ts';
 import { plan, type PlanOptions } from '../../../../conformance/suites/verify/plan.ts';
@@ -124,7 +124,7 @@ function reportOf(
   of = project,
   shard?: Shard,
   interrupted = false,
-): VerifyReport {
+): VerifyRun {
   const { tasks, skipped, omitted } = plan(of, { tier, java: true, shard });
   const models = tasks
     .flatMap(({ task }) => (task.kind === 'model' ? task.model : []))

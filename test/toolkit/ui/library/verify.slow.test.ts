@@ -16,3 +16,21 @@ it("runs the user's code with the features of the caller's Node, and without a c
   });
   expect(stdout).toContain('gc: function, send: undefined');
 }, 60_000);
+
+it.each([
+  ["from: '.', progress: process.stderr", 'boolean'],
+  ['isolated: false', 'boolean'],
+  ["from: '.', progress: process.stderr, isolated: true", 'undefined'],
+])(
+  'with { %s }, finds that a global of the caller is %s',
+  { timeout: 60_000 },
+  async (options, type) => {
+    const { root } = new SourceTree({
+      'bisim.config.ts': 'throw new Error(`isSetUp: ${typeof isSetUp}`);',
+    });
+    const script = `globalThis.isSetUp = true;
+    import('${library.href}').then(({ verify }) => verify({ ${options} })).catch(({ message }) => console.log(message))`;
+    const { stdout } = await execa(process.execPath, ['--eval', script], { cwd: root });
+    expect(stdout).toContain(`isSetUp: ${type}`);
+  },
+);
