@@ -58,8 +58,10 @@ export interface ProjectContent {
   /** Whether the project may have a workflow and a copy of bisim from an earlier `init`. */
   readonly isAddition?: boolean;
   readonly notes: readonly string[];
-  /** The subcommands to run after the tests. */
+  /** The subcommands to suggest. */
   readonly bisimCommands: readonly string[];
+  /** The tests fail until the user has completed the binding, with the help of those subcommands. */
+  readonly isSkeleton?: boolean;
   readonly packages?: Readonly<Record<string, string>>;
 }
 
@@ -110,13 +112,13 @@ export function writeProject(
   };
   writeAll(folder, files);
   content.finish?.();
+  const checks = content.bisimCommands.map((each) => `${manager.exec} bisim ${each}`);
   const nextCommands = [
     ...cdCommands(folder, cwd),
     ...(isNewProject
       ? [`${manager.name} install`]
       : setupCommands(layout, lacksToolkit ? toolkitSpecifier : undefined, manager, packages)),
-    manager.test,
-    ...content.bisimCommands.map((each) => `${manager.exec} bisim ${each}`),
+    ...(content.isSkeleton ? [...checks, manager.test] : [manager.test, ...checks]),
   ];
   const written = [...Object.keys(files), ...laterFiles];
   const notes = [

@@ -127,6 +127,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
       if (text !== undefined) writeAtomically(join(folder, modelsPath), text);
     },
     isAddition: true,
+    isSkeleton: true,
     notes: [
       ...(Object.keys(copies).length > 0 ? [`The spec was copied into ${specs}.`] : []),
       ...(changedModels === undefined ? [] : [`${modelsPath} has a new row: ${row.model}`]),
