@@ -1,8 +1,10 @@
 /** The schema of the output of `bisim worker --json`. */
 import { z } from 'zod';
+import { problemFields } from './problem.ts';
 
 export const workerReportSchema = z.object({
   schema: z.literal('bisim.worker.1'),
+  ...problemFields,
   verdict: z.enum(['ok', 'error', 'unknown', 'interrupted']),
   host: z.string(),
   port: z.number().int(),

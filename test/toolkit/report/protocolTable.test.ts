@@ -276,7 +276,7 @@ it('annotates warnings, but not a constraint', () => {
   });
   const annotations = annotationsOf(verifyOutcome(report, noDrawings));
   expect(annotations.filter(({ severity }) => severity === 'warning')).toMatchObject([
-    { text: 'odd' },
+    { summary: 'odd' },
   ]);
 });
 

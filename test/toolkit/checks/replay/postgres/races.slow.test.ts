@@ -78,7 +78,7 @@ describe.skipIf(!hasPostgres)(`locks ${needsPostgres}`, () => {
     });
     expect(verdict).toBe('ok');
     expect(schedules!.completed).toContainEqual({ calls: 1, preemptions: 0, faults: 1 });
-    expect(gaps!.map(({ id }) => id)).not.toContain('unchecked-final-state');
+    expect(gaps.map(({ id }) => id)).not.toContain('unchecked-final-state');
   });
 
   it('show a write outside the transaction by a fault', async () => {
