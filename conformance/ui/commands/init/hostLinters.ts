@@ -21,6 +21,10 @@ const inList =
 const inFlatConfig: Linter['advice'] = (config, paths) =>
   `add to the list in ${config}:\n  { ignores: [${quoted(paths)}] }`;
 
+/** Since XO 1, `ignores` beside other keys only limits the files to which those apply. */
+const inXoField: Linter['advice'] = (config, paths) =>
+  `make xo in ${config} a list, with this entry before your settings (in XO 0.x, add the paths to xo.ignores):\n  { "ignores": [${quoted(paths)}] }`;
+
 const inIgnoreFile =
   (name: string): Linter['advice'] =>
   (config, paths) =>
@@ -33,7 +37,7 @@ const linters: readonly (readonly [name: string, Linter])[] = [
     { config: /^\.eslintrc/, packageName: 'eslint', advice: inIgnoreFile('.eslintignore') },
   ],
   ['XO', { config: /^xo\.config\./, advice: inFlatConfig }],
-  ['XO', { packageName: 'xo', advice: inList('xo.ignores') }],
+  ['XO', { packageName: 'xo', advice: inXoField }],
   ['Standard', { packageName: 'standard', advice: inList('standard.ignore') }],
   ['Oxlint', { config: /^\.oxlintrc\./, advice: inList('ignorePatterns') }],
   ['Oxfmt', { config: /^\.oxfmtrc\./, advice: inList('ignorePatterns') }],
