@@ -6,7 +6,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { bugs, conforming, filesOf, fixedStudy, npmFolder, packageOf } from './studies.ts';
+import {
+  bugs,
+  conforming,
+  filesOf,
+  fixedStudy,
+  missedBugs,
+  npmFolder,
+  packageOf,
+} from './studies.ts';
 
 const read = (path: string): string => readFileSync(join(npmFolder, path), 'utf8');
 const page = read('../../../docs/bisim/case-studies.md');
@@ -32,7 +40,7 @@ const scriptRows = tableRows(readme, 'npm libraries');
 
 describe('the case studies', () => {
   it('refer to exactly the bindings, models and scripts that exist', () => {
-    const scripts = bugs.map(({ library, script }) => `${library}/${script}`);
+    const scripts = [...bugs, ...missedBugs].map(({ library, script }) => `${library}/${script}`);
     const runnable = files.filter((file) => /(\d\.ts|\.cfg|\.js)$/.test(file));
     expect(new Set([...studies.flatMap(filesOf), ...scripts])).toEqual(new Set(runnable));
   });

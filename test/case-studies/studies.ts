@@ -231,3 +231,6 @@ export function symptomOf({ action, kind, differences }: ReportedFailure): strin
     });
   return `${action ?? kind}: ${parts.join('; ')}`;
 }
+
+/** Bugs that a script of their own confirms, but that no study finds. */
+export const missedBugs = [{ library: 'cockatiel', script: 'rejected-waiter.js' }] as const;
