@@ -6,6 +6,8 @@ import { count } from './fields.ts';
 export const baselineReportSchema = z.object({
   /** Relative to the project. */
   file: z.string(),
+  /** How many entries it has. One gap, such as a file's unrun branches, may have several. */
+  entries: count,
   /** How many gaps of this run it carries. They have `isCarried`. */
   carried: count,
   /** The entries that no longer occur. Absent if the run was partial or failed, and so cannot tell. */

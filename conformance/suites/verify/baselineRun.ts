@@ -33,9 +33,11 @@ export function summarizeWithBaseline(
   const report = summarize(input);
   const existing = input.policy?.baseline;
   if (existing === undefined && update === undefined) return report;
+  const entries = existing?.gaps.length ?? 0;
   const { verdict, gaps = [], skipped } = report;
   if ((verdict !== 'ok' && verdict !== 'unknown') || gaps.some(({ isFatal }) => isFatal))
     return withBaseline(report, path, {
+      entries,
       update: update && { isRefused: true, added: 0, removed: 0 },
     });
   const isWhole =
@@ -46,7 +48,7 @@ export function summarizeWithBaseline(
   const before = existing ?? { gaps: [], samples: [] };
   const current = entriesOf(gaps);
   const stale = isWhole ? subtractEntries(before.gaps, current) : undefined;
-  if (update === undefined) return withBaseline(report, path, { stale });
+  if (update === undefined) return withBaseline(report, path, { entries, stale });
 
   const added = update === 'write' ? subtractEntries(current, before.gaps) : [];
   const removed = stale ?? [];
@@ -56,6 +58,7 @@ export function summarizeWithBaseline(
   };
   if (update === 'write' || removed.length > 0) writeBaseline(path, baseline);
   return withBaseline(summarize({ ...input, policy: { ...input.policy, baseline } }), path, {
+    entries: baseline.gaps.length,
     stale: isWhole ? [] : undefined,
     update: { isRefused: false, added: added.length, removed: removed.length },
   });
@@ -69,7 +72,7 @@ function samplesOf({ results }: SummaryInput, kept: Baseline['samples']): Baseli
 function withBaseline(
   report: VerifyRun,
   path: string,
-  fields: Pick<BaselineReport, 'stale' | 'update'>,
+  fields: Pick<BaselineReport, 'entries' | 'stale' | 'update'>,
 ): VerifyRun {
   const carried = report.gaps?.filter(({ isCarried }) => isCarried).length ?? 0;
   return { ...report, baseline: { file: basename(path), carried, ...fields } };

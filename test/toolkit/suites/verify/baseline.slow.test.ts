@@ -114,7 +114,12 @@ describe.skipIf(!hasJava)('a baseline', { timeout: 180_000 }, () => {
     );
     expect([exitCode, baseline]).toEqual([
       0,
-      { file: baselineFile, carried: first.baseline!.carried, stale: [] },
+      {
+        file: baselineFile,
+        entries: first.baseline!.update!.added,
+        carried: first.baseline!.carried,
+        stale: [],
+      },
     ]);
     for (const kind of kinds) expect(read(`out.${kind}`)).toContain(`carries ${baseline!.carried}`);
   });
