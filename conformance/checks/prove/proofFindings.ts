@@ -82,13 +82,11 @@ export function vacuityGaps({ satisfiability, instance, result }: ProofReport): 
   const gaps = satisfiability
     .filter(({ kind, answer }) => kind === 'action' && answer !== 'sat')
     .map(({ name, location, answer }) => {
-      const action = `${location.file}:${location.line}:${location.column}: ${name}`;
-      return answer === 'unsat'
-        ? gap('action-never-taken', `${action} is never enabled`, { name, location })
-        : gap('action-not-shown-enabled', `${action} was not shown to be enabled`, {
-            name,
-            location,
-          });
+      const isDisabled = answer === 'unsat';
+      const id = isDisabled ? 'action-never-taken' : 'action-not-shown-enabled';
+      const summary = `${name} ${isDisabled ? 'is never enabled' : 'was not shown to be enabled'}`;
+      const text = `${location.file}:${location.line}:${location.column}: ${summary}`;
+      return gap(id, text, { name, location, summary });
     });
   const addOutside = (text: string): void => void gaps.push(gap('cfg-outside-proof', text));
   if (instance === 'excluded')

@@ -49,6 +49,7 @@ export const gapSchema: z.ZodType<Gap> = z.object({
   since: (z.string() as z.ZodType<StrictVersion>).optional(),
   strictSince: (z.string() as z.ZodType<StrictVersion>).optional(),
   location: z.object({ file: z.string(), line: count, column: count.optional() }).optional(),
+  summary: z.string().optional(),
   locations: z
     .array(
       z.object({

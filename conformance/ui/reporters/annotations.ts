@@ -65,17 +65,19 @@ function skippedAnnotations(outcome: Outcome): Annotation[] {
 /** Accepted gaps need no attention, so they get no annotation. */
 function gapAnnotations(gap: Gap, strict: boolean): Annotation[] {
   if (gap.accepted !== undefined) return [];
+  const [heading = '', ...body] = gapSentence(gap).split('\n');
   const whole: Annotation = {
     severity: preventsPass(gap, strict) ? 'error' : 'warning',
     title: `${gap.isNote ? 'note' : 'gap'}: ${gap.id}`,
-    summary: gapSentence(gap),
-    details: [gapAdvice(gap)],
+    summary: gap.summary ?? heading,
+    details: [...body, gapAdvice(gap)],
     place: gap.location ?? {},
   };
   if (!gap.locations?.length) return [whole];
   return gap.locations.map(({ text = whole.summary, ...place }) => ({
     ...whole,
     summary: text,
+    details: [gapAdvice(gap)],
     place,
   }));
 }

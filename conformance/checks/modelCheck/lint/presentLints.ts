@@ -20,6 +20,7 @@ async function presentLint(lint: Lint, context: CheckContext): Promise<Caveat> {
     ...(lint.property && { name: lint.property }),
     ...(fix !== undefined && { next: escapeControlCharacters(fix) }),
     location: { file, line, column },
+    summary: problem.summary,
     items: [{ content: diagnostic.source?.trim() ?? '' }],
     ...(lint.since && { since: lint.since }),
   });
@@ -28,6 +29,6 @@ async function presentLint(lint: Lint, context: CheckContext): Promise<Caveat> {
   if (shared === undefined || shared.models < 2) return { problem, gap: own };
   const summary = `this premise in ${lint.property} holds in none of the ${shared.models} models that check it, so its conclusion was never tested`;
   const warning = { ...problem, summary, restatesGap: true };
-  const ofAllModels = { ...own, text: findingText(warning) };
+  const ofAllModels = { ...own, summary, text: findingText(warning) };
   return sharedCaveat({ ...shared, gap: ofAllModels, premise: { place, warning } }, context);
 }
