@@ -72,7 +72,7 @@ describe('regressions found by fuzzing', () => {
   const parseWarning = (text: string): void => {
     const warnings = new SanyWarnings();
     warnings.line(text);
-    expect(warnings.read()).toEqual([text]);
+    expect(warnings.read()).toEqual([{ message: text }]);
   };
 
   for (const [title, run] of [

@@ -136,7 +136,7 @@ describe('the report', () => {
     const html = await htmlReport(manyCounterexamples, maxBytes);
     expect(Buffer.byteLength(html)).toBeLessThan(maxBytes);
     expect(html).toMatch(/\d+ of 300 counterexamples left out: this file is capped in size/);
-    expect(html.includes('one edge is missing')).toBe(true);
+    expect(html.includes('<summary class="first">missing</summary>')).toBe(true);
     expect(Buffer.byteLength(await htmlReport(manyCounterexamples))).toBeGreaterThan(1_000_000);
   });
 
