@@ -46,10 +46,14 @@ const bundleConfig = (project: string, folder: string): string => `[{
   plugins: [{ buildStart: () => ${logStep(folder)} }],
 }]`;
 
-const allSteps = ['bundle', 'bundle-triad', 'declare', 'list'];
+const allSteps = ['bundle', 'bundle-triad', 'declare', 'compiler', 'list'];
 
 beforeAll(() => {
   cpSync(join(repository, 'scripts'), join(root, 'scripts'), { recursive: true });
+  write(
+    'scripts/build/copyCompiler.js',
+    `export const copyCompiler = () => ${logStep('compiler')};`,
+  );
   write('scripts/packageFiles.js', logStep('list'));
   write(
     'scripts/rolldown.config.js',
