@@ -2,7 +2,7 @@
 import type { Tsconfig } from '../../../base/userCode/tsconfig.ts';
 import { importExtension, readTsconfigs } from './hostCompiler.ts';
 import { findSources, readHostProject, type HostProject } from './hostProject.ts';
-import { detectTestRunner, imports, type TestRunner } from './testRunner.ts';
+import { detectTestRunner, hasTestScript, imports, type TestRunner } from './testRunner.ts';
 import { verifyTest, type VerifyTest } from './verifyTest.ts';
 
 export interface Layout {
@@ -20,7 +20,12 @@ export function planLayout(folder: string): Layout {
   const tsconfigs = readTsconfigs(host);
   const found = detectTestRunner(host);
   const hasSuites = found?.tests.some(({ text }) => imports(text, 'bisim/vitest'));
-  const runner = hasSuites ? undefined : found;
+  // The tutorial installs Vitest before `init`, in a project that has nothing yet to fit into.
+  const isOnlyInstalled =
+    found?.name === 'vitest' &&
+    found.tests.length === 0 &&
+    !hasTestScript(host.manifest.scripts ?? {});
+  const runner = hasSuites || isOnlyInstalled ? undefined : found;
   const callsVerify = runner?.tests.some(
     ({ text }) => imports(text, 'bisim') && text.includes('verify('),
   );
