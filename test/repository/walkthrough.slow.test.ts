@@ -32,7 +32,8 @@ function bisim(command: string, jar: string) {
 
 describe.skipIf(!hasJava)('the walkthrough (needs Java)', { timeout: 300_000 }, () => {
   it('prints the quoted failure once the guard is deleted', async () => {
-    for (const path of ['src', 'specs', 'test/triad', 'bisim.config.ts', 'package.json'])
+    const configs = ['bisim.config.ts', 'package.json', 'tsconfig.json', 'test/tsconfig.json'];
+    for (const path of ['src', 'specs', 'test/triad', ...configs])
       cpSync(join(repository, path), join(copy, path), { recursive: true });
     for (const path of ['conformance', 'dist', 'node_modules', 'test/simulation'])
       symlinkSync(join(repository, path), join(copy, path));
