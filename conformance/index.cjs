@@ -18,7 +18,8 @@ function refuse(what) {
 function forTestContext(name, value) {
   if (typeof value !== 'function' || name === 'assertOk' || name.startsWith('define')) return value;
   // Jest gives each test file its own copy of the environment.
-  if (name === 'verify') return (options) => value({ environment: process.env, isolated: true, ...options });
+  if (name === 'verify')
+    return (options) => value({ environment: process.env, isolated: true, ...options });
   if (!['replayBinding', 'mutateBinding', 'fuzzCluster'].includes(name)) return () => refuse(name);
   return (source, options) =>
     typeof source === 'string' || source instanceof main.URL
