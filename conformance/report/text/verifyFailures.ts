@@ -89,7 +89,7 @@ export function failuresEnding({ causes }: Failures, isInconclusive: boolean): E
   const { next = [], repeat } = first.error;
   const more = others.length === 0 ? '' : `; ${others.length} more did not pass`;
   return {
-    // The line goes on, so it has no closing punctuation.
+    // Counts and the exit code follow, so the closing punctuation is removed.
     summary: headline(first).replace(/[.:]$/, '') + more,
     next: next.length > 0 || isInconclusive ? next : 'Correct the first failure above.',
     repeat,

@@ -112,7 +112,7 @@ export interface ReplayFailure {
   /** The same path in terms of the graph, for shrinking and rerunning it. */
   readonly failing?: FailingCase;
   readonly error?: ThrownError;
-  /** Of an `init` failure: it is the code, and not the model, that has the additional state. */
+  /** For an `init` failure: whether the code has an initial state that the model lacks. */
   readonly isExtraInitial?: boolean;
   /** Labelled places, starting with the line of the spec that the step contradicts. */
   readonly citations?: readonly Place[];

@@ -156,7 +156,7 @@ export function mutantsOf(
   });
 }
 
-/** Equal changes within one function are told apart by the order of the calls. */
+/** Equal changes within one function are distinguished by the order of the calls. */
 function createIdentifier({
   root,
   texts,
