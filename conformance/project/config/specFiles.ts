@@ -10,13 +10,14 @@ import { readHead } from '../../base/io/readHead.ts';
 import { detectSpecialEncoding } from '../../base/io/textEncoding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { communityModules } from '../../tla/tlc/communityModules.ts';
+import { cfgStem, hasConfigSection, isCfgPath, readCfgText } from '../../tla/tlc/cfgText.ts';
 import { specBytesMax } from '../../tla/modules/readModule.ts';
 import { readProjectSettings } from './projectSettings.ts';
 
 export interface SpecFiles {
   /** Absolute path of the root .tla. */
   readonly module: string;
-  /** Absolute path of the .cfg. */
+  /** Absolute path of the .cfg, or of a .tla with a CONFIG section. */
   readonly cfg: string;
   /** The name of the cfg file, without its extension. */
   readonly name: string;
@@ -40,7 +41,7 @@ export interface SpecFilesRequest {
   readonly spec: string;
   /**
    * The path of a .cfg file, relative to `from` or to the spec's folder. Default: the cfg named
-   * after the spec.
+   * after the spec, or else the spec's CONFIG section. A .tla file stands for its section.
    */
   readonly cfg?: string;
   /** Additional module folders, which are searched before those of the config. */
@@ -97,7 +98,7 @@ export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
   const path = cfgPath(module, cfg, from);
   checkCfgFile(path);
   const libraryPaths = [...extraLibraries, ...(await librariesOf(root, community))];
-  return { module, cfg: path, name: basename(path, '.cfg'), libraryPaths, root };
+  return { module, cfg: path, name: cfgStem(path), libraryPaths, root };
 }
 
 /** SANY and TLC find a file only by an extension in lower case. */
@@ -130,17 +131,21 @@ function cfgPath(module: string, cfg: string | undefined, from: string): string 
   const folder = dirname(module);
   const upperCase = `${module.slice(0, -'.tla'.length)}.CFG`;
   const hint =
-    renamingAdvice(cfg ?? (existsSync(upperCase) ? upperCase : ''), '.cfg') ??
+    renamingAdvice(existsSync(upperCase) ? upperCase : '', '.cfg') ??
     'Specify the .cfg with --config, or put one with the module’s name beside it.';
   if (cfg === undefined) return requireFile(findDefaultCfg(module, folder), 'cfg', hint);
-  const stem = cfg.endsWith('.cfg') ? cfg : `${cfg}.cfg`;
-  const existing = [resolve(from, stem), resolve(folder, stem)].find((path) => existsSync(path));
-  return requireFile(existing ?? resolve(from, stem), 'cfg', hint);
+  const name = isCfgPath(cfg) ? cfg : `${cfg}.cfg`;
+  const withLowerCase = `${cfg.replace(/\.cfg$/i, '')}.cfg`;
+  const names = cfg.endsWith('.tla') ? [withLowerCase, name] : [name, withLowerCase];
+  const existing = names
+    .flatMap((each) => [resolve(from, each), resolve(folder, each)])
+    .find((path) => existsSync(path));
+  return requireFile(existing ?? resolve(from, name), 'cfg', hint);
 }
 
 /**
  * Returns the cfg with the module's name, or else the only one whose name starts with it,
- * optionally after `MC`.
+ * optionally after `MC`, or else the module if it has a CONFIG section.
  */
 function findDefaultCfg(module: string, folder: string): string {
   const stem = basename(module, '.tla');
@@ -151,6 +156,7 @@ function findDefaultCfg(module: string, folder: string): string {
   );
   const [first] = matches;
   if (first !== undefined && matches.length === 1) return join(folder, first);
+  if (hasConfigSection(module)) return module;
   if (matches.length < 2) return sameName;
   throw new UsageError(
     'which-cfg',
@@ -195,6 +201,8 @@ function checkCfgFile(path: string): void {
   if (size > cfgBytesMax || (head.includes(0) && !isUtf16(head))) {
     throw new UsageError('no-cfg', `${path} is not a cfg file (${size} bytes)`, hint);
   }
+  // This throws if the section is missing.
+  if (path.endsWith('.tla')) readCfgText(path);
 }
 
 /** Some editors and PowerShell save text as UTF-16. */

@@ -5,21 +5,48 @@
 // same text.
 
 import { readFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { configSections } from '../modules/fileSections.ts';
 import { decodeText } from '../../base/io/textEncoding.ts';
 import { normalizeCfgWhitespace } from './cfgTokens.ts';
 
-export function readCfgText(path: string): string {
-  return normalizeCfgWhitespace(decodeText(readFileSync(path)), path);
+const extension = /\.(?:[cC][fF][gG]|tla)$/;
+
+/** The name of a model: that of the file with its cfg, without the extension. */
+export const cfgStem = (path: string): string => basename(path).replace(extension, '');
+
+/** Whether a .tla file has a CONFIG section, even a misnamed one. */
+export const hasConfigSection = (path: string): boolean =>
+  configSections(readFileSync(path, 'utf8')).size > 0;
+
+/** TLC would take a missing section for an empty cfg, and check nothing. */
+function configSection(path: string, text: string): string {
+  const sections = configSections(text);
+  const name = cfgStem(path);
+  const section = sections.get(name);
+  if (section !== undefined) return section;
+  const others = sections.size > 0 ? ` named ${name}, only ${[...sections.keys()].join(', ')}` : '';
+  throw new UsageError(
+    'no-cfg',
+    `${path} has no CONFIG section${others}`,
+    `Put the cfg below the module, between the lines ---- CONFIG ${name} ---- and ====, or name a .cfg file.`,
+  );
 }
 
-const isPath = (cfg: string): boolean => cfg.endsWith('.cfg') && !cfg.includes('\n');
+/** Reads a .cfg file, or the CONFIG section of a .tla file, which keeps its line numbers. */
+export function readCfgText(path: string): string {
+  const text = decodeText(readFileSync(path));
+  return normalizeCfgWhitespace(path.endsWith('.tla') ? configSection(path, text) : text, path);
+}
+
+/** A path is a single line that ends in .cfg or .tla, unless that ends a comment. */
+export const isCfgPath = (cfg: string): boolean => extension.test(cfg) && !/\n|\\\*/.test(cfg);
 
 /** The name to use in messages for a cfg that was given as a path or as text. */
-export const cfgName = (cfg: string): string => (isPath(cfg) ? cfg : 'the cfg');
+export const cfgName = (cfg: string): string => (isCfgPath(cfg) ? cfg : 'the cfg');
 
-/**
- * The text of a cfg that was given as a path or as text. A path is a single line that ends in .cfg.
- */
+/** The text of a cfg that was given as a path or as text. */
 export function cfgText(cfg: string): string {
-  return isPath(cfg) ? readCfgText(cfg) : normalizeCfgWhitespace(cfg, cfgName(cfg));
+  return isCfgPath(cfg) ? readCfgText(cfg) : normalizeCfgWhitespace(cfg, cfgName(cfg));
 }
