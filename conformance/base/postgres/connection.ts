@@ -7,6 +7,9 @@ export type Outcome = { readonly value: unknown } | { readonly error: unknown };
 /** Runs SQL of the adapter itself, and returns the rows of its last SELECT as text. */
 export type Query = (sql: string) => Promise<string[][]>;
 
+type Send = (client: pg.Client, config: pg.QueryConfig) => Promise<unknown>;
+const sendAsItIs: Send = (client, config) => client.query(config);
+
 /** The code may have changed the type parsers of `pg`. */
 const types = { getTypeParser: () => (text: string) => text } as pg.CustomTypesConfig;
 
@@ -53,12 +56,12 @@ export class Connection {
   readonly query: Query = async (sql) => textRows(await this.#client.query(textQuery(sql)));
 
   /** Runs a statement of the code. Rejects only if the connection is broken. */
-  async run(config: pg.QueryConfig, nowMs: number): Promise<Outcome> {
+  async run(config: pg.QueryConfig, nowMs: number, send: Send = sendAsItIs): Promise<Outcome> {
     // Like the real `now()`, the virtual one stands still during a transaction.
     if (!this.isInTransaction && nowMs !== this.#nowMs)
       await this.query(setNowSql((this.#nowMs = nowMs)));
     try {
-      return { value: await this.#client.query(config) };
+      return { value: await send(this.#client, config) };
     } catch (error) {
       // The server reports an error before it releases the locks of the transaction.
       await this.query('');

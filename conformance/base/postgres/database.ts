@@ -5,6 +5,7 @@ import type { AttachedStore, StoreDump, StoreHost } from '../runtime/storeHost.t
 import { canonicalDump } from './canonicalDump.ts';
 import { textQuery, textRows, type Query } from './connection.ts';
 import { isAdapterError, messageOf, toAdapterError, usageError } from './errors.ts';
+import { commitFunctionSql } from './implicitCommit.ts';
 import type { PoolOptions, ScratchDatabaseOptions, ScratchPool } from './options.ts';
 import { guardMigration } from './ownConnections.ts';
 import { openPglite } from './pglite.ts';
@@ -42,7 +43,7 @@ export class Database {
   ): Promise<Database> {
     const backend = await (url === undefined ? openPglite() : openServer(url));
     try {
-      await backend.monitor.query(virtualFunctionsSql);
+      await backend.monitor.query(`${virtualFunctionsSql}; ${commitFunctionSql}`);
       const check = url && new StatementCheck(await ServerRules.read(backend.monitor.query));
       const refusal = typeof schema === 'string' ? check?.refusalOf(schema) : undefined;
       if (refusal !== undefined) throw refusal(source);
@@ -157,6 +158,7 @@ async function migrate(
   const host: StoreHost = {
     nowMs,
     isServingActions: false,
+    mayBePreempted: false,
     hasExternalStore: false,
     generatedIds: new Set(),
     attach: ignore,

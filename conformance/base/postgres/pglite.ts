@@ -75,7 +75,7 @@ class PgliteSessions extends Sessions {
     super(host);
     host.noteGap(
       'single-connection',
-      'PGlite ran one transaction at a time, so it produced no lost update, write skew, deadlock or serialization failure between open transactions; its default role is a superuser, who bypasses row security',
+      'PGlite ran one transaction at a time, so it produced no lost update, write skew, deadlock or serialization failure between open transactions, and no race between a single statement and its commit; its default role is a superuser, who bypasses row security',
     );
   }
 

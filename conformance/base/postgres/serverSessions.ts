@@ -6,7 +6,8 @@
 import pg from 'pg';
 import { realTimers } from '../runtime/realTimers.ts';
 import type { StoreHost } from '../runtime/storeHost.ts';
-import type { Connection } from './connection.ts';
+import type { Connection, Outcome } from './connection.ts';
+import { runUntilCommit, type Uncommitted } from './implicitCommit.ts';
 import { Sessions, type Session, type Statement } from './sessions.ts';
 
 export interface Connections {
@@ -21,6 +22,7 @@ type WaitGraph = ReadonlyMap<Statement, readonly Session[]>;
 const probeDelayMsMin = 2;
 const probeDelayMsMax = 32;
 const queryCanceled = '57014';
+const terminated = (): Outcome => ({ error: new Error('Connection terminated') });
 
 export class ServerSessions extends Sessions {
   #onReply: (() => void) | undefined;
@@ -60,12 +62,16 @@ export class ServerSessions extends Sessions {
   }
 
   async #send(statement: Statement): Promise<void> {
-    const { session, config } = statement;
+    const { session, finish } = statement;
+    if (finish !== undefined && !session.owesCommit) {
+      statement.outcome = terminated();
+      return;
+    }
+    session.owesCommit = false;
     session.connection ??= await this.#connections.take();
     this.active.add(session);
     statement.isSent = true;
-    void session.connection
-      .run(config, this.host.nowMs)
+    void this.#run(statement, session.connection)
       .catch((error: unknown) => (this.#brokenBy = { error }))
       .then((outcome) => {
         statement.outcome = outcome;
@@ -73,6 +79,18 @@ export class ServerSessions extends Sessions {
         // A wait can also end by itself, as at a `lock_timeout`.
         if (!this.#isSettling && !this.isStopped) void this.thenSettle(() => undefined);
       });
+  }
+
+  async #run(statement: Statement, connection: Connection): Promise<Outcome | Uncommitted> {
+    const { session, config, stopsAtCommit, finish } = statement;
+    if (finish !== undefined) return finish();
+    if (!stopsAtCommit) return connection.run(config, this.host.nowMs);
+    const outcome = await runUntilCommit(connection, config, this.host.nowMs);
+    if (!('finish' in outcome)) return outcome;
+    // A waiter ends within the step of the call that wakes it, and saved schedules rely on that.
+    if (statement.wasBlocked) return outcome.finish();
+    session.owesCommit = true;
+    return outcome;
   }
 
   async #awaitEndOrBlock(): Promise<void> {
@@ -90,7 +108,11 @@ export class ServerSessions extends Sessions {
       if (running.some((each) => each.outcome || waits.get(each)!.length === 0)) continue;
       for (const [statement, holders] of waits) this.noteBlocked(statement, holders);
       const victim = running.find((statement) => isOnCycle(statement, waits));
-      if (victim === undefined) return running.length > 1 ? this.#noteRace() : undefined;
+      // A commit for which a statement waits is the next step, so no second waiter can join that one.
+      const waiters = [...waits.values()].filter((holders) =>
+        holders.some((each) => !each.owesCommit),
+      );
+      if (victim === undefined) return waiters.length > 1 ? this.#noteRace() : undefined;
       if (running.length === 2 || (await this.#waitOnlyForRows(running))) await this.#abort(victim);
     }
   }
@@ -135,9 +157,14 @@ export class ServerSessions extends Sessions {
 
   async #interrupt(session: Session): Promise<void> {
     const statement = this.running.find((each) => each.session === session);
-    if (statement === undefined) return;
-    await this.#cancel(statement);
-    statement.outcome = { error: new Error('Connection terminated') };
+    if (statement !== undefined) {
+      await this.#cancel(statement);
+      statement.outcome = terminated();
+    }
+    if (!session.owesCommit) return;
+    // A real server has the whole query by now, and commits without its client.
+    session.owesCommit = false;
+    await session.connection!.run({ text: 'COMMIT' }, this.host.nowMs);
   }
 
   /** The server ignores a request that arrives before the statement. */

@@ -8,6 +8,7 @@ import type { StoreCall } from '../runtime/controller.ts';
 import type { StoreHost } from '../runtime/storeHost.ts';
 import type { Connection, Outcome } from './connection.ts';
 import { toAdapterError } from './errors.ts';
+import type { Uncommitted } from './implicitCommit.ts';
 
 /** What the code takes for a connection. It runs one statement at a time. */
 export interface Session {
@@ -17,14 +18,19 @@ export interface Session {
   settingsSql?: string;
   /** Absent if only the adapter has used the session. */
   lastCall?: StoreCall | undefined;
+  /** Its query is paused before its commit. */
+  owesCommit?: boolean;
 }
 
 export interface Statement {
   readonly session: Session;
   readonly config: pg.QueryConfig;
   readonly storeCall: StoreCall | undefined;
-  readonly deliver: (outcome: Outcome) => void;
-  outcome?: Outcome;
+  readonly stopsAtCommit?: boolean;
+  /** Present if this is the second step of a query, which commits it. */
+  readonly finish?: Uncommitted['finish'];
+  readonly deliver: (outcome: Outcome | Uncommitted) => void;
+  outcome?: Outcome | Uncommitted;
   isSent?: boolean;
   wasBlocked?: boolean;
 }
@@ -50,13 +56,23 @@ export abstract class Sessions {
   constructor(protected readonly host: StoreHost) {}
 
   /** Never settles once the instance has stopped, as its timers never fire. */
-  execute(session: Session, config: pg.QueryConfig, storeCall?: StoreCall): Promise<unknown> {
-    return new Promise((resolve, reject) => {
-      const deliver = (outcome: Outcome): void =>
-        'error' in outcome ? reject(outcome.error) : resolve(outcome.value);
+  async execute(session: Session, config: pg.QueryConfig, storeCall?: StoreCall): Promise<unknown> {
+    const stopsAtCommit = storeCall !== undefined && this.host.mayBePreempted;
+    let outcome = await this.#submit({ session, config, storeCall, stopsAtCommit });
+    while ('finish' in outcome) {
+      await this.host.pause({ kind: 'commit', storeCall: storeCall! });
+      outcome = await this.#submit({ session, config, storeCall, finish: outcome.finish });
+    }
+    if ('error' in outcome) throw outcome.error;
+    return outcome.value;
+  }
+
+  #submit(statement: Omit<Statement, 'deliver'>): Promise<Outcome | Uncommitted> {
+    const { session, storeCall } = statement;
+    return new Promise((deliver) => {
       void this.thenSettle(() => {
         session.lastCall = storeCall ?? session.lastCall;
-        this.pending.push({ session, config, storeCall, deliver });
+        this.pending.push({ ...statement, deliver });
       });
     });
   }

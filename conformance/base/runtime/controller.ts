@@ -28,6 +28,8 @@ export interface StoreCall {
 /** A place at which the code waits to be resumed. */
 export type Pause =
   | { readonly kind: 'before' | 'after'; readonly storeCall: StoreCall }
+  /** The store has run the call, but others cannot see its writes yet. Only other calls can intervene. */
+  | { readonly kind: 'commit'; readonly storeCall: StoreCall }
   | { readonly kind: 'pause' }
   | { readonly kind: 'message'; readonly route: string };
 
@@ -46,6 +48,8 @@ export interface Controller {
   readonly mayAdvance: boolean;
   /** Whether a call has neither returned nor paused. */
   readonly isCallWaiting: boolean;
+  /** Whether the schedule may switch from the running code to another call. */
+  readonly mayPreempt: boolean;
   /** Whether several calls are in progress. */
   readonly hasOverlap: boolean;
   /** The latest time to which the clock may move by itself for a waiting call. */

@@ -135,6 +135,10 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     return this.hasBegunAction && !this.closed;
   }
 
+  get mayBePreempted(): boolean {
+    return this.controller?.mayPreempt === true && !this.hasStoreRace;
+  }
+
   /** Whether code still polls with setImmediate although the runtime has settled. */
   get isBusy(): boolean {
     return this.immediates.size > 0;

@@ -77,6 +77,11 @@ export class CallRunner<S> {
     );
   }
 
+  /** Spares the stores the steps that matter only if calls overlap. */
+  endPreemptions(): void {
+    this.control.isSequential = true;
+  }
+
   startEpisode(episode: Episode<S>): void {
     for (const call of this.control.calls) call.closedAt = Math.min(call.closedAt, this.moves);
     [this.episode, this.control.calls, this.control.current] = [episode, episode.calls, undefined];

@@ -266,9 +266,11 @@ class FailureDescriber<S> {
       .flatMap((episode) => episode.calls);
     const events: ScheduleReport['events'] = [];
     let step = pathOf(first.starts[0]!).length;
+    const overtaken = overtakenStatements(all);
     let running: ScheduledCall | undefined;
     for (const event of all.filter(({ call }) => calls.includes(call))) {
       const { call, type, held } = event;
+      if (held?.pause.kind === 'commit' && !overtaken.has(held.details)) continue;
       // A reply is shown only if the call waited for it while another ran.
       const isPromptReply = type === 'resume' && held!.pause.kind === 'after' && call === running;
       if (type !== 'return' && call !== running) [step, running] = [step + 1, call];
@@ -278,6 +280,8 @@ class FailureDescriber<S> {
       const text =
         type === 'return' ? this.replyOf(call) : type === 'begin' && isRetry && 'is retried';
       const details = { ...describeEvent(event), ...(text && { text }) };
+      if (held?.pause.kind === 'before' && overtaken.has(held.details))
+        details.result = `(not yet committed) ${details.result ?? ''}`.trim();
       for (const each of crashed) events.push({ step, lane: calls.indexOf(each), ...details });
     }
     const lanes = calls.map((call) => ({
@@ -287,6 +291,17 @@ class FailureDescriber<S> {
     const wrongAt = events.findLastIndex(({ lane }) => calls[lane]!.isWrong);
     return { lanes, events, wrongAt: wrongAt < 0 ? Math.max(0, events.length - 1) : wrongAt };
   }
+}
+
+/** The statements whose commit was not the next step. The other commits are not shown. */
+function overtakenStatements(events: readonly RunEvent[]): Set<object> {
+  return new Set(
+    events.flatMap(({ held }, i) =>
+      held?.pause.kind === 'commit' && events[i - 1]?.held?.details !== held.details
+        ? held.details
+        : [],
+    ),
+  );
 }
 
 type EventDetails = Omit<ScheduleReport['events'][number], 'step' | 'lane'>;
@@ -306,6 +321,7 @@ function describeEvent({ call, type, held, text }: RunEvent): EventDetails {
     };
   const { method, site, chosen } = pause.storeCall;
   const source = sourceOf(site.stack, site.origin);
+  if (pause.kind === 'commit') return { kind: 'store', text: `its ${method} commits`, ...source };
   const { waitsFor, ...statement } = details;
   if (waitsFor !== undefined && type === 'resume') {
     return pause.kind === 'before'

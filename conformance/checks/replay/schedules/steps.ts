@@ -118,10 +118,19 @@ export class StepLister<S> {
     const continuations = open
       .toSorted((a, b) => order(a) - order(b))
       .flatMap((call) => this.continuationsOf(call, state));
+    // With a second waiter, the server would decide which of them goes first.
+    const awaited = continuations.find((each) => commitOf(each)?.isAwaited);
+    if (awaited !== undefined) return { fallback: awaited, alternatives: () => [] };
+    // Unless a decision intervenes, a commit directly follows its statement.
+    const commitAt = continuations.findLastIndex(
+      (each) => commitOf(each) && callOf(each) === current,
+    );
+    if (commitAt > 0) continuations.unshift(...continuations.splice(commitAt, 1));
     const [fallback, ...others] = continuations;
     const alternatives = (): ScheduleStep[] => {
       const call = fallback && callOf(fallback);
-      const isSwitchFree = call === undefined || call !== current || isPolling(call);
+      const isSwitchFree =
+        call === undefined || call !== current || (isPolling(call) && commitAt < 0);
       const switchTo = (next: ScheduleStep): Switch =>
         isSwitchFree ? freeSwitch(state) : this.preemptionAt(fallback!, next, state);
       const isOldest = (step: ScheduleStep): boolean =>
@@ -182,6 +191,7 @@ export class StepLister<S> {
     }
     const mayBeBlocked =
       call.isRunning &&
+      !call.isBeforeCommit &&
       // Other calls may wait behind a reply on their connection.
       !call.held.some((held) => held.pause.kind === 'after' && connectionOf(held) !== undefined) &&
       (call.equalRepeats > blockedAfterEqualRepeats || call.repeats > blockedAfterRepeats);
@@ -203,6 +213,7 @@ export class StepLister<S> {
     const { runtime, open, episode } = state;
     if (runtime?.autoAdvance !== true || runtime.isAdvancing || runtime.awaitsExternalStore)
       return undefined;
+    if (isTimeStopped(state)) return undefined;
     const { next, now } = runtime.clock;
     if (next === undefined && !runtime.isBusy) return undefined;
     const isAnyHeld = open.some(({ held }) => held.length > 0);
@@ -236,7 +247,9 @@ export class StepLister<S> {
     const { runtime, open, faults, episode } = state;
     if (move.type !== 'resume' || !this.policy.mayOverlap(move.call.label)) return [];
     const { call, held } = move;
-    const timer = runtime!.isAdvancing ? undefined : runtime!.clock.next;
+    // The server commits without its client, so a fault here is the same as one before the reply.
+    if (held.pause.kind === 'commit') return [];
+    const timer = runtime!.isAdvancing || isTimeStopped(state) ? undefined : runtime!.clock.next;
     const steps: ScheduleStep[] = [];
     const rank = (isBetweenStoreCalls(held) ? 1 : 2) + (episode.calls.length > 1 ? 3 : 0);
     const add = (move: Move, cost: Partial<Cost>, name: string = move.type): void => {
@@ -273,6 +286,8 @@ export class StepLister<S> {
     const cost = { ...noCost, calls: nextLabel === undefined ? 1 : 0 };
     return policy.labels.flatMap((label): ScheduleStep[] => {
       if (nextLabel !== undefined && nextLabel !== this.textOf(label)) return [];
+      if (isTimeStopped(state) && (policy.passesTime(label) || policy.traitsOf(label).advancesTime))
+        return [];
       const isContested = (): boolean => episode.wouldContest(open, label);
       if (
         open.length > 0
@@ -348,6 +363,13 @@ function afterSwitch(next: ScheduleStep, { place, preemptions, rank }: Switch): 
   const cost = { ...next.cost, preemptions: next.cost.preemptions + preemptions };
   return { ...next, kind: `${place} > ${next.kind}`, cost, rank: next.rank + rank };
 }
+
+const commitOf = ({ move }: ScheduleStep): HeldPause | undefined =>
+  move.type === 'resume' && move.held.pause.kind === 'commit' ? move.held : undefined;
+
+/** A client may stall for any time, but a server commits at once, so no lease or timeout ends meanwhile. */
+const isTimeStopped = <S>({ open }: RunState<S>): boolean =>
+  open.some((call) => call.isBeforeCommit);
 
 const connectionOf = ({ pause }: HeldPause): object | undefined =>
   'storeCall' in pause ? pause.storeCall.connection : undefined;
