@@ -53,12 +53,22 @@ export function isBelowBinding(): boolean {
   return new Set(files.filter((file) => file !== '' && !toolkitFile.test(file))).size > 1;
 }
 
+const fileOf = (url: string): string =>
+  url.startsWith('file:') ? fileURLToPath(url) : withoutOwnScheme(url);
+
+/** The user's lines in the nearest stack that has any, innermost first. */
+export function userLinesOf({ stack = '', origin }: CallSite): string[] {
+  const lines = Array.from(stack.matchAll(frame), ([, at, line]) => `${fileOf(at!)}:${line!}`);
+  const own = lines.filter((line) => !toolkitFile.test(line) && !libraryFile.test(line));
+  return own.length > 0 || origin === undefined ? own : userLinesOf(origin);
+}
+
 /** If the code under test is itself a library, its line is the best that there is. */
 export function sourceOf(stack = '', origin?: CallSite): { source?: string } {
   let library: { source: string } | undefined;
   for (let site: CallSite | undefined = { stack, origin }; site; site = site.origin) {
     for (const [, at, line] of site.stack!.matchAll(frame)) {
-      const file = at!.startsWith('file:') ? fileURLToPath(at!) : withoutOwnScheme(at!);
+      const file = fileOf(at!);
       if (toolkitFile.test(file)) continue;
       const found = { source: `${relative(process.cwd(), file)}:${line!}` };
       if (!libraryFile.test(file)) return found;

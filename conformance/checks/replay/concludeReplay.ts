@@ -6,6 +6,7 @@ import { join, relative } from 'node:path';
 import { capabilitiesOf } from './driver.ts';
 import type { BoundCode, BoundModel } from '../../project/config/bindingFiles.ts';
 import type { ReplayReport } from '../../results/schemas/replayReport.ts';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';
@@ -110,13 +111,16 @@ function withCommand(
 ): ConcludedReplay['failures'][number] {
   const { trace } = failure;
   const extension = failure.schedule ? scheduleExtension : '.itf.json';
+  const { continues } = options.settings;
+  // Only a file can repeat one failure of several.
+  const folder = options.save ?? (continues ? cacheFolder('failures') : undefined);
   const savedPath =
-    options.save === undefined
-      ? undefined
-      : trace && saveTrace(options.save, options.bound.binding.name, trace, extension);
+    folder && trace && saveTrace(folder, options.bound.binding.name, trace, extension);
   const flags = savedPath
     ? flagsToReplaySavedTrace(savedPath, options)
     : flagsToRepeatRun(failure, run, options);
+  // The sequential runs before a saved schedule must get past the other failures too.
+  if (continues && (!savedPath || failure.schedule)) flags.push('--continue');
   const repeat = [...baseCommandWords(options.bound), ...flags].map(shellWord).join(' ');
   return { ...failure, repeat, ...(savedPath && { saved: savedPath }) };
 }

@@ -18,6 +18,8 @@ export class FailureLog {
   readonly failures: ReplayFailure[] = [];
   total = 0;
   onFailure: ((failure: ReplayFailure) => void) | undefined;
+  /** Whether `onFailure` also receives the failures that are not retained. */
+  reportsAll = false;
   private readonly countsByKey = new Map<string, FailureCount & { count: number }>();
 
   constructor(private readonly max: number) {}
@@ -29,7 +31,10 @@ export class FailureLog {
     const entry = this.countsByKey.get(key) ?? { kind, ...(action && { action }), count: 0 };
     this.countsByKey.set(key, entry);
     entry.count += 1;
-    if (this.failures.length >= this.max || entry.count > retainedPerActionMax) return;
+    if (this.failures.length >= this.max || entry.count > retainedPerActionMax) {
+      if (this.reportsAll) this.onFailure?.(report());
+      return;
+    }
     this.failures.push(report());
     this.onFailure?.(this.failures.at(-1)!);
   }

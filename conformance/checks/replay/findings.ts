@@ -9,6 +9,7 @@ import type { Claim, Findings, Gap, ClaimScope } from '../../base/verdict/findin
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
 import { unnamedAction } from '../../results/replay/failure.ts';
+import { gapsBehindFailures } from './distinct/behindFailures.ts';
 import { capabilitiesOf, type CodeBinding } from './driver.ts';
 import { unreachedGoalAdvice, unreachedGoalsReason } from './goals.ts';
 import type { Comparison } from './replay.ts';
@@ -105,6 +106,8 @@ export function replayFindings(run: Comparison, request: FindingsRequest): Findi
     run.verdict === 'ok'
       ? [...strategyGaps(run), ...runGaps(run, request), ...actionGaps(run, request, actions)]
       : failedRunGaps(run);
+  if (run.verdict === 'violation' && request.settings.continues === true)
+    gaps.push(...gapsBehindFailures(run, request.settings, request.shard));
   return withSubject({ claims, gaps: [...unreachedGoals, ...gaps] }, subject);
 }
 

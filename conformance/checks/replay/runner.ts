@@ -124,7 +124,10 @@ export class ConcurrentRunner {
     this.options.onPath?.(number, pathResult);
     this.options.onProgress?.(this.#paths);
     this.steps += steps;
-    if (failure !== undefined) this.#failed.push({ number, failure });
+    // `distinct` keeps the others, of which there may be very many.
+    const isKept =
+      !this.options.distinct || this.#failed.length === 0 || failure?.kind === 'no-answer';
+    if (failure !== undefined && isKept) this.#failed.push({ number, failure });
     if (failure !== undefined) this.options.onFailure?.(failure);
     if (verdict === 'diverged') this.#diverged += 1;
     if (verdict === 'unknown') this.#undecided += 1;

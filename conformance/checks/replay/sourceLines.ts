@@ -37,7 +37,7 @@ export async function withSpecPlaces(
 ): Promise<readonly ReplayFailure[]> {
   const forbidden = failures
     .flatMap((failure) => runOf(failure).map((run) => ({ failure, run })))
-    .slice(0, explainedFailuresMax);
+    .filter(({ failure }, i) => i < explainedFailuresMax || failure.occurrences !== undefined);
   if (!failures.some(isAboutStep) || signal.aborted || !(await isJavaPresent())) return failures;
   const options = { signal, cache: new Cache({ folder: cache }), ...(jar && { jar: { jar } }) };
   const { module, libraryPaths } = files;

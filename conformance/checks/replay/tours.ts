@@ -4,7 +4,8 @@ import { edgeSource, type StateGraph } from '../../tla/graph/graph.ts';
 import { toFullGraphPath, withoutLabels } from '../../tla/graph/subgraph.ts';
 import type { Path } from '../../tla/graph/tour.ts';
 import { ignoredLabels } from './coverage.ts';
-import type { Driver } from './driver.ts';
+import { isDisabledCall } from './distinct/symptoms.ts';
+import type { Driver, PathResult } from './driver.ts';
 import { type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
 
 /**
@@ -23,6 +24,24 @@ export function* toursOf(
     yield toFullGraphPath(subgraph, tour);
 }
 
+/** With detours, a disabled call that fails on the way is reported, and the tour starts again without it. */
+export async function followTour(
+  driver: Driver,
+  { detours, offered, onFailure }: RunnerOptions,
+  path: Path,
+): Promise<PathResult> {
+  for (;;) {
+    const result = await driver.follow(path);
+    const { failure } = result;
+    if (failure?.node === undefined || failure.kind === 'no-answer' || driver.isBroken)
+      return result;
+    if (!isDisabledCall(failure) || !detours?.add(failure)) return result;
+    onFailure?.(failure);
+    // The other disabled calls of that state have yet to be made.
+    if (offered) offered[failure.node] = 0;
+  }
+}
+
 /**
  * Runs tours for code that refines its spec, and so may refuse steps that the model allows. Planned
  * tours would mostly lead to states that such code never reaches, so these follow the code instead:
@@ -38,7 +57,7 @@ export async function runAdaptiveTours(
   // Runs one tour at a time (`lanes`), because each tour depends on the states that the previous
   // ones reached.
   const run = await runPaths(driver, { ...options, lanes: 1 }, planner.tours(), async (path) => {
-    const result = await driver.follow(path);
+    const result = await followTour(driver, options, path);
     const tried = path.edges.subarray(0, result.steps + 1);
     planner.markTried(tried);
     if (requested) for (const edge of tried) requested[edge] = 1;
@@ -56,7 +75,10 @@ class AdaptiveTourPlanner {
   constructor(private readonly driver: Driver) {
     const { graph, binding } = driver;
     const ignored = ignoredLabels(graph, binding.ignored);
-    this.tried = Uint8Array.from(graph.edgeLabel, (label) => ignored[label]!);
+    this.tried = Uint8Array.from(
+      graph.edgeLabel,
+      (label, edge) => ignored[label]! | driver.coverage.taken[edge]!,
+    );
   }
 
   markTried(edges: Int32Array): void {

@@ -12,6 +12,7 @@ import type { StateGraph } from '../../tla/graph/graph.ts';
 import { Random } from '../../base/runtime/random.ts';
 import { edgesOf, type Nodes } from './compare.ts';
 import { ignoredLabels } from './coverage.ts';
+import type { Detours } from './distinct/detours.ts';
 import { capabilitiesOf, type Driver, type Execution, type PlannedStep } from './driver.ts';
 import { ConcurrentRunner, type GraphRun, type RunnerOptions } from './runner.ts';
 import { runAsOrigin } from './running/origins.ts';
@@ -33,6 +34,8 @@ export interface WalkOptions extends RunnerOptions {
 const defaultSteps = 10_000;
 const defaultDepth = 200;
 const walksPerRound = 16;
+/** A round that fails before its first step teaches the next one a detour. */
+const idleRoundsMax = 32;
 /**
  * The disabled actions are retested on one in this many repeat visits to a node, because the code's
  * state may depend on the path.
@@ -61,14 +64,13 @@ export function runWalks(driver: Driver, options: WalkOptions): Promise<GraphRun
     }
   }
   return runner.runToResult(async () => {
-    for (
-      let stepsBeforeRound = -1;
-      stepsBeforeRound < runner.steps && runner.steps < steps && !runner.shouldStop;
-    ) {
-      stepsBeforeRound = runner.steps;
+    for (let idleRounds = 0; runner.steps < steps && !runner.shouldStop;) {
+      const stepsBeforeRound = runner.steps;
       const choosers: EdgeChooser[] = [];
       await runner.run(round(choosers), (walk) => runAsOrigin(() => walk.run()));
       if (roundSize > 1) for (const each of choosers) sharedChooser.merge(each);
+      idleRounds = runner.steps > stepsBeforeRound ? 0 : idleRounds + 1;
+      if (idleRounds > (options.detours?.isEmpty === false ? idleRoundsMax : 0)) break;
     }
   });
 }
@@ -94,6 +96,7 @@ class Walk {
   run(): ReturnType<Driver['execute']> {
     const { driver, chooser: guide, random, plannedSteps } = this;
     const { depth = defaultDepth } = this.options;
+    this.options.detours?.beginWalk();
     return driver.execute(random.pick([...driver.graph.initial]), async (execution) => {
       await execution.checkInitial();
       for (let stepIndex = 0; stepIndex < depth && !driver.isStopped; stepIndex += 1) {
@@ -113,7 +116,10 @@ class Walk {
   private plan(execution: Execution, stepsMax: number): void {
     const { chooser: guide, random, plannedSteps } = this;
     for (let { nodes } = execution; plannedSteps.length < stepsMax;) {
-      const step = { offers: this.shouldCheckDisabled(nodes), edge: guide.next(nodes, random) };
+      const step = {
+        offers: this.shouldCheckDisabled(nodes),
+        edge: guide.next(nodes, random, this.options.detours),
+      };
       const next = execution.announce?.(nodes, step);
       if (next === undefined) return void plannedSteps.push(step);
       guide.markTaken(step.edge);
@@ -218,17 +224,19 @@ class EdgeChooser {
   }
 
   /** The edge to try from one of `nodes`; -1 if none leaves them. */
-  next(nodes: readonly number[], random: Random): number {
-    const edges = nodes.flatMap((node) => this.edgesOf(node));
-    if (edges.length === 0) return -1;
+  next(nodes: readonly number[], random: Random, detours?: Detours): number {
     const { graph, takenLabels, takenEdges } = this;
+    const edges = nodes
+      .flatMap((node) => this.edgesOf(node))
+      .filter((edge) => !detours?.avoids(graph, nodes, graph.edgeLabel[edge]!, true));
+    if (edges.length === 0) return -1;
     const withNewLabel = edges.filter((edge) => takenLabels[graph.edgeLabel[edge]!] === 0);
     if (withNewLabel.length > 0) return random.pick(withNewLabel);
     const untaken = edges.filter((edge) => takenEdges[edge] === 0);
     if (untaken.length > 0) return random.pick(untaken);
     if (random.below(randomChoiceOneIn) === 0) return random.pick(edges);
     const route = this.routeFrom(nodes[0]!);
-    return route >= 0 ? route : random.pick(edges);
+    return edges.includes(route) ? route : random.pick(edges);
   }
 
   private edgesOf(node: number): number[] {

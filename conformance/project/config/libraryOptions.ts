@@ -49,6 +49,7 @@ const optionsSchema = z
     only: names,
     traces: z.array(z.unknown()),
     offers: z.boolean(),
+    continue: z.boolean(),
     cache: z.boolean(),
     // Without `strict`, accepting one gap would accept all the others too.
     gaps: gapPolicySchema

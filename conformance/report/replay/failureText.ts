@@ -6,7 +6,7 @@ import { scheduleLines } from '../text/scheduleText.ts';
 import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import { afterInitialState } from '../viewer/diagramLayout.ts';
 import { bindingHints } from './bindingHints.ts';
-import type { FailureStep, ReplayFailure } from '../../results/replay/failure.ts';
+import { failingCall, type FailureStep, type ReplayFailure } from '../../results/replay/failure.ts';
 import { detailLines, placeLines } from '../../base/errors/diagnostic.ts';
 import { frameText, throwingFrame } from '../../results/thrownError.ts';
 
@@ -82,9 +82,6 @@ function differenceTable(failure: ReplayFailure): string[] {
   ]);
   return [`code and ${other} (${comparedWith}):`, ...stacked, ...more];
 }
-
-const failingCall = ({ action = '', args = [] }: ReplayFailure): string =>
-  args.length === 0 ? action : `${action}(${args.map(({ value }) => value).join(', ')})`;
 
 /** Formats the step at which code and model diverge, numbered as the last step of any path. */
 function failingStepLines(failure: ReplayFailure): string[] {

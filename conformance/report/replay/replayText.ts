@@ -58,11 +58,11 @@ export function replayEnding(report: ReplayReport): Ending {
 /** Formats one failure of each likely cause in full. The JSON report has the others. */
 function causeLines({ failures: all, failureCounts = [] }: ReplayReport): string[] {
   return groupByCause(all).flatMap(({ first, failures }, i, causes) => {
-    const { text, saved, repeat } = first;
+    const { text, saved, repeat, occurrences } = first;
     const similar = failureCounts.filter(({ kind, action }) =>
       failures.some((each) => each.kind === kind && each.action === action),
     );
-    const count = Math.max(totalOf(similar), failures.length);
+    const count = occurrences ?? Math.max(totalOf(similar), failures.length);
     const savedCount = failures.filter((each) => each.saved !== undefined).length;
     return [
       causes.length > 1 ? `failure ${i + 1} of ${causes.length}\n${text}` : text,
@@ -72,7 +72,9 @@ function causeLines({ failures: all, failureCounts = [] }: ReplayReport): string
         ? [`saved to ${saved}${savedCount > 1 ? `, with ${savedCount - 1} others` : ''}`]
         : []),
       // The ending has the command of the first cause, which often repeats the others too.
-      repeat === causes[0]!.first.repeat ? '' : `repeat: ${repeat}\n`,
+      repeat === causes[0]!.first.repeat && (occurrences === undefined || causes.length === 1)
+        ? ''
+        : `repeat: ${repeat}\n`,
     ];
   });
 }
@@ -91,6 +93,7 @@ const totalOf = (counts: readonly { count: number }[]): number =>
 
 /** Summarizes the failures that were only counted, for the actions that have no listed failure. */
 function unlistedFailureLines({ failures, failureCounts = [] }: ReplayReport): string[] {
+  if (failures.some(({ occurrences }) => occurrences !== undefined)) return [];
   const listedActions = new Set(failures.map(({ action }) => action));
   const unlisted = failureCounts.filter(({ action }) => !listedActions.has(action));
   if (unlisted.length === 0) return [];

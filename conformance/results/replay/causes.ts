@@ -4,12 +4,14 @@
  * failure belongs to exactly one group.
  */
 import { groupBy } from '../../base/collections/groupBy.ts';
+import type { ReplayFailure } from './failure.ts';
 
 interface GroupableFailure {
   readonly kind: string;
   readonly error?: { readonly message: string; readonly during?: string | undefined } | undefined;
   readonly action?: string | undefined;
   readonly path?: readonly unknown[] | undefined;
+  readonly occurrences?: number | undefined;
 }
 
 export interface Cause<F extends GroupableFailure> {
@@ -29,6 +31,9 @@ const shorter = <F extends GroupableFailure>(a: F, b: F): F =>
   (b.path?.length ?? 0) < (a.path?.length ?? 0) ? b : a;
 
 export function groupByCause<F extends GroupableFailure>(failures: readonly F[]): Cause<F>[] {
+  // With `continue`, the search has already told them apart.
+  if (failures.some(({ occurrences }) => occurrences !== undefined))
+    return failures.map((first) => ({ first, failures: [first] }));
   // A nondeterministic action also takes wrong steps, which are only symptoms.
   const unstable = failures.filter(({ kind }) => kind === 'unstable');
   const isUnstable = ({ action }: F): boolean => unstable.some((each) => each.action === action);
@@ -46,4 +51,26 @@ export function groupByCause<F extends GroupableFailure>(failures: readonly F[])
 export function causesFirst<F extends GroupableFailure>(failures: readonly F[]): F[] {
   const representatives = groupByCause(failures).map(({ first }) => first);
   return [...representatives, ...failures.filter((each) => !representatives.includes(each))];
+}
+
+/**
+ * Counts a failure as a repetition if earlier ones have all of its symptoms, or if simpler ones do,
+ * as when it shows two bugs at once.
+ */
+export function withoutRepeats(failures: readonly ReplayFailure[]): ReplayFailure[] {
+  const isCovered = ({ symptoms }: ReplayFailure, others: readonly ReplayFailure[]): boolean =>
+    symptoms?.every((each) => others.some((other) => other.symptoms?.includes(each))) === true;
+  const sizeOf = ({ symptoms = [] }: ReplayFailure): number => symptoms.length;
+  const kept: ReplayFailure[] = [];
+  const repeats: ReplayFailure[] = [];
+  for (const failure of failures) {
+    const simpler = failures.filter((other) => sizeOf(other) < sizeOf(failure));
+    (isCovered(failure, kept) || isCovered(failure, simpler) ? repeats : kept).push(failure);
+  }
+  for (const { symptoms, occurrences = 1 } of repeats) {
+    const index = kept.findIndex((other) => other.symptoms?.includes(symptoms![0]!));
+    const original = kept[index]!;
+    kept[index] = { ...original, occurrences: (original.occurrences ?? 1) + occurrences };
+  }
+  return kept;
 }

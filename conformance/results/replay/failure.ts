@@ -127,6 +127,9 @@ export interface ReplayFailure {
   /** The number of steps in that trace, and in the failing path before it was shrunk. */
   readonly steps?: number;
   readonly foundSteps?: number;
+  /** With `continue`: what tells it from other failures, and how often the run met it. */
+  readonly symptoms?: readonly string[];
+  readonly occurrences?: number;
   /** The index of the thread that found it. */
   readonly thread?: number;
   /** The file to which `trace` was saved. */
@@ -144,6 +147,10 @@ export const missingInitialState =
 
 /** How reports call the steps of a trace file that name no action. */
 export const unnamedAction = '(unnamed)';
+
+export function failingCall({ action = '', args = [] }: ReplayFailure): string {
+  return args.length === 0 ? action : `${action}(${args.map(({ value }) => value).join(', ')})`;
+}
 
 export function withHint(failure: ReplayFailure, hint: string): ReplayFailure {
   return { ...failure, hints: [...(failure.hints ?? []), hint] };

@@ -55,6 +55,7 @@ type UnreportedField =
   | 'failing'
   | 'trace'
   | 'thread'
+  | 'symptoms'
   | 'alike'
   | 'isSelfCompared'
   | 'hasWrongReply'
@@ -134,6 +135,8 @@ export const failureSchema = z.object({
    */
   steps: count.optional(),
   foundSteps: count.optional(),
+  /** With `--continue`, which lists each distinct failure once: how often the run met it. */
+  occurrences: count.optional(),
   /**
    * The file to which the failure was saved (`saved`), and the command that reproduces it
    * (`repeat`).

@@ -39,6 +39,7 @@ const optionNames = exhaustiveFieldList<ReplayBindingOptions>()([
   'offers',
   'memoizeSteps',
   'maxFailures',
+  'continue',
   'gaps',
   'save',
   'checker',

@@ -17,6 +17,7 @@ import { exceptionMessage } from '../../../base/errors/diagnostic.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { edgesOf } from '../compare.ts';
 import { adapterOf } from '../adapter/adapterDriver.ts';
+import { behindFailure } from '../distinct/behindFailures.ts';
 import { createCaseRunner, newProcessHint, toSavedFailure } from '../failingCase.ts';
 import {
   emptyFailure,
@@ -142,8 +143,12 @@ function graphForPath(setting: WalkSetting, path: Path, withAlternatives: boolea
   return { graph, failing: { start, edges } };
 }
 
-const isSameFailure = (a: ReplayFailure | undefined, b: ReplayFailure): a is ReplayFailure =>
-  a?.kind === b.kind && a.action === b.action;
+const isSameFailure = (
+  { options }: WalkSetting,
+  a: ReplayFailure | undefined,
+  b: ReplayFailure,
+): a is ReplayFailure =>
+  a?.kind === b.kind && a.action === b.action && options.distinct?.areAlike(a, b) !== false;
 
 /**
  * Shrinks a mismatch of running code by repeating fewer of the walk's requests, with the choices
@@ -164,7 +169,9 @@ async function shrinkRequests(
       const finding = await walker.repeat(start, requests);
       const isReproduced =
         finding !== undefined && 'failure' in finding && finding.path !== undefined;
-      return isReproduced && isSameFailure(finding.failure, original.failure) ? finding : undefined;
+      return isReproduced && isSameFailure(setting, finding.failure, original.failure)
+        ? finding
+        : undefined;
     },
   );
   const withoutRefusals = original.requests.map((each): Request => ({
@@ -198,7 +205,7 @@ export async function shrinkMismatch(
 ): Promise<ReplayFailure> {
   const { model, binding, options } = setting;
   const isStopped = (): boolean => options.signal?.aborted === true;
-  options.onFailure?.(found.failure);
+  if (options.distinct === undefined) options.onFailure?.(found.failure);
   if (found.path === undefined || isStopped()) return found.failure;
   const repeated = isRunning(binding) ? await shrinkRequests(setting, found) : undefined;
   const mismatch = repeated ?? found;
@@ -222,7 +229,7 @@ export async function shrinkMismatch(
       ...(candidate === path && { choices: choicesOf(mismatch) }),
     };
     const failure = await run({ graph, failing });
-    if (!isSameFailure(failure, original)) return undefined;
+    if (!isSameFailure(setting, failure, original)) return undefined;
     const { step = Infinity } = failure;
     if (probe !== undefined && step < candidate.length) return undefined;
     if (step < failing.edges.length) return reproduce(candidate.slice(0, step + 1));
@@ -241,6 +248,23 @@ export async function shrinkMismatch(
   const hint = await newProcessHint(setting, () => run(shrunk));
   if (hint !== undefined) return withHint(original, hint);
   return toSavedFailure({ graph: shrunk.graph, binding, options }, shrunk, found.path.length - 1);
+}
+
+/** With `continue`, records a mismatch and shrinks it if it is new. Returns whether walks may go on. */
+export async function continuesAfter(walker: Walker, found: Finding): Promise<boolean> {
+  const { setting } = walker;
+  const { distinct, onFailure } = setting.options;
+  if (distinct === undefined || !('failure' in found) || found.path === undefined) return false;
+  if (found.failure.kind === 'no-answer' || adapterOf(setting.binding)?.isBroken) return false;
+  onFailure?.(found.failure);
+  const options = { ...setting.options, detours: undefined };
+  await walker.outsideBudget(() =>
+    distinct.shrinkNew(() => shrinkMismatch({ ...setting, options, goals: undefined }, found)),
+  );
+  // The failed call counts, or walks that fail at once would never spend their steps.
+  walker.steps += 1;
+  await walker.yieldIfDue();
+  return true;
 }
 
 /**
@@ -336,14 +360,18 @@ async function walkModel(model: SteppedModel, context: ReplayContext): Promise<S
   const strategy = new NoveltyStrategy(model, random, { starts, isRunning: isRunning(binding) });
   const setting = { model, starts, binding, options, strategy, random, limits, onProgress };
   const walker = new Walker({ ...setting, goals: context.goals });
-  const finding = starts.length === 0 ? undefined : await walker.run();
+  let finding = starts.length === 0 ? undefined : await walker.run();
+  while (finding !== undefined && (await continuesAfter(walker, finding)))
+    finding = await walker.run();
   const shrinkFinding = (found: Finding): Promise<ReplayFailure> =>
     'failure' in found ? shrinkMismatch(setting, found) : shrinkViolation(setting, found);
   const failures = finding === undefined ? [] : [await shrinkFinding(finding)];
   if (finding === undefined && walker.steps === 0 && !signal.aborted)
     failures.push(emptyFailure('no walk took a step'));
   const failed = failures.length > 0;
-  const negativeControls = failed || signal.aborted ? [] : await runGuidedControls(walker);
+  const hasContinued = (options.distinct?.total ?? 0) > 0;
+  const negativeControls =
+    failed || hasContinued || signal.aborted ? [] : await runGuidedControls(walker);
   const isStopped = !failed && signal.aborted;
   const endedBy = failed
     ? 'failure'
@@ -357,7 +385,10 @@ async function walkModel(model: SteppedModel, context: ReplayContext): Promise<S
     ...(isStopped && {
       unfinished: { reason: 'the walks were stopped before their budget was spent' },
     }),
-    gaps: [],
+    gaps:
+      failed && options.distinct
+        ? [behindFailure('the walks ended at a failure that they cannot avoid')]
+        : [],
     paths: walker.walks,
     steps: walker.steps,
     failures,

@@ -15,7 +15,7 @@ import { adapterOf } from '../adapter/adapterDriver.ts';
 import { runGuidedControls } from '../negativeControls.ts';
 import { emptyResult, type StrategyResult } from '../strategyResult.ts';
 import type { ReplayContext } from '../strategies.ts';
-import { initialStatesOf, shrinkMismatch } from './guidedWalks.ts';
+import { continuesAfter, initialStatesOf, shrinkMismatch } from './guidedWalks.ts';
 import { fingerprintOf, loadSteppedModel } from './steppedModel.ts';
 import type { Strategy } from './strategy.ts';
 import { Walker } from './walker.ts';
@@ -65,6 +65,8 @@ async function walkTraces(context: ReplayContext): Promise<StrategyResult> {
       const sameAction = steps.filter(
         ({ label }) => model.labels[label]!.action === labels[depth]?.action,
       );
+      const needsDetour = options.detours?.isEmpty === false && depth < labels.length;
+      if (needsDetour && sameAction.length === 0 && steps.length > 0) return random.pick(steps);
       return (
         sameAction.find((step) => step.fingerprint === fingerprints[depth + 1]) ?? sameAction[0]
       );
@@ -77,7 +79,10 @@ async function walkTraces(context: ReplayContext): Promise<StrategyResult> {
   const ids = new ValueIds(graph.values);
   for (const { trace } of traces) {
     [labels, fingerprints] = [trace.labels, fingerprintsOf(trace, model.variables, ids)];
-    if (walker.isFinished || fingerprints.every((each) => checkedStates.has(each))) continue;
+    // A walk that made a detour has left out calls in the states that it passed.
+    const isChecked =
+      options.detours?.isEmpty !== false && fingerprints.every((each) => checkedStates.has(each));
+    if (walker.isFinished || isChecked) continue;
     const start = startByFingerprint.get(fingerprints[0]!);
     if (start === undefined)
       return {
@@ -86,6 +91,7 @@ async function walkTraces(context: ReplayContext): Promise<StrategyResult> {
         reason: 'the engine and TLC find different initial states',
       };
     const finding = await walker.walk(start);
+    if (finding !== undefined && (await continuesAfter(walker, finding))) continue;
     // The model's own properties are TLC's to check.
     if (finding !== undefined && 'failure' in finding)
       return {
@@ -93,9 +99,10 @@ async function walkTraces(context: ReplayContext): Promise<StrategyResult> {
         failures: [await shrinkMismatch(setting, finding)],
       };
   }
-  const negativeControls = walker.isFinished
-    ? []
-    : await runGuidedControls(walker, 'simulated walks');
+  const negativeControls =
+    walker.isFinished || (options.distinct?.total ?? 0) > 0
+      ? []
+      : await runGuidedControls(walker, 'simulated walks');
   const reason = 'the run was stopped before the disabled actions were tried along every trace';
   return walker.isFinished
     ? { ...emptyResult, unfinished: { reason } }

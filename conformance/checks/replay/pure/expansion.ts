@@ -80,8 +80,11 @@ export class Expansion<S> {
     const earlierFailures = context.log.total;
     this.groupEdgesByLabel();
     for (let label = 0; label < this.firstEdgeOfLabel.length; label += 1) {
-      if (context.shouldStop) this.failedInExpansion[label] = this.expansionCount;
-      if (context.shouldStop || context.ignored[label] === 1) continue;
+      const isSkipped =
+        context.shouldStop ||
+        context.detours?.avoids(this.graph, [node], label, this.firstEdgeOfLabel[label]! >= 0);
+      if (isSkipped) this.failedInExpansion[label] = this.expansionCount;
+      if (isSkipped || context.ignored[label] === 1) continue;
       this.label = label;
       this.resultsHash = 0;
       try {

@@ -69,12 +69,18 @@ export class PureDriver implements Driver {
   }
 
   execute(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult> {
-    this.#execution ??= new PureExecution(this.#createContext({ stopAfter: 1 }));
+    if (this.#execution === undefined) {
+      const context = this.#createContext({ stopAfter: 1 });
+      context.detours = this.options.detours;
+      this.#execution = new PureExecution(context);
+    }
     return this.#execution.run(start, steer);
   }
 
   replayEdges(options: Partial<ReplayOptions>): Pausable<ReplayResult> {
-    return replayEdges(this.#createContext(options));
+    const context = this.#createContext(options);
+    context.log.reportsAll = this.options.distinct !== undefined;
+    return replayEdges(context);
   }
 
   release(): void {}

@@ -16,6 +16,7 @@ import {
 } from '../../../project/binding/contract.ts';
 import { thrownKind } from './seal.ts';
 import { EdgeCoverage, ignoredLabels } from '../coverage.ts';
+import type { Detours } from '../distinct/detours.ts';
 import { FailureLog, withAttemptedStep } from '../failureLog.ts';
 import { errorOf } from '../thrownError.ts';
 import {
@@ -76,6 +77,8 @@ export class PureReplayContext<S> {
   /** 1 for each label whose action the binding ignores. */
   readonly ignored: Uint8Array;
   leafCount = 0;
+  /** The calls that a walk leaves out, because they have failed before. */
+  detours: Detours | undefined;
   readonly #startedAt = performance.now();
 
   constructor(

@@ -33,6 +33,8 @@ export type { ReplayOptions } from './pureReplayContext.ts';
 const defaultPairsMax = 5_000_000;
 /** Faulty code may have endless states, so a failed replay ends this many pairs past the graph's size. */
 const failedExtraPairsMax = 1_000;
+/** A replay that looks for further failures goes this many times as far. */
+const continuedPairsFactor = 10;
 const progressEvery = 4096;
 /**
  * Limits on extra expansions of states with private fields and equal keys: per key, and in total.
@@ -85,10 +87,16 @@ class PairReplay<S> {
     const { onProgress, pairsMax = defaultPairsMax } = context.options;
     for (const { state, node } of context.compareInitial()) this.enqueue(node, state, undefined);
     const row = new Int32Array(context.width).fill(-1);
+    const { reportsAll } = context.log;
+    const failedPairsMax =
+      (context.graph.nodeCount + failedExtraPairsMax) * (reportsAll ? continuedPairsFactor : 1);
     let pairIndex = 0;
     let reason: string | undefined;
     for (; pairIndex < this.nodes.length && !context.shouldStop; pairIndex += 1) {
-      if (context.log.total > 0 && pairIndex > context.graph.nodeCount + failedExtraPairsMax) break;
+      if (context.log.total > 0 && pairIndex > failedPairsMax) {
+        if (reportsAll) reason = `the code has more than ${failedPairsMax} states`;
+        break;
+      }
       reason =
         pairIndex < pairsMax
           ? yield

@@ -402,6 +402,7 @@ export class RunningDriver<S> implements Driver {
     const disabled: Call<S>[] = [];
     for (const label of this.callableLabels(nodes)) {
       if (isEnabled.has(label)) continue;
+      if (this.options.detours?.avoids(this.graph, nodes, label, false)) continue;
       const call = this.call(label);
       if (call.action !== undefined && !this.hasEnabledOutcome(call, enabled)) disabled.push(call);
     }

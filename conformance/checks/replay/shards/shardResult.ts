@@ -3,6 +3,7 @@ import { mergeCodeCoverage, type CodeCoverage } from '../../../base/codeCoverage
 import { groupBy } from '../../../base/collections/groupBy.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import type { GapId } from '../../../base/verdict/gapKinds.ts';
+import { withoutRepeats } from '../../../results/replay/causes.ts';
 import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import { mergeScheduleCoverage } from '../../../results/replay/scheduleCoverage.ts';
 import type { GuidedCoverage } from '../../../results/schemas/guidedCoverage.ts';
@@ -109,7 +110,7 @@ export function sumShards(shards: readonly ShardResult[]): ReplayTotals {
     verdict: shards.some(hasShardFailed) ? 'violation' : unfinished ? 'unknown' : 'ok',
     reason: unfinished?.reason,
     ...sumCoverage(results),
-    failures: shards.flatMap(failuresOf),
+    failures: withoutRepeats(shards.flatMap(failuresOf)),
     failureCounts,
     failureCount:
       sum(failureCounts, ({ count }) => count) + sum(shards, ({ uncaught }) => uncaught.length),

@@ -12,10 +12,13 @@ import { EdgeCoverage } from '../coverage.ts';
 import type { ReplayContext } from '../strategies.ts';
 import { snapshot, toTlaValue } from './snapshot.ts';
 
-export function withoutSpec(context: ReplayContext): ReplayContext {
+export function withoutSpec(
+  context: ReplayContext,
+  omittedActions: readonly string[] = [],
+): ReplayContext {
   const original = context.binding as unknown as SpecFreeBinding<unknown>;
   const values = new ValueTable();
-  const listed = listCalls(original);
+  const listed = listCalls(original).filter(({ action }) => !omittedActions.includes(action));
   const parameterNames = Object.fromEntries(
     Object.keys(original.actions).map((name) => {
       const records = listed.filter(({ action }) => action === name).map(({ args }) => args);

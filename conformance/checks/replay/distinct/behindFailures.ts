@@ -1,0 +1,90 @@
+/** Says where further bugs may hide after `replay --continue` has found some. */
+import { counted, formatInteger, listOf } from '../../../base/text/quantities.ts';
+import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import type { GapId } from '../../../base/verdict/gapKinds.ts';
+import { ignoredLabels, type EdgeCoverage } from '../coverage.ts';
+import type { StateGraph } from '../../../tla/graph/graph.ts';
+import type { Comparison } from '../replay.ts';
+import type { ReplaySettings, Shard } from '../shards/shard.ts';
+
+const namesMax = 8;
+/** The gaps of a strategy that say why its list of failures may be incomplete. */
+const keptGaps: ReadonlySet<GapId> = new Set([
+  'behind-failure',
+  'replay-time-budget',
+  'short-races-unfinished',
+  'unvisited-states',
+] as const);
+
+export function behindFailure(text: string, name?: string): Gap {
+  return gap('behind-failure', text, name === undefined ? {} : { name });
+}
+
+export function unsortedGap(count: number): Gap {
+  return behindFailure(
+    `there were too many different failures, so ${formatInteger(count)} more were not examined`,
+  );
+}
+
+export function gapsBehindFailures(run: Comparison, settings: ReplaySettings, shard: Shard): Gap[] {
+  const { failures, unfinished, coverage, target, guided, binding } = run;
+  const gaps = run.gaps.filter(({ id, isNote }) => keptGaps.has(id) && !isNote);
+  if (unfinished !== undefined) {
+    const text = `the search for further failures is incomplete: ${unfinished.reason}`;
+    return [gap('unfinished', text, { next: 'Run it again with more time.' }), ...gaps];
+  }
+  if (settings.schedules !== undefined || failures.length === 0) return gaps;
+  const races = failures.filter(({ overlap }) => overlap !== undefined);
+  const steps = failures.filter(({ overlap }) => overlap === undefined);
+  const coversEdges = ['default', 'edges', 'tours'].includes(settings.mode) && shard.count === 1;
+  if (steps.length > 0 && coversEdges && coverage !== undefined)
+    gaps.push(...unreachedStates(target.graph!, coverage, binding?.ignored));
+  const actions = guided?.actions ?? run.actions.map((a) => ({ ...a, taken: a.replayed }));
+  const failed = steps.flatMap(({ action }) => action ?? []);
+  const untaken = actions
+    .filter(({ taken }) => taken === 0)
+    .map(({ action }) => action)
+    .filter((action) => !failed.includes(action) && !binding?.ignored.includes(action));
+  if (steps.length > 0 && untaken.length > 0 && settings.mode !== 'trace')
+    gaps.push(behindFailure(`the code never took ${listOf(untaken, namesMax)}`));
+  if (failed.length > 0) {
+    const hasOverlaps = run.phases?.some(({ name, paths }) => name === 'overlap' && paths > 0);
+    const rest = hasOverlaps ? 'its races and the steps after it' : 'the steps after it';
+    const text = `where a call of ${listOf(failed, namesMax)} failed, ${rest} were not checked`;
+    if (hasOverlaps || !coversEdges) gaps.push(behindFailure(text));
+  }
+  if (races.length > 0) {
+    const count = races.reduce((sum, { occurrences = 1 }) => sum + occurrences, 0);
+    const text = `${counted(count, 'schedule')} ended at a failure, which may hide a bug that needs the same order of events`;
+    gaps.push(behindFailure(text));
+  }
+  return gaps;
+}
+
+/** The states that the binding's actions reach in the model, and no step of the code has touched. */
+function unreachedStates(
+  graph: StateGraph,
+  coverage: EdgeCoverage,
+  ignored: readonly string[] | undefined,
+): Gap[] {
+  const isIgnored = ignoredLabels(graph, ignored);
+  const reachable = new Set(graph.initial);
+  const reached = new Set(graph.initial);
+  for (const node of reachable) {
+    for (let edge = graph.edgeOffset[node]!; edge < graph.edgeOffset[node + 1]!; edge += 1) {
+      if (isIgnored[graph.edgeLabel[edge]!] === 0) reachable.add(graph.edgeTarget[edge]!);
+      if (coverage.has(edge)) reached.add(node).add(graph.edgeTarget[edge]!);
+    }
+  }
+  const unreached = [...reachable].filter((node) => !reached.has(node));
+  if (unreached.length === 0) return [];
+  const actions = unreached
+    .flatMap((node) => [
+      ...graph.edgeLabel.subarray(graph.edgeOffset[node], graph.edgeOffset[node + 1]),
+    ])
+    .filter((label) => isIgnored[label] === 0)
+    .map((label) => graph.labels[label]!.action);
+  const states = `${formatInteger(unreached.length)} of ${counted(reachable.size, 'state')}`;
+  const left = `, which leaves ${counted(actions.length, 'transition')} of ${listOf(actions, namesMax)} unchecked`;
+  return [behindFailure(`no correct path reached ${states}${actions.length > 0 ? left : ''}`)];
+}

@@ -1,0 +1,154 @@
+/**
+ * Runs the strategies of `replay --continue`. Each goes on after a failure, which it hands to one
+ * `DistinctFailures`. Paths avoid the calls that have failed (`detours.ts`), and schedules are sorted
+ * by `scheduleTriage.ts`.
+ *
+ * Invariant: nothing is skipped before the first failure, so a pass means what it does otherwise.
+ */
+import { inspect } from 'node:util';
+import type { Gap } from '../../../base/verdict/findings.ts';
+import { hasSpec } from '../../../project/binding/specFreeBinding.ts';
+import type { ReplayFailure } from '../../../results/replay/failure.ts';
+import { adapterOf } from '../adapter/adapterDriver.ts';
+import { capabilitiesOf } from '../driver.ts';
+import { shrinkFailure, toSavedFailure } from '../failingCase.ts';
+import { searchSchedules } from '../schedules/searchSchedules.ts';
+import { withoutSpec } from '../specFree/specFreeModel.ts';
+import { runStrategies, type ReplayContext } from '../strategies.ts';
+import { emptyResult, type StrategyResult } from '../strategyResult.ts';
+import { behindFailure, unsortedGap } from './behindFailures.ts';
+import { Detours } from './detours.ts';
+import { DistinctFailures } from './distinctFailures.ts';
+import { wordsOf } from './symptoms.ts';
+
+/** `onInterim` receives all failures whenever they change, in case the thread is then lost. */
+export async function continueReplay(
+  original: ReplayContext,
+  onInterim: (result: StrategyResult) => void,
+): Promise<StrategyResult[]> {
+  const { binding, options } = original;
+  const constants = Object.values(options.constants).map((each) => inspect(each, { depth: 8 }));
+  const distinct = new DistinctFailures(
+    new Set(wordsOf(constants)),
+    await falseGuardsOf(original),
+    () => {
+      const { failures } = distinct;
+      // A `start` that throws may prove to be a usage error.
+      if (failures.every(({ error }) => error?.during === 'start')) return;
+      const unfinished = { reason: 'the run ended early' };
+      onInterim({ ...withFailures(emptyResult, failures.map(savedIn(original))), unfinished });
+    },
+  );
+  const detours = new Detours();
+  const onFailure = (failure: ReplayFailure): void => {
+    // A forced stop can itself fail a call.
+    if (options.signal?.aborted === true) return;
+    detours.add(failure);
+    distinct.add(failure);
+  };
+  // With one path at a time, the detours do not depend on the code's timing.
+  const overrides = { distinct, detours, onFailure, lanes: 1, maxFailures: Infinity };
+  const offered = new Uint8Array(original.graph.nodeCount);
+  const context = { ...original, options: { ...options, ...overrides, offered } };
+  const gaps: Gap[] = [];
+  const mayGoOn = async ({ failures, steps }: StrategyResult): Promise<boolean> => {
+    for (const failure of failures) if (!distinct.has(failure)) distinct.add(failure);
+    await distinct.shrinkNew((failure) => shrinkAlike(original, distinct, failure));
+    const hasHung = failures.some(({ kind }) => kind === 'no-answer');
+    if (hasHung || adapterOf(binding)?.isBroken === true) {
+      gaps.push(behindFailure('paths were left out after a call hung or ended its process'));
+      // In real time, the call that hangs could still disturb the next instance.
+      return capabilitiesOf(binding).isSeeded === true;
+    }
+    return steps > 0 || !failures.some(({ state }) => state === undefined);
+  };
+  const results = hasSpec(binding)
+    ? await runStrategies(context, mayGoOn)
+    : await searchWithoutSpec(context, distinct);
+  const { failures } = distinct;
+  if (failures.length === 0) return results;
+  if (distinct.unsorted > 0) gaps.push(unsortedGap(distinct.unsorted));
+  const search = results.findLast(({ type }) => type === 'schedules');
+  if (search !== undefined && search.failures.length > 0)
+    gaps.push(behindFailure('the search of schedules ended at a failure that it cannot avoid'));
+  const [first, ...others] = results;
+  return [
+    withFailures({ ...first!, gaps: [...first!.gaps, ...gaps] }, failures),
+    ...others.map((each) => withFailures(each, [])),
+  ];
+}
+
+function withFailures(result: StrategyResult, failures: readonly ReplayFailure[]): StrategyResult {
+  const failureCounts = failures.map(({ kind, action, occurrences = 1 }) => ({
+    kind,
+    ...(action && { action }),
+    count: occurrences,
+  }));
+  // A bound within which a schedule has failed must not be claimed.
+  const coverage = result.type === 'schedules' && { schedules: undefined };
+  return { ...result, ...coverage, failures, failureCounts };
+}
+
+/** Without the engine, all guards of an action count as one. */
+async function falseGuardsOf({
+  guardSource,
+}: ReplayContext): Promise<(failure: ReplayFailure) => string> {
+  const unknown = (): string => '';
+  if (guardSource === undefined) return unknown;
+  const { loadFalseGuards } = await import('./falseGuards.ts');
+  return loadFalseGuards(guardSource).catch(() => unknown);
+}
+
+/** Gives a failure its trace without running the code, which an interruption no longer allows. */
+function savedIn(context: ReplayContext): (failure: ReplayFailure) => ReplayFailure {
+  return (failure) => {
+    const { failing, trace } = failure;
+    if (failing === undefined || trace !== undefined || context.graph.nodeCount === 0)
+      return failure;
+    return toSavedFailure(context, { failure, failing }, failing.edges.length);
+  };
+}
+
+/** A shorter path that meets another bug of the same action must not replace this one. */
+async function shrinkAlike(
+  context: ReplayContext,
+  distinct: DistinctFailures,
+  failure: ReplayFailure,
+): Promise<ReplayFailure> {
+  if (context.graph.nodeCount === 0) return failure;
+  const shrunk = await shrinkFailure(context, failure, (run) => async (failing) => {
+    const result = await run(failing);
+    const isOriginal = failing === failure.failing;
+    return result && (isOriginal || distinct.areAlike(result, failure)) ? result : undefined;
+  });
+  return context.options.signal?.aborted === true ? savedIn(context)(shrunk) : shrunk;
+}
+
+/**
+ * Without a spec, sequential runs are the model, so an action that fails in one ends the search.
+ * The search then starts again without that action.
+ */
+async function searchWithoutSpec(
+  context: ReplayContext,
+  distinct: DistinctFailures,
+): Promise<StrategyResult[]> {
+  const { binding, options, settings } = context;
+  const saved = settings.schedules?.flatMap(({ decisions }) => decisions);
+  const omitted: string[] = [];
+  const results: StrategyResult[] = [];
+  for (;;) {
+    const result = await searchSchedules(withoutSpec(context, omitted));
+    const [failure] = result.failures;
+    if (failure === undefined) return [...results, result];
+    const { action } = failure;
+    const isSaved = saved?.some(({ take }) => take === action || take.startsWith(`${action}(`));
+    if (isSaved !== false || action === undefined) distinct.add(failure);
+    await distinct.shrinkNew(async (each) => each);
+    const isLast = omitted.length + 1 === Object.keys(binding.actions).length;
+    if (action === undefined || isSaved || isLast || options.signal?.aborted === true)
+      return [...results, result];
+    omitted.push(action);
+    const text = `${action} fails even alone, so no race with it was looked for`;
+    results.push({ ...result, gaps: [behindFailure(text, action)] });
+  }
+}
