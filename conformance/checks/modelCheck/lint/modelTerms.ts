@@ -94,6 +94,7 @@ export class SpecTerms {
   readonly cfg: Cfg;
   readonly #closure: readonly string[];
   readonly #lines = new Map<string, readonly string[]>();
+  readonly #callees = new Map<Term, readonly Operator[]>();
   #behaviour: Behaviour | undefined;
 
   /** `closure` lists the files of the spec and of the modules that it imports. */
@@ -123,9 +124,8 @@ export class SpecTerms {
     const bodies = [...roots];
     const visited = new Set<string>();
     for (const body of bodies)
-      for (const term of descendants(body)) {
-        const operator = this.callee(term);
-        if (operator === undefined || visited.has(operator.id)) continue;
+      for (const operator of this.#calleesIn(body)) {
+        if (visited.has(operator.id)) continue;
         visited.add(operator.id);
         try {
           bodies.push(operator.body);
@@ -134,6 +134,15 @@ export class SpecTerms {
         }
       }
     return bodies;
+  }
+
+  #calleesIn(body: Term): readonly Operator[] {
+    let callees = this.#callees.get(body);
+    if (callees === undefined) {
+      callees = descendants(body).flatMap((term) => this.callee(term) ?? []);
+      this.#callees.set(body, callees);
+    }
+    return callees;
   }
 
   /** The bodies of all definitions that the model's behaviour, properties and constraints use. */
