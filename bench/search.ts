@@ -1,10 +1,12 @@
 /**
  * Measures the engine's search, each run in a process of its own. Run it on an idle machine.
  *
- * Usage: npm run bench -- search [workers [RUNS] | memory [STATES] | MODULE.tla MODEL.cfg [LIBRARY…]]
+ * Usage: npm run bench -- search [workers [RUNS] | memory [STATES] | [ceiling] MODULE.tla MODEL.cfg [LIBRARY…]]
  * - `workers` compares the wall time of one and two threads, on Paxos and two of the project's models.
  * - `memory` reports the peak resident memory after ten million states of Paxos, with two threads.
  * Without arguments, it does both.
+ * - `ceiling` profiles the storing thread of a search with two threads, and estimates the most that any
+ *   number of threads could gain.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,6 +15,7 @@ import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { formatColumns } from '../conformance/report/text/columns.ts';
 import { formatInteger } from '../conformance/base/text/quantities.ts';
+import { storingCost } from './search/storingCost.ts';
 import { synodCfg, synodSpec } from './search/synod.ts';
 
 interface Model {
@@ -25,6 +28,8 @@ interface Model {
 interface Measurement {
   /** The numbers of distinct states, generated states and levels. */
   readonly counts: readonly [number, number, number];
+  /** The number of states that other threads expanded. */
+  readonly delegated: number | undefined;
   readonly wallSeconds: number;
   readonly cpuSeconds: number;
   readonly peakMb: number;
@@ -38,7 +43,7 @@ const searchScript = `
   const { exploreYielding } = await import(toolkit + 'tla/engine/explore.js');
   const program = await loadProgram(model);
   const [startMs, startCpu] = [performance.now(), process.cpuUsage()];
-  const { distinct, generated, depth } = await exploreYielding(program, {
+  const { distinct, generated, depth, workers: usage } = await exploreYielding(program, {
     workers, checkDeadlock: false, memoryMb: 2048, timeoutMs: Infinity,
     signal: new AbortController().signal,
     onProgress: (distinct, _, counts) => { if (distinct >= (statesMax ?? Infinity)) throw counts(); },
@@ -46,16 +51,23 @@ const searchScript = `
   const { user, system } = process.cpuUsage(startCpu);
   console.log(JSON.stringify({
     counts: [distinct, generated, depth],
+    delegated: usage?.delegated,
     wallSeconds: (performance.now() - startMs) / 1e3,
     cpuSeconds: (user + system) / 1e6,
     peakMb: process.resourceUsage().maxRSS / 1024,
   }));
 `;
 
-function measure(model: Model, workers: number, statesMax?: number): Measurement {
+interface RunOptions {
+  readonly statesMax?: number;
+  readonly nodeFlags?: readonly string[];
+}
+
+function measure(model: Model, workers: number, options: RunOptions = {}): Measurement {
+  const { statesMax, nodeFlags = [] } = options;
   const toolkit = new URL('../dist/conformance/', import.meta.url).href;
   const job = JSON.stringify({ model, workers, statesMax });
-  const args = ['--input-type=module', '-e', searchScript, toolkit, job];
+  const args = [...nodeFlags, '--input-type=module', '-e', searchScript, toolkit, job];
   return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' })) as Measurement;
 }
 
@@ -88,10 +100,24 @@ function compareWorkers(models: readonly Model[], runs: number): void {
 }
 
 function reportMemory(model: Model, statesMax: number): void {
-  const { counts, peakMb, wallSeconds, cpuSeconds } = measure(model, 2, statesMax);
+  const { counts, peakMb, wallSeconds, cpuSeconds } = measure(model, 2, { statesMax });
   const time = `${wallSeconds.toFixed(0)} s, ${cpuSeconds.toFixed(0)} CPU s`;
   console.log(
     `${model.name}: ${formatInteger(counts[0])} states, ${peakMb.toFixed(0)} MB at peak, ${time}`,
+  );
+}
+
+function reportCeiling(model: Model, folder: string): void {
+  const nodeFlags = ['--cpu-prof', `--cpu-prof-dir=${folder}`, '--cpu-prof-name=profile.json'];
+  const { counts, delegated = 0 } = measure(model, 2, { nodeFlags });
+  if (delegated === 0) throw new Error(`${model.name}: the search used one thread`);
+  const cost = storingCost(join(folder, 'profile.json'), counts[0], delegated);
+  const shares = Object.entries(cost).map(
+    ([part, share]) => `${part} ${(100 * share).toFixed(1)}%`,
+  );
+  const ceiling = 1 / Object.values(cost).reduce((sum, share) => sum + share);
+  console.log(
+    `${model.name}: at most ${ceiling.toFixed(1)} times one thread (${shares.join(', ')})`,
   );
 }
 
@@ -120,6 +146,8 @@ try {
     module,
     cfgText: synodCfg(ballotCount, values),
   });
+  if (mode === 'ceiling')
+    reportCeiling(readModel(operands[0]!, operands[1]!, ...operands.slice(2)), folder);
   if (mode?.endsWith('.tla'))
     compareWorkers([readModel(mode, operands[0]!, ...operands.slice(1))], 3);
   if (mode === undefined || mode === 'workers') {
