@@ -11,7 +11,7 @@ import { EngineSystem, fixedTable } from '../../../tla/transitions/engineSystem.
 import type { CheckContext, RenamingNote, SearchOutcome, VisitedStates } from '../checkTypes.ts';
 import { modelSource } from '../engineSearch.ts';
 import { placeOf } from '../handlers.ts';
-import { spreadIndexes } from './modelTerms.ts';
+import { witnessOrder } from './scanOrder.ts';
 import { unlessUnsupported } from './staticLints.ts';
 
 const statesPerSlice = 256;
@@ -24,7 +24,7 @@ function* neverEnabled(
   const pending = new Set(names);
   const state: Value[] = [];
   let count = 0;
-  for (const index of spreadIndexes(states.size)) {
+  for (const index of witnessOrder(states.size)) {
     states.read(index, state);
     for (const action of pending)
       if (system.isEnabled(state, { action, args: new Map() })) pending.delete(action);

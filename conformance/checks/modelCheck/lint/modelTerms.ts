@@ -257,16 +257,3 @@ export class ModelTerms extends SpecTerms {
     };
   }
 }
-
-/**
- * Lists the indexes below `count` in an order that spreads over all levels of a search, so that a
- * scan finds the kinds of states that occur only late without reading all earlier ones.
- */
-export function* spreadIndexes(count: number): Generator<number> {
-  let stride = Math.max(1, Math.round(count * 0.618));
-  while (greatestCommonDivisor(stride, count) > 1) stride++;
-  for (let i = 0, index = 0; i < count; i++, index = (index + stride) % count) yield index;
-}
-
-const greatestCommonDivisor = (a: number, b: number): number =>
-  b === 0 ? a : greatestCommonDivisor(b, a % b);

@@ -4,7 +4,8 @@
  *
  * Each premise becomes a witness: a formula that is true where the premise holds for some values of
  * the enclosing quantifiers. A witness that was true once is not evaluated again, so the scan of a
- * correct spec usually ends after a few states.
+ * correct spec usually ends after a few states. The scan has no share of the search's time as its
+ * limit, because only all states tell a premise that is rarely true from one that never is.
  */
 import { builtin, type Program, type State } from '../../../tla/engine/entry/programs.ts';
 import { isTemporal, operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
@@ -24,10 +25,10 @@ import {
   isBuiltin,
   isConjunction,
   spanKey,
-  spreadIndexes,
   withinInstances,
   type ModelTerms,
 } from './modelTerms.ts';
+import { spreadIndexes, witnessOrder } from './scanOrder.ts';
 
 interface Occurrence {
   readonly span: Span;
@@ -60,8 +61,6 @@ interface CompiledPremise extends Premise {
 const stepsMax = 200_000;
 /** In a larger model, this many steps are scanned for states that a constraint excludes. */
 const sampledStepsMax = 10_000;
-/** This many states, from all levels, come before the scan of all states. */
-const sampledStatesMax = 500;
 /** Calls multiply the occurrences of a premise. A formula with more than this is skipped. */
 const occurrencesMax = 1_000;
 
@@ -83,10 +82,8 @@ export async function falsePremises(
       scanSteps(pending, states, await loadProgram(), isLarge ? sampledStepsMax : Infinity),
     );
   const neverHeld = new Set([...pending].map(({ occurrences }) => spanKey(occurrences[0]!.span)));
-  const isReached = ({ outer }: Occurrence): boolean =>
-    !outer.some((span) => neverHeld.has(spanKey(span)));
   return [...pending]
-    .filter(({ occurrences }) => occurrences.some(isReached))
+    .filter((premise) => !isWithinAny(premise, neverHeld))
     .map(({ property, occurrences, holdsOnStep }) => ({
       span: occurrences[0]!.span,
       property,
@@ -259,30 +256,32 @@ function compile(model: ModelTerms, premise: Premise): CompiledPremise[] {
 
 /** Removes the premises that hold in a state. */
 function* scanStates(pending: Set<CompiledPremise>, states: ReachedStates): Generator<void> {
-  const state: Value[] = [];
-  const holdsIn = ({ holdsInState }: CompiledPremise, index: number): boolean => {
-    states.read(index, state);
-    return holdsInState!(state, state);
-  };
+  const falseInAll = new Set<string>();
   for (const premise of pending) {
-    if (premise.holdsInState === undefined) continue;
-    const isNew = states.createProjectionFilter?.(premise.variables) ?? (() => true);
-    let count = 0;
-    for (const index of sampleAndAll(states.size)) {
-      if (isNew(index) && holdsIn(premise, index) && pending.delete(premise)) break;
-      if (++count % 64 === 0) yield;
-    }
+    if (premise.holdsInState === undefined || isWithinAny(premise, falseInAll)) continue;
+    if (yield* holdsInSomeState(premise, states)) pending.delete(premise);
+    else falseInAll.add(spanKey(premise.occurrences[0]!.span));
   }
 }
 
-/** Neighbours in the order of the search differ little, so they are the fastest to read. */
-function* sampleAndAll(count: number): Generator<number> {
-  let left = count > sampledStatesMax ? sampledStatesMax : 0;
-  for (const index of spreadIndexes(count)) {
-    if (left-- === 0) break;
-    yield index;
+/** Whether each occurrence is in the conclusion of one of the premises with these keys. */
+const isWithinAny = ({ occurrences }: Premise, keys: ReadonlySet<string>): boolean =>
+  occurrences.every(({ outer }) => outer.some((span) => keys.has(spanKey(span))));
+
+function* holdsInSomeState(
+  { holdsInState, variables }: CompiledPremise,
+  states: ReachedStates,
+): Generator<void, boolean> {
+  const isNew = states.createProjectionFilter?.(variables) ?? (() => true);
+  const state: Value[] = [];
+  let count = 0;
+  for (const index of witnessOrder(states.size)) {
+    if (++count % 64 === 0) yield;
+    if (!isNew(index)) continue;
+    states.read(index, state);
+    if (holdsInState!(state, state)) return true;
   }
-  for (let index = 0; index < count; index++) yield index;
+  return false;
 }
 
 /** Removes the premises that hold on a step, or in the state that it leads to. */

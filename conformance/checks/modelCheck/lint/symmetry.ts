@@ -35,11 +35,11 @@ import {
   descendants,
   isBuiltin,
   spanKey,
-  spreadIndexes,
   subterms,
   withinInstances,
   type ModelTerms,
 } from './modelTerms.ts';
+import { spreadIndexes } from './scanOrder.ts';
 import type { SearchResult } from '../searchResult.ts';
 
 export interface SymmetryOutcome {
@@ -63,9 +63,38 @@ const completeWorkMax = 5_000_000;
 const chooseWorkFactor = 5;
 /** In a sample, more states find more than further permutations of one state do. */
 const sampledPermutationsMax = 5;
+/**
+ * A step costs the test about ten times what it costs a search with the memo. If nobody waits for
+ * TLC's search, a sample beyond `sampleWorkMin` therefore ends after this share of the search's time.
+ */
+const sampleTimeShare = 0.1;
+/** Up to this many steps, the sample does not depend on time, so that a result can be repeated. */
+const untimedStepsMax = 200_000;
+/** Two permutations of each state find the most in a given time. */
+const timedPermutationsMax = 2;
 /** The size of the test's own search, for a model that only TLC could search. */
 const ownStatesMax = 2_000;
 const nameLengthMax = 60;
+
+export interface SearchCost extends Pick<SearchResult, 'distinct' | 'generated'> {
+  /** The time of the search. If it is undefined, the sample has no limit on time. */
+  readonly seconds: number | undefined;
+}
+
+/** How much of a model is tested. */
+interface Extent {
+  /** The number of images with which each state is compared. */
+  readonly perState: number;
+  readonly workMax?: number;
+  readonly timeMs?: number;
+}
+
+interface Comparison {
+  /** The number of states that passed. */
+  readonly count: number;
+  readonly asymmetry?: Asymmetry;
+  readonly isOutOfTime?: boolean;
+}
 
 const fix = 'Remove SYMMETRY from the cfg, or treat all permuted values alike';
 
@@ -73,7 +102,7 @@ export function* testSymmetry(
   model: ModelTerms,
   program: Program,
   visited: VisitedStates | undefined,
-  { distinct, generated }: Pick<SearchResult, 'distinct' | 'generated'>,
+  { distinct, generated, seconds }: SearchCost,
 ): Generator<void, SymmetryOutcome> {
   const name = model.cfg.symmetry!;
   const test = new SymmetryTest(program);
@@ -92,8 +121,9 @@ export function* testSymmetry(
     Math.max(sampleWorkMin, generated * sampleWorkFraction) *
     (choicesIn(model, symmetricFormulas(model)).length > 0 ? chooseWorkFactor : 1);
   const isSmall = generated * test.group.length <= sampleWork * completeWorkFactor;
-  function* testStates(perState: number, workMax: number): Generator<void, SymmetryOutcome> {
-    const { count, asymmetry } = yield* compareStates(test, states, perState, workMax);
+  function* testStates(extent: Extent): Generator<void, SymmetryOutcome> {
+    const { perState } = extent;
+    const { count, asymmetry, isOutOfTime } = yield* compareStates(test, states, extent);
     const found =
       asymmetry ?? initial?.map((each) => test.checkInitialProperties(each)).find(Boolean);
     if (found) return falsified(yield* explain(model, test, found));
@@ -104,6 +134,7 @@ export function* testSymmetry(
     const tested = `tested on ${stateText} ${formatInteger(isComplete ? count : Math.max(count, distinct))} states, each with ${groupText} ${formatInteger(test.group.length)} permutations`;
     const caveats = [
       ...(isComplete ? [] : ['a difference elsewhere could hide a violation']),
+      ...(isOutOfTime ? ['--checker both takes the time to test more states'] : []),
       ...(model.behaviour.temporal.length > 0
         ? ['it can hide a violation of liveness even if it holds']
         : []),
@@ -122,25 +153,31 @@ export function* testSymmetry(
     return {
       symmetry: { name, status: 'dropped', detail: constant.message },
       ifViolated: falsified(constant),
-      ...(isFeasible && { completeTest: testStates(permutationCount, Infinity) }),
+      ...(isFeasible && { completeTest: testStates({ perState: permutationCount }) }),
     };
   }
-  return yield* isSmall
-    ? testStates(permutationCount, Infinity)
-    : testStates(Math.min(permutationCount, sampledPermutationsMax), sampleWork);
+  if (isSmall) return yield* testStates({ perState: permutationCount });
+  const isTimed = seconds !== undefined && generated > untimedStepsMax;
+  return yield* testStates({
+    perState: Math.min(permutationCount, isTimed ? timedPermutationsMax : sampledPermutationsMax),
+    workMax: sampleWork,
+    ...(isTimed && { timeMs: seconds * 1_000 * sampleTimeShare }),
+  });
 }
 
-/** Compares states with `perState` of their images each, until the work is used up. */
+/** Compares states with their images, until the work or the time is used up. */
 function* compareStates(
   test: SymmetryTest,
   states: ReachedStates,
-  perState: number,
-  workMax: number,
-): Generator<void, { readonly count: number; readonly asymmetry?: Asymmetry }> {
+  { perState, workMax = Infinity, timeMs = Infinity }: Extent,
+): Generator<void, Comparison> {
+  const deadline = performance.now() + timeMs;
   const permutations = [...spreadIndexes(test.group.length - 1)].map((index) => index + 1);
   let count = 0;
   for (const index of spreadIndexes(states.size)) {
     if (test.work > workMax) break;
+    if (test.work > sampleWorkMin && performance.now() > deadline)
+      return { count, isOutOfTime: true };
     const state: Value[] = [];
     states.read(index, state);
     const chosen = Array.from(
