@@ -15,6 +15,7 @@ export { checkPath } from './ui/explore/code/checkPath.ts';
 export type { GivenStep, PathVerdict } from './ui/explore/model/importedPath.ts';
 export { checkCluster } from './ui/vitest/checkCluster.ts';
 export { replayTrace } from './ui/vitest/replayTrace.ts';
+export type { ModelFlags } from './project/config/flagModel/modelFlags.ts';
 export type { ExecProgram, ReplayTraceOptions } from './ui/vitest/replayTrace.ts';
 export { bisimPlugin } from './ui/vitest/specFilesPlugin.ts';
 export { registerMatchers };

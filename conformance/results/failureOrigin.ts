@@ -1,4 +1,5 @@
 import type { SavedModel } from './schemas/scenario.ts';
+import { writtenModel } from '../project/config/flagModel/store.ts';
 
 /** The model and code in which a failure was found. Paths are absolute. */
 export interface FailureOrigin extends SavedModel {
@@ -16,6 +17,6 @@ interface ModelFiles {
 
 export const originOf = ({ module, cfg, libraryPaths }: ModelFiles): FailureOrigin => ({
   spec: module,
-  cfg,
+  ...writtenModel(cfg),
   libraries: libraryPaths,
 });

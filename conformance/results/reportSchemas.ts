@@ -9,6 +9,7 @@ type ReportSchema = z.ZodObject<z.ZodRawShape>;
 const loaders = {
   verify: async () => (await import('./schemas/verifyReport.ts')).verifyReportSchema,
   check: async () => (await import('./schemas/checkReport.ts')).checkReportSchema,
+  eval: async () => (await import('./schemas/evalReport.ts')).evalReportSchema,
   prove: async () => (await import('./schemas/proveReport.ts')).proveReportSchema,
   simulate: async () => (await import('./schemas/simulateReport.ts')).simulateReportSchema,
   graph: async () => (await import('./schemas/graphReport.ts')).graphReportSchema,

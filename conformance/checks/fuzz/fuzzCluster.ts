@@ -40,6 +40,7 @@ import { fuzzNodes, type FuzzRequest } from './fuzzNodes.ts';
 import { LocalNodes } from './localNodes.ts';
 import { judgeCodeOf } from '../../project/config/codeScope.ts';
 import { inCallersThread, inOtherProcess } from '../../base/codeCoverage/codeCoverage.ts';
+import { modelFlagArguments } from '../../project/config/flagModel/modelFlags.ts';
 
 /**
  * Where the nodes come from. A `file` exports one cluster and runs in a worker thread, so even an
@@ -128,7 +129,7 @@ export async function fuzzCluster<Node, Message>(
 /** `fuzzCluster` for callers that have validated their options. */
 export async function fuzzSource<Node, Message>(
   source: ClusterSource<Node, Message>,
-  options: FuzzClusterOptions,
+  options: FuzzClusterOptions & Pick<FuzzRequest, 'modelFlags'>,
   optionGaps: readonly Gap[] = [],
   judge: typeof judgeCodeOf = judgeCodeOf,
 ): Promise<FuzzReport> {
@@ -239,7 +240,7 @@ function readSchedules(traces: readonly (string | object)[], from: string): Save
 function withRepeat(
   report: FuzzReport,
   source: ClusterSource,
-  options: FuzzClusterOptions & { readonly from: string },
+  options: FuzzClusterOptions & Pick<FuzzRequest, 'from' | 'modelFlags'>,
 ): FuzzReport {
   const { failure, cluster, seed, shard, events, waivers } = report;
   if (failure === undefined) return report;
@@ -259,7 +260,9 @@ function withRepeat(
     ...traces.map((trace) => ['trace', trace] as const),
   ].flatMap(([flag, value]) => ((value ?? null) === null ? [] : [`--${flag}`, String(value)]));
   const target = 'file' in source ? [source.file] : ['--exec', source.exec];
-  const command = ['bisim', 'fuzz', ...target, ...flags].map(shellWord).join(' ');
+  const command = ['bisim', 'fuzz', ...target, ...flags, ...modelFlagArguments(options.modelFlags)]
+    .map(shellWord)
+    .join(' ');
   const repeat = isHere ? command : `(cd ${shellWord(from)} && ${command})`;
   return { ...report, failure: { ...result, repeat } };
 }

@@ -5,6 +5,10 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { fuzz, type FuzzOptions } from './fuzz.ts';
 import type { Nodes } from './protocol.ts';
 import type { Rules } from './rules.ts';
+import {
+  firstModelFlag,
+  type FlagModelRequest,
+} from '../../project/config/flagModel/modelFlags.ts';
 
 export interface FuzzRequest extends Omit<FuzzOptions, 'loadRules'> {
   readonly from: string;
@@ -12,6 +16,7 @@ export interface FuzzRequest extends Omit<FuzzOptions, 'loadRules'> {
   readonly clusterFolder?: string;
   readonly rules?: string | undefined;
   readonly config?: string | undefined;
+  readonly modelFlags?: FlagModelRequest | undefined;
   readonly jar?: string | undefined;
 }
 
@@ -25,11 +30,12 @@ export async function fuzzNodes(nodes: Nodes, search: FuzzRequest): Promise<Fuzz
 }
 
 function rulesLoader({ description }: Nodes, search: FuzzRequest): FuzzOptions['loadRules'] {
-  const { from, clusterFolder = from, rules, signal, jar, reach = [] } = search;
+  const { from, clusterFolder = from, rules, signal, jar, modelFlags, reach = [] } = search;
   const name = rules ?? description.rules ?? undefined;
   if (name === undefined) {
-    if (reach.length === 0 && search.config === undefined) return undefined;
-    const option = reach.length > 0 ? '--reach' : '--config';
+    const modelOption = search.config === undefined ? firstModelFlag(modelFlags) : '--config';
+    const option = reach.length > 0 ? '--reach' : modelOption;
+    if (option === undefined) return undefined;
     throw new UsageError('no-rules', `${option} needs rules, but there are none`, 'Add --rules.');
   }
   const isPath = /[./\\]/.test(name);
@@ -39,6 +45,6 @@ function rulesLoader({ description }: Nodes, search: FuzzRequest): FuzzOptions['
     const { loadRules } = await import('./judge/loadRules.ts');
     const { nodes, changes } = description;
     const hasChanges = changes.length > 0;
-    return loadRules({ spec, config, nodes, fields, hasChanges, reach, signal, jar });
+    return loadRules({ spec, config, modelFlags, nodes, fields, hasChanges, reach, signal, jar });
   };
 }

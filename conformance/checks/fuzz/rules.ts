@@ -2,6 +2,7 @@
 import type { Gap } from '../../base/verdict/findings.ts';
 import type { Value } from '../../tla/engine/entry/values.ts';
 import type { QuotedConjunct } from '../../tla/value/conjunct.ts';
+import type { FlagModelRequest } from '../../project/config/flagModel/modelFlags.ts';
 
 /** What a node shows of its state, as JSON. A field may be null, for "none". */
 export type View = Readonly<Record<string, unknown>>;
@@ -78,6 +79,7 @@ export interface RulesRequest {
   readonly spec: string;
   /** The absolute path of a cfg. Default: the one beside the spec. */
   readonly config?: string | undefined;
+  readonly modelFlags?: FlagModelRequest | undefined;
   readonly nodes: readonly string[];
   /** The fields that the nodes' views have. */
   readonly fields: readonly string[];

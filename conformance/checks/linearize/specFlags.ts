@@ -1,9 +1,14 @@
 /** The flags of `linearize --spec`. */
 import { UsageError } from '../../base/errors/usageError.ts';
+import {
+  firstModelFlag,
+  type FlagModelRequest,
+} from '../../project/config/flagModel/modelFlags.ts';
 
 export interface SpecFlags {
   readonly spec?: string;
   readonly config?: string;
+  readonly modelFlags?: FlagModelRequest | undefined;
   /** Rules that map operations to actions, such as `get=Read(key, result)`. */
   readonly action?: readonly string[];
   /** Actions that may occur at any time without being recorded. */
@@ -37,16 +42,14 @@ interface Request extends SpecFlags {
 
 /** Extracts the flags above, and rejects combinations in which a flag would have no effect. */
 export function specFlagsOf(request: Request): SpecFlags {
+  const { modelFlags } = request;
   const providedFlags = Object.entries(request).filter(
     ([name, value]) => specFlagNames.includes(name) && value !== undefined,
   );
   if (request.spec === undefined) {
-    if (providedFlags[0] === undefined) return {};
-    throw new UsageError(
-      'no-spec',
-      `${flagName(providedFlags[0][0])} requires --spec`,
-      'Add --spec SPEC.tla.',
-    );
+    const flag = providedFlags[0] ? flagName(providedFlags[0][0]) : firstModelFlag(modelFlags);
+    if (flag === undefined) return {};
+    throw new UsageError('no-spec', `${flag} requires --spec`, 'Add --spec SPEC.tla.');
   }
   if (request.model !== undefined || request.init !== undefined) {
     throw new UsageError(
@@ -62,7 +65,7 @@ export function specFlagsOf(request: Request): SpecFlags {
       'Use linearizable or sequential.',
     );
   }
-  return Object.fromEntries(providedFlags);
+  return { ...Object.fromEntries(providedFlags), ...(modelFlags && { modelFlags }) };
 }
 
 const flagName = (name: string): string => `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`;

@@ -56,6 +56,7 @@ import { type Caveat, warning, gapsAmong, problemsAmong, warningsAmong } from '.
 import { modelProblem } from './modelProblem.ts';
 import { modelWarningText } from '../../results/model/modelWarning.ts';
 import { originOf } from '../../results/failureOrigin.ts';
+import { cfgArguments, writtenModel } from '../../project/config/flagModel/store.ts';
 
 /** A model's actions and constants, as plain data. */
 export interface ModelFacts {
@@ -377,12 +378,15 @@ export function modelFailureError(
     };
     return Object.assign(new ModelUndecided(problem.summary, next?.[0]), { problem });
   }
-  const [spec, config] = [module, cfg].map((path) => shellWord(relative(process.cwd(), path)));
+  const written = writtenModel(cfg);
+  const [spec, cfgPath] = [module, written.cfg].map((path) => shellWord(relative('', path)));
+  const config = written.flags?.withoutCfg ? 'a cfg, which --save-config FILE writes' : cfgPath;
+  const model = cfgArguments(cfg, process.cwd()).map(shellWord);
   const deadlockHint =
     kind === 'deadlock'
       ? `If the model is meant to end, add CHECK_DEADLOCK FALSE to ${config}. `
       : '';
-  const advice = `${deadlockHint}Run bisim check ${spec} --config ${config} ${deadlockHint === '' ? 'first' : 'to see the path'}.`;
+  const advice = `${deadlockHint}Run bisim check ${[spec, ...model].join(' ')} ${deadlockHint === '' ? 'first' : 'to see the path'}.`;
   const fix = kind === 'deadlock' ? undefined : diagnostic?.fix;
   return modelFailsError(
     introduced(`${checker} rejects the model ${name}: `, failure),

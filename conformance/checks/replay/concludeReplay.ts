@@ -23,6 +23,8 @@ import { exitCodes, type ExitCode } from '../../base/verdict/exitCodes.ts';
 import type { Findings } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { sumShards } from './shards/shardResult.ts';
+import { modelArguments } from '../../project/config/flagModel/modelFlags.ts';
+import { writtenModel } from '../../project/config/flagModel/store.ts';
 
 interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'seconds'> {
   /** The binding and the model's files. */
@@ -130,13 +132,14 @@ function withCommand(
  */
 function baseCommandWords({ binding, path, files }: BoundModel | BoundCode): string[] {
   const adapter = adapterOf(binding);
+  const model = files && writtenModel(files.cfg);
   const execFlags = adapter === undefined ? [] : ['--exec', adapter.command];
   return [
     'bisim',
     'replay',
     relativeToCwd(path),
     ...execFlags,
-    ...(files === undefined ? [] : ['--config', relativeToCwd(files.cfg)]),
+    ...(model === undefined ? [] : modelArguments(relativeToCwd(model.cfg), model.flags)),
   ];
 }
 

@@ -12,6 +12,13 @@ import { shellWord } from '../../base/text/shellWord.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
 import { significantText } from '../../tla/modules/significantText.ts';
+import {
+  modelArguments,
+  modelFlagArguments,
+  type ModelFlags,
+} from '../../project/config/flagModel/modelFlags.ts';
+import { writtenModel } from '../../project/config/flagModel/store.ts';
+import { modelFlagsSchema } from '../../results/schemas/flagModel.ts';
 
 /**
  * Changing this makes every generated file stale, which fails its project's CI. A generator that
@@ -24,6 +31,7 @@ const headerSchema = z.object({
   /** Relative to the generated file. */
   spec: z.string(),
   cfg: z.string(),
+  flags: modelFlagsSchema.optional(),
   libraries: z.array(z.string()),
   /** The module that the file imports the toolkit from. */
   from: z.string(),
@@ -42,12 +50,19 @@ type Header = z.infer<typeof headerSchema>;
 
 type GeneratorInputs = Pick<SpecFiles, 'module' | 'cfg' | 'libraryPaths'> & {
   readonly from: string;
+  readonly flags?: ModelFlags | undefined;
 };
 
 /** Hashes everything that affects the generated text, which excludes comments. */
 function hashInputs(inputs: GeneratorInputs): string {
-  const cfg = significantText(readFileSync(inputs.cfg, 'utf8'), { isCfg: true });
-  return hashInputsWith(inputs, readWithoutComments, cfg);
+  const cfg = inputs.flags?.withoutCfg
+    ? ''
+    : significantText(readFileSync(inputs.cfg, 'utf8'), { isCfg: true });
+  return hashInputsWith(
+    inputs,
+    readWithoutComments,
+    [cfg, ...modelFlagArguments(inputs.flags)].join('\n'),
+  );
 }
 
 const readWithoutComments = (path: string): string => withoutComments(readFileSync(path, 'utf8'));
@@ -84,12 +99,14 @@ export function headerLine(
 ): string {
   const relativePath = (path: string): string =>
     relative(dirname(outputPath), path).split(sep).join('/');
+  const written = writtenModel(files.cfg);
   const header: Header = {
     spec: relativePath(files.module),
-    cfg: relativePath(files.cfg),
+    cfg: relativePath(written.cfg),
+    flags: written.flags,
     libraries: files.libraryPaths.map(relativePath),
     from: toolkitImport,
-    made: hashInputs({ ...files, from: toolkitImport }),
+    made: hashInputs({ ...files, ...written, from: toolkitImport }),
     form: 2,
     text: textHash(text),
   };
@@ -132,7 +149,7 @@ export function stalenessReason(path: string, text: string): string | undefined 
   const body = text.slice(text.indexOf('\n') + 1);
   if (textHash(body) !== header.text) return 'it was edited by hand';
   try {
-    const inputs = { ...files, from: header.from };
+    const inputs = { ...files, from: header.from, flags: header.flags };
     // `made` is the hash of the inputs at the time when the file was generated.
     const hashers =
       header.form === 2 ? [hashInputs, hashInputsWithCfgComments] : [hashInputsLegacy];
@@ -206,8 +223,12 @@ function regenerateCommand(root: string, path: string, text: string): string {
   const header = readHeader(text);
   if (header === undefined || typeof header === 'string') return 'bisim types SPEC';
   const relativePath = (file: string): string =>
-    shellWord(relative(resolve(root), resolve(dirname(path), file)));
+    relative(resolve(root), resolve(dirname(path), file));
   const fromFlag = header.from === 'bisim' ? '' : ` --from ${shellWord(header.from)}`;
   const outputPath = shellWord(relative(resolve(root), path));
-  return `bisim types ${relativePath(header.spec)} --config ${relativePath(header.cfg)} --out ${outputPath}${fromFlag}`;
+  const model = [
+    relativePath(header.spec),
+    ...modelArguments(relativePath(header.cfg), header.flags),
+  ];
+  return `bisim types ${model.map(shellWord).join(' ')} --out ${outputPath}${fromFlag}`;
 }

@@ -29,6 +29,7 @@ import { typeDoc } from './typeText.ts';
 import { type SpecTypes, typesOf } from './typesOf.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import type { Problem } from '../../results/problem.ts';
+import { modelFlagArguments } from '../../project/config/flagModel/modelFlags.ts';
 
 export interface WriteTypesOptions extends Omit<SpecFilesRequest, 'from'> {
   readonly out?: string;
@@ -48,6 +49,7 @@ export async function writeTypes(request: WriteTypesOptions): Promise<TypesResul
   const files = await specFiles({
     spec: request.spec,
     community: request.community,
+    modelFlags: request.modelFlags,
     from: request.cwd,
     ...(request.cfg && { cfg: request.cfg }),
     ...(request.libraries && { libraries: request.libraries }),
@@ -97,7 +99,16 @@ async function checkTypesFile(
     subject: file,
     summary: reason,
     places: [{ file: out }],
-    next: [`bisim types ${shellWord(relative(request.cwd, files.module))}`],
+    next: [
+      [
+        'bisim',
+        'types',
+        relative(request.cwd, files.module),
+        ...modelFlagArguments(request.modelFlags),
+      ]
+        .map(shellWord)
+        .join(' '),
+    ],
   };
   return { report, problems: [problem] };
 }

@@ -11,7 +11,6 @@ import { isHashUnchangedAsync } from '../../base/cache/contentHash.ts';
 import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { collectModelValues } from '../../tla/spec/instances.ts';
 import { parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
 import { effectiveCfg } from '../../tla/spec/effectiveCfg.ts';
 import { readSpecBehaviour, type SpecBehaviour } from '../../tla/spec/declarations.ts';
@@ -28,10 +27,10 @@ import { spanOf, type SpecSyntax } from '../../tla/spec/syntax.ts';
 import { type JarOptions, getJar } from '../../tla/tlc/jar.ts';
 import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
 import { specOrder } from '../../tla/tlc/stringOrder/specOrder.ts';
-import { canonicalText, ValueTable } from '../../tla/value/table.ts';
-import { ValueError } from '../../tla/value/valueError.ts';
+import { canonicalText } from '../../tla/value/table.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import { assertProcessIds } from '../modelCheck/pluscal/processIds.ts';
+import { modelValuesIn } from '../../tla/spec/cfgValues.ts';
 
 interface ModelSource {
   readonly module: string;
@@ -156,22 +155,4 @@ function withoutSkipped(cfg: Cfg, { skipProperties = false }: ModelSource): Cfg 
     invariants: cfg.invariants.filter(isChecked),
     properties: cfg.properties.filter(isChecked),
   };
-}
-
-/**
- * Collects the model values in the cfg's constants. Like TLC, this treats every bare name as one.
- */
-export function modelValuesIn(cfg: Cfg): ReadonlySet<string> {
-  const names = new Set<string>();
-  const table = new ValueTable();
-  for (const { kind, value } of cfg.constants) {
-    if (kind !== '=') continue;
-    try {
-      collectModelValues(table.value(table.parse(value)), names);
-    } catch (error) {
-      // A malformed value is ignored here, because TLC reports it later.
-      if (!(error instanceof ValueError)) throw error;
-    }
-  }
-  return names;
 }

@@ -30,6 +30,7 @@ import { filesLoadedFor } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { projectRoot, requireFile, specFiles, type SpecFiles } from './specFiles.ts';
+import { firstModelFlag, type FlagModelRequest } from './flagModel/modelFlags.ts';
 
 type CodeBinding = AnyBinding | AnyRunningBinding;
 
@@ -68,6 +69,7 @@ interface BindingRequest {
   readonly path: string;
   /** A cfg to use instead of the binding's own `model`. */
   readonly cfg?: string | undefined;
+  readonly modelFlags?: FlagModelRequest | undefined;
   /** The folder against which relative paths are resolved. */
   readonly from: string;
   /** The time limit for loading the file, in seconds. */
@@ -86,6 +88,7 @@ function requireSpec(bound: BoundModel | BoundCode): BoundModel {
 async function loadBindingFile({
   path: bindingPath,
   cfg,
+  modelFlags,
   from,
   timeout,
 }: BindingRequest): Promise<BoundModel | BoundCode> {
@@ -96,9 +99,11 @@ async function loadBindingFile({
   );
   // Transpiling dominates the loading time, so its output is cached by the hash of the source.
   const binding = await loadAnyBinding(path, cacheFolder('transpiled'), timeout && timeout * 1000);
+  const flag = firstModelFlag(modelFlags);
+  if (!hasSpec(binding) && flag !== undefined) throw needsSpec(binding.name, flag);
   if (!hasSpec(binding))
     return { binding, path, files: undefined, closure: closureOf(binding, path) };
-  return boundModel(binding, { path, ...(cfg !== undefined && { cfg }), from });
+  return boundModel(binding, { path, ...(cfg !== undefined && { cfg }), modelFlags, from });
 }
 
 export function isBoundModel(source: unknown): source is BoundModel | BoundCode {
@@ -187,6 +192,7 @@ export function modelFiles(
     spec: rootModule(spec, cfg),
     libraries,
     from: request.from,
+    modelFlags: request.modelFlags,
     ...(cfg !== undefined && { cfg }),
   });
 }

@@ -2,7 +2,7 @@
  * Resolves the files of a model: the root module, its cfg, and the folders whose modules it may
  * extend. An unsuitable path is rejected here, before any JVM starts.
  */
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import type { Config } from '../../config.ts';
 import { configIn, configNames } from '../../base/io/configNames.ts';
@@ -13,12 +13,15 @@ import { communityModules } from '../../tla/tlc/communityModules.ts';
 import { cfgStem, hasConfigSection, isCfgPath, readCfgText } from '../../tla/tlc/cfgText.ts';
 import { specBytesMax } from '../../tla/modules/readModule.ts';
 import { readProjectSettings } from './projectSettings.ts';
+import { firstModelFlag, type SavedFiles, type FlagModelRequest } from './flagModel/modelFlags.ts';
 
 export interface SpecFiles {
   /** Absolute path of the root .tla. */
   readonly module: string;
-  /** Absolute path of the .cfg, or of a .tla with a CONFIG section. */
+  /** Absolute path of the .cfg, or of a .tla with a CONFIG section. It may be generated: see `writtenModel`. */
   readonly cfg: string;
+  /** The files that --save-config has written. */
+  readonly saved?: SavedFiles;
   /** The name of the cfg file, without its extension. */
   readonly name: string;
   readonly libraryPaths: readonly string[];
@@ -36,6 +39,11 @@ export interface SpecFiles {
   readonly picked?: Readonly<Record<string, readonly string[]>>;
 }
 
+/** The files that the user has written, before any flag is applied. */
+export interface FoundSpec extends Pick<SpecFiles, 'module' | 'libraryPaths' | 'root'> {
+  readonly cfg: string | undefined;
+}
+
 export interface SpecFilesRequest {
   /** The path of a .tla file, with or without the extension. */
   readonly spec: string;
@@ -44,6 +52,8 @@ export interface SpecFilesRequest {
    * after the spec, or else the spec's CONFIG section. A .tla file stands for its section.
    */
   readonly cfg?: string;
+  /** The flags of a command. If this is present, even without a flag, the spec needs no cfg. */
+  readonly modelFlags?: FlagModelRequest | undefined;
   /** Additional module folders, which are searched before those of the config. */
   readonly libraries?: readonly string[];
   /** Whether to include the CommunityModules, which may have to be downloaded. */
@@ -81,7 +91,17 @@ export function projectRoot(from: string): string {
 }
 
 export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
-  const { spec, cfg, libraries, community, from } = request;
+  const { modelFlags = {} } = request;
+  const found = await findSpec(request);
+  const { module, cfg } = found;
+  const name = cfgStem(cfg ?? module);
+  if (cfg !== undefined && firstModelFlag(modelFlags) === undefined) return { ...found, cfg, name };
+  const { buildFlagModel } = await import('./flagModel/buildFlagModel.ts');
+  return { ...found, ...(await buildFlagModel(found, modelFlags)), name };
+}
+
+export async function findSpec(request: SpecFilesRequest): Promise<FoundSpec> {
+  const { spec, libraries, community, from } = request;
   const specPath = resolve(from, spec);
   const module = requireFile(
     extname(specPath) === '.tla' || existsSync(specPath) ? specPath : `${specPath}.tla`,
@@ -95,10 +115,10 @@ export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
   const root = projectRoot(dirname(module));
   const extraLibraries = (libraries ?? []).map((path) => requireFolder(resolve(from, path)));
   checkModuleFile(module);
-  const path = cfgPath(module, cfg, from);
-  checkCfgFile(path);
+  const path = cfgPath(module, request);
+  if (path !== undefined) checkCfgFile(path);
   const libraryPaths = [...extraLibraries, ...(await librariesOf(root, community))];
-  return { module, cfg: path, name: cfgStem(path), libraryPaths, root };
+  return { module, cfg: path, libraryPaths, root };
 }
 
 /** SANY and TLC find a file only by an extension in lower case. */
@@ -127,13 +147,19 @@ export async function resolveLibraries(
   return community ? [...folders, await communityModules()] : folders;
 }
 
-function cfgPath(module: string, cfg: string | undefined, from: string): string {
+function cfgPath(module: string, { cfg, from, modelFlags }: SpecFilesRequest): string | undefined {
+  if (modelFlags?.withoutCfg) return undefined;
   const folder = dirname(module);
   const upperCase = `${module.slice(0, -'.tla'.length)}.CFG`;
   const hint =
     renamingAdvice(existsSync(upperCase) ? upperCase : '', '.cfg') ??
     'Specify the .cfg with --config, or put one with the module’s name beside it.';
-  if (cfg === undefined) return requireFile(findDefaultCfg(module, folder), 'cfg', hint);
+  if (cfg === undefined) {
+    const path = findDefaultCfg(module, folder);
+    // A misnamed cfg or a broken link shows that the user has meant a cfg to be read.
+    const isAbsent = [path, upperCase].every((each) => !lstatSync(each, { throwIfNoEntry: false }));
+    return isAbsent && modelFlags !== undefined ? undefined : requireFile(path, 'cfg', hint);
+  }
   const name = isCfgPath(cfg) ? cfg : `${cfg}.cfg`;
   const withLowerCase = `${cfg.replace(/\.cfg$/i, '')}.cfg`;
   const names = cfg.endsWith('.tla') ? [withLowerCase, name] : [name, withLowerCase];

@@ -1,4 +1,3 @@
-import { missingConstantHint } from '../../tla/modules/pluscal.ts';
 import { javaFailureAdvice, limitAdvice } from '../../tla/tlc/limitAdvice.ts';
 import { missingModuleHint } from '../../tla/tlc/missingModule.ts';
 
@@ -6,7 +5,8 @@ function adviceForTlcError(message: string): string | undefined {
   if (/did not specify the (initial|next) state/.test(message))
     return 'Specify the behaviour in the cfg: INIT Init and NEXT Next, or SPECIFICATION Spec.';
   const constant = /constant parameter (\S+) is not assigned a value/.exec(message)?.[1];
-  if (constant !== undefined) return missingConstantHint([constant]);
+  if (constant !== undefined)
+    return `Add a line to the cfg, such as this one for a model value: CONSTANT ${constant} = ${constant}`;
   return missingModuleHint(message) ?? limitAdvice(message);
 }
 

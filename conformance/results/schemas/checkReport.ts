@@ -16,6 +16,7 @@ import { specKindSchema } from './specKind.ts';
 import { symmetrySchema } from './symmetry.ts';
 import { exploreField } from './scenario.ts';
 import { count, location, values, type FieldsOf } from './fields.ts';
+import { flagModelFields, modelFlagsSchema } from './flagModel.ts';
 
 const step = z.object({
   /** The label of the action that led to this state, or `Init` for an initial state. */
@@ -132,6 +133,8 @@ const checkRun = z.object({
   tlc: z.object({ version: z.string(), sha256: z.string(), source: z.string() }),
   spec: z.string(),
   cfg: z.string(),
+  /** The flags that changed the cfg. With `withoutCfg`, `cfg` is the path of the spec. */
+  modelFlags: modelFlagsSchema.optional(),
   workers: z.union([count, z.literal('auto')]),
   mode: z.enum(['check', 'simulate', 'dfid', 'distributed', 'search']),
   /** With --budget or --steps. `distinct` is then a lower bound, and `generated` counts the steps. */
@@ -158,6 +161,7 @@ const checkRun = z.object({
 
 export const checkReportSchema = checkRun.extend({
   schema: z.literal('bisim.check.1'),
+  ...flagModelFields,
   explore: exploreField,
   runs: z.array(checkRun).optional(),
 });

@@ -6,6 +6,7 @@
 import { z } from 'zod';
 import { conclusionFields } from './conclusion.ts';
 import { count } from './fields.ts';
+import { flagModelFields } from './flagModel.ts';
 
 /** The coverage of one call, that is, of an action with specific arguments. */
 const callCoverage = z.object({
@@ -52,6 +53,7 @@ const coveredBinding = z.object({
 
 export const coverageReportSchema = z.object({
   schema: z.literal('bisim.coverage.1'),
+  ...flagModelFields,
   /** `violation` means that a run or a trace failed. */
   verdict: z.enum(['ok', 'violation', 'unknown']),
   bindings: z.array(coveredBinding),

@@ -1,8 +1,10 @@
 /** The schema of the output of `bisim explore --json`, which is printed once the page is ready. */
 import { z } from 'zod';
+import { flagModelFields } from './flagModel.ts';
 
 export const exploreReportSchema = z.object({
   schema: z.literal('bisim.explore.1'),
+  ...flagModelFields,
   /** `ok` only means that the model was opened. Nothing was checked. */
   verdict: z.literal('ok'),
   model: z.string(),

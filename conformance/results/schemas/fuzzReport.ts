@@ -9,6 +9,7 @@ import { scheduleReportSchema } from './schedule.ts';
 import { quotedConjunctSchema } from './conjunct.ts';
 import { count } from './fields.ts';
 import { codeSchema } from '../../base/codeCoverage/schema.ts';
+import { flagModelFields } from './flagModel.ts';
 
 const failure = z.object({
   kind: z.enum(['rule', 'history', 'progress', 'crash', 'hang']),
@@ -45,6 +46,7 @@ const failure = z.object({
 /** The zod schema of the output of `bisim fuzz --json`. */
 export const fuzzReportSchema = z.object({
   schema: z.literal('bisim.fuzz.1'),
+  ...flagModelFields,
   verdict: z.enum(['ok', 'violation', 'unknown']),
   /** Why the verdict is `unknown`. */
   reason: z.string().nullable(),

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { GraphSummary } from '../../tla/graph/graphSummary.ts';
 import { conclusionFields } from './conclusion.ts';
 import { count, type FieldsOf } from './fields.ts';
+import { flagModelFields } from './flagModel.ts';
 
 const degrees = z.object({ min: count, mean: z.number(), max: count } satisfies FieldsOf<
   GraphSummary['in']
@@ -10,6 +11,7 @@ const degrees = z.object({ min: count, mean: z.number(), max: count } satisfies 
 
 export const graphReportSchema = z.object({
   schema: z.literal('bisim.graph.1'),
+  ...flagModelFields,
   /** Not `ok` if a violation, an error or a limit kept TLC from completing the graph. */
   verdict: z.enum(['ok', 'violation', 'error', 'unknown']),
   kind: z.string().nullable(),

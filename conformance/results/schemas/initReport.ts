@@ -1,8 +1,10 @@
 /** The schema of the output of `bisim init --json`. */
 import { z } from 'zod';
+import { flagModelFields } from './flagModel.ts';
 
 export const initReportSchema = z.object({
   schema: z.literal('bisim.init.1'),
+  ...flagModelFields,
   verdict: z.literal('ok'),
   /** The directory in which the project was created. */
   folder: z.string(),

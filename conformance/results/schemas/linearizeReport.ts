@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { Operation } from '../../project/binding/operation.ts';
 import { conclusionFields } from './conclusion.ts';
 import { count, type FieldsOf } from './fields.ts';
+import { flagModelFields } from './flagModel.ts';
 
 const verdict = z.enum(['ok', 'violation', 'unknown']);
 const text = z.string().exactOptional();
@@ -84,6 +85,7 @@ const file = z.object({
 
 export const linearizeReportSchema = z.object({
   schema: z.literal('bisim.linearize.1'),
+  ...flagModelFields,
   /** The verdict of the worst file. */
   verdict,
   exitCode: z.number().int(),

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { conclusionFields } from './conclusion.ts';
 import { count } from './fields.ts';
+import { flagModelFields } from './flagModel.ts';
 
 const mutant = z.object({
   id: z.string(),
@@ -40,6 +41,7 @@ const mutant = z.object({
 /** The zod schema of the output of `bisim mutate --json`. */
 export const mutateReportSchema = z.object({
   schema: z.literal('bisim.mutate.1'),
+  ...flagModelFields,
   verdict: z.enum(['ok', 'violation', 'unknown', 'interrupted']),
   binding: z.string(),
   model: z.string(),

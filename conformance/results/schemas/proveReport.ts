@@ -5,6 +5,7 @@ import { conclusionFields } from './conclusion.ts';
 import { exploreField } from './scenario.ts';
 import { suggestionSchema } from './suggestion.ts';
 import { count, location, namedValue, values, type FieldsOf, type Infer } from './fields.ts';
+import { flagModelFields } from './flagModel.ts';
 
 const result = z.enum(['proved', 'refuted', 'undecided']);
 
@@ -168,6 +169,7 @@ export const proofSchema = z.object({
 
 export const proveReportSchema = z.object({
   schema: z.literal('bisim.prove.1'),
+  ...flagModelFields,
   explore: exploreField,
   /** Follows `result`, unless the project's policy on gaps makes a proof inconclusive. */
   verdict: z.enum(['ok', 'violation', 'unknown']),

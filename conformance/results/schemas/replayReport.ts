@@ -16,6 +16,7 @@ import { count, namedValue, values, type FieldsOf, type Infer } from './fields.t
 import { codeSchema } from '../../base/codeCoverage/schema.ts';
 import { placeSchema } from './diagnostic.ts';
 import type { ReplayFailure } from '../replay/failure.ts';
+import { flagModelFields } from './flagModel.ts';
 
 const type = z.enum(valueTypes);
 
@@ -147,6 +148,7 @@ export const failureSchema = z.object({
 
 export const replayReportSchema = z.object({
   schema: z.literal('bisim.replay.1'),
+  ...flagModelFields,
   explore: exploreField,
   verdict: z.enum(['ok', 'violation', 'unknown']),
   reason: z.string().nullable(),

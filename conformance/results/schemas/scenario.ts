@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { scheduleReportSchema } from './schedule.ts';
 import { count, values } from './fields.ts';
+import { modelFlagsSchema } from './flagModel.ts';
 
 const identifier = z.string().regex(/^\w+$/);
 const path = z.string().regex(/^[^\0]{1,4096}$/);
@@ -12,6 +13,8 @@ const path = z.string().regex(/^[^\0]{1,4096}$/);
 const model = z.object({
   spec: path,
   cfg: path,
+  /** The flags that changed the cfg. With `withoutCfg`, `cfg` is the path of the spec. */
+  flags: modelFlagsSchema.optional(),
   libraries: z.array(path).readonly().optional(),
   /**
    * The path of the binding. It is loaded only if the command line or the project's config names it

@@ -5,6 +5,7 @@ import { quotedConjunctSchema } from './conjunct.ts';
 import { diagnosticSchema } from './diagnostic.ts';
 import { exploreField } from './scenario.ts';
 import { count } from './fields.ts';
+import { flagModelFields } from './flagModel.ts';
 
 const step = z.object({
   action: z.string(),
@@ -15,6 +16,7 @@ const step = z.object({
 
 export const simulateReportSchema = z.object({
   schema: z.literal('bisim.simulate.1'),
+  ...flagModelFields,
   explore: exploreField,
   verdict: z.enum(['ok', 'violation', 'error', 'unknown']),
   kind: z.string().nullable(),

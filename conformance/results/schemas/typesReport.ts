@@ -1,12 +1,14 @@
 /** The schema of the output of `bisim types --json`. */
 import { z } from 'zod';
 import { problemFields } from './problem.ts';
+import { flagModelFields } from './flagModel.ts';
 
 const typedName = z.object({ name: z.string(), type: z.string() });
 
 /** The zod schema of the output of `bisim types --json`. */
 export const typesReportSchema = z.object({
   schema: z.literal('bisim.types.1'),
+  ...flagModelFields,
   ...problemFields,
   verdict: z.enum(['ok', 'violation']),
   file: z.string(),

@@ -9,6 +9,7 @@ import { conclusionFields } from './conclusion.ts';
 import { conjunctSchema as conjunct } from './conjunct.ts';
 import { exploreField } from './scenario.ts';
 import { count, values, type Infer } from './fields.ts';
+import { flagModelFields } from './flagModel.ts';
 
 const call = z.object({ action: z.string(), args: values });
 const event = z.object({
@@ -99,6 +100,7 @@ const trace = z.object({
 
 export const validateReportSchema = z.object({
   schema: z.literal('bisim.validate.1'),
+  ...flagModelFields,
   explore: exploreField,
   verdict: z.enum(['ok', 'violation', 'error', 'unknown']),
   exitCode: z.number().int(),

@@ -14,14 +14,6 @@ export const hasAlgorithm = (text: string): boolean => algorithmPattern.test(tex
 /** The cfg line that is needed if the algorithm declares a variable without an initial value. */
 export const defaultInitValueLine = 'CONSTANT defaultInitValue = defaultInitValue';
 
-/** The hint for constants to which the cfg assigns no value. */
-export function missingConstantHint([first, ...others]: readonly string[]): string {
-  if (first === 'defaultInitValue' && others.length === 0) {
-    return `Add a line to the cfg: ${defaultInitValueLine}`;
-  }
-  return `Add a line to the cfg for each: CONSTANT ${first} = …`;
-}
-
 /**
  * Adds a dummy checksum to a translation that has none. The translator only updates an existing
  * checksum, and would never add one.

@@ -2,7 +2,6 @@
  * Checks a cfg for the mistakes that TLC reports before it searches. Every command uses these
  * checks, so the same mistake always gets the same message. Nothing that TLC accepts is rejected.
  */
-import { missingConstantHint } from '../modules/pluscal.ts';
 import { sectionList } from '../tlc/cfgSections.ts';
 import { closestName } from '../../base/text/closestName.ts';
 import { shorten } from '../../base/text/shorten.ts';
@@ -10,6 +9,7 @@ import { isSelfNamedModelValue, namesIn, type Cfg, type CfgConstant } from './cf
 import { keywordAdvice, sectionsAdvice } from './mistakes/cfgSyntaxErrors.ts';
 import { SpecError } from './specError.ts';
 import { spanLocation, type SpecSyntax } from './syntax.ts';
+import { missingConstantHint } from './mistakes/missingConstants.ts';
 
 /**
  * The hint for a name that the spec does not define. The name may be defined in a model's own root
@@ -113,7 +113,7 @@ export function checkConstants(cfg: Cfg, syntax: SpecSyntax): void {
   const intended = closestName(undeclaredNames[0] ?? '', missingNames);
   const hint = intended
     ? `Write ${intended} instead of ${undeclaredNames[0]}.`
-    : missingConstantHint(missingNames);
+    : missingConstantHint(missing, syntax);
   throw new SpecError('missing-constant', message, hint, location);
 }
 

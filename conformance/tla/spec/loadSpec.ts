@@ -4,7 +4,7 @@
 // Invariant: if SANY rejects the spec, a SpecError is thrown with the diagnostic for its first
 // error.
 
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Cache, cacheKey } from '../../base/cache/cache.ts';
 import { modulesWhere, refreshTranslations } from '../tlc/currentTranslation.ts';
@@ -14,7 +14,7 @@ import { runJavaTool } from '../tlc/javaTool.ts';
 import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
 import { askResidentParser } from '../tlc/resident/residentParser.ts';
 import { SanyMessages, type SanyProblem } from '../tlc/sanyMessages.ts';
-import { makeStage, type SpecModules, type Stage } from '../tlc/stage.ts';
+import { makeStage, type SpecModules, type Stage, type GeneratedModule } from '../tlc/stage.ts';
 import { assertSpecExists, contentKey, isContentUnchanged } from './contentKey.ts';
 import { SpecTexts } from './mistakes/specTexts.ts';
 import { SpecError } from './specError.ts';
@@ -24,6 +24,7 @@ import { parseXml, XmlError } from './xml.ts';
 import { algorithmMapsOf } from '../tlc/writtenLocations.ts';
 import { type AlgorithmMap } from '../modules/algorithmMap.ts';
 import { isTranslated } from '../modules/pluscal.ts';
+import type { ParseRequest } from '../tlc/resident/parseRequest.ts';
 
 export interface SpecSource extends SpecModules {
   readonly jar?: JarOptions;
@@ -46,7 +47,7 @@ async function parseError(problem: SanyProblem, source: SpecSource): Promise<Spe
   const { diagnoseParseError } = await import('./mistakes/parseErrors.ts');
   const diagnostic = diagnoseParseError(problem, new SpecTexts(source));
   const hint = diagnostic.fix ?? translationHint(source.module) ?? parseErrorHint;
-  return new SpecError('parse', diagnostic.message, hint, diagnostic);
+  return new SpecError('parse', diagnostic.message, hint, diagnostic, problem);
 }
 
 /** Runs SANY directly to get its error messages, some of which the XML exporter omits. */
@@ -83,11 +84,32 @@ export async function exportXml(source: SpecSource, key?: string): Promise<strin
   const java = await getJava({ signal: source.signal });
   const jar = await jarFor(source);
   await refreshTranslations(source);
-  const stage = await makeStage(source, jar);
+  return exportStage(await makeStage(source, jar), source, { jar, java, contentKey: key });
+}
+
+/** Exports a module that imports at most standard modules. */
+export async function exportGenerated(
+  generated: GeneratedModule,
+  options: Pick<SpecSource, 'jar' | 'signal'>,
+): Promise<string> {
+  const java = await getJava({ signal: options.signal });
+  const jar = await jarFor(options);
+  const modules = [generated];
+  const stage = await makeStage({ modules }, jar);
+  const module = join(stage.specs, `${generated.name}.tla`);
+  return exportStage(stage, { ...options, module, modules, libraryPaths: [] }, { jar, java });
+}
+
+/** Removes the stage afterwards. */
+async function exportStage(
+  stage: Stage,
+  source: SpecSource,
+  parser: Pick<ParseRequest, 'jar' | 'java' | 'contentKey'>,
+): Promise<string> {
   try {
     const name = basename(source.module, '.tla');
     const { folder, specs } = stage;
-    const request = { jar, java, folder, specs, name, contentKey: key };
+    const request = { ...parser, folder, specs, name };
     const result = await askResidentParser(request, source.signal);
     if (result === 'timeout') throw await findParseError(stage, source, name, '');
     if (result !== undefined && hasErrors(result.messages)) {

@@ -149,6 +149,18 @@ export class SpecSyntax {
     this.assumptions = [...new Set(this.#listDefinitions(root, ['AssumeNodeRef']))];
   }
 
+  /** A copy that also resolves these IDs, and in which `declared` is visible too. */
+  linkedWith(
+    definitions: ReadonlyMap<string, Definition>,
+    declared: readonly Definition[],
+  ): SpecSyntax {
+    const copy = new SpecSyntax({ name: '', children: [], text: '' });
+    for (const [id, each] of [...this.#definitions, ...definitions])
+      copy.#definitions.set(id, each);
+    for (const [name, node] of this.#moduleNodes) copy.#moduleNodes.set(name, node);
+    return Object.assign(copy, this, { visible: [...this.visible, ...declared] });
+  }
+
   #listDefinitions(
     module: XmlElement | undefined,
     kinds: readonly string[],

@@ -1,10 +1,13 @@
 // TLC reads neither negative numbers nor ranges in a cfg. This replaces each value that contains one
-// with a generated definition: `N = -1` becomes `N <- BisimValue1`.
+// with a generated definition: `N = -1` becomes `N <- BisimValue1`. It does the same for a
+// value in parentheses, which is how a generated cfg holds records, sequences and functions.
 //
 // Invariant: the rest of the cfg stays on its lines, which TLC's errors refer to.
 
 import { cfgTokens, type CfgToken } from './cfgTokens.ts';
 import type { GeneratedModule } from './stage.ts';
+import { parseLiteral, valueExpression, type Spelling } from '../value/literal.ts';
+import type { TlaValue } from '../value/value.ts';
 
 /** The spec may not extend Integers, or may define `-` and `..` itself. */
 export const numbersModule: GeneratedModule = {
@@ -28,8 +31,8 @@ interface Assignment {
 function valueEnd(texts: readonly string[], start: number): number {
   let depth = 0;
   for (let i = start; i < texts.length; i++) {
-    if (texts[i] === '{') depth += 1;
-    if (texts[i] === '}') depth -= 1;
+    if (texts[i] === '{' || texts[i] === '(') depth += 1;
+    if (texts[i] === '}' || texts[i] === ')') depth -= 1;
     const continues = texts[i] === '-' || texts[i] === '..' || texts[i + 1] === '..';
     if (depth <= 0 && !continues) return i + 1;
   }
@@ -54,6 +57,11 @@ const needsDefinition = ({ value }: Assignment): boolean =>
   value.some(({ text }) => text === '-' || text === '..') &&
   value.every(({ text }) => /^(?:[-{},]|\.\.|\w+|".*")$/.test(text));
 
+function parenthesizedValue({ value }: Assignment): TlaValue | undefined {
+  if (value[0]?.text !== '(') return undefined;
+  return parseLiteral(value.map(({ text }) => (text === '-' ? text : `${text} `)).join(''));
+}
+
 export interface DefinedNumbers {
   readonly cfg: string;
   /** The lines of a module that imports `numbersModule`. Empty if TLC can read the cfg as it is. */
@@ -66,15 +74,22 @@ export function defineNumbers(cfg: string): DefinedNumbers {
   const lines: string[] = [];
   // A model value can only be written in a cfg, so the definitions refer to it through a constant.
   const atoms: string[] = [];
-  const termOf = ({ text }: CfgToken): string => {
+  const termOf = ({ text }: Pick<CfgToken, 'text'>): string => {
     if (/^(?:[-{},]|\.\.|\d+)$/.test(text)) return text;
     const name = `BisimAtom${atoms.length + 1}`;
     atoms.push(`${name} = ${text}`);
     lines.push(`CONSTANT ${name}`);
     return name;
   };
+  const spelling: Spelling = {
+    negative: (magnitude) => `BisimNegative(${magnitude})`,
+    modelValue: (text) => termOf({ text }),
+    // A module is written as Latin-1, and a cfg has no escape sequences.
+    string: (text) => (text.includes('\\') ? text : termOf({ text })),
+  };
   for (const [i, assignment] of assignments.entries()) {
-    if (!needsDefinition(assignment)) continue;
+    const composite = parenthesizedValue(assignment);
+    if (composite === undefined && !needsDefinition(assignment)) continue;
     const { target, equals, value } = assignment;
     for (const token of value) replacements.set(token, '');
     // TLC uses the last assignment to a name, but an earlier `<-` would override it.
@@ -82,11 +97,14 @@ export function defineNumbers(cfg: string): DefinedNumbers {
       replacements.set(value[0]!, '0');
       continue;
     }
-    const expression = value
-      .map(termOf)
-      .join(' ')
-      .replace(/- (\d+)/g, 'BisimNegative($1)')
-      .replace(/(\S+) \.\. (\S+)/g, 'BisimRange($1, $2)');
+    const expression =
+      composite !== undefined
+        ? valueExpression(composite, spelling)
+        : value
+            .map(termOf)
+            .join(' ')
+            .replace(/- (\d+)/g, 'BisimNegative($1)')
+            .replace(/(\S+) \.\. (\S+)/g, 'BisimRange($1, $2)');
     lines.push(`BisimValue${i + 1} == ${expression}`);
     replacements.set(equals, '<-').set(value[0]!, `BisimValue${i + 1}`);
   }

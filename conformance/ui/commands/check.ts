@@ -24,6 +24,7 @@ import {
   tlcFlags,
   toggle,
   type FlagsOf,
+  modelFlags,
 } from './options.ts';
 import { tuneForSearch } from './v8Tuning.ts';
 
@@ -31,6 +32,7 @@ const flags = {
   config: repeatable(
     text('FILE', 'TLC model configuration (.cfg) file (default: SPEC with the extension .cfg)'),
   ),
+  ...modelFlags,
   workers: parsed(
     'N',
     parseWorkers,

@@ -16,6 +16,8 @@ import { checkReporters, parseReporter, printOutcome } from '../reporters/report
 import { parsed, repeatable, toggle, type argument, type argumentList } from './options.ts';
 import type { FlagsOf } from './options.ts';
 import { onTerminationSignal } from '../../base/io/signals.ts';
+import type { FlagModelRequest } from '../../project/config/flagModel/modelFlags.ts';
+import { flagModelRequest, reportingFlagModels, type ModelFlagValues } from './flagModels.ts';
 
 /** The parts of the process that a subcommand's implementation uses. */
 export interface CommandEnvironment {
@@ -25,6 +27,8 @@ export interface CommandEnvironment {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** The stream that receives progress output (see report/text/progress.ts). */
   readonly progress: ProgressSink;
+  /** Present if the command takes a cfg. It must reach `specFiles`. */
+  readonly modelFlags?: FlagModelRequest | undefined;
 }
 
 export interface CommandContext extends CommandEnvironment {
@@ -53,7 +57,16 @@ const commandFlags = {
 } as const;
 
 /** These have no claims or gaps, and so no --verbose. */
-const utilities = new Set(['doctor', 'explore', 'fetch', 'init', 'schema', 'types', 'worker']);
+const utilities = new Set([
+  'doctor',
+  'eval',
+  'explore',
+  'fetch',
+  'init',
+  'schema',
+  'types',
+  'worker',
+]);
 
 /** The flags that every subcommand has. */
 export type CommandFlags = FlagsOf<typeof commandFlags>;
@@ -70,11 +83,16 @@ export interface CliContext extends Cli {
 
 export type Subcommand = Command<CliContext>;
 
+interface ArgumentTuple {
+  readonly kind: 'tuple';
+  readonly parameters: readonly ReturnType<typeof argument>['parameters'][0][];
+}
+
 interface CommandDefinition<FlagTable> {
   readonly name: string;
   readonly brief: string;
   readonly fullDescription: string;
-  readonly positional?: ReturnType<typeof argument | typeof argumentList>;
+  readonly positional?: ArgumentTuple | ReturnType<typeof argumentList>;
   readonly flags: FlagTable;
   /**
    * Imports the implementation only when the command runs, which keeps help and completion fast.
@@ -94,9 +112,13 @@ export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable
     const body = await load();
     type ParsedFlags = FlagsOf<FlagTable> & CommandFlags;
     return function (this: CliContext, flagValues: ParsedFlags, ...rest: [string, ...string[]]) {
-      return runCommand(name, flagValues, this.startup, (context) =>
-        body(flagValues, context, ...rest),
-      );
+      return runCommand(name, flagValues, this.startup, (context) => {
+        const { cwd } = context;
+        const request = flagModelRequest(flags as object, flagValues as ModelFlagValues, cwd);
+        return reportingFlagModels({ command: name, cwd }, request, (modelFlags) =>
+          body(flagValues, { ...context, modelFlags }, ...rest),
+        );
+      });
     };
   };
   const { verbose: _, ...utilityFlags } = commandFlags;

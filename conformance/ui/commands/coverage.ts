@@ -14,10 +14,12 @@ import {
   timeoutFlag,
   withDefault,
   type FlagsOf,
+  modelFlags,
 } from './options.ts';
 
 const flags = {
   config: bindingConfig,
+  ...modelFlags,
   mode: choice(
     ['edges', 'tours', 'simulate', 'simulation', 'walk', 'trace'],
     'Replay strategy when there is no --trace: edges, tours or walk, as in bisim replay ' +

@@ -10,6 +10,7 @@ import {
   text,
   toggle,
   type FlagsOf,
+  modelFlags,
 } from './options.ts';
 
 const flags = {
@@ -17,6 +18,7 @@ const flags = {
     'FILE',
     'TLC model configuration (.cfg) file (default: that of the spec, binding or result)',
   ),
+  ...modelFlags,
   exec: text(
     'COMMAND',
     'Command that starts an adapter in any language, run without a shell. It replaces the ' +

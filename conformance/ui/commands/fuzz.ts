@@ -12,6 +12,7 @@ import {
   withDefault,
   shard,
   type FlagsOf,
+  modelFlags,
 } from './options.ts';
 import { tuneForSearch } from './v8Tuning.ts';
 
@@ -26,6 +27,7 @@ const flags = {
     "Properties to check: raft, log, leases or a .tla file (default: the cluster's own)",
   ),
   config: text('FILE', 'Configuration (.cfg) of the rules (default: the one beside their spec)'),
+  ...modelFlags,
   reach: repeatable(
     text('NAME', 'A further goal: an operator of the rules that some run must satisfy'),
   ),

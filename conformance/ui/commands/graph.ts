@@ -8,10 +8,12 @@ import {
   tlcFlags,
   toggle,
   type FlagsOf,
+  modelFlags,
 } from './options.ts';
 
 const flags = {
   config: specConfig,
+  ...modelFlags,
   out: text(
     'FILE',
     'Write the graph to this file; the extension selects the format: .dot, .json, .ndjson' +

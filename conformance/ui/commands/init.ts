@@ -1,7 +1,8 @@
 /** Defines the flags and help of `bisim init`. */
 import { UsageError } from '../../base/errors/usageError.ts';
 import { defineCommand } from './command.ts';
-import { argument, choice, libraryFlags, text, toggle } from './options.ts';
+import { argument, choice, libraryFlags, text, toggle, modelFlags } from './options.ts';
+import { firstModelFlag } from '../../project/config/flagModel/modelFlags.ts';
 
 const flags = {
   pluscal: toggle('Write the spec as a PlusCal algorithm and bind the code to its labels', false),
@@ -21,6 +22,7 @@ const flags = {
   ),
   agents: toggle('Install instructions for coding agents, instead of an example', false),
   config: text('FILE', 'With --from: the .cfg file (default: the spec with the extension .cfg)'),
+  ...modelFlags,
   ...libraryFlags,
 } as const;
 
@@ -36,7 +38,7 @@ export const initCommand = defineCommand({
   load: async () => {
     const { init } = await import('./init/init.ts');
     const { packageVersion } = await import('../../base/installation/packageVersion.ts');
-    return async (given, { cwd, signal }, folder = '.') => {
+    return async (given, { cwd, signal, modelFlags: request }, folder = '.') => {
       const { pluscal, async, postgres, fuzz, language, from, config, library, community } = given;
       const exclusive = {
         from: from !== undefined,
@@ -59,7 +61,13 @@ export const initCommand = defineCommand({
           throw new UsageError('init-flags', message, 'Keep only one of these flags.');
         }
         const { initFrom } = await import('./init/initFrom.ts');
-        const source = { spec: from, cfg: config, libraries: library, community };
+        const source = {
+          spec: from,
+          cfg: config,
+          modelFlags: request,
+          libraries: library,
+          community,
+        };
         return initFrom({
           folder,
           cwd,
@@ -70,8 +78,9 @@ export const initCommand = defineCommand({
         });
       }
       const [specFlag] = Object.entries({ config, library, community }).find(([, on]) => on) ?? [];
-      if (specFlag !== undefined)
-        throw new UsageError('init-flags', `--${specFlag} needs --from`, 'Add --from SPEC.');
+      const flag = specFlag === undefined ? firstModelFlag(request) : `--${specFlag}`;
+      if (flag !== undefined)
+        throw new UsageError('init-flags', `${flag} needs --from`, 'Add --from SPEC.');
       if (given.agents) {
         const { initAgents } = await import('./init/initAgents.ts');
         return initAgents({ folder, cwd });

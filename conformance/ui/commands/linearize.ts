@@ -15,6 +15,7 @@ import {
   text,
   toggle,
   withDefault,
+  modelFlags,
 } from './options.ts';
 
 const parseThreads = (input: string): number => {
@@ -87,6 +88,7 @@ const flags = {
     'FILE',
     'Model configuration (.cfg) file of --spec (default: the spec with the extension .cfg)',
   ),
+  ...modelFlags,
   action: repeatable(
     text(
       'MAPPING',
@@ -121,9 +123,16 @@ export const linearizeCommand = defineCommand({
   flags,
   load: async () => {
     const { linearize } = await import('./runLinearize.ts');
-    return (flagValues, { signal, cwd }, ...files) => {
+    return (flagValues, { signal, cwd, modelFlags: request }, ...files) => {
       const hasHtmlReporter = flagValues.reporter?.some(({ kind }) => kind === 'html') ?? false;
-      return linearize({ ...flagValues, files, cwd, signal, rendersTimelines: hasHtmlReporter });
+      return linearize({
+        ...flagValues,
+        modelFlags: request,
+        files,
+        cwd,
+        signal,
+        rendersTimelines: hasHtmlReporter,
+      });
     };
   },
 });

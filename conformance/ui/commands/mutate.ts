@@ -15,6 +15,7 @@ import {
   toggle,
   withDefault,
   type FlagsOf,
+  modelFlags,
 } from './options.ts';
 
 const flags = {
@@ -23,6 +24,7 @@ const flags = {
     'TLC model configuration (.cfg) file (default: the binding’s model); smaller models ' +
       'run faster',
   ),
+  ...modelFlags,
   spec: toggle('Mutate only the spec', false),
   code: toggle('Mutate only the code', false),
   only: repeatable(

@@ -154,6 +154,28 @@ export const bindingConfig = text(
   'TLC model configuration (.cfg) file (default: the binding’s model)',
 );
 
+function parseCfgName(input: string): string {
+  if (/[^/\\]\.cfg$/.test(input)) return input;
+  throw new UsageError('cfg-name', 'this is not the name of a cfg', 'End the name in .cfg.');
+}
+
+/** Every command that takes a cfg has these, and receives them as `modelFlags` in its context. */
+export const modelFlags = {
+  constant: repeatable(
+    text(
+      'NAME=VALUE',
+      'Set a constant, or replace a definition, with a TLA+ expression; unknown names in it are model values',
+    ),
+  ),
+  invariant: repeatable(text('NAME', 'An invariant to use instead of the cfg’s INVARIANTs')),
+  property: repeatable(text('NAME', 'A temporal property to use instead of the cfg’s PROPERTIES')),
+  saveConfig: parsed(
+    'FILE',
+    parseCfgName,
+    'Save the model as a new .cfg file that TLC runs by itself, with a module if a value needs one',
+  ),
+} as const;
+
 export const projectConfig = text('FILE', 'Project configuration file (default: bisim.config.ts)');
 
 export const cache = toggle(

@@ -16,6 +16,7 @@ import {
   tlcFlags,
   toggle,
   type FlagsOf,
+  modelFlags,
 } from './options.ts';
 
 /** Parses `GOAL=A,B` into the goal and the lemmas to use as its hypotheses. */
@@ -42,6 +43,8 @@ const flags = {
   ),
   property: nameListFlag('A safety property that must follow (default: the cfg’s INVARIANTs)'),
   config: specConfig,
+  constant: modelFlags.constant,
+  saveConfig: modelFlags.saveConfig,
   any: nameListFlag('Generalize exactly these constants (default: as many as possible)'),
   fixed: nameListFlag('Keep these constants at their values in the cfg'),
   finite: toggle('Keep all constants at their values in the cfg', false),

@@ -32,7 +32,7 @@ export async function runCoverage(
   const startedAt = performance.now();
   const { config, trace = [], timeout, memory, ...rest } = flags;
   validateArguments(paths, flags);
-  const { signal, cwd: from, environment } = context;
+  const { signal, cwd: from, environment, modelFlags } = context;
   const inputs = [paths, config ?? [], trace].flat();
   const policy = await readGapPolicy(...inputs.map((each) => dirname(resolve(from, each))));
   const progress = makeProgress({ sink: context.progress, environment, total: paths.length });
@@ -41,7 +41,7 @@ export async function runCoverage(
   try {
     for (const path of paths) {
       const cfg = config !== undefined && { cfg: config };
-      const boundModel = await bindingFiles({ path, from, timeout, ...cfg });
+      const boundModel = await bindingFiles({ path, from, timeout, modelFlags, ...cfg });
       progress.started(boundModel.binding.name);
       const result = await coverBinding(boundModel, {
         ...rest,

@@ -20,6 +20,7 @@ export async function runFuzz(
   progress.started('fuzz');
   const report = await fuzzSource(source, {
     ...options,
+    modelFlags: context.modelFlags,
     from,
     signal,
     traces: trace.length === 0 ? undefined : trace,

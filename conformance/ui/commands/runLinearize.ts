@@ -31,6 +31,7 @@ import { formFlags, parseForm } from '../../checks/linearize/file/form.ts';
 import { printable } from '../../base/text/printable.ts';
 import { fileProblems } from '../../checks/linearize/historyProblem.ts';
 import type { Problem } from '../../results/problem.ts';
+import { modelFlagArguments } from '../../project/config/flagModel/modelFlags.ts';
 
 export interface LinearizeRequest extends SpecFlags, FileFlags {
   /** At least one, as the command line requires. */
@@ -194,6 +195,15 @@ function repeatCommand(options: LinearizeRequest, files: readonly string[]): str
   const { init, form, field, limit, recover } = options;
   const model = isIsolationLevel(options.consistency) ? undefined : options.model;
   const consistency = options.consistency === 'linearizable' ? undefined : options.consistency;
-  const flags = { model, ...specFlagsOf(options), init, form, field, consistency, limit, recover };
-  return ['bisim', 'linearize', ...files, ...flagArguments(flags)].map(shellWord).join(' ');
+  const { modelFlags, ...specFlags } = specFlagsOf(options);
+  const flags = { model, ...specFlags, init, form, field, consistency, limit, recover };
+  return [
+    'bisim',
+    'linearize',
+    ...files,
+    ...flagArguments(flags),
+    ...modelFlagArguments(modelFlags),
+  ]
+    .map(shellWord)
+    .join(' ');
 }

@@ -35,8 +35,8 @@ export async function runReplay(
   context: CommandEnvironment,
 ): Promise<Outcome> {
   const { config, exec } = flags;
-  const { signal, cwd: from } = context;
-  const fileOptions = { from, ...(config !== undefined && { cfg: config }) };
+  const { signal, cwd: from, modelFlags } = context;
+  const fileOptions = { from, modelFlags, ...(config !== undefined && { cfg: config }) };
   if (flags.saveTest !== undefined) checkTestFileName(flags.saveTest);
   if (exec === undefined) {
     rejectSpecAsBinding(path);

@@ -40,11 +40,14 @@ import { negativeControlProblems } from '../../checks/validate/verdict.ts';
 import { isError, type Problem } from '../../results/problem.ts';
 import { counterexampleOf } from '../../report/views/problemView.ts';
 import { notesOtherThanGaps } from '../../project/recording/remarks.ts';
+import type { FlagModelRequest } from '../../project/config/flagModel/modelFlags.ts';
+import { writtenCfg } from '../../project/config/flagModel/store.ts';
 
 interface Context {
   readonly signal: AbortSignal;
   readonly cwd: string;
   readonly progress: ProgressSink;
+  readonly modelFlags?: FlagModelRequest | undefined;
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 
@@ -56,8 +59,8 @@ export async function runValidate(
 ): Promise<Outcome> {
   const { signal, cwd, progress } = context;
   const { timeout, memory, jar, merge } = flags;
-  const target = await resolveTarget(path, flags, cwd);
-  const inputs = [path, target.files.cfg, ...files];
+  const target = await resolveTarget(path, flags, context);
+  const inputs = [path, writtenCfg(target.files.cfg), ...files];
   const options: ValidateOptions = {
     gaps: await readGapPolicy(...inputs.map((each) => dirname(resolve(cwd, each)))),
     merge,
@@ -110,7 +113,7 @@ async function followLog(
 async function resolveTarget(
   path: string,
   flags: ValidateFlags,
-  cwd: string,
+  { cwd, modelFlags }: Context,
 ): Promise<ValidationTarget> {
   const { config, library, community, silent, maxSilent: silentMax } = flags;
   const cfg = config === undefined ? {} : { cfg: config };
@@ -120,13 +123,14 @@ async function resolveTarget(
       ...cfg,
       ...(library && { libraries: library }),
       community,
+      modelFlags,
       from: cwd,
     });
     if (silentMax !== undefined && silent === undefined)
       throw new UsageError('silent', '--max-silent needs --silent', 'Name the silent actions.');
     return { files, ...(silent && { silent }), ...(silentMax && { silentMax }) };
   }
-  const target = await recordedBindingFiles({ path, ...cfg, from: cwd });
+  const target = await recordedBindingFiles({ path, ...cfg, modelFlags, from: cwd });
   if (silent !== undefined) {
     const advice = 'Name them in `silent` of the binding, or give the .tla in its place.';
     throw new UsageError('silent', '--silent is for a spec without a binding', advice);

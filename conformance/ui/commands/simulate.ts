@@ -10,10 +10,12 @@ import {
   tlcFlags,
   withDefault,
   type FlagsOf,
+  modelFlags,
 } from './options.ts';
 
 const flags = {
   config: specConfig,
+  ...modelFlags,
   num: withDefault('10', integer(1, 1_000_000, 'Number of behaviours to generate')),
   depth: withDefault('100', integer(1, 1_000_000, 'Maximum number of states per behaviour')),
   seed: withDefault('1', seed('Random seed')),

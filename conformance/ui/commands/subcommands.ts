@@ -6,6 +6,7 @@ import type { Subcommand } from './command.ts';
 
 const subcommands: Readonly<Record<string, () => Promise<Subcommand>>> = {
   check: async () => (await import('./check.ts')).checkCommand,
+  eval: async () => (await import('./eval.ts')).evalCommand,
   prove: async () => (await import('./prove.ts')).proveCommand,
   simulate: async () => (await import('./simulate.ts')).simulateCommand,
   graph: async () => (await import('./graph.ts')).graphCommand,

@@ -1,6 +1,6 @@
 /** Defines the flags and help of `bisim types`. */
 import { defineCommand } from './command.ts';
-import { jarFlags, libraryFlags, specArgument, text, toggle } from './options.ts';
+import { jarFlags, libraryFlags, specArgument, text, toggle, modelFlags } from './options.ts';
 
 const flags = {
   config: text(
@@ -8,6 +8,7 @@ const flags = {
     'TLC model configuration (.cfg) file that defines the constants (default: SPEC with ' +
       'the extension .cfg)',
   ),
+  ...modelFlags,
   out: text('FILE', 'Output file (default: <Module>.types.ts next to the spec)'),
   from: text(
     'MODULE',
@@ -30,12 +31,17 @@ export const typesCommand = defineCommand({
   load: async () => {
     const { writeTypes } = await import('../../checks/types/writeTypes.ts');
     const { typesOutcome } = await import('../../report/outcomes/typesOutcome.ts');
-    return ({ config: cfg, library: libraries, ...rest }, { cwd, signal }, spec) =>
+    return (
+      { config: cfg, library: libraries, ...rest },
+      { cwd, signal, modelFlags: request },
+      spec,
+    ) =>
       writeTypes({
         ...rest,
         spec,
         cwd,
         signal,
+        modelFlags: request,
         ...(cfg !== undefined && { cfg }),
         ...(libraries && { libraries }),
       }).then(typesOutcome);

@@ -15,6 +15,7 @@ import {
   timeoutFlag,
   toggle,
   type FlagsOf,
+  modelFlags,
 } from './options.ts';
 
 const nanosecondsByUnit: Readonly<Record<string, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 };
@@ -33,6 +34,7 @@ const flags = {
     'TLC model configuration (.cfg) file (default: the binding’s model, or SPEC with the ' +
       'extension .cfg)',
   ),
+  ...modelFlags,
   silent: repeatable(
     text('ACTION', 'Name of an action that may occur between events without being recorded'),
   ),

@@ -11,7 +11,7 @@ import { projectRoot } from '../../project/config/specFiles.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
 import { cfgText } from '../../tla/tlc/cfgText.ts';
 import { refusalError, refusalSummary } from './createOracle.ts';
-import { modelValuesIn } from '../../checks/validate/loadModel.ts';
+import { modelValuesIn } from '../../tla/spec/cfgValues.ts';
 import type { StepCheckResult, WatchedStep, WatchSetup } from './watchSteps.ts';
 import { loadOracle, type Refusal } from '../../checks/validate/oracle.ts';
 

@@ -28,6 +28,7 @@ import { assertPassed, replayInThisThread } from './replayTests.ts';
 import { requireAwait } from './requireAwait.ts';
 import { testFile } from './testFile.ts';
 import { throwWithFullMessage } from '../../report/text/errorText.ts';
+import type { ModelFlags } from '../../project/config/flagModel/modelFlags.ts';
 
 /** An adapter in any language, as for `bisim replay --exec`. Paths are relative to the test file. */
 export interface ExecProgram {
@@ -43,6 +44,8 @@ export interface ExecProgram {
 export interface ReplayTraceOptions {
   /** A model configuration (.cfg). Default: the binding's or the spec's own. */
   readonly model?: string;
+  /** Overrides of that configuration. */
+  readonly modelFlags?: ModelFlags;
   /** Additional directories to search for TLA+ modules. */
   readonly libraries?: readonly string[];
   /** Seeds the runtime of a deterministic binding. Default: 1. */
@@ -67,11 +70,11 @@ export function replayTrace<S>(
 async function runTrace<S>(
   code: Binding<S> | RunningBinding<S> | SpecFreeBinding<S> | ExecProgram,
   trace: object | string,
-  { model, libraries = [], seed = 1 }: ReplayTraceOptions,
+  { model, modelFlags, libraries = [], seed = 1 }: ReplayTraceOptions,
 ): Promise<void> {
   const path = testFile();
   const from = dirname(path);
-  const location = { from, ...(model !== undefined && { cfg: model }) };
+  const location = { from, modelFlags, ...(model !== undefined && { cfg: model }) };
   const replay = async ({
     binding,
     files,

@@ -32,7 +32,7 @@ const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> =
     ['graph', 'tlc'],
     ['spec'],
     ['engine'],
-    ['smt', 'transitions'],
+    ['expression', 'smt', 'transitions'],
   ],
   'conformance/project/': [['binding'], ['config', 'recording', 'tasks']],
   'conformance/checks/': [

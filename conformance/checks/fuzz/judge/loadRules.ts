@@ -26,6 +26,7 @@ import { RuleExplainer } from './ruleExplainer.ts';
 import { RuleLints } from './ruleLints.ts';
 import { SpecJudge } from './specJudge.ts';
 import { isShippedModule, shippedModules, ViewReader } from './views.ts';
+import { firstModelFlag } from '../../../project/config/flagModel/modelFlags.ts';
 
 const modulesByName = new Map([
   ['raft', 'RaftRules'],
@@ -191,12 +192,15 @@ function shippedFiles(module: string): SpecFiles {
 }
 
 async function findFiles(
-  { spec, config }: RulesRequest,
+  { spec, config, modelFlags }: RulesRequest,
   hasMembership: boolean,
 ): Promise<SpecFiles> {
   const fixed = modulesByName.get(spec);
   const shipped = (hasMembership && fixed !== undefined && membershipModules.get(fixed)) || fixed;
-  if (shipped !== undefined && config === undefined) return shippedFiles(shipped);
+  const hasFlags = firstModelFlag(modelFlags) !== undefined;
+  // `completeCfg` adds the cfg of a shipped module.
+  const withoutCfg = shipped !== undefined && config === undefined;
+  if (withoutCfg && !hasFlags) return shippedFiles(shipped);
   if (shipped === undefined && !isAbsolute(spec))
     throw badRules(
       `there is no shipped property spec "${spec}"`,
@@ -207,6 +211,11 @@ async function findFiles(
     spec: path,
     ...(config !== undefined && { cfg: config }),
     from: dirname(path),
+    // Without a cfg or a flag, the user's rules would silently go unchecked.
+    ...(hasFlags && {
+      libraries: [shippedFolder],
+      modelFlags: { ...modelFlags, withoutCfg, reservedConstants: ['Nodes', 'None'] },
+    }),
   });
 }
 

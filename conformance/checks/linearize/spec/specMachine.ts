@@ -29,7 +29,7 @@ import type { Cfg } from '../../../tla/spec/cfg.ts';
 import { SpecError } from '../../../tla/spec/specError.ts';
 import { spanLocation } from '../../../tla/spec/syntax.ts';
 import type { Call as SystemCall, State } from '../../../tla/transitions/transitionSystem.ts';
-import { modelValuesIn } from '../../validate/loadModel.ts';
+import { modelValuesIn } from '../../../tla/spec/cfgValues.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
 import { ValueError } from '../../../tla/value/valueError.ts';
 import type { CompiledSpec } from './compiledSpec.ts';

@@ -122,6 +122,7 @@ async function compile(
     ...(config && { cfg: config }),
     libraries: library,
     community,
+    modelFlags: options.modelFlags,
     from: cwd,
   });
   const source = { ...files, ...(signal && { signal }), ...(jar && { jar: { jar } }) };

@@ -7,6 +7,7 @@ import { spanOf, type Definition } from '../syntax.ts';
 import { descendants } from './assignments.ts';
 import { expressionAdvice } from './cfgSyntaxErrors.ts';
 import type { ModelContext } from './modelContext.ts';
+import { parseLiteral } from '../../value/literal.ts';
 
 function cfgError(
   { cfg }: Pick<ModelContext, 'cfg'>,
@@ -117,6 +118,7 @@ function behaviourAdvice({ syntax }: ModelContext, wrong?: Definition): string {
 /** Finds a value that a cfg cannot hold. */
 export function explainCfgValue(context: Pick<ModelContext, 'cfg'>): Diagnostic | undefined {
   for (const { name, value } of context.cfg.constants.filter(({ kind }) => kind === '=')) {
+    if (value.startsWith('(') && parseLiteral(value) !== undefined) continue;
     const bare = value.replace(/"(?:[^"\\]|\\.)*"/g, 's');
     const fail = (problem: string, fix: string): Diagnostic =>
       cfgError(context, name, `the value of ${name} ${problem}`, fix);

@@ -20,6 +20,7 @@ import { concludeModel } from './oneModel.ts';
 import type { Problem } from '../../../results/problem.ts';
 import type { SearchProblem } from '../../../results/model/searchProblem.ts';
 import { modelWarningText } from '../../../results/model/modelWarning.ts';
+import { writtenModel } from '../../../project/config/flagModel/store.ts';
 
 export interface RunSettings {
   readonly cwd: string;
@@ -40,7 +41,8 @@ export function toCheckRun(
   const { search, jar } = result;
   const { originalFiles = result.model.files } = options;
   const spec = relative(settings.cwd, originalFiles.module);
-  const cfg = relative(settings.cwd, originalFiles.cfg);
+  const { cfg: cfgPath, flags: modelFlags } = writtenModel(originalFiles.cfg);
+  const cfg = relative(settings.cwd, cfgPath);
   // Omit the entry for the initial predicate, which is not an action.
   const actionCoverage = search.coverage.filter(({ initial }) => initial === undefined);
   return {
@@ -90,10 +92,11 @@ export function toCheckRun(
     },
     spec,
     cfg,
+    ...(modelFlags && { modelFlags }),
     workers: search.workers ?? options.workers ?? 1,
     mode: settings.mode,
     ...(result.sample && {
-      search: withRepeat(result.sample, spec, cfg, settings.keptFlags ?? []),
+      search: withRepeat(result.sample, spec, cfg, settings.keptFlags ?? [], modelFlags),
     }),
     exhaustive:
       search.verdict === 'ok' && search.queue <= 0 && isExhaustiveSearch(result, settings),

@@ -23,6 +23,7 @@ import { modelEnding, textsOf } from './oneModel.ts';
 import type { SearchProblem } from '../../../results/model/searchProblem.ts';
 import { modelWarningText } from '../../../results/model/modelWarning.ts';
 import { problemText } from '../../../report/text/problemText.ts';
+import { modelArguments } from '../../../project/config/flagModel/modelFlags.ts';
 
 const expressionsMax = 400;
 /**
@@ -141,7 +142,9 @@ function detailSections({ run, result, failures }: CompletedCheck, verbose: bool
     add('', ...formatColumns([['property', 'evaluations'], ...evaluated], { rightAligned: [1] }));
   if (run.profile) add(...profileLines(run.profile, run.distinct));
   if (run.saved?.[0] !== undefined) {
-    const flags = `--config ${shellWord(run.cfg)} --trace ${shellWord(run.saved[0])}`;
+    const flags = [...modelArguments(run.cfg, run.modelFlags), '--trace', run.saved[0]]
+      .map(shellWord)
+      .join(' ');
     add('', ...run.saved.map((path) => `saved: ${path}`));
     add(`  on your code: bisim replay BINDING ${flags}`);
   }

@@ -6,7 +6,11 @@ import { relative, resolve } from 'node:path';
 import { machine } from '../../../base/limits/machine.ts';
 import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
 import type { ModelCheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
-import { specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
+import {
+  specFiles,
+  type SpecFiles,
+  type SpecFilesRequest,
+} from '../../../project/config/specFiles.ts';
 import { warningText } from '../../../report/text/tlcOutputText.ts';
 import { conclude, type Conclusion } from '../../../base/verdict/conclude.ts';
 import type { GapPolicy } from '../../../base/verdict/gapPolicy.ts';
@@ -45,14 +49,17 @@ export function concludeModel(
     : { ...conclusion, verdict, kind };
 }
 
-export function resolveModelFiles(
+export function specRequest(
   spec: string,
   cfg: string | undefined,
   { library: libraries = [], community }: Pick<GraphFlags, 'library' | 'community'>,
-  cwd: string,
-): Promise<SpecFiles> {
-  return specFiles({ spec, from: cwd, libraries, community, ...(cfg !== undefined && { cfg }) });
+  { cwd, modelFlags }: CommandEnvironment,
+): SpecFilesRequest {
+  return { spec, from: cwd, libraries, community, modelFlags, ...(cfg !== undefined && { cfg }) };
 }
+
+export const resolveModelFiles = (...args: Parameters<typeof specRequest>): Promise<SpecFiles> =>
+  specFiles(specRequest(...args));
 
 export function checkWithFlags(
   files: SpecFiles,

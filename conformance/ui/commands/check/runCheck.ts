@@ -1,7 +1,7 @@
 /**
  * Implements `bisim check`: converts the flags to options, runs the checks and builds the outcome.
  */
-import { basename, dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { machine } from '../../../base/limits/machine.ts';
 import type { FullCheckOptions } from '../../../checks/modelCheck/checkTypes.ts';
 import { distributedSearch } from '../../../checks/modelCheck/distributedSearch.ts';
@@ -48,6 +48,8 @@ import type { SearchResult } from '../../../checks/modelCheck/searchResult.ts';
 import { note } from '../../../checks/modelCheck/caveats.ts';
 import { quoting } from '../../../results/problem.ts';
 import { counterexampleOf } from '../../../report/views/problemView.ts';
+import { writtenCfg } from '../../../project/config/flagModel/store.ts';
+import { cfgStem } from '../../../tla/tlc/cfgText.ts';
 
 const memoryMbMin = 512;
 /** One day, so that an unattended search does not run forever. */
@@ -63,11 +65,11 @@ export async function runCheck(
   rejectConflictingFlags(flags);
   const cfgPaths = flags.config ?? [undefined];
   const files = await Promise.all(
-    cfgPaths.map((cfg) => resolveModelFiles(spec, cfg, flags, context.cwd)),
+    cfgPaths.map((cfg) => resolveModelFiles(spec, cfg, flags, context)),
   );
   const policy = await readGapPolicy(
     dirname(files[0]!.module),
-    ...files.map(({ cfg }) => dirname(cfg)),
+    ...files.map(({ cfg }) => dirname(writtenCfg(cfg))),
   );
   const workers = workerCount(flags.workers ?? (budget && 'auto'));
   const concurrency = budget
@@ -375,10 +377,15 @@ async function writeTraces({ result, run }: CompletedCheck, folder: string): Pro
     const { property, kind = 'violation', message = kind } = each;
     const trace = isCompleteTrace(each.trace) ? counterexampleTrace(each) : undefined;
     if (trace === undefined) continue;
-    const cfg = basename(run.cfg, '.cfg');
+    const cfg = cfgStem(run.cfg);
     const name = `${cfg}-${property ?? kind}`.replaceAll(/[^\w.-]+/g, '-').replace(/^[-.]+/, '');
     const description = `${property ?? kind}: ${quoting(message).summary}`;
-    const metadata = { source: run.spec, cfg: run.cfg, description };
+    const metadata = {
+      source: run.spec,
+      cfg: run.cfg,
+      description,
+      ...(run.modelFlags && { modelFlags: JSON.stringify(run.modelFlags) }),
+    };
     const { loop } = trace;
     const options = { parameterNames, facts: metadata, ...(loop === undefined ? {} : { loop }) };
     for (const [extension, text] of [

@@ -36,6 +36,7 @@ import { modelWarningText } from '../../../results/model/modelWarning.ts';
 import { originOf } from '../../../results/failureOrigin.ts';
 import { problemText } from '../../../report/text/problemText.ts';
 import { counterexampleOf } from '../../../report/views/problemView.ts';
+import { writtenCfg } from '../../../project/config/flagModel/store.ts';
 
 export async function runGraph(
   spec: string,
@@ -44,8 +45,8 @@ export async function runGraph(
 ): Promise<Outcome> {
   const { cwd, environment } = context;
   if (flags.out !== undefined) requireGraphFormat(flags.out);
-  const files = await resolveModelFiles(spec, flags.config, flags, cwd);
-  const policy = await readGapPolicy(dirname(files.module), dirname(files.cfg));
+  const files = await resolveModelFiles(spec, flags.config, flags, context);
+  const policy = await readGapPolicy(dirname(files.module), dirname(writtenCfg(files.cfg)));
   const progress = createChecksProgress({ sink: context.progress, environment, total: 1 });
   const run = progress.start(files.name);
   const result = await checkWithFlags(files, flags, context, {
@@ -90,7 +91,7 @@ function buildOutcome(
     property: search.property ?? null,
     message: search.message ?? null,
     spec: relative(cwd, files.module),
-    cfg: relative(cwd, files.cfg),
+    cfg: relative(cwd, writtenCfg(files.cfg)),
     summary: summary ? { ...summary, actions: [...summary.actions], boundedLeaves } : null,
     out: graph ? out : null,
     prints: [...search.prints],

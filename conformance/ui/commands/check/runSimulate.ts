@@ -37,6 +37,7 @@ import type { Problem } from '../../../results/problem.ts';
 import { modelWarningText } from '../../../results/model/modelWarning.ts';
 import { problemText } from '../../../report/text/problemText.ts';
 import { counterexampleOf } from '../../../report/views/problemView.ts';
+import { writtenCfg } from '../../../project/config/flagModel/store.ts';
 
 export async function runSimulate(
   spec: string,
@@ -45,8 +46,8 @@ export async function runSimulate(
 ): Promise<Outcome> {
   const { cwd } = context;
   const { config, num, depth, seed } = flags;
-  const files = await resolveModelFiles(spec, config, flags, cwd);
-  const policy = await readGapPolicy(dirname(files.module), dirname(files.cfg));
+  const files = await resolveModelFiles(spec, config, flags, context);
+  const policy = await readGapPolicy(dirname(files.module), dirname(writtenCfg(files.cfg)));
   const result = await checkWithFlags(files, flags, context, {
     output: 'traces',
     mode: { simulate: { num, depth, seed } },
@@ -100,7 +101,7 @@ function buildOutcome(
     message: search.message ?? null,
     ...(search.diagnostic && { diagnostics: [search.diagnostic] }),
     spec: relative(cwd, files.module),
-    cfg: relative(cwd, files.cfg),
+    cfg: relative(cwd, writtenCfg(files.cfg)),
     seed: flags.seed,
     behaviours: traces.length,
     states: traces.reduce((sum, { length }) => sum + length, 0),

@@ -6,7 +6,7 @@
 import { readFileSync, watch, type FSWatcher } from 'node:fs';
 import { dirname } from 'node:path';
 import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
-import type { SpecFiles } from '../../../project/config/specFiles.ts';
+import { findSpec, type FoundSpec } from '../../../project/config/specFiles.ts';
 import { taskError } from '../../../project/tasks/taskError.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
@@ -21,7 +21,8 @@ import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
 import { budgetOfFlags } from './budgetFlags.ts';
 import { runCheck } from './runCheck.ts';
-import { resolveModelFiles } from './oneModel.ts';
+import { specRequest } from './oneModel.ts';
+import { reportingFlagModels } from '../flagModels.ts';
 
 interface WatchContext extends CommandEnvironment {
   readonly print: (text: string) => void;
@@ -49,7 +50,7 @@ async function checkOnEachChange(
   flags: CheckFlags,
   context: WatchContext,
 ): Promise<Outcome> {
-  const findFiles = (): Promise<readonly SpecFiles[]> => resolveAllFiles(spec, flags, context.cwd);
+  const findFiles = (): Promise<readonly FoundSpec[]> => resolveAllFiles(spec, flags, context);
   for (let change: FileChange | undefined; ;) {
     const isFirstCheck = change === undefined;
     change = await watchForChange(findFiles, context.signal, change);
@@ -72,7 +73,7 @@ function stoppedWatching(spec: string): Outcome {
 
 /** The first check may have come from the cache, and the first edit should not wait for a JVM. */
 async function startParser(
-  findFiles: () => Promise<readonly SpecFiles[]>,
+  findFiles: () => Promise<readonly FoundSpec[]>,
   { jar }: CheckFlags,
   signal: AbortSignal,
 ): Promise<void> {
@@ -90,7 +91,14 @@ function rejectConflictingFlags({
   distributed,
   recover,
   translate,
+  saveConfig,
 }: CheckFlags): void {
+  if (saveConfig !== undefined)
+    throw new UsageError(
+      'flags',
+      '--save-config saves one model, but --watch checks many',
+      'Use only one of them.',
+    );
   if ((simulate ?? dfid ?? distributed ?? recover ?? translate) === undefined) return;
   throw new UsageError(
     'flags',
@@ -102,9 +110,11 @@ function rejectConflictingFlags({
 const resolveAllFiles = (
   spec: string,
   flags: CheckFlags,
-  cwd: string,
-): Promise<readonly SpecFiles[]> =>
-  Promise.all((flags.config ?? [undefined]).map((cfg) => resolveModelFiles(spec, cfg, flags, cwd)));
+  context: CommandEnvironment,
+): Promise<readonly FoundSpec[]> =>
+  Promise.all(
+    (flags.config ?? [undefined]).map((cfg) => findSpec(specRequest(spec, cfg, flags, context))),
+  );
 
 async function checkOnce(spec: string, flags: CheckFlags, context: WatchContext): Promise<void> {
   const { signal, environment, isTTY } = context;
@@ -112,7 +122,12 @@ async function checkOnce(spec: string, flags: CheckFlags, context: WatchContext)
     if (!signal.aborted) context.print(text);
   };
   const print = (text: string): void => write(terminalText(text));
-  const outcome = await runCheck(spec, flags, context, { isWhole: true, isShared: true, print })
+  const outcome = await reportingFlagModels(
+    { command: 'check', cwd: context.cwd },
+    context.modelFlags,
+    (modelFlags) =>
+      runCheck(spec, flags, { ...context, modelFlags }, { isWhole: true, isShared: true, print }),
+  )
     .then((checked) => withExploreCommands(checked, context))
     .catch((error: unknown) => errorOutcome(taskError('check', error), flags.debug));
   if (signal.aborted) return;
@@ -144,8 +159,8 @@ function readTextOrEmpty(path: string): string {
   }
 }
 
-const pathsOf = (models: readonly SpecFiles[]): readonly string[] =>
-  models.flatMap(({ module, libraryPaths, cfg }) => [
+const pathsOf = (models: readonly FoundSpec[]): readonly string[] =>
+  models.flatMap(({ module, libraryPaths, cfg = module }) => [
     ...specClosure(module, libraryPaths).files,
     cfg,
   ]);
@@ -155,7 +170,7 @@ const pathsOf = (models: readonly SpecFiles[]): readonly string[] =>
  * deleting and recreating the file.
  */
 async function hashWatchedFiles(
-  findFiles: () => Promise<readonly SpecFiles[]>,
+  findFiles: () => Promise<readonly FoundSpec[]>,
 ): Promise<string | undefined> {
   try {
     return hashParts(pathsOf(await findFiles()).flatMap((path) => [path, readTextOrEmpty(path)]));
@@ -164,9 +179,9 @@ async function hashWatchedFiles(
   }
 }
 
-const foldersOf = (models: readonly SpecFiles[]): ReadonlySet<string> =>
+const foldersOf = (models: readonly FoundSpec[]): ReadonlySet<string> =>
   new Set(
-    models.flatMap(({ module, cfg, libraryPaths }) => [
+    models.flatMap(({ module, cfg = module, libraryPaths }) => [
       dirname(module),
       dirname(cfg),
       ...libraryPaths,
@@ -190,7 +205,7 @@ function watchFolders(folders: ReadonlySet<string>, onEvent: () => void): readon
  * the first call. On later calls they may be missing briefly, while an editor saves them.
  */
 export async function watchForChange(
-  findFiles: () => Promise<readonly SpecFiles[]>,
+  findFiles: () => Promise<readonly FoundSpec[]>,
   stopSignal: AbortSignal,
   previous?: FileChange,
 ): Promise<FileChange> {

@@ -4,6 +4,7 @@ import type { ReportingCommand } from '../../../results/reportSchemas.ts';
 import type { CheckReport, CheckRun } from '../../../results/schemas/checkReport.ts';
 import type { SimulateReport } from '../../../results/schemas/simulateReport.ts';
 import type { ValidateReport } from '../../../results/schemas/validateReport.ts';
+import { modelArguments } from '../../../project/config/flagModel/modelFlags.ts';
 
 /** `subject` is that of a problem: its model, or its trace. */
 export function repeatOf(
@@ -11,6 +12,7 @@ export function repeatOf(
   report: object,
   subject?: string,
 ): string | undefined {
+  const flags = (report as Pick<CheckReport, 'flagModels'>).flagModels?.[0]?.flags;
   switch (commandName) {
     case 'check': {
       const run = runOf(report as CheckReport, subject);
@@ -18,12 +20,18 @@ export function repeatOf(
     }
     case 'simulate': {
       const { spec, cfg, seed } = report as SimulateReport;
-      return repeatCommand('simulate', spec, ['--config', cfg, '--seed', String(seed)]);
+      return repeatCommand('simulate', spec, [
+        ...modelArguments(cfg, flags),
+        '--seed',
+        String(seed),
+      ]);
     }
     case 'validate': {
       const { traces, cfg } = report as ValidateReport;
       const trace = traces.find(({ name }) => name === subject);
-      return trace && repeatCommand('validate', 'BINDING', [trace.name, '--config', cfg]);
+      return (
+        trace && repeatCommand('validate', 'BINDING', [trace.name, ...modelArguments(cfg, flags)])
+      );
     }
     case 'doctor':
       return 'bisim doctor';
@@ -39,8 +47,8 @@ function runOf(report: CheckReport, subject: string | undefined): CheckRun | und
   );
 }
 
-export function checkCommand({ spec, cfg }: CheckRun): string {
-  return repeatCommand('check', spec, ['--config', cfg]);
+export function checkCommand({ spec, cfg, modelFlags }: CheckRun): string {
+  return repeatCommand('check', spec, modelArguments(cfg, modelFlags));
 }
 
 export function repeatCommand(

@@ -32,7 +32,7 @@ export async function runExplore(
     const cluster = openCluster(paths, cwd);
     if (cluster !== undefined) return await showCluster(cluster, flags, context);
     const options: SessionOptions = {
-      ...(await openTargets(paths, { ...flags, cwd })),
+      ...(await openTargets(paths, { ...flags, cwd, modelFlags: context.modelFlags })),
       cwd,
       signal,
       jar,

@@ -13,7 +13,21 @@ export const programHelp: ProgramHelp = {
             'bisim check specs/Lock.tla --config specs/Large.cfg --budget 60',
           ],
         ],
-        common: ['config', 'workers', 'budget', 'watch', 'reach', 'save'],
+        common: ['config', 'constant', 'invariant', 'workers', 'budget', 'watch', 'reach', 'save'],
+        page: 'docs/bisim/design.md',
+      },
+      eval: {
+        examples: [
+          [
+            'Print a value',
+            "bisim eval specs/Lock.tla 'SUBSET Clients' --constant 'Clients={a, b}'",
+          ],
+          [
+            'Open a prompt in the second state of a failure',
+            'bisim eval specs/Lock.tla --trace result.json --state 2',
+          ],
+        ],
+        common: ['config', 'constant', 'trace', 'state'],
         page: 'docs/bisim/design.md',
       },
       explore: {

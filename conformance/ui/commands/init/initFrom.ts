@@ -13,6 +13,7 @@ import {
   projectRoot,
   specFiles,
   type SpecFiles,
+  type SpecFilesRequest,
 } from '../../../project/config/specFiles.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { configNames } from '../../../base/io/configNames.ts';
@@ -38,10 +39,13 @@ import {
   type InitOptions,
   type ProjectContent,
 } from './init.ts';
+import type { FlagModelRequest } from '../../../project/config/flagModel/modelFlags.ts';
+import { writtenModel } from '../../../project/config/flagModel/store.ts';
 
 export interface InitFromOptions extends Omit<InitOptions, 'kind'> {
   readonly spec: string;
   readonly cfg?: string | undefined;
+  readonly modelFlags?: FlagModelRequest | undefined;
   readonly libraries?: readonly string[] | undefined;
   readonly community?: boolean | undefined;
   /** Whether to write a running binding instead of a pure one. */
@@ -63,7 +67,8 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
   // A spec from elsewhere may use the libraries of the project that it joins.
   const isForeign = projectRoot(dirname(resolve(cwd, spec))) !== folder;
   const projectLibraries = isForeign ? await librariesOf(folder) : [];
-  const source = await specFiles({
+  const source = await lastingFiles(folder, {
+    modelFlags: options.modelFlags,
     spec,
     community,
     from: cwd,
@@ -76,7 +81,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
     throw new UsageError('no-actions', message, 'Run bisim check on the spec first.');
   }
   const downloaded = community ? await communityModules() : undefined;
-  const { files, copies } = placeSpec(source, folder, downloaded);
+  const { files, copies } = placeSpec(source, resolve(cwd, spec), folder, downloaded);
   const cfg = parseCfg(readCfgText(source.cfg), source.cfg);
   const row = modelRow(files, cfg);
   const specs = pathFrom(folder, dirname(files.module));
@@ -152,14 +157,32 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
   return writeProject(options, content, layout);
 }
 
+/** A project's model is a file, so one from flags is saved: beside the spec, or where it will be copied. */
+async function lastingFiles(folder: string, request: SpecFilesRequest): Promise<SpecFiles> {
+  const { saved, ...files } = await specFiles(request);
+  if (saved !== undefined)
+    return {
+      ...files,
+      module: saved.module,
+      cfg: saved.cfg,
+      name: basename(saved.cfg, '.cfg'),
+      libraryPaths: saved.libraries,
+    };
+  if (writtenModel(files.cfg).flags === undefined) return files;
+  const home = isInside(folder, files.module) ? dirname(files.module) : join(folder, 'specs');
+  const saveConfig = join(home, `MC${basename(files.module, '.tla')}.cfg`);
+  return lastingFiles(folder, { ...request, modelFlags: { ...request.modelFlags, saveConfig } });
+}
+
 /** Returns the spec's files as the project will have them, and the copies that this needs. */
 function placeSpec(
   source: SpecFiles,
+  spec: string,
   folder: string,
   downloaded: string | undefined,
 ): { readonly files: SpecFiles; readonly copies: Readonly<Record<string, Buffer>> } {
   const copyOf = (path: string): string => join(folder, 'specs', basename(path));
-  if (isInside(folder, source.module) && isInside(folder, source.cfg))
+  if ([spec, source.module, source.cfg].every((path) => isInside(folder, path)))
     return { files: source, copies: {} };
   const paths = specClosure(source.module, source.libraryPaths, withoutComments)
     .files.filter((path) => dirname(path) !== downloaded)

@@ -23,15 +23,19 @@ import { runMutation } from '../../../suites/mutate/mutateBinding.ts';
 import type { CommandEnvironment } from '../command.ts';
 import type { MutateFlags } from '../mutate.ts';
 import { mutantProblems } from '../../../suites/mutate/mutantProblems.ts';
+import {
+  modelFlagArguments,
+  type ModelFlags,
+} from '../../../project/config/flagModel/modelFlags.ts';
 
 export async function runMutate(
   path: string,
   flags: MutateFlags,
-  { signal, cwd: from, environment, progress: sink }: CommandEnvironment,
+  { signal, cwd: from, environment, progress: sink, modelFlags }: CommandEnvironment,
 ): Promise<Outcome> {
   const { config, jar, max, only = [], seed, cache, timeout } = flags;
   const cfg = config !== undefined && { cfg: config };
-  const boundModel = await bindingFiles({ path, from, timeout, ...cfg });
+  const boundModel = await bindingFiles({ path, from, timeout, modelFlags, ...cfg });
   let progress: Progress | undefined;
   // Without --spec or --code, both are mutated.
   const mutatesBoth = flags.spec === flags.code;
@@ -58,7 +62,7 @@ export async function runMutate(
       onWarning: (text) =>
         progress ? progress.note(`warning: ${text}`) : void sink.write(`warning: ${text}\n`),
     });
-    return buildOutcome(report, path, boundModel.files.root, flags);
+    return buildOutcome(report, path, boundModel.files.root, flags, modelFlags);
   } finally {
     progress?.end();
   }
@@ -69,10 +73,13 @@ function buildOutcome(
   path: string,
   root: string,
   flags: MutateFlags,
+  modelFlags: ModelFlags | undefined,
 ): Outcome {
   const config = flags.config === undefined ? [] : ['--config', flags.config];
   const repeatOf = (id: string): string =>
-    ['bisim', 'mutate', path, ...config, '--only', id].map(shellWord).join(' ');
+    ['bisim', 'mutate', path, ...config, ...modelFlagArguments(modelFlags), '--only', id]
+      .map(shellWord)
+      .join(' ');
   const cases = report.mutants.map((mutant): ReportCase => {
     const { id, file, verdict, reason, seconds } = mutant;
     const base = { group: `mutants of ${report.binding}`, name: id, seconds };

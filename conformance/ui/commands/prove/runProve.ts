@@ -31,6 +31,7 @@ import { UsageError } from '../../../base/errors/usageError.ts';
 import { findSourceGaps } from '../../../tla/tlc/sourceGaps.ts';
 import type { CommandContext } from '../command.ts';
 import type { ProveFlags } from '../prove.ts';
+import { writtenCfg } from '../../../project/config/flagModel/store.ts';
 
 /**
  * Selects the constants that may take `any` value in the proof, or those that stay `fixed` at their
@@ -77,11 +78,12 @@ export async function runProve(
     ...(flags.config !== undefined && { cfg: flags.config }),
     libraries: flags.library ?? [],
     community: flags.community,
+    modelFlags: context.modelFlags,
     from: cwd,
   });
   const searchPath = { folder: dirname(module), libraries: libraryPaths };
   const imports = (flags.import ?? []).map((name) => findImport(name, searchPath));
-  const policy = await readGapPolicy(dirname(module), dirname(cfg));
+  const policy = await readGapPolicy(dirname(module), dirname(writtenCfg(cfg)));
   const solverProgram = await findSolver({
     solver: flags.solver,
     folders: [root, cwd],
@@ -125,7 +127,7 @@ export async function runProve(
       if (flags.suggest && proof.verdict !== 'proved') {
         proof.report.suggestion = await suggest(request, proof, tools);
       }
-      const files = { spec: relative(cwd, module), cfg: relative(cwd, cfg) };
+      const files = { spec: relative(cwd, module), cfg: relative(cwd, writtenCfg(cfg)) };
       return proveOutcome(files, proof.report, {
         origin: originOf({ module, cfg, libraryPaths }),
         policy,

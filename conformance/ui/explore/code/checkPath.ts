@@ -26,14 +26,14 @@ export function checkPath(
 async function followPath(
   spec: string,
   steps: readonly GivenStep[],
-  { model, libraries = [] }: Omit<ReplayTraceOptions, 'seed'>,
+  { model, modelFlags, libraries = [] }: Omit<ReplayTraceOptions, 'seed'>,
 ): Promise<PathVerdict> {
   if (steps.length === 0) throw new ConformanceError('the path is empty: nothing was checked');
   const { loadExplorerModel } = await import('../model/loadModel.ts');
   const { Explorer } = await import('../model/explorer.ts');
   const from = dirname(testFile());
   const loaded = await loadExplorerModel(
-    await specFiles({ spec, from, libraries, ...(model && { cfg: model }) }),
+    await specFiles({ spec, from, libraries, modelFlags, ...(model && { cfg: model }) }),
   );
   const explorer = new Explorer({ ...loaded, title: spec });
   const follow = async (pathSteps: readonly GivenStep[]): Promise<PathVerdict> => {

@@ -11,10 +11,12 @@ import type {
   RunningTraits,
   PathNode,
 } from '../model/codeUnderTest.ts';
+import type { FlagModelRequest } from '../../../project/config/flagModel/modelFlags.ts';
 
 export interface BindingSource {
   readonly path: string;
   readonly cfg?: string;
+  readonly modelFlags?: FlagModelRequest | undefined;
   /** The folder against which relative paths are resolved. */
   readonly from: string;
   readonly seed: number;

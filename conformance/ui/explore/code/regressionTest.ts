@@ -6,6 +6,7 @@ import { dirname, relative, resolve, sep } from 'node:path';
 import { specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
 import type { ExecProgram, ReplayTraceOptions } from '../../vitest/replayTrace.ts';
 import type { GivenStep } from '../model/importedPath.ts';
+import { writtenModel } from '../../../project/config/flagModel/store.ts';
 
 interface SpecTest {
   readonly title: string;
@@ -59,7 +60,12 @@ export async function testPaths(
   const libraries = files.libraryPaths
     .filter((each) => !configLibraries.includes(each))
     .map(relativeToTest);
-  const options = { model: relativeToTest(files.cfg), ...(libraries.length > 0 && { libraries }) };
+  const { cfg, flags } = writtenModel(files.cfg);
+  const options = {
+    model: relativeToTest(cfg),
+    ...(flags && { modelFlags: flags }),
+    ...(libraries.length > 0 && { libraries }),
+  };
   return { relativeToTest, spec, options };
 }
 

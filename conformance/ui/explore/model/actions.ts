@@ -4,8 +4,9 @@
 import { addIfNew } from '../../../base/collections/addIfNew.ts';
 import type { ActionStatus, FalseGuard } from '../api.ts';
 import type { Call, CandidateCall } from './codeUnderTest.ts';
-import { Trail, type CompiledFormula, type State, type Model, type ExplorerStep } from './model.ts';
-import { tryEvaluate } from './limits.ts';
+import { Trail, type State, type Model, type ExplorerStep } from './model.ts';
+import { type CompiledFormula } from '../../../tla/expression/unit.ts';
+import { tryEvaluate } from '../../../tla/expression/limits.ts';
 import type { Presenter } from './presenter.ts';
 import { resultHash } from './stepKey.ts';
 

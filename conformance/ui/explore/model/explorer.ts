@@ -26,10 +26,11 @@ import {
 import { AllowedSteps } from './allowedSteps.ts';
 import type { CodeUnderTest, PathNode } from './codeUnderTest.ts';
 import { Comparison } from './comparison.ts';
-import { Model, type Compiled, type ModelData, type State } from './model.ts';
+import { Model, type ModelData, type State } from './model.ts';
+import { type Compiled } from '../../../tla/expression/unit.ts';
 import { Expressions, type Compile } from './expressions.ts';
 import type { ImportedPath, PathVerdict, Scenario } from './importedPath.ts';
-import { evaluationLimits, limitMessage, tryEvaluate } from './limits.ts';
+import { evaluationLimits, limitMessage, tryEvaluate } from '../../../tla/expression/limits.ts';
 import {
   matchingSteps,
   matchPath,

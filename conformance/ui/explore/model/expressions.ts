@@ -1,13 +1,7 @@
 // The TLA+ expressions that a user of the explorer watches or searches for, compiled on first use.
 
-import type { Value } from '../../../tla/engine/entry/values.ts';
-import { instantiate, setStates, type Compiled, type State, type Model } from './model.ts';
-
-export interface Expression {
-  /** Whether the expression has primes, and therefore no value in a first state. */
-  readonly isAction: boolean;
-  value(previous: State | undefined, state: State): Value;
-}
+import type { Model } from './model.ts';
+import { expressionsOf, type Compiled, type Expression } from '../../../tla/expression/unit.ts';
 
 export type Compile = (expressions: readonly string[]) => Promise<Compiled>;
 
@@ -31,19 +25,8 @@ export class Expressions {
   }
 
   add(batch: Compiled): void {
-    const functions = instantiate(batch);
-    // Each run of the parser may number the variables differently, so states are reordered to
-    // match.
-    const columns = batch.data.variables.map((name) => this.model.data.variables.indexOf(name));
-    const reordered = (state: State): State => columns.map((column) => state[column]!);
-    for (const { name, entry, isAction } of batch.data.expressions)
-      this.#compiled.set(name.trim(), {
-        isAction,
-        value: (previous, state) => {
-          setStates(functions, reordered(previous ?? state), reordered(state));
-          return functions[entry]!() as Value;
-        },
-      });
+    for (const [text, expression] of expressionsOf(batch, this.model.data.variables))
+      this.#compiled.set(text, expression);
   }
 
   async get(text: string): Promise<Expression> {

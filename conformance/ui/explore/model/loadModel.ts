@@ -1,12 +1,11 @@
 // Reads and compiles a model for the explorer. This needs Node and Java; running the result needs neither.
 
-import { basename, dirname } from 'node:path';
+import { basename } from 'node:path';
 import { runInThisContext } from 'node:vm';
 import { referencedEnvironmentVariables } from '../../../checks/modelCheck/tlcInputs.ts';
 import { checkCfg } from '../../../tla/engine/entry/hosted.ts';
 import { checkedAssumptions, orderRules } from '../../../tla/engine/entry/terms.ts';
 import { textOf, UnsupportedError } from '../../../tla/engine/entry/values.ts';
-import { withDefinitions } from '../../../tla/modules/withDefinitions.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { readNext } from '../../../tla/spec/actions.ts';
 import { behaviourSpec, resolveOverride } from '../../../tla/spec/behaviourSpec.ts';
@@ -16,22 +15,22 @@ import { declarationsOf, splitRulesFor } from '../../../tla/spec/declarations.ts
 import { loadSyntax, type SpecSource } from '../../../tla/spec/loadSpec.ts';
 import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import { nextLeaves } from '../../../tla/spec/nextLeaves.ts';
-import { readModuleFrom, readSources } from '../../../tla/spec/sourceText.ts';
+import { readSources } from '../../../tla/spec/sourceText.ts';
 import { SpecError } from '../../../tla/spec/specError.ts';
-import {
-  spanLocation,
-  spanOf,
-  type Definition,
-  type SpecSyntax,
-} from '../../../tla/spec/syntax.ts';
+import { spanLocation, type SpecSyntax } from '../../../tla/spec/syntax.ts';
 import { isTerminating } from '../../../tla/spec/terminating.ts';
 import { importedCode } from '../../../tla/tlc/sideEffects.ts';
 import type { ModelSignature } from './codeUnderTest.ts';
-import { withLimits, tryEvaluate } from './limits.ts';
-import { Model, type Compiled, type Factory, type ModelData, type UnitData } from './model.ts';
-import { writeExpressions, writeModel, type NamedDisjunct, type Source } from './writeModel.ts';
+import { withLimits, tryEvaluate } from '../../../tla/expression/limits.ts';
+import { Model, type ModelData } from './model.ts';
+import { type Compiled, type Factory, type UnitData } from '../../../tla/expression/unit.ts';
+import { writeModel, type NamedDisjunct } from './writeModel.ts';
 import { algorithmMapOf } from '../../../tla/modules/algorithmMap.ts';
 import { assertProcessIds } from '../../../checks/modelCheck/pluscal/processIds.ts';
+import type { Source } from '../../../tla/expression/unitWriter.ts';
+import { ExpressionParser, moduleSources } from '../../../tla/expression/parser.ts';
+import { writeExpressions } from '../../../tla/expression/writeExpressions.ts';
+import { modelValuesIn } from '../../../tla/spec/cfgValues.ts';
 
 export interface ModelFiles extends SpecSource {
   readonly cfg: string;
@@ -51,20 +50,6 @@ export interface LoadedModel {
   readonly sources: Readonly<Record<string, string>>;
   readonly watches: readonly string[];
   readonly compile: (expressions: readonly string[]) => Promise<CompiledSource>;
-}
-
-async function moduleSources(
-  files: ModelFiles,
-  syntax: SpecSyntax,
-): Promise<Record<string, string>> {
-  const folders = [dirname(files.module), ...(files.libraryPaths ?? [])];
-  const sources: [string, string][] = [];
-  for (const name of new Set([syntax.root, ...syntax.modules])) {
-    const generated = files.modules?.find((each) => each.name === name);
-    const text = generated?.text ?? (await readModuleFrom(folders, name));
-    if (text !== undefined) sources.push([name, text]);
-  }
-  return Object.fromEntries(sources);
 }
 
 /** Splits Next into actions, with the same names and parameters as replay uses. */
@@ -157,6 +142,8 @@ async function load(files: ModelFiles): Promise<LoadedModel> {
   );
   const steppableModel = new Model(model);
   checkUsable(steppableModel);
+  const parser = new ExpressionParser({ source: files, syntax, sources });
+  const modelValues = modelValuesIn(cfg);
   return {
     model,
     sources: Object.fromEntries(
@@ -167,10 +154,8 @@ async function load(files: ModelFiles): Promise<LoadedModel> {
     ),
     signature: signatureOf(steppableModel),
     watches: files.watches ?? (cfg.alias === undefined ? [] : [cfg.alias]),
-    compile: async (texts) => {
-      const parsed = await parseExpressions({ source: files, root: syntax.root, sources }, texts);
-      return withFactory(writeExpressions(parsed.syntax, cfg, parsed.definitions));
-    },
+    compile: async (texts) =>
+      withFactory(writeExpressions(await parser.parse(texts, { modelValues }), cfg)),
   };
 }
 
@@ -183,63 +168,4 @@ export async function loadExplorerModel(files: ModelFiles): Promise<LoadedModel>
     const advice = 'Override that definition in the cfg, or use bisim check, which runs TLC.';
     throw new UsageError('unsupported', message, advice, error);
   }
-}
-
-interface LoadedModules {
-  readonly source: SpecSource;
-  readonly root: string;
-  /** The texts that the model was compiled from. The files may have changed since. */
-  readonly sources: Readonly<Record<string, string>>;
-}
-
-const expressionLengthMax = 10_000;
-const nameAt = (index: number): string => `BisimExpression${index}`;
-
-const expressionError = (message: string, cause?: unknown): UsageError =>
-  new UsageError('expression', message, 'Enter one TLA+ state or action expression.', cause);
-
-/**
- * Returns the parser's error message without its positions and stack, which refer to a generated
- * module that the user never sees.
- */
-function parseProblem({ diagnostic }: SpecError): string {
-  return diagnostic.message
-    .replace(/Residual stack trace[^]*/, '')
-    .replace(/(at )?line \d+, col(umn)? \d+( to line \d+, col \d+ of module \w+)?/g, '')
-    .replace(/\s+/g, ' ')
-    .trim();
-}
-
-/** Parses the user's expressions with SANY, as additional definitions of the root module. */
-async function parseExpressions(
-  { source, root, sources }: LoadedModules,
-  texts: readonly string[],
-): Promise<{ readonly syntax: SpecSyntax; readonly definitions: Map<string, Definition> }> {
-  for (const text of texts) {
-    if (text.trim() === '') throw expressionError('the expression is empty');
-    if (text.length > expressionLengthMax)
-      throw expressionError(`the expression exceeds ${expressionLengthMax} characters`);
-  }
-  // The position of the ELSE branch shows whether the text stayed inside the parentheses.
-  const added = texts.map((text, i) => `${nameAt(i)} == IF TRUE THEN (\n${text}\n) ELSE 0`);
-  const extended = { ...sources, [root]: withDefinitions(sources[root]!, added.join('\n')) };
-  const spec = {
-    ...source,
-    modules: Object.entries(extended).map(([name, text]) => ({ name, text })),
-  };
-  const syntax = await loadSyntax(spec).catch((error: unknown) => {
-    throw error instanceof SpecError ? expressionError(parseProblem(error), error) : error;
-  });
-  const definitions = texts.map((text, i): [string, Definition] => {
-    const definition = syntax.named(nameAt(i));
-    const last = definition?.body && syntax.operands(definition.body).at(-1);
-    const lines = text.split(/\r\n?|\n/).length;
-    if (!definition || !last || spanOf(last).line !== definition.span.line + lines + 1)
-      throw expressionError('the text is not a single expression');
-    // Level 3 is that of temporal formulas.
-    if (definition.level === 3)
-      throw expressionError('a temporal formula has no value in a single state');
-    return [text, definition];
-  });
-  return { syntax, definitions: new Map(definitions) };
 }

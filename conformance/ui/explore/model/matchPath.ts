@@ -4,7 +4,7 @@
 import { matchTrace, runSync } from '../../../checks/validate/matchTrace.ts';
 import { surveyAction } from './actions.ts';
 import type { GivenStep, ImportedPath } from './importedPath.ts';
-import { tryEvaluate } from './limits.ts';
+import { tryEvaluate } from '../../../tla/expression/limits.ts';
 import {
   isSameValue,
   type PartialState,

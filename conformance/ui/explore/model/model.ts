@@ -3,22 +3,12 @@
 // so a visitor callback must not call back into the model.
 
 import {
-  atoi,
   compareByHash,
-  decodeLiterals,
   falseOnError,
-  FirstSeenOrder,
-  fromPairs,
   hashOf,
   probeValues,
-  runtime,
   spend,
-  string,
-  tlcText,
   truth,
-  UnsupportedError,
-  type OrderRules,
-  type PlainLiterals,
   type ProbeLabels,
   type Value,
 } from '../../../tla/engine/entry/values.ts';
@@ -30,15 +20,16 @@ import type {
 } from '../../../tla/engine/entry/terms.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import type { FalsePart } from '../api.ts';
+import {
+  instantiate,
+  setStates,
+  type Compiled,
+  type CompiledFormula,
+  type Functions,
+  type UnitData,
+} from '../../../tla/expression/unit.ts';
 
 export type { PartialState, State };
-
-export interface CompiledFormula {
-  readonly name: string;
-  readonly span: Span;
-  /** The name of the compiled function that evaluates it. */
-  readonly entry: string;
-}
 
 export interface CompiledProperty extends CompiledFormula {
   /** The name of the compiled function that reports the innermost false part, if there is one. */
@@ -49,19 +40,6 @@ export interface CompiledProperty extends CompiledFormula {
 export interface PropertyPart extends ProbeLabels {
   readonly text: string;
   readonly span: Span;
-}
-
-export interface CompiledExpression extends CompiledFormula {
-  /** Whether the expression has primes, and is therefore evaluated on the step into a state. */
-  readonly isAction: boolean;
-}
-
-/** The data of one compilation: of the whole model, or of expressions that a user adds later. */
-export interface UnitData extends PlainLiterals {
-  /** The environment variables that the spec names. Absent if it may read others too. */
-  readonly environment?: readonly (readonly [name: string, value: string])[] | undefined;
-  readonly variables: readonly string[];
-  readonly expressions: readonly CompiledExpression[];
 }
 
 export interface ModelData extends UnitData {
@@ -89,57 +67,6 @@ export interface ModelData extends UnitData {
    */
   readonly restriction: Span | undefined;
   readonly checksDeadlock: boolean;
-}
-
-export type Functions = Readonly<Record<string, (...args: unknown[]) => unknown>>;
-/** The function that the engine's `factoryText` evaluates to. */
-export type Factory = (...args: readonly unknown[]) => Functions;
-
-export interface Compiled<Data extends UnitData = UnitData> {
-  readonly data: Data;
-  readonly order: OrderRules;
-  readonly factory: Factory;
-}
-
-/** Loads the current state and the known part of the next state into the compiled code. */
-export function setStates(functions: Functions, now: State, next: PartialState): void {
-  functions['set']!(now);
-  functions['assign']!(next);
-}
-
-const sortedNumbers = new WeakMap<readonly Value[], readonly Value[]>();
-
-/**
- * Sorts a set of integers. The engine orders sets by hash, so a user could not otherwise page to a
- * given number.
- */
-function ascending(items: readonly Value[]): readonly Value[] {
-  if (typeof items[0] !== 'number') return items;
-  if (!sortedNumbers.has(items)) {
-    const areNumbers = items.every((item) => typeof item === 'number');
-    sortedNumbers.set(items, areNumbers ? items.toSorted((a, b) => a - b) : items);
-  }
-  return sortedNumbers.get(items)!;
-}
-
-/**
- * Creates the compiled functions. The spec gets no access to files or other programs, and sees
- * only the environment variables in `data`.
- */
-export function instantiate({ data, order, factory }: Compiled, next: Value[] = []): Functions {
-  const { literals, objects } = decodeLiterals(data);
-  const tlcOrder = new FirstSeenOrder(order);
-  const call = (name: string, first: Value, second: Value): Value => {
-    if (name === 'TLC.Print') return second;
-    if (name === 'TLC.PrintT') return true;
-    if (name === 'TLC.ToString') return string(tlcText(first, tlcOrder));
-    if (name === 'IOUtils.atoi') return atoi(first);
-    if (name === 'IOUtils.IOEnv' && data.environment)
-      return fromPairs(data.environment.map(([key, value]) => [string(key), string(value)]));
-    const [module, operator] = name.split('.');
-    throw new UnsupportedError(`${operator} of module ${module}`);
-  };
-  return factory(runtime, literals, objects, next, tlcOrder, { call, ascending });
 }
 
 export interface NamedValue {

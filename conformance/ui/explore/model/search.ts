@@ -11,9 +11,10 @@ import {
   withinBudget,
   type Value,
 } from '../../../tla/engine/entry/values.ts';
-import type { CompiledFormula, State, Model } from './model.ts';
-import type { Expression } from './expressions.ts';
-import { evaluationLimits, evaluationError } from './limits.ts';
+import type { State, Model } from './model.ts';
+import type { CompiledFormula } from '../../../tla/expression/unit.ts';
+import type { Expression } from '../../../tla/expression/unit.ts';
+import { evaluationLimits, evaluationError } from '../../../tla/expression/limits.ts';
 import { lineText } from '../../../tla/modules/origin.ts';
 
 export interface SearchOutcome {

@@ -1,5 +1,4 @@
-// Compiles a spec under a cfg into the JavaScript functions that the explorer calls. A unit is one
-// compilation: the whole model, or expressions that a user adds later.
+// Compiles a spec under a cfg into the JavaScript functions that the explorer calls.
 
 import { withinInstances } from '../../../checks/modelCheck/lint/modelTerms.ts';
 import { actionSteps } from '../../../tla/engine/entry/programs.ts';
@@ -7,36 +6,22 @@ import {
   Probes,
   readBehaviour,
   rootScope,
-  writerFor,
   writtenOperator,
   type Behaviour,
-  type ProgramWriter,
   type Property,
   type Subformula,
-  type Term,
-  type TermReader,
 } from '../../../tla/engine/entry/terms.ts';
-import { encodeLiterals, factoryText, UnsupportedError } from '../../../tla/engine/entry/values.ts';
+import { UnsupportedError } from '../../../tla/engine/entry/values.ts';
 import { type Cfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
 import type { Leaf } from '../../../tla/spec/nextLeaves.ts';
 import { findExtraSafetyConjunct } from '../../../tla/spec/requirements.ts';
 import type { Definition, SpecSyntax } from '../../../tla/spec/syntax.ts';
 import type { TextAt } from '../../../tla/spec/sourceText.ts';
 import { labelsOf, oneLine } from '../../../tla/transitions/explainStep.ts';
-import type {
-  CompiledFormula,
-  CompiledExpression,
-  CompiledProperty,
-  ModelData,
-  UnitData,
-} from './model.ts';
+import type { CompiledProperty, ModelData } from './model.ts';
+import type { CompiledFormula, CompiledExpression } from '../../../tla/expression/unit.ts';
 import { quotedSpan, writtenSpan } from '../../../tla/modules/origin.ts';
-
-export interface Source<Data> {
-  readonly data: Data;
-  /** A JavaScript expression for the `Factory`. */
-  readonly code: string;
-}
+import { UnitWriter, type Source } from '../../../tla/expression/unitWriter.ts';
 
 export interface NamedDisjunct {
   readonly leaf: Leaf;
@@ -55,36 +40,8 @@ export interface ModelParts {
   readonly text: TextAt;
 }
 
-class UnitWriter {
-  readonly reader: TermReader;
-  readonly writer: ProgramWriter;
-  readonly exported: string[] = [];
+class ModelWriter extends UnitWriter {
   readonly probes = new Probes();
-  readonly #variables: readonly string[];
-
-  constructor(syntax: SpecSyntax, cfg: Cfg) {
-    ({
-      reader: this.reader,
-      writer: this.writer,
-      variables: this.#variables,
-    } = writerFor(syntax, cfg));
-    // `hasHost` defers errors to run time, so that an unavailable operator such as TLCGet fails
-    // only the formula that evaluates it.
-    this.writer.c.hasHost = true;
-    this.writer.c.reorderChoices = (items) => `host.ascending(${items})`;
-  }
-
-  /**
-   * Compiles a formula. A state formula is evaluated in the next state, so that it applies to the
-   * result of a step.
-   */
-  formula(name: string, term: Term, isAction: boolean): CompiledFormula {
-    const { c } = this.writer;
-    const scope = { ...rootScope, isNext: !isAction };
-    const entry = this.writer.defineExpression(c.code.fresh('formula'), () => c.value(term, scope));
-    this.exported.push(entry);
-    return { name, entry, span: writtenSpan(term.span) };
-  }
 
   property(property: Property, isAction: boolean): CompiledProperty {
     const { c } = this.writer;
@@ -98,28 +55,6 @@ class UnitWriter {
     const span = writtenSpan(property.term.span);
     return { ...this.formula(name, term, isAction), span, causeEntry };
   }
-
-  expression(definition: Definition, name = definition.name): CompiledExpression {
-    // In TLA+, level 0 is that of constants, 1 of state expressions, and 2 of actions.
-    const isAction = definition.level === 2;
-    return { ...this.formula(name, this.reader.apply(definition), isAction), isAction };
-  }
-
-  finish(expressions: readonly CompiledExpression[]): Source<UnitData> {
-    const { text, ...literals } = this.writer.finish(this.exported);
-    const data = { ...encodeLiterals(literals), variables: this.#variables, expressions };
-    return { code: factoryText(text), data };
-  }
-}
-
-/** `definitions` are keyed by the text that the user typed. */
-export function writeExpressions(
-  syntax: SpecSyntax,
-  cfg: Cfg,
-  definitions: ReadonlyMap<string, Definition>,
-): Source<UnitData> {
-  const unit = new UnitWriter(syntax, cfg);
-  return unit.finish([...definitions].map(([text, each]) => unit.expression(each, text)));
 }
 
 function behaviourOf({ reader }: UnitWriter, cfg: Cfg): Behaviour {
@@ -175,7 +110,7 @@ function writeDisjuncts(
 
 /** Throws `UnsupportedError` for a construct that the engine does not support. */
 export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Source<ModelData> {
-  const unit = new UnitWriter(syntax, cfg);
+  const unit = new ModelWriter(syntax, cfg);
   const expressions: CompiledExpression[] = [];
   for (const definition of parts.definitions) {
     try {

@@ -1,5 +1,6 @@
 import type { CodeUnderTest, ModelSignature } from '../model/codeUnderTest.ts';
-import type { Compiled, Factory, ModelData, UnitData } from '../model/model.ts';
+import type { ModelData } from '../model/model.ts';
+import type { Compiled, Factory, UnitData } from '../../../tla/expression/unit.ts';
 import type { ExplorerOptions } from '../model/explorer.ts';
 
 /**

@@ -4,7 +4,12 @@
 
 import { resolve } from 'node:path';
 import { isFile } from '../../../base/io/isFile.ts';
-import { type SpecFiles, requireFile, specFiles } from '../../../project/config/specFiles.ts';
+import {
+  type SpecFiles,
+  requireFile,
+  specFiles,
+  findSpec,
+} from '../../../project/config/specFiles.ts';
 import { commandWords } from '../../../checks/replay/adapter/commandWords.ts';
 import { codeClosure } from '../../../base/userCode/codeClosure.ts';
 import { specClosure } from '../../../tla/modules/specClosure.ts';
@@ -16,6 +21,7 @@ import type { BindingInfo } from '../code/hostProtocol.ts';
 import type { CodeUnderTest, ModelSignature } from '../model/codeUnderTest.ts';
 import { type LoadedModel, loadExplorerModel } from '../model/loadModel.ts';
 import type { Target } from '../results/target.ts';
+import { writtenModel } from '../../../project/config/flagModel/store.ts';
 
 export interface ModelOptions {
   readonly cwd: string;
@@ -78,17 +84,20 @@ export async function openModel(
 }
 
 async function findFiles(
-  { path, cfg, libraries }: Pick<Target, 'path' | 'cfg' | 'libraries'>,
+  { path, cfg, modelFlags, libraries }: Pick<Target, 'path' | 'cfg' | 'modelFlags' | 'libraries'>,
   { cwd, community, onFiles }: ModelOptions,
 ): Promise<SpecFiles> {
-  const files = await specFiles({
+  const request = {
+    modelFlags,
     spec: path,
     from: cwd,
     libraries,
     community,
     ...(cfg && { cfg }),
-  });
-  onFiles?.([files.cfg, ...specClosure(files.module, files.libraryPaths).files]);
+  };
+  const found = await findSpec(request);
+  onFiles?.([found.cfg ?? found.module, ...specClosure(found.module, found.libraryPaths).files]);
+  const files = await specFiles(request);
   return { ...files, libraryPaths: [...new Set(files.libraryPaths)] };
 }
 
@@ -117,7 +126,7 @@ async function openSpec(target: Target, options: ModelOptions): Promise<Sources>
 }
 
 async function openBinding(target: Target, options: ModelOptions): Promise<Sources> {
-  const { path, cfg, seed = 1 } = target;
+  const { path, cfg, modelFlags, seed = 1 } = target;
   const { cwd, signal } = options;
   if (target.exec !== undefined)
     throw new UsageError(
@@ -129,15 +138,21 @@ async function openBinding(target: Target, options: ModelOptions): Promise<Sourc
   const { files: sources, buildFiles = [] } = codeClosure(path);
   options.onFiles?.([...sources, ...buildFiles]);
   signal.throwIfAborted();
-  const code = new BindingProcess({ path, from: cwd, seed, ...(cfg && { cfg }) });
+  const code = new BindingProcess({ path, from: cwd, seed, modelFlags, ...(cfg && { cfg }) });
   const interrupt = (): void => void code.close();
   signal.addEventListener('abort', interrupt);
   try {
     const binding = await code.load();
     const bindingFiles = binding.files;
     const libraries = [...bindingFiles.libraryPaths, ...target.libraries];
+    const written = writtenModel(bindingFiles.cfg);
     const resolvedFiles = await findFiles(
-      { path: bindingFiles.module, cfg: bindingFiles.cfg, libraries },
+      {
+        path: bindingFiles.module,
+        cfg: written.cfg,
+        modelFlags: { ...modelFlags, ...written.flags },
+        libraries,
+      },
       options,
     );
     return {

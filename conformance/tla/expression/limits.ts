@@ -7,8 +7,8 @@ import {
   shouldFallBackToTlc,
   withinLazyBudget,
   type Allowance,
-} from '../../../tla/engine/entry/values.ts';
-import { ValueError } from '../../../tla/value/valueError.ts';
+} from '../engine/entry/values.ts';
+import { ValueError } from '../value/valueError.ts';
 
 export const evaluationLimits: Allowance = { timeoutMs: 5_000, memoryMb: 1_024 };
 export const limitMessage = 'the evaluation exceeded its limit of 5 s or 1 GB';

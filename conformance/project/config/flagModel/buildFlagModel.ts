@@ -1,0 +1,177 @@
+/** Completes a flag model with what may be assumed, and stores it as a generated cfg. */
+import { readFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { BroadcastChannel } from 'node:worker_threads';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { terminationSignal } from '../../../base/io/signals.ts';
+import { defaultInitValueLine, hasAlgorithm } from '../../../tla/modules/pluscal.ts';
+import { formatCfg, formatConstant, parseCfg, readCfg, type Cfg } from '../../../tla/spec/cfg.ts';
+import { modelValuesIn } from '../../../tla/spec/cfgValues.ts';
+import { checkCfg } from '../../../tla/spec/checkCfg.ts';
+import { readEffectiveCfg } from '../../../tla/spec/effectiveCfg.ts';
+import { loadSyntax, type SpecSource } from '../../../tla/spec/loadSpec.ts';
+import { missingConstantFlags } from '../../../tla/spec/mistakes/missingConstants.ts';
+import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
+import { SpecError } from '../../../tla/spec/specError.ts';
+import { spanLocation, type SpecSyntax } from '../../../tla/spec/syntax.ts';
+import { translationHint } from '../../../tla/spec/untranslated.ts';
+import { cfgStem } from '../../../tla/tlc/cfgText.ts';
+import { modulesWhere, translationOf } from '../../../tla/tlc/currentTranslation.ts';
+import { parseLiteral } from '../../../tla/value/literal.ts';
+import { canonicalText } from '../../../tla/value/table.ts';
+import type { FoundSpec } from '../specFiles.ts';
+import { applyFlags } from './applyFlags.ts';
+import { flagError, withEntries } from './constantFlags.ts';
+import type { FlagModel, FlagModelRequest, SavedFiles } from './modelFlags.ts';
+import { saveModel } from './saveModel.ts';
+import { storeCfg } from './store.ts';
+
+async function sourceOf(
+  { module, libraryPaths }: FoundSpec,
+  { jar, translates }: FlagModelRequest,
+): Promise<SpecSource> {
+  const source = {
+    module,
+    libraryPaths,
+    signal: terminationSignal(),
+    ...(jar && { jar: { jar } }),
+  };
+  if (!translates) {
+    const hint = translationHint(module);
+    if (hint === undefined) return source;
+    throw new UsageError(
+      'untranslated',
+      `${basename(module)} has no translation of its algorithm`,
+      hint,
+    );
+  }
+  const modules = [];
+  for (const path of modulesWhere(source, hasAlgorithm)) {
+    const { text } = await translationOf(path, readFileSync(path, 'utf8'), source);
+    modules.push({ name: basename(path, '.tla'), text });
+  }
+  return { ...source, modules };
+}
+
+/** The lines that name the behaviour of a spec without a cfg. */
+function assumedBehaviour(syntax: SpecSyntax): string[] {
+  const formulas = syntax.visible.filter(({ kind, arity }) => kind === 'operator' && arity === 0);
+  const has = (wanted: string): boolean => formulas.some(({ name }) => name === wanted);
+  // Level 3 is that of temporal formulas.
+  const temporal = formulas.filter(({ level }) => level === 3).map(({ name }) => name);
+  if (temporal.includes('Spec')) return ['SPECIFICATION Spec'];
+  if (has('Init') && has('Next')) return ['INIT Init', 'NEXT Next'];
+  if (!syntax.visible.some(({ kind }) => kind === 'variable')) return [];
+  const likely = temporal.find((name) => /^\w*spec\w*$/i.test(name));
+  const lines = likely ? `the line SPECIFICATION ${likely}` : 'the lines INIT NAME and NEXT NAME';
+  throw new UsageError(
+    'no-file',
+    `there is no cfg, and ${syntax.root} defines neither Spec nor Init and Next`,
+    `Define Spec, name a cfg with --config, or write ${syntax.root}.cfg with ${lines}.`,
+  );
+}
+
+function assumedLines(cfg: Cfg, { cfg: path }: FoundSpec, syntax: SpecSyntax): string[] {
+  const lacksDefault =
+    syntax.named('defaultInitValue')?.kind === 'constant' &&
+    !cfg.constants.some(({ name }) => name === 'defaultInitValue');
+  return [
+    ...(path === undefined ? assumedBehaviour(syntax) : []),
+    ...(lacksDefault ? [defaultInitValueLine] : []),
+  ];
+}
+
+function requireConstants({ constants }: Cfg, source: SpecSource, syntax: SpecSyntax): void {
+  const missing = [...new Set(syntax.visible)]
+    .filter(
+      ({ kind, name }) => kind === 'constant' && !constants.some((each) => each.name === name),
+    )
+    .sort((a, b) => Number(a.id) - Number(b.id));
+  if (missing[0] === undefined) return;
+  const message = `the model gives no value to ${missing.map(({ name }) => name).join(', ')}`;
+  const error = new SpecError(
+    'missing-constant',
+    message,
+    missingConstantFlags(missing, syntax),
+    spanLocation(missing[0].span),
+  );
+  throw new SpecTexts(source).withSourceLine(error);
+}
+
+function differences(base: Cfg, cfg: Cfg): Omit<FlagModel, 'spec' | 'flags' | 'assumed'> {
+  const { invariants, properties } = cfg;
+  const known = modelValuesIn(base);
+  const entries = cfg.constants.filter((each) => !base.constants.includes(each));
+  return {
+    constants: entries.map((each) =>
+      formatConstant(
+        each.kind === '=' ? { ...each, value: canonicalText(parseLiteral(each.value)!) } : each,
+      ),
+    ),
+    modelValues: [...modelValuesIn(cfg)].filter((name) => !known.has(name)),
+    invariants,
+    properties,
+    omitted: [...base.invariants, ...base.properties].filter(
+      (name) => !invariants.includes(name) && !properties.includes(name),
+    ),
+  };
+}
+
+function announce(model: FlagModel, name: string): void {
+  const channel = new BroadcastChannel(name);
+  channel.postMessage(model);
+  channel.close();
+}
+
+/** `cfg` in the result is the path of the generated cfg. */
+export async function buildFlagModel(
+  spec: FoundSpec,
+  request: FlagModelRequest,
+): Promise<{ readonly cfg: string; readonly saved?: SavedFiles }> {
+  const { constants, invariants, properties, reservedConstants, saveConfig, checkDeadlock } =
+    request;
+  const base = spec.cfg === undefined ? parseCfg('') : readCfg(spec.cfg);
+  const source = await sourceOf(spec, request);
+  const syntax = await loadSyntax(source);
+  const given = await applyFlags(base, request, source, syntax);
+  const reserved = given.constants.find(
+    (each) => reservedConstants?.includes(each.name) && !base.constants.includes(each),
+  );
+  if (reserved !== undefined)
+    throw flagError(
+      `--constant ${reserved.name}`,
+      'this command sets the constant itself',
+      'Omit the flag.',
+    );
+  const assumed = reservedConstants ? [] : assumedLines(given, spec, syntax);
+  const defaults = parseCfg(assumed.join('\n'));
+  const cfg = {
+    ...defaults,
+    ...withEntries(given, defaults.constants),
+  };
+  const text = formatCfg(cfg);
+  const effective = readEffectiveCfg({ ...source, cfg: text });
+  if (reservedConstants === undefined) {
+    requireConstants(effective, source, syntax);
+    // Here the mistakes of the user's cfg still have their places.
+    checkCfg({ ...effective, ...(base.places && { places: base.places }) }, syntax);
+  }
+  const checked = { ...effective, ...(checkDeadlock !== undefined && { checkDeadlock }) };
+  const saved = saveConfig === undefined ? undefined : saveModel(saveConfig, checked, spec, syntax);
+  const flags = {
+    constants,
+    invariants,
+    properties,
+    ...(spec.cfg === undefined && { withoutCfg: true }),
+  };
+  if (request.channel !== undefined)
+    announce(
+      { spec: spec.module, cfg: spec.cfg, flags, assumed, ...differences(base, given), saved },
+      request.channel,
+    );
+  const written = spec.cfg ?? spec.module;
+  return {
+    cfg: storeCfg(cfgStem(written), text, { cfg: written, flags }),
+    ...(saved && { saved }),
+  };
+}

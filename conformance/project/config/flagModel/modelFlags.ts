@@ -1,0 +1,94 @@
+/**
+ * A flag model is a model that `--constant`, `--invariant` and `--property` have changed, or that
+ * has no cfg at all. `specFiles` turns it into a generated cfg, so that checks, threads and cache
+ * keys treat it like any other. Whatever names a cfg to the user asks store.ts what it stands for.
+ */
+
+/** Overrides of a model's cfg, like the flags `--constant`, `--invariant` and `--property`. */
+export interface ModelFlags {
+  /** Each is `NAME=EXPRESSION` or `NAME<-DEFINITION`. The last one for a name decides. */
+  readonly constants?: readonly string[] | undefined;
+  /** Replaces the cfg's invariants. */
+  readonly invariants?: readonly string[] | undefined;
+  /** Replaces the cfg's properties. */
+  readonly properties?: readonly string[] | undefined;
+  /** Reads no cfg, even if the spec has one. */
+  readonly withoutCfg?: boolean | undefined;
+}
+
+/** The flags with the settings of the command. It is plain data, since some checks load their model in a thread. */
+export interface FlagModelRequest extends ModelFlags {
+  /** The absolute path at which to save the model for plain TLC. */
+  readonly saveConfig?: string | undefined;
+  readonly checkDeadlock?: boolean | undefined;
+  readonly jar?: string | undefined;
+  /** Whether the command will translate the PlusCal algorithms. */
+  readonly translates?: boolean | undefined;
+  /** Set for a spec of rules, which has no behaviour: the constants that the command sets itself. */
+  readonly reservedConstants?: readonly string[] | undefined;
+  /** The name of a BroadcastChannel, which receives each `FlagModel` for the command's report. */
+  readonly channel?: string | undefined;
+}
+
+export interface SavedFiles {
+  /** The root module: the spec, or a new module that extends it. */
+  readonly module: string;
+  readonly cfg: string;
+  /** The further folders in which TLC must look for modules. */
+  readonly libraries: readonly string[];
+}
+
+/** What a result says about its flag model. */
+export interface FlagModel {
+  readonly spec: string;
+  /** The cfg that the flags override. */
+  readonly cfg?: string | undefined;
+  readonly flags: ModelFlags;
+  /** The entries that the flags have produced, such as `N = 3`. */
+  readonly constants: readonly string[];
+  /** The names in the flags' values that were taken for new model values. */
+  readonly modelValues: readonly string[];
+  /** The lines of a cfg that nobody gave, such as `SPECIFICATION Spec`. */
+  readonly assumed: readonly string[];
+  readonly invariants: readonly string[];
+  readonly properties: readonly string[];
+  /** The cfg's invariants and properties that the flags have displaced. */
+  readonly omitted: readonly string[];
+  readonly saved?: SavedFiles | undefined;
+}
+
+/** The flags as command-line arguments, not yet quoted. */
+export function modelFlagArguments({
+  constants = [],
+  invariants = [],
+  properties = [],
+}: ModelFlags = {}): string[] {
+  return [
+    ...constants.flatMap((each) => ['--constant', each]),
+    ...invariants.flatMap((each) => ['--invariant', each]),
+    ...properties.flatMap((each) => ['--property', each]),
+  ];
+}
+
+/** The arguments that select a model. */
+export function modelArguments(cfg: string, flags?: ModelFlags): string[] {
+  return [...(flags?.withoutCfg ? [] : ['--config', cfg]), ...modelFlagArguments(flags)];
+}
+
+/** The first flag that the user gave, if any. */
+export const firstModelFlag = (request: FlagModelRequest | undefined): string | undefined =>
+  modelFlagArguments(request)[0] ?? (request?.saveConfig && '--save-config');
+
+/** Applies a command's flags on top of those of a saved result. */
+export function overSavedFlags(
+  saved: ModelFlags = {},
+  given: FlagModelRequest = {},
+): FlagModelRequest {
+  return {
+    ...given,
+    constants: [...(saved.constants ?? []), ...(given.constants ?? [])],
+    invariants: given.invariants ?? saved.invariants,
+    properties: given.properties ?? saved.properties,
+    withoutCfg: saved.withoutCfg,
+  };
+}

@@ -1,0 +1,84 @@
+/** States in a command's outcome which model its flags have made, and what was assumed. */
+import { delimiter, relative } from 'node:path';
+import { shellWord } from '../../base/text/shellWord.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import {
+  modelFlagArguments,
+  type FlagModel,
+  type SavedFiles,
+} from '../../project/config/flagModel/modelFlags.ts';
+import type { Outcome } from './outcome.ts';
+
+const lengthMax = 200;
+
+function relativeTo(cwd: string, { spec, cfg, saved, ...rest }: FlagModel): FlagModel {
+  const near = (path: string): string => relative(cwd, path) || '.';
+  return {
+    spec: near(spec),
+    cfg: cfg && near(cfg),
+    ...rest,
+    saved: saved && {
+      module: near(saved.module),
+      cfg: near(saved.cfg),
+      libraries: saved.libraries.map(near),
+    },
+  };
+}
+
+function savedLines({ module, cfg, libraries }: SavedFiles, spec: string): string[] {
+  const path = libraries.length === 0 ? [] : [`-DTLA-Library=${libraries.join(delimiter)}`];
+  const command = ['java', ...path, '-cp', 'tla2tools.jar', 'tlc2.TLC', '-config', cfg, module];
+  const files =
+    module === spec ? cfg : `${cfg}, and ${module} for the values that a cfg cannot hold`;
+  return [`saved: ${files}`, `with TLC alone: ${command.map(shellWord).join(' ')}`];
+}
+
+function title({ spec, cfg, flags }: FlagModel): string {
+  if (cfg === undefined) return `${spec} without a cfg`;
+  return modelFlagArguments(flags).length > 0 ? `${cfg}, changed by flags` : cfg;
+}
+
+function detailLines(model: FlagModel, checksProperties: boolean): string[] {
+  const { invariants, properties, saved } = model;
+  const line = (label: string, items: readonly string[]): string[] =>
+    items.length === 0
+      ? []
+      : [`${label}: ${items.map((each) => shorten(each, lengthMax)).join(', ')}`];
+  const checked = [...line('invariants', invariants), ...line('properties', properties)];
+  if (checked.length === 0)
+    checked.push('no invariant or property: add --invariant NAME or --property NAME');
+  return [
+    ...line('constants', model.constants),
+    ...line('taken as model values', model.modelValues),
+    ...line('assumed', model.assumed),
+    ...(checksProperties ? checked : []),
+    ...line('in the cfg, but replaced by the flags', model.omitted),
+    ...(saved ? savedLines(saved, model.spec) : []),
+  ];
+}
+
+/** `checksProperties` is false for a command that checks none, or others than the model's. */
+export function withFlagModels<T extends Outcome>(
+  outcome: T,
+  built: readonly FlagModel[],
+  { cwd, checksProperties }: { readonly cwd: string; readonly checksProperties: boolean },
+): T {
+  const { ending, page } = outcome;
+  const flagModels = built.map((each) => relativeTo(cwd, each));
+  const descriptions = flagModels.map((each) => [
+    title(each),
+    ...detailLines(each, checksProperties),
+  ]);
+  const paragraphs = descriptions.map((lines) => `model: ${lines.join('\n  ')}\n`);
+  const facts = descriptions.map((lines) => ['Model from flags', lines.join('; ')]);
+  // The last line would otherwise claim a result for the cfg as it is written.
+  const flags = modelFlagArguments(built[0]?.flags).map(shellWord).join(' ');
+  const summary = `${ending?.summary}; with ${shorten(flags, lengthMax)}`;
+  return {
+    ...outcome,
+    report: { ...outcome.report, flagModels },
+    text: [...paragraphs, outcome.text].filter(Boolean).join('\n'),
+    ...(ending && flags !== '' && { ending: { ...ending, summary } }),
+    ...(page && { page: { ...page, facts: [...facts, ...page.facts] } }),
+  };
+}

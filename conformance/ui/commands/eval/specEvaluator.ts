@@ -1,0 +1,179 @@
+/** A loaded spec, with its constants and perhaps a trace, that answers one expression after another. */
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { counted } from '../../../base/text/quantities.ts';
+import { referencedEnvironmentVariables } from '../../../checks/modelCheck/tlcInputs.ts';
+import { applyFlags } from '../../../project/config/flagModel/applyFlags.ts';
+import { withEntries } from '../../../project/config/flagModel/constantFlags.ts';
+import { overSavedFlags } from '../../../project/config/flagModel/modelFlags.ts';
+import { findSpec, specFiles, type FoundSpec } from '../../../project/config/specFiles.ts';
+import { orderRules } from '../../../tla/engine/entry/terms.ts';
+import type { OrderRules } from '../../../tla/engine/entry/values.ts';
+import { withWordsOf } from '../../../tla/expression/evaluate.ts';
+import { ExpressionError } from '../../../tla/expression/expressionError.ts';
+import { ExpressionParser, moduleSources } from '../../../tla/expression/parser.ts';
+import type { UnitData } from '../../../tla/expression/unit.ts';
+import { usedDefinitions, writeExpressions } from '../../../tla/expression/writeExpressions.ts';
+import { formatCfg, parseCfg, readCfg, type Cfg, type CfgConstant } from '../../../tla/spec/cfg.ts';
+import { modelValuesIn } from '../../../tla/spec/cfgValues.ts';
+import { readEffectiveCfg } from '../../../tla/spec/effectiveCfg.ts';
+import { loadSyntax } from '../../../tla/spec/loadSpec.ts';
+import { importedCode } from '../../../tla/tlc/sideEffects.ts';
+import type { StateText } from '../../../tla/value/stepText.ts';
+import type { CommandEnvironment } from '../command.ts';
+import type { EvalFlags } from '../eval.ts';
+import type { EvaluationThread } from './evaluationThread.ts';
+import type { TraceStates } from './savedTrace.ts';
+
+export interface EvalModel {
+  readonly files: FoundSpec;
+  readonly cfg: Cfg;
+  readonly modelValues: ReadonlySet<string>;
+  readonly parser: ExpressionParser;
+  readonly order: OrderRules;
+  readonly environment: UnitData['environment'];
+  readonly trace: TraceStates | undefined;
+}
+
+export async function loadEvalModel(
+  spec: string,
+  flags: EvalFlags,
+  context: CommandEnvironment,
+): Promise<EvalModel> {
+  const { cwd, signal } = context;
+  const { config, library: libraries = [], community, jar } = flags;
+  const saved =
+    flags.trace === undefined
+      ? undefined
+      : (await import('./savedTrace.ts')).readSavedTrace(flags.trace, cwd);
+  const path = config ?? saved?.cfg;
+  const modelFlags = overSavedFlags(config === undefined ? saved?.flags : {}, context.modelFlags);
+  const request = { spec, from: cwd, libraries, community, modelFlags, ...(path && { cfg: path }) };
+  // Only a model that is saved must be complete.
+  if (modelFlags.saveConfig !== undefined) await specFiles(request);
+  const files = await findSpec(request);
+  const source = {
+    module: files.module,
+    libraryPaths: files.libraryPaths,
+    signal,
+    ...(jar && { jar: { jar } }),
+  };
+  const syntax = await loadSyntax(source);
+  const recorded = Object.entries(saved?.constants ?? {}).map(([name, value]): CfgConstant => ({
+    name,
+    kind: '=',
+    value,
+  }));
+  const written = files.cfg === undefined ? parseCfg('') : readCfg(files.cfg);
+  // The values in a result are those of its states, so they outrank the flags of that run.
+  const flagged = withEntries(await applyFlags(written, modelFlags, source, syntax), recorded);
+  const given =
+    recorded.length === 0
+      ? flagged
+      : await applyFlags(flagged, context.modelFlags ?? {}, source, syntax);
+  const cfgText = formatCfg(given);
+  const cfg = readEffectiveCfg({ ...source, cfg: cfgText });
+  const sources = await moduleSources(source, syntax);
+  const code = importedCode(syntax.root, (name) => sources[name]);
+  const modelValues = modelValuesIn(cfg);
+  return {
+    files,
+    cfg,
+    modelValues,
+    parser: new ExpressionParser({ source, syntax, sources }),
+    order: await orderRules({ ...source, cfgText }),
+    environment: referencedEnvironmentVariables([...code.values()].join('\n')),
+    trace: saved?.states(modelValues),
+  };
+}
+
+const traceAdvice =
+  'Add --trace FILE, with a trace from bisim check --save DIR or from bisim simulate --out DIR.';
+
+export class SpecEvaluator {
+  /** The number of the trace's current state, counted from 1. */
+  #state: number | undefined;
+
+  constructor(
+    readonly model: EvalModel,
+    private readonly thread: EvaluationThread,
+  ) {
+    this.#state = model.trace?.steps.length;
+  }
+
+  get state(): number | undefined {
+    return this.#state;
+  }
+
+  get names(): string[] {
+    return [...this.model.parser.names, ...this.model.modelValues];
+  }
+
+  moveTo(state: number): void {
+    const length = this.model.trace?.steps.length;
+    if (length === undefined)
+      throw new UsageError('no-trace', 'there is no trace to take a state from', traceAdvice);
+    if (!Number.isInteger(state) || state < 1 || state > length)
+      throw new UsageError(
+        'state',
+        `the trace has ${counted(length, 'state')}`,
+        `Give a number from 1 to ${length}.`,
+      );
+    this.#state = state;
+  }
+
+  /** Returns the value as TLA+ text. Calls must not overlap. */
+  async evaluate(expression: string, signal: AbortSignal): Promise<string> {
+    try {
+      return await this.#evaluate(expression, signal);
+    } catch (error) {
+      throw error instanceof ExpressionError ? error.quoted() : error;
+    }
+  }
+
+  async #evaluate(expression: string, signal: AbortSignal): Promise<string> {
+    const { parser, cfg, modelValues, order, environment } = this.model;
+    const parsed = await parser.parse([expression], { modelValues, signal });
+    const { level } = parsed.definitions.get(expression)!;
+    // A constant of an instance refers to all substitutions of that instance, but reads no variable.
+    const used = level === 0 ? [] : usedDefinitions(parsed, cfg.constants);
+    const variables = used.filter(({ kind }) => kind === 'variable').map(({ name }) => name);
+    const isAction = level === 2 && variables.length > 0;
+    const state = this.#valuesAt(this.#state, variables);
+    const next = isAction ? this.#valuesAt(this.#nextState(), variables) : undefined;
+    const { code, data } = writeExpressions(parsed, cfg);
+    return this.thread.evaluate(
+      { code, data: { ...data, environment }, order: withWordsOf(expression, order), state, next },
+      signal,
+    );
+  }
+
+  #nextState(): number {
+    const { steps, lasso } = this.model.trace!;
+    const state = this.#state!;
+    if (state < steps.length) return state + 1;
+    if (lasso !== undefined) return lasso === 'stuttering' ? state : lasso;
+    throw new ExpressionError(
+      `the expression refers to the next state, but state ${state} is the last of the trace`,
+      state === 1
+        ? 'Use a longer trace.'
+        : `For the last step, pass --state ${state - 1}, or enter :state ${state - 1} at the prompt.`,
+    );
+  }
+
+  #valuesAt(number: number | undefined, variables: readonly string[]): StateText {
+    if (variables.length === 0) return {};
+    if (number === undefined)
+      throw new ExpressionError(
+        `the expression needs a state, because it depends on ${variables.join(', ')}`,
+        traceAdvice,
+      );
+    const { state = {} } = this.model.trace!.steps[number - 1]!;
+    const missing = variables.filter((name) => !Object.hasOwn(state, name));
+    if (missing.length > 0)
+      throw new ExpressionError(
+        `state ${number} of the trace has no value for ${missing.join(', ')}`,
+        'Use a trace of this spec, or another state.',
+      );
+    return Object.fromEntries(variables.map((name) => [name, state[name]!]));
+  }
+}
