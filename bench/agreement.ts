@@ -7,8 +7,8 @@
  *
  * Usage: npm run bench -- agreement FOLDER [text in the cfg's path]
  */
-import { readdirSync, readFileSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
 import { searchOfTlc, type SearchResult } from '../conformance/checks/modelCheck/searchResult.ts';
 import { checkModel } from '../conformance/checks/modelCheck/checkModel.ts';
 import { rejectEmptySearch } from '../conformance/checks/modelCheck/warnings.ts';
@@ -21,6 +21,7 @@ import { SpecError } from '../conformance/tla/spec/specError.ts';
 import { getJar } from '../conformance/tla/tlc/jar.ts';
 import type { TlcResult } from '../conformance/tla/tlc/result.ts';
 import { runTlc } from '../conformance/tla/tlc/run.ts';
+import { cfgsUnder, findModule } from './engine/modelFiles.ts';
 
 const [folder = '.', only = ''] = process.argv.slice(2);
 const secondsMax = 120;
@@ -34,14 +35,6 @@ interface Comparison {
   readonly kind: 'same' | 'different' | 'left';
   /** The shared result, the two different results, or the reason why the model was skipped. */
   readonly detail: string;
-}
-
-function findModule(cfg: string): string | undefined {
-  const stem = basename(cfg, '.cfg');
-  const [longest] = readdirSync(dirname(cfg))
-    .filter((name) => name.endsWith('.tla') && stem.startsWith(basename(name, '.tla')))
-    .sort((a, b) => b.length - a.length);
-  return longest && join(dirname(cfg), longest);
 }
 
 /** Omits the step count: TLC counts a step once for each way in which a guard under `\A` holds. */
@@ -111,9 +104,7 @@ async function compare(cfg: string): Promise<Comparison> {
 }
 
 const counts = { same: 0, different: 0, left: 0 };
-const cfgs = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-  .filter((path) => path.endsWith('.cfg') && path.includes(only))
-  .sort();
+const cfgs = cfgsUnder(folder).filter((path) => path.includes(only));
 for (const path of cfgs) {
   const { kind, detail } = await compare(resolve(folder, path));
   counts[kind]++;

@@ -176,8 +176,8 @@ async function createContext(
 
 function rejectUnfitChecker(options: ModelCheckOptions): void {
   const { checker = 'both', mode } = options;
-  if (!['engine', 'tlc', 'both'].includes(checker))
-    throw new UsageError('flags', `${checker} is not a checker`, 'Use engine, tlc or both.');
+  if (!['engine', 'tlc', 'both', 'auto'].includes(checker))
+    throw new UsageError('flags', `${checker} is not a checker`, 'Use auto, both, engine or tlc.');
   if (options.statesMax !== undefined && (options.checker ?? mode ?? options.output) !== undefined)
     throw new Error('statesMax cannot be combined with checker, mode or output');
   const needsTlc = {

@@ -33,7 +33,7 @@ export const engineOffReason = 'the engine was switched off';
 
 export function selectedChecker(options: ModelCheckOptions): Checker {
   const { checker = 'both', secondOpinion = true } = options;
-  return checker === 'both' && secondOpinion !== true ? 'tlc' : checker;
+  return checker !== 'engine' && secondOpinion !== true ? 'tlc' : checker;
 }
 
 export function chooseChecker(

@@ -27,7 +27,7 @@ const optionsSchema = z
       'guided',
     ]),
     coverage: z.enum(['edge', 'state', 'path']),
-    checker: z.enum(['engine', 'tlc', 'both']),
+    checker: z.enum(['engine', 'tlc', 'both', 'auto']),
     inRow: z.int().min(2),
     parallel: z.int().min(1),
     seed: z.int(),

@@ -116,6 +116,7 @@ export interface Project {
   readonly combinations: readonly DeclaredCombinations[];
   readonly harnesses: readonly DeclaredHarness[];
   readonly clusters: readonly DeclaredCluster[];
+  readonly checker?: Config['checker'];
   readonly tierCommands?: Config['tierCommands'];
 }
 
@@ -182,6 +183,7 @@ export async function readProject(loadedConfig: LoadedConfig): Promise<Project> 
     combinations,
     harnesses: harnessesOf(loadedConfig),
     clusters: config.clusters,
+    checker: config.checker,
     tierCommands: config.tierCommands,
   };
 }

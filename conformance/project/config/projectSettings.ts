@@ -5,11 +5,12 @@ import { Cache, cacheKey } from '../../base/cache/cache.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { isHashUnchanged } from '../../base/cache/contentHash.ts';
 import { hashToolkitFile } from '../../base/installation/toolkitHash.ts';
+import { nearestConfig } from '../../base/io/configNames.ts';
 import { gapKinds } from '../../base/verdict/gapKinds.ts';
 
 export type ProjectSettings = Pick<
   Config,
-  'libraries' | 'community' | 'gaps' | 'rooms' | 'clusters'
+  'libraries' | 'community' | 'gaps' | 'rooms' | 'clusters' | 'checker'
 >;
 
 /**
@@ -26,6 +27,14 @@ export async function readProjectSettings(path: string): Promise<ProjectSettings
   const settings = await loadProjectSettings(path);
   if (isHashUnchanged(text, () => readFileSync(path, 'utf8'))) await cache.putJson(key, settings);
   return settings;
+}
+
+/** The `checker` of the project that the first of these folders belongs to, or else the second, and so on. */
+export async function readConfiguredChecker(
+  folders: readonly string[],
+): Promise<Config['checker']> {
+  const path = folders.map((folder) => nearestConfig(folder)).find((each) => each !== undefined);
+  return path === undefined ? undefined : (await readProjectSettings(path)).checker;
 }
 
 async function loadProjectSettings(path: string): Promise<ProjectSettings> {

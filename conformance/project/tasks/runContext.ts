@@ -29,7 +29,7 @@ export interface RunContext {
   /** Whether to write small graphs to specs/**\/recorded. */
   readonly record: boolean;
   /** Which model checkers run. Default: both. */
-  readonly checker?: 'engine' | 'tlc' | 'both' | undefined;
+  readonly checker?: 'engine' | 'tlc' | 'both' | 'auto' | undefined;
   /** The project's decision about its gaps. */
   readonly gapPolicy?: GapPolicy | undefined;
   readonly writesBaseline?: boolean;

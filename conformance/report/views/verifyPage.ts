@@ -304,6 +304,7 @@ function searchText(model: ModelCheck): string {
   if (isSampled(model)) return `sampled by ${mode === 'guided' ? 'guided' : 'random'} walks`;
   if (model.verdict === 'ok' && model.searchFailure) return 'stopped at the expected violation';
   if (!isSearchComplete(model)) return 'not completed';
+  if (secondOpinion?.audit?.status === 'confirmed') return 'exhaustive, by Bisim; a sample by TLC';
   const hasLiveness = isByEngine(model) && (secondOpinion?.tlcOnly ?? []).length > 0;
   return `exhaustive, by ${checkersText([model], ' and ')}${hasLiveness ? '; liveness by TLC only' : ''}`;
 }

@@ -10,12 +10,16 @@ const comparisons = {
   graph: 'the same verdict and graph',
 } as const;
 
+export const confirmedStatesText = (confirmed: number, distinct: number): string =>
+  `TLC confirmed ${formatInteger(confirmed)} of ${formatInteger(distinct)} states`;
+
 export function secondOpinionText({
   status,
   distinct,
   reason,
   limit,
   compared,
+  audit,
   liveness: confirmed = [],
   tlcOnly = [],
 }: SecondOpinion): string {
@@ -23,6 +27,8 @@ export function secondOpinionText({
     tlcOnly.length === 0 ? '' : `; liveness checked by TLC only: ${tlcOnly.join(', ')}`;
   switch (status) {
     case 'agreed':
+      if (audit?.status === 'confirmed')
+        return `${confirmedStatesText(audit.states, distinct)}, and the ${formatInteger(audit.steps)} steps from them`;
       return `TLC and the engine agree on safety${confirmed.length > 0 ? ' and liveness' : ''}${compared ? ` (${comparisons[compared]})` : ''}${liveness}`;
     case 'partial':
       return `TLC only; the engine found no difference in the ${formatInteger(distinct)} states within its budget (${limit === 'memory' ? 'see --memory' : 'see --engine-timeout'})`;

@@ -4,6 +4,17 @@
 import { z } from 'zod';
 import { count } from './fields.ts';
 
+const auditSchema = z.object({
+  /** With `confirmed`, TLC did not search the model itself. Otherwise it did, for the `reason`. */
+  status: z.enum(['confirmed', 'differed', 'failed', 'unsuitable']),
+  /** The number of states that TLC confirmed, and of the steps from them. */
+  states: count,
+  steps: count,
+  reason: z.string().optional(),
+});
+
+export type Audit = z.output<typeof auditSchema>;
+
 export const secondOpinionSchema = z.object({
   /**
    * `agreed`: a complete search found the model safe too. `partial`: the search reached its budget
@@ -19,8 +30,11 @@ export const secondOpinionSchema = z.object({
   /**
    * With `agreed`, what was compared besides the verdict: nothing (under VIEW or SYMMETRY), the
    * number of states (and of steps, for a graph), or every state and labelled edge of the graphs.
+   * Absent if an audit replaced TLC's search.
    */
   compared: z.enum(['verdict', 'counts', 'graph']).optional(),
+  /** With `--checker auto` and a large model: TLC's check of a sample of the engine's states. */
+  audit: auditSchema.optional(),
   /** The liveness properties that both checked. */
   liveness: z.array(z.string()).optional(),
   /** The liveness properties that only TLC checked. */

@@ -187,7 +187,9 @@ async function exploreForExpectation(
   const exploration = await explore(taskContext, effort);
   const { facts } = exploration;
   const { expect } = model.row;
-  if (context.checker !== 'engine' || facts?.verdict !== expect.verdict) return exploration;
+  const isCountedByEngine =
+    context.checker === 'engine' || exploration.secondOpinion?.audit?.status === 'confirmed';
+  if (!isCountedByEngine || facts?.verdict !== expect.verdict) return exploration;
   const field = facts.verdict === 'ok' ? 'generated' : 'property';
   if (expect[field] === undefined || expect[field] === facts[field]) return exploration;
   return explore({ ...taskContext, context: { ...context, checker: 'both' } }, effort);

@@ -164,6 +164,7 @@ function makeContext(project: Project, inputs: ContextInputs): RunContext {
   const cache = options.cache ? cacheFolder('results') : join(temporaryFolder, 'results');
   makeFolder(cache);
   const { root, libraries, limits, seed } = project;
+  const checker = options.checker ?? project.checker;
   return {
     root,
     libraries,
@@ -174,7 +175,8 @@ function makeContext(project: Project, inputs: ContextInputs): RunContext {
     temporary: temporaryFolder,
     environmentHash: environmentHash(root),
     record: options.record,
-    checker: options.checker,
+    // Recorded counts must be those of TLC's own search.
+    checker: options.record && checker === 'auto' ? 'both' : checker,
     gapPolicy: options.gaps ?? project.gaps,
     writesBaseline: options.baseline === 'write',
     comparesGraphs: options.tier === 'long' || options.record,

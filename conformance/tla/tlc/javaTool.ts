@@ -6,7 +6,7 @@ import { classArchive, classPathOf } from './classArchive.ts';
 import { shortRunJitFlags } from './flags.ts';
 import { jarFor, type Jar, type JarOptions } from './jar.ts';
 import { getJava, type Java } from './java.ts';
-import { runJvm, localeFlags, type JvmRun } from './jvm.ts';
+import { runJvm, localeFlags, type JvmOptions, type JvmRun } from './jvm.ts';
 import type { Stage } from './stage.ts';
 
 export const toolTimeoutMs = 120_000;
@@ -30,11 +30,12 @@ export async function toolFlags(
   ];
 }
 
-/** `command` is the main class and its arguments. */
+/** `command` is the main class and its arguments, after any further flags of the JVM. */
 export async function runJavaTool(
   { folder, specs, tmp }: Stage,
   command: readonly string[],
   options: { readonly jar?: JarOptions; readonly signal?: AbortSignal },
+  overrides?: Pick<JvmOptions, 'timeoutMs' | 'input' | 'onStdout'>,
 ): Promise<JvmRun & { readonly stdout: string }> {
   const java = await getJava({ signal: options.signal });
   const jar = await jarFor(options);
@@ -49,6 +50,7 @@ export async function runJavaTool(
     timeoutMs: toolTimeoutMs,
     signal: options.signal,
     onStdout: (chunk) => chunks.push(chunk),
+    ...overrides,
   });
   return { ...run, stdout: Buffer.concat(chunks).toString('utf8') };
 }

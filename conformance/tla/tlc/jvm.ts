@@ -4,6 +4,7 @@
 // Invariant: when the promise settles, no process of the group is left.
 
 import { spawn, type ChildProcess } from 'node:child_process';
+import type { Readable } from 'node:stream';
 import { registerForCleanup, killGroup } from './children.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { watch } from './watchdog.ts';
@@ -48,6 +49,8 @@ export interface JvmOptions {
   /** How long the JVM may take to exit after the time limit. The run is a timeout regardless. */
   readonly graceMs?: number;
   readonly signal?: AbortSignal | undefined;
+  /** The JVM's standard input. Default: none. */
+  readonly input?: Readable;
   readonly onStdout: (chunk: Uint8Array) => void;
   /**
    * Called after each chunk of output. If it returns true, the JVM is killed and is reported as
@@ -73,8 +76,12 @@ export async function runJvm(options: JvmOptions): Promise<JvmRun> {
     env: cleanEnvironment(),
     detached: true,
     windowsHide: true,
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: 'pipe',
   });
+  // A JVM that ends before it has read its input is reported by its exit.
+  child.stdin.on('error', () => undefined);
+  if (options.input) options.input.pipe(child.stdin);
+  else child.stdin.end();
   const exited = waitForExit(child);
   const unregister = registerForCleanup({ pid: child.pid, folder: options.folder });
   const unwatch = watch(child.pid, options.folder);

@@ -5,6 +5,7 @@
 import { jarBase64 } from './javaClasses/compiled.ts';
 
 export const launcherClass = 'bisim.tlc2.TLC';
+export const auditorClass = 'BisimAuditor';
 export const parserClass = 'BisimParser';
 export const translatorClass = 'BisimTranslator';
 

@@ -94,7 +94,7 @@ export interface TlcProgress {
   /** Absent in the reports of TLC. */
   readonly checker?: 'engine';
   /** TLC's current phase. In a simulation, `distinct` and `queue` are not counted, and stay 0. */
-  readonly phase: 'search' | 'liveness' | 'simulation' | 'sampling';
+  readonly phase: 'search' | 'liveness' | 'simulation' | 'sampling' | 'audit';
   readonly depth: number;
   readonly generated: number;
   readonly distinct: number;

@@ -229,8 +229,8 @@ export const tlcFlags = {
 } as const;
 
 export const checkerFlag = choice(
-  ['engine', 'tlc', 'both'],
-  'Which model checker to use: Bisim’s own engine, TLC, or both, where the engine goes first and TLC confirms its result (default: both)',
+  ['auto', 'both', 'engine', 'tlc'],
+  'Which model checker to use: Bisim’s own engine, TLC, or both. auto is like both, but TLC confirms only a sample of a large safety model (default: the config’s checker, or else auto for check and both for other commands)',
 );
 
 export const secondOpinionFlags = {
@@ -249,8 +249,8 @@ export function rejectContradictedChecker({
   checker,
   secondOpinion,
 }: Pick<FlagsOf<typeof secondOpinionFlags>, 'checker' | 'secondOpinion'>): void {
-  if (checker !== 'both' || secondOpinion !== false) return;
-  const message = '--no-second-opinion contradicts --checker both';
+  if ((checker !== 'both' && checker !== 'auto') || secondOpinion !== false) return;
+  const message = `--no-second-opinion contradicts --checker ${checker}`;
   throw new UsageError('flags', message, 'Use only one of them.');
 }
 

@@ -5,6 +5,8 @@ export type {
   EngineSearchResult,
   ReachedStates,
   SearchCounts,
+  StoredSearch,
+  StoredStep,
 } from '../search/searchTypes.ts';
 export type { Permutation } from '../search/symmetry.ts';
 export { TableMemory } from '../search/tableMemory.ts';

@@ -22,6 +22,7 @@ import type { Value } from '../value/value.ts';
 import { variableBit, volatileBit } from '../variableBit.ts';
 import { PropertyCache } from './propertyCache.ts';
 import { StateStore } from './stateStore.ts';
+import { StepCounts } from './stepCounts.ts';
 import { StepLabeller } from './stepLabeller.ts';
 import type { Permutation } from './symmetry.ts';
 import type { Tables } from './tables.ts';
@@ -68,8 +69,7 @@ interface Property {
 const bitsPerMask = 31;
 
 export class Expander {
-  /** The number of steps generated, by action. */
-  readonly generated: Float64Array;
+  readonly stepCounts: StepCounts;
   initialGenerated = 0;
   readonly #program: Program;
   readonly #tables: Tables;
@@ -114,7 +114,7 @@ export class Expander {
             ? PropertyCache.create(step, reads, kind === 'steps')
             : undefined,
       }));
-    this.generated = new Float64Array(program.nextActions.length);
+    this.stepCounts = new StepCounts(program.nextActions.length);
     this.#program = program;
     this.#tables = tables;
     this.#options = options;
@@ -190,7 +190,7 @@ export class Expander {
   };
 
   #visit(action: number): void {
-    this.generated[action]!++;
+    this.stepCounts.add(action, this.#currentIndex);
     this.#hasSuccessor = true;
     const isWithinConstraints = this.#satisfiesConstraints();
     const isNew = isWithinConstraints && this.#storeSuccessor(action);

@@ -66,6 +66,29 @@ export interface ReachedStates {
   createProjectionFilter?(variables: number): (index: number) => boolean;
 }
 
+export interface StoredStep {
+  readonly action: number;
+  /** The index of the stored state that stands for the successor, or -1. */
+  readonly target: number;
+}
+
+/** What a search has stored so far. It may be read whenever the search yields, and after its end. */
+export interface StoredSearch extends Required<ReachedStates> {
+  readonly variables: readonly string[];
+  /** The successors of this many states have been stored. */
+  readonly expanded: number;
+  read(index: number, target?: Value[]): State;
+  counts(): SearchCounts;
+  /** The states that were first reached from `parent` begin here, and end where those of the next begin. */
+  firstChildOf(parent: number): number;
+  /** By action: the first state in which the search took it, and some later ones. */
+  actionSources(): readonly (readonly number[])[];
+  /** The steps that the plain program takes, whatever the search took. */
+  stepsFrom(index: number): StoredStep[];
+  /** The fraction of its memory limit that the search uses. */
+  memoryShare(): number;
+}
+
 export interface ExploreOptions {
   readonly checkDeadlock: boolean;
   /** Also checks the temporal properties. The program must have been loaded `withTemporal`. */
@@ -86,7 +109,7 @@ export interface ExploreOptions {
   /** After a violation, continues through the current level to look for a different one. */
   readonly finishesLevel?: boolean;
   /** Called once with the states found, which the search keeps up to date. */
-  readonly onStart?: (states: ReachedStates) => void;
+  readonly onStart?: (states: StoredSearch) => void;
   /** Called with all states once they are known to be safe, before temporal properties are decided. */
   readonly onComplete?: (states: ReachedStates) => void;
   /** Called with the states found so far, if `exploreYielding` reaches a limit or is aborted. */

@@ -52,6 +52,21 @@ export class StateStore {
     return index;
   }
 
+  /** Returns the index of the next state or of an equivalent one, or -1. */
+  find(): number {
+    const { states, classes } = this.#tables;
+    const record = this.#record;
+    const keys = this.#keys;
+    if (keys !== undefined) {
+      const candidate = keys.candidateOf(this.#step);
+      const key = keys.hasTies ? keys.breakTies(this.#step) : candidate;
+      return classes.find(record.items, 0, this.#pack(key));
+    }
+    if (this.#view === undefined) return states.find(record.items, 0, this.#pack(this.#step.words));
+    this.#writeView(this.#view());
+    return classes.find(record.items, 0, record.length);
+  }
+
   /** Whether the next state is the one with this index, and not just equivalent to it. */
   isStoredAt(index: number): boolean {
     if (this.#keys === undefined && this.#view === undefined) return true;
@@ -72,6 +87,11 @@ export class StateStore {
   }
 
   #addView(value: Value): number {
+    this.#writeView(value);
+    return this.#tables.classes.add(this.#record.items, 0, this.#record.length);
+  }
+
+  #writeView(value: Value): void {
     const { codec } = this.#step.layout;
     const record = this.#record;
     // Each class has a view of its own, so storing that as a value too would share nothing.
@@ -79,6 +99,5 @@ export class StateStore {
     record.push(codec.encode(value instanceof Composite));
     if (value instanceof Composite) codec.writeRecord(value, record);
     else record.push(codec.encode(value));
-    return this.#tables.classes.add(record.items, 0, record.length);
   }
 }

@@ -57,14 +57,17 @@ export class TableMemory {
     if (!this.#isShared) this.#tableBytes -= byteLength;
   }
 
+  /** The fraction of the limit that the search uses. */
+  usedShare(): number {
+    const heapGrowth = Math.max(0, heapUsed() - this.#heapAtStart);
+    const bytesMax = Math.min(this.#bytesMax, machine().memoryBytes * machineFraction);
+    return (this.#tableBytes + heapGrowth + this.workerBytes) / bytesMax;
+  }
+
   #allocate(byteLength: number): ArrayBufferLike {
     this.#tableBytes += byteLength;
-    if (byteLength >= checkedBytesMin) {
-      const heapGrowth = Math.max(0, heapUsed() - this.#heapAtStart);
-      const bytesMax = Math.min(this.#bytesMax, machine().memoryBytes * machineFraction);
-      if (this.#tableBytes + heapGrowth + this.workerBytes > bytesMax)
-        throw new LimitReached('the search needs more memory than its limit allows', 'memory');
-    }
+    if (byteLength >= checkedBytesMin && this.usedShare() > 1)
+      throw new LimitReached('the search needs more memory than its limit allows', 'memory');
     if (!this.#isShared) return new ArrayBuffer(byteLength);
     const buffer = new SharedArrayBuffer(byteLength);
     this.#bytesWithoutBallast += byteLength;

@@ -67,6 +67,7 @@ export function progressText(
   const last = samples.at(-1);
   const elapsedText = formatElapsed(elapsed);
   if (last === undefined) return total === undefined ? elapsedText : `TLC, ${elapsedText}`;
+  if (last.phase === 'audit') return `TLC checks a sample of the states, ${elapsedText}`;
   if (last.phase === 'sampling')
     return `${formatInteger(last.generated)} steps, at least ${formatInteger(last.distinct)} distinct states, depth ${formatInteger(last.depth)}, ${elapsedText}`;
   // Under a VIEW or a SYMMETRY, TLC may find more states than the engine.

@@ -9,7 +9,10 @@ import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import type { CheckRun } from '../../../results/schemas/checkReport.ts';
 import { evaluationRows, sampleSummary } from '../../../report/text/sampleText.ts';
 import { isStopped } from '../../../tla/tlc/result.ts';
-import { secondOpinionText } from '../../../results/model/secondOpinionText.ts';
+import {
+  confirmedStatesText,
+  secondOpinionText,
+} from '../../../results/model/secondOpinionText.ts';
 import { profileLines } from '../../../report/text/unfinishedText.ts';
 import { isSearchedWithout, symmetryText } from '../../../results/model/symmetryText.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
@@ -90,7 +93,7 @@ export function checkEnding(
   const subject = runs.length === 1 ? report.cfg : `${runs.length} models`;
   const scopes = [...new Set(report.claims?.map(({ scope }) => scope))].join(' or ');
   const cached = runs.every((run) => run.cached) ? ', cached' : '';
-  const passed = `no violation in ${subject} (${scopes} search${cached}); no code was run`;
+  const passed = `no violation in ${subject} (${scopes} search${cached})${auditClause(runs)}; no code was run`;
   // A failed search establishes nothing, but its claims make each gap name its model.
   const claims = checks.flatMap(({ run: { claims: all = [] }, result }) =>
     result.search.verdict === 'ok' ? all : all.map((claim) => ({ ...claim, evidence: 0 })),
@@ -104,6 +107,17 @@ export function checkEnding(
   const repeat = runs.flatMap(({ search }) => search?.repeat ?? []);
   const listed = { ...report, claims, gaps };
   return { ...modelEnding(worst.run, worst.failures[0], passed), next, repeat, listed };
+}
+
+/** Empty unless an audit replaced a search by TLC. */
+function auditClause(runs: readonly CheckRun[]): string {
+  const audited = runs.filter(({ secondOpinion }) => secondOpinion?.audit?.status === 'confirmed');
+  if (audited.length === 0) return '';
+  const confirmed = audited.reduce((sum, run) => sum + run.secondOpinion!.audit!.states, 0);
+  const distinct = audited.reduce((sum, run) => sum + run.distinct, 0);
+  const models =
+    audited.length < runs.length ? ` of ${audited.map(({ cfg }) => cfg).join(', ')}` : '';
+  return `; ${confirmedStatesText(confirmed, distinct)}${models} (--checker both: all)`;
 }
 
 function summaryLines(run: CheckRun, result: ModelResult): string[] {

@@ -8,6 +8,7 @@ import { distributedSearch } from '../../../checks/modelCheck/distributedSearch.
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
 import { writeItf } from '../../../tla/graph/traces/itf.ts';
 import { writeNdjsonTrace } from '../../../tla/graph/traces/ndjsonTrace.ts';
+import { readConfiguredChecker } from '../../../project/config/projectSettings.ts';
 import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { translatePlusCal, type TranslatedSpec } from '../../../project/config/translatePlusCal.ts';
@@ -67,10 +68,9 @@ export async function runCheck(
   const files = await Promise.all(
     cfgPaths.map((cfg) => resolveModelFiles(spec, cfg, flags, context)),
   );
-  const policy = await readGapPolicy(
-    dirname(files[0]!.module),
-    ...files.map(({ cfg }) => dirname(writtenCfg(cfg))),
-  );
+  const folders = [dirname(files[0]!.module), ...files.map(({ cfg }) => dirname(writtenCfg(cfg)))];
+  const policy = await readGapPolicy(...folders);
+  const checker = flags.checker ?? (await readConfiguredChecker(folders)) ?? 'auto';
   const workers = workerCount(flags.workers ?? (budget && 'auto'));
   const concurrency = budget
     ? 1
@@ -83,6 +83,7 @@ export async function runCheck(
   const full = toCheckOptions(flags, context, memoryMb);
   const options = translated.files.map((each, index) => ({
     ...(budget ? { ...full, budget, mode: undefined, output: undefined } : full),
+    checker,
     gapPolicy: policy,
     files: each,
     originalFiles: files[index]!,
@@ -209,7 +210,6 @@ function toCheckOptions(
     ...(flags.deadlock === undefined ? {} : { deadlock: flags.deadlock }),
     ...(flags.coverage === undefined ? {} : { coverage: flags.coverage }),
     ...(flags.jar === undefined ? {} : { jar: { jar: flags.jar } }),
-    checker: flags.checker,
     secondOpinion: flags.secondOpinion ?? true,
     ...(flags.engineTimeout === undefined ? {} : { engineTimeoutMs: flags.engineTimeout * 1000 }),
     ...(flags.allowOverrides ? { allowOverrides: true } : {}),
@@ -320,7 +320,7 @@ function pageFacts(checks: readonly CompletedCheck[]): ReportPage['facts'] {
   return [
     ['TLC', tlc.version],
     ...checks
-      .filter(({ run }) => run.decidedBy === 'engine')
+      .filter(({ run }) => run.decidedBy === 'engine' && !run.secondOpinion)
       .map(({ run }): [string, string] => [`${run.cfg} checked by`, 'the engine alone']),
     ...checks.flatMap(({ run }): [string, string][] =>
       run.secondOpinion ? [[`The engine on ${run.cfg}`, secondOpinionText(run.secondOpinion)]] : [],

@@ -1,0 +1,135 @@
+/**
+ * Looks for false alarms of the audit, by forcing it on every model, however small. The engine stops
+ * at a number of states or seconds, and the states that it has expanded by then are audited. Exits
+ * with 1 if an audit finds a difference or fails.
+ *
+ * Usage: npm run bench -- audit (FOLDER | MODEL.cfg)... [--states 3000] [--seconds 10]
+ *          [--workers 1] [--library FOLDER] [--liveness]
+ *
+ * `--liveness` also audits the models with temporal properties, without those properties.
+ */
+import { dirname, join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import type { Audit } from '../conformance/results/schemas/secondOpinion.ts';
+import type { Program } from '../conformance/tla/engine/entry/programs.ts';
+import type { StoredSearch } from '../conformance/tla/engine/entry/searches.ts';
+import { cfgsUnder, findModule } from './engine/modelFiles.ts';
+
+/** The built modules run much faster than those that jiti transpiles. */
+const built = <T>(name: string): Promise<T> =>
+  import(new URL(`../dist/conformance/${name}.js`, import.meta.url).href) as Promise<T>;
+const { Auditor } = await built<typeof import('../conformance/checks/modelCheck/audit/auditor.ts')>(
+  'checks/modelCheck/audit/auditor',
+);
+const { auditSearch } = await built<
+  typeof import('../conformance/checks/modelCheck/audit/auditSearch.ts')
+>('checks/modelCheck/audit/auditSearch');
+const { findObstacleInSpec } = await built<
+  typeof import('../conformance/checks/modelCheck/audit/obstacles.ts')
+>('checks/modelCheck/audit/obstacles');
+const { readModelInput } = await built<
+  typeof import('../conformance/checks/modelCheck/modelInput.ts')
+>('checks/modelCheck/modelInput');
+const { specFiles } = await built<typeof import('../conformance/project/config/specFiles.ts')>(
+  'project/config/specFiles',
+);
+const { loadProgram } =
+  await built<typeof import('../conformance/tla/engine/loadProgram.ts')>('tla/engine/loadProgram');
+const { exploreYielding } =
+  await built<typeof import('../conformance/tla/engine/explore.ts')>('tla/engine/explore');
+const { formatCfg } = await built<typeof import('../conformance/tla/spec/cfg.ts')>('tla/spec/cfg');
+const { keepParser } = await built<
+  typeof import('../conformance/tla/tlc/resident/residentParser.ts')
+>('tla/tlc/resident/residentParser');
+
+const { positionals, values: flags } = parseArgs({
+  allowPositionals: true,
+  options: {
+    states: { type: 'string', default: '3000' },
+    seconds: { type: 'string', default: '10' },
+    workers: { type: 'string', default: '1' },
+    library: { type: 'string', multiple: true, default: [] },
+    liveness: { type: 'boolean', default: false },
+  },
+});
+const limits = { timeoutMs: 300_000, memoryMb: 2_048, signal: new AbortController().signal };
+const boundReached = new Error('the search has reached its bound');
+
+interface Trial {
+  readonly status: Audit['status'];
+  readonly detail: string;
+}
+
+const unsuitable = (detail: string): Trial => ({ status: 'unsuitable', detail });
+
+/** Returns undefined if the engine finds a violation. */
+async function searchWithinBounds(
+  program: Program,
+  checkDeadlock: boolean,
+): Promise<StoredSearch | undefined> {
+  const durationMs = Number(flags.seconds) * 1_000;
+  const deadlineMs = performance.now() + durationMs;
+  let stored: StoredSearch | undefined;
+  try {
+    const { verdict } = await exploreYielding(program, {
+      ...limits,
+      stallMs: durationMs,
+      checkDeadlock,
+      workers: Number(flags.workers),
+      onStart: (search) => (stored = search),
+      onProgress: (distinct) => {
+        const isOver = distinct >= Number(flags.states) || performance.now() > deadlineMs;
+        if (isOver && stored!.expanded > 0) throw boundReached;
+      },
+    });
+    return verdict === 'ok' ? stored : undefined;
+  } catch (error) {
+    if (error === boundReached) return stored;
+    throw error;
+  }
+}
+
+async function tryAudit(cfgPath: string): Promise<Trial> {
+  const spec = findModule(cfgPath);
+  if (spec === undefined) return unsuitable('no matching module in the same directory');
+  const libraries = flags.library.map((each) => resolve(each));
+  const files = await specFiles({ spec, cfg: cfgPath, libraries, from: dirname(spec) });
+  const { module, libraryPaths } = files;
+  const { alias: _, ...cfg } = readModelInput(files).cfg;
+  const source = { module, libraryPaths, cfgText: formatCfg(cfg), isSingleUse: true };
+  const obstacle = await findObstacleInSpec(source);
+  if (obstacle !== undefined) return unsuitable(obstacle);
+  const program = await loadProgram(source);
+  const { temporal } = program.behaviour;
+  if (temporal.length > 0 && !flags.liveness) return unsuitable('temporal properties');
+  const checksDeadlock = cfg.checkDeadlock ?? true;
+  const search = await searchWithinBounds(program, checksDeadlock);
+  if (search === undefined) return unsuitable('the engine finds a violation');
+  const properties = cfg.properties.filter((name) => !temporal.includes(name));
+  const model = { module, libraryPaths, cfg: formatCfg({ ...cfg, properties }) };
+  const auditor = new Auditor({ ...model, ...limits }, search.variables);
+  const { status, states, steps, reason } = await auditSearch(search, auditor, {
+    ...limits,
+    checksDeadlock,
+  });
+  await auditor.close();
+  return { status, detail: reason ?? `${states} of ${search.size} states, ${steps} steps` };
+}
+
+const cfgs = positionals.flatMap((path) =>
+  path.endsWith('.cfg') ? path : cfgsUnder(path).map((each) => join(path, each)),
+);
+const counts = { confirmed: 0, differed: 0, failed: 0, unsuitable: 0 };
+const releaseParser = keepParser();
+for (const path of cfgs) {
+  // An audit never throws, so an error means that the engine cannot check the model.
+  const { status, detail } = await tryAudit(resolve(path)).catch((error: unknown) =>
+    unsuitable(String(error).split('\n')[0]!),
+  );
+  counts[status]++;
+  console.log(`${status.padEnd(10)}  ${path}  ${detail}`);
+}
+await releaseParser();
+const totals = Object.entries(counts).map(([status, count]) => `${count} ${status}`);
+console.log(`${cfgs.length} models: ${totals.join(', ')}`);
+process.exitCode = counts.differed + counts.failed > 0 ? 1 : 0;

@@ -1,0 +1,125 @@
+/**
+ * Decides TLC's part in a check with `--checker auto`: whether it must search beside the engine, and
+ * whether an audit (auditSearch.ts) replaces its search after the engine's pass.
+ */
+import { machine } from '../../../base/limits/machine.ts';
+import { Random } from '../../../base/runtime/random.ts';
+import type { Audit } from '../../../results/schemas/secondOpinion.ts';
+import type { StoredSearch } from '../../../tla/engine/entry/searches.ts';
+import type { CheckContext } from '../checkTypes.ts';
+import { modelSource } from '../engineSearch.ts';
+import { tlcOptions } from '../tlcSearch.ts';
+import { Auditor } from './auditor.ts';
+import { auditSearch } from './auditSearch.ts';
+import { findObstacleInSearch, findObstacleInSpec } from './obstacles.ts';
+import { spreadOver } from './sample.ts';
+
+/** TLC searches fewer steps within seconds, unless they are so costly that the engine was slow too. */
+const auditedStepsMin = 500_000;
+const slowSearchMs = 5_000;
+/** With fewer states, the sample would cost as much as the whole search. */
+const auditedStatesMin = 10_000;
+/** Tables grow by doubling, so the engine is unlikely to come much further than this. */
+const memoryShareMax = 0.7;
+const trialMs = 450;
+const trialStatesCount = 200;
+/** How much faster a worker of TLC is in a long search than in a trial, because of the JIT. */
+const warmSpeedUp = 2;
+/** The checkers' speeds are compared again whenever the search has run this many times as long. */
+const trialIntervalFactor = 4;
+
+/** How many states the engine had expanded at a time. */
+interface Position {
+  readonly atMs: number;
+  readonly expanded: number;
+}
+
+const positionOf = ({ expanded }: StoredSearch): Position => ({
+  atMs: performance.now(),
+  expanded,
+});
+
+const statesPerSecond = (from: Position, to: Position): number =>
+  (1_000 * (to.expanded - from.expanded)) / (to.atMs - from.atMs);
+
+export class AuditPlan {
+  readonly #context: CheckContext;
+  readonly #signal: AbortSignal;
+  readonly #startedAt = performance.now();
+  #lastTrial: Position = { atMs: this.#startedAt, expanded: 0 };
+  /** Started when it is first needed. */
+  #auditor: Auditor | undefined;
+
+  constructor(context: CheckContext, signal: AbortSignal) {
+    this.#context = context;
+    this.#signal = signal;
+  }
+
+  /** Whether TLC should begin its own search now. Ask periodically while the engine searches. */
+  async needsTlcBeside(search: StoredSearch): Promise<boolean> {
+    if (search.memoryShare() > memoryShareMax) return true;
+    const nextTrialMs = (this.#lastTrial.atMs - this.#startedAt) * trialIntervalFactor;
+    if (performance.now() - this.#startedAt < nextTrialMs) return false;
+    try {
+      if (await findObstacleInSpec(modelSource(this.#context))) return true;
+      return await this.#isTlcFaster(search);
+    } catch {
+      // The audit would fail in the same way.
+      return true;
+    }
+  }
+
+  /** Audits a pass of the engine. Returns undefined if the model is too small for that. */
+  async audit(search: StoredSearch): Promise<Audit | undefined> {
+    const { options, model } = this.#context;
+    const { distinct, generated, depth, actions } = search.counts();
+    const isSlow = performance.now() - this.#startedAt > slowSearchMs;
+    if (distinct < auditedStatesMin || (generated < auditedStepsMin && !isSlow)) return undefined;
+    const reason =
+      findObstacleInSearch(actions) ??
+      (await findObstacleInSpec(modelSource(this.#context)).catch(
+        () => 'the spec could not be read',
+      ));
+    if (reason !== undefined) return { status: 'unsuitable', states: 0, steps: 0, reason };
+    options.onProgress?.({ phase: 'audit', distinct, generated, depth, queue: 0 });
+    return auditSearch(search, this.#startAuditor(search), {
+      timeoutMs: options.timeoutMs,
+      memoryMb: options.memoryMb,
+      signal: this.#signal,
+      checksDeadlock: model.cfg.checkDeadlock ?? true,
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#auditor?.close();
+  }
+
+  #startAuditor({ variables }: StoredSearch): Auditor {
+    this.#auditor ??= new Auditor(
+      { ...tlcOptions(this.#context), signal: this.#signal },
+      variables,
+    );
+    return this.#auditor;
+  }
+
+  /** Times TLC on states that the engine has recently expanded. This also warms up the auditor. */
+  async #isTlcFaster(search: StoredSearch): Promise<boolean> {
+    this.#signal.throwIfAborted();
+    const previous = this.#lastTrial;
+    const start = positionOf(search);
+    this.#lastTrial = start;
+    const random = new Random(1);
+    const end = Math.max(1, start.expanded);
+    const indexes = spreadOver(Math.floor(end / 2), end, trialStatesCount, random);
+    const states = indexes.map((index) => search.read(index));
+    const trialSpeed = await this.#startAuditor(search).measure(states, trialMs);
+    // Either period may include a restart of the search, or the enumeration of its initial states.
+    const engineSpeed = Math.max(
+      statesPerSecond(previous, start),
+      statesPerSecond(start, positionOf(search)),
+    );
+    const { workers = 1 } = this.#context.options;
+    const threads = Math.min(machine().cores, workers === 'auto' ? Infinity : workers);
+    return trialSpeed * warmSpeedUp * threads > engineSpeed;
+  }
+}

@@ -1,0 +1,23 @@
+/** The reasons why an audit cannot stand for TLC's search of a model, whatever its size. */
+import type { ActionCounts } from '../../../tla/engine/entry/searches.ts';
+import type { ModelSource } from '../../../tla/engine/entry/programs.ts';
+import { loadSyntax } from '../../../tla/spec/loadSpec.ts';
+
+/** These depend on the run, or have effects that only TLC's own search produces. */
+const impureOperator =
+  /(^|!)(Random(Element|Subset|SubsetSet|SetOfSubsets)|TLC[GS]et\w*|JavaTime|PrintT?|IOEnv)$/;
+
+export async function findObstacleInSpec(source: ModelSource): Promise<string | undefined> {
+  const isImpure = (await loadSyntax(source)).cfgUses(source.cfgText, impureOperator);
+  return isImpure ? 'the spec prints, chooses at random or observes the search' : undefined;
+}
+
+/** TLC cannot evaluate one message handler of an action alone, and so cannot look for its sources. */
+export function findObstacleInSearch(actions: readonly ActionCounts[]): string | undefined {
+  const taken = actions.filter(({ generated }) => generated > 0);
+  const takenGroups = new Set(taken.map(({ name, group = name }) => group));
+  const handler = actions.find(
+    ({ group, generated }) => generated === 0 && group !== undefined && takenGroups.has(group),
+  );
+  return handler && `the handler ${handler.name} was never taken`;
+}

@@ -1,0 +1,28 @@
+import { formatInteger } from '../../../base/text/quantities.ts';
+import { gap } from '../../../base/verdict/findings.ts';
+import type { Audit } from '../../../results/schemas/secondOpinion.ts';
+import type { SearchOutcome } from '../checkTypes.ts';
+
+/** Adds an audit to the engine's pass that it confirmed, or else to the search by TLC that followed it. */
+export function withAudit(outcome: SearchOutcome, audit: Audit): SearchOutcome {
+  const { search, secondOpinion, gaps = [], notes = [] } = outcome;
+  const { distinct } = search;
+  if (audit.status === 'confirmed') {
+    const text = `only the engine checked ${formatInteger(distinct - audit.states)} of the states, so a rare bug in it could hide a violation`;
+    return {
+      ...outcome,
+      secondOpinion: { status: 'agreed', distinct, tlcOnly: [], audit },
+      gaps: [...gaps, gap('audited', text)],
+    };
+  }
+  const cause = {
+    unsuitable: 'a sample of the states would not do',
+    failed: 'its audit of the engine failed',
+    differed: 'its audit found a difference, which is a bug in one of the checkers',
+  }[audit.status];
+  return {
+    ...outcome,
+    ...(secondOpinion && { secondOpinion: { ...secondOpinion, audit } }),
+    notes: [...notes, `TLC searched the model itself, because ${cause}: ${audit.reason}`],
+  };
+}
