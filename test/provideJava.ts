@@ -11,5 +11,6 @@ export async function setup(): Promise<void> {
     process.stderr.write(`${message}\nThe tests that need Java are skipped.\n`);
   });
   process.env['BISIM_JRE'] = 'off';
+  process.env['BISIM_COMMUNITY'] = 'off';
   if (java && !(await isJavaPresent())) process.env['JAVA_HOME'] = dirname(dirname(java.path));
 }

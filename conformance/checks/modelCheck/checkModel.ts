@@ -40,7 +40,7 @@ import type {
 import { modelFindings, subjectOf } from './modelFindings.ts';
 import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './modelInput.ts';
 import { rejectUnfitSpecKind, withSpecKind } from './traceSpec/specKind.ts';
-import { algorithmMapsOf, withWrittenLocations } from '../../tla/tlc/writtenLocations.ts';
+import { moduleMapsOf, withWrittenLocations } from '../../tla/tlc/writtenLocations.ts';
 import type { SearchResult } from './searchResult.ts';
 import { gapsAmong } from './caveats.ts';
 import { collectCaveats } from './collectCaveats.ts';
@@ -92,7 +92,7 @@ async function toResult(
     options.explain === false
       ? merged
       : await withDiagnostic(nameViolatedProperty(merged, context.model), context),
-    algorithmMapsOf(original.closure),
+    moduleMapsOf(original.closure),
   );
   const next = located.next ?? searchOutcome.next;
   const search = { ...located, ...(next !== undefined && { next }) };

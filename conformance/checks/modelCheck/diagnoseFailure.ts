@@ -59,7 +59,8 @@ export async function diagnoseFailure(
   const texts = new SpecTexts(files, nameOf);
   const renamed = (diagnostic: Diagnostic | undefined): Diagnostic | undefined => {
     const { file = '' } = diagnostic ?? {};
-    const path = file.endsWith('.cfg') ? nameOf(files.cfg) : texts.module(file)?.path;
+    const isInCfg = file.endsWith('.cfg') || file === files.cfg;
+    const path = isInCfg ? nameOf(files.cfg) : texts.module(file)?.path;
     return diagnostic && path !== undefined ? { ...diagnostic, file: path } : diagnostic;
   };
   const { message = '', location, kind } = search;
@@ -147,7 +148,7 @@ function findCfgError({ cfg, syntax, module, texts }: Model): Diagnostic | undef
     const line =
       lines.findIndex((text) => /^\s*(?:\\\*|\(\*)?\s*(\w+)\s*==/.exec(text)?.[1] === name) + 1;
     if (name === undefined || line === 0 || isUntranslated(lines.join('\n'))) return diagnostic;
-    const fix = `The definition in line ${line} of ${texts.root}.tla does not count: it is in a comment, in a LET, or below the ==== that ends the module. Move it to the top level of the module.`;
+    const fix = `The definition in line ${texts.module(texts.root)!.writtenLine(line)} of ${texts.root}.tla does not count: it is in a comment, in a LET, or below the ==== that ends the module. Move it to the top level of the module.`;
     return { ...diagnostic, fix };
   }
 }
@@ -162,7 +163,12 @@ function repeatEvaluation(
   model: Model,
 ): Diagnostic | undefined {
   const { trace = [], location: at, message = '' } = search;
-  const location = at && { ...at, ...model.texts.module(at.file)?.originOf(at) };
+  const origin = at && model.texts.module(at.file)?.originOf(at);
+  const location = at && {
+    ...at,
+    ...origin,
+    ...(origin?.module && { file: `${origin.module}.tla` }),
+  };
   const attempts: Evaluation[] = [];
   for (const step of trace.slice(-2)) {
     try {

@@ -31,7 +31,7 @@ import type { TlcLocation } from '../../tla/tlc/result.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import type { ModelCheckOptions } from './checkTypes.ts';
 import { searchWithOutput } from './tlcSearch.ts';
-import { positionText } from '../../tla/modules/origin.ts';
+import { spelledSpan, positionText } from '../../tla/modules/origin.ts';
 
 export interface EngineSearch {
   /** Must be compiled with `explainsSteps`, so that it can explain why it rejects a step. */
@@ -128,8 +128,11 @@ async function formatDivergence(
   request: TlcRequest,
 ): Promise<string> {
   const span = divergence.at ?? (await locateInitialPredicate(request));
-  const textAt = await readSources({ ...request, names: [span.module] });
-  const expression = truncate(textAt(span).replace(/\s+/g, ' ').trim(), expressionLengthMax);
+  const textAt = await readSources({ ...request, names: [spelledSpan(span).module] });
+  const expression = truncate(
+    textAt(spelledSpan(span)).replace(/\s+/g, ' ').trim(),
+    expressionLengthMax,
+  );
   const prefixes = divergence.states.length === 1 ? ['in'] : ['from', 'to'];
   const states = divergence.states.map((state, i) => {
     const values = program.variables.map(

@@ -3,13 +3,12 @@
  * action that is never taken, or a premise that never holds, is therefore a gap only if that is so
  * in all of them. The check of one model lists it as accepted, and `verify` decides.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { cachedByText, withoutComments } from '../../tla/modules/specText.ts';
 import { cached } from '../../base/collections/cached.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { decodeText } from '../../base/io/textEncoding.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { terminatingName } from '../../tla/spec/terminating.ts';
@@ -20,6 +19,7 @@ import type { CheckContext, SharedGap } from './checkTypes.ts';
 import type { Caveat } from './caveats.ts';
 import { subjectOf } from './modelFindings.ts';
 import { createCarrier } from '../../base/verdict/baseline.ts';
+import { isCfgPath, readCfgText, cfgStem } from '../../tla/tlc/cfgText.ts';
 
 interface ListedModel {
   readonly module: string;
@@ -71,7 +71,7 @@ async function listedModels({ options, original }: CheckContext): Promise<Listed
   const { cfg } = options.originalFiles ?? original.files;
   const folder = resolve(dirname(cfg));
   const manifest = join(folder, 'models.json');
-  if (!cfg.endsWith('.cfg') || !existsSync(manifest)) return [];
+  if (!isCfgPath(cfg) || !existsSync(manifest)) return [];
   // Loaded late, because the manifest's schema takes a tenth of a small check's time.
   const { readModels } = await import('../../project/config/manifests.ts');
   const { rootModule } = await import('../../project/config/project.ts');
@@ -96,7 +96,7 @@ async function share(
   try {
     const names = (await listedModels(context))
       .filter(couldClose)
-      .map((model) => basename(model.cfg, '.cfg'));
+      .map((model) => cfgStem(model.cfg));
     return { gap: found, key, models: names.length, names };
   } catch (error) {
     // `verify` reports the mistakes of other models. They do not concern the check of this one.
@@ -115,7 +115,7 @@ export const sharedPremise = (
   context: CheckContext,
 ): Promise<SharedGap> =>
   share(found, place, context, ({ cfg }) => {
-    const { invariants, properties } = parseListedCfg(decodeText(readFileSync(cfg)));
+    const { invariants, properties } = parseListedCfg(readCfgText(cfg));
     return [...invariants, ...properties].includes(found.name ?? '');
   });
 

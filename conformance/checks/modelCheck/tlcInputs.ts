@@ -15,6 +15,7 @@ import { makeStage } from '../../tla/tlc/stage.ts';
 import { moduleTexts } from '../../tla/tlc/stringOrder/specOrder.ts';
 import type { ModelCheck } from './checkTypes.ts';
 import type { ModelInput } from './modelInput.ts';
+import { fetchNeededModules } from '../../tla/tlc/communityNeeds.ts';
 
 /**
  * Matches the uses of an environment variable by name. The lookbehind excludes a string that is
@@ -146,6 +147,7 @@ export async function withTlcInputs<T>(
   { cfgText, jar }: { readonly cfgText: string; readonly jar: Jar },
   check: (options: ModelCheck) => Promise<T>,
 ): Promise<T> {
+  await fetchNeededModules({ ...options.files, signal: options.signal }, jar);
   const textOf = moduleTexts(options.files, jar);
   const modules = importedCode(basename(options.files.module, '.tla'), textOf);
   const code = [...modules.values(), cfgText].join('\n');

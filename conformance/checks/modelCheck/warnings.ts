@@ -20,6 +20,7 @@ import { diagnosticAt } from '../../tla/modules/moduleDiagnostic.ts';
 import type { SearchResult } from './searchResult.ts';
 import { type Caveat, caveat, note } from './caveats.ts';
 import { diagnosticProblem } from '../../results/problem.ts';
+import { checkedTexts, hostOf } from '../../tla/modules/embeddedModules.ts';
 
 type CfgAndModules = Pick<ModelInput, 'cfg' | 'closure'>;
 
@@ -180,11 +181,12 @@ export function lintDiagnostic(
   { options, original: { closure, files } }: CheckContext,
 ): Diagnostic {
   const { cwd = process.cwd(), originalFiles = files } = options;
-  const name = `${span.module}.tla`;
+  const text = checkedTexts(closure).get(span.module);
+  const name = `${hostOf(text ?? '')?.name ?? span.module}.tla`;
   const path = closure.find((each) => basename(each) === name);
   const shownPath = name === basename(files.module) ? originalFiles.module : path;
   const file = shownPath === undefined ? name : relative(cwd, shownPath);
-  return diagnosticAt(file, path && readModule(path), span, { severity: 'warning', ...rest });
+  return diagnosticAt(file, text, span, { severity: 'warning', ...rest });
 }
 
 export function renamingNote({ span, message }: RenamingNote, context: CheckContext): Caveat {

@@ -15,7 +15,7 @@ import type { Run } from '../validate/graphTrace.ts';
 import { isProjectFile } from '../../base/userCode/codeClosure.ts';
 import { readSourceMap } from '../../base/userCode/sourceMap.ts';
 import { transpiledByFile } from '../../base/userCode/transpile.ts';
-import { shownText } from '../../tla/modules/algorithmMap.ts';
+import { shownText } from '../../tla/modules/moduleMap.ts';
 import { readModule } from '../../tla/modules/readModule.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import { spanLocation } from '../../tla/spec/syntax.ts';

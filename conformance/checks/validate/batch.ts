@@ -14,7 +14,7 @@ import type { LoadedModel } from './loadModel.ts';
 import { traceModule, type ModuleTrace } from './traceModule.ts';
 import type { PlannedTrace, TracePlan } from './tracePlan.ts';
 import { withLimitFlag } from './verdict.ts';
-import { algorithmMapsOf, withWrittenLocations } from '../../tla/tlc/writtenLocations.ts';
+import { moduleMapsOf, withWrittenLocations } from '../../tla/tlc/writtenLocations.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 
 export type TlcLimits = Pick<
@@ -37,7 +37,7 @@ export async function runGeneratedModule(
     tiny,
   });
   const { files } = specClosure(limits.module, limits.libraryPaths ?? []);
-  return withWrittenLocations(tlc, algorithmMapsOf(files));
+  return withWrittenLocations(tlc, moduleMapsOf(files));
 }
 
 export interface RequirementViolation {

@@ -250,7 +250,7 @@ function resolveCfgPath(
  */
 function rootModule(spec: string, cfg: string | undefined): string {
   if (cfg === undefined) return spec;
-  const stem = cfg.replace(/\.cfg$/, '');
+  const stem = cfg.replace(/\.(cfg|tla)$/, '');
   for (const candidate of [`${stem}.tla`, `${stem.replace(/-[^/\\-]*$/, '')}.tla`]) {
     try {
       return requireFile(candidate, 'module', '');

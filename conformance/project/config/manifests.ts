@@ -10,6 +10,10 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { tiers } from '../../base/limits/tiers.ts';
 import { specKinds } from '../../base/verdict/specKinds.ts';
 
+const cfgFile = z
+  .string()
+  .regex(/\.(cfg|tla)$/, 'expected a .cfg file, or a .tla file with a CONFIG section');
+
 const expectation = z.strictObject({
   verdict: z.enum(['ok', 'violation']).default('ok'),
   /** The property that the model must violate, if a violation is expected. */
@@ -24,7 +28,7 @@ const modelRowFields = z.strictObject({
   model: z.string().min(1),
   /** The root module's name, if it differs from the model's. */
   module: z.string().min(1).optional(),
-  cfg: z.string().endsWith('.cfg'),
+  cfg: cfgFile,
   mode: z.preprocess(
     (mode) => (mode === 'simulation' ? 'simulate' : mode),
     z.enum(['check', 'simulate', 'liveness', 'guided', 'search']),
@@ -127,7 +131,7 @@ export const modelRow = modelRowFields
 const proofRow = z.strictObject({
   name: z.string().min(1),
   module: z.string().min(1),
-  cfg: z.string().endsWith('.cfg'),
+  cfg: cfgFile,
   invariant: z.string().min(1),
   /** The names of the proofs to reuse, with their invariants, intermediate lemmas and hints. */
   imports: z.array(z.string().min(1)).optional(),
@@ -164,7 +168,7 @@ const combinationsRow = z.strictObject({
   name: z.string().min(1),
   module: z.string().min(1),
   /** Supplies the properties, and the constants that do not vary. */
-  cfg: z.string().endsWith('.cfg'),
+  cfg: cfgFile,
   /** The settings of one constant, or named settings of constants that change together. */
   vary: z
     .record(

@@ -20,6 +20,8 @@ import { positionedText, significantText } from '../../tla/modules/significantTe
 import { baselinePathOf } from '../../base/io/configNames.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { readBaseline } from './baselineFile.ts';
+import { rejectCommunityNeeds } from '../../tla/tlc/communityNeeds.ts';
+import { cfgStem } from '../../tla/tlc/cfgText.ts';
 
 export interface BindingFile {
   readonly path: string;
@@ -153,6 +155,12 @@ export async function readProject(loadedConfig: LoadedConfig): Promise<Project> 
   const proofs = proofRows.map(({ row, folder }) =>
     readProof(row, { root, folder, libraries, mutants: mutantEntries.map((each) => each.row) }),
   );
+  if (loadedConfig.declinesCommunity) {
+    for (const module of new Set(
+      [...models, ...proofs, ...combinations].map((each) => each.module),
+    ))
+      rejectCommunityNeeds({ module, libraryPaths: libraries }, '`community: false`');
+  }
   const mutants = mutantEntries
     .filter(({ row }) => !proofs.some(({ name }) => name === row.killedBy))
     .map(({ path, row }) => resolveMutant(root, path, row, models));
@@ -248,7 +256,7 @@ function readModel(
   row: ModelRow,
 ): Model {
   const { root, libraries } = context;
-  const name = basename(row.cfg, '.cfg');
+  const name = cfgStem(row.cfg);
   const cfg = join(folder, row.cfg);
   if (!existsSync(cfg)) {
     throw new UsageError('no-cfg', `${name}: there is no ${cfg}`, 'Correct models.json.');

@@ -1,6 +1,6 @@
 /** Reads the parts of a project's config that apply to every command, and not only to `verify`. */
 import { readFileSync } from 'node:fs';
-import type { Config } from '../../config.ts';
+import type { Config, LoadedConfig } from '../../config.ts';
 import { Cache, cacheKey } from '../../base/cache/cache.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { isHashUnchanged } from '../../base/cache/contentHash.ts';
@@ -11,7 +11,8 @@ import { gapKinds } from '../../base/verdict/gapKinds.ts';
 export type ProjectSettings = Pick<
   Config,
   'libraries' | 'community' | 'gaps' | 'rooms' | 'clusters' | 'checker'
->;
+> &
+  Pick<LoadedConfig, 'declinesCommunity'>;
 
 /**
  * Loading a config loads the whole toolkit, which takes a
@@ -39,7 +40,8 @@ export async function readConfiguredChecker(
 
 async function loadProjectSettings(path: string): Promise<ProjectSettings> {
   const { loadConfig } = await import('../../config.ts');
-  return (await loadConfig(path, cacheFolder('transpiled'))).config;
+  const { config, declinesCommunity } = await loadConfig(path, cacheFolder('transpiled'));
+  return { ...config, ...(declinesCommunity && { declinesCommunity }) };
 }
 
 const commentOrString =

@@ -12,7 +12,8 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { communityModules } from '../../tla/tlc/communityModules.ts';
 import { cfgStem, hasConfigSection, isCfgPath, readCfgText } from '../../tla/tlc/cfgText.ts';
 import { specBytesMax } from '../../tla/modules/readModule.ts';
-import { readProjectSettings } from './projectSettings.ts';
+import { type ProjectSettings, readProjectSettings } from './projectSettings.ts';
+import { rejectCommunityNeeds } from '../../tla/tlc/communityNeeds.ts';
 import { firstModelFlag, type SavedFiles, type FlagModelRequest } from './flagModel/modelFlags.ts';
 
 export interface SpecFiles {
@@ -56,7 +57,7 @@ export interface SpecFilesRequest {
   readonly modelFlags?: FlagModelRequest | undefined;
   /** Additional module folders, which are searched before those of the config. */
   readonly libraries?: readonly string[];
-  /** Whether to include the CommunityModules, which may have to be downloaded. */
+  /** Whether to include the CommunityModules. Default: as the config says, or else if needed. */
   readonly community?: boolean | undefined;
   /** The folder against which relative paths are resolved. */
   readonly from: string;
@@ -117,7 +118,7 @@ export async function findSpec(request: SpecFilesRequest): Promise<FoundSpec> {
   checkModuleFile(module);
   const path = cfgPath(module, request);
   if (path !== undefined) checkCfgFile(path);
-  const libraryPaths = [...extraLibraries, ...(await librariesOf(root, community))];
+  const libraryPaths = await libraryPathsOf(module, extraLibraries, community);
   return { module, cfg: path, libraryPaths, root };
 }
 
@@ -128,11 +129,33 @@ function renamingAdvice(path: string, extension: string): string | undefined {
   return `Rename ${basename(path)} to ${basename(path, own)}${extension}: TLC needs the extension in lower case.`;
 }
 
-export async function librariesOf(root: string, community = false): Promise<string[]> {
+async function librarySettings(
+  root: string,
+): Promise<Pick<ProjectSettings, 'libraries' | 'community' | 'declinesCommunity'>> {
   const path = configIn(root);
-  const settings =
-    path === undefined ? { libraries: [], community: false } : await readProjectSettings(path);
-  return resolveLibraries(root, { ...settings, community: community || settings.community });
+  return path === undefined ? { libraries: [], community: false } : readProjectSettings(path);
+}
+
+export async function librariesOf(root: string): Promise<string[]> {
+  return resolveLibraries(root, await librarySettings(root));
+}
+
+/** Throws if the spec needs the CommunityModules, and the flag or else the config declines them. */
+async function libraryPathsOf(
+  module: string,
+  given: readonly string[],
+  communityFlag: boolean | undefined,
+): Promise<string[]> {
+  const root = projectRoot(dirname(module));
+  const { libraries, community, declinesCommunity } = await librarySettings(root);
+  const configured = await resolveLibraries(root, {
+    libraries,
+    community: communityFlag ?? community,
+  });
+  const libraryPaths = [...given, ...configured];
+  if (communityFlag === false) rejectCommunityNeeds({ module, libraryPaths }, '--no-community');
+  else if (declinesCommunity) rejectCommunityNeeds({ module, libraryPaths }, '`community: false`');
+  return libraryPaths;
 }
 
 /**

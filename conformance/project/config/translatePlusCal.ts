@@ -3,21 +3,24 @@
  *
  * Invariant: the user's files are modified only on request, and each is then replaced atomically.
  */
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { defaultInitValueLine, hasAlgorithm } from '../../tla/modules/pluscal.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { writeAtomically } from '../../base/io/writeAtomically.ts';
-import { readCfgText } from '../../tla/tlc/cfgText.ts';
-import { modulesWhere, translationOf } from '../../tla/tlc/currentTranslation.ts';
+import { cfgStem, readCfgText } from '../../tla/tlc/cfgText.ts';
+import { type Spec, modulesWhere, translationOf } from '../../tla/tlc/currentTranslation.ts';
 import type { JarOptions } from '../../tla/tlc/jar.ts';
-import { makeStage } from '../../tla/tlc/stage.ts';
+import { replaceFile, makeStage } from '../../tla/tlc/stage.ts';
 import type { SpecFiles } from './specFiles.ts';
 import {
+  withTranslation,
   AlgorithmMap,
   placeTranslation,
   registerAlgorithmMap,
 } from '../../tla/modules/algorithmMap.ts';
+import { asciiModule, conversionOf } from '../../tla/modules/unicode/conversion.ts';
+import { readStoredModule } from '../../tla/modules/readModule.ts';
 
 export interface TranslatedSpec {
   /** The spec with each of its cfgs, in the temporary folder. */
@@ -44,6 +47,15 @@ function modulesToTranslate(files: SpecFiles): string[] {
   );
 }
 
+async function writeTranslation(path: string, spec: Spec): Promise<void> {
+  const written = await readFile(path, 'utf8');
+  const stored = asciiModule(written);
+  const { text } = await translationOf(path, stored, spec);
+  const conversion = conversionOf(stored);
+  const result = conversion ? withTranslation(written, text, conversion.lineCount) : text;
+  if (result !== written) await writeAtomically(path, result);
+}
+
 /** Translates the spec. `specsWithCfgs` lists that same spec once for each of its cfgs. */
 export async function translatePlusCal(
   specsWithCfgs: readonly SpecFiles[],
@@ -53,30 +65,30 @@ export async function translatePlusCal(
   const translated = modulesToTranslate(spec);
   const stage = await makeStage({
     module: spec.module,
+    onlyFiles: true,
     allowOverrides: options.allowOverrides === true,
   });
   try {
     const texts: string[] = [];
     for (const path of translated) {
-      const stored = await readFile(path, 'utf8');
-      const translation = await translationOf(path, stored, { ...spec, ...options });
-      const { text } = translation;
-      texts.push(text);
-      const written = options.write ? text : stored;
-      const checked = placeTranslation(written, translation);
-      // Writing may move the algorithm, so the text is then translated again like any other.
-      if (!options.write) registerAlgorithmMap(new AlgorithmMap(written, checked, translation));
+      if (options.write) await writeTranslation(path, { ...spec, ...options });
+      const stored = readStoredModule(path);
       const copy = join(stage.specs, basename(path));
-      // The copy of a read-only file is read-only too.
-      await rm(copy, { force: true });
-      await writeFile(copy, checked);
-      if (options.write && text !== stored) await writeAtomically(path, text);
+      // Writing may move the algorithm, so the text is then translated again like any other.
+      let checked = stored;
+      if (!options.write) {
+        const translation = await translationOf(path, stored, { ...spec, ...options });
+        checked = placeTranslation(stored, translation);
+        registerAlgorithmMap(new AlgorithmMap(stored, checked, translation));
+      }
+      texts.push(checked);
+      await replaceFile(copy, checked);
     }
     const files: SpecFiles[] = [];
     for (const [index, each] of specsWithCfgs.entries()) {
       const folder = join(stage.folder, `cfg-${index}`);
       await mkdir(folder);
-      const cfg = join(folder, basename(each.cfg));
+      const cfg = join(folder, `${cfgStem(each.cfg)}.cfg`);
       const cfgText = readCfgText(each.cfg);
       const isMissing = texts.some((text) => lacksDefaultInitValue(cfgText, text));
       const missingLine = isMissing ? `${defaultInitValueLine}\n` : '';
@@ -105,5 +117,15 @@ function lacksDefaultInitValue(cfg: string, translation: string): boolean {
  */
 async function appendLine(path: string, line: string): Promise<void> {
   const text = await readFile(path);
-  if (!text.includes(0)) await writeAtomically(path, `${text.toString('utf8').trimEnd()}\n${line}`);
+  if (text.includes(0)) return;
+  const content = text.toString('utf8');
+  const header = new RegExp(
+    String.raw`^-{4,}\s*CONFIG\s+${cfgStem(path).replace(/\W/g, '')}\b.*\r?\n`,
+    'm',
+  );
+  const isSection = path.endsWith('.tla');
+  await writeAtomically(
+    path,
+    isSection ? content.replace(header, `$&${line}`) : `${content.trimEnd()}\n${line}`,
+  );
 }

@@ -6,7 +6,7 @@
 import { dirname, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { algorithmMapOf } from '../../tla/modules/algorithmMap.ts';
+import { moduleMapOf } from '../../tla/modules/moduleMap.ts';
 import { fingerprintOf, withoutLayout } from '../../base/text/fingerprint.ts';
 
 export interface Edit {
@@ -143,7 +143,7 @@ export function mutantsOf(
     seen.add(key);
     const before = text.slice(0, edit.start).split('\n');
     const place = { line: before.length, column: before.at(-1)!.length + 1 };
-    const map = algorithmMapOf(text);
+    const map = moduleMapOf(text);
     const { line } = map?.originOf(place) ?? place;
     // An id stays in the translation that is in the file, because users may have listed it.
     const idLine = map?.writtenText === text ? place.line : line;

@@ -12,7 +12,7 @@ import { loadSteppedModel } from '../../checks/replay/guided/steppedModel.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { graphStateReader } from '../../tla/engine/entry/values.ts';
 import { isOnBound } from '../../tla/graph/boundedLeaves.ts';
-import { writtenSpan } from '../../tla/modules/origin.ts';
+import { spelledSpan, writtenSpan } from '../../tla/modules/origin.ts';
 import { significantLines } from '../../tla/modules/significantText.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
@@ -52,7 +52,8 @@ export async function measureGuards(
     const file = relative(context.root, path).split(sep).join('/');
     const lines = significantLines(readFileSync(path, 'utf8'));
     for (const [number, span] of spans) {
-      if (span.module !== basename(path, '.tla') || span.origin?.kind === 'generated') continue;
+      if (writtenSpan(span).module !== basename(path, '.tla') || span.origin?.kind === 'generated')
+        continue;
       const definition =
         operators
           .find(
@@ -60,7 +61,9 @@ export async function measureGuards(
               module === span.module && line <= span.line && span.line <= endLine,
           )
           ?.name.replace(/.*!/, '') ?? span.module;
-      const text = withoutComments(textAt(span), ' ').replace(/\s+/g, ' ').trim();
+      const text = withoutComments(textAt(spelledSpan(span)), ' ')
+        .replace(/\s+/g, ' ')
+        .trim();
       found.set(number, {
         file,
         definition,

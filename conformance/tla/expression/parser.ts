@@ -31,6 +31,8 @@ import {
   standInName,
   withStandInNames,
 } from './standIns.ts';
+import { embeddedModules } from '../modules/embeddedModules.ts';
+import { conversionOf, withoutOrigin } from '../modules/unicode/conversion.ts';
 
 export interface ExpressionScope {
   readonly source: SpecSource;
@@ -91,9 +93,10 @@ export async function moduleSources(
   syntax: SpecSyntax,
 ): Promise<Record<string, string>> {
   const folders = [dirname(files.module), ...(files.libraryPaths ?? [])];
+  const given = [...(files.modules ?? []), ...embeddedModules(files)];
   const sources: [string, string][] = [];
   for (const name of new Set([syntax.root, ...syntax.modules])) {
-    const generated = files.modules?.find((each) => each.name === name);
+    const generated = given.find((each) => each.name === name);
     const text = generated?.text ?? (await readModuleFrom(folders, name));
     if (text !== undefined) sources.push([name, text]);
   }
@@ -235,8 +238,12 @@ export class ExpressionParser {
         idOffsets.expressions,
         await exportGenerated({ name: expressionModule, text }, source),
       );
-    const texts = Object.entries({ ...sources, [syntax.root]: text });
-    return loadSyntax({ ...source, modules: texts.map(([name, each]) => ({ name, text: each })) });
+    const load = (root: string): Promise<SpecSyntax> => {
+      const texts = Object.entries({ ...sources, [syntax.root]: root });
+      return loadSyntax({ ...source, modules: texts.map(([name, each]) => ({ name, text: each })) });
+    };
+    // An error must be located in `text`, and not in a Unicode file that lacks the expressions.
+    return conversionOf(text) ? load(text).catch(() => load(withoutOrigin(text))) : load(text);
   }
 
   #link(

@@ -44,6 +44,14 @@ export function placeTranslation(written: string, { text }: Translation): string
   return lines.with(begin, padding + lines[begin]!).join('\n');
 }
 
+/** The user's text with the translation of another, in which its lines are `offset` further down. */
+export function withTranslation(written: string, translated: string, offset: number): string {
+  const [lines, fresh] = [linesOf(written), linesOf(translated).slice(offset)];
+  const [stored, { begin, end }] = [markersIn(lines), markersIn(fresh)];
+  const [from, to] = stored.end >= 0 ? [stored.begin, stored.end + 1] : [begin, begin];
+  return [...lines.slice(0, from), ...fresh.slice(begin, end + 1), ...lines.slice(to)].join('\n');
+}
+
 const withoutSpaces = (text: string): string => text.replace(/\s/g, '');
 
 /**
@@ -153,15 +161,6 @@ export class AlgorithmMap {
     return this.originOf({ line, column })?.line ?? line;
   }
 
-  /** The user's text at a range of it, on one line. */
-  quote({ line, column, endLine, endColumn }: Origin): string {
-    const rows = this.#written.slice(line - 1, endLine).map((text, row) => {
-      const part = text.slice(row === 0 ? column - 1 : 0, line + row === endLine ? endColumn : 1e9);
-      return part.replace(/("(?:[^"\\]|\\.)*")|\\\*.*/g, '$1').trim();
-    });
-    return rows.join(' ');
-  }
-
   /** A line of the user's file, with its tabs expanded. */
   line(number: number): string {
     return this.#written[number - 1] ?? '';
@@ -268,7 +267,3 @@ export function registerAlgorithmMap(map: AlgorithmMap): void {
 /** Maps are found by content, so a temporary copy of a module has the same one. */
 export const algorithmMapOf = (checkedText: string): AlgorithmMap | undefined =>
   mapsByCheckedText.get(checkedText);
-
-/** A text that has the right line for every location, whether or not it has been mapped. */
-export const shownText = (checkedText: string): string =>
-  algorithmMapOf(checkedText)?.shownText ?? checkedText;

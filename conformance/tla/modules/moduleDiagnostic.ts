@@ -1,6 +1,6 @@
 /** Locates a diagnostic in the file that the user wrote, and chooses the advice that applies there. */
 import { excerptAt, type Diagnostic, type SourceRange } from '../../base/errors/diagnostic.ts';
-import { algorithmMapOf } from './algorithmMap.ts';
+import { moduleMapOf } from './moduleMap.ts';
 import { isInAlgorithm, type Origin } from './origin.ts';
 
 /**
@@ -33,13 +33,14 @@ export function diagnosticAt(
     ...rest
   }: Omit<Diagnostic, 'fix'> & { readonly fix?: Advice | undefined },
 ): Diagnostic {
-  const map = text === undefined ? undefined : algorithmMapOf(text);
+  const map = text === undefined ? undefined : moduleMapOf(text);
   const origin = map === undefined ? range.origin : map.originOf(range);
   const fix = adviceAt(origin, advice);
   const call = origin?.callLine ? [macroCallNote(origin.callLine)] : [];
+  const writtenFile = origin?.module ? file.replace(/\w+(?=\.tla$)/, origin.module) : file;
   return {
     ...rest,
-    ...excerptAt(file, map?.shownText ?? text, origin ?? range),
+    ...excerptAt(writtenFile, map?.shownText ?? text, origin ?? range),
     ...(origin?.callLine && { callLine: origin.callLine }),
     ...(notes.length + call.length > 0 && { notes: [...notes, ...call] }),
     ...(fix !== undefined && { fix }),

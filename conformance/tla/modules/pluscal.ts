@@ -1,5 +1,6 @@
 /** Detects a PlusCal algorithm in a module, and whether it has been translated. */
 import { withoutComments } from './specText.ts';
+import { conversionOf } from './unicode/conversion.ts';
 
 const algorithmPattern = /--(?:fair\s+)?algorithm\b/;
 
@@ -62,13 +63,18 @@ function normalizedTranslation(text: string): string {
     .trim();
 }
 
+/** The conversion from Unicode adds spaces, and not the same ones to an algorithm and its translation. */
+const normalizedConversion = (text: string): string =>
+  normalizedTranslation(text.replace(/ +/g, ' ')).replace(/("(?:[^"\\]|\\.)*")| /g, '$1');
+
 /**
  * Compares a module with its text after a new translation. It is `stale` if its checksum shows that
  * the algorithm was edited. If it is `different` otherwise, the translation may have been edited on
  * purpose, or written by another version of the translator.
  */
 export function compareTranslations(text: string, fresh: string): 'same' | 'stale' | 'different' {
-  if (normalizedTranslation(text) === normalizedTranslation(fresh)) return 'same';
+  const normalized = conversionOf(text) ? normalizedConversion : normalizedTranslation;
+  if (normalized(text) === normalized(fresh)) return 'same';
   const checksum = algorithmChecksum(text);
   return checksum === undefined || checksum === algorithmChecksum(fresh) ? 'different' : 'stale';
 }

@@ -5,9 +5,9 @@
  * code is never read from a cache. Any mention of such an operator counts, even in a comment,
  * because a false positive only costs a run.
  */
-import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { withoutComments } from './specText.ts';
+import { readStoredModule } from './readModule.ts';
 
 /** Operators of TLC and of the CommunityModules whose values differ from run to run. */
 const impureOperatorPattern = new RegExp(
@@ -54,7 +54,7 @@ function codeOf(text: string): string {
  * if there is none. `files` are the paths of all available modules.
  */
 export function findUnrepeatableName(files: readonly string[], cfg = ''): string | undefined {
-  const texts = files.map((path) => readFileSync(path, 'utf8'));
+  const texts = files.map((path) => readStoredModule(path));
   const localModules = new Set(files.map((path) => basename(path, '.tla')));
   for (const text of texts) {
     for (const [, name = ''] of codeOf(text).matchAll(/\bMODULE\s+(\w+)/g)) localModules.add(name);

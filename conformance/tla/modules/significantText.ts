@@ -8,7 +8,8 @@ import { replaceComments } from './specText.ts';
 export type TextReducer = (text: string, options?: { readonly isCfg?: boolean }) => string;
 
 const rememberedModulesMax = 500;
-const readByTools = /--(?:fair\s+)?algorithm\b|(?:BEGIN|END)\s+TRANSLATION|--->|----\s*CONFIG/;
+const readByTools =
+  /--(?:fair\s+)?algorithm\b|(?:BEGIN|END)\s+TRANSLATION|--->|----\s*CONFIG|^Converted from Unicode/;
 const bullet = /\/\\|\\\/|\\land|\\lor|[∧∨]/;
 /** Stands for one character of a comment. */
 const filler = '\0';

@@ -8,6 +8,7 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { cachedByText } from './specText.ts';
+import { communityImports } from './communityNames.ts';
 
 /** A module together with every module that it extends or instantiates, transitively. */
 export interface SpecClosure {
@@ -21,6 +22,18 @@ export const wordsOf = cachedByText((text): ReadonlySet<string> => new Set(text.
 export function requireSpec(module: string): void {
   if (!existsSync(module))
     throw new UsageError('no-spec', `there is no spec ${module}`, 'Correct the path of the model.');
+}
+
+/** One of the CommunityModules that the user lacks may import another that the user has. */
+function importsOfCommunityModules(
+  words: ReadonlySet<string>,
+  own: ReadonlyMap<string, string>,
+): Set<string> {
+  const names = new Set([...communityImports.keys()].filter((name) => words.has(name)));
+  for (const name of names) {
+    if (!own.has(name)) for (const each of communityImports.get(name)!) names.add(each);
+  }
+  return names;
 }
 
 /** `textToScan` selects the part of a module's text to scan for imports. Default: all of it. */
@@ -40,7 +53,8 @@ export function specClosure(
   }
   const files = new Set([root]);
   for (const path of files) {
-    for (const word of wordsOf(textToScan(readFileSync(path, 'utf8')))) {
+    const words = wordsOf(textToScan(readFileSync(path, 'utf8')));
+    for (const word of [...words, ...importsOfCommunityModules(words, pathsByModule)]) {
       const importedPath = pathsByModule.get(word);
       if (importedPath === undefined || files.has(importedPath)) continue;
       // The name may belong to a folder or to a dangling symbolic link.

@@ -53,7 +53,7 @@ export function prematureEnd(text: string): number | undefined {
   let [depth, end, hasFormula] = [0, 0, false];
   for (const [index, line] of blankComments(text).split('\n').entries()) {
     if (/----\s*(?:MODULE|CONFIG)\b/.test(line)) [depth, hasFormula] = [depth + 1, false];
-    else if (!/^\s*====/.test(line)) hasFormula ||= depth === 0 && /\/\\|\\\/|==/.test(line);
+    else if (!/^\s*====/.test(line)) hasFormula ||= depth === 0 && /\/\\|\\\/|==|[∧∨≜]/.test(line);
     else if (depth > 0) [depth, end] = [depth - 1, index + 1];
     else if (hasFormula && end > 0) return end;
   }

@@ -30,9 +30,8 @@ export const counterparts: ReadonlyMap<string, string> = new Map(
     \le <=; \ge >=; \implies =>; \rightarrow ->; \mapsto |->; \emptyset {}; \mod %; \wedge /\;
     \vee \/; \setminus \; union \union; intersect \intersect; notin \notin; subseteq \subseteq;
     Bool BOOLEAN; Boolean BOOLEAN; BOOL BOOLEAN; String STRING; Integer Int; INTEGER Int;
-    Length Len; length Len; Card Cardinality; ∧ /\; ∨ \/; ¬ ~; ∈ \in; ∉ \notin; ≠ #; ≤ <=; ≥ >=;
-    ∀ \A; ∃ \E; ∪ \union; ∩ \intersect; ⊆ \subseteq; ⇒ =>; → ->; ↦ |->; ≜ ==; □ []; ◇ <>; ⟨ <<;
-    ⟩ >>; ∅ {}; × \X; ℕ Nat; ℤ Int; ’ '; ′ '; − -; – -`,
+    Length Len; length Len; Card Cardinality; ∅ {}; ⋄ <>; ◊ <>; ⟹ =>; ⟺ <=>; ⟶ ->;
+    ⟼ |->; ∖ \; ’ '; ′ '; − -; – -`,
   ),
 );
 

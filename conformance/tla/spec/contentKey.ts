@@ -6,7 +6,6 @@
 // - Afterwards, `readModule` returns the text from which the results under this key were derived,
 //   apart from its comments.
 
-import { readFileSync } from 'node:fs';
 import { access } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { cacheKey } from '../../base/cache/cache.ts';
@@ -18,6 +17,8 @@ import { stagedNames } from '../tlc/stage.ts';
 import type { SpecSource } from './loadSpec.ts';
 import { SpecError } from './specError.ts';
 import { positionedText } from '../modules/significantText.ts';
+import { fetchNeededModules } from '../tlc/communityNeeds.ts';
+import { readStoredModule } from '../modules/readModule.ts';
 
 /** Change this whenever the format of the cached data changes. */
 const cacheFormatVersion = 'spec-1';
@@ -44,15 +45,17 @@ let readerCodeHash: string | undefined;
 export async function contentKey(source: SpecSource): Promise<string> {
   await assertSpecExists(source.module);
   readerCodeHash ??= hashToolkitSources(...specReaders);
+  const jar = await jarFor(source);
+  await fetchNeededModules(source, jar);
   const parts: string[] = [
     cacheFormatVersion,
     readerCodeHash,
     source.module.split(/[\\/]/).at(-1) ?? '',
-    (await jarFor(source)).sha256,
+    jar.sha256,
   ];
   for (const folder of [dirname(source.module), ...(source.libraryPaths ?? [])]) {
     for (const name of stagedNames(resolve(folder), ['.tla']).sort())
-      parts.push(name, positionedText(readFileSync(join(folder, name), 'utf8')));
+      parts.push(name, positionedText(readStoredModule(join(folder, name))));
   }
   if (parts.some(hasChecksum))
     await (await import('../tlc/currentTranslation.ts')).refreshTranslations(source);

@@ -7,7 +7,7 @@
 import { basename, join } from 'node:path';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Cache, cacheKey } from '../../base/cache/cache.ts';
-import { modulesWhere, refreshTranslations } from '../tlc/currentTranslation.ts';
+import { refreshTranslations } from '../tlc/currentTranslation.ts';
 import { jarFor, type JarOptions } from '../tlc/jar.ts';
 import { getJava } from '../tlc/java.ts';
 import { runJavaTool } from '../tlc/javaTool.ts';
@@ -21,9 +21,10 @@ import { SpecError } from './specError.ts';
 import { addOrigins, SpecSyntax } from './syntax.ts';
 import { translationHint } from './untranslated.ts';
 import { parseXml, XmlError } from './xml.ts';
-import { algorithmMapsOf } from '../tlc/writtenLocations.ts';
-import { type AlgorithmMap } from '../modules/algorithmMap.ts';
-import { isTranslated } from '../modules/pluscal.ts';
+import { moduleMapsOf } from '../tlc/writtenLocations.ts';
+import { moduleMapOf, type ModuleMap } from '../modules/moduleMap.ts';
+import { specClosure } from '../modules/specClosure.ts';
+import { asciiModule } from '../modules/unicode/conversion.ts';
 import type { ParseRequest } from '../tlc/resident/parseRequest.ts';
 
 export interface SpecSource extends SpecModules {
@@ -150,7 +151,7 @@ async function loadCachedExport(source: SpecSource, key: string): Promise<SpecSy
   const cache = new Cache({ warn: () => undefined });
   const exportKey = cacheKey([key, 'xml']);
   const cached = await cache.get(exportKey);
-  const maps = await algorithmMaps(source);
+  const maps = await moduleMaps(source);
   if (cached !== undefined) return readExport(inflateRawSync(cached).toString('utf8'), maps);
   const xml = await exportXml(source, key);
   const syntax = readExport(xml, maps);
@@ -161,20 +162,24 @@ async function loadCachedExport(source: SpecSource, key: string): Promise<SpecSy
 }
 
 /** A generated module that replaces one of the user's keeps its map, if its lines have not moved. */
-async function algorithmMaps(source: SpecSource): Promise<ReadonlyMap<string, AlgorithmMap>> {
-  const paths = modulesWhere({ ...source, modules: [] }, isTranslated);
-  if (paths.length > 0) await refreshTranslations(source);
-  const fitting = [...algorithmMapsOf(paths)].filter(([file, map]) =>
-    (source.modules ?? []).every(({ name, text }) => `${name}.tla` !== file || map.fits(text)),
-  );
-  return new Map(fitting);
+async function moduleMaps(source: SpecSource): Promise<ReadonlyMap<string, ModuleMap>> {
+  await refreshTranslations(source);
+  const maps = new Map(moduleMapsOf(specClosure(source.module, source.libraryPaths ?? []).files));
+  for (const { name, text } of source.modules ?? []) {
+    const file = `${name}.tla`;
+    if (maps.get(file)?.fits(text)) continue;
+    const own = moduleMapOf(asciiModule(text));
+    if (own === undefined) maps.delete(file);
+    else maps.set(file, own);
+  }
+  return maps;
 }
 
 /**
  * Parses SANY's export. Malformed XML throws a `SpecError`, so that callers that can work without
  * the syntax, such as the display of a counterexample, continue.
  */
-export function readExport(xml: string, maps?: ReadonlyMap<string, AlgorithmMap>): SpecSyntax {
+export function readExport(xml: string, maps?: ReadonlyMap<string, ModuleMap>): SpecSyntax {
   try {
     const root = parseXml(xml);
     if (maps?.size) addOrigins(root, (span) => maps.get(`${span.module}.tla`)?.originOf(span));

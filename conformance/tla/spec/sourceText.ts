@@ -8,7 +8,9 @@ import { newTranslationOf } from '../modules/readModule.ts';
 import { generatedModulesOf } from '../tlc/shadowedNames.ts';
 import type { SpecModules } from '../tlc/stage.ts';
 import type { Span } from './syntax.ts';
-import { shownText } from '../modules/algorithmMap.ts';
+import { shownText } from '../modules/moduleMap.ts';
+import { suppliedModules } from '../tlc/communityNeeds.ts';
+import { asciiModule } from '../modules/unicode/conversion.ts';
 
 export type TextAt = (span: Span) => string;
 
@@ -20,7 +22,7 @@ export async function readSources(
     dirname(resolve(options.module)),
     ...(options.libraryPaths ?? []).map((path) => resolve(path)),
   ];
-  const generated = generatedModulesOf(options);
+  const generated = [...generatedModulesOf(options), ...suppliedModules(options)];
   const linesByModule = new Map<string, readonly string[]>();
   for (const name of options.names) {
     const text =
@@ -41,7 +43,7 @@ export async function readModuleFrom(
   for (const folder of folders) {
     try {
       const path = join(folder, `${name}.tla`);
-      return newTranslationOf(path) ?? (await readFile(path, 'utf8'));
+      return newTranslationOf(path) ?? asciiModule(await readFile(path, 'utf8'));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     }

@@ -16,7 +16,7 @@ export interface Span {
    * concatenation of these strings and spans.
    */
   readonly parts?: readonly (string | Span)[];
-  /** Set if the user wrote it elsewhere, because its module has a PlusCal algorithm. */
+  /** Set if the user wrote it elsewhere: in a PlusCal algorithm, in Unicode, or in another file. */
   readonly origin?: Origin;
 }
 

@@ -6,11 +6,13 @@
 
 import { randomUUID } from 'node:crypto';
 import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { zipEntries } from '../../base/io/zipEntries.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
+import { printNotice } from './java.ts';
+import { terminationSignal } from '../../base/io/signals.ts';
 
 export interface ModulesPin {
   readonly release: string;
@@ -23,54 +25,45 @@ const pin: ModulesPin = {
 };
 const releaseBaseUrl = 'https://github.com/tlaplus/CommunityModules/releases/download';
 
-interface ModulesOptions {
+export interface ModulesOptions {
   readonly environment?: NodeJS.ProcessEnv;
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   readonly pin?: ModulesPin;
+  /** For a download that the user did not ask for, as in "Queue.tla needs SequencesExt". */
+  readonly reason?: string;
 }
 
-/** The names of the CommunityModules. A spec that imports one of them needs the download. */
-const moduleNames = new Set([
-  'BagsExt',
-  'Bitwise',
-  'Combinatorics',
-  'CSV',
-  'DifferentialEquations',
-  'DyadicRationals',
-  'FiniteSetsExt',
-  'Folds',
-  'Functions',
-  'Graphs',
-  'GraphViz',
-  'HTML',
-  'IOUtils',
-  'Json',
-  'Relation',
-  'SequencesExt',
-  'ShiViz',
-  'Statistics',
-  'SVG',
-  'TLCExt',
-  'UndirectedGraphs',
-  'VectorClocks',
-]);
-
-export const isCommunityModule = (name: string): boolean => moduleNames.has(name);
+/** The cache folder of the modules, which exists only once it has all of them. */
+export function communityFolder(options: ModulesOptions = {}): string {
+  const { sha256 } = options.pin ?? pin;
+  return join(cacheFolder('modules', options.environment), `community-${sha256.slice(0, 16)}`);
+}
 
 /** Returns the cache folder that contains the modules. The first call downloads them. */
 export async function communityModules(options: ModulesOptions = {}): Promise<string> {
-  const { environment = process.env, signal } = options;
+  const { environment = process.env, reason } = options;
   const { release, sha256 } = options.pin ?? pin;
-  const folder = cacheFolder('modules', environment);
-  const modulesFolder = join(folder, `community-${sha256.slice(0, 16)}`);
+  const modulesFolder = communityFolder(options);
   if (await isFolder(modulesFolder)) return modulesFolder;
-  makeFolder(folder);
   const base = environment['BISIM_COMMUNITY_RELEASES'] ?? releaseBaseUrl;
   const url = `${base}/${release}/CommunityModules-deps.jar`;
+  if (/^(off|no|false|0)$/i.test(environment['BISIM_COMMUNITY'] ?? ''))
+    throw downloadError(url, reason, new Error('BISIM_COMMUNITY is off'));
+  const folder = dirname(modulesFolder);
+  makeFolder(folder);
+  if (reason !== undefined)
+    printNotice(
+      `${reason}. Downloading the CommunityModules to ${modulesFolder}. Set BISIM_COMMUNITY=off to decline.`,
+    );
   const temporary = join(folder, randomUUID());
   const jar = `${temporary}.jar`;
   try {
     const { download } = await import('./download.ts');
+    // Callers that expect a short parse pass no signal, but Ctrl-C must end a download too.
+    const signal = AbortSignal.any([
+      terminationSignal(),
+      ...(options.signal ? [options.signal] : []),
+    ]);
     await download({ url, target: jar, sha256, signal });
     const modules = zipEntries(await readFile(jar), (name) => /^\w+\.tla$/.test(name));
     await mkdir(temporary);
@@ -78,7 +71,7 @@ export async function communityModules(options: ModulesOptions = {}): Promise<st
     await rename(temporary, modulesFolder);
   } catch (error) {
     // Another process may have installed the modules first.
-    if (!(await isFolder(modulesFolder))) throw downloadError(url, error);
+    if (!(await isFolder(modulesFolder))) throw downloadError(url, reason, error);
   } finally {
     await rm(temporary, { recursive: true, force: true });
     await rm(jar, { force: true });
@@ -92,13 +85,15 @@ const isFolder = (path: string): Promise<boolean> =>
     () => false,
   );
 
-function downloadError(url: string, cause: unknown): EnvironmentError {
+function downloadError(url: string, reason: string | undefined, cause: unknown): EnvironmentError {
   const { message } = cause as Error;
   const code = cause instanceof EnvironmentError ? cause.code : 'download';
+  const subject =
+    reason === undefined ? 'The CommunityModules' : `${reason} from the CommunityModules, which`;
   return new EnvironmentError(
     code,
-    `The CommunityModules could not be downloaded: ${message}`,
-    `On a machine with network access, download ${url} and unpack its .tla files; then pass their folder with --library FOLDER instead of --community.`,
+    `${subject} could not be downloaded: ${message}`,
+    `On a machine with network access, download ${url} and unzip it. Put its .tla files beside the spec, or name their folder with --library FOLDER or under \`libraries\` in the config${reason === undefined ? ', instead of asking for `community`' : ''}.`,
     cause,
   );
 }

@@ -156,7 +156,7 @@ export function isJavaPresent(): Promise<boolean> {
   );
 }
 
-function printNotice(text: string): void {
+export function printNotice(text: string): void {
   const { stderr, env } = process;
   // A command's live progress may occupy the line.
   if (stderr.isTTY && !env['CI'] && env['TERM'] !== 'dumb') {

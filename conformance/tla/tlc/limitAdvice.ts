@@ -7,9 +7,6 @@ export const useNewerTlc =
 export const javaFailureAdvice =
   'Java or TLC failed; the spec may be correct. Run `bisim doctor`, or try another Java by setting JAVA_HOME.';
 
-/** The Unicode ranges of TLA+ operators. Typographic quotes and accented letters are errors in every version. */
-const unicodeOperator = /[¬×÷‖‥…‼⁇⁺ℕℝℤ←-⋿□◇●◯⟨-⟿⨀-⫿〈〉]/u;
-
 const hintsByPattern: readonly (readonly [RegExp, string])[] = [
   [
     /Temporal formula is a tautology/,
@@ -59,9 +56,5 @@ const hintsByPattern: readonly (readonly [RegExp, string])[] = [
 
 /** Returns a hint for such an error, or undefined for any other message. */
 export function limitAdvice(message: string): string | undefined {
-  const codeUnit = /Lexical error.*Encountered: "[^"]*" \((\d+)\)/.exec(message)?.[1];
-  if (codeUnit !== undefined && unicodeOperator.test(String.fromCharCode(Number(codeUnit)))) {
-    return `Unicode operators need a newer TLC: ${useNewerTlc}; or write them in ASCII.`;
-  }
   return hintsByPattern.find(([pattern]) => pattern.test(message))?.[1];
 }

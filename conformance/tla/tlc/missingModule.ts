@@ -1,16 +1,9 @@
 // Hints for a spec that imports a missing module. If the module belongs to a known collection, the
 // hint names the collection.
 
-import { isCommunityModule } from './communityModules.ts';
+import { furtherSequenceOperators, isCommunityModule } from '../modules/communityNames.ts';
 
 const apalacheModules = new Set(['Apalache', 'Variants', 'Option', 'ApalacheFolds']);
-
-/**
- * Matches the error for a common operator of SequencesExt. Without the CommunityModules, the
- * toolkit supplies a stub of that module, which lacks these operators.
- */
-const unknownSequenceOperatorPattern =
-  /Unknown operator: `(SetTo(?:Seqs?|SortSeq)|Fold(?:Seq|Left|Right)|FlattenSeq|Select(?:Last)?In(?:Sub)?Seq|RemoveFirst|LongestCommonPrefix|(?:All)?SubSeqs)'/;
 
 const libraryHint =
   'pass its folder with --library FOLDER, or list it under `libraries` in the config';
@@ -21,9 +14,9 @@ export const isKnownModule = (name: string): boolean =>
 
 /** Undefined if `message` is not about a missing module. */
 export function missingModuleHint(message: string): string | undefined {
-  const [, operator] = unknownSequenceOperatorPattern.exec(message) ?? [];
-  if (operator !== undefined) {
-    return `${operator} is defined in SequencesExt of the CommunityModules: extend that module and ${communityHint}.`;
+  const [, operator] = /Unknown operator: `(\w+)'/.exec(message) ?? [];
+  if (operator !== undefined && furtherSequenceOperators.includes(operator)) {
+    return `${operator} is defined in SequencesExt of the CommunityModules: extend that module.`;
   }
   const [, name] = /Cannot find source file for module (\w+)/.exec(message) ?? [];
   if (name === undefined) return undefined;

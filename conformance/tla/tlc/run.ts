@@ -38,6 +38,7 @@ import { hasIoCode, sideEffects, usedOperator } from './sideEffects.ts';
 import { makeStage, type GeneratedModule, type Stage } from './stage.ts';
 import { stageRoot } from './stageRoot.ts';
 import { moduleTexts } from './stringOrder/specOrder.ts';
+import { fetchNeededModules } from './communityNeeds.ts';
 
 // TLC dumps the state graph into a regular file, which is read while TLC writes it. A named pipe
 // would save the disk space, but Windows has no mkfifo, and on macOS Node never reports the end of
@@ -268,6 +269,7 @@ export async function runTlc(options: TlcOptions): Promise<TlcResult> {
   const cfg = cfgText(options.cfg);
   const java = await getJava({ signal: options.signal });
   const jar = await jarFor(options);
+  await fetchNeededModules(options, jar);
   // An edited algorithm may have side effects that its stored translation lacks.
   await refreshTranslations(options);
   const sideEffectRefusal = checkSideEffects(options, cfg, jar);

@@ -18,6 +18,8 @@ import { ownPackage } from '../../base/installation/packageVersion.ts';
 import { moduleNames, withRenamedOperators, type ModuleNames } from '../modules/moduleNames.ts';
 import { readModule, specBytesMax } from '../modules/readModule.ts';
 import type { GeneratedModule, SpecModules } from './stage.ts';
+import { asciiModule } from '../modules/unicode/conversion.ts';
+import { embeddedModules } from '../modules/embeddedModules.ts';
 
 export interface ShadowedName {
   readonly name: string;
@@ -127,11 +129,12 @@ function shadowedIn(modules: Modules): ShadowedName[] {
 
 export const shadowedNames = (spec: SpecModules): ShadowedName[] => shadowedIn(modulesOf(spec));
 
-/** The texts that the checkers get in place of files: the spec's own, and renamed shipped modules. */
+/** The texts that the checkers get in place of files: embedded, given and renamed shipped modules. */
 export function generatedModulesOf(spec: SpecModules): readonly GeneratedModule[] {
   const modules = modulesOf(spec);
   const names = new Map(shadowedIn(modules).map(({ name, replacement }) => [name, replacement]));
-  const generated = spec.modules ?? [];
+  const given = (spec.modules ?? []).map(({ name, text }) => ({ name, text: asciiModule(text) }));
+  const generated = [...embeddedModules({ ...spec, modules: given }), ...given];
   if (names.size === 0) return generated;
   const renamed = [...modules.values()]
     .filter(({ isShipped }) => isShipped)

@@ -2,14 +2,14 @@
 // code that writes files. They also load the CommunityModules, which can start programs, if these
 // are next to the jar. Neither can be disabled, so a spec that refers to such code is not run.
 
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { pathToFileURL } from 'node:url';
+import { existsSync, readFileSync } from 'node:fs';
 import { zipEntries } from '../../base/io/zipEntries.ts';
 import { cfgTokens } from './cfgTokens.ts';
-import { isCommunityModule } from './communityModules.ts';
+import { isCommunityModule } from '../modules/communityNames.ts';
 import type { Jar } from './jar.ts';
 import { moduleTokens } from './stringOrder/moduleTokens.ts';
 import type { ModuleTexts } from './stringOrder/specOrder.ts';
+import { classPathOfJar } from './jarContents.ts';
 
 type OperatorsByModule = ReadonlyMap<string, readonly string[]>;
 
@@ -28,15 +28,11 @@ export const sideEffects: OperatorsByModule = new Map([
 export function hasIoCode({ path, rolling }: Pick<Jar, 'path' | 'rolling'>): boolean {
   if (rolling) return true;
   const entries = zipEntries(readFileSync(path), (name) =>
-    /^META-INF\/MANIFEST\.MF$|\b(?:TLCOverrides|CSV|IOUtils|Json)\.class$/i.test(name),
+    /\b(?:TLCOverrides|CSV|IOUtils|Json)\.class$/i.test(name),
   );
-  const base = pathToFileURL(realpathSync(path)).href;
-  return [...entries].some(([name, content]) => {
-    if (name.endsWith('.class')) return true;
-    const manifest = content.toString().replace(/\r?\n /g, '');
-    const urls = /^Class-Path:(.*)/im.exec(manifest)?.[1]?.match(/\S+/g) ?? [];
-    return urls.some((url) => !URL.canParse(url, base) || existsSync(new URL(url, base)));
-  });
+  return (
+    entries.size > 0 || classPathOfJar(path).some((each) => each === undefined || existsSync(each))
+  );
 }
 
 /**

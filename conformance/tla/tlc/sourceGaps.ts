@@ -1,11 +1,16 @@
 /** Finds the reasons why the modules that are checked may not be the ones that the user last edited. */
 import { readFileSync, statSync } from 'node:fs';
-import { basename, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { hasDetachedTranslation, hasSecondAlgorithm, isUntranslated } from '../modules/pluscal.ts';
 import { prematureEnd } from '../modules/specText.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { modulesWhere, refreshTranslations, type Spec } from './currentTranslation.ts';
 import { shadowedNameGap, shadowedNames } from './shadowedNames.ts';
+import { asciiModule } from '../modules/unicode/conversion.ts';
+import { modulesEmbeddedIn } from '../modules/embeddedModules.ts';
+import { moduleTokens } from '../modules/moduleNames.ts';
+import { readModule } from '../modules/readModule.ts';
+import { isFile } from '../../base/io/isFile.ts';
 
 function detachedTranslation(path: string): Gap {
   const text = `the translation in ${basename(path)} was not compared with an algorithm, because the marker --algorithm or \\* BEGIN TRANSLATION is missing`;
@@ -33,7 +38,7 @@ function shadowedModules(spec: Spec): Gap[] {
     if (!statSync(other, { throwIfNoEntry: false })?.isFile()) return false;
     const otherText = readFileSync(other, 'utf8');
     // --translate checks a translated copy of a library's algorithm.
-    return otherText !== text && !isUntranslated(otherText);
+    return asciiModule(otherText) !== asciiModule(text) && !isUntranslated(otherText);
   };
   const shadowedBy = (text: string, path: string): string | undefined =>
     libraryPaths
@@ -46,11 +51,28 @@ function shadowedModules(spec: Spec): Gap[] {
   });
 }
 
+/** TLC prefers a file to a module of the same name in the root's file. */
+function shadowedSections({ module, libraryPaths = [] }: Spec): Gap[] {
+  const tokensOf = (text: string): string =>
+    moduleTokens(text)
+      .map((token) => token.text)
+      .join(' ');
+  return modulesEmbeddedIn(module).flatMap(({ name, text }) => {
+    const path = [dirname(module), ...libraryPaths]
+      .map((folder) => join(folder, `${name}.tla`))
+      .find(isFile);
+    if (path === undefined || tokensOf(readModule(path)) === tokensOf(text)) return [];
+    const summary = `${relative('', path)} was checked instead of the module ${name} in ${basename(module)}, which differs from it`;
+    return gap('shadowed-module', summary, { name, since: '0.5' });
+  });
+}
+
 /** Also translates the algorithms that have been edited, as `refreshTranslations` does. */
 export const findSourceGaps = async (spec: Spec): Promise<Gap[]> => [
   ...(await refreshTranslations(spec)),
   ...modulesWhere(spec, hasDetachedTranslation).map(detachedTranslation),
   ...modulesWhere(spec, hasIgnoredText).map(ignoredText),
   ...shadowedModules(spec),
+  ...shadowedSections(spec),
   ...shadowedNames(spec).map(shadowedNameGap),
 ];

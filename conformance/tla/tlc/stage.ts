@@ -8,13 +8,15 @@ import { copyFileSync, existsSync, readdirSync, readFileSync, statSync } from 'n
 import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, extname, join, resolve } from 'node:path';
-import { newTranslationOf, specBytesMax } from '../modules/readModule.ts';
-import { zipEntries } from '../../base/io/zipEntries.ts';
+import { changedTextOf, specBytesMax } from '../modules/readModule.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
+import type { Jar } from './jar.ts';
 import { rollingModules } from './ioModules.ts';
 import { guardedModules, guardPlaceholders } from './placeholders.ts';
 import { proofStandIns } from './proofLibrary/standIns.ts';
 import { generatedModulesOf } from './shadowedNames.ts';
+import { fetchNeededModules, suppliedModules } from './communityNeeds.ts';
+import { modulesInJar } from './jarContents.ts';
 
 export interface GeneratedModule {
   /** The module name, without .tla. */
@@ -56,11 +58,18 @@ export function stagedNames(folder: string, extensions: readonly string[]): stri
   });
 }
 
+/** The copy of a read-only file is read-only too, so it is removed first. */
+export async function replaceFile(path: string, content: string | Buffer): Promise<void> {
+  await rm(path, { force: true });
+  await writeFile(path, content);
+}
+
 async function copySpecs(from: string, to: string, extensions: readonly string[]): Promise<void> {
   for (const name of stagedNames(from, extensions)) {
-    const translated = newTranslationOf(join(from, name));
-    if (translated === undefined) copyFileSync(join(from, name), join(to, name));
-    else await writeFile(join(to, name), translated);
+    const [source, copy] = [join(from, name), join(to, name)];
+    const text = extname(name) === '.tla' ? changedTextOf(source) : undefined;
+    if (text === undefined) copyFileSync(source, copy);
+    else await replaceFile(copy, text);
   }
 }
 
@@ -72,23 +81,12 @@ function foldersOf(module: string, libraryPaths: readonly string[]): string[] {
   return [...new Set([dirname(resolve(module)), ...libraryPaths.map((path) => resolve(path))])];
 }
 
-/** TLC also finds modules in a jar of overrides. Like Java, this skips a jar that it cannot read. */
-function modulesInJar(path: string): [string, Buffer][] {
-  try {
-    return [...zipEntries(readFileSync(path), (name) => name.endsWith('.tla'))];
-  } catch {
-    return [];
-  }
-}
-
 async function guardPlaceholderOperators(specs: string): Promise<void> {
   const files = new Set(await readdir(specs));
   for (const name of guardedModules.filter((each) => files.has(`${each}.tla`))) {
     const path = join(specs, `${name}.tla`);
     const text = guardPlaceholders(name, readFileSync(path, 'utf8'));
-    // The copy of a read-only file is read-only too.
-    await rm(path);
-    await writeFile(path, text);
+    await replaceFile(path, text);
   }
 }
 
@@ -118,6 +116,17 @@ async function addStubModules(
   }
 }
 
+/** Adds the modules that have no file in the user's folders, and those that replace one. */
+async function addModules(specs: string, spec: SpecModules, jar: Jar | undefined): Promise<void> {
+  for (const { name, text } of suppliedModules(spec, jar))
+    await replaceFile(join(specs, `${name}.tla`), text);
+  await guardPlaceholderOperators(specs);
+  for (const { name, text } of generatedModulesOf(spec))
+    await replaceFile(join(specs, `${name}.tla`), text);
+  const roots = [basename(spec.module, '.tla'), ...(spec.modules ?? []).map(({ name }) => name)];
+  await addStubModules(specs, roots, jar?.rolling === true);
+}
+
 export async function makeStage(
   options: {
     /** If absent, no spec is copied. */
@@ -126,10 +135,14 @@ export async function makeStage(
     modules?: readonly GeneratedModule[];
     folder?: string;
     allowOverrides?: boolean;
+    /** Adds no modules, for a copy that will be edited and then staged in turn. */
+    onlyFiles?: boolean;
     dataFiles?: ReadonlyMap<string, string>;
   },
-  { rolling }: { readonly rolling: boolean } = { rolling: false },
+  jar?: Jar,
 ): Promise<Stage> {
+  const spec = { ...options, module: options.module ?? '' };
+  if (jar !== undefined) await fetchNeededModules(spec, jar);
   const folder = join(options.folder ?? tmpdir(), `bisim-tlc-${process.pid}-${randomUUID()}`);
   const specs = join(folder, 'specs');
   const tmp = join(folder, 'tmp');
@@ -146,18 +159,7 @@ export async function makeStage(
     for (const from of sources.reverse()) {
       await copySpecs(from, specs, extensions);
     }
-    await guardPlaceholderOperators(specs);
-    const { module = '', modules = [] } = options;
-    for (const { name, text } of generatedModulesOf({ ...options, module })) {
-      // The copy of a read-only file is read-only too.
-      await rm(join(specs, `${name}.tla`), { force: true });
-      await writeFile(join(specs, `${name}.tla`), text);
-    }
-    await addStubModules(
-      specs,
-      [basename(module, '.tla'), ...modules.map(({ name }) => name)],
-      rolling,
-    );
+    if (!options.onlyFiles) await addModules(specs, spec, jar);
     for (const [name, source] of options.dataFiles ?? []) {
       await mkdir(dirname(join(specs, name)), { recursive: true });
       await copyFile(source, join(specs, name));

@@ -2,14 +2,14 @@
 // go into the stage's copy of the root module. A new root that extends it would hide its LOCAL
 // definitions from the cfg.
 
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { withDefinitions } from '../modules/withDefinitions.ts';
 import { defineNumbers, numbersModule } from './cfgNumbers.ts';
 import { cfgForJar } from './cfgSections.ts';
 import type { Jar } from './jar.ts';
 import type { TlcOptions } from './run.ts';
-import type { Stage } from './stage.ts';
+import { replaceFile, type Stage } from './stage.ts';
 import { withStringOrder } from './stringOrder/internOrder.ts';
 import { specOrder } from './stringOrder/specOrder.ts';
 
@@ -22,12 +22,6 @@ function evaluationInvariant({ mode }: TlcOptions): string[] {
   const variables = typeof mode === 'object' && 'simulate' in mode && mode.simulate.variables;
   if (!variables || variables.length === 0) return [];
   return [`BisimEvaluated == ${variables.map((name) => `${name} = ${name}`).join(' /\\ ')}`];
-}
-
-/** The copy of a read-only file is read-only too, so it is removed first. */
-async function replaceFile(path: string, content: string | Buffer): Promise<void> {
-  await rm(path, { force: true });
-  await writeFile(path, content);
 }
 
 async function appendToModule(path: string, lines: readonly string[]): Promise<void> {

@@ -1,6 +1,7 @@
 /** Recognizes mistakes in a PlusCal statement that the translator reports elsewhere, or as something else. */
 import { expandTabs } from '../../base/errors/diagnostic.ts';
 import { standardNames } from '../modules/vocabulary.ts';
+import { moduleMapOf } from '../modules/moduleMap.ts';
 
 interface Place {
   readonly line: number;
@@ -23,9 +24,10 @@ export function explainStatement(message: string, text: string, place: Place): M
     ...lines.slice(0, place.line - 1),
     lines[place.line - 1]?.slice(0, place.column - 1) ?? '',
   ];
+  const writtenLine = moduleMapOf(text)?.writtenLine(place.line) ?? place.line;
   return (
     explainForeignElse(lines.slice(0, place.line)) ??
-    (/Expected "(if|end)"/.test(message) ? explainElseIf(before) : undefined) ??
+    (/Expected "(if|end)"/.test(message) ? explainElseIf(before, writtenLine) : undefined) ??
     (message.includes('Expected ";" but found ":="')
       ? explainAssignment(before.at(-1)!)
       : undefined)
@@ -63,7 +65,7 @@ function explainForeignElse(lines: readonly string[]): Mistake | undefined {
 }
 
 /** Finds an `else if` inside the `if` that is still open at the end of `lines`. */
-function explainElseIf(lines: readonly string[]): Mistake | undefined {
+function explainElseIf(lines: readonly string[], lastLine: number): Mistake | undefined {
   // For each open `if`, the last `else if` inside it.
   const open: (Place | undefined)[] = [];
   for (const [i, line] of lines.entries())
@@ -75,7 +77,7 @@ function explainElseIf(lines: readonly string[]): Mistake | undefined {
   const place = open.at(-1);
   return (
     place && {
-      message: `an if is still open in line ${lines.length}, and else if starts a second one`,
+      message: `an if is still open in line ${lastLine}, and else if starts a second one`,
       place,
       fix: 'Write elsif instead of else if, or close each of the two with its own end if;',
     }

@@ -10,6 +10,7 @@ import type { Stage } from './stage.ts';
 import { translatorClass } from './launcher.ts';
 import { type Translation } from '../modules/algorithmMap.ts';
 import { translationError } from './translatorErrors.ts';
+import { withWrittenPositions } from '../modules/unicode/conversion.ts';
 
 /** Translates the staged module `name` in place. Errors name the file `shownAs`. */
 export async function translate(
@@ -30,5 +31,10 @@ export async function translate(
   const [messages = '', mapping = ''] = stdout.split(/^(?=line 0:)/m);
   if (exitCode !== 0 || !messages.includes('Translation completed'))
     throw translationError(options.shownAs ?? `${name}.tla`, text, messages);
-  return { text: await readFile(path, 'utf8'), mapping };
+  // The padding keeps the columns that the mapping refers to.
+  const translated = (await readFile(path, 'utf8')).replace(
+    /"Failure of assertion at [^"]*"/g,
+    (message) => withWrittenPositions(message, text).padStart(message.length),
+  );
+  return { text: translated, mapping };
 }

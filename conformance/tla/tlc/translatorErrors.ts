@@ -1,11 +1,17 @@
 /** Turns an error of the PlusCal translator into a diagnostic. */
-import { excerptAt } from '../../base/errors/diagnostic.ts';
+import { excerptAt, type Excerpt, type SourceRange } from '../../base/errors/diagnostic.ts';
 import { diagnosedError, type UsageError } from '../../base/errors/usageError.ts';
 import { closestName } from '../../base/text/closestName.ts';
 import { findDeclaration } from '../modules/algorithmVariables.ts';
 import { explainStatement } from './statementMistakes.ts';
+import { moduleMapOf } from '../modules/moduleMap.ts';
 
 const placePattern = /,?\s*(?:\b(?:found )?(?:at|in|on) )?\bline (\d+)(?:, column (\d+))?/g;
+
+function writtenExcerpt(file: string, text: string, range: SourceRange): Excerpt {
+  const map = moduleMapOf(text);
+  return excerptAt(file, map?.writtenText ?? text, map?.originOf(range) ?? range);
+}
 
 /**
  * The translator's message follows "Unrecoverable error", and has the location somewhere in it. Of
@@ -26,12 +32,15 @@ export function translationError(file: string, text: string, output: string): Us
     .replace(/[\s.,:]+$/, '')
     .trim();
   const place = first && { line: Number(first[1]), column: Number(first[2] ?? 1) };
-  const otherLines = [...new Set(others.map(([, line]) => line!))];
+  const map = moduleMapOf(text);
+  const otherLines = [
+    ...new Set(others.map(([, line]) => map?.writtenLine(Number(line)) ?? line!)),
+  ];
   const mistake = place && explainStatement(message, text, place);
   return diagnosedError('pluscal', {
     severity: 'error',
     message: `the PlusCal algorithm cannot be translated: ${mistake?.message ?? message}`,
-    ...(place ? excerptAt(file, text, mistake?.place ?? place) : { file }),
+    ...(place ? writtenExcerpt(file, text, mistake?.place ?? place) : { file }),
     ...(otherLines.length > 0 && { notes: [`See also line ${otherLines.join(', ')}.`] }),
     fix:
       mistake?.fix ??
@@ -46,7 +55,7 @@ export function reservedNameError(file: string, text: string, name: string): Usa
   return diagnosedError('pluscal', {
     severity: 'error',
     message: `PlusCal reserves the name ${name}, so the translation does not do what the algorithm says`,
-    ...(place ? excerptAt(file, text, place) : { file }),
+    ...(place ? writtenExcerpt(file, text, place) : { file }),
     fix: `Rename the variable ${name}.`,
   });
 }

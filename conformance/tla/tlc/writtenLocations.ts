@@ -1,21 +1,27 @@
-/** Moves the locations in a checker's result from a PlusCal translation to the user's text. */
+/** Moves the locations in a checker's result from the checked text to the user's text. */
 import { existsSync } from 'node:fs';
-import { basename } from 'node:path';
 import type { SpecModules } from './stage.ts';
 import { specClosure } from '../modules/specClosure.ts';
 import type { SourceRange } from '../../base/errors/diagnostic.ts';
-import { algorithmMapOf, type AlgorithmMap } from '../modules/algorithmMap.ts';
-import { readModule } from '../modules/readModule.ts';
+import { moduleMapOf, type ModuleMap } from '../modules/moduleMap.ts';
 import type { TlcLocation, TlcOutput } from './result.ts';
+import { checkedTexts } from '../modules/embeddedModules.ts';
 
-/** The maps of those modules that have an algorithm, by file name. */
-export function algorithmMapsOf(paths: readonly string[]): ReadonlyMap<string, AlgorithmMap> {
-  return new Map(
-    paths.flatMap((path) => {
-      const map = algorithmMapOf(readModule(path));
-      return map === undefined ? [] : [[basename(path), map] as const];
-    }),
-  );
+/** The maps of those modules that have one, by the name of the file that the checkers read. */
+export function moduleMapsOf(paths: readonly string[]): ReadonlyMap<string, ModuleMap> {
+  const maps = new Map<string, ModuleMap>();
+  for (const [name, text] of checkedTexts(paths)) {
+    const map = moduleMapOf(text);
+    if (map !== undefined) maps.set(`${name}.tla`, map);
+  }
+  return maps;
+}
+
+function movedLocation(location: TlcLocation, maps: ReadonlyMap<string, ModuleMap>): TlcLocation {
+  const origin = maps.get(location.file)?.originOf(location);
+  if (origin === undefined) return location;
+  const { module, line, column } = origin;
+  return { ...location, line, column, ...(module !== undefined && { file: `${module}.tla` }) };
 }
 
 /** Moves one location that TLC or SANY gave, so that a message can cite it. */
@@ -25,24 +31,29 @@ export function writtenLocation(
 ): TlcLocation {
   // A generated module has no file, and the user's may have been deleted since the run began.
   if (!existsSync(module)) return location;
-  const maps = algorithmMapsOf(specClosure(module, libraryPaths).files);
-  const { line, column } = maps.get(location.file)?.originOf(location) ?? location;
-  return { ...location, line, column };
+  const maps = moduleMapsOf(specClosure(module, libraryPaths).files);
+  return movedLocation(location, maps);
 }
 
 /** How TLC and SANY cite a range. Our own messages cite the user's text from the start. */
 const rangePattern = /line (\d+), col (\d+) to line (\d+), col (\d+) of module (\w+)/g;
 
+/** No checksum survives the conversion from Unicode. `refreshTranslations` compares the texts instead. */
+function isCausedByConversion(warning: unknown, maps: ReadonlyMap<string, ModuleMap>): boolean {
+  if (typeof warning !== 'string') return false;
+  const module = /in module (\w+) ha(?:s|ve) changed since/.exec(warning)?.[1];
+  return maps.get(`${module}.tla`)?.isConverted === true;
+}
+
 export function withWrittenLocations<
   Result extends Omit<TlcOutput, 'version' | 'warnings'> & { warnings: readonly unknown[] },
->(search: Result, maps: ReadonlyMap<string, AlgorithmMap>): Result {
+>(search: Result, maps: ReadonlyMap<string, ModuleMap>): Result {
   if (maps.size === 0) return search;
   const move = (file: string, range: SourceRange): SourceRange =>
     maps.get(file)?.originOf(range) ?? range;
   const located = <T extends { readonly location?: TlcLocation }>(item: T): T => {
     if (item.location === undefined) return item;
-    const { line, column } = move(item.location.file, item.location);
-    return { ...item, location: { ...item.location, line, column } };
+    return { ...item, location: movedLocation(item.location, maps) };
   };
   const renumber = (text: string): string =>
     text.replace(rangePattern, (_, ...[a, b, c, d, module]: string[]) => {
@@ -67,6 +78,8 @@ export function withWrittenLocations<
     further: search.further.map((each) => ({ ...each, trace: each.trace.map(located) })),
     coverage: search.coverage.map(located),
     expressions: search.expressions.map(located),
-    warnings: search.warnings.map((each) => (typeof each === 'string' ? renumber(each) : each)),
+    warnings: search.warnings
+      .filter((each) => !isCausedByConversion(each, maps))
+      .map((each) => (typeof each === 'string' ? renumber(each) : each)),
   };
 }

@@ -216,7 +216,7 @@ export function memoryFlag(defaultText = String(defaultLimits.memoryMb)) {
 export const libraryFlags = {
   library: repeatable(text('DIR', 'Additional directory to search for TLA+ modules')),
   community: optionalToggle(
-    'Make the TLA+ CommunityModules available to the spec (downloaded once; default: off)',
+    'Use the TLA+ CommunityModules (downloaded once; default: if the spec needs them)',
   ),
 } as const;
 

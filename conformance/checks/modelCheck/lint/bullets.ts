@@ -103,6 +103,11 @@ class Layout {
     return undefined;
   }
 
+  /** Distances are measured in the columns that the user sees. */
+  #written(position: Position): number {
+    return this.#model.writtenColumn(this.#terms[0]!.span.module, position);
+  }
+
   #indentOf(line: number): number {
     return (this.#lines[line - 1] ?? '').search(/\S/) + 1;
   }
@@ -134,11 +139,13 @@ class Layout {
 
   /** The list that an operator seems to continue: the nearest in column, and then the latest. */
   #apparentList(at: Position, { name }: Junction): Term | undefined {
-    const distance = ({ span }: Term): number => Math.abs(span.column - at.column);
+    const distance = ({ span }: Term): number => Math.abs(this.#written(span) - this.#written(at));
     const isInterrupted = ({ span }: Term): boolean => {
-      const margin = Math.min(span.column, at.column) - offsetMax;
-      for (let line = span.line + 1; line < at.line; line++)
-        if (this.#indentOf(line) > 0 && this.#indentOf(line) < margin) return true;
+      const margin = Math.min(this.#written(span), this.#written(at)) - offsetMax;
+      for (let line = span.line + 1; line < at.line; line++) {
+        const column = this.#indentOf(line);
+        if (column > 0 && this.#written({ line, column }) < margin) return true;
+      }
       return false;
     };
     return this.#terms
@@ -168,10 +175,10 @@ class Layout {
       const fix = `Put parentheses around ${construct}, or make it an item of a ${symbol} list. ${keep}`;
       return [captor, { span: at, message, fix }];
     }
-    const offset = at.column - list.span.column;
+    const offset = this.#written(at) - this.#written(list.span);
     const distance = `${Math.abs(offset)} ${Math.abs(offset) === 1 ? 'column' : 'columns'}`;
     const message = `this ${symbol} is ${distance} ${offset > 0 ? 'right' : 'left'} of the bullet on line ${writtenSpan(list.span).line}, so it is not an item of that list but part of ${construct}`;
-    const fix = `Align the bullets in column ${list.span.column}. ${keep}`;
+    const fix = `Align the bullets in column ${this.#written(list.span)}. ${keep}`;
     return [captor, { span: at, message, fix }];
   }
 
@@ -262,8 +269,8 @@ class Layout {
     const items = operandsOf(list!);
     const at = this.#operatorOf(term);
     if (!at || items.length < 2 || items.at(-1) !== term) return undefined;
-    const { column } = list!.span;
-    if (!this.#startsLine(at) || at.column !== column + 1) return undefined;
+    const column = this.#written(list!.span);
+    if (!this.#startsLine(at) || this.#written(at) !== column + 1) return undefined;
     return [
       term,
       {

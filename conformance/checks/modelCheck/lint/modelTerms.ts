@@ -1,5 +1,4 @@
 /** The expressions and the source text of a model, as the lints read and evaluate them. */
-import { basename } from 'node:path';
 import {
   isStandard,
   operandsOf,
@@ -27,11 +26,13 @@ import {
   type State,
 } from '../../../tla/engine/entry/programs.ts';
 import { expandTabs } from '../../../base/errors/diagnostic.ts';
-import { readModule } from '../../../tla/modules/readModule.ts';
 import { blankComments } from '../../../tla/modules/specText.ts';
 import { parseCfg, type Cfg } from '../../../tla/spec/cfg.ts';
 import { loadSyntax } from '../../../tla/spec/loadSpec.ts';
 import type { Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
+import { checkedTexts, hostOf } from '../../../tla/modules/embeddedModules.ts';
+import { conversionOf } from '../../../tla/modules/unicode/conversion.ts';
+import { moduleMapOf } from '../../../tla/modules/moduleMap.ts';
 
 export const isBuiltin = (term: Term | undefined, ...names: readonly string[]): boolean =>
   (term?.kind === 'builtin' || term?.kind === 'binding') && names.includes(term.name);
@@ -93,6 +94,7 @@ export class SpecTerms {
   readonly variables: readonly string[];
   readonly cfg: Cfg;
   readonly #closure: readonly string[];
+  #texts: ReadonlyMap<string, string> | undefined;
   readonly #lines = new Map<string, readonly string[]>();
   readonly #callees = new Map<Term, readonly Operator[]>();
   #behaviour: Behaviour | undefined;
@@ -203,14 +205,27 @@ export class SpecTerms {
     return free.size === 0 && !readsState;
   }
 
+  #textOf(module: string): string | undefined {
+    this.#texts ??= checkedTexts(this.#closure);
+    return this.#texts.get(module);
+  }
+
+  /** The column of a position before the conversion from Unicode, which changes distances. */
+  writtenColumn(module: string, position: Pick<Span, 'line' | 'column'>): number {
+    const text = this.#textOf(module) ?? '';
+    const fileText = hostOf(text)?.text ?? text;
+    if (conversionOf(fileText) === undefined) return position.column;
+    const origin = moduleMapOf(text)?.originOf({ line: position.line, column: position.column });
+    return origin?.column ?? position.column;
+  }
+
   /** A module's lines with blanks for comments. A standard module has none. */
   lines(module: string): readonly string[] {
     let lines = this.#lines.get(module);
     if (lines === undefined) {
-      const path = this.#closure.find((each) => basename(each) === `${module}.tla`);
-      const text = path === undefined ? '' : readModule(path);
-      const expanded = text.split(/\r\n|\r|\n/).map(expandTabs);
-      lines = path === undefined ? [] : blankComments(expanded.join('\n')).split('\n');
+      const text = this.#textOf(module);
+      const expanded = (text ?? '').split(/\r\n|\r|\n/).map(expandTabs);
+      lines = text === undefined ? [] : blankComments(expanded.join('\n')).split('\n');
       this.#lines.set(module, lines);
     }
     return lines;

@@ -63,7 +63,7 @@ import {
 } from './evaluator.ts';
 import { applyOperator, conjunctsOf, selectPart } from './formulaParts.ts';
 import { reachableStates } from './reachable.ts';
-import { lineText } from '../../../tla/modules/origin.ts';
+import { spelledSpan, lineText } from '../../../tla/modules/origin.ts';
 
 // The subformula that makes an action true or a lemma false, with the values of its bound
 // variables. A single value decides a true `\E` or a false `\A`, so a witness can be found even in
@@ -454,7 +454,7 @@ function titleOf(request: CounterexampleInput): string {
 }
 
 function culpritAt(span: Span, textAt: TextAt): Culprit {
-  const line = textAt(span)
+  const line = textAt(spelledSpan(span))
     .replaceAll(/("(?:\\.|[^"\\])*")|\\\*.*/g, '$1')
     .replaceAll(/\s*\n\s*/g, ' ')
     .trim();

@@ -5,9 +5,9 @@
 import { expandTabs, type Diagnostic, type SourceRange } from '../../../base/errors/diagnostic.ts';
 import { createTokenizer } from '../../modules/tokenizer.ts';
 import { shorten } from '../../../base/text/shorten.ts';
-import { algorithmMapOf, type AlgorithmMap } from '../../modules/algorithmMap.ts';
+import { moduleMapOf, type ModuleMap } from '../../modules/moduleMap.ts';
 import { type Advice, diagnosticAt } from '../../modules/moduleDiagnostic.ts';
-import { isQuotable, type Origin } from '../../modules/origin.ts';
+import { isInAlgorithm, isQuotable, type Origin } from '../../modules/origin.ts';
 
 export interface Token extends SourceRange {
   readonly text: string;
@@ -68,7 +68,8 @@ export class ModuleText {
   readonly heads: readonly Head[];
   /** The column in which the top-level definitions start. */
   readonly margin: number;
-  readonly #algorithm: AlgorithmMap | undefined;
+  readonly #map: ModuleMap | undefined;
+  readonly #writtenLines: readonly string[];
   readonly #closers: ReadonlyMap<Token, Token>;
 
   /** `path` is the file as diagnostics name it. */
@@ -78,7 +79,8 @@ export class ModuleText {
   ) {
     this.lines = text.split(/\r\n|\r|\n/).map(expandTabs);
     this.tokens = locatedTokens(this.lines.join('\n'));
-    this.#algorithm = algorithmMapOf(text);
+    this.#map = moduleMapOf(text);
+    this.#writtenLines = this.#map?.writtenLines() ?? this.lines;
     this.#closers = matchBrackets(this.tokens);
     this.heads = this.tokens.flatMap((token) => {
       const head = isName(token) ? this.headAt(token) : undefined;
@@ -179,20 +181,25 @@ export class ModuleText {
     return [...heads.flatMap(({ params }) => params), ...bound.map(({ text }) => text)];
   }
 
-  /** Where the user wrote the range, if the module has a PlusCal algorithm. */
+  /** Where the user wrote the range, if that is elsewhere. */
   originOf(range: SourceRange): Origin | undefined {
-    return this.#algorithm?.originOf(range);
+    return this.#map?.originOf(range);
   }
 
   /** The text of a range as the user wrote it, on one line and without comments. */
   quote(range: SourceRange): string {
     const origin = this.originOf(range);
-    if (isQuotable(origin)) return shorten(this.#algorithm!.quote(origin), quoteLengthMax);
-    const { line, column, endLine = line, endColumn = column } = range;
-    const rows = this.lines.slice(line - 1, endLine).map((text, row) => {
-      const part = text.slice(row === 0 ? column - 1 : 0, line + row === endLine ? endColumn : 1e9);
-      return part.replace(/("(?:[^"\\]|\\.)*")|\\\*.*/g, '$1').trim();
-    });
+    const isWritten = origin?.kind === 'moved' || isQuotable(origin);
+    const { line, column, endLine = line, endColumn = column } = isWritten ? origin : range;
+    const rows = (isWritten ? this.#writtenLines : this.lines)
+      .slice(line - 1, endLine)
+      .map((text, row) => {
+        const part = text.slice(
+          row === 0 ? column - 1 : 0,
+          line + row === endLine ? endColumn : 1e9,
+        );
+        return part.replace(/("(?:[^"\\]|\\.)*")|\\\*.*/g, '$1').trim();
+      });
     return shorten(rows.join(' '), quoteLengthMax);
   }
 
@@ -200,21 +207,25 @@ export class ModuleText {
   rewrite(range: SourceRange, replacement: string): string {
     const origin = this.originOf(range);
     const { line, column, endColumn = column } = origin ?? range;
-    const text = origin ? this.#algorithm!.line(line) : (this.lines[line - 1] ?? '');
+    const text = (origin ? this.#writtenLines : this.lines)[line - 1] ?? '';
     const rewritten = `${text.slice(0, column - 1)}${replacement}${text.slice(endColumn)}`;
     return shorten(rewritten.trim(), quoteLengthMax);
   }
 
   /** The number that a line of this text has in the user's file, which is the one to cite. */
   writtenLine(line: number): number {
-    return this.#algorithm?.writtenLine(line) ?? line;
+    return this.#map?.writtenLine(line) ?? line;
+  }
+
+  writtenColumn(range: SourceRange): number {
+    return (this.originOf(range) ?? range).column;
   }
 
   error(range: SourceRange, message: string, fix?: Advice): Diagnostic {
     const marker = this.lines
       .slice(0, range.line)
       .findLast((text) => /^\s*\\\*+ (BEGIN|END) TRANSLATION/.test(text));
-    const isGenerated = marker?.includes('BEGIN') === true && this.originOf(range) === undefined;
+    const isGenerated = marker?.includes('BEGIN') === true && !isInAlgorithm(this.originOf(range));
     return diagnosticAt(this.path, this.text, range, {
       severity: 'error',
       message,

@@ -23,16 +23,28 @@ import type { SpecTexts } from './specTexts.ts';
 import { explainSyntaxError, type ErrorSite } from './syntaxErrors.ts';
 import { isInAlgorithm } from '../../modules/origin.ts';
 import { counterparts, standardModuleOf, standardModules } from '../../modules/vocabulary.ts';
+import { withWrittenPositions } from '../../modules/unicode/conversion.ts';
+import { communityImports } from '../../modules/communityNames.ts';
 
 interface ParseProblem {
   readonly message: string;
   readonly location?: TlcLocation | undefined;
 }
 
-export function diagnoseParseError(
-  { message, location }: ParseProblem,
-  texts: SpecTexts,
-): Diagnostic {
+export function diagnoseParseError(problem: ParseProblem, texts: SpecTexts): Diagnostic {
+  const diagnostic = explainProblem(problem, texts);
+  const text = texts.module(diagnostic.file ?? texts.root)?.text ?? '';
+  const sanyMessage = withWrittenPositions(problem.message, text);
+  const corrected = (each: string): string => each.replace(problem.message, () => sanyMessage);
+  const { message, notes } = diagnostic;
+  return {
+    ...diagnostic,
+    message: corrected(message),
+    ...(notes && { notes: notes.map(corrected) }),
+  };
+}
+
+function explainProblem({ message, location }: ParseProblem, texts: SpecTexts): Diagnostic {
   const module = location && texts.module(location.file);
   const advice = missingModuleHint(message) ?? limitAdvice(message);
   const original = {
@@ -144,9 +156,7 @@ function explainCharacter(
     return module.error(token, 'TLA+ has no operator ?', 'Write IF condition THEN a ELSE b.');
   const ascii = token.text > '~' ? counterparts.get(token.text) : undefined;
   if (ascii === undefined) return undefined;
-  const diagnostic = module.replace(token, `this TLC reads only ASCII, not ${token.text}`, ascii);
-  const advice = limitAdvice(message);
-  return advice === undefined ? diagnostic : { ...diagnostic, notes: [advice] };
+  return module.replace(token, `${token.text} is not a symbol of TLA+`, ascii);
 }
 
 /** Explains the errors for which SANY gives no location. */
@@ -169,7 +179,7 @@ function explainModuleError(message: string, texts: SpecTexts): Diagnostic | und
   if (module && use) {
     const siblings = texts.siblings().filter((each) => each !== importer);
     const similar =
-      closestName(use.text, [...standardModules, ...siblings]) ??
+      closestName(use.text, [...standardModules, ...siblings, ...communityImports.keys()]) ??
       (/^Sets?$/.test(use.text) ? 'FiniteSets' : standardModuleOf(use.text));
     const hint = missingModuleHint(message)!;
     const isUnknown = !isKnownModule(use.text);

@@ -16,7 +16,7 @@ export function explainPrecedence(
     const nestedColumn = /^[^\\/]*(?:\/\\|\\\/) *(?=\/\\|\\\/)/.exec(above)?.[0].length;
     const hasSibling = nestedColumn !== undefined && above.startsWith(token.text, nestedColumn);
     const alignment = hasSibling
-      ? `If it continues the ${token.text} list of line ${module.writtenLine(token.line - 1)}, move it to column ${nestedColumn + 1}. `
+      ? `If it continues the ${token.text} list of line ${module.writtenLine(token.line - 1)}, move it to column ${module.writtenColumn({ line: token.line - 1, column: nestedColumn + 1 })}. `
       : '';
     const fix = module.startsLine(token)
       ? alignment +

@@ -8,6 +8,7 @@ import type { SpecModules } from '../../tlc/stage.ts';
 import { SpecError } from '../specError.ts';
 import type { Span } from '../syntax.ts';
 import { ModuleText } from './moduleText.ts';
+import { embeddedModules } from '../../modules/embeddedModules.ts';
 
 export class SpecTexts {
   readonly root: string;
@@ -40,6 +41,8 @@ export class SpecTexts {
       if (stats?.isFile() && stats.size <= specBytesMax)
         return new ModuleText(this.nameOf(path), generated ?? readModule(path));
     }
+    const embedded = embeddedModules(this.spec).find((each) => each.name === name);
+    if (embedded) return new ModuleText(this.nameOf(resolve(this.spec.module)), embedded.text);
     return generated === undefined ? undefined : new ModuleText(`${name}.tla`, generated);
   }
 

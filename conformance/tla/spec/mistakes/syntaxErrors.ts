@@ -535,7 +535,7 @@ const leftOfBullet: Rule = ({ module, token, unit }) => {
   if (bullet === undefined || token.column > bullet.column) return undefined;
   if (endsOperand(module.after(token, -1)) && startsOperand(token)) return undefined;
   const message = `this line ends the ${bullet.text} of line ${module.writtenLine(bullet.line)} too early, because it does not start to the right of it`;
-  return module.error(token, message, `Indent it beyond column ${bullet.column}.`);
+  return module.error(token, message, `Indent it beyond column ${module.writtenColumn(bullet)}.`);
 };
 
 const missingSeparator: Rule = ({ module, token, previous, unit, isKnown }) => {

@@ -11,6 +11,7 @@ import { proofStandIns } from '../proofLibrary/standIns.ts';
 import { generatedModulesOf } from '../shadowedNames.ts';
 import type { SpecModules } from '../stage.ts';
 import { internOrder } from './internOrder.ts';
+import { suppliedModules } from '../communityNeeds.ts';
 
 export type ModuleTexts = (name: string) => string | undefined;
 
@@ -52,7 +53,11 @@ function readProvidedModule(
 }
 
 export function moduleTexts(spec: SpecModules, jar: Jar): ModuleTexts {
-  const staged = { ...spec, modules: generatedModulesOf(spec) };
+  const supplied = suppliedModules(spec, jar).map(({ name, text }) => ({
+    name,
+    text: guardPlaceholders(name, text),
+  }));
+  const staged = { ...spec, modules: [...generatedModulesOf(spec), ...supplied] };
   const readUserModule: ModuleTexts = (name) => readProvidedModule(staged, name);
   let stubModules: ReadonlyMap<string, string> | undefined;
   return (name) =>

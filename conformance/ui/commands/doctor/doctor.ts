@@ -1,6 +1,6 @@
 /** `bisim doctor` reports what is installed, what is missing and how to get it. It never changes the project. */
 import { randomUUID } from 'node:crypto';
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
@@ -24,6 +24,8 @@ import { findJava, getJava, javaMajorMin } from '../../../tla/tlc/java.ts';
 import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
 import { staleTypes } from '../../../checks/types/staleTypes.ts';
 import { quoting, type Problem } from '../../../results/problem.ts';
+import { neededCommunityModules } from '../../../tla/tlc/communityNeeds.ts';
+import { communityFolder } from '../../../tla/tlc/communityModules.ts';
 
 type Finding = Readonly<DoctorReport['findings'][number]>;
 type FindingState = Finding['state'];
@@ -254,6 +256,12 @@ async function specFindings(project: Project, options: ProjectOptions): Promise<
   for (const module of modules) {
     if (options.signal.aborted) break;
     const name = relative(root, module);
+    const cannotFetch = options.offline && !existsSync(communityFolder());
+    if (cannotFetch && neededCommunityModules({ module, libraryPaths }).length > 0) {
+      const found = 'not parsed: that needs the CommunityModules';
+      findings.push({ name, state: 'absent', found, next: 'Run bisim doctor without --offline.' });
+      continue;
+    }
     findings.push(
       await runProbe(name, 'wrong', () => describeSpec({ module, libraryPaths, ...jar })),
     );

@@ -25,12 +25,13 @@ import { withLimits, tryEvaluate } from '../../../tla/expression/limits.ts';
 import { Model, type ModelData } from './model.ts';
 import { type Compiled, type Factory, type UnitData } from '../../../tla/expression/unit.ts';
 import { writeModel, type NamedDisjunct } from './writeModel.ts';
-import { algorithmMapOf } from '../../../tla/modules/algorithmMap.ts';
+import { moduleMapOf } from '../../../tla/modules/moduleMap.ts';
 import { assertProcessIds } from '../../../checks/modelCheck/pluscal/processIds.ts';
 import type { Source } from '../../../tla/expression/unitWriter.ts';
 import { ExpressionParser, moduleSources } from '../../../tla/expression/parser.ts';
 import { writeExpressions } from '../../../tla/expression/writeExpressions.ts';
 import { modelValuesIn } from '../../../tla/spec/cfgValues.ts';
+import { hostOf } from '../../../tla/modules/embeddedModules.ts';
 
 export interface ModelFiles extends SpecSource {
   readonly cfg: string;
@@ -147,10 +148,7 @@ async function load(files: ModelFiles): Promise<LoadedModel> {
   return {
     model,
     sources: Object.fromEntries(
-      Object.entries(sources).map(([name, text]) => [
-        name,
-        algorithmMapOf(text)?.writtenText ?? text,
-      ]),
+      Object.entries(sources).filter(([, text]) => hostOf(text) === undefined).map(([name, text]) => [name, moduleMapOf(text)?.writtenText ?? text]),
     ),
     signature: signatureOf(steppableModel),
     watches: files.watches ?? (cfg.alias === undefined ? [] : [cfg.alias]),

@@ -14,6 +14,7 @@ import { hashParts } from '../../../base/cache/contentHash.ts';
 import { makeFolder } from '../../../base/io/makeFolder.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
 import { packSteps } from './savedSteps.ts';
+import { cfgStem } from '../../../tla/tlc/cfgText.ts';
 
 interface Context {
   readonly cwd: string;
@@ -140,7 +141,7 @@ const storedFileName = /-[\da-f]{12}\.json(?:\.[\da-f-]{36})?$/;
  */
 export function storeFailure(folder: string, scenario: SavedScenario, directory: string): string {
   const json = { schema: 'bisim.scenario.1', directory, ...scenario };
-  return storeJson(folder, basename(scenario.model.cfg, '.cfg'), json);
+  return storeJson(folder, cfgStem(scenario.model.cfg), json);
 }
 
 function storeJson(folder: string, title: string, json: object): string {

@@ -13,13 +13,11 @@ const lexicalError = (char: string): string => {
 
 describe('the next step after an error', () => {
   it.each([
-    ['TLC cannot read a Unicode definition sign', 'parse', lexicalError('≜'), 'TLC 1.8'],
-    ['TLC cannot read a Unicode set name', 'parse', lexicalError('ℕ'), 'TLC 1.8'],
     [
       'an operator is from the community modules',
       'parse',
       "Unknown operator: `SetToSeq'.",
-      '--community',
+      'SequencesExt',
     ],
     [
       'the JVM fails to start',
