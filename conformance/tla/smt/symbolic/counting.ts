@@ -237,6 +237,7 @@ export class Counting implements CountingTerms {
       });
     if (compares('=', 0) || compares('=', 1) || (compares('<=', 0) && compares('<=', 1)))
       return TRUE;
+    if (conjuncts.some((each) => this.#isFiniteImage(scalar, element, each))) return TRUE;
     const inConstantSets = allOf(
       conjuncts.filter(
         (each) =>
@@ -250,6 +251,21 @@ export class Counting implements CountingTerms {
       symbolsIn(inConstantSets).length === 0
         ? FALSE
         : () => this.#isFiniteArray(this.#name([scalar], inConstantSets)),
+    );
+  }
+
+  /**
+   * Whether `member` has finitely many witnesses, each of which allows finitely many values of
+   * `scalar`. The range of a sequence has this form: `\E i \in 1..Len(s) : x = s[i]`.
+   */
+  #isFiniteImage(scalar: Expr, element: readonly Expr[], member: Expr): boolean {
+    if (member.op !== 'exists') return false;
+    const [body, ...witnesses] = member.args as [Expr, ...Expr[]];
+    return (
+      witnesses.every(
+        (each) =>
+          each.sort === 'Int' && this.#isBounded(each, [...element, ...witnesses], body) === TRUE,
+      ) && this.#isBounded(scalar, element, body) === TRUE
     );
   }
 

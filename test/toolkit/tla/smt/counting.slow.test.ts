@@ -44,6 +44,7 @@ Stay == UNCHANGED <<A, B, C, f, g>>`;
  * and the engine refutes it with the second.
  */
 const statements = [
+  tla`IsFiniteSet({2 * i : i \in 1..N}) /\ Size({2 * i : i \in 1..N}) «>=|>» 0`,
   tla`Size(A) «>=|>» 0 /\ (Size(A) = 0 <=> A = {})`,
   tla`Size(A) <= «1|2» <=> \A a, b \in A : a = b`,
   tla`A \subseteq B => Size(A) «<=|<» Size(B)`,
@@ -85,6 +86,9 @@ const statements = [
 
 /** Expressions without a translation, with a part of the message. */
 const refused = [
+  [tla`Size({2 * i : i \in Nat})`, 'not known to be finite'],
+  [tla`Size({n \in Nat : \E i \in 1..n : n = 2 * i})`, 'not known to be finite'],
+  [tla`Size({n \in Nat : \E i \in 1..N : n > 2 * i})`, 'not known to be finite'],
   [tla`Size(Unbounded)`, 'without ASSUME IsFiniteSet(Unbounded)'],
   [tla`Sum([u \in Unbounded |-> 2], Unbounded)`, 'without ASSUME IsFiniteSet(Unbounded)'],
   [tla`Size({n \in Nat : n > N})`, 'not known to be finite'],
