@@ -69,6 +69,16 @@ export async function addStepArguments<Result extends Counterexamples>(
   }
 }
 
+/** TLC prints variables in the order of a hash table, and the engine in the given one. */
+export function withVariableOrder(tlc: TlcResult, variables: readonly string[]): TlcResult {
+  const trace = (tlc.trace ?? []).map((step) => {
+    const entries = Object.entries(step.state);
+    entries.sort(([a], [b]) => variables.indexOf(a) - variables.indexOf(b));
+    return { ...step, state: Object.fromEntries(entries) };
+  });
+  return { ...tlc, trace };
+}
+
 type Step = Pick<TlcTraceStep, 'action' | 'args'>;
 
 /**

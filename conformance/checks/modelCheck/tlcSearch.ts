@@ -30,7 +30,7 @@ import { runTlc, type TlcOptions } from '../../tla/tlc/run.ts';
 import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
 import { openCheckpoints } from './checkpoints.ts';
 import { confirmCounterexample, traceToWalk, type RepeatedSimulation } from './counterexample.ts';
-import { locateEvaluationError, addStepArguments } from './tlcFailureDetails.ts';
+import { withVariableOrder, locateEvaluationError, addStepArguments } from './tlcFailureDetails.ts';
 import { checkpointKeys } from './modelInput.ts';
 import { rejectEmptySearch } from './warnings.ts';
 import { type SearchResult, searchOfTlc } from './searchResult.ts';
@@ -87,10 +87,15 @@ async function confirmAndExplain(outcome: TlcOutcome, context: CheckContext): Pr
   if (options.explain === false) return confirmedOutcome;
   const { onProgress: _, ...quietOptions } = tlcOptions(context);
   const locatedResult = await locateEvaluationError(confirmedOutcome.tlc, model.cfg, quietOptions);
-  if (tlc.verdict !== 'violation') return { ...confirmedOutcome, tlc: locatedResult };
+  const hasErrorTrace = tlc.kind === 'evaluation' && locatedResult.trace !== undefined;
+  if (tlc.verdict !== 'violation' && !hasErrorTrace)
+    return { ...confirmedOutcome, tlc: locatedResult };
+  const shown = hasErrorTrace
+    ? withVariableOrder(locatedResult, await variablesOf(quietOptions))
+    : locatedResult;
   return {
     ...confirmedOutcome,
-    ...(await addStepArguments(locatedResult, model.cfg, options.files, jarAndSignal(options))),
+    ...(await addStepArguments(shown, model.cfg, options.files, jarAndSignal(options))),
   };
 }
 

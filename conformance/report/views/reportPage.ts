@@ -135,7 +135,7 @@ export interface StepView extends StepText {
     readonly parts: readonly PartDifference[];
   };
   /**
-   * The acting process, if an argument identifies it. It selects the step's column in the
+   * The acting process, if an argument or `pc` identifies it. It selects the step's column in the
    * space-time diagram.
    */
   readonly process?: string;

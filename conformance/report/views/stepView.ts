@@ -8,7 +8,7 @@ import { isMessage, messagesIn } from '../../tla/value/message.ts';
 import { partDifferences, type ValueDifference } from '../../tla/value/rowDifference.ts';
 import type { StateText, StepText } from '../../tla/value/stepText.ts';
 import { ValueTable } from '../../tla/value/table.ts';
-import { isModelValue, type TlaValue } from '../../tla/value/value.ts';
+import { entriesOf, isModelValue, type TlaValue } from '../../tla/value/value.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import type { ChangeView, StepView } from './reportPage.ts';
 
@@ -101,9 +101,10 @@ export function toStepView(
   const parts = before === undefined ? [] : differences(before.state, state, parser);
   const hasChanged = (name: string): boolean => parts.some((part) => part.variable === name);
   const changed = Object.keys(state).filter((name) => before === undefined || hasChanged(name));
-  const process = args.find(
+  const processArgument = args.find(
     ({ value }) => processIdKind !== undefined && kindOf(parser.value(value)) === processIdKind,
   );
+  const process = args.length > 0 ? processArgument?.value : processAtLabel(action, before, parser);
   const messageArguments = args
     .filter(({ value }) => isMessage(parser.value(value)))
     .map((arg) => arg.value);
@@ -117,10 +118,23 @@ export function toStepView(
     state,
     changed,
     ...(before === undefined ? {} : { changes: parts.map((each) => toChangeView(each, parser)) }),
-    ...(process === undefined ? {} : { process: process.value }),
+    ...(process === undefined ? {} : { process }),
     ...(sent.length === 0 ? {} : { sent }),
     ...(received.length === 0 ? {} : { received }),
   };
+}
+
+/** The actions of a single PlusCal process have no `self`, but only that process is at their label. */
+function processAtLabel(
+  label: string | undefined,
+  before: PlainStep | undefined,
+  parser: ValueTextParser,
+): string | undefined {
+  const text = before?.state['pc'];
+  const pc = text === undefined ? undefined : parser.value(text);
+  if (pc === undefined) return undefined;
+  const found = (entriesOf(pc) ?? []).filter(([, value]) => value === label);
+  return found.length === 1 ? parser.text(found[0]![0]) : undefined;
 }
 
 interface Difference {
@@ -139,7 +153,9 @@ function differences(before: StateText, after: StateText, parser: ValueTextParse
     const newValue = parser.value(text);
     if (oldValue === undefined || newValue === undefined)
       return [{ variable, before: oldText, after: text }];
-    const parts = partDifferences(parser.values, variable, oldValue, newValue);
+    const parts = partDifferences(parser.values, variable, oldValue, newValue, {
+      findsShifts: true,
+    });
     return parts.map((part) => ({ variable, part }));
   });
 }

@@ -240,7 +240,10 @@ export class ExpressionParser {
       );
     const load = (root: string): Promise<SpecSyntax> => {
       const texts = Object.entries({ ...sources, [syntax.root]: root });
-      return loadSyntax({ ...source, modules: texts.map(([name, each]) => ({ name, text: each })) });
+      return loadSyntax({
+        ...source,
+        modules: texts.map(([name, each]) => ({ name, text: each })),
+      });
     };
     // An error must be located in `text`, and not in a Unicode file that lacks the expressions.
     return conversionOf(text) ? load(text).catch(() => load(withoutOrigin(text))) : load(text);

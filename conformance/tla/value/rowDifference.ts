@@ -96,13 +96,15 @@ export interface ValueDifference {
 
 /**
  * Returns the parts in which two values differ, in the order of the left value. Each path starts
- * with `name`.
+ * with `name`. With `findsShifts`, the elements of a sequence that only move because others are
+ * removed or inserted, as by `Tail`, do not differ.
  */
 export function partDifferences(
   values: ValueTable,
   name: string,
   left: TlaValue,
   right: TlaValue,
+  { findsShifts = false } = {},
 ): ValueDifference[] {
   const differences: ValueDifference[] = [];
   const compare = (at: string, a: TlaValue, b: TlaValue): void => {
@@ -112,6 +114,11 @@ export function partDifferences(
         differences.push({ at, left: each, isElement: true });
       for (const each of setDifference(values, b, a))
         differences.push({ at, right: each, isElement: true });
+      return;
+    }
+    const spliced = findsShifts ? splicedElements(values, at, a, b) : undefined;
+    if (spliced !== undefined) {
+      for (const each of spliced) differences.push(each);
       return;
     }
     const [leftEntries, rightEntries] = [byKeyId(values, a), byKeyId(values, b)];
@@ -129,6 +136,30 @@ export function partDifferences(
   };
   compare(name, left, right);
   return differences;
+}
+
+/** The adjacent elements that one sequence has beyond the other, if that is their only difference. */
+function splicedElements(
+  values: ValueTable,
+  at: string,
+  left: TlaValue,
+  right: TlaValue,
+): ValueDifference[] | undefined {
+  if (!Array.isArray(left) || !Array.isArray(right)) return undefined;
+  const side = left.length > right.length ? 'left' : 'right';
+  const longer: readonly TlaValue[] = side === 'left' ? left : right;
+  const shorter: readonly TlaValue[] = side === 'left' ? right : left;
+  const count = longer.length - shorter.length;
+  const isKept = (index: number, shift: number): boolean =>
+    values.intern(shorter[index]!) === values.intern(longer[index + shift]!);
+  let start = 0;
+  while (start < shorter.length && isKept(start, 0)) start++;
+  if (!shorter.every((_, index) => index < start || isKept(index, count))) return undefined;
+  return longer.slice(start, start + count).map((value, index) => ({
+    at: `${at}[${start + index + 1}]`,
+    [side]: value,
+    isElement: false,
+  }));
 }
 
 function setDifference(

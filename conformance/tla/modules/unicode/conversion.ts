@@ -62,7 +62,8 @@ export const conversionOf = (checkedText: string): Conversion | undefined =>
   conversionsByFirstLine.get(firstLinePattern.exec(checkedText)?.[0] ?? '');
 
 /** The same text, whose places no longer lead to the user's file. */
-export const withoutOrigin = (checkedText: string): string => checkedText.replace(firstLinePattern, '');
+export const withoutOrigin = (checkedText: string): string =>
+  checkedText.replace(firstLinePattern, '');
 
 /** Corrects the positions that SANY or the PlusCal translator cites in a message about the text. */
 export function withWrittenPositions(message: string, checkedText: string): string {

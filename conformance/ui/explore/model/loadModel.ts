@@ -148,7 +148,9 @@ async function load(files: ModelFiles): Promise<LoadedModel> {
   return {
     model,
     sources: Object.fromEntries(
-      Object.entries(sources).filter(([, text]) => hostOf(text) === undefined).map(([name, text]) => [name, moduleMapOf(text)?.writtenText ?? text]),
+      Object.entries(sources)
+        .filter(([, text]) => hostOf(text) === undefined)
+        .map(([name, text]) => [name, moduleMapOf(text)?.writtenText ?? text]),
     ),
     signature: signatureOf(steppableModel),
     watches: files.watches ?? (cfg.alias === undefined ? [] : [cfg.alias]),

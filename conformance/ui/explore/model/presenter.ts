@@ -234,7 +234,7 @@ export class Presenter {
       ...view
     } = toStepView(basicStep, previous, reader, processIdKind);
     const process =
-      this.#processes.size === 0
+      this.#processes.size === 0 || basicStep.args.length === 0
         ? guessedProcess
         : basicStep.args.find(({ value }) => this.#processes.has(value))?.value;
     // A message that a step chooses counts as received, unless the step sends it.
