@@ -7,8 +7,8 @@
  * the code sent it, so a procedure may commit, and settings and isolation are the session's own.
  */
 import pg from 'pg';
-import type { Connection, Outcome } from './connection.ts';
-import { statementsOf, type Token } from './sqlTokens.ts';
+import type { Connection, Outcome, Query } from './connection.ts';
+import { keyOf, statementsOf, type Token } from './sqlTokens.ts';
 
 /** A query that has done all but commit. Its commit waits for no lock. */
 export interface Uncommitted {
@@ -80,6 +80,32 @@ function commitPlaceOf(config: pg.QueryConfig, isInTransaction: boolean): Commit
   )
     return undefined;
   return statements.length > 1 ? 'after several' : 'after one';
+}
+
+/** Whether a query may commit writes where it cannot be stopped: in a procedure, or before its last transaction. */
+export async function hasInnerCommit(text: string, query: Query): Promise<boolean> {
+  if (!/\b(call|commit|end)\b/i.test(text)) return false;
+  const statements = statementsOf(text).filter(({ length }) => length > 0);
+  const betweenWrites = statements.slice(
+    statements.findIndex(mayWrite),
+    statements.findLastIndex(mayWrite),
+  );
+  if (betweenWrites.some(startsWith(commitCommand))) return true;
+  const words = statements
+    .filter(startsWith(/^(call|do)$/))
+    .flatMap((tokens) =>
+      tokens[0]!.key === 'do'
+        ? tokens.flatMap(({ value = '' }) => statementsOf(value).flat())
+        : tokens,
+    )
+    .map(({ key }) => key);
+  if (words.includes('commit')) return true;
+  if (!words.includes('call')) return false;
+  const procedures = await query(`WITH RECURSIVE committing AS (
+      SELECT proname FROM pg_proc WHERE prokind = 'p' AND prosrc ~* '[[:<:]]commit[[:>:]]'
+      UNION SELECT p.proname FROM pg_proc p, committing c WHERE prokind = 'p' AND strpos(lower(prosrc), lower(c.proname)) > 0
+    ) TABLE committing`);
+  return procedures.some(([name]) => words.includes(keyOf(name!)));
 }
 
 /** Uses the extended protocol, since a procedure cannot commit in a text of several statements. */

@@ -6,8 +6,9 @@
 import pg from 'pg';
 import { realTimers } from '../runtime/realTimers.ts';
 import type { StoreHost } from '../runtime/storeHost.ts';
+import { shorten } from '../text/shorten.ts';
 import type { Connection, Outcome } from './connection.ts';
-import { runUntilCommit, type Uncommitted } from './implicitCommit.ts';
+import { hasInnerCommit, runUntilCommit, type Uncommitted } from './implicitCommit.ts';
 import { Sessions, type Session, type Statement } from './sessions.ts';
 
 export interface Connections {
@@ -21,6 +22,7 @@ type WaitGraph = ReadonlyMap<Statement, readonly Session[]>;
 
 const probeDelayMsMin = 2;
 const probeDelayMsMax = 32;
+const quotedLengthMax = 60;
 const queryCanceled = '57014';
 const terminated = (): Outcome => ({ error: new Error('Connection terminated') });
 
@@ -68,6 +70,7 @@ export class ServerSessions extends Sessions {
       return;
     }
     session.owesCommit = false;
+    if (statement.stopsAtCommit) await this.#noteInnerCommit(statement);
     session.connection ??= await this.#connections.take();
     this.active.add(session);
     statement.isSent = true;
@@ -174,6 +177,15 @@ export class ServerSessions extends Sessions {
       await this.#connections.monitor.query(`SELECT pg_cancel_backend(${pid})`);
       if (statement.outcome === undefined) await this.#awaitReply(probeDelayMsMax);
     }
+  }
+
+  async #noteInnerCommit({ config: { text } }: Statement): Promise<void> {
+    if (!(await hasInnerCommit(text, this.#connections.monitor.query))) return;
+    const start = shorten(text.trim().replaceAll(/\s+/g, ' '), quotedLengthMax);
+    this.host.noteGap(
+      'unscheduled-commit',
+      `no other call ran just before or after a COMMIT in the middle of a query, so a race there would be missed: ${start}`,
+    );
   }
 
   /** One COMMIT can wake both waiters, which then race on the server. */

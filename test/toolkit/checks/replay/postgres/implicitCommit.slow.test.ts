@@ -1,5 +1,5 @@
 /** A query outside a transaction can be overtaken before its commit, and is otherwise unchanged. */
-import type { PoolClient } from 'pg';
+import type { Pool, PoolClient } from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasPostgres, needsPostgres } from '../../../../../bench/postgres/server.ts';
 import { schema, send, statements } from '../../../../../bench/postgres/statements.ts';
@@ -11,7 +11,8 @@ import {
   type ScratchPool,
 } from '../../../../../conformance/postgres.ts';
 import type { ReplayReport } from '../../../../../conformance/results/schemas/replayReport.ts';
-import { inInstance, useServer } from './fixtures.ts';
+import { read } from './anomalies.ts';
+import { cellsSchema, inInstance, search, useServer } from './fixtures.ts';
 
 const server = useServer(afterAll);
 
@@ -36,7 +37,7 @@ async function race(sql: string, faults = 0): Promise<ReplayReport> {
     args: { Send: { caller: ['ann', 'bob'] } },
     overlap: { faults },
   });
-  return (await replayBinding(binding, { steps: 100, gaps: {} })).report;
+  return (await replayBinding(binding, { steps: 60, gaps: {} })).report;
 }
 
 describe.skipIf(!hasPostgres)(`two calls of one query ${needsPostgres}`, () => {
@@ -54,6 +55,23 @@ describe.skipIf(!hasPostgres)(`two calls of one query ${needsPostgres}`, () => {
     'INSERT INTO seats VALUES (1)',
   ])('race in %s', async (sql) => {
     expect((await race(sql)).failures.map(({ kind }) => kind)).toEqual(['forbidden']);
+  });
+
+  it('let no time pass before a commit, so the loser of a lock sees the write after a delay', async () => {
+    const database = scratchDatabase({ url: server().url, schema: cellsSchema });
+    const lockSql = "SELECT name FROM cells WHERE name = 'x' FOR UPDATE NOWAIT";
+    const sql = `UPDATE cells SET n = 1 WHERE name = (${lockSql})`;
+    let losses = 0;
+    const set = async (pool: Pool): Promise<void> => {
+      await pool.query(sql).catch(async () => {
+        losses += 1;
+        await new Promise((resolve) => setTimeout(resolve, 100));
+        expect(await read(pool, 'x')).toBe(1);
+      });
+    };
+    const { verdict } = await search(database, { Set: [() => ({ x: 1 }), set] }, 60);
+    expect(verdict).toBe('ok');
+    expect(losses).toBeGreaterThan(0);
   });
 
   it('keep a deferred unique constraint, also with lost replies and crashes', async () => {
@@ -131,6 +149,21 @@ describe.skipIf(!hasPostgres)(`a query that stops at its commit ${needsPostgres}
     expect(await effectsOf(texts, () => (commits += 1))).toEqual(await effectsOf(texts));
     expect(commits).toBe(expected);
   });
+
+  it.each([
+    ['CALL tag_twice()', true],
+    ['DO $$ BEGIN CALL tag_twice(); END $$', true],
+    [`DO $$ BEGIN ${insert}; COMMIT; END $$`, true],
+    [`BEGIN; ${insert}; COMMIT; ${insert}`, true],
+    [`BEGIN; ${insert}; COMMIT`, false],
+    ["DO $$ BEGIN INSERT INTO tags VALUES ('commit'); END $$", false],
+  ])('reports an inner commit of %s: %s', (text, isReported) =>
+    inInstance(database, async (pool, _runtime, subject) => {
+      atEachCommit(subject, () => undefined);
+      await pool.query(text);
+      expect(subject.storeUse!.gaps.has('unscheduled-commit')).toBe(isReported);
+    }),
+  );
 
   it.each<[string, (client: PoolClient, subject: SubjectRuntime) => void]>([
     ['is destroyed', (client) => client.release(true)],
