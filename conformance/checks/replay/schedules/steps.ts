@@ -182,7 +182,7 @@ export class StepLister<S> {
 
   private continuationsOf(call: ScheduledCall, state: RunState<S>): ScheduleStep[] {
     const action = this.policy.actionOf(call.label);
-    if (call.fault === 'crash') return [];
+    if (call.fault === 'crash' || (!call.isBeforeCommit && !mayOvertake(state, call))) return [];
     if (call.held.length === 0) {
       const limitMs = call.isRunning ? this.sleepLimitOf(call, state) : undefined;
       if (limitMs === undefined) return [];
@@ -279,6 +279,7 @@ export class StepLister<S> {
     const callsMax = policy.hasSpec ? episodeCallsMax : specFreeEpisodeCallsMax;
     const isFull = open.length >= openCallsMax || episode.calls.length >= callsMax;
     if (!state.mayBegin || isFull || open.some((c) => c.storeChoices.some(isPartial))) return [];
+    if (!mayOvertake(state)) return [];
     const nodes = episode.linearize().ends.map(({ node }) => node);
     if (nodes.length === 0 || nodes.some((node) => driver.isLeaf(node))) return [];
     const edgeByLabel = new Map(edgesOf(driver, nodes).map((e) => [driver.graph.edgeLabel[e]!, e]));
@@ -370,6 +371,16 @@ const commitOf = ({ move }: ScheduleStep): HeldPause | undefined =>
 /** A client may stall for any time, but a server commits at once, so no lease or timeout ends meanwhile. */
 const isTimeStopped = <S>({ open }: RunState<S>): boolean =>
   open.some((call) => call.isBeforeCommit);
+
+/**
+ * Whether `call`, or else a new call, may run before the pending commits. Each admits one rival. A
+ * third call would see serial ids, and rows taken with SKIP LOCKED, commit out of order, as they may.
+ */
+function mayOvertake<S>({ open, episode }: RunState<S>, call?: ScheduledCall): boolean {
+  const hasOtherRival = (owner: ScheduledCall): boolean =>
+    episode.calls.some((each) => each !== call && each.lastRanAt > owner.lastRanAt);
+  return !open.some((owner) => owner.isBeforeCommit && hasOtherRival(owner));
+}
 
 const connectionOf = ({ pause }: HeldPause): object | undefined =>
   'storeCall' in pause ? pause.storeCall.connection : undefined;

@@ -12,7 +12,7 @@ import {
 } from '../../../../../conformance/postgres.ts';
 import type { ReplayReport } from '../../../../../conformance/results/schemas/replayReport.ts';
 import { read } from './anomalies.ts';
-import { cellsSchema, inInstance, search, useServer } from './fixtures.ts';
+import { cellsSchema, inInstance, search, useServer, type Actions } from './fixtures.ts';
 
 const server = useServer(afterAll);
 
@@ -72,6 +72,20 @@ describe.skipIf(!hasPostgres)(`two calls of one query ${needsPostgres}`, () => {
     const { verdict } = await search(database, { Set: [() => ({ x: 1 }), set] }, 60);
     expect(verdict).toBe('ok');
     expect(losses).toBeGreaterThan(0);
+  });
+
+  it('keep SKIP LOCKED correct beside a reader', async () => {
+    const database = scratchDatabase({ url: server().url, schema: cellsSchema });
+    const take = `UPDATE cells SET n = 1
+      WHERE name = (SELECT name FROM cells WHERE name = 'x' AND n = 0 FOR UPDATE SKIP LOCKED)`;
+    const actions: Actions = {
+      Take: [
+        ({ x }) => x === 0 && { x: 1 },
+        async (pool) => (await pool.query(take)).rowCount === 1,
+      ],
+      IsFree: [({ x }) => x === 0 && {}, async (pool) => (await read(pool, 'x')) === 0],
+    };
+    expect((await search(database, actions, 300)).verdict).toBe('ok');
   });
 
   it('keep a deferred unique constraint, also with lost replies and crashes', async () => {
