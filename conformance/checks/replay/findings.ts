@@ -3,7 +3,7 @@
  * action of the spec, each goal and each negative control. Their subject is the model's name.
  */
 import { unknownSettings } from '../../project/binding/fields.ts';
-import { scheduleBoundsText } from '../../results/replay/scheduleCoverage.ts';
+import { groupsText, scheduleBoundsText } from '../../results/replay/scheduleCoverage.ts';
 import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, Findings, Gap, ClaimScope } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
@@ -258,10 +258,17 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
 function scheduleBoundGaps({ schedules, gaps }: Comparison): Gap[] {
   // Without a spec, the short races take the place of the first bound, and have a gap of their own.
   if (schedules === undefined || gaps.some(({ id }) => id === 'no-spec')) return [];
-  const { stepsNeeded } = schedules;
+  const { stepsNeeded, groups = [] } = schedules;
   if (stepsNeeded === undefined) return [];
-  const text = 'the budget of the search of schedules ended before it completed its first bound';
   const next = `Set ${stepsSetting} to about ${stepsNeeded}. If that is too slow, use a smaller model, or accept that schedules are only sampled.`;
+  const left = groups.filter(({ completed }) => !completed.some(({ calls }) => calls > 1));
+  if (groups.length > 0 && left.length === 0) {
+    const text =
+      'every schedule of two calls with one preemption ran within each group of calls that share a variable, but a race may remain between groups';
+    return [gap('no-schedule-bound', text, { next, isNote: true })];
+  }
+  const where = groups.length > 1 ? ` among ${groupsText(left)}` : '';
+  const text = `the budget ended before even the shortest schedules had run from every state, so a race may remain${where}`;
   return [gap('no-schedule-bound', text, { next })];
 }
 

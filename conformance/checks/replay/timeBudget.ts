@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import { capabilitiesOf, type CodeBinding } from './driver.ts';
 import type { ReplaySettings } from './shards/shard.ts';
 
@@ -11,4 +12,21 @@ export function timeBudgetMs(
   { budgetMs = Infinity }: ReplaySettings,
 ): number {
   return capabilitiesOf(binding).isSeeded === true ? 5 * budgetMs : budgetMs;
+}
+
+/**
+ * Returns a clock in milliseconds that omits the time for which other programs have the processor,
+ * as far as `slowdownMax` allows, so that a busy machine searches as much as an idle one.
+ */
+export function budgetClock({ slowdownMax = 1 }: ReplaySettings): () => number {
+  const ownMs = (): number => {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1000 + performance.eventLoopUtilization().idle;
+  };
+  const start = { wallMs: performance.now(), ownMs: ownMs() };
+  return () => {
+    const wallMs = performance.now() - start.wallMs;
+    if (slowdownMax <= 1) return wallMs;
+    return Math.max(wallMs / slowdownMax, Math.min(wallMs, ownMs() - start.ownMs));
+  };
 }

@@ -3,7 +3,12 @@ import { shorten } from '../../base/text/shorten.ts';
 import { columnCount, scheduleLayout } from '../viewer/diagramLayout.ts';
 import { counted, formatInteger } from '../../base/text/quantities.ts';
 import type { ScheduleCoverage, ScheduleReport } from '../../results/schemas/schedule.ts';
-import { scheduleBoundsText } from '../../results/replay/scheduleCoverage.ts';
+import {
+  commonBounds,
+  groupsText,
+  leftAt,
+  scheduleBoundsText,
+} from '../../results/replay/scheduleCoverage.ts';
 
 type ScheduleEvent = ScheduleReport['events'][number];
 
@@ -50,27 +55,47 @@ function eventText(
   return `${label}: ${shown}${outcome}${source === undefined ? '' : `  (${source})`}`;
 }
 
-/** States which bound was completed. What the search left out is among the gaps of the report. */
+/** States only what was completed. What completing the rest would take is among the gaps. */
 function scheduleSummary(coverage: ScheduleCoverage): string {
-  const { completed, notExhaustive, states, systematic, sampled } = coverage;
-  const runs = `(${formatInteger(systematic)} systematic, ${formatInteger(sampled)} sampled)`;
-  const { shortRaces, stepsNeeded } = coverage;
-  const advice = stepsNeeded === undefined ? 'allow more steps' : `try ${stepsNeeded} steps`;
-  if (completed.length === 0 && notExhaustive === undefined && shortRaces?.isComplete === true)
-    return `all ${shortRacesText(shortRaces)}; longer ones not exhaustive ${runs}`;
-  const claim =
-    completed.length > 0
-      ? `exhaustive from ${counted(states, 'state')} ${scheduleBoundsText(coverage)}`
-      : `not exhaustive: ${notExhaustive ?? `the budget ended before the first bound was completed; ${advice}`}`;
-  return `${claim} ${runs}${shortRaces ? `; ${shortRacesText(shortRaces)}` : ''}`;
+  const { systematic, sampled } = coverage;
+  const runs = `${counted(systematic + sampled, 'schedule')} run, ${formatInteger(sampled)} of them random`;
+  return [`${boundClaim(coverage)} (${runs})`, ...groupClaims(coverage)].join('; ');
 }
 
-function shortRacesText(shortRaces: NonNullable<ScheduleCoverage['shortRaces']>): string {
-  const { pairs, faults, states, depth, isComplete, unvisited } = shortRaces;
-  const kinds = `${counted(pairs, 'kind')} of pair and, separately, ${formatInteger(faults)} of fault`;
-  const starts = `${counted(states, 'state')} within ${counted(depth, 'call')} of the start`;
-  const reach = isComplete && unvisited ? ` to depth ${unvisited.length - 1}, and some deeper` : '';
-  return `short races within groups of calls${reach}: ${kinds}, from ${starts}${isComplete ? '' : ', and the budget ended before the rest'}`;
+function boundClaim(coverage: ScheduleCoverage): string {
+  const { completed, notExhaustive, states, groups = [] } = coverage;
+  if (completed.length > 0)
+    return `exhaustive from ${counted(states, 'state')} ${scheduleBoundsText(coverage)}`;
+  if (notExhaustive !== undefined) return `not exhaustive: ${notExhaustive}`;
+  const inGroups = { completed: commonBounds(groups) };
+  if (inGroups.completed.length === 0) return 'not exhaustive: the budget ended first';
+  return `exhaustive only within each group of calls, ${scheduleBoundsText(inGroups)}`;
+}
+
+function groupClaims({ groups = [], unrelatedRacesLeft = 0 }: ScheduleCoverage): string[] {
+  const finished = groups.filter(({ isFinished }) => isFinished);
+  const left = groups.filter(({ isFinished }) => !isFinished);
+  const claims: string[] = [];
+  if (finished.length > 0) {
+    const pairs = reachText(leftAt(finished, 'pairsLeftAt'));
+    const triples = reachText(leftAt(finished, 'triplesLeftAt'));
+    const scope =
+      groups.length > 1 ? `in ${finished.length} of ${groups.length} groups of calls, ` : '';
+    claims.push(
+      `${scope}each call was interrupted by each call that shares its data ${pairs}, and by each two of them ${triples}`,
+    );
+  }
+  if (left.length > 0)
+    claims.push(`races of two or three calls are unfinished among ${groupsText(left)}`);
+  if (unrelatedRacesLeft > 0) claims.push('calls that share no data were raced only in part');
+  return claims;
+}
+
+function reachText(leftAtDepth: number): string {
+  if (leftAtDepth === Infinity) return 'in every state';
+  return leftAtDepth > 1
+    ? `within ${counted(leftAtDepth - 1, 'call')} of the start`
+    : 'at the start';
 }
 
 export const scheduleCoverageLine = (coverage: ScheduleCoverage): string =>

@@ -1,7 +1,11 @@
 /** The bounds that a search of schedules completed. */
 import { isWithin } from '../../base/runtime/scheduler.ts';
-import { counted } from '../../base/text/quantities.ts';
-import type { ScheduleCoverage } from '../schemas/schedule.ts';
+import { counted, listOf } from '../../base/text/quantities.ts';
+import type { CallGroup, ScheduleCoverage } from '../schemas/schedule.ts';
+
+type Bounded = Pick<ScheduleCoverage, 'completed'>;
+
+const callsShownMax = 4;
 
 function boundText({ calls, preemptions, faults }: ScheduleCoverage['completed'][number]): string {
   const limits = [counted(preemptions, 'preemption'), counted(faults, 'fault')];
@@ -9,9 +13,48 @@ function boundText({ calls, preemptions, faults }: ScheduleCoverage['completed']
 }
 
 /** The highest bounds that were completed, such as "up to 2 calls with 1 preemption and 0 faults". */
-export function scheduleBoundsText({ completed }: ScheduleCoverage): string {
+export function scheduleBoundsText({ completed }: Bounded): string {
   const highest = completed.filter((a) => !completed.some((b) => b !== a && isWithin(a, b)));
   return highest.map((bound) => `up to ${boundText(bound)}`).join(', and ');
+}
+
+/** The bounds that all these searches have completed. */
+export function commonBounds(searches: readonly Bounded[]): Bounded['completed'] {
+  return (searches[0]?.completed ?? []).filter((bound) =>
+    searches.every(({ completed }) => completed.some((other) => isWithin(bound, other))),
+  );
+}
+
+/** For example, "{Book, Cancel}, {Like}". */
+export function groupsText(groups: readonly CallGroup[]): string {
+  return groups.map(({ calls }) => `{${listOf(calls, callsShownMax)}}`).join(', ');
+}
+
+/** The least depth at which one of the groups has such races left, or Infinity. */
+export function leftAt(
+  groups: readonly CallGroup[],
+  races: 'pairsLeftAt' | 'triplesLeftAt',
+): number {
+  return Math.min(...groups.map((group) => group[races] ?? Infinity));
+}
+
+/** Shards may learn different groups. Nothing is claimed for one that only one of them knows. */
+function mergeGroups(groups: readonly CallGroup[], others: readonly CallGroup[]): CallGroup[] {
+  return groups.map((group) => {
+    const { calls } = group;
+    const other = others.find((each) => each.calls.join() === calls.join());
+    if (other === undefined)
+      return { calls, isFinished: false, pairsLeftAt: 0, triplesLeftAt: 0, completed: [] };
+    const pairsLeftAt = leftAt([group, other], 'pairsLeftAt');
+    const triplesLeftAt = leftAt([group, other], 'triplesLeftAt');
+    return {
+      calls,
+      isFinished: group.isFinished && other.isFinished,
+      ...(pairsLeftAt < Infinity && { pairsLeftAt }),
+      ...(triplesLeftAt < Infinity && { triplesLeftAt }),
+      completed: commonBounds([group, other]),
+    };
+  });
 }
 
 /** Combines the coverage of two shards. A bound is complete only if it is in both. */
@@ -23,7 +66,12 @@ export function mergeScheduleCoverage(a: ScheduleCoverage, b: ScheduleCoverage):
     ...a,
     ...b,
     ...(stepsNeeded > 0 && { stepsNeeded }),
-    completed: a.completed.filter((bound) => b.completed.some((other) => isWithin(bound, other))),
+    completed: commonBounds([a, b]),
+    ...(a.groups &&
+      b.groups && {
+        groups: mergeGroups(a.groups, b.groups),
+        unrelatedRacesLeft: (a.unrelatedRacesLeft ?? 0) + (b.unrelatedRacesLeft ?? 0),
+      }),
     ...(reachOf(a) < reachOf(b) && { shortRaces: a.shortRaces }),
     states: Math.max(a.states, b.states),
     systematic: a.systematic + b.systematic,

@@ -44,6 +44,20 @@ const bound = z.object({
   faults: count,
 } satisfies FieldsOf<Cost>);
 
+/** Calls that share data. A depth is the number of calls that lead from the start to a state. */
+const callGroupSchema = z.object({
+  /** The name of an action stands for all its calls. */
+  calls: z.array(z.string()),
+  /** Whether its races of two and three calls have run in all states near the start. */
+  isFinished: z.boolean(),
+  /** The least depth at which a call was not interrupted by every related one. Absent if there is none. */
+  pairsLeftAt: count.optional(),
+  /** The same for an interruption by two related calls, one after the other. */
+  triplesLeftAt: count.optional(),
+  /** The bounds that the systematic search of this group alone has completed. */
+  completed: z.array(bound),
+});
+
 export const scheduleCoverageSchema = z.object({
   /** The bounds within which every schedule was run, from every state that the code reaches. */
   completed: z.array(bound),
@@ -62,6 +76,9 @@ export const scheduleCoverageSchema = z.object({
     // `isComplete` covers the required states. These calls lead to the nearest one that was left out.
     .extend({ unvisited: z.array(z.string()).optional() })
     .optional(),
+  groups: z.array(callGroupSchema).optional(),
+  /** The races of two calls that share no data which were listed, but not run. */
+  unrelatedRacesLeft: count.optional(),
   /** Whether the code has pauses. Without them, calls can be interrupted only as they begin. */
   hasPauses: z.boolean(),
   /** Pairs of actions, as `A || B`, that were never open at once. */
@@ -74,4 +91,5 @@ export const scheduleCoverageSchema = z.object({
 
 export type SavedSchedule = z.output<typeof savedScheduleSchema>;
 export type ScheduleReport = z.output<typeof scheduleReportSchema>;
+export type CallGroup = z.output<typeof callGroupSchema>;
 export type ScheduleCoverage = z.output<typeof scheduleCoverageSchema>;

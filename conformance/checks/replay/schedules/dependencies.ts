@@ -13,6 +13,8 @@ export type RacePath = readonly number[];
 export interface RaceStep {
   /** Equal for calls that take the same branch. */
   readonly kind: string;
+  /** The part of `kind` that a race shows too: its store calls, and the shape of its result. */
+  readonly branch?: string;
   /** The rows and fields of the state that it changed. */
   readonly changes: readonly string[];
   /** Its store calls, if they are known. One that does not name its data is empty. */
@@ -61,6 +63,19 @@ export class Dependencies<S> {
     return a === b || this.affects(a, b) || this.affects(b, a);
   }
 
+  isWriter(label: number): boolean {
+    return this.edges.has(`${label} ${label}`);
+  }
+
+  /** Every call is in at least one. */
+  groups(): number[][] {
+    const { labels } = this.policy;
+    const groups: number[][] = [];
+    for (const label of [...labels.filter((each) => this.isWriter(each)), ...labels])
+      if (!groups.some((group) => group.includes(label))) groups.push(this.groupOf([label]));
+    return groups;
+  }
+
   /** Whether a call changes only what the state does not show, such as a cache or the clock. */
   isHiddenWriter(label: number): boolean {
     return !this.visibleWriters.has(label) && this.affects(label, label);
@@ -70,7 +85,7 @@ export class Dependencies<S> {
   groupOf(labels: readonly number[]): number[] {
     const group = new Set(labels);
     for (const a of group)
-      if (this.edges.has(`${a} ${a}`))
+      if (this.isWriter(a))
         for (const b of this.policy.labels) if (this.areRelated(a, b)) group.add(b);
     return this.policy.labels.filter((label) => group.has(label));
   }

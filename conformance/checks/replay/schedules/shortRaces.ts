@@ -30,7 +30,7 @@ type Stage = 'required' | 'optional' | 'unrelated';
 type Task = Readonly<{ stage: Stage; rank: number; path: RacePath; race?: Race }>;
 
 const requiredDepthMax = 8;
-const depthMax = 16;
+export const depthMax = 16;
 const statesMax = 400;
 /** This many states of a group at one depth weigh as one more call, so a wide group starves no other. */
 const statesPerRank = 8;
@@ -104,14 +104,35 @@ export class ShortRaces<S> {
   }
 
   private async visit(task: Task): Promise<void> {
-    const { dependencies } = this;
     const { policy } = this.context;
     const { path } = task;
-    let key = await this.model.stateKey(path);
-    for (const label of this.witnesses)
-      key += (await dependencies.step(path, label)).results.join();
+    const key = await this.keyOf(path);
     if (path.length >= (this.visited.get(key)?.length ?? Infinity)) return;
     this.visited.set(key, path);
+    const steps = await this.stepsAt(path, this.hasBudget);
+    this.queueSuccessors(task, steps);
+    for (const [a, step] of steps) {
+      if (!policy.mayOverlap(a) || !policy.traitsOf(a).pauses) continue;
+      if (policy.faultsMax > 0 && this.isNew(policy.actionOf(a), step.kind))
+        for (const fault of ['crash', 'fail'] as const)
+          this.add(task, this.isWrite(a, step) ? delays.fault : delays.readers, a, fault);
+      if (policy.hasStoreChoices) this.addChoices(task, [a, step], steps);
+      for (const other of steps) await this.addIfNew(task, [a, step], other);
+    }
+  }
+
+  /** Equal for paths that lead to the same state. */
+  async keyOf(path: RacePath): Promise<string> {
+    let key = await this.model.stateKey(path);
+    for (const label of this.witnesses)
+      key += (await this.dependencies.step(path, label)).results.join();
+    return key;
+  }
+
+  /** What each call does in a state. It also learns the dependencies of the branches that are new. */
+  async stepsAt(path: RacePath, hasBudget: () => boolean): Promise<Map<number, RaceStep>> {
+    const { dependencies } = this;
+    const { policy } = this.context;
     const steps = new Map<number, RaceStep>();
     for (const label of policy.labels) steps.set(label, await dependencies.step(path, label));
     for (const [label, step] of steps) {
@@ -125,18 +146,10 @@ export class ShortRaces<S> {
       // Other calls may notice only that a limit was reached.
       const isRepeat = path.slice(1).filter((each) => each === label).length > 1;
       const isLast = isRepeat && path.length > requiredDepthMax;
-      if ((isIdle && !isRepeat) || !this.hasBudget() || !this.isNew(label, kind, isLast)) continue;
+      if ((isIdle && !isRepeat) || !hasBudget() || !this.isNew(label, kind, isLast)) continue;
       await dependencies.probeEffects(path, label, step);
     }
-    this.queueSuccessors(task, steps);
-    for (const [a, step] of steps) {
-      if (!policy.mayOverlap(a) || !policy.traitsOf(a).pauses) continue;
-      if (policy.faultsMax > 0 && this.isNew(policy.actionOf(a), step.kind))
-        for (const fault of ['crash', 'fail'] as const)
-          this.add(task, this.isWrite(a, step) ? delays.fault : delays.readers, a, fault);
-      if (policy.hasStoreChoices) this.addChoices(task, [a, step], steps);
-      for (const other of steps) await this.addIfNew(task, [a, step], other);
-    }
+    return steps;
   }
 
   /** A stale read or a short page depends on the writes before it, so each kind of write goes first. */
@@ -165,19 +178,23 @@ export class ShortRaces<S> {
     return labels.filter((b) => writers.some((a) => this.dependencies.affects(a, b)));
   }
 
-  private isWrite(label: number, { changes }: RaceStep): boolean {
+  isWrite(label: number, { changes }: RaceStep): boolean {
     return changes.length > 0 || this.dependencies.isHiddenWriter(label);
+  }
+
+  changesState(label: number, { changes }: RaceStep): boolean {
+    return changes.length > 0 || this.witnesses.some((b) => this.dependencies.affects(label, b));
   }
 
   /** A state is required if its last call is of a new kind, affects one, or nears a limit by repeating. */
   private queueSuccessors({ path, stage: from }: Task, steps: Map<number, RaceStep>): void {
-    const { dependencies, witnesses } = this;
+    const { dependencies } = this;
     const { policy } = this.context;
     const calls = path.slice(1);
     const group = dependencies.groupOf(calls);
     const novel = [...steps].filter(([a, { kind }]) => !this.count(a, policy.actionOf(a), kind));
-    for (const [label, { changes }] of steps) {
-      if (changes.length === 0 && !witnesses.some((b) => dependencies.affects(label, b))) continue;
+    for (const [label, step] of steps) {
+      if (!this.changesState(label, step)) continue;
       let isPromising = calls.length === 0 || novel.some(([b]) => dependencies.affects(label, b));
       if (!isPromising && !group.includes(label)) continue;
       const action = policy.actionOf(label);

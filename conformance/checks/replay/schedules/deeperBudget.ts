@@ -1,0 +1,73 @@
+/**
+ * Accounts for the search of groups apart from the stages that release 0.4.0 had. Those keep their
+ * calls, and a gap that only the search of groups has met fails no project below `strict: '0.5'`.
+ */
+import type { Gap } from '../../../base/verdict/findings.ts';
+import type { GapId } from '../../../base/verdict/gapKinds.ts';
+import type { SchedulePolicy } from './policy.ts';
+
+/** As fractions of the steps. With a spec, the systematic search already covers every state. */
+const deeperShare = { withSpec: 0.25, withoutSpec: 0.5 } as const;
+/** Without a spec or `--steps`, the share grows with the binding. */
+const defaultDeeperShare = { perCall: 0.08, max: 2.5 } as const;
+/** The gaps that a lack of time can cause. */
+const timeGaps: readonly GapId[] = [
+  'short-races-unfinished',
+  'unvisited-states',
+  'pair-not-overlapped',
+];
+
+export function deeperShareOf<S>(
+  { hasSpec, labels }: SchedulePolicy<S>,
+  isDefault: boolean,
+): number {
+  if (hasSpec) return deeperShare.withSpec;
+  const { perCall, max } = defaultDeeperShare;
+  return Math.max(deeperShare.withoutSpec, isDefault ? Math.min(max, perCall * labels.length) : 0);
+}
+
+const keyOf = ({ id, name, text }: Gap): string => `${id} ${name} ${text}`;
+
+export class DeeperBudget {
+  elapsedMs = 0;
+  private earlierCalls = 0;
+  /** The meter's reading when the current work began. */
+  private startedAtCalls: number | undefined;
+  private readonly countByGap = new Map<string, number>();
+
+  constructor(
+    public callsMax: number,
+    private readonly meter: { calls(): number; nowMs(): number; gaps(): Gap[] },
+  ) {}
+
+  get calls(): number {
+    const { startedAtCalls = this.meter.calls() } = this;
+    return this.earlierCalls + this.meter.calls() - startedAtCalls;
+  }
+
+  isBelow(share: number): boolean {
+    return this.calls < share * this.callsMax;
+  }
+
+  async spend(work: () => Promise<void>): Promise<void> {
+    const { meter, countByGap } = this;
+    this.startedAtCalls = meter.calls();
+    const startedMs = meter.nowMs();
+    const before = new Map(meter.gaps().map((each) => [keyOf(each), each.count]));
+    await work();
+    this.earlierCalls = this.calls;
+    this.startedAtCalls = undefined;
+    this.elapsedMs += meter.nowMs() - startedMs;
+    for (const each of meter.gaps()) {
+      const added = each.count - (before.get(keyOf(each)) ?? 0);
+      countByGap.set(keyOf(each), (countByGap.get(keyOf(each)) ?? 0) + added);
+    }
+  }
+
+  /** `wasCutByTime`: the other stages ran out of time, of which this search may have taken some. */
+  dated(found: Gap, wasCutByTime: boolean): Gap {
+    const isOwn = this.countByGap.get(keyOf(found)) === found.count;
+    const isCaused = wasCutByTime && this.calls > 0 && timeGaps.includes(found.id);
+    return isOwn || isCaused ? { ...found, since: '0.5' } : found;
+  }
+}

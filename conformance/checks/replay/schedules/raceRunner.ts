@@ -1,0 +1,161 @@
+/** Runs a race at each of its steps, or at one step with further interruptions. */
+import type { Scheduler } from '../../../base/runtime/scheduler.ts';
+import { branchOf } from '../specFree/sequentialModel.ts';
+import type { ScheduledCall } from './callControl.ts';
+import type { Dependencies } from './dependencies.ts';
+import type { RunOptions } from './scheduledRun.ts';
+import type { RunResult } from './scheduleRunner.ts';
+import { RaceScheduler, type Race } from './shortRaces.ts';
+import type { Move, ScheduleStep } from './steps.ts';
+
+/** Runs one schedule. Returns undefined if the search or its budget has ended. */
+export type TryRun<S> = (
+  scheduler: Scheduler,
+  options: RunOptions,
+) => Promise<RunResult<S> | undefined>;
+
+/** At the opening numbered `at`, a further call begins, or another open call continues. */
+export interface Interruption {
+  readonly at: number;
+  readonly by: number | 'switch';
+}
+
+/** A moment after the second call has begun, at which a reply of the store is on its way. */
+export interface Opening {
+  /** The reply is the one for which the first call has waited since the second began. */
+  readonly isInStall: boolean;
+  /** The call makes no further store call. */
+  readonly isLast: boolean;
+  readonly maySwitch: boolean;
+}
+
+/** What one schedule of a race has shown. */
+export interface RaceOutcome {
+  readonly position: number;
+  readonly interruptions: readonly Interruption[];
+  readonly openings: readonly Opening[];
+  /** The branch that each call took. Empty if the run has no transcript. */
+  readonly branches: readonly string[];
+  /** A call has waited for another. */
+  readonly hasWaited: boolean;
+}
+
+/** A call that polls has a step for each attempt, so later steps wait for the other races. */
+export const racePositionsMax = 64;
+
+export const raceKey = ({ path, first, second }: Race): string =>
+  `${path.join()} ${first} ${second}`;
+
+export class RaceRunner<S> {
+  /** Without a spec, a call can be preempted at the same steps by every rival. */
+  private readonly endByCall = new Map<string, number>();
+  private readonly outcomesByRace = new Map<string, readonly RaceOutcome[]>();
+
+  constructor(
+    private readonly dependencies: Dependencies<S>,
+    private readonly hasSpec: boolean,
+  ) {}
+
+  /** Returns an outcome for each step of the first call, or undefined if the budget ended first. */
+  async run(
+    race: Race,
+    tryRun: TryRun<S>,
+    from = 0,
+    to: number = racePositionsMax,
+  ): Promise<readonly RaceOutcome[] | undefined> {
+    const known = this.outcomesByRace.get(`${raceKey(race)} ${race.splitsRetry}`);
+    if (known !== undefined && from === 0) return known;
+    const isPair = typeof race.second === 'number';
+    const key = [race.path, race.first, isPair && !this.hasSpec ? '' : race.second].join();
+    const options = this.optionsFor([race.first, race.second]);
+    const outcomes: RaceOutcome[] = [];
+    for (let position = from; position < to; position += 1) {
+      if (position > 0 && position === this.endByCall.get(key)) break;
+      const scheduler = new InterruptingScheduler(race, position, []);
+      const result = await tryRun(scheduler, options);
+      if (result === undefined) return undefined;
+      for (let offer = 0; offer < scheduler.pair.offers; offer += 1)
+        if (!(await tryRun(new RaceScheduler(race, position, offer), options))) return undefined;
+      if (!scheduler.pair.hasStruck) {
+        this.endByCall.set(key, position);
+        break;
+      }
+      outcomes.push(scheduler.outcomeOf(result));
+    }
+    if (outcomes.length < to && from === 0)
+      this.outcomesByRace.set(`${raceKey(race)} ${race.splitsRetry}`, outcomes);
+    return outcomes;
+  }
+
+  async runInterrupted(
+    race: Race,
+    position: number,
+    interruptions: readonly Interruption[],
+    tryRun: TryRun<S>,
+  ): Promise<RaceOutcome | undefined> {
+    const scheduler = new InterruptingScheduler(race, position, interruptions);
+    const calls = [race.first, race.second, ...interruptions.map(({ by }) => by)];
+    const result = await tryRun(scheduler, this.optionsFor(calls));
+    return result && scheduler.outcomeOf(result);
+  }
+
+  private optionsFor(parts: readonly (number | string)[]): RunOptions {
+    const calls = parts.filter((each) => typeof each === 'number');
+    const mayReadAgain = (label: number): boolean =>
+      this.hasSpec || calls.some((each) => this.dependencies.areRelated(each, label));
+    return { mayReadAgain };
+  }
+}
+
+/** Undefined for the choice of an initial state, or of one of an action's `choices`. */
+export const moveOf = (choice: unknown): Move | undefined =>
+  (choice as Partial<ScheduleStep> | undefined)?.move;
+
+class InterruptingScheduler implements Scheduler {
+  readonly pair: RaceScheduler;
+  private readonly seen: { move: Extract<Move, { type: 'resume' }>; maySwitch: boolean }[] = [];
+  private stall: Extract<Move, { type: 'resume' }> | undefined;
+  private hasWaited = false;
+
+  constructor(
+    race: Race,
+    private readonly position: number,
+    private readonly interruptions: readonly Interruption[],
+  ) {
+    this.pair = new RaceScheduler(race, position);
+  }
+
+  private get calls(): readonly ScheduledCall[] {
+    return (this.stall?.call.episode.calls ?? []) as readonly ScheduledCall[];
+  }
+
+  pick: Scheduler['pick'] = (point) => {
+    const move = moveOf(point.fallback);
+    if (move?.type !== 'resume' || move.held.pause.kind === 'before') return this.pair.pick(point);
+    if (!this.pair.hasStruck) {
+      this.stall = move;
+      return this.pair.pick(point);
+    }
+    const others = this.calls.filter((call) => call !== move.call);
+    const by = this.interruptions.find(({ at }) => at === this.seen.length)?.by;
+    this.hasWaited ||= others.some(({ isWaiting }) => isWaiting);
+    this.seen.push({ move, maySwitch: others.some(({ held }) => held.length > 0) });
+    if (by === undefined) return this.pair.pick(point);
+    const isWanted = (other: Move | undefined): boolean =>
+      by === 'switch'
+        ? other?.type === 'resume' && other.call !== move.call && other.choice === undefined
+        : other?.type === 'begin' && other.label === by;
+    return point.alternatives().find((choice) => isWanted(moveOf(choice))) ?? point.fallback;
+  };
+
+  outcomeOf<S>({ run }: RunResult<S>): RaceOutcome {
+    const { position, interruptions, hasWaited } = this;
+    const openings = this.seen.map(({ move: { call, held }, maySwitch }) => ({
+      isInStall: held === this.stall?.held,
+      isLast: held.pause.kind === 'after' && held.ordinal === call.storeCalls,
+      maySwitch,
+    }));
+    const replies = this.calls.flatMap((call) => run?.transcript?.replyOf(call) ?? []);
+    return { position, interruptions, openings, branches: replies.map(branchOf), hasWaited };
+  }
+}
