@@ -255,7 +255,8 @@ export class DeeperRaces<S> {
     const known = busiest.get(a);
     const hasFirstData = requests === known?.requests && known.path.length === 1;
     const isBusier = requests > (known?.requests ?? -1);
-    if (isBusier || (hasFirstData && !dependencies.visibleWriters.has(a))) busiest.set(a, { path, requests });
+    if (isBusier || (hasFirstData && !dependencies.visibleWriters.has(a)))
+      busiest.set(a, { path, requests });
     for (const b of steps.keys()) {
       if (dependencies.areRelated(a, b)) continue;
       const setUp = busiest.get(b)?.path.slice(1) ?? [];
@@ -285,7 +286,10 @@ export class DeeperRaces<S> {
       // The short races cover the initial state.
       rank: rank + Number(!isSetUp) + Number(path.length === 1),
       likenesses: [
-        [`unrelated ${actions.join()} ${cause.kind} ${Math.min(2, new Set(path.slice(1)).size)}`, 1.5],
+        [
+          `unrelated ${actions.join()} ${cause.kind} ${Math.min(2, new Set(path.slice(1)).size)}`,
+          1.5,
+        ],
         [`unrelated ${actions.join()}`, 0.5],
         [`unrelated ${actions[0]!} ${rank}`, 0.3],
       ],

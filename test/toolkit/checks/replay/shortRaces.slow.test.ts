@@ -1,4 +1,4 @@
-/** Tests that the short races grow with the features of an application, and say what they left out. */
+/** Tests that the searches for races grow with the features of an application, and say what they left out. */
 import { describe, expect, it } from 'vitest';
 import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
 import type { SpecFreeBinding } from '../../../../conformance/project/binding/specFreeBinding.ts';
@@ -17,10 +17,15 @@ class Store {
   };
 }
 
-type Subject = { readonly db: Store; readonly direct: Store };
+type Subject = {
+  readonly db: Store;
+  readonly direct: Store;
+  key?: string;
+  pending?: Promise<number> | undefined;
+};
 type Actions = SpecFreeBinding<Subject>['actions'];
 
-async function check(actions: Actions, steps = 10_000, strict: boolean | '0.4' = false) {
+async function check(actions: Actions, steps = 10_000, strict: boolean | '0.4' | '0.5' = false) {
   const binding: SpecFreeBinding<Subject> = {
     name: 'application',
     start(_constants, _initial, runtime) {
@@ -74,9 +79,9 @@ describe('the short races', { timeout: 120_000 }, () => {
   });
 
   it('visit the sum of the states of unrelated features, not their product', async () => {
-    const { gaps, schedules } = await check({ ...workflow('Page'), ...workflow('Post') }, 2_000);
+    const { schedules } = await check({ ...workflow('Page'), ...workflow('Post') }, 2_000);
     expect(schedules!.shortRaces).toMatchObject({ isComplete: true, states: 9 });
-    expect(gaps).not.toContain('unvisited-states');
+    expect(schedules!.shortRaces!.unvisited).toBeUndefined();
   });
 
   it('name the nearest state that they left out', async () => {
@@ -97,4 +102,63 @@ describe('the short races', { timeout: 120_000 }, () => {
     expect(verdict).toBe('ok');
     expect(gaps).toContain('short-races-unfinished');
   });
+});
+
+describe('the search of each group', { timeout: 120_000 }, () => {
+  const load = (key: string): Actions => ({
+    [`Load_${key}`]: async (subject) => {
+      subject.key = key;
+      await subject.db.get('settings');
+      return subject.db.get(subject.key);
+    },
+  });
+  const sharedRead: Actions = {
+    Read: (subject) =>
+      (subject.pending ??= subject.db.get('counter0').finally(() => (subject.pending = undefined))),
+  };
+  const tornRead: Actions = {
+    Both: async ({ db }) => [await db.get('counter0'), await db.get('counter1')],
+  };
+  const discount: Actions = {
+    async Ticket({ db }) {
+      const sold = await db.get('sold');
+      await db.add('sold');
+      return sold < 4 ? 50 : 80;
+    },
+  };
+
+  it.each([
+    ['at a limit that only a number shows', discount, 2],
+    ['through a field in memory', { ...load('counter0'), ...load('counter1') }, 2],
+    ['with a request that two calls share', sharedRead, 3],
+    ['between a reader and the writers of two groups', tornRead, 3],
+  ])('finds a race %s beside unrelated calls', async (_, own, calls) => {
+    const { verdict, failures } = await check({ ...merged(6, counter), ...own }, 2_000);
+    expect(verdict).toBe('violation');
+    expect(failures[0]!.schedule!.lanes.length).toBeGreaterThanOrEqual(calls);
+  });
+
+  it('names an unfinished group, which fails only the strictness of 0.5', async () => {
+    const actions = { ...workflow('Page'), ...reader(0) };
+    const { verdict, schedules } = await check(actions, 800, '0.4');
+    expect(verdict).toBe('ok');
+    expect(schedules!.groups).toMatchObject([
+      { calls: Object.keys(workflow('Page')), isFinished: false },
+      { calls: ['Read0'], isFinished: true },
+    ]);
+    expect((await check(actions, 800, '0.5')).verdict).toBe('unknown');
+  });
+});
+
+it('does not miss a pair that `overlap.caller` forbids', async () => {
+  const binding: SpecFreeBinding<Store> = {
+    name: 'oneCaller',
+    start: (_constants, _initial, runtime) => runtime.interleave(new Store()),
+    actions: { Add: (db) => db.add('count'), Read: (db) => db.get('count') },
+    args: { Add: { user: ['ann'] } },
+    overlap: { caller: 'user' },
+  };
+  const { report } = await replayBinding(binding, { steps: 100, gaps: {} });
+  expect(report.schedules!.neverOverlapped).toEqual(['Add || Add']);
+  expect(report.gaps!.map(({ id }) => id)).not.toContain('pair-not-overlapped');
 });

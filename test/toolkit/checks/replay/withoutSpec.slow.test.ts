@@ -7,7 +7,6 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
 import type { SpecFreeBinding } from '../../../../conformance/project/binding/specFreeBinding.ts';
 import { replayReportSchema } from '../../../../conformance/results/schemas/replayReport.ts';
-import { scheduleCoverageLine } from '../../../../conformance/report/text/scheduleText.ts';
 
 class Store {
   readonly data: Record<string, number> = { a: 2, b: 0 };
@@ -56,7 +55,7 @@ describe('a race', () => {
     expect([verdict, gaps]).toEqual(['ok', ['unvisited-states', 'no-spec']]);
     expect(report).toMatchObject({ specFree: true, knownBad: [{ rejected: true }] });
     expect(report.schedules!.shortRaces).toMatchObject({ pairs: 1, isComplete: true });
-    expect(scheduleCoverageLine(report.schedules!)).toMatch(/^schedules: all short races/);
+    expect(report.schedules!.groups).toMatchObject([{ isFinished: true }]);
   });
 
   it('shows in the state, is saved, and passes once it is fixed', async () => {
