@@ -145,10 +145,11 @@ function baseCommandWords({ binding, path, files }: BoundModel | BoundCode): str
 
 function flagsToReplaySavedTrace(
   path: string,
-  { bound: { binding }, settings }: ReportOptions,
+  { bound: { binding }, settings, save }: ReportOptions,
 ): string[] {
   const { isSeeded } = capabilitiesOf(binding);
-  return ['--trace', relativeToCwd(path), ...(isSeeded ? ['--seed', String(settings.seed)] : [])];
+  const file = save === undefined ? path : relativeToCwd(path);
+  return ['--trace', file, ...(isSeeded ? ['--seed', String(settings.seed)] : [])];
 }
 
 /** Returns the flags that repeat the run up to a failure that has no saved trace. */

@@ -6,22 +6,30 @@ import type { BehaviourView, StepView } from '../views/reportPage.ts';
 import { toStepViews } from '../views/stepView.ts';
 import type { GivenStep } from '../../tla/value/stepText.ts';
 import type { ReplayFailure } from '../../results/replay/failure.ts';
+import type { ScheduleReport } from '../../results/schemas/schedule.ts';
+import { scheduleLayout } from '../viewer/diagramLayout.ts';
 import { failureText } from './failureText.ts';
 
 export function failureView(failure: ReplayFailure): BehaviourView {
   const { initial, path = [], state = initial, after, action, args = [], differences } = failure;
+  const { schedule } = failure;
+  const isRace = schedule !== undefined && schedule.events.length > 0;
+  // From the first overlap on, the path is one order of the model, whose states the code never had.
+  const sequential = isRace ? path.slice(0, schedule.events[0]!.step - 1) : path;
   const precedingSteps = [
     ...(initial === undefined ? [] : [{ state: initial }]),
-    ...path.map((step) => ({ action: step.action, args: step.args, state: step.state })),
+    ...sequential.map((step) => ({ action: step.action, args: step.args, state: step.state })),
   ];
   const hasFailingStep = action !== undefined || differences.length > 0;
-  const { overlap, schedule } = failure;
-  const call = overlap?.orders
-    ? { action: overlap.calls.map(({ label }) => label).join(' || ') }
-    : { ...(action && { action }), args };
-  const last = { ...call, state: { ...state, ...after } };
+  const call = { ...(action && { action }), args };
+  // Nothing is known of the variables that were not observed after a race.
+  const last = isRace
+    ? { action: scheduleName(schedule), state: after ?? {} }
+    : { ...call, state: { ...state, ...after } };
   const steps = toStepViews(hasFailingStep ? [...precedingSteps, last] : precedingSteps);
-  const modelSteps = modelPath(precedingSteps, call, failure);
+  const modelSteps = isRace
+    ? [...precedingSteps, { ...last, problem: failure.summary }]
+    : modelPath(precedingSteps, call, failure);
   return {
     title: action === undefined ? failure.kind : `${failure.kind} ${action}`,
     reason: failureText(failure),
@@ -29,6 +37,18 @@ export function failureView(failure: ReplayFailure): BehaviourView {
     modelSteps,
     ...(schedule && { schedule }),
   };
+}
+
+/** Names all calls of a schedule as one step, as in `A || B, then C`. */
+function scheduleName({ lanes, events }: ScheduleReport): string {
+  let name = '';
+  let busyUntil = -1;
+  for (const [lane, { first, last }] of scheduleLayout(events).spans) {
+    if (name !== '') name += first < busyUntil ? ' || ' : ', then ';
+    name += lanes[lane]!.label;
+    busyUntil = Math.max(busyUntil, last);
+  }
+  return name;
 }
 
 /**

@@ -23,13 +23,13 @@ export function scheduleLines(
   resultLength = resultLengthMax,
   mark = '',
 ): string[] {
-  const { spans } = scheduleLayout(events);
+  const { spans, events: drawn } = scheduleLayout(events);
   const rows = events.map((event, i) => {
     const cells = Array<string>(columnCount(spans)).fill(' ');
     for (const [lane, { column, first, last }] of spans) {
       if (i < first || last < i) continue;
       if (event.shared === true) cells[column] = '┼';
-      else cells[column] = lane === event.lane ? (marks[event.kind] ?? '├') : '│';
+      else cells[column] = lane === event.lane ? (marks[drawn[i]!.kind] ?? '├') : '│';
     }
     return cells.join(' ');
   });

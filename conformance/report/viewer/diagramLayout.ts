@@ -46,8 +46,16 @@ export function scheduleLayout(events: ScheduleReport['events']): DiagramLayout 
     busyUntil[column] = lastEvents.get(lane) ?? Infinity;
     spans.set(lane, { column, first, last: busyUntil[column] });
   }
+  // The work of a call can outlast its return, and its lane must not seem to end before that work.
+  const drawnKind = (kind: string, isLast: boolean): string => {
+    if (kind !== 'return' && kind !== 'callbacks') return kind;
+    return isLast ? 'return' : 'step';
+  };
   return {
-    events: events.map(({ lane, kind, shared }) => ({ lane: shared ? undefined : lane, kind })),
+    events: events.map(({ lane, kind, shared }, i) => ({
+      lane: shared ? undefined : lane,
+      kind: drawnKind(kind, i === lastEvents.get(lane)),
+    })),
     spans,
     arrows: events.flatMap(({ from }, to) => (from === undefined ? [] : [{ from, to }])),
   };

@@ -23,7 +23,7 @@ export const scheduleReportSchema = savedScheduleSchema.extend({
       lane: count,
       /** An event of all lanes, such as a tick of a cluster's clock. Its `lane` has no meaning. */
       shared: z.boolean().optional(),
-      /** One of begin, store, stale (a stale read), pause, message, time, delay, fault, crash or return. */
+      /** One of begin, store, stale (a stale read), pause, message, time, delay, fault, crash, return or callbacks. */
       kind: z.string(),
       text: z.string(),
       /** What a store call returned or threw. */

@@ -53,7 +53,10 @@ export async function interruptEverywhere<S>(
         ? each
         : { take: rename(each.take), insteadOf: rename(each.insteadOf) },
     );
-    interruptions.push({ held, result: await follow(moved) });
+    const result = await follow(moved);
+    // A step at which this disturbance is impossible does not end a window.
+    if (result.run?.disturbances.some((each) => each.insteadOf === id))
+      interruptions.push({ held, result });
   }
   return interruptions;
 }
@@ -64,6 +67,7 @@ export function windowAround<T>(
   middle: number,
   fails: (item: T) => boolean,
 ): T[] {
+  if (middle < 0) return [];
   const before = items.findLastIndex((item, i) => i < middle && !fails(item));
   const after = items.findIndex((item, i) => i > middle && !fails(item));
   return items.slice(before + 1, after < 0 ? undefined : after);

@@ -17,7 +17,7 @@ import { delayText, type Move, type Phase } from './steps.ts';
 
 export interface RunEvent {
   readonly call: ScheduledCall;
-  readonly type: Exclude<Move['type'], 'run'> | 'return';
+  readonly type: Exclude<Move['type'], 'run'> | 'return' | 'callbacks';
   readonly held?: HeldPause;
   /** A duration. */
   text?: string;
@@ -42,6 +42,8 @@ export class CallRunner<S> {
   private readonly control: CallControl;
   /** The calls that have begun since the event loop last ran to its end. */
   private unsettled: ScheduledCall[] = [];
+  /** Those of them that had already returned when the latest began, and overlap it all the same. */
+  private returnedEarly: ScheduledCall[] = [];
   private episodeStartedAt = 0;
 
   /** `patienceMs` is the real time to wait for a call that must return. */
@@ -96,6 +98,7 @@ export class CallRunner<S> {
     if (open.length === 0) this.episodeStartedAt = performance.now();
     call.beganAtMs = this.runtime?.clock.now ?? 0;
     this.episode.calls.push(call);
+    this.returnedEarly = this.unsettled.filter(({ isRunning }) => !isRunning);
     this.unsettled.push(call);
     this.events.push({ call, type: 'begin' });
     this.phase = 'begun';
@@ -165,6 +168,8 @@ export class CallRunner<S> {
     } catch (error) {
       throw error instanceof NoAnswer ? this.hangError() : error;
     }
+    for (const call of this.returnedEarly.splice(0))
+      if (call.held.length === 0) this.events.push({ call, type: 'callbacks' });
     this.control.timeLimitMs = -Infinity;
     this.control.advancing = undefined;
     this.closeEndedCalls();

@@ -273,7 +273,8 @@ class FailureDescriber<S> {
       if (held?.pause.kind === 'commit' && !overtaken.has(held.details)) continue;
       // A reply is shown only if the call waited for it while another ran.
       const isPromptReply = type === 'resume' && held!.pause.kind === 'after' && call === running;
-      if (type !== 'return' && call !== running) [step, running] = [step + 1, call];
+      if (type !== 'return' && type !== 'callbacks' && call !== running)
+        [step, running] = [step + 1, call];
       if (isPromptReply && held!.details.waitsFor === undefined) continue;
       const crashed = type === 'crash' ? calls.filter(({ fault }) => fault === 'crash') : [call];
       const isRetry = this.run.transcript?.segments.some(({ retries }) => retries.includes(call));
@@ -309,6 +310,8 @@ type EventDetails = Omit<ScheduleReport['events'][number], 'step' | 'lane'>;
 function describeEvent({ call, type, held, text }: RunEvent): EventDetails {
   if (type === 'begin') return { kind: type, text: 'begins' };
   if (type === 'return') return { kind: type, text: resultText(call, true) };
+  if (type === 'callbacks')
+    return { kind: type, text: 'its pending promise callbacks ran after the next call began' };
   if (type === 'crash') return { kind: type, text: 'crashes' };
   if (type === 'delay') return { kind: type, text: `runs for ${text}` };
   if (type === 'sleep') return { kind: 'time', text: `sleeps for ${text}` };

@@ -34,6 +34,7 @@ import { evaluationLimits, limitMessage, tryEvaluate } from '../../../tla/expres
 import {
   matchingSteps,
   matchPath,
+  stepOutsideSpec,
   patternOf,
   importNote,
   missingPart,
@@ -79,8 +80,8 @@ export class Explorer implements ExplorerApi {
    * at every step.
    */
   readonly #timedOutProperties = new Set<string>();
-  /** The last nodes of saved failures that only their schedules reproduce. */
-  readonly #scheduleEnds = new WeakSet<TreeNode>();
+  /** The last nodes of saved failures that only their schedules reproduce, and their unobserved variables. */
+  readonly #scheduleEnds = new WeakMap<TreeNode, readonly string[]>();
   #search: { readonly request: string; readonly run: ExplorerSearch } | undefined;
 
   constructor(private readonly options: ExplorerOptions) {
@@ -163,6 +164,8 @@ export class Explorer implements ExplorerApi {
     const node = this.#tree.node(request.node);
     if (node === undefined)
       return { invariants: [], actions: [initialStatus(this.#model)], codeOnly: [] };
+    const unobserved = this.#scheduleEnds.get(node) ?? [];
+    if (unobserved.length > 0) return this.#partialView(node, unobserved);
     const { step, parent, label } = node;
     const surveys = this.#surveyActions(step.state);
     const comparison = this.#scheduleEnds.has(node)
@@ -198,6 +201,19 @@ export class Explorer implements ExplorerApi {
     }
   }
 
+  /** The node has earlier values in place of the unobserved ones, so nothing is evaluated in it. */
+  #partialView({ step, parent }: TreeNode, unobserved: readonly string[]): NodeView {
+    const view = this.#presenter.step(parent?.step.state, step);
+    const observed = Object.entries(view.state).filter(([name]) => !unobserved.includes(name));
+    return {
+      step: { ...view, state: Object.fromEntries(observed) },
+      invariants: [],
+      actions: [],
+      codeOnly: [],
+      unchecked: `Not observed after the schedule: ${unobserved.join(', ')}. To explore further, select an earlier step.`,
+    };
+  }
+
   async successors({
     node,
     action,
@@ -220,6 +236,8 @@ export class Explorer implements ExplorerApi {
     const deadline = performance.now() + evaluationLimits.timeoutMs;
     return nodes.map((node): Evaluation => {
       if (node === undefined) return { error: 'no state is selected' };
+      if (this.#scheduleEnds.get(node)?.length)
+        return { error: 'this state was not fully observed' };
       if (expression.isAction && !node.parent) return { error: 'no step leads to the first state' };
       if (performance.now() > deadline) return { error: limitMessage };
       return tryEvaluate(() =>
@@ -334,12 +352,19 @@ export class Explorer implements ExplorerApi {
       if (value === undefined) throw new Error(`Cannot read state ${i + 1} of the path: ${error}`);
       return value;
     });
-    const nodes = this.#tree.addPath(undefined, matchPath(this.#model, undefined, patterns));
+    // A race is no step of the spec, even if one happens to lead to the same state.
+    const race = schedule !== undefined && patterns.length > 1 ? patterns.pop() : undefined;
+    const path = matchPath(this.#model, undefined, patterns);
+    if (race !== undefined) path.push(stepOutsideSpec(path.at(-1)!.state, race, scheduleNote));
+    const nodes = this.#tree.addPath(undefined, path);
     for (const [i, node] of nodes.entries()) {
       node.label = steps[i]!.label ?? node.label;
       node.importedProblem = steps[i]!.problem ?? node.importedProblem;
     }
-    if (schedule !== undefined) this.#scheduleEnds.add(nodes.at(-1)!);
+    const unobserved = this.#presenter.variables.filter(
+      (_, i) => race && race.state[i] === undefined,
+    );
+    if (schedule !== undefined) this.#scheduleEnds.set(nodes.at(-1)!, unobserved);
     return nodes;
   }
 
