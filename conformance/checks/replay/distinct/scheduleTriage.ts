@@ -62,7 +62,7 @@ export class ScheduleTriage<S> {
     }
     const refund = Math.min(this.refundableCalls, result.run!.callCount);
     this.refundableCalls -= refund;
-    runner.calls = calls - refund;
+    runner.calls = calls - refund - (result.judgingCalls ?? 0);
     runner.runs = runs;
     runner.disturbedRuns = disturbedRuns;
     this.spentMs += performance.now() - startedAt;

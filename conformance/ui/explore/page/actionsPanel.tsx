@@ -187,7 +187,7 @@ export function ActionsPanel(props: ActionsProps): VNode {
     <Panel
       title="Actions"
       tools={
-        <span class="muted">
+        <span class="muted" hidden={actions.length === 0}>
           {enabled.length} of {actions.length} enabled
         </span>
       }
@@ -208,7 +208,9 @@ export function ActionsPanel(props: ActionsProps): VNode {
         {enabled.map((action) => (
           <EnabledAction key={action.name} {...props} action={action} />
         ))}
-        {enabled.length + failed.length === 0 && <p class="warn">No action is enabled here.</p>}
+        {actions.length > 0 && enabled.length + failed.length === 0 && (
+          <p class="warn">No action is enabled here.</p>
+        )}
         {failed.length > 0 && <p class="divider">Could not be evaluated</p>}
         {failed.map((action) => (
           <DisabledAction key={action.name} {...props} action={action} />
