@@ -361,7 +361,7 @@ export class Explorer implements ExplorerApi {
       node.label = steps[i]!.label ?? node.label;
       node.importedProblem = steps[i]!.problem ?? node.importedProblem;
     }
-    const unobserved = this.#presenter.variables.filter(
+    const unobserved = this.#model.data.variables.filter(
       (_, i) => race && race.state[i] === undefined,
     );
     if (schedule !== undefined) this.#scheduleEnds.set(nodes.at(-1)!, unobserved);
