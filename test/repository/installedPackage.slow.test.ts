@@ -62,6 +62,7 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
     ['explain', ['check.json'], 0],
     ['simulate', [spec, '--num', '1', '--depth', '3'], 0],
     ['graph', [spec], 0],
+    ['eval', [spec, '1 + 1'], 0],
     ['types', [spec, '--out', 'types.ts'], 0],
     ['replay', [binding], 0],
     ['fuzz', ['idle.mjs', '--rules', 'raft', '--steps', '20'], 4],

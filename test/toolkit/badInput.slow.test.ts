@@ -70,6 +70,8 @@ const fileArguments: [string, FileKind, (path: string) => string[]][] = [
   ],
   ['simulate SPEC', 'spec', (path) => ['simulate', '--', path]],
   ['simulate --config', 'cfg', (path) => ['simulate', 'specs/Register.tla', '--config', path]],
+  ['eval SPEC', 'spec', (path) => ['eval', '--', path, '1']],
+  ['eval --trace', 'result', (path) => ['eval', 'specs/Register.tla', '1', `--trace=${path}`]],
   ['graph SPEC', 'spec', (path) => ['graph', '--', path]],
   ['graph --config', 'cfg', (path) => ['graph', 'specs/Register.tla', '--config', path]],
   ['types SPEC', 'spec', (path) => ['types', '--', path]],

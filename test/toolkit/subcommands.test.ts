@@ -61,7 +61,8 @@ const cases: [name: string, args: string[], exitCodes: number[]][] = [
   // schema of the other results.
   ['prove', ['prove', registerSpec, '--invariant=TypeOK'], [4]],
   ['explore', ['explore', registerSpec, '--out', 'explorer.html'], [0]],
-  ['graph', ['graph', registerSpec], [0]],
+  ['eval', ['eval', registerSpec, 'Clients', '--constant', 'Clients={a}'], [0]],
+  ['graph', ['graph', registerSpec, '--invariant', 'TypeOK'], [0]],
   ['types', ['types', 'specs/Register.tla', '--config', 'specs/MCRegister.cfg'], [0]],
   ['replay', ['replay', 'test/running.ts', '--steps', '200'], [0]],
   ['replay', ['replay', 'test/throws.ts'], [1]],

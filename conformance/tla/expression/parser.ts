@@ -15,7 +15,13 @@ import { closestName, nearNames } from '../../base/text/closestName.ts';
 import { expressionToAscii } from '../modules/unicode/toAscii.ts';
 import { counterparts } from '../modules/vocabulary.ts';
 import { withDefinitions } from '../modules/withDefinitions.ts';
-import { exportGenerated, loadSyntax, readExport, type SpecSource } from '../spec/loadSpec.ts';
+import {
+  exportGenerated,
+  loadSyntax,
+  readExport,
+  type SpecSource,
+  parseErrorHint,
+} from '../spec/loadSpec.ts';
 import { readModuleFrom } from '../spec/sourceText.ts';
 import { SpecError } from '../spec/specError.ts';
 import { spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
@@ -139,8 +145,19 @@ function mayOverstateLevel({ syntax, definitions }: ParsedExpressions): boolean 
   return syntax.usedBy(predicates).some(({ name }) => name === 'ENABLED');
 }
 
-const unknownNameOf = ({ cause }: SpecError): string | undefined =>
-  /^Unknown operator: `([\w!]+)'/.exec((cause as SanyProblem | undefined)?.message ?? '')?.[1];
+const sanyMessageOf = ({ cause }: SpecError): string =>
+  (cause as SanyProblem | undefined)?.message ?? '';
+
+const unknownNameOf = (error: SpecError): string | undefined =>
+  /^Unknown operator: `([\w!]+)'/.exec(sanyMessageOf(error))?.[1];
+
+const duplicateNameOf = (error: SpecError): string | undefined =>
+  /(?<=^Operator )\S+(?= already defined)|(?<=^Multiply-defined symbol ')[^']+|(?<=^Multiple declarations or definitions for symbol )\w+/.exec(
+    sanyMessageOf(error),
+  )?.[0];
+
+const wordAt = ({ diagnostic: { source = '', column = 1 } }: SpecError): string =>
+  /^\w*/.exec(source.slice(column - 1))![0];
 
 export class ExpressionParser {
   #standard: SpecSyntax | undefined;
@@ -193,8 +210,9 @@ export class ExpressionParser {
         if (!(error instanceof SpecError) || error.location === undefined) throw error;
         const explained = this.#explain(error, text, attempt, options);
         const unknown = unknownNameOf(error);
-        const { source = '', column = 1 } = error.diagnostic;
-        const name = unknown ?? /^\w*/.exec(source.slice(column - 1))![0];
+        const name = unknown ?? duplicateNameOf(error);
+        // A name that takes arguments is no model value after all.
+        if (name === undefined) throw errorsByAdjustedName.get(wordAt(error)) ?? explained;
         const earlier = errorsByAdjustedName.get(name);
         if (earlier !== undefined) throw earlier;
         errorsByAdjustedName.set(name, explained);
@@ -306,8 +324,16 @@ export class ExpressionParser {
       column: ascii.writtenColumn(ownLine, column),
       endColumn: ascii.writtenColumn(ownLine, endLine === line ? endColumn : column),
     };
+    const duplicate = duplicateNameOf(error);
+    if (duplicate !== undefined)
+      return new ExpressionError(`${duplicate} is already defined`, fix, excerpt);
     const unknown = unknownNameOf(error);
-    if (unknown === undefined) return new ExpressionError(message, fix, excerpt);
+    if (unknown === undefined)
+      return new ExpressionError(
+        message,
+        fix === parseErrorHint ? 'Correct the marked part.' : fix,
+        excerpt,
+      );
     const names = [...this.names, ...options.modelValues];
     const intended = counterparts.get(unknown) ?? closestName(unknown, names);
     const advice = intended

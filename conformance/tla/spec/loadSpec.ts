@@ -32,7 +32,7 @@ export interface SpecSource extends SpecModules {
   readonly signal?: AbortSignal;
 }
 
-const parseErrorHint = 'Correct the spec at the reported location.';
+export const parseErrorHint = 'Correct the spec at the reported location.';
 
 /** The exporter was observed to continue after semantic errors, with meaningless levels. */
 const hasErrors = (messages: string): boolean =>

@@ -13,6 +13,7 @@ const limitedExitCodes: Readonly<Record<string, readonly number[]>> = {
   explain: [ok, usage, environment, interrupted],
   completion: [ok, usage],
   doctor: [ok, violation, usage, environment, interrupted],
+  eval: [ok, usage, environment, inconclusive, interrupted],
   explore: [ok, usage, environment, interrupted],
   fetch: [ok, usage, environment, interrupted],
   init: [ok, usage, environment, interrupted],

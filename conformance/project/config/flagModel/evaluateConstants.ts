@@ -66,7 +66,7 @@ class ConstantEvaluator {
     );
     if (value !== undefined && value.length <= valueLengthMax) return value;
     throw new ExpressionError(
-      error ?? `the value has more than ${valueLengthMax} characters`,
+      error ? `cannot evaluate: ${error}` : `the value has more than ${valueLengthMax} characters`,
       `Correct the expression. For an infinite or huge value, define it in the spec, and pass --constant ${name}=DEFINITION.`,
     );
   }

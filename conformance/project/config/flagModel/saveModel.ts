@@ -6,6 +6,7 @@
  */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { makeFolder } from '../../../base/io/makeFolder.ts';
 import {
   formatCfg,
@@ -26,6 +27,7 @@ import { identifier } from '../../../tla/value/value.ts';
 import type { FoundSpec } from '../specFiles.ts';
 import { flagError } from './constantFlags.ts';
 import type { SavedFiles } from './modelFlags.ts';
+import { cfgValues } from '../../../tla/tlc/stringOrder/internOrder.ts';
 
 const flag = '--save-config';
 
@@ -37,9 +39,10 @@ class PlainModel implements Spelling {
   readonly #constantsByModelValue = new Map<string, string>();
 
   constructor(
-    { constants }: Cfg,
+    cfg: Cfg,
     private readonly syntax: SpecSyntax,
   ) {
+    const { constants } = cfg;
     this.#names = new Set(syntax.visible.map(({ name }) => name));
     for (const { name } of constants.filter(isSelfNamedModelValue))
       if (this.#names.has(name)) this.#constantsByModelValue.set(name, name);
@@ -56,6 +59,25 @@ class PlainModel implements Spelling {
       // TLC uses the last value, but an earlier one would win once it had become a `<-`.
       if (!isRepeated) this.#add(entry);
     }
+    if (this.lines.size > 0) this.#keepStringOrder(cfg);
+  }
+
+  /** TLC would read the strings that have moved into the module later, and so sort them differently. */
+  #keepStringOrder(cfg: Cfg): void {
+    const wordsOf = (constants: readonly CfgConstant[]): string[] =>
+      [...new Set(cfgValues(formatCfg({ ...cfg, constants })))].filter(
+        (word) => !word.includes('\\'),
+      );
+    const words = wordsOf(cfg.constants);
+    const usesChoose = this.syntax.cfgUses(formatCfg(cfg), /Choose$/);
+    if (!usesChoose || isDeepStrictEqual(words, wordsOf(this.constants))) return;
+    const name = this.#claimName('MCStringOrder');
+    this.lines.add(`CONSTANT ${name} \\* Its value keeps the order in which CHOOSE tries strings.`);
+    this.constants.unshift({
+      name,
+      kind: '=',
+      value: `{${words.map((word) => `"${word}"`).join(', ')}}`,
+    });
   }
 
   #add(entry: CfgConstant): void {

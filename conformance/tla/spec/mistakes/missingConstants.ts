@@ -148,7 +148,7 @@ const asFlags = (entries: readonly Entry[]): string =>
 export const missingConstantFlags = (missing: readonly Definition[], syntax: SpecSyntax): string =>
   `Try: ${asFlags(suggestedEntries(missing, syntax))}`;
 
-/** The advice for a cfg. */
+/** The advice for a cfg. It names `check`, because `verify` has no such flag. */
 export function missingConstantHint(missing: readonly Definition[], syntax: SpecSyntax): string {
   const entries = suggestedEntries(missing, syntax);
   const lines = entries.map(([name, sign, value]) => {
@@ -157,5 +157,5 @@ export function missingConstantHint(missing: readonly Definition[], syntax: Spec
     const fits = literal !== undefined && fitsCfg(literal) && !namesOthers;
     return fits ? `${name} ${sign} ${value}` : `${name} <- DEFINITION`;
   });
-  return `Try ${asFlags(entries)}, or add a line to the cfg: CONSTANT ${lines.join(' ')}`;
+  return `Add a line to the cfg, such as CONSTANT ${lines.join(' ')}, or try bisim check with ${asFlags(entries)}`;
 }

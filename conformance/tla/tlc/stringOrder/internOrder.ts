@@ -126,7 +126,7 @@ function literalsOf({ tokens }: Module): readonly string[] {
  * Lists the strings and model values in a cfg. TLC does not intern the names of constants and
  * properties at this stage.
  */
-function cfgValues(cfg: string): readonly string[] {
+export function cfgValues(cfg: string): readonly string[] {
   const tokens = cfgTokens(cfg, 'the cfg').map(({ text }) => text);
   let depth = 0;
   return tokens.flatMap((token, i) => {

@@ -32,7 +32,7 @@ export class EvaluationThread {
     if (outcome.error === undefined) return outcome.value;
     if (outcome.hasExceededLimit) throw new ModelUndecided(outcome.error, sizeAdvice);
     throw new ExpressionError(
-      outcome.error,
+      `cannot evaluate: ${outcome.error}`,
       'Evaluate the parts of the expression one by one to find the cause.',
     );
   }

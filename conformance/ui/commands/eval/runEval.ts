@@ -17,10 +17,12 @@ import { loadEvalModel, SpecEvaluator } from './specEvaluator.ts';
 /** A terminal needs seconds for a value of megabytes, and Ctrl-C could not stop it. */
 const shownLengthMax = 10_000;
 
-/** Java loads a class when it is first used, so these take that time from the user's expressions. */
+/** SANY and the compiler are slow when their code first runs. These spare the user's expressions that time. */
 const warmUps = [
   String.raw`LET bisimF == [bisimX \in {1} |-> [bisimY |-> "a"]] IN [bisimF EXCEPT ![1].bisimY = @]`,
   String.raw`\A bisimX \in {bisimY \in BOOLEAN : bisimY} : CASE bisimX -> <<>> = <<>> [] OTHER -> TRUE`,
+  String.raw`SelectSeq(<<-1, 2 * 3>>, LAMBDA bisimX : bisimX < Cardinality({bisimY + 1 : bisimY \in 1..2}))`,
+  'IF TRUE THEN TRUE ELSE ENABLED Next',
   'bisimUnknown',
   '1 1',
 ];

@@ -76,6 +76,9 @@ export function formatHelp(
 }
 
 /** A group's title shares a line with its first command, so that twenty commands fit a screen. */
+/** The overview omits its blank line if it would otherwise be longer. */
+const screenLines = 24;
+
 function overview({ name, groups, footer }: ProgramHelp, routes: RouteMap): string[] {
   const rows = Object.entries(groups).flatMap(([title, commands]) =>
     Object.keys(commands).map((command, i) => [i === 0 ? title : '', command] as const),
@@ -85,7 +88,7 @@ function overview({ name, groups, footer }: ProgramHelp, routes: RouteMap): stri
   return [
     `${routes.brief}.`,
     `Usage: ${name} COMMAND [FLAGS]    ${name} COMMAND --help    ${name} --version`,
-    '',
+    ...(rows.length + 4 <= screenLines ? [''] : []),
     ...rows.map(
       ([title, command]) =>
         title.padEnd(titleWidth) +

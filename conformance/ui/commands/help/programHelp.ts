@@ -20,7 +20,7 @@ export const programHelp: ProgramHelp = {
         examples: [
           [
             'Print a value',
-            "bisim eval specs/Lock.tla 'SUBSET Clients' --constant 'Clients={a, b}'",
+            'bisim eval specs/Lock.tla "SUBSET Clients" --constant "Clients={a, b}"',
           ],
           [
             'Open a prompt in the second state of a failure',
@@ -28,7 +28,7 @@ export const programHelp: ProgramHelp = {
           ],
         ],
         common: ['config', 'constant', 'trace', 'state'],
-        page: 'docs/bisim/design.md',
+        page: 'docs/bisim/reference/commands.md',
       },
       explore: {
         examples: [

@@ -157,7 +157,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
   return writeProject(options, content, layout);
 }
 
-/** A project's model is a file, so one from flags is saved: beside the spec, or where it will be copied. */
+/** A project's model is a file, so one from flags is saved: beside the spec, or among its copies. */
 async function lastingFiles(folder: string, request: SpecFilesRequest): Promise<SpecFiles> {
   const { saved, ...files } = await specFiles(request);
   if (saved !== undefined)

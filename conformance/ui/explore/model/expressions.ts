@@ -9,7 +9,7 @@ export class Expressions {
   readonly #compiled = new Map<string, Expression>();
   /**
    * Failed compilations stay cached too, because the page asks again at every step and each attempt
-   * starts Java.
+   * runs SANY.
    */
   readonly #compiling = new Map<string, Promise<void>>();
 
