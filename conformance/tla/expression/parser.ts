@@ -113,6 +113,9 @@ function checkText(text: string): void {
   if (text.trim() === '') throw new ExpressionError('the expression is empty');
   if (text.length > expressionLengthMax)
     throw new ExpressionError(`the expression exceeds ${expressionLengthMax} characters`);
+  // The resident parser cannot report this, so it would cost the start of a JVM.
+  if (lexemesOf(`${text}\nbisimEnd`).at(-1) !== 'bisimEnd')
+    throw new ExpressionError('a comment is never closed', 'End it with *).');
   let depth = 0;
   for (const lexeme of lexemesOf(text)) {
     if (lexeme === '(') depth += 1;
@@ -314,7 +317,7 @@ export class ExpressionParser {
     if (source === undefined)
       return new ExpressionError(
         'the text is not a complete expression',
-        'Close every bracket, string and comment, and give each operator its operands.',
+        'Close every bracket, and give each operator its operands.',
       );
     const ascii = expressionToAscii(text);
     const excerpt = {

@@ -39,12 +39,16 @@ export function nearNamesAdvice(word: string, names: readonly string[], kind: st
   return closest === undefined ? list : `Did you mean ${closest}? ${list}`;
 }
 
+/** The form in which tlc/cfgNumbers.ts passes a value on to TLC. */
+const inParentheses = (text: string): string => (text.startsWith('(') ? text : `(${text})`);
+
 /** `text` is a literal value. */
 export function valueEntry({ name, label }: ConstantFlag, text: string): CfgConstant {
   const value = parseLiteral(text)!;
   // A set keeps the order in which it was written, because that of its model values decides CHOOSE.
   const plain = /\(|\.\./.test(text) ? canonicalText(value) : text;
-  const written = fitsCfg(value) || typeof value === 'number' ? plain : `(${canonicalText(value)})`;
+  const written =
+    fitsCfg(value) || typeof value === 'number' ? plain : inParentheses(canonicalText(value));
   const tokens = cfgTokens(written, '--constant').map((token) => token.text);
   const keyword = tokens.find((token) => sectionOf(token) !== undefined);
   if (keyword !== undefined)

@@ -89,7 +89,9 @@ describe.skipIf(!hasJava)('a model from flags', () => {
     const saveConfig = join(folder, 'Saved.cfg');
     const files = await modelOf([record, 'B={p, q}'], { invariants: ['Expected'], saveConfig });
     expect(await valueOf('Expected', files)).toBe('TRUE');
-    expect(await runTlc({ module: files.module, cfg: files.cfg })).toMatchObject({ verdict: 'ok' });
+    expect(
+      await runTlc({ module: files.module, cfg: files.cfg, timeoutMs: 120_000, memoryMb: 512 }),
+    ).toMatchObject({ verdict: 'ok' });
     const args = [
       '-XX:TieredStopAtLevel=1',
       '-cp',
