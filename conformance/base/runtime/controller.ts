@@ -20,6 +20,8 @@ export interface StoreCall {
   serialFields?: readonly string[];
   /** Absent until the method has returned or thrown. */
   result?: { readonly value: unknown } | { readonly error: unknown };
+  /** What it does to the data, if the store has reads that may be stale. */
+  readonly access?: 'read' | 'eventual-read' | 'write';
   /** The other answers that the store may give now. The search sets `chosen` as it ends the first pause. */
   readonly choices?: () => readonly StoreChoice[];
   chosen?: StoreChoice | undefined;

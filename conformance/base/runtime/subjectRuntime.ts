@@ -15,6 +15,7 @@ import { interleave, type InterleaveHost } from './interleave.ts';
 import { MemoryNetwork } from './memoryNetwork.ts';
 import { PollingDetector } from './polling.ts';
 import { nextTurn, realTimers } from './realTimers.ts';
+import { RequestTime } from './requestTime.ts';
 import type { NetworkFaults, Runtime, RuntimeOptions } from './runtime.ts';
 import { sharedStores, storeHostKey, thread } from './storeHost.ts';
 import type { AttachedStore, SharedStore, StoreDump, StoreGapId, StoreHost } from './storeHost.ts';
@@ -42,6 +43,7 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   readonly api: Runtime;
   readonly autoAdvance: boolean;
   readonly clock: VirtualClock;
+  readonly requestTime: RequestTime = new RequestTime();
   /** While set, it decides when pauses end and when time passes. */
   controller: Controller | undefined;
   hasExternalStore = false;
@@ -110,16 +112,20 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
 
   get now(): number {
     this.countClockRead();
-    return this.clock.now;
+    return this.nowMs;
   }
 
   get uptimeMs(): number {
     this.countClockRead();
-    return this.clock.uptimeMs;
+    return this.clock.uptimeMs + this.requestTime.elapsedMs;
   }
 
   get nowMs(): number {
-    return this.clock.now;
+    return this.clock.now + this.requestTime.elapsedMs;
+  }
+
+  get runningCall(): unknown {
+    return this.controller?.runningCall();
   }
 
   /** What `fail` was first given, if anything. */
@@ -245,6 +251,10 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     const onEnded = (): void => void (this.openPauses -= 1);
     paused.then(onEnded, onEnded);
     return paused;
+  }
+
+  passRequestTime(declaredMs?: number): void {
+    this.requestTime.add(declaredMs, this.runningCall !== undefined);
   }
 
   async callStore(

@@ -7,6 +7,8 @@ import { count, type FieldsOf } from './fields.ts';
 export const savedScheduleSchema = z.object({
   /** Seeds the subject's own randomness. */
   seed: count,
+  /** Whether requests to a store took virtual time, although the binding gave them no duration. */
+  timesRequests: z.boolean().optional(),
   /** The picks that differ from simply continuing. `insteadOf` names the step that they displace. */
   decisions: z.array(z.object({ take: z.string(), insteadOf: z.string().optional() })),
 });

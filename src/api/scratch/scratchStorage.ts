@@ -33,8 +33,8 @@ export interface Conditions {
   readonly nowMs: number;
   /** The keys that another request is using. */
   readonly contendedKeys?: readonly string[];
-  /** The key whose partition has no capacity left. */
-  readonly throttledKey?: string;
+  /** The keys whose partitions have no capacity left. */
+  readonly throttledKeys?: readonly string[];
 }
 
 /** There are no nodes. Any use of this client is a bug, and throws. */
@@ -88,7 +88,7 @@ export class ScratchStorage extends ItemClient {
 
   #access(key: string, kind: Access['kind']): string | null {
     this.accesses.push({ from: key, until: `${key}\u0000`, kind, isRange: false });
-    if (key === this.#conditions.throttledKey)
+    if (this.#conditions.throttledKeys?.includes(key) === true)
       throw throughputExceeded({ reason: 'Table', resource: key });
     return this.#conditions.contents.get(key);
   }

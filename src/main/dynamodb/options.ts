@@ -9,7 +9,11 @@ export type DynamoBehaviour =
   | 'lost-replies'
   | 'transaction-conflicts'
   | 'unprocessed-items'
-  | 'short-pages';
+  | 'short-pages'
+  | 'unprocessed-rounds'
+  | 'batch-order'
+  | 'short-pages-under-limit'
+  | 'late-requests';
 
 /** Items by table, as plain values like those of the document client. */
 export type TableItems = Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>>;
@@ -24,6 +28,10 @@ export interface ScratchTablesOptions {
   readonly ignore?: readonly string[];
   /** The behaviours that the search leaves out. The result lists them. Default: none. */
   readonly without?: readonly DynamoBehaviour[];
+  /** The behaviours after which every failure is a violation, where it could be a gap. Default: none. */
+  readonly mustSurvive?: readonly DynamoBehaviour[];
+  /** The virtual time that a request takes. Default: 1 without a spec, and 0 with one. */
+  readonly requestMs?: number | undefined;
   /** Whether a call may give up because the SDK's retry fails on the call's own write. Default: false. */
   readonly allowOwnWriteConflicts?: boolean;
 }

@@ -6,7 +6,7 @@
 import { hostOf, storeError, type StoreHost } from 'bisim/store';
 import type { Reply, ScratchApi } from '../../api/scratch/scratchApi.ts';
 import { importBundle } from '../bundle.ts';
-import { behaviours } from './behaviours.ts';
+import { behaviours, omittedBehaviours, type Settings } from './behaviours.ts';
 import { guardInstance, interceptClients, sessions } from './interception.ts';
 import type { ScratchTables, ScratchTablesOptions } from './options.ts';
 import { fromPlainItem } from './plainValues.ts';
@@ -17,14 +17,16 @@ export type * from './options.ts';
 
 const neverTried = [
   'expiry by TTL',
-  'throttling',
+  'throttling of a whole request',
   'reads that miss other writes than the last three',
-  'short pages under a `Limit`',
+  'clocks that differ, and requests of varying duration',
+  'a retry that finds its transaction still in progress',
+  'a late attempt of a request that failed, or one that two writes overtake',
+  'more than one other order of a batch, or ten rounds of unprocessed items',
+  'late requests, batch orders, repeated rounds and short pages under `Limit` after a race or a fault',
   'other calls in the middle of a batch, query or scan',
   'in short races, two choices at once, or a stale read while calls overlap',
 ];
-
-type Settings = Required<ScratchTablesOptions>;
 
 /** Declares tables for the instances of a deterministic binding. */
 export function scratchTables(options: ScratchTablesOptions): ScratchTables {
@@ -77,6 +79,8 @@ function toSettings(options: ScratchTablesOptions): Settings {
     items = {},
     ignore = [],
     without = [],
+    mustSurvive = [],
+    requestMs,
     allowOwnWriteConflicts = false,
     ...others
   } = Object(options) as ScratchTablesOptions;
@@ -92,7 +96,7 @@ function toSettings(options: ScratchTablesOptions): Settings {
   check(
     unknown === undefined,
     `has no option \`${unknown}\``,
-    'Use tables, items, ignore, without and allowOwnWriteConflicts.',
+    'Use tables, items, ignore, without, mustSurvive, requestMs and allowOwnWriteConflicts.',
   );
   const names = tables.map(({ TableName }) => TableName);
   check(
@@ -110,17 +114,37 @@ function toSettings(options: ScratchTablesOptions): Settings {
     'has an invalid `ignore`',
     `Write ['table', 'table.attribute'], with the tables ${names.join(', ')}.`,
   );
+  for (const [option, list] of Object.entries({ without, mustSurvive }))
+    check(
+      isListOf('string', list) && list.every((name) => Object.hasOwn(behaviours, name)),
+      `has an invalid \`${option}\``,
+      `List some of ${Object.keys(behaviours).join(', ')}.`,
+    );
+  const inBoth = without.find((name) => mustSurvive.includes(name));
   check(
-    isListOf('string', without) && without.every((name) => Object.hasOwn(behaviours, name)),
-    'has an invalid `without`',
-    `List some of ${Object.keys(behaviours).join(', ')}.`,
+    inBoth === undefined,
+    `has ${inBoth} in both \`without\` and \`mustSurvive\``,
+    'Remove it from one of them.',
+  );
+  check(
+    requestMs === undefined || (Number.isSafeInteger(requestMs) && requestMs >= 0),
+    'has an invalid `requestMs`',
+    'Write a whole number of milliseconds, or 0 for a clock that stands still.',
   );
   check(
     typeof allowOwnWriteConflicts === 'boolean',
     'has an invalid `allowOwnWriteConflicts`',
     'Write true or false.',
   );
-  return { tables, items, ignore, without, allowOwnWriteConflicts };
+  return {
+    tables,
+    items,
+    ignore,
+    without: omittedBehaviours(without, mustSurvive),
+    mustSurvive,
+    requestMs,
+    allowOwnWriteConflicts,
+  };
 }
 
 async function createTables({ tables, items }: Settings): Promise<ScratchApi> {

@@ -4,8 +4,8 @@ import type { AttachedStore, StoreCall, StoreDump, StoreHost } from 'bisim/store
 import type { Json } from '../../api/errors.ts';
 import type { Contents } from '../../api/scratch/contents.ts';
 import type { Plan, Reply, ScratchApi } from '../../api/scratch/scratchApi.ts';
-import { behaviours, type Request, type Variation } from './behaviours.ts';
-import type { DynamoBehaviour, ScratchTablesOptions } from './options.ts';
+import { isWrite, variationsOf } from './behaviours.ts';
+import type { Request, Settings, Variation } from './behaviours.ts';
 import { toPlainItem, toPlainMessage } from './plainValues.ts';
 
 const descriptions = ['DescribeTable', 'DescribeTimeToLive', 'ListTables'];
@@ -32,21 +32,32 @@ const errorNameOf = ({ body }: Reply): string | undefined =>
 export const errorTextOf = (reply: Reply): string =>
   `${errorNameOf(reply)}: ${String(reply.body['message'] ?? reply.body['Message'])}`;
 
+function accessOf({ accesses }: Request): NonNullable<StoreCall['access']> {
+  if (accesses.some(isWrite)) return 'write';
+  return accesses.some(({ kind }) => kind === 'eventual-read') ? 'eventual-read' : 'read';
+}
+
 export class Session implements AttachedStore {
   readonly host: StoreHost;
   readonly api: ScratchApi;
-  readonly #options: Required<ScratchTablesOptions>;
+  readonly #options: Settings;
   readonly #contents: Contents;
   readonly #ongoing = new Set<Request>();
+  readonly #lastWrites = new Map<string, Request>();
+  /** By caller. */
+  readonly #sequels = new Map<unknown, Variation['sequel']>();
   #lastApiCall: Promise<unknown> = Promise.resolve();
 
-  constructor(host: StoreHost, api: ScratchApi, options: Required<ScratchTablesOptions>) {
+  constructor(host: StoreHost, api: ScratchApi, options: Settings) {
     [this.host, this.api, this.#options] = [host, api, options];
     this.#contents = api.seed.copyWith([]);
   }
 
   /** Resolves to undefined if the reply is lost, and rejects with an injected fault. */
-  async send(sent: Omit<Request, 'accesses'>, site: StoreCall['site']): Promise<Reply | undefined> {
+  async send(
+    sent: Omit<Request, 'accesses' | 'caller'>,
+    site: StoreCall['site'],
+  ): Promise<Reply | undefined> {
     const { host } = this;
     const { operation, input } = sent;
     if (!supported.has(operation))
@@ -55,20 +66,24 @@ export class Session implements AttachedStore {
         'Leave that call out of the binding. Declare tables and indexes in `tables` of scratchTables.',
       );
     const plan = await this.#callApi(() => this.api.plan(operation, input));
-    if (!host.isServingActions)
+    if (!host.isServingActions) {
+      host.passRequestTime?.(this.#options.requestMs);
       return this.#answer(plan, input).finally(() => this.#contents.settle());
-    const request = { ...sent, accesses: plan.accesses };
+    }
+    const request = { ...sent, accesses: plan.accesses, caller: host.runningCall };
     const storeCall: StoreCall = {
       method: operation,
       args: [toPlainMessage({ ...input, ClientRequestToken: undefined })],
       site,
+      access: accessOf(request),
       choices: () => this.#variationsOf(request),
     };
     this.#ongoing.add(request);
     try {
       await host.pause({ kind: 'before', storeCall });
+      storeCall.chosen ??= this.#sequelFor(request);
       const variation = storeCall.chosen as Variation | undefined;
-      const reply = await this.#answer(plan, variation?.input ?? input, variation);
+      const reply = await this.#serve(plan, request, variation);
       storeCall.result =
         reply.status === 200
           ? { value: toPlainMessage(reply.body) }
@@ -77,6 +92,7 @@ export class Session implements AttachedStore {
       return variation?.losesReply === true ? undefined : reply;
     } finally {
       this.#ongoing.delete(request);
+      host.passRequestTime?.(this.#options.requestMs);
     }
   }
 
@@ -107,9 +123,32 @@ export class Session implements AttachedStore {
   }
 
   #variationsOf(request: Request): Variation[] {
-    return Object.entries(behaviours)
-      .filter(([name]) => !this.#options.without.includes(name as DynamoBehaviour))
-      .flatMap(([, behaviour]) => behaviour(request, this.#contents, this.#ongoing, this.#options));
+    if (this.#sequelFor(request) !== undefined) return [];
+    return variationsOf(request, {
+      contents: this.#contents,
+      ongoing: this.#ongoing,
+      lastWrites: this.#lastWrites,
+      settings: this.#options,
+    });
+  }
+
+  #sequelFor(request: Request): Variation | undefined {
+    return this.#sequels.get(request.caller)?.(request);
+  }
+
+  async #serve(plan: Plan, request: Request, variation?: Variation): Promise<Reply> {
+    const { input = request.input, sequel, lateRequest, changeBody } = variation ?? {};
+    if (sequel !== undefined) this.#sequels.set(request.caller, sequel);
+    const reply = await this.#answer(plan, input, variation);
+    if (lateRequest !== undefined) {
+      const conditions = { contents: this.#contents, nowMs: this.host.nowMs };
+      await this.#callApi(() =>
+        this.api.answer(lateRequest.operation, lateRequest.input, conditions),
+      );
+    }
+    if (reply.status !== 200) return reply;
+    for (const { from } of request.accesses.filter(isWrite)) this.#lastWrites.set(from, request);
+    return changeBody === undefined ? reply : { ...reply, body: changeBody(reply.body) };
   }
 
   async #answer(plan: Plan, input: Json, variation?: Variation): Promise<Reply> {

@@ -83,7 +83,7 @@ export class RecoveryCheck<S> {
     if (policy.usesRealIo || !usesStore || call.storeCalls > 0) return false;
     const isOwnAnswer = !call.isRunning && !(thrownBy(call) instanceof InjectedFault);
     if (isOwnAnswer && (skipsStore || !driver.offers)) return false;
-    runner.runtime!.clock.skipTo(runner.runtime!.nowMs + recoveryMs);
+    runner.runtime!.clock.skipTo(runner.runtime!.clock.now + recoveryMs);
     await runner.settle();
     if (call.hasPaused) return false;
     if (call.isRunning) {

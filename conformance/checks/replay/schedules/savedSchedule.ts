@@ -20,10 +20,21 @@ export function serializeSchedule(
     kind,
     summary,
     schedule,
-  }: { readonly kind: string; readonly summary: string; readonly schedule?: SavedSchedule },
+  }: {
+    readonly kind: string;
+    readonly summary: string;
+    readonly schedule?: SavedSchedule | undefined;
+  },
 ): string {
-  const { seed, decisions } = schedule!;
-  const file = { schema, binding, description: `${kind}: ${summary}`, seed, decisions };
+  const { seed, decisions, timesRequests } = schedule!;
+  const file = {
+    schema,
+    binding,
+    description: `${kind}: ${summary}`,
+    seed,
+    timesRequests,
+    decisions,
+  };
   return `${JSON.stringify(file, undefined, 2)}\n`;
 }
 
@@ -47,7 +58,7 @@ export function readSchedule(file: string, from: string): SavedSchedule {
 
 export function parseSchedule(json: unknown, name: string): SavedSchedule {
   const { data, error } = fileSchema.safeParse(json);
-  if (data !== undefined) return { seed: data.seed, decisions: data.decisions };
+  if (data !== undefined) return savedScheduleSchema.parse(data);
   const { path, message } = error.issues[0]!;
   return reject(name, `${path.join('.') || 'the file'}: ${message}`);
 }

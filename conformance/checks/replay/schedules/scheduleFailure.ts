@@ -1,4 +1,6 @@
 /** Describes a failed run: the path to the failing episode, what went wrong, and the schedule. */
+import { isDeepStrictEqual } from 'node:util';
+import type { StoreChoice } from '../../../base/runtime/storeHost.ts';
 import type { OverlapReport } from '../../../results/schemas/replayReport.ts';
 import type { SavedSchedule, ScheduleReport } from '../../../results/schemas/schedule.ts';
 import { edgesOf, forbiddenStep, missingEdge, failureOf, type RejectedStep } from '../compare.ts';
@@ -23,10 +25,12 @@ export function scheduleFailure<S>(
   path: Partial<ReplayFailure> = {},
 ): ReplayFailure {
   const describer = new FailureDescriber(context, run);
+  const hints = choiceHints(run);
   if ('rejection' in mismatch && !context.policy.hasSpec)
-    return describer.describeRun(bareReport(mismatch.rejection), saved, path);
-  const { calls } = firstDisturbed(run);
-  const hints = calls.length === 1 ? calls[0]!.storeChoices.flatMap(({ hint }) => hint ?? []) : [];
+    return hints.reduce(
+      withHint,
+      describer.describeRun(bareReport(mismatch.rejection), saved, path),
+    );
   if (run.hasRetriedInVain) hints.push('a retry of the call does not repair this');
   if ('report' in mismatch && context.policy.recovers === undefined && hasStopped(run))
     hints.push('if the code may stop serving after a fault, set `overlap: { recovers: false }`');
@@ -34,7 +38,30 @@ export function scheduleFailure<S>(
     'report' in mismatch
       ? describer.describeRun(mismatch.report, saved, path)
       : describer.describe(mismatch, saved);
-  return [...new Set(hints)].reduce(withHint, failure);
+  return hints.reduce(withHint, failure);
+}
+
+/** How to declare that a call gives up after a choice of its store, and how to leave each choice out. */
+function choiceHints<S>(run: ScheduledRun<S>): string[] {
+  const { calls } = firstDisturbed(run);
+  const reasonsToGiveUp = (calls.length === 1 ? calls[0]!.storeChoices : []).filter(
+    (choice) => choice.kind !== 'repeat' || wasRepeatRejected(run.events, choice),
+  );
+  const choices = run.episodes.flatMap((each) => each.calls).flatMap((call) => call.storeChoices);
+  const hints = new Set([
+    ...reasonsToGiveUp.flatMap(({ hint }) => hint ?? []),
+    ...choices.flatMap(({ omissionHint }) => omissionHint ?? []),
+  ]);
+  return [...hints];
+}
+
+function wasRepeatRejected(events: readonly RunEvent[], choice: StoreChoice): boolean {
+  const requests = events.flatMap(({ held }) =>
+    held?.pause.kind === 'before' ? held.pause.storeCall : [],
+  );
+  const [first, ...later] = requests.slice(requests.findIndex(({ chosen }) => chosen === choice));
+  const repeat = later.find(({ args }) => isDeepStrictEqual(args, first!.args));
+  return repeat?.result !== undefined && 'error' in repeat.result;
 }
 
 function hasStopped<S>({ transcript }: ScheduledRun<S>): boolean {

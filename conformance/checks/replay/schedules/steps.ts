@@ -44,6 +44,7 @@ export interface RunState<S> {
   readonly phase: Phase;
   readonly preemptions: number;
   readonly faults: number;
+  readonly isSequential: boolean;
   readonly mayBegin: boolean;
   /** Present if the calls are prescribed: the label that must begin next. */
   readonly nextLabel?: string | null | undefined;
@@ -258,8 +259,7 @@ export class StepLister<S> {
     };
     if (held.pause.kind === 'before' && call.storeChoices.length < storeChoicesPerCallMax)
       for (const choice of held.pause.storeCall.choices?.() ?? [])
-        if (!isPartial(choice) || open.length === 1)
-          add({ ...move, choice }, { preemptions: 1 }, choice.id);
+        if (mayOffer(choice, state)) add({ ...move, choice }, { preemptions: 1 }, choice.id);
     const mayFire = timer !== undefined && call.countOf('timer') < timersPerCallMax;
     if (mayFire && this.policy.firesTimers) add({ type: 'timer', call }, { preemptions: 1 });
     if (faults >= this.policy.faultsMax || !call.isRunning || !('storeCall' in held.pause))
@@ -407,6 +407,12 @@ function isBetweenStoreCalls({ pause, ordinal }: HeldPause): boolean {
 
 function step(id: string, actor: string, kind: string, move: Move): ScheduleStep {
   return { id, actor, kind, cost: noCost, rank: 0, move };
+}
+
+function mayOffer<S>(choice: StoreChoice, state: RunState<S>): boolean {
+  // The failure after an undeclared choice is excused, so it must have no other possible cause.
+  if (choice.isTriedSingly === true || choice.undeclared !== undefined) return state.isSequential;
+  return !isPartial(choice) || state.open.length === 1;
 }
 
 const isPartial = ({ kind }: StoreChoice): boolean => kind === 'partial';

@@ -46,18 +46,21 @@ export type RunSequence = (
 
 export class SequentialRuns {
   count = 0;
-  private readonly roots = new Map<number, SequenceNode>();
+  private readonly roots = new Map<string, SequenceNode>();
 
   constructor(
     private readonly runSequence: RunSequence,
     private readonly likeness: Likeness,
     private readonly textOf: (label: number) => string,
     private readonly placeOf: (label: number) => string,
+    /** Runs on different clocks have separate trees. */
+    private readonly timesRequests: () => boolean,
   ) {}
 
   root(seed: number): SequenceNode {
-    if (!this.roots.has(seed)) this.roots.set(seed, new SequenceNode(seed));
-    return this.roots.get(seed)!;
+    const key = `${seed} ${this.timesRequests()}`;
+    if (!this.roots.has(key)) this.roots.set(key, new SequenceNode(seed));
+    return this.roots.get(key)!;
   }
 
   /** Makes the replies up to `last` known, and the states of the `observed` nodes on the way. */

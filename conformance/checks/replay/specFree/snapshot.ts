@@ -14,6 +14,8 @@ export type Data =
 const depthMax = 20;
 /** Timestamps, and long words with a digit, such as UUIDs. */
 const generated = /\d\d:\d\d:[\d.]+|(?=[\w-]{10})[\w-]*\d[\w-]*/g;
+/** The milliseconds of a timestamp, which change with every earlier request of any call. */
+const milliseconds = /(?<=\d:\d\d:\d\d\.|(?<!\d)1[6-9]\d{8})\d{3}(?!\d)/g;
 
 export const isList = (data: Data | undefined): data is readonly Data[] => Array.isArray(data);
 
@@ -64,7 +66,10 @@ export function errorSnapshot(error: unknown): Data {
 }
 
 export function sorted(list: readonly Data[]): Data[] {
-  const entries = list.map((data) => ({ data, text: JSON.stringify(data) }));
+  const entries = list.map((data) => {
+    const text = JSON.stringify(data);
+    return { data, text: text.replaceAll(milliseconds, '000') + text };
+  });
   return entries.sort((a, b) => (a.text < b.text ? -1 : 1)).map(({ data }) => data);
 }
 
@@ -85,7 +90,8 @@ export function changedPlaces(a: Data | undefined, b: Data | undefined, place = 
 /** A text for a request or a result, without the order of rows and what looks generated. */
 export function fingerprint(value: unknown, seen = new Set<unknown>()): string {
   if (typeof value === 'function' || value instanceof EventEmitter || seen.has(value)) return '';
-  if (typeof value !== 'object' || value === null) return String(value).replaceAll(generated, '*');
+  if (typeof value !== 'object' || value === null)
+    return String(value).replaceAll(milliseconds, '000').replaceAll(generated, '*');
   const textOf = (part: unknown): string => fingerprint(part, seen.add(value));
   if (Array.isArray(value) || value instanceof Set || value instanceof Map)
     return `[${[...value].map(textOf).sort().join()}]`;

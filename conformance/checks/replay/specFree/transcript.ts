@@ -35,6 +35,8 @@ export interface Segment {
 export class Transcript implements Provenance {
   readonly startedAtMs: number = Date.now();
   slackMs = 0;
+  /** The virtual time that its requests have taken. */
+  requestsMs = 0;
   readonly ids: Set<string> = new Set();
   readonly segments: Segment[] = [];
   initial: StoredState | undefined;
@@ -75,7 +77,7 @@ export class Transcript implements Provenance {
       });
     }
     const sleptMs = this.calls.reduce((sum, call) => sum + call.sleptMs, 0);
-    this.slackMs = performance.now() - this.createdAt + sleptMs;
+    this.slackMs = performance.now() - this.createdAt + sleptMs + this.requestsMs;
   }
 }
 

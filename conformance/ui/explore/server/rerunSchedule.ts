@@ -15,13 +15,17 @@ const memoryMb = 2_048;
 
 /** The code runs in a new worker thread, which sees every edit and can be stopped. */
 export async function rerunSchedule(
-  { seed, decisions }: SavedSchedule,
+  { seed, decisions, timesRequests }: SavedSchedule,
   { files, target: { path } }: OpenModel,
   { signal, jar }: { readonly signal: AbortSignal; readonly jar: string | undefined },
 ): Promise<Rerun> {
   try {
     const options = { cache: cacheFolder('results'), timeoutMs, memoryMb, signal, jar };
-    const { target, settings } = await scheduleReplay(files, { seed, decisions }, options);
+    const { target, settings } = await scheduleReplay(
+      files,
+      { seed, decisions, timesRequests },
+      options,
+    );
     const run = await replay(target, { path, settings, signal, timeoutMs });
     if (run.verdict === 'ok')
       return { status: 'passes', note: warningsOf(run).map(problemText).join('\n') || undefined };

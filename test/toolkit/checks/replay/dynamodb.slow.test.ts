@@ -43,20 +43,26 @@ const gapText = ({ gaps = [] }: ReplayReport, id: string): string =>
   gaps.flatMap((gap) => (gap.id === id ? gap.text : [])).join();
 
 describe('the choices of DynamoDB', () => {
-  it.each<[Bug, string[], string]>([
-    ['eventual-read', ['Register', 'MayLogIn'], 'a stale read'],
-    ['index-check', ['Register', 'MayLogIn'], 'a lagging index'],
-    ['plain-add', ['Restock'], 'a lost reply'],
-    ['own-write', ['Register'], 'a lost reply'],
-    ['own-conflict', ['Like'], 'a lost reply'],
-    ['conflict-as-refusal', ['Buy'], 'a transaction conflict'],
-    ['dropped-items', ['Tag'], 'unprocessed'],
-    ['one-page', ['Buy', 'CountOrders'], 'a page that ends'],
-  ])('expose %s without a fault, at a line of the code', async (bug, actions, choice) => {
-    const { failures } = await replay(shop(actions, bug, { faults: 0 }));
-    const chosen = failures[0]!.schedule!.events.filter(({ result }) => result?.includes(choice));
-    expect(chosen).toMatchObject([{ source: expect.stringContaining('shop.ts') }]);
-  });
+  it.each<[Bug, string[], string, string]>([
+    ['eventual-read', ['Register', 'MayLogIn'], 'a stale read', 'stale-reads'],
+    ['index-check', ['Register', 'MayLogIn'], 'a lagging index', 'index-lag'],
+    ['plain-add', ['Restock'], 'a lost reply', 'lost-replies'],
+    ['own-write', ['Register'], 'a lost reply', 'lost-replies'],
+    ['own-conflict', ['Like'], 'a lost reply', 'lost-replies'],
+    ['conflict-as-refusal', ['Buy'], 'a transaction conflict', 'transaction-conflicts'],
+    ['dropped-items', ['Tag'], 'unprocessed', 'unprocessed-items'],
+    ['one-page', ['Buy', 'CountOrders'], 'a page that ends', 'short-pages'],
+  ])(
+    'expose %s without a fault, at a line of the code',
+    async (bug, actions, choice, behaviour) => {
+      const { failures } = await replay(shop(actions, bug, { faults: 0 }));
+      const chosen = failures[0]!.schedule!.events.filter(({ result }) => result?.includes(choice));
+      expect(chosen).toMatchObject([{ source: expect.stringContaining('shop.ts') }]);
+      const { text } = failures[0]!;
+      expect(text).toContain(`without: ['${behaviour}']`);
+      expect(text.includes('allowOwnWriteConflicts')).toBe(bug.startsWith('own-'));
+    },
+  );
 
   it('are tried together with faults', async () => {
     const [failure] = (await replay(shop(['Buy'], 'torn-write'))).failures;
@@ -200,6 +206,9 @@ describe('scratch tables', () => {
     [{ items: { user: [] } }, 'items'],
     [{ ignore: ['user.id'] }, 'ignore'],
     [{ without: ['lag'] }, 'without'],
+    [{ mustSurvive: 'late-requests' }, 'mustSurvive'],
+    [{ mustSurvive: ['batch-order'], without: ['batch-order'] }, 'mustSurvive'],
+    [{ requestMs: -1 }, 'requestMs'],
   ])('reject %j', (options, name) => {
     expect(() => scratchTables({ tables: [usersTable], ...(options as object) })).toThrow(
       `\`${name}\``,
