@@ -250,11 +250,14 @@ function warnIfUnfitForReplay(outcome: TlcOutcome, reason: string | undefined): 
   return { ...outcome, tlc: { ...outcome.tlc, warnings: [...outcome.tlc.warnings, warning] } };
 }
 
-/** Returns no variables if the spec does not parse, which TLC then reports. */
+/** In the order of their declaration. None if the spec does not parse, which TLC then reports. */
 async function variablesOf(options: TlcOptions): Promise<string[]> {
   try {
     const { visible } = await loadSyntax(options);
-    return visible.filter(({ kind }) => kind === 'variable').map(({ name }) => name);
+    return visible
+      .filter(({ kind }) => kind === 'variable')
+      .sort((a, b) => Number(a.id) - Number(b.id))
+      .map(({ name }) => name);
   } catch (error) {
     if (error instanceof SpecError) return [];
     throw error;

@@ -8,6 +8,7 @@
 import { basename } from 'node:path';
 import { withoutComments } from './specText.ts';
 import { readStoredModule } from './readModule.ts';
+import { communityImports } from './communityNames.ts';
 
 /** Operators of TLC and of the CommunityModules whose values differ from run to run. */
 const impureOperatorPattern = new RegExp(
@@ -17,7 +18,9 @@ const impureOperatorPattern = new RegExp(
     String.raw`IO(?:Utils|Env\w*|Exec\w*)|\w*Deserialize|CSV(?:Records|Read))\b`,
   ].join('|'),
 );
-/** Standard and proof modules that have no impure operators other than those listed above. */
+/** The CommunityModules that read or write files, or ask TLC about its search. */
+const impureModules = ['CSV', 'IOUtils', 'Json', 'ShiViz'];
+/** Library modules that have no impure operators other than those listed above. */
 const knownModules = new Set([
   'Naturals',
   'Integers',
@@ -33,11 +36,10 @@ const knownModules = new Set([
   'TLAPS',
   'NaturalsInduction',
   'WellFoundedInduction',
-  'Folds',
-  'Functions',
   'FunctionTheorems',
   'FiniteSetTheorems',
   'SequenceTheorems',
+  ...[...communityImports.keys()].filter((name) => !impureModules.includes(name)),
 ]);
 
 const importPattern = /\b(?:EXTENDS|INSTANCE)\s+(\w+(?:\s*,\s*\w+)*)/g;

@@ -56,7 +56,7 @@ describe('the detection of unrepeatable specs', () => {
   it('does not flag PrintT or inner modules', () => {
     const inner = '---- MODULE Inner ----\nA == 1\n====\nB == INSTANCE Inner';
     expect(
-      unrepeatableName(`EXTENDS Naturals, Sequences, TLAPS, TLC\nP == PrintT("x")\n${inner}`),
+      unrepeatableName(`EXTENDS Naturals, SequencesExt, TLAPS, TLC\nP == PrintT("x")\n${inner}`),
     ).toBe(undefined);
   });
 });
