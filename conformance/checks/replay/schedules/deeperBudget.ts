@@ -45,6 +45,10 @@ export class DeeperBudget {
     return this.earlierCalls + this.meter.calls() - startedAtCalls;
   }
 
+  get isSpending(): boolean {
+    return this.startedAtCalls !== undefined;
+  }
+
   isBelow(share: number): boolean {
     return this.calls < share * this.callsMax;
   }

@@ -11,7 +11,7 @@ import {
   type ScratchPool,
 } from '../../../../../conformance/postgres.ts';
 import type { ReplayReport } from '../../../../../conformance/results/schemas/replayReport.ts';
-import { read } from './anomalies.ts';
+import { read, write } from './anomalies.ts';
 import { cellsSchema, inInstance, search, useServer, type Actions } from './fixtures.ts';
 
 const server = useServer(afterAll);
@@ -86,6 +86,13 @@ describe.skipIf(!hasPostgres)(`two calls of one query ${needsPostgres}`, () => {
       IsFree: [({ x }) => x === 0 && {}, async (pool) => (await read(pool, 'x')) === 0],
     };
     expect((await search(database, actions, 300)).verdict).toBe('ok');
+  });
+
+  it('complete the first bound with a budget that just sufficed in 0.4.0', async () => {
+    const database = scratchDatabase({ url: server().url, schema: cellsSchema });
+    const actions: Actions = { Set: [() => ({ x: 1 }), (pool) => write(pool, 'x', 1)] };
+    const { schedules } = await search(database, actions, 50);
+    expect(schedules!.completed).toContainEqual({ calls: 2, preemptions: 1, faults: 0 });
   });
 
   it('keep a deferred unique constraint, also with lost replies and crashes', async () => {
