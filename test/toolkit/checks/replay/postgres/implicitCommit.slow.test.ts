@@ -46,7 +46,7 @@ describe.skipIf(!hasPostgres)(`two calls of one query ${needsPostgres}`, () => {
     const { verdict, failures, gaps } = await race(sql);
     expect(failures.map(({ kind }) => kind)).toEqual(isSafe ? [] : ['forbidden']);
     expect(verdict === 'ok').toBe(isSafe);
-    expect(gaps.map(({ id }) => id)).not.toContain('unscheduled-waiters');
+    expect(gaps!.map(({ id }) => id)).not.toContain('unscheduled-waiters');
   });
 
   it.each([
