@@ -16,7 +16,7 @@ const verdicts: Readonly<Record<number, string>> = {
 };
 
 /** These can print their data on stdout, and then print their text on stderr. */
-const commandsWithData = ['simulate', 'graph'];
+const commandsWithData = ['simulate', 'graph', 'eval'];
 
 /** Help is no run, and a utility that ran has no verdict. Any command reports an error alike. */
 function hasVerdict({ subcommand, words, exitCode }: StoredCall): boolean {
