@@ -59,7 +59,7 @@ export async function diagnoseFailure(
   const texts = new SpecTexts(files, nameOf);
   const renamed = (diagnostic: Diagnostic | undefined): Diagnostic | undefined => {
     const { file = '' } = diagnostic ?? {};
-    const isInCfg = file.endsWith('.cfg') || file === files.cfg;
+    const isInCfg = file.endsWith('.cfg') || resolve(file) === resolve(files.cfg);
     const path = isInCfg ? nameOf(files.cfg) : texts.module(file)?.path;
     return diagnostic && path !== undefined ? { ...diagnostic, file: path } : diagnostic;
   };
