@@ -82,7 +82,7 @@ function groupClaims({ groups = [], unrelatedRacesLeft = 0 }: ScheduleCoverage):
     const scope =
       groups.length > 1 ? `in ${finished.length} of ${groups.length} groups of calls, ` : '';
     claims.push(
-      `${scope}each call was interrupted by each call that shares its data ${pairs}, and by each two of them ${triples}`,
+      `${scope}each call was interrupted after each store call, by each call that shares its data and may overlap it ${pairs}, and by each two of them ${triples}`,
     );
   }
   if (left.length > 0)
@@ -92,7 +92,7 @@ function groupClaims({ groups = [], unrelatedRacesLeft = 0 }: ScheduleCoverage):
 }
 
 function reachText(leftAtDepth: number): string {
-  if (leftAtDepth === Infinity) return 'in every state';
+  if (leftAtDepth === Infinity) return 'in every visited state';
   return leftAtDepth > 1
     ? `within ${counted(leftAtDepth - 1, 'call')} of the start`
     : 'at the start';
