@@ -147,8 +147,8 @@ const checkRun = z.object({
    */
   secondOpinion: secondOpinionSchema.optional(),
   /**
-   * Which model checker reached the verdict. It is the engine with `--checker engine`, or if this
-   * version of TLC cannot run the spec.
+   * Which model checker reached the verdict. It is the engine with `--checker engine`, if this
+   * version of TLC cannot run the spec, or if `--checker auto` did not have TLC search.
    */
   decidedBy: z.enum(['tlc', 'engine']).optional(),
   /** Set if the engine found the violation, and TLC confirmed it along its trace. */

@@ -23,7 +23,10 @@ const auditedStatesMin = 10_000;
 const memoryShareMax = 0.7;
 const trialMs = 450;
 const trialStatesCount = 200;
-/** How much faster a worker of TLC is in a long search than in a trial, because of the JIT. */
+/**
+ * The JIT makes a worker of TLC two to four times as fast in a long search as in a trial. This is the
+ * lower figure, because TLC must also catch up.
+ */
 const warmSpeedUp = 2;
 /** The checkers' speeds are compared again whenever the search has run this many times as long. */
 const trialIntervalFactor = 4;
@@ -47,6 +50,7 @@ export class AuditPlan {
   readonly #signal: AbortSignal;
   readonly #startedAt = performance.now();
   #lastTrial: Position = { atMs: this.#startedAt, expanded: 0 };
+  #isTlcPreferred = false;
   /** Started when it is first needed. */
   #auditor: Auditor | undefined;
 
@@ -56,17 +60,10 @@ export class AuditPlan {
   }
 
   /** Whether TLC should begin its own search now. Ask periodically while the engine searches. */
-  async needsTlcBeside(search: StoredSearch): Promise<boolean> {
-    if (search.memoryShare() > memoryShareMax) return true;
+  needsTlcBeside(search: StoredSearch): boolean {
     const nextTrialMs = (this.#lastTrial.atMs - this.#startedAt) * trialIntervalFactor;
-    if (performance.now() - this.#startedAt < nextTrialMs) return false;
-    try {
-      if (await findObstacleInSpec(modelSource(this.#context))) return true;
-      return await this.#isTlcFaster(search);
-    } catch {
-      // The audit would fail in the same way.
-      return true;
-    }
+    if (performance.now() - this.#startedAt >= nextTrialMs) void this.#runTrial(search);
+    return this.#isTlcPreferred || search.memoryShare() > memoryShareMax;
   }
 
   /** Audits a pass of the engine. Returns undefined if the model is too small for that. */
@@ -102,12 +99,23 @@ export class AuditPlan {
     return this.#auditor;
   }
 
-  /** Times TLC on states that the engine has recently expanded. This also warms up the auditor. */
-  async #isTlcFaster(search: StoredSearch): Promise<boolean> {
-    this.#signal.throwIfAborted();
+  async #runTrial(search: StoredSearch): Promise<void> {
     const previous = this.#lastTrial;
+    this.#lastTrial = positionOf(search);
+    try {
+      const obstacle = await findObstacleInSpec(modelSource(this.#context));
+      if (obstacle !== undefined || (await this.#isTlcFaster(search, previous)))
+        this.#isTlcPreferred = true;
+    } catch {
+      // The audit would fail in the same way.
+      this.#isTlcPreferred = true;
+    }
+  }
+
+  /** Times TLC on states that the engine has recently expanded. This also warms up the auditor. */
+  async #isTlcFaster(search: StoredSearch, previous: Position): Promise<boolean> {
+    this.#signal.throwIfAborted();
     const start = positionOf(search);
-    this.#lastTrial = start;
     const random = new Random(1);
     const end = Math.max(1, start.expanded);
     const indexes = spreadOver(Math.floor(end / 2), end, trialStatesCount, random);

@@ -7,6 +7,7 @@
 import { PassThrough } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import type { State } from '../../../tla/engine/entry/programs.ts';
+import { refreshTranslations } from '../../../tla/tlc/currentTranslation.ts';
 import { jarFor } from '../../../tla/tlc/jar.ts';
 import { runJavaTool } from '../../../tla/tlc/javaTool.ts';
 import { auditorClass } from '../../../tla/tlc/launcher.ts';
@@ -123,6 +124,7 @@ export class Auditor {
       ...(options.signal ? [options.signal] : []),
     ]);
     const jar = await jarFor(options);
+    await refreshTranslations(options);
     const refusal = checkSideEffects(options, options.cfg, jar);
     if (refusal) throw new Error(refusal.message);
     const stage = await makeStage(options, jar);

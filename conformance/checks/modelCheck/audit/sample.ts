@@ -4,7 +4,7 @@ import type { StoredSearch } from '../../../tla/engine/entry/searches.ts';
 
 /** A uniform sample of this size misses a fault that affects 1 % of the states once in 23,000 audits. */
 const uniformCountMin = 1_000;
-/** A state costs the audit 30 to 50 times what it costs the search, so this share costs about a tenth. */
+/** A state costs the audit tens of times what it costs the search, so the share must be small. */
 const uniformShare = 1 / 400;
 /** A state that is lost early can take a large part of the model with it. */
 const firstStatesCount = 100;

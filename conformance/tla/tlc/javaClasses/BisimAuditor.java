@@ -1,6 +1,8 @@
 import java.io.DataInputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -224,7 +226,10 @@ public class BisimAuditor {
     return expandFor(durationMs / 3, states);
   }
 
+  /** The duration is CPU time, so that the JVM gets equally warm on a busy machine. */
   private double expandFor(int durationMs, List<TLCState> states) {
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    long cpuDeadline = threads.getCurrentThreadCpuTime() + durationMs * 1_000_000L;
     long startedAt = System.nanoTime();
     for (int count = 1; ; count++) {
       TLCState state = states.get(count % states.size());
@@ -237,7 +242,7 @@ public class BisimAuditor {
         }
       }
       double seconds = (System.nanoTime() - startedAt) / 1e9;
-      if (seconds * 1000 >= durationMs) return count / seconds;
+      if (threads.getCurrentThreadCpuTime() >= cpuDeadline) return count / seconds;
     }
   }
 

@@ -8,6 +8,7 @@ const timedProgress = [
   /^still running: .*\n/gm,
   /^start (?:has run for|takes) \d.*\n/gm,
   /^.+: (?:TLC|engine), (?:depth \d|[\d,]+ states of random behaviours).*\n/gm,
+  /^.+: TLC checks a sample of the states, .*\n/gm,
   /^.+: [\d,]+ steps, at least [\d,]+ distinct states, depth .*\n/gm,
 ];
 

@@ -1,0 +1,87 @@
+/** Tests when `checker: 'auto'` lets an audit replace TLC's search. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { Cache } from '../../../../../conformance/base/cache/cache.ts';
+import { findObstacleInSpec } from '../../../../../conformance/checks/modelCheck/audit/obstacles.ts';
+import { checkModel, isCached } from '../../../../../conformance/checks/modelCheck/checkModel.ts';
+import type { ModelFiles } from '../../../../../conformance/checks/modelCheck/modelInput.ts';
+import { createSpecFolder } from '../../../tla/spec/specFolder.ts';
+import { hasJava } from '../../../tlcPresent.ts';
+import { firstPropertyHolds } from './faults.ts';
+import { faultyCheckModel } from './faultyEngine.ts';
+
+const { folder, writeModule } = createSpecFolder();
+const module = join(folder, 'Ring.tla');
+const options = {
+  checker: 'auto',
+  timeoutMs: 170_000,
+  memoryMb: 256,
+  tlcDefaults: { tiny: true },
+} as const;
+
+beforeAll(() =>
+  writeModule(
+    'Ring',
+    String.raw`EXTENDS Naturals
+CONSTANT Size
+VARIABLE x
+Init == x = 0
+Next == \E d \in 1..5 : x' = (x + d) % Size
+Low == x < 1200`,
+  ),
+);
+
+function ring(sections = '', size = 100_000): ModelFiles {
+  const cfg = join(folder, 'Ring.cfg');
+  writeFileSync(cfg, `INIT Init NEXT Next CONSTANT Size = ${size} ${sections}\n`);
+  return { module, cfg, libraryPaths: [] };
+}
+
+describe.skipIf(!hasJava)('the checker auto', () => {
+  it('does not let a cached audit stand for a search', async () => {
+    const cached = { ...options, cache: new Cache({ folder: join(folder, 'cache') }) };
+    const { secondOpinion } = await checkModel(ring(), cached);
+    expect(secondOpinion).toMatchObject({ status: 'agreed', audit: { status: 'confirmed' } });
+    expect(await checkModel(ring(), cached)).toMatchObject({ cached: true, secondOpinion });
+    for (const checker of ['both', undefined] as const)
+      expect(await isCached(ring(), { ...cached, checker })).toBe(false);
+  });
+
+  it('has TLC search after a difference, and reports the violation that the engine missed', async () => {
+    const check = await faultyCheckModel(firstPropertyHolds);
+    const { search, foundBy } = await check(ring('INVARIANT Low'), { ...options, explain: false });
+    expect(search).toMatchObject({ verdict: 'violation', property: 'Low', checker: 'tlc' });
+    expect(foundBy).toBeUndefined();
+  });
+
+  it('is inconclusive if the audit is interrupted', async () => {
+    const controller = new AbortController();
+    const { search } = await checkModel(ring(), {
+      ...options,
+      signal: controller.signal,
+      onProgress: ({ phase }) => phase === 'audit' && controller.abort(),
+    });
+    expect(search).toMatchObject({ verdict: 'unknown', kind: 'interrupted' });
+  });
+
+  it('stops at the time limit, with the profile of the states so far', async () => {
+    const { search } = await checkModel(ring('', 1_000_000_000), { ...options, timeoutMs: 500 });
+    expect(search).toMatchObject({ verdict: 'unknown', kind: 'timeout' });
+    expect(search.profile?.variables).toHaveLength(1);
+  });
+
+  it('does not audit a model that prints, chooses at random or observes the search', async () => {
+    const impure = await writeModule(
+      'Impure',
+      String.raw`EXTENDS Ring, TLC
+Loud == x < Size \/ PrintT(x)
+Lucky == RandomElement({1, 2}) > 0
+Shallow == TLCGet("level") < Size`,
+    );
+    const obstacleTo = (name: string) =>
+      findObstacleInSpec({ module: impure, cfgText: `INVARIANT ${name}` });
+    for (const name of ['Loud', 'Lucky', 'Shallow']) expect(await obstacleTo(name)).toBeDefined();
+    expect(await obstacleTo('Low')).toBeUndefined();
+  });
+});
