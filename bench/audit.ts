@@ -10,6 +10,15 @@
  */
 import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import type * as auditorModule from '../conformance/checks/modelCheck/audit/auditor.ts';
+import type * as auditSearchModule from '../conformance/checks/modelCheck/audit/auditSearch.ts';
+import type * as obstaclesModule from '../conformance/checks/modelCheck/audit/obstacles.ts';
+import type * as modelInputModule from '../conformance/checks/modelCheck/modelInput.ts';
+import type * as specFilesModule from '../conformance/project/config/specFiles.ts';
+import type * as loadProgramModule from '../conformance/tla/engine/loadProgram.ts';
+import type * as exploreModule from '../conformance/tla/engine/explore.ts';
+import type * as cfgModule from '../conformance/tla/spec/cfg.ts';
+import type * as residentParserModule from '../conformance/tla/tlc/resident/residentParser.ts';
 import type { Audit } from '../conformance/results/schemas/secondOpinion.ts';
 import type { Program } from '../conformance/tla/engine/entry/programs.ts';
 import type { StoredSearch } from '../conformance/tla/engine/entry/searches.ts';
@@ -18,29 +27,19 @@ import { cfgsUnder, findModule } from './engine/modelFiles.ts';
 /** The built modules run much faster than those that jiti transpiles. */
 const built = <T>(name: string): Promise<T> =>
   import(new URL(`../dist/conformance/${name}.js`, import.meta.url).href) as Promise<T>;
-const { Auditor } = await built<typeof import('../conformance/checks/modelCheck/audit/auditor.ts')>(
-  'checks/modelCheck/audit/auditor',
+const { Auditor } = await built<typeof auditorModule>('checks/modelCheck/audit/auditor');
+const { auditSearch } = await built<typeof auditSearchModule>(
+  'checks/modelCheck/audit/auditSearch',
 );
-const { auditSearch } = await built<
-  typeof import('../conformance/checks/modelCheck/audit/auditSearch.ts')
->('checks/modelCheck/audit/auditSearch');
-const { findObstacleInSpec } = await built<
-  typeof import('../conformance/checks/modelCheck/audit/obstacles.ts')
->('checks/modelCheck/audit/obstacles');
-const { readModelInput } = await built<
-  typeof import('../conformance/checks/modelCheck/modelInput.ts')
->('checks/modelCheck/modelInput');
-const { specFiles } = await built<typeof import('../conformance/project/config/specFiles.ts')>(
-  'project/config/specFiles',
+const { findObstacleInSpec } = await built<typeof obstaclesModule>(
+  'checks/modelCheck/audit/obstacles',
 );
-const { loadProgram } =
-  await built<typeof import('../conformance/tla/engine/loadProgram.ts')>('tla/engine/loadProgram');
-const { exploreYielding } =
-  await built<typeof import('../conformance/tla/engine/explore.ts')>('tla/engine/explore');
-const { formatCfg } = await built<typeof import('../conformance/tla/spec/cfg.ts')>('tla/spec/cfg');
-const { keepParser } = await built<
-  typeof import('../conformance/tla/tlc/resident/residentParser.ts')
->('tla/tlc/resident/residentParser');
+const { readModelInput } = await built<typeof modelInputModule>('checks/modelCheck/modelInput');
+const { specFiles } = await built<typeof specFilesModule>('project/config/specFiles');
+const { loadProgram } = await built<typeof loadProgramModule>('tla/engine/loadProgram');
+const { exploreYielding } = await built<typeof exploreModule>('tla/engine/explore');
+const { formatCfg } = await built<typeof cfgModule>('tla/spec/cfg');
+const { keepParser } = await built<typeof residentParserModule>('tla/tlc/resident/residentParser');
 
 const { positionals, values: flags } = parseArgs({
   allowPositionals: true,
