@@ -10,6 +10,9 @@ const startup = {
   release: onTerminationSignal(() => abortController.abort()),
 };
 const entry = preferBundle(new URL('ui/commands/runCommandLine.js', import.meta.url));
-const { runCommandLine } = (await import(entry.href)) as typeof commandLine;
+const { runCommandLine, exitDespiteStoppedClients } = (await import(
+  entry.href
+)) as typeof commandLine;
 await runCommandLine(process.argv.slice(2), startup);
 startup.release();
+exitDespiteStoppedClients();

@@ -27,6 +27,7 @@ const programs = [
 ].find((folder) => existsSync(join(folder, 'initdb')) && existsSync(join(folder, 'postgres')));
 
 export const hasPostgres: boolean = programs !== undefined;
+export const postgresProgram = (name: string): string => join(programs ?? '', name);
 export const needsPostgres = '(skipped without PostgreSQL; Debian package: postgresql)';
 
 /** PostgreSQL refuses to run as root. */

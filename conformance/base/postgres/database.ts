@@ -3,14 +3,18 @@ import type pg from 'pg';
 import type { StoreCall } from '../runtime/controller.ts';
 import type { AttachedStore, StoreDump, StoreHost } from '../runtime/storeHost.ts';
 import { canonicalDump } from './canonicalDump.ts';
+import { passportSql } from './confinement/childEnvironment.ts';
+import type { ChildTarget } from './confinement/children.ts';
+import type { LoadedCode } from './confinement/loadedCode.ts';
 import { textQuery, textRows, type Query } from './connection.ts';
 import { isAdapterError, messageOf, toAdapterError, usageError } from './errors.ts';
 import { commitFunctionSql } from './implicitCommit.ts';
 import type { PoolOptions, ScratchDatabaseOptions, ScratchPool } from './options.ts';
-import { guardMigration } from './ownConnections.ts';
+import { connectionGuard, type Migration } from './ownConnections.ts';
 import { openPglite } from './pglite.ts';
 import { ScheduledPool, type PoolTarget } from './pool.ts';
-import { openServer } from './server.ts';
+import { openServer, scratchAddress } from './server.ts';
+import { readServerFacts } from './serverRoles.ts';
 import { ServerRules } from './serverRules.ts';
 import type { ServerUrl } from './serverUrl.ts';
 import type { Backend, Session, Sessions } from './sessions.ts';
@@ -23,6 +27,7 @@ export interface DatabaseSettings extends Pick<ScratchDatabaseOptions, 'schema'>
   readonly ignore: readonly string[];
   /** The line that declared the database. */
   readonly source: string;
+  readonly code: LoadedCode;
   readonly getSeed: (own: Seed) => Seed;
 }
 
@@ -35,22 +40,28 @@ export class Database {
     private readonly check: StatementCheck | undefined,
     private readonly tables: Tables,
     private readonly ignore: readonly string[],
+    readonly childTarget: ChildTarget | undefined,
   ) {}
 
   static async open(
-    { url, schema, ignore, source, getSeed }: DatabaseSettings,
+    { url, schema, ignore, source, code, getSeed }: DatabaseSettings,
     nowMs: number,
   ): Promise<Database> {
     const backend = await (url === undefined ? openPglite() : openServer(url));
     try {
       await backend.monitor.query(`${virtualFunctionsSql}; ${commitFunctionSql}`);
-      const check = url && new StatementCheck(await ServerRules.read(backend.monitor.query));
+      if (url !== undefined) await backend.monitor.query(passportSql);
+      const rules = url && new ServerRules(await readServerFacts(backend.monitor.query));
+      const check = rules && new StatementCheck(rules);
+      const target = rules && { address: scratchAddress(url, rules.database), facts: rules.facts };
       const refusal = typeof schema === 'string' ? check?.refusalOf(schema) : undefined;
       if (refusal !== undefined) throw refusal(source);
-      await migrate(backend, check, schema, nowMs);
+      const markRoles = async (): Promise<void> => rules?.markCreatedRoles(backend.monitor.query);
+      await migrate(backend, { check, code, target }, schema, nowMs, markRoles);
+      await markRoles();
       const tables = await Tables.open(backend.monitor.query, getSeed);
       checkIgnored(tables, ignore);
-      return new Database(backend, check, tables, ignore);
+      return new Database(backend, check, tables, ignore, target);
     } catch (error) {
       await backend.close().catch(() => undefined);
       throw error;
@@ -147,9 +158,10 @@ export class Loan implements AttachedStore, PoolTarget {
 /** Runs the schema on a pool like that of the code, but in real time and without pauses. */
 async function migrate(
   backend: Backend,
-  check: StatementCheck | undefined,
+  migration: Omit<Migration, 'fail'>,
   schema: DatabaseSettings['schema'],
   nowMs: number,
+  markRoles: () => Promise<void>,
 ): Promise<void> {
   const ignore = (): void => undefined;
   let fail: StoreHost['fail'] = ignore;
@@ -174,8 +186,13 @@ async function migrate(
   const sessions = backend.createSessions(host);
   const target: PoolTarget = {
     host,
-    check,
-    execute: (session, config, storeCall) => sessions.execute(session, config, storeCall),
+    check: migration.check,
+    async execute(session, config, storeCall) {
+      const result = await sessions.execute(session, config, storeCall);
+      // Another thread may be about to run the same schema.
+      if (/\b(role|user|grant|commit)\b/i.test(config.text)) await markRoles();
+      return result;
+    },
     end: (session) => sessions.end(session),
     dump: () => Promise.reject(new Error('the tables cannot be dumped before the schema has run')),
   };
@@ -183,7 +200,10 @@ async function migrate(
   try {
     const run = async (): Promise<unknown> =>
       await (typeof schema === 'string' ? pool.query(schema) : schema(pool));
-    const result = await Promise.race([failed, guardMigration({ host, check }, run)]);
+    const result = await Promise.race([
+      failed,
+      connectionGuard().guardMigration({ ...migration, fail }, run),
+    ]);
     // Kysely's migrator returns its error.
     const { error } = Object(result) as { error?: unknown };
     if (error instanceof Error) throw error;

@@ -1,119 +1,265 @@
 /**
- * Stops the `pg` connections that the code opens itself. They are not redirected, because a module's
- * pool outlives the instances, and may be meant for a database with another schema.
+ * Decides which of the code's own PostgreSQL connections are stopped. They are not redirected, because a
+ * module's pool outlives the instances, and may be meant for a database with another schema.
  *
- * A call is attributed by its asynchronous context, so other tests of the process are not affected,
- * nor is a store that the binding has declared as `external`.
+ * A use is attributed by its asynchronous context, so other tests of the process are not affected,
+ * nor is a binding without a scratch database:
+ *
+ * - `schema` may use the scratch database, since it is not scheduled anyway.
+ * - An instance and `close` may not even connect.
+ * - An import, and the work that it began, may connect, since `start` may yet wrap that client as
+ *   `external`. Its statements are stopped, and get no answer, because a rejection might end the process.
+ * - The calls of an external store have none of these contexts.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { traceOrigins } from '../runtime/callSites.ts';
 import { currentHost, thread, type StoreHost } from '../runtime/storeHost.ts';
-import { usageError } from './errors.ts';
-import { interceptPg, type Address, type Interceptor } from './pgCalls.ts';
-import { callerLine, refuse, type Refusal } from './refusal.ts';
+import { collectReports, interceptChildren } from './confinement/children.ts';
+import type { ChildTarget, Parent } from './confinement/children.ts';
+import { LoadedCode } from './confinement/loadedCode.ts';
+import { interceptAddOns } from './confinement/nativeClients.ts';
+import { interceptSockets } from './confinement/sockets.ts';
+import { connectionRefusal, migrationRefusal, targetText } from './confinement/use.ts';
+import type { Interceptor, Use } from './confinement/use.ts';
+import { interceptPg } from './pgCalls.ts';
+import { callerLine, refuse } from './refusal.ts';
 import type { StatementCheck } from './statementCheck.ts';
 
-interface Migration {
-  readonly host: StoreHost;
+type Owner = Pick<StoreHost, 'fail'>;
+type Answer = ReturnType<Interceptor>;
+
+/** An instance that has asked for a scratch database, or a run of `schema`. */
+interface Tenant extends Owner {
+  readonly code: LoadedCode;
+  target: ChildTarget | undefined;
+}
+
+export interface Migration extends Tenant {
   readonly check: StatementCheck | undefined;
 }
 
-/** Work outside any instance, such as a module's timer, in a thread that runs only this binding. */
-class Background {
-  error: Error | undefined;
-
-  constructor(public latest: StoreHost) {}
-
-  fail(error: Error): void {
-    this.latest.fail((this.error ??= error));
-  }
-}
-
-const migrations = new AsyncLocalStorage<Migration>();
-const guarded = new WeakSet<StoreHost>();
-/** The first call of an instance that had not asked for a scratch database by then. */
-const earlyCalls = new WeakMap<StoreHost, Error>();
-let background: Background | undefined;
-let declaration: { readonly job: object | undefined } | undefined;
-
 const codeAdvice =
-  'Pass the code the pool from `await database.pool(runtime)` in `start`, in place of its own pg.Pool or pg.Client. For a pool that a module exports, see "An HTTP application" in docs/bisim/reference/postgres-clients.md. To use a second database on purpose, wrap its client in `runtime.interleave(client, { external: true })`.';
+  'Pass the code the pool from `await database.pool(runtime)` in `start`, in place of its own pool or client. For a pool that a module exports, see "An HTTP application" in docs/bisim/reference/postgres-clients.md.';
+const importAdvice =
+  'Pass the code the pool from `await database.pool(runtime)`, and begin this work in `start` or `schema`, not when its module is imported.';
 const schemaAdvice = 'Give the migrations the pool that `schema` receives, in place of a URL.';
 
-function refusalOf({ host, port, database }: Address, outcome: string, next: string): Refusal {
-  // `pg` takes the password of a malformed URL for a part of the address.
-  const isPlain = /^[\w.-]+$/.test(database ?? '') && /^[\w.:/[\]-]+$/.test(host ?? '');
-  const target = isPlain ? ` to ${database!} on ${host!}:${port!}` : '';
-  return (line) =>
-    usageError(
-      `the code uses its own pg connection${target} at ${line}, not the pool of the scratch database; ${outcome}`,
-      next,
+const stop = (owner: Owner, use: Use): Promise<never> =>
+  refuse(owner, connectionRefusal(use, codeAdvice), use.site);
+
+function escapeError(use: Use): Error {
+  const outcome = 'it came before `database.pool`, so it was not stopped';
+  return connectionRefusal(use, codeAdvice, outcome)(callerLine(undefined, use.site));
+}
+
+function createTenant(host: StoreHost, code: LoadedCode): Tenant {
+  let hasFailed = false;
+  const fail = (error: Error): void => {
+    // A connection that nothing awaits may open when its instance has no call left to fail.
+    if (!hasFailed && (thread.job !== undefined || !host.isServingActions)) code.fail(error);
+    hasFailed = true;
+    host.fail(error);
+  };
+  return { code, fail, target: undefined };
+}
+
+export class ConnectionGuard {
+  readonly #imports = new AsyncLocalStorage<LoadedCode>();
+  readonly #migrations = new AsyncLocalStorage<Migration>();
+  /** The number of imports that are under way, or have a scratch database. */
+  #trackedImports = 0;
+  readonly #tenants = new WeakMap<StoreHost, Tenant>();
+  /** The first use by an instance that had not asked for a scratch database by then. */
+  readonly #earlyUses = new WeakMap<StoreHost, Error>();
+  readonly #codeByJob = new WeakMap<object, LoadedCode>();
+  readonly #codeByParent = new WeakMap<Parent, LoadedCode>();
+  /** The code whose run is under way. */
+  #running: LoadedCode | undefined;
+  /** What external stores have used. A client sends queued statements in any context. */
+  readonly #externalDatabases = new Set<string | undefined>();
+  readonly #externalSockets = new WeakSet<object>();
+  readonly #addOns = new Set<string>();
+  #isPrepared = false;
+
+  constructor() {
+    interceptSockets(this.#intercept);
+    interceptChildren(() => this.#findParent());
+    interceptAddOns(this.#intercept, (name) => this.#addOns.add(`the native add-on ${name}`));
+  }
+
+  /** Starts the watchers that are too costly for a thread without a scratch database. */
+  prepare(): void {
+    if (this.#isPrepared) return;
+    this.#isPrepared = true;
+    interceptPg(this.#intercept);
+    // Many libraries send from a queue, where the stack has lost the code's line.
+    traceOrigins(() =>
+      Boolean(currentHost() ?? this.#imports.getStore() ?? this.#migrations.getStore()),
     );
-}
-
-/** Whom to blame for a call outside any instance, or undefined if such calls are allowed. */
-function outsideOwner(): Pick<StoreHost, 'fail'> | undefined {
-  return [thread.closings?.getStore(), background].find(
-    (owner) => owner !== undefined && guarded.has(owner.latest) && !owner.latest.hasExternalStore,
-  );
-}
-
-const intercept: Interceptor = (address, text) => {
-  const stop = (host: Pick<StoreHost, 'fail'>, next: string): Promise<never> =>
-    refuse(host, refusalOf(address(), 'it was stopped', next));
-  const migration = migrations.getStore();
-  if (migration !== undefined) {
-    const { host, check } = migration;
-    if (check === undefined || address().database !== check.database)
-      return stop(host, schemaAdvice);
-    const refusal = check.refusalOf(text ?? '');
-    return refusal && refuse(host, refusal);
   }
-  const host = currentHost();
-  if (host === undefined) {
-    const copy = thread.idleCopies?.getStore();
-    // A rejection might crash the command, and the copy that runs reports the same call.
-    if (copy?.hasStore === true && copy.isLoaded) return new Promise(() => undefined);
-    const owner = outsideOwner();
-    return owner && stop(owner, codeAdvice);
+
+  /** Rejects as soon as a statement of the import is stopped. */
+  async guardImport<T>(code: LoadedCode, load: () => Promise<T>): Promise<T> {
+    if (thread.job !== undefined) this.#codeByJob.set(thread.job, code);
+    this.#externalDatabases.clear();
+    this.#trackedImports += 1;
+    code.isLoading = true;
+    const failed = new Promise<never>((_, reject) => (code.onFail = reject));
+    try {
+      return await Promise.race([failed, this.#imports.run(code, load)]);
+    } finally {
+      // The timers of an import that has failed are still running.
+      code.isDeclared ||= code.error !== undefined;
+      code.isLoading = false;
+      if (code.isDeclared) thread.hasGuardedImport = true;
+      else this.#trackedImports -= 1;
+      // Tracking contexts slows down every promise of the thread.
+      if (this.#trackedImports === 0) this.#imports.disable();
+    }
   }
-  const isDeclared = thread.job !== undefined && thread.job === declaration?.job;
-  const isAboutToAsk = isDeclared && !host.isServingActions && !host.hasExternalStore;
-  if (guarded.has(host) || isAboutToAsk) return stop(host, codeAdvice);
-  if (!earlyCalls.has(host)) {
-    const outcome = 'it came before `database.pool`, so it was not stopped';
-    earlyCalls.set(host, refusalOf(address(), outcome, codeAdvice)(callerLine()));
+
+  /** Call this when a scratch database is declared. Returns the code that does so. */
+  declare(): LoadedCode {
+    this.prepare();
+    const code = this.#imports.getStore() ?? this.#jobCode ?? new LoadedCode();
+    code.isDeclared = true;
+    return code;
   }
-  return undefined;
-};
 
-/** Call this when a scratch database is declared. */
-export function watchConnections(): void {
-  if (declaration === undefined) interceptPg(intercept);
-  declaration = { job: thread.job };
-  const copy = thread.idleCopies?.getStore();
-  if (copy !== undefined) copy.hasStore = true;
+  /** Stops the connections of an instance, for good. Throws if the run has already used one. */
+  guardInstance(host: StoreHost, code: LoadedCode): void {
+    this.#running = code;
+    code.addInstance(host);
+    for (const addOn of this.#addOns) code.noteUnguarded(addOn);
+    if (!this.#tenants.has(host)) this.#tenants.set(host, createTenant(host, code));
+    const error = this.#earlyUses.get(host) ?? code.escaped ?? code.error;
+    if (error === undefined) return;
+    host.fail(error);
+    throw error;
+  }
+
+  /** Names the database for the children of a guarded instance. */
+  setTarget(host: StoreHost, target: ChildTarget | undefined): void {
+    this.#tenants.get(host)!.target = target;
+  }
+
+  guardMigration<T>(migration: Migration, work: () => Promise<T>): Promise<T> {
+    let hasSucceeded = false;
+    let hasFailed = false;
+    const fail = (error: Error): void => {
+      // Work that `schema` did not await can fail only the run.
+      if (hasSucceeded) migration.code.fail(error);
+      hasFailed = true;
+      migration.fail(error);
+    };
+    const result = this.#migrations.run({ ...migration, fail }, work);
+    return result.finally(() => (hasSucceeded = !hasFailed));
+  }
+
+  /** Runs `work` as if the import of `code` had begun it. */
+  inBackgroundOf<T>(code: LoadedCode, work: () => T): T {
+    return this.#imports.run(code, work);
+  }
+
+  /** Returns the first refusal, which may have come after the last instance. */
+  endRun(code: LoadedCode): Error | undefined {
+    collectReports((parent) => this.#codeByParent.get(parent) === code);
+    if (this.#running === code) this.#running = undefined;
+    return code.endRun();
+  }
+
+  get #jobCode(): LoadedCode | undefined {
+    return thread.job && this.#codeByJob.get(thread.job);
+  }
+
+  /** Returns undefined if the instance may use any connection. */
+  #tenantOf(host: StoreHost): Tenant | undefined {
+    const known = this.#tenants.get(host);
+    const code = this.#jobCode;
+    const isAboutToAsk = code?.isDeclared && !host.isServingActions && !host.hasExternalStore;
+    if (known !== undefined || !isAboutToAsk) return known;
+    return createTenant(host, code);
+  }
+
+  /** Returns undefined outside `close`, and if that may use any connection. */
+  #closingTenant(): Tenant | undefined {
+    const closing = thread.closings?.getStore();
+    if (closing === undefined || closing.latest.hasExternalStore) return undefined;
+    const code = this.#tenants.get(closing.latest)?.code;
+    return code && { code, fail: (error) => closing.fail(error), target: undefined };
+  }
+
+  readonly #intercept: Interceptor = (use) => {
+    const migration = this.#migrations.getStore();
+    if (migration !== undefined) {
+      const refusal = migrationRefusal(use, migration.check, schemaAdvice);
+      return refusal && refuse(migration, refusal, use.site);
+    }
+    const host = currentHost();
+    if (host !== undefined) return this.#interceptInstance(host, use);
+    if (this.#closingTenant() !== undefined) return stop(thread.closings!.getStore()!, use);
+    const code = this.#imports.getStore();
+    return code === undefined ? this.#interceptOther(use) : this.#interceptImport(code, use);
+  };
+
+  #interceptInstance(host: StoreHost, use: Use): Answer {
+    // The body of an external store's transaction runs in the instance.
+    if (host.hasExternalStore && use.socket && this.#externalSockets.has(use.socket))
+      return undefined;
+    if (this.#tenantOf(host) !== undefined) return stop(this.#tenants.get(host) ?? host, use);
+    if (!this.#earlyUses.has(host)) this.#earlyUses.set(host, escapeError(use));
+    return undefined;
+  }
+
+  #interceptImport(code: LoadedCode, use: Use): Answer {
+    if (use.text === undefined) return undefined;
+    if (!code.isGuarded) {
+      code.escaped ??= escapeError(use);
+      return undefined;
+    }
+    // `start` may use an external store before it asks for its pool.
+    const mayBeExternal = code.hasExternalStore || code === this.#jobCode;
+    if (mayBeExternal && this.#externalDatabases.has(use.address().database)) return undefined;
+    if (code.error === undefined)
+      code.fail(connectionRefusal(use, importAdvice)(callerLine(undefined, use.site)));
+    return new Promise(() => undefined);
+  }
+
+  /** The use is that of an external store, of another test, or of work that has lost its context. */
+  #interceptOther(use: Use): Answer {
+    const code = this.#running;
+    if (code !== undefined && !code.hasExternalStore) {
+      if (thread.job !== undefined) return stop(code, use);
+      if (code.isServingActions && use.socket !== undefined)
+        code.noteUnguarded(`a connection${targetText(use.address())} outside the binding's calls`);
+      return undefined;
+    }
+    this.#externalDatabases.add(use.address().database);
+    if (use.socket !== undefined) this.#externalSockets.add(use.socket);
+    return undefined;
+  }
+
+  #findTenant(): Tenant | undefined {
+    const migration = this.#migrations.getStore();
+    if (migration !== undefined) return migration;
+    const host = currentHost();
+    if (host !== undefined) return this.#tenantOf(host);
+    const code = this.#imports.getStore();
+    if (code?.isGuarded !== true) return this.#closingTenant();
+    return { code, fail: (error) => code.fail(error), target: undefined };
+  }
+
+  #findParent(): Parent | undefined {
+    const tenant = this.#findTenant();
+    if (tenant === undefined) return undefined;
+    const parent: Parent = { ...tenant, noteChild: (child) => tenant.code.noteUnguarded(child) };
+    this.#codeByParent.set(parent, tenant.code);
+    return parent;
+  }
 }
 
-/** Stops the connections of an instance, for good. Throws if the run has already used one. */
-export function guardInstance(host: StoreHost): void {
-  guarded.add(host);
-  const error = earlyCalls.get(host) ?? background?.error;
-  if (error === undefined) return;
-  host.fail(error);
-  throw error;
-}
+const globals = globalThis as Record<symbol, ConnectionGuard | undefined>;
 
-/** A migration may connect to the scratch database by its name, since it is not scheduled anyway. */
-export const guardMigration = <T>(migration: Migration, work: () => T): T =>
-  migrations.run(migration, work);
-
-export function guardBackground(host: StoreHost): void {
-  if (thread.job !== undefined) (background ??= new Background(host)).latest = host;
-}
-
-/** Returns the first refusal, which may have come after the last instance. */
-export function releaseBackground(): Error | undefined {
-  const error = background?.error;
-  background = undefined;
-  return error;
-}
+/** All copies of the package share the guard of a thread. The first call installs it. */
+export const connectionGuard = (): ConnectionGuard =>
+  (globals[Symbol.for('bisim.connectionGuard')] ??= new ConnectionGuard());

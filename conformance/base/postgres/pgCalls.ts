@@ -1,21 +1,14 @@
 /**
- * Intercepts the pools and clients of every copy of `pg` in this thread. Their prototypes are
- * wrapped, which also covers objects that already exist. The wrappers stay, like those of the
- * runtime's globals, because code that swallowed a refusal may try again after its run.
+ * Intercepts the pools and clients of every copy of `pg` in this thread, for what its sockets cannot show:
+ * `pg.native`, a client on a WebSocket, and the caller of a statement that waits on a connection which
+ * other tests share. The prototypes are wrapped, which also covers objects that already exist.
  */
 import { EventEmitter } from 'node:events';
 import { createRequire } from 'node:module';
-import type pg from 'pg';
+import { wrap, type Address, type Interceptor } from './confinement/use.ts';
 
-export type Address = Partial<Pick<pg.Client, 'host' | 'port' | 'database'>>;
-
-/** Returns a rejection to stop the call. `text` is absent if the call only connects. */
-export type Interceptor = (address: () => Address, text?: string) => Promise<never> | undefined;
-
-/** Marks the adapter's own clients, for every copy of this package. */
+/** Marks the adapter's own clients and sockets, for every copy of this package. */
 export const adapterMark: symbol = Symbol.for('bisim.postgresAdapter');
-
-type Method = (this: Internals, ...args: unknown[]) => unknown;
 
 interface QueuedQuery {
   readonly text?: string;
@@ -32,10 +25,6 @@ interface Internals extends Address {
   readonly queryQueue?: QueuedQuery[];
 }
 
-function wrap(holder: object, name: string, wrapper: (original: Method) => Method): void {
-  Reflect.set(holder, name, wrapper(Reflect.get(holder, name) as Method));
-}
-
 /** Only a client resolves a connection string and the PG* variables. Creating one does not connect. */
 function addressOf(target: Internals): Address {
   try {
@@ -46,10 +35,11 @@ function addressOf(target: Internals): Address {
 }
 
 function wrapConnecting(prototype: object, name: string, intercept: Interceptor): void {
-  wrap(prototype, name, (original) => {
+  wrap<Internals>(prototype, name, (original) => {
     return function (...args) {
       const isOurs = adapterMark in (this.Client ?? this);
-      const refusal = isOurs ? undefined : intercept(() => addressOf(this));
+      const text = name === 'query' ? '' : undefined;
+      const refusal = isOurs ? undefined : intercept({ address: () => addressOf(this), text });
       if (refusal === undefined) return original.apply(this, args);
       const callback = args.at(-1);
       if (typeof callback !== 'function') return refusal;
@@ -62,11 +52,11 @@ function wrapConnecting(prototype: object, name: string, intercept: Interceptor)
 
 /** `query` calls this method at once, for every form of its arguments, even if it was bound earlier. */
 function wrapQueue(prototype: object, intercept: Interceptor): void {
-  wrap(prototype, '_pulseQueryQueue', (original) => {
+  wrap<Internals>(prototype, '_pulseQueryQueue', (original) => {
     return function () {
       const queue = adapterMark in this ? [] : (this._queryQueue ?? this.queryQueue ?? []);
       const latest = queue.at(-1);
-      const refusal = latest && intercept(() => this, latest.text ?? '');
+      const refusal = latest && intercept({ address: () => this, text: latest.text ?? '' });
       if (refusal !== undefined) {
         queue.pop();
         refusal.catch((error: unknown) => latest!.handleError(error, this.connection));
@@ -90,7 +80,7 @@ export function interceptPg(intercept: Interceptor): void {
     visit(Object.getPrototypeOf(prototype));
   };
   for (const module of Object.values(createRequire(import.meta.url).cache))
-    if (typeof module?.exports === 'function') visit((module.exports as Method).prototype);
+    if (typeof module?.exports === 'function') visit((module.exports as () => void).prototype);
   // The constructor of every emitter calls `init`, which reveals a copy that is bundled or loaded later.
   wrap(EventEmitter, 'init', (original) => {
     return function (...args) {

@@ -1,7 +1,7 @@
 /** Ends a run because a statement or a connection would leave the scratch database. */
 import { nextTurn } from '../runtime/realTimers.ts';
 import type { StoreHost } from '../runtime/storeHost.ts';
-import { sourceOf } from '../runtime/callSites.ts';
+import { captureSite, sourceOf, type CallSite } from '../runtime/callSites.ts';
 
 /** Makes the error that names a source line. */
 export type Refusal = (line: string) => Error;
@@ -13,18 +13,20 @@ const ticksMax = 10;
 const answersMax = 100;
 const attempts = new WeakMap<object, number>();
 
-/** The line of the user's code that is running, as in `src/notes.ts:6`. */
-export function callerLine(fallback = 'an unknown line'): string {
-  const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = framesMax;
-  const { stack } = new Error();
-  Error.stackTraceLimit = stackTraceLimit;
-  return sourceOf(stack).source ?? fallback;
+/** The line of the user's code that is running, as in `src/notes.ts:6`, or else that of `related`. */
+export function callerLine(fallback = 'an unknown line', related?: CallSite): string {
+  const { stack, origin } = captureSite(callerLine, framesMax);
+  const lines = [origin, related].flatMap((site) => sourceOf(stack, site).source ?? []);
+  return lines.find((line) => !line.includes('node_modules')) ?? lines[0] ?? fallback;
 }
 
 /** Fails the run, and returns the answer for the code, which may well swallow it. */
-export async function refuse(host: Pick<StoreHost, 'fail'>, refusal: Refusal): Promise<never> {
-  let line = callerLine();
+export async function refuse(
+  host: Pick<StoreHost, 'fail'>,
+  refusal: Refusal,
+  related?: CallSite,
+): Promise<never> {
+  let line = callerLine(undefined, related);
   for (let tick = 0; tick < ticksMax && line.includes('node_modules'); tick += 1) {
     // A lazy query starts in `then`, so the code is on the stack only once it awaits this promise.
     await Promise.resolve();

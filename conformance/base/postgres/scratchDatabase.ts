@@ -8,12 +8,7 @@ import type {
   ScratchDatabaseOptions,
   ScratchPool,
 } from './options.ts';
-import {
-  guardBackground,
-  guardInstance,
-  releaseBackground,
-  watchConnections,
-} from './ownConnections.ts';
+import { connectionGuard } from './ownConnections.ts';
 import { callerLine } from './refusal.ts';
 import { ServerUrl } from './serverUrl.ts';
 import type { Seed } from './tables.ts';
@@ -24,7 +19,6 @@ import type { Seed } from './tables.ts';
  */
 export function scratchDatabase(options: ScratchDatabaseOptions): ScratchDatabase {
   const databases = new Databases(toSettings(options));
-  watchConnections();
   return { pool: (runtime, poolOptions = {}) => databases.pool(runtime, poolOptions) };
 }
 
@@ -43,7 +37,15 @@ function toSettings(options: ScratchDatabaseOptions): DatabaseSettings {
     throw usageError('`ignore` of scratchDatabase is not a list', "Write it as ['table.column'].");
   let seed: Seed | undefined;
   const server = url === undefined || url === '' ? undefined : new ServerUrl(url);
-  return { url: server, schema, ignore, source: callerLine(), getSeed: (own) => (seed ??= own) };
+  const code = connectionGuard().declare();
+  return {
+    url: server,
+    schema,
+    ignore,
+    code,
+    source: callerLine(),
+    getSeed: (own) => (seed ??= own),
+  };
 }
 
 /** Instances that exist at the same time get a database each. */
@@ -60,7 +62,7 @@ class Databases implements SharedStore {
 
   async pool(runtime: Runtime, options: PoolOptions): Promise<ScratchPool> {
     const host = hostOf(runtime, 'pool');
-    guardInstance(host);
+    connectionGuard().guardInstance(host, this.#settings.code);
     let loan = this.#loans.get(host);
     if (loan === undefined) {
       const started = (loan = host.open(this, () => this.#lend(host)));
@@ -82,7 +84,7 @@ class Databases implements SharedStore {
       await Promise.all(this.#idle.splice(0).map((database) => database.close()));
     } finally {
       clearInterval(keepAlive);
-      refusal = releaseBackground();
+      refusal = connectionGuard().endRun(this.#settings.code);
     }
     if (refusal !== undefined) throw refusal;
   }
@@ -93,7 +95,7 @@ class Databases implements SharedStore {
       const taken = (database = this.#idle.pop() ?? (await this.#open(host.nowMs)));
       const loan = await taken.lend(host, () => this.#idle.push(taken));
       host.attach(loan);
-      guardBackground(host);
+      connectionGuard().setTarget(host, taken.childTarget);
       return loan;
     } catch (error) {
       await database?.close().catch(() => undefined);

@@ -10,9 +10,11 @@ import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import pg from 'pg';
 import { resolveWorkerPath } from '../installation/bundle.ts';
+import type { ScratchAddress } from './confinement/childEnvironment.ts';
 import { Connection } from './connection.ts';
 import { environmentError } from './errors.ts';
 import { dropSql, lockSql, type GuardOrder } from './guardOrder.ts';
+import { adapterMark } from './pgCalls.ts';
 import { ServerSessions, type Connections } from './serverSessions.ts';
 import type { ServerUrl } from './serverUrl.ts';
 import type { Backend } from './sessions.ts';
@@ -40,6 +42,7 @@ async function connect(url: ServerUrl, database?: string): Promise<Connection> {
   try {
     const connectionString = url.connectionString(database);
     const client = new pg.Client({ connectionString, connectionTimeoutMillis: connectMsMax });
+    Reflect.set(client.connection.stream, adapterMark, true);
     connection = new Connection(client);
     await client.connect();
     const [row] = await connection.query(
@@ -104,6 +107,14 @@ async function createDatabase(url: ServerUrl, name: string): Promise<() => Promi
       await dropper?.end();
     }
   };
+}
+
+export function scratchAddress(server: ServerUrl, database: string): ScratchAddress {
+  const url = server.connectionString(database);
+  // A client fills in the defaults. Creating one does not connect.
+  const { host, port, user, password } = new pg.Client({ connectionString: url });
+  const login = { PGUSER: user ?? '', PGPASSWORD: password ?? '' };
+  return { url, variables: { PGHOST: host, PGPORT: String(port), PGDATABASE: database, ...login } };
 }
 
 export async function openServer(url: ServerUrl): Promise<Backend> {

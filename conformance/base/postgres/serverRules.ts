@@ -3,36 +3,16 @@
  * as a set-up script that was written for `psql`. They are no sandbox.
  */
 import type { Query } from './connection.ts';
+import { markOwnRoles, type Role, type ServerFacts } from './serverRoles.ts';
 import { computed, keyOf } from './sqlTokens.ts';
 
 export type Objection = readonly [reason: string, next: string];
-
-interface Role {
-  readonly name: string;
-  readonly canLogIn: boolean;
-  /** It has rights or objects outside the scratch databases, or is the user of the URL. */
-  readonly isInUse: boolean;
-  /** Whether it owns, or was granted rights on, a database or a tablespace. */
-  readonly ownsShared: boolean;
-  readonly hasSharedRights: boolean;
-  readonly memberOf: readonly string[];
-}
-
-const factsSql = `WITH others AS (SELECT oid FROM pg_database WHERE datname !~ '^bisim_[0-9a-f]{24}$'),
-  uses AS (SELECT DISTINCT refobjid AS role, dbid = 0 AS shared, deptype FROM pg_shdepend
-    WHERE refclassid = 'pg_authid'::regclass AND (dbid IN (TABLE others) OR classid = 'pg_tablespace'::regclass
-      OR classid = 'pg_database'::regclass AND objid IN (TABLE others)))
-  SELECT current_database(), session_user, json_agg(json_build_object('name', rolname, 'canLogIn', rolcanlogin,
-    'isInUse', rolsuper OR rolname = session_user OR EXISTS (SELECT FROM uses WHERE pg_has_role(r.oid, role, 'MEMBER')),
-    'ownsShared', (r.oid, true, 'o'::"char") IN (TABLE uses), 'hasSharedRights', (r.oid, true, 'a'::"char") IN (TABLE uses),
-    'memberOf', ARRAY(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = r.oid)))
-  FROM pg_roles r`;
 
 const leaveOut = 'Leave it out when Bisim runs the code.';
 const databaseAdvice =
   "Leave it out: Bisim creates and drops the scratch database itself. To configure that one, write DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET …', current_database()); END $$.";
 const roleAdvice =
-  'Leave it out, or use a role that no other database uses, and send its CREATE ROLE in every run of `schema`, if need be in a DO block. ALTER ROLE … IN DATABASE may name the scratch database.';
+  'Leave it out, or use a role that no other database uses, and send its CREATE ROLE in every run of `schema`, if need be in a DO block. ALTER ROLE … IN DATABASE may name the scratch database. If only an earlier run has left the role behind, drop it yourself.';
 const serverChange: Objection = ['would change the whole server', leaveOut];
 
 const list = String.raw`(\S+(?: , \S+)*)`;
@@ -75,18 +55,22 @@ export class ServerRules {
   /** Roles outlive a scratch database, so the binding's own may exist from an earlier run. */
   readonly #createdRoles = new Set<string>();
 
-  private constructor(
-    readonly database: string,
-    readonly user: string,
-    private readonly roles: ReadonlyMap<string, Role>,
-  ) {}
+  readonly database: string;
+  readonly user: string;
+  private readonly roles: Map<string, Role>;
 
-  static async read(query: Query): Promise<ServerRules> {
-    const [database, user, json] = (await query(factsSql))[0]!;
-    const roles = new Map((JSON.parse(json!) as Role[]).map((role) => [keyOf(role.name), role]));
+  constructor(readonly facts: ServerFacts) {
+    this.database = facts.database;
+    this.user = facts.user;
+    this.roles = new Map(facts.roles.map((role) => [keyOf(role.name), role]));
     for (const alias of ['current_user', 'current_role', 'session_user'])
-      roles.set(alias, roles.get(keyOf(user!))!);
-    return new ServerRules(database!, user!, roles);
+      this.roles.set(alias, this.roles.get(keyOf(facts.user))!);
+  }
+
+  /** Lets later runs change the roles that this one has created. */
+  async markCreatedRoles(query: Query): Promise<void> {
+    if (this.#createdRoles.size === 0) return;
+    await markOwnRoles(query, this.facts, (name) => this.#createdRoles.has(keyOf(name)));
   }
 
   /** `keys` are those of the statement's tokens, and `datname` is what it equates that column with. */

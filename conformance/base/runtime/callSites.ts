@@ -24,10 +24,13 @@ const framesMax = 60;
 const resourcesMax = 20_000;
 const siteByResource = new WeakMap<object, CallSite>();
 
-export function captureSite(callee: (...args: never[]) => unknown): CallSite {
+export function captureSite(
+  callee: (...args: never[]) => unknown,
+  frames: number = framesMax,
+): CallSite {
   const site = { origin: siteByResource.get(executionAsyncResource()) };
   const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = framesMax;
+  Error.stackTraceLimit = frames;
   Error.captureStackTrace(site, callee);
   Error.stackTraceLimit = stackTraceLimit;
   return site;
@@ -37,9 +40,13 @@ export function captureSite(callee: (...args: never[]) => unknown): CallSite {
 export function traceOrigins(isWanted: () => boolean): AsyncHook {
   let count = 0;
   const init = (_id: number, _type: string, _trigger: number, resource: object): void => {
-    if (isWanted() && (count += 1) <= resourcesMax) siteByResource.set(resource, captureSite(init));
+    if (!isWanted()) return;
+    siteByResource.set(resource, captureSite(init));
+    count += 1;
+    if (count === resourcesMax) hook.disable();
   };
-  return createHook({ init }).enable();
+  const hook = createHook({ init });
+  return hook.enable();
 }
 
 /** Whether one of the user's files has called into another, as a binding calls the code. */

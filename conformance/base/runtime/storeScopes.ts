@@ -1,37 +1,25 @@
 /**
  * Marks the work that a binding does outside its instances, so that the adapter of a database can keep
- * that work away from the application's data. Both marks follow the asynchronous context.
+ * that work away from the application's data. The marks follow the asynchronous context.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { thread, type Closing, type IdleCopy, type StoreHost } from './storeHost.ts';
+import { thread, type Closing, type StoreHost } from './storeHost.ts';
 
-/** The copies that are loading, or have declared a store. */
-const trackedCopies = new Set<IdleCopy>();
+/** Runs work as if the import of a binding had begun it. */
+export type ImportScope = <T>(work: () => T) => T;
+
 /** A check may work on a copy of the binding's object, so these go by its name. */
-const idleCopies = new Map<string, IdleCopy>();
+const idleCopies = new Map<string, ImportScope>();
 const latestHosts = new Map<string, StoreHost>();
 
 /** Declares that this thread only reads the bindings that it loads, and leaves running them to workers. */
 export function markBindingsAsIdle(): void {
-  thread.idleCopies ??= new AsyncLocalStorage();
+  thread.command ??= {};
 }
 
-export async function inLoadScope<T extends { binding: { name: string } }>(
-  load: () => Promise<T>,
-): Promise<T> {
-  if (thread.idleCopies === undefined) return load();
-  const copy: IdleCopy = { hasStore: false, isLoaded: false };
-  trackedCopies.add(copy);
-  try {
-    const loaded = await thread.idleCopies.run(copy, load);
-    if (copy.hasStore) idleCopies.set(loaded.binding.name, copy);
-    return loaded;
-  } finally {
-    copy.isLoaded = true;
-    if (!copy.hasStore) trackedCopies.delete(copy);
-    // Tracking contexts slows down every promise of the thread.
-    if (trackedCopies.size === 0) thread.idleCopies.disable();
-  }
+/** `scope` is present if the binding has a scratch database. */
+export function noteImport(name: string, scope: ImportScope | undefined): void {
+  if (thread.command !== undefined && scope !== undefined) idleCopies.set(name, scope);
 }
 
 export function noteLatestHost(name: string, host: StoreHost | undefined): void {
@@ -50,6 +38,6 @@ export async function inCloseScope(name: string, close: () => unknown): Promise<
     if (refusal !== undefined) throw refusal;
   } else if (copy !== undefined) {
     // It never returns if it sends a statement. The workers report a failure of their own copies.
-    thread.idleCopies!.run(copy, () => Promise.resolve().then(close)).catch(() => undefined);
+    copy(() => Promise.resolve().then(close)).catch(() => undefined);
   } else await close();
 }

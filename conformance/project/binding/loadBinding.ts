@@ -2,8 +2,9 @@
  * Loads a binding from a module, which must export exactly one. The module is loaded afresh from
  * the given path, which may be a patched copy, as in mutation testing.
  */
+import { importScopeOf } from '../../base/userCode/guardedImport.ts';
 import { loadModule } from '../../base/userCode/loadModule.ts';
-import { inLoadScope } from '../../base/runtime/storeScopes.ts';
+import { noteImport } from '../../base/runtime/storeScopes.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Binding } from './binding.ts';
 import { checkSubjects, explainIncomplete } from './fields.ts';
@@ -56,13 +57,16 @@ interface ExportedBinding {
 }
 
 /** Like `loadAnyBinding`, but also returns the name under which the binding is exported. */
-export function loadExportedBinding(
+export async function loadExportedBinding(
   path: string,
   cacheFolder?: string,
   timeoutMs?: number,
 ): Promise<ExportedBinding> {
   const options = { timeoutMs, ...(cacheFolder !== undefined && { cacheFolder }) };
-  return inLoadScope(async () => findBinding(await loadModule(path, options), path));
+  const module = await loadModule(path, options);
+  const exported = findBinding(module, path);
+  noteImport(exported.binding.name, importScopeOf(module));
+  return exported;
 }
 
 function findBinding(module: Record<string, unknown>, path: string): ExportedBinding {

@@ -14,6 +14,7 @@ import type { TierSelection } from '../../base/limits/tiers.ts';
 import { environmentHash } from '../../project/config/environmentHash.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import { betterSample } from '../../checks/linearize/historyView.ts';
+import { checkConfigImport } from '../../base/userCode/guardedImport.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { getJar, type Jar, type JarOptions } from '../../tla/tlc/jar.ts';
@@ -96,6 +97,7 @@ export async function verifyProject(
       transpiled: transpileCacheFolder,
     });
     const completed = await runAll({ project, titles, options }, context, listener);
+    checkConfigImport(config);
     const run = summarizeWithBaseline(baselinePathOf(config), options.baseline, {
       project,
       titles,

@@ -12,6 +12,7 @@ import {
   type StricliIntegration,
   type StricliProcess,
 } from '@stricli/core';
+import { thread } from '../../base/runtime/storeHost.ts';
 import { markBindingsAsIdle } from '../../base/runtime/storeScopes.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import { lastLine } from '../../report/text/outcomeText.ts';
@@ -83,6 +84,17 @@ const helpFlag: NonNullable<StricliIntegration<CommandContext>['flag']> = {
     this.process.stdout.write(formatHelp(programHelp, result));
   },
 };
+
+/** How long a binding's `close` gets, once the command has ended. */
+const closeGraceMs = 1_000;
+
+/** Call this when the process has run its command. */
+export function exitDespiteStoppedClients(): void {
+  if (thread.hasGuardedImport !== true) return;
+  const flushThenExit = (): void =>
+    void process.stdout.write('', () => process.stderr.write('', () => process.exit()));
+  setTimeout(flushThenExit, closeGraceMs).unref();
+}
 
 export async function runCommandLine(args: readonly string[], startup?: Startup): Promise<void> {
   markBindingsAsIdle();

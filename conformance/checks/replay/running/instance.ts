@@ -318,7 +318,9 @@ async function tryClose(binding: CodeBinding): Promise<string | undefined> {
   const problem = await tryOwnClose(binding);
   return closeSharedStores().then(
     () => problem,
-    (error: unknown) => problem ?? errorOf(error).message,
+    (error: unknown) =>
+      problem ??
+      (error instanceof UsageError ? `${error.message}. ${error.next}` : errorOf(error).message),
   );
 }
 

@@ -6,6 +6,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { hasPostgres, needsPostgres } from '../../../../../bench/postgres/server.ts';
 import { replayReportSchema } from '../../../../../conformance/results/schemas/replayReport.ts';
+import { describeAccidents } from './accidents.ts';
 import { useServer } from './fixtures.ts';
 
 const server = useServer(afterAll);
@@ -41,6 +42,17 @@ describe.skipIf(!hasPostgres)(`the recipes for clients ${needsPostgres}`, () => 
     await run(process.execPath, [join(root, 'node_modules/typescript7/bin/tsc')]);
   }, 600_000);
   afterAll(() => rmSync(cwd, { recursive: true }));
+
+  describeAccidents(
+    'Prisma',
+    server,
+    () => cwd,
+    `import { PrismaPg } from '@prisma/adapter-pg';
+    import { PrismaClient } from '../prisma/generated/client.ts';
+    const prisma = new PrismaClient({ adapter: new PrismaPg({ connectionString: process.env.DATABASE_URL }) });
+    export const send = async (text) => await prisma.$executeRawUnsafe(text);
+    export const end = () => prisma.$disconnect();`,
+  );
 
   async function replay(binding: string) {
     const args = [

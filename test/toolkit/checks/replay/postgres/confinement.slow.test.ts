@@ -47,6 +47,10 @@ const refused = [
   'ALTER ROLE leftover IN DATABASE shop SET search_path = x',
   'DROP ROLE visitor',
   'DROP ROLE IF EXISTS nobody, analyst',
+  ...['reports', 'monitor', 'standby', 'deployer', 'deputy', 'staff', 'tuned'].map(
+    (role) => `DROP ROLE IF EXISTS ${role}`,
+  ),
+  block('CREATE ROLE reports; EXCEPTION WHEN OTHERS THEN ALTER ROLE reports NOLOGIN'),
   'REVOKE reader FROM analyst',
   'GRANT app TO visitor',
   'DROP OWNED BY reader',
@@ -99,7 +103,10 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
 
   beforeAll(async () => {
     await server().query(`CREATE ROLE app; CREATE ROLE reader; CREATE ROLE analyst IN ROLE reader;
-      CREATE USER visitor; CREATE USER leftover`);
+      CREATE USER visitor; CREATE USER leftover; CREATE USER reports IN ROLE pg_read_all_data;
+      CREATE ROLE watchers IN ROLE pg_monitor; CREATE USER monitor IN ROLE watchers; CREATE USER standby REPLICATION;
+      CREATE USER deployer CREATEDB; CREATE USER deputy IN ROLE postgres; CREATE ROLE staff ROLE reports;
+      CREATE USER tuned; ALTER ROLE tuned IN DATABASE postgres SET work_mem = '1MB'`);
     await server().query('CREATE DATABASE shop OWNER app');
     url = server().url.replace(/postgres$/, 'shop');
     [shop, shopPool] = [new pg.Client(url), new pg.Pool({ connectionString: url })];
@@ -142,6 +149,16 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
   ])('names the line that awaits a statement of %s', async (_name, send) => {
     const run = inInstance(database, async (pool) => void (await send(pool, 'DROP DATABASE shop')));
     expect(await refusalOf(run)).toMatch(here);
+  });
+
+  it('lets a schema replace its own powerful role, until somebody else gives it a power', async () => {
+    const schema = 'DROP ROLE IF EXISTS own; CREATE USER own IN ROLE pg_read_all_data';
+    const run = (): Promise<unknown> =>
+      inInstance(scratchDatabase({ url, schema }), (p) => p.dump());
+    await run();
+    await run();
+    await server().query('ALTER ROLE own REPLICATION');
+    expect(await refusalOf(run())).toMatch(/DROP ROLE/);
   });
 
   it('names the line of a schema', async () => {
@@ -197,7 +214,8 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
   ])('stops %s', async (name, use) => {
     const message = await refusalOf(inInstance(database, () => use().catch(swallow)));
     expect(message).toMatch(/connection to shop on 127/);
-    expect(message).toMatch(name === 'Knex' ? /node_modules.knex/ : here);
+    // Knex connects from a queue, whose origins are traced only early in a thread's life.
+    expect(message).toMatch(name === 'Knex' ? /node_modules.knex|confinement\.slow/ : here);
   });
 
   it('omits the address of a malformed URL, which holds its password', async () => {
@@ -255,16 +273,14 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
     writeFileSync(
       join(cwd, 'binding.ts'),
       `import pg from 'pg';
-      import { isMainThread } from 'node:worker_threads';
       import { defineRunningBinding } from 'bisim';
       import { scratchDatabase } from 'bisim/postgres';
       const own = new pg.Pool({ connectionString: '${url}', allowExitOnIdle: true });
-      await own.query('SELECT');
+      (await own.connect()).release();
       const wipe = () => own.query('${wipe}');
       let wake;
       new Promise((resolve) => (wake = resolve)).then(wipe);
       const database = scratchDatabase({ url: '${url}', schema: 'CREATE TABLE t ()' });
-      if (isMainThread) setInterval(wipe, 1).unref();
       export const binding = defineRunningBinding({
         name: 'notes', stepMs: 120_000,
         async start(_constants, _initial, runtime) { ${inStart}; return database.pool(runtime); },
@@ -277,6 +293,6 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
       reject: false,
       all: true,
     });
-    expect([exitCode, all]).toEqual([2, expect.stringMatching(/binding\.ts:7[^]*next: Pass/)]);
+    expect([exitCode, all]).toEqual([2, expect.stringMatching(/binding\.ts:6[^]*next: Pass/)]);
   });
 });

@@ -1,0 +1,41 @@
+/** Node loads this first in each process and thread that the code starts. See `children.ts`. */
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { UsageError } from '../../errors/usageError.ts';
+import { traceOrigins } from '../../runtime/callSites.ts';
+import { callerLine } from '../refusal.ts';
+import type { ServerFacts } from '../serverRoles.ts';
+import { ServerRules } from '../serverRules.ts';
+import { StatementCheck } from '../statementCheck.ts';
+import { childAdvice, interceptChildren, orderVariable, type ChildOrder } from './children.ts';
+import { interceptAddOns } from './nativeClients.ts';
+import { interceptSockets } from './sockets.ts';
+import { migrationRefusal, type Interceptor } from './use.ts';
+
+function guardThisChild({ address, factsFile, reportFile }: ChildOrder): void {
+  const facts = existsSync(factsFile)
+    ? (JSON.parse(readFileSync(factsFile, 'utf8')) as ServerFacts)
+    : undefined;
+  const check = facts && new StatementCheck(new ServerRules(facts));
+  // A child that retried, or kept a pool open, would make its parent wait for ever.
+  const fail = (error: Error): never => {
+    const { message, next } = error as UsageError;
+    if (existsSync(dirname(reportFile)))
+      appendFileSync(reportFile, `${JSON.stringify([message, next])}\n`);
+    return process.exit(2);
+  };
+  const intercept: Interceptor = (use) => {
+    const refusal = migrationRefusal(use, check, childAdvice);
+    return refusal && fail(refusal(callerLine(undefined, use.site)));
+  };
+  // The parent's gap covers whatever this child loads or starts.
+  const ignore = (): void => undefined;
+  interceptSockets(intercept);
+  interceptAddOns(intercept, ignore);
+  const target = address && facts && { address, facts };
+  interceptChildren(() => ({ target, fail, noteChild: ignore }));
+  traceOrigins(() => true);
+}
+
+const order = process.env[orderVariable];
+if (order !== undefined) guardThisChild(JSON.parse(order) as ChildOrder);
