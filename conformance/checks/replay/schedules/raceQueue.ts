@@ -7,7 +7,7 @@
  */
 
 export interface RankedTask {
-  /** The action that pays for it. */
+  /** The account that pays for it: an action has one for each kind of task. */
   readonly owner: string;
   readonly rank: number;
   /** Each doubling of the taken tasks that have one of these keys adds its weight to the rank. */

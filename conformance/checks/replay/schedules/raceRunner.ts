@@ -126,7 +126,7 @@ class InterruptingScheduler implements Scheduler {
   }
 
   private get calls(): readonly ScheduledCall[] {
-    return (this.stall?.call.episode.calls ?? []) as readonly ScheduledCall[];
+    return this.stall?.call.episode.calls ?? [];
   }
 
   pick: Scheduler['pick'] = (point) => {
