@@ -227,6 +227,8 @@ describe('docs/bisim/reference/config.md', () => {
     const parsed = schema.parse(requiredFields) as Record<string, unknown>;
     for (const [name, defaultText] of Object.entries(documented)) {
       if (name in requiredFields) expect(defaultText, name).toBe('required');
+      // The parsed value is false for released programs, but only a written false declines the modules.
+      else if (name === 'community') expect(defaultText).toBe('If they need them');
       else if (name in parsed)
         expect(defaultText, name).toBe(`\`${JSON.stringify(parsed[name])}\``);
       else expect(defaultText, name).not.toBe('required');

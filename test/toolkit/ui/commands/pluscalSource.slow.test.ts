@@ -117,9 +117,10 @@ describe.skipIf(!hasJava)('the map of an algorithm', () => {
         });
         const copied = origins.filter(({ origin }) => /expression|moved/.test(origin.kind));
         expect(copied.length).toBeGreaterThanOrEqual(8);
-        expect(copied.map(({ origin }) => map.quote(origin))).toEqual(
-          copied.map(({ token }) => token.text),
+        const quoted = copied.map(({ origin: { line, column, endColumn } }) =>
+          map.line(line).slice(column - 1, endColumn),
         );
+        expect(quoted).toEqual(copied.map(({ token }) => token.text));
         expect(origins.flatMap(({ origin }) => map.originOf(origin) ?? [])).toEqual([]);
       }
     },
