@@ -262,12 +262,9 @@ function scheduleBoundGaps({ schedules, gaps }: Comparison): Gap[] {
   if (stepsNeeded === undefined) return [];
   const next = `Set ${stepsSetting} to about ${stepsNeeded}. If that is too slow, use a smaller model, or accept that schedules are only sampled.`;
   const left = groups.filter(({ completed }) => !completed.some(({ calls }) => calls > 1));
-  if (groups.length > 0 && left.length === 0) {
-    const text =
-      'every schedule of two calls with one preemption ran within each group of calls that share a variable, but a race may remain between groups';
-    return [gap('no-schedule-bound', text, { next, isNote: true })];
-  }
-  const where = groups.length > 1 ? ` among ${groupsText(left)}` : '';
+  // The groups follow from the spec, whose variables may share a row in the code, so this stays a gap.
+  const among = left.length > 0 ? ` among ${groupsText(left)}` : ' between groups of calls';
+  const where = groups.length > 1 ? among : '';
   const text = `the budget ended before even the shortest schedules had run from every state, so a race may remain${where}`;
   return [gap('no-schedule-bound', text, { next })];
 }

@@ -30,3 +30,6 @@ export function budgetClock({ slowdownMax = 1 }: ReplaySettings): () => number {
     return Math.max(wallMs / slowdownMax, Math.min(wallMs, ownMs() - start.ownMs));
   };
 }
+
+/** The real time, on which all threads agree. */
+export const sharedNowMs = (): number => performance.timeOrigin + performance.now();

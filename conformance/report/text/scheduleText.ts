@@ -72,11 +72,13 @@ function boundClaim(coverage: ScheduleCoverage): string {
   return `exhaustive only within each group of calls, ${scheduleBoundsText(inGroups)}`;
 }
 
-function groupClaims({ groups = [], unrelatedRacesLeft = 0 }: ScheduleCoverage): string[] {
+function groupClaims(coverage: ScheduleCoverage): string[] {
+  const { groups = [], unrelatedRacesLeft = 0, notExhaustive } = coverage;
   const finished = groups.filter(({ isFinished }) => isFinished);
   const left = groups.filter(({ isFinished }) => !isFinished);
   const claims: string[] = [];
-  if (finished.length > 0) {
+  // Code that does not repeat, or has unpaused store calls, was not interrupted everywhere.
+  if (finished.length > 0 && notExhaustive === undefined) {
     const pairs = reachText(leftAt(finished, 'pairsLeftAt'));
     const triples = reachText(leftAt(finished, 'triplesLeftAt'));
     const scope =
@@ -84,6 +86,8 @@ function groupClaims({ groups = [], unrelatedRacesLeft = 0 }: ScheduleCoverage):
     claims.push(
       `${scope}each call was interrupted after each store call, by each call that shares its data and may overlap it ${pairs}, and by each two of them ${triples}`,
     );
+    if (groups.length > 1 && coverage.completed.length === 0)
+      claims.push('states that combine groups were only sampled');
   }
   if (left.length > 0)
     claims.push(`races of two or three calls are unfinished among ${groupsText(left)}`);

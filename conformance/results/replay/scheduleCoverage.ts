@@ -67,11 +67,10 @@ export function mergeScheduleCoverage(a: ScheduleCoverage, b: ScheduleCoverage):
     ...b,
     ...(stepsNeeded > 0 && { stepsNeeded }),
     completed: commonBounds([a, b]),
-    ...(a.groups &&
-      b.groups && {
-        groups: mergeGroups(a.groups, b.groups),
-        unrelatedRacesLeft: (a.unrelatedRacesLeft ?? 0) + (b.unrelatedRacesLeft ?? 0),
-      }),
+    ...((a.groups ?? b.groups) && {
+      groups: a.groups ? mergeGroups(a.groups, b.groups ?? []) : mergeGroups(b.groups!, []),
+      unrelatedRacesLeft: (a.unrelatedRacesLeft ?? 0) + (b.unrelatedRacesLeft ?? 0),
+    }),
     ...(reachOf(a) < reachOf(b) && { shortRaces: a.shortRaces }),
     states: Math.max(a.states, b.states),
     systematic: a.systematic + b.systematic,

@@ -4,12 +4,15 @@
  */
 import type { Gap } from '../../../base/verdict/findings.ts';
 import type { GapId } from '../../../base/verdict/gapKinds.ts';
+import { sharedNowMs } from '../timeBudget.ts';
 import type { SchedulePolicy } from './policy.ts';
 
 /** As fractions of the steps. With a spec, the systematic search already covers every state. */
 const deeperShare = { withSpec: 0.25, withoutSpec: 0.5 } as const;
 /** Without a spec or `--steps`, the share grows with the binding. */
 const defaultDeeperShare = { perCall: 0.08, max: 2.5 } as const;
+/** The search of groups ends at this fraction of the time limit, since reaching that is inconclusive. */
+const timeLimitShare = 0.85;
 /** The gaps that a lack of time can cause. */
 const timeGaps: readonly GapId[] = [
   'short-races-unfinished',
@@ -30,6 +33,9 @@ const keyOf = ({ id, name, text }: Gap): string => `${id} ${name} ${text}`;
 
 export class DeeperBudget {
   elapsedMs = 0;
+  /** The real time that the replay had left when the search of schedules began. */
+  readonly timeLimitMs: number;
+  private readonly createdAtMs = sharedNowMs();
   private earlierCalls = 0;
   /** The meter's reading when the current work began. */
   private startedAtCalls: number | undefined;
@@ -38,7 +44,15 @@ export class DeeperBudget {
   constructor(
     public callsMax: number,
     private readonly meter: { calls(): number; nowMs(): number; gaps(): Gap[] },
-  ) {}
+    stopsAtMs: number = Infinity,
+  ) {
+    this.timeLimitMs = Math.max(0, stopsAtMs - this.createdAtMs);
+  }
+
+  /** Whether there is time for a search that takes `factor` times as long as this one has so far. */
+  hasTimeFor(factor: number): boolean {
+    return factor * (sharedNowMs() - this.createdAtMs) < timeLimitShare * this.timeLimitMs;
+  }
 
   get calls(): number {
     const { startedAtCalls = this.meter.calls() } = this;
@@ -50,7 +64,7 @@ export class DeeperBudget {
   }
 
   isBelow(share: number): boolean {
-    return this.calls < share * this.callsMax;
+    return this.calls < share * this.callsMax && this.hasTimeFor(1);
   }
 
   async spend(work: () => Promise<void>): Promise<void> {

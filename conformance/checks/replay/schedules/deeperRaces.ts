@@ -154,7 +154,10 @@ export class DeeperRaces<S> {
     if (path.length >= (this.pathByState.get(key)?.length ?? Infinity)) return true;
     this.pathByState.set(key, path);
     const steps = await shortRaces.stepsAt(path, () => true);
-    const group = path.length === 1 ? policy.labels : dependencies.groupOf(path.slice(1));
+    // A state that only waits lead to belongs to every group, as the initial state does.
+    const calls = path.slice(1);
+    const isInGroup = calls.some((label) => dependencies.isWriter(label));
+    const group = isInGroup ? dependencies.groupOf(calls) : policy.labels;
     for (const a of group) {
       const step = steps.get(a)!;
       if (shortRaces.changesState(a, step)) this.addSuccessor([...path, a]);

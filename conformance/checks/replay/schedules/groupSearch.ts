@@ -20,8 +20,10 @@ const targetDepths = { pairs: 2, triples: 0 } as const;
 export const likeliestShare = 0.6;
 const finishingShare = 0.85;
 const noveltyShare = 0.95;
-/** For an estimate: the calls that a pending task takes, with the tasks that follow from it. */
-const callsPerRace = 40;
+/** For an estimate: the calls that one schedule takes, with its path and its sequential runs. */
+const callsPerSchedule = 8;
+/** A call that has not been raced yet is assumed to have this many steps. */
+const positionsMin = 3;
 
 type Group = readonly number[];
 type Placed = Pick<DeeperTask, 'path' | 'calls'>;
@@ -34,7 +36,7 @@ export class GroupSearch<S> {
   constructor(
     private readonly runner: ScheduleRunner<S>,
     shortRaces: ShortRaces<S>,
-    raceRunner: RaceRunner<S>,
+    private readonly raceRunner: RaceRunner<S>,
     private readonly options: Required<SystematicOptions> & { readonly tryRun: TryRun<S> },
   ) {
     const owns = ({ first, second }: Race): boolean => options.owns(`${first} ${second}`);
@@ -174,14 +176,11 @@ export class GroupSearch<S> {
 
   /** Estimates the further calls with which every group would be finished. */
   get budgetToFinish(): number {
-    const needed = sum(this.groups, (group) =>
-      sum(this.pendingIn(group).filter(isWithinTarget), ({ path, calls }) => {
-        if (calls.length > 2) return callsPerRace / 4;
-        if (calls.length === 2) return callsPerRace * (path.length === 1 ? group.length / 2 : 1);
-        const states = Math.max(1, group.length / 2) ** (targetDepths.pairs + 1 - path.length);
-        return (callsPerRace * states * group.length ** 2) / 2;
-      }),
-    );
+    const needed = sum(this.groups, (group) => {
+      const positions = Math.max(positionsMin, this.raceRunner.positionsOf(group));
+      const tasks = this.pendingIn(group).filter(isWithinTarget);
+      return callsPerSchedule * sum(tasks, (task) => schedulesOf(task, group.length, positions));
+    });
     return needed / (finishingShare - likeliestShare);
   }
 
@@ -198,6 +197,19 @@ export class GroupSearch<S> {
 
 function isWithinTarget({ claim, path }: DeeperTask): boolean {
   return path.length - 1 <= targetDepths[claim === 'pairs' ? 'pairs' : 'triples'];
+}
+
+/** Estimates the schedules of a task and of those that follow from it, in a group of `size` calls. */
+function schedulesOf({ claim, path, calls }: DeeperTask, size: number, positions: number): number {
+  if (claim === 'triples') return calls.length > 2 ? 1 : size;
+  const depth = path.length - 1;
+  const withTriples = depth <= targetDepths.triples ? 1 + size : 1;
+  if (calls.length > 0) return positions * withTriples;
+  // About half of the calls lead to a new state, and half of the pairs share data.
+  const successors = Math.max(1, size / 2);
+  const levels = Array.from({ length: targetDepths.pairs - depth }, (_, i) => i + 1);
+  const laterStates = sum(levels, (level) => successors ** level);
+  return size * successors * positions * (withTriples + laterStates);
 }
 
 function nearestOf(tasks: readonly Placed[]): number | undefined {

@@ -3,6 +3,7 @@ import type { Scheduler } from '../../../base/runtime/scheduler.ts';
 import { branchOf } from '../specFree/sequentialModel.ts';
 import type { ScheduledCall } from './callControl.ts';
 import type { Dependencies } from './dependencies.ts';
+import type { SchedulePolicy } from './policy.ts';
 import type { RunOptions } from './scheduledRun.ts';
 import type { RunResult } from './scheduleRunner.ts';
 import { RaceScheduler, type Race } from './shortRaces.ts';
@@ -47,13 +48,14 @@ export const raceKey = ({ path, first, second }: Race): string =>
   `${path.join()} ${first} ${second}`;
 
 export class RaceRunner<S> {
-  /** Without a spec, a call can be preempted at the same steps by every rival. */
+  /** The number of steps at which a call can be disturbed, which saves the run that finds no more. */
   private readonly endByCall = new Map<string, number>();
+  private readonly positionsByLabel = new Map<number, number>();
   private readonly outcomesByRace = new Map<string, readonly RaceOutcome[]>();
 
   constructor(
     private readonly dependencies: Dependencies<S>,
-    private readonly hasSpec: boolean,
+    private readonly policy: SchedulePolicy<S>,
   ) {}
 
   /** Returns an outcome for each step of the first call, or undefined if the budget ended first. */
@@ -65,8 +67,7 @@ export class RaceRunner<S> {
   ): Promise<readonly RaceOutcome[] | undefined> {
     const known = this.outcomesByRace.get(`${raceKey(race)} ${race.splitsRetry}`);
     if (known !== undefined && from === 0) return known;
-    const isPair = typeof race.second === 'number';
-    const key = [race.path, race.first, isPair && !this.hasSpec ? '' : race.second].join();
+    const key = [race.path, race.first, this.hasUsualRival(race) ? '' : race.second].join();
     const options = this.optionsFor([race.first, race.second]);
     const outcomes: RaceOutcome[] = [];
     for (let position = from; position < to; position += 1) {
@@ -81,6 +82,8 @@ export class RaceRunner<S> {
         break;
       }
       outcomes.push(scheduler.outcomeOf(result));
+      if (typeof race.second === 'number' && position >= this.positionsOf([race.first]))
+        this.positionsByLabel.set(race.first, position + 1);
     }
     if (outcomes.length < to && from === 0)
       this.outcomesByRace.set(`${raceKey(race)} ${race.splitsRetry}`, outcomes);
@@ -99,10 +102,22 @@ export class RaceRunner<S> {
     return result && scheduler.outcomeOf(result);
   }
 
+  /** The most steps at which one of these calls has been interrupted. */
+  positionsOf(labels: readonly number[]): number {
+    return Math.max(0, ...labels.map((label) => this.positionsByLabel.get(label) ?? 0));
+  }
+
+  /** Without a spec, all rivals can begin at the same steps, except that none waits before a commit. */
+  private hasUsualRival({ second }: Race): boolean {
+    const { policy } = this;
+    if (typeof second !== 'number' || policy.hasSpec) return false;
+    return !policy.passesTime(second) && policy.traitsOf(second).advancesTime !== true;
+  }
+
   private optionsFor(parts: readonly (number | string)[]): RunOptions {
     const calls = parts.filter((each) => typeof each === 'number');
     const mayReadAgain = (label: number): boolean =>
-      this.hasSpec || calls.some((each) => this.dependencies.areRelated(each, label));
+      this.policy.hasSpec || calls.some((each) => this.dependencies.areRelated(each, label));
     return { mayReadAgain };
   }
 }

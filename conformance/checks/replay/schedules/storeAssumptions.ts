@@ -6,13 +6,16 @@
  * - The duration of a request is assumed. A call that returns how long it took differs from every
  *   sequential run once requests take time, and a timestamp is no version while they take none.
  */
+import type { StoreCall } from '../../../base/runtime/controller.ts';
 import { ReplayScheduler, type Scheduler } from '../../../base/runtime/scheduler.ts';
 import { gap } from '../../../base/verdict/findings.ts';
 import { withHint } from '../../../results/replay/failure.ts';
 import type { SequentialModel } from '../specFree/sequentialModel.ts';
-import { isList, type Data } from '../specFree/snapshot.ts';
+import type { SequenceNode } from '../specFree/sequentialRuns.ts';
+import { fingerprint, isList, type Data } from '../specFree/snapshot.ts';
+import { requestOf } from '../specFree/transcript.ts';
 import type { ScheduledCall } from './callControl.ts';
-import type { SearchContext } from './scheduledRun.ts';
+import type { ScheduledRun, SearchContext } from './scheduledRun.ts';
 import type { RunResult } from './scheduleRunner.ts';
 
 const stillClockHint =
@@ -64,14 +67,20 @@ export class StoreAssumptions<S> {
     return this.hasSeenClockDependence;
   }
 
-  /** Whether the reply of a call gives its caller no sign that work is left. */
+  /** Whether a call has only omitted work, and left no sign of that in its reply or anywhere else. */
   private isSilent({ run, schedule }: RunResult<S>, call: ScheduledCall): boolean {
     const { policy } = this.context;
     const { likeness, runs } = this.sequential;
     if (call.isRunning || call.hasThrown || policy.isExpected(call)) return false;
     const calls = run!.episodes.flatMap((episode) => episode.calls);
     const labels = calls.slice(0, calls.indexOf(call) + 1).map(({ label }) => label);
-    const usual = runs.root(schedule.seed).after(...labels).reply;
+    const node = runs.root(schedule.seed).after(...labels);
+    const mayHaveKeptWork =
+      run!.hasDeferredWork ||
+      writesElsewhere(run!, call, node) ||
+      differsInMemory(run!, call, node);
+    if (mayHaveKeptWork) return false;
+    const usual = node.reply;
     const reply = run!.transcript?.replyOf(call);
     // A spec has rejected the step before any values were compared.
     if (usual === undefined || reply === undefined)
@@ -80,6 +89,41 @@ export class StoreAssumptions<S> {
     // A writer that returns a lower count has said what it did.
     return !call.accesses.has('write') && reply.data !== null && isPartOf(reply.data, usual.data);
   }
+}
+
+/** Whether a call follows its store's choice with a write that is neither usual nor a resent part. */
+function writesElsewhere<S>(
+  run: ScheduledRun<S>,
+  call: ScheduledCall,
+  usual: SequenceNode,
+): boolean {
+  const requests = run.events.flatMap(({ call: caller, held }) =>
+    caller === call && held?.pause.kind === 'before' ? held.pause.storeCall : [],
+  );
+  const [batch, ...later] = requests.slice(requests.findIndex(({ chosen }) => chosen));
+  const wordsOf = (request: StoreCall): string[] => [
+    request.method,
+    ...fingerprint(request.args).split(/\W+/),
+  ];
+  const batchWords = new Set(wordsOf(batch!));
+  return later
+    .filter(({ access = 'write' }) => access === 'write')
+    .filter((request) => usual.reply?.requests.includes(requestOf(request)) !== true)
+    .some((request) => !wordsOf(request).every((word) => batchWords.has(word)));
+}
+
+/** Whether `observe` shows something after a call that it does not show after the usual one. */
+function differsInMemory<S>(
+  run: ScheduledRun<S>,
+  call: ScheduledCall,
+  usual: SequenceNode,
+): boolean {
+  const state = run.transcript?.segments.find(({ calls }) => calls.includes(call))?.state;
+  const expected = usual.state?.data;
+  if (state === undefined || expected === undefined) return false;
+  return Object.entries(state.data).some(
+    ([name, data]) => !state.keys.has(name) && !isPartOf(data, expected[name]),
+  );
 }
 
 /** Whether `part` only lacks something of `whole`: it has no further field, entry, word or amount. */

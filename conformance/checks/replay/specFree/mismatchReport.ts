@@ -11,7 +11,7 @@ import { thrownBy } from '../schedules/expectedOutcomes.ts';
 import type { SearchContext } from '../schedules/scheduledRun.ts';
 import type { Attempt } from './matchingRun.ts';
 import type { SequenceNode } from './sequentialRuns.ts';
-import { toTlaValue, type Data } from './snapshot.ts';
+import { toTlaValue, withoutMilliseconds, type Data } from './snapshot.ts';
 import { replyText, type StoredState, type Transcript } from './transcript.ts';
 import type { ThrownError } from '../../../results/thrownError.ts';
 
@@ -30,8 +30,11 @@ export function mismatchReport<S>(
   const { values } = driver.graph;
   const depth = Math.max(...attempts.map(({ earlier }) => earlier.length));
   const deepest = attempts.filter(({ earlier }) => earlier.length === depth);
-  const stateDifferences = ({ segment, to }: Attempt): VariableDifference[] =>
-    segment.state ? differences(values, segment.state, to.state!) : [];
+  const stateDifferences = ({ segment, to, differing }: Attempt): VariableDifference[] => {
+    const all = segment.state ? differences(values, segment.state, to.state!) : [];
+    const wrong = withoutTimestamps(all);
+    return wrong.length > 0 || differing.length > 0 ? wrong : all;
+  };
   const distance = (attempt: Attempt): number =>
     1000 * attempt.differing.length + stateDifferences(attempt).flatMap((d) => d.parts).length;
   const nearest = deepest.reduce((a, b) => (distance(b) < distance(a) ? b : a));
@@ -102,6 +105,16 @@ function differences(values: ValueTable, a: StoredState, b: StoredState): Variab
     variables.map((name) => values.intern(byKey(data[name] ?? null, keys.get(name))));
   const columns = Int32Array.from(variables.keys());
   return rowDifferences({ values, variables, columns }, rowOf(a), rowOf(b));
+}
+
+/** Any other order of requests moves a timestamp by some milliseconds, which is no part of a bug. */
+function withoutTimestamps(all: readonly VariableDifference[]): VariableDifference[] {
+  return all.flatMap((difference) => {
+    const parts = difference.parts.filter(
+      ({ code = '', model = '' }) => withoutMilliseconds(code) !== withoutMilliseconds(model),
+    );
+    return parts.length > 0 ? { ...difference, parts } : [];
+  });
 }
 
 function byKey(data: Data, key: readonly string[] | undefined): TlaValue {

@@ -17,6 +17,8 @@ const generated = /\d\d:\d\d:[\d.]+|(?=[\w-]{10})[\w-]*\d[\w-]*/g;
 /** The milliseconds of a timestamp, which change with every earlier request of any call. */
 const milliseconds = /(?<=\d:\d\d:\d\d\.|(?<!\d)1[6-9]\d{8})\d{3}(?!\d)/g;
 
+export const withoutMilliseconds = (text: string): string => text.replaceAll(milliseconds, '000');
+
 export const isList = (data: Data | undefined): data is readonly Data[] => Array.isArray(data);
 
 /** A date becomes its ISO text, and a Map a list of `{ id, value }`. Functions are left out. */
@@ -68,7 +70,7 @@ export function errorSnapshot(error: unknown): Data {
 export function sorted(list: readonly Data[]): Data[] {
   const entries = list.map((data) => {
     const text = JSON.stringify(data);
-    return { data, text: text.replaceAll(milliseconds, '000') + text };
+    return { data, text: withoutMilliseconds(text) + text };
   });
   return entries.sort((a, b) => (a.text < b.text ? -1 : 1)).map(({ data }) => data);
 }
@@ -91,7 +93,7 @@ export function changedPlaces(a: Data | undefined, b: Data | undefined, place = 
 export function fingerprint(value: unknown, seen = new Set<unknown>()): string {
   if (typeof value === 'function' || value instanceof EventEmitter || seen.has(value)) return '';
   if (typeof value !== 'object' || value === null)
-    return String(value).replaceAll(milliseconds, '000').replaceAll(generated, '*');
+    return withoutMilliseconds(String(value)).replaceAll(generated, '*');
   const textOf = (part: unknown): string => fingerprint(part, seen.add(value));
   if (Array.isArray(value) || value instanceof Set || value instanceof Map)
     return `[${[...value].map(textOf).sort().join()}]`;

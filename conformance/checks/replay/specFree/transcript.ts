@@ -82,7 +82,7 @@ export class Transcript implements Provenance {
 }
 
 /** `count()`, or `find(1)` of a handle, may be about any table. */
-const requestOf = ({ method, args, target }: StoreCall): string =>
+export const requestOf = ({ method, args, target }: StoreCall): string =>
   args.length > 0 && target !== 'handle' ? method + args.map((arg) => fingerprint(arg)).join() : '';
 
 /** The id or position of a new row is left out, since it would connect all calls that append to a log. */

@@ -21,6 +21,7 @@ type Item = Record<string, unknown>;
 type Action = (db: Db) => Promise<unknown>;
 type Options = Partial<ScratchTablesOptions> & {
   overlap?: OverlapOptions;
+  observe?: (db: Db) => unknown;
   run?: ReplayBindingOptions;
 };
 
@@ -31,12 +32,18 @@ const Key = keys[0]!;
 
 async function replay(
   actions: Record<string, Action>,
-  { overlap, run, ...options }: Options = {},
+  { overlap, observe, run, ...options }: Options = {},
 ): Promise<ReplayReport> {
   const tables = scratchTables({ tables: [usersTable], items: { users }, ...options });
   const start = async (_constants: unknown, _initial: unknown, runtime: Runtime): Promise<Db> =>
     DynamoDBDocument.from(await tables.client(runtime));
-  const binding: object = { name: 'users', start, actions, overlap: { faults: 0, ...overlap } };
+  const binding: object = {
+    name: 'users',
+    start,
+    actions,
+    ...(observe && { observe }),
+    overlap: { faults: 0, ...overlap },
+  };
   return (await replayBinding(binding as AnyRunningBinding, { steps: 60, gaps: {}, ...run }))
     .report;
 }
@@ -82,9 +89,31 @@ describe('unprocessed items in several rounds', () => {
   const throws: Action = async (db) => {
     if ((await clear(db, 2)) > 0) throw new Error('throttled');
   };
+  const parks =
+    (park: (db: Db) => unknown): Action =>
+    async (db) => {
+      if ((await clear(db, 2)) > 0) await park(db);
+    };
+  const parked = new WeakSet<Db>();
+  const observe = (db: Db) => ({ isParked: parked.has(db) });
+  const retryLater = (db: Db) => setTimeout(() => void clear(db, Infinity), 60_000);
 
   it.each<[string, string, Action, Options]>([
     ['drops the rest', 'violation', drops, {}],
+    [
+      'drops the rest and goes on',
+      'violation',
+      (db) => drops(db).then(() => Touch(db)),
+      { observe },
+    ],
+    ['parks the rest in an item', 'ok but unprocessed-rounds', parks(Touch), {}],
+    [
+      'parks the rest in memory',
+      'ok but unprocessed-rounds',
+      parks((db) => parked.add(db)),
+      { observe },
+    ],
+    ['parks the rest in a timer', 'ok but unprocessed-rounds', parks(retryLater), {}],
     ['meets no unprocessed items', 'ok', drops, { without: ['unprocessed-items'] }],
     ['has no bound', 'ok', (db) => clear(db, Infinity), {}],
     ['throws', 'ok but unprocessed-rounds', throws, {}],
@@ -216,6 +245,19 @@ describe('the time of requests', () => {
     writeFileSync(file, serializeSchedule('users', failure!));
     const { failures } = await replay({ Add }, { without, run: { traces: [file] } });
     expect(failures[0]!.text).toContain('`requestMs: 1`');
+  });
+
+  it('does not make one race several failures', async () => {
+    const Lose: Action = async (db) => {
+      const score = Number((await read(db))['score']) + 1;
+      await db.put({ TableName, Item: { ...Key, score, stamp: Date.now() } });
+    };
+    const save = mkdtempSync(join(tmpdir(), 'bisim-dynamodb-'));
+    onTestFinished(() => rmSync(save, { recursive: true }));
+    const { failures } = await replay({ Lose }, { without, run: { continue: true, save } });
+    expect(failures).toMatchObject([
+      { differences: [{ parts: [{ at: 'users.ann.score' }] }], schedule: { timesRequests: true } },
+    ]);
   });
 
   it('is saved with a schedule', async () => {

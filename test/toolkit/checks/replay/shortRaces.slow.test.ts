@@ -1,5 +1,8 @@
 /** Tests that the searches for races grow with the features of an application, and say what they left out. */
-import { describe, expect, it } from 'vitest';
+import { performance } from 'node:perf_hooks';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { Runtime } from '../../../../conformance/base/runtime/runtime.ts';
+import { mergeScheduleCoverage } from '../../../../conformance/results/replay/scheduleCoverage.ts';
 import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
 import type { SpecFreeBinding } from '../../../../conformance/project/binding/specFreeBinding.ts';
 
@@ -20,6 +23,7 @@ class Store {
 type Subject = {
   readonly db: Store;
   readonly direct: Store;
+  readonly runtime: Runtime;
   key?: string;
   pending?: Promise<number> | undefined;
 };
@@ -30,7 +34,7 @@ async function check(actions: Actions, steps = 10_000, strict: boolean | '0.4' |
     name: 'application',
     start(_constants, _initial, runtime) {
       const direct = new Store();
-      return { direct, db: runtime.interleave(direct) };
+      return { direct, runtime, db: runtime.interleave(direct) };
     },
     actions,
     observe: ({ direct: { rows, log } }) => ({ rows, log, logged: log.length }),
@@ -136,6 +140,44 @@ describe('the search of each group', { timeout: 120_000 }, () => {
     const { verdict, failures } = await check({ ...merged(6, counter), ...own }, 2_000);
     expect(verdict).toBe('violation');
     expect(failures[0]!.schedule!.lanes.length).toBeGreaterThanOrEqual(calls);
+  });
+
+  it('finds a race in a state that only a wait leads to', async () => {
+    const opensAtMs = Date.parse('2030-01-01T00:01Z');
+    const actions: Actions = {
+      Wait: ({ runtime }) => runtime.advance(60_000),
+      async Ticket({ db }) {
+        const isOpen = Date.now() >= opensAtMs;
+        const isFirst = (await db.get('sold')) === 0;
+        await db.add('sold', 1);
+        return isOpen && isFirst ? 50 : 80;
+      },
+    };
+    const { failures } = await check(actions, 80);
+    expect(failures[0]?.path).toMatchObject([{ action: 'Wait' }]);
+  });
+
+  it('ends before the time limit, and leaves its groups unfinished', async () => {
+    const now = performance.now.bind(performance);
+    let skippedMs = 0;
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + skippedMs);
+    onTestFinished(() => clock.mockRestore());
+    const Count = ({ db }: Subject) => {
+      // The default limit is ten minutes.
+      skippedMs = 550_000;
+      return db.add('count', 1);
+    };
+    const late = await check({ Count }, 200, '0.4');
+    expect(late).toMatchObject({ verdict: 'ok', schedules: { groups: [{ isFinished: false }] } });
+    expect((await check({ Count }, 200)).schedules!.groups).toMatchObject([{ isFinished: true }]);
+  });
+
+  it('is finished only if it is in every shard', async () => {
+    const searched = (await check(counter(0), 200)).schedules!;
+    const { groups, ...skipped } = searched;
+    expect(groups).toMatchObject([{ isFinished: true }]);
+    expect(mergeScheduleCoverage(searched, skipped).groups).toMatchObject([{ isFinished: false }]);
+    expect(mergeScheduleCoverage(skipped, searched).groups).toMatchObject([{ isFinished: false }]);
   });
 
   it('names an unfinished group, which fails only the strictness of 0.5', async () => {
