@@ -1,4 +1,5 @@
 /** Detects a PlusCal algorithm in a module, and whether it has been translated. */
+import { listItemLengths } from './listLayout.ts';
 import { withoutComments } from './specText.ts';
 import { conversionOf } from './unicode/conversion.ts';
 
@@ -40,18 +41,23 @@ export const hasDetachedTranslation = (text: string): boolean =>
 const algorithmChecksum = (text: string): string | undefined =>
   /BEGIN TRANSLATION.*\bchksum\(pcal\)\s*=\s*"(\w+)"/.exec(text)?.[1];
 
+const translationChecksum = (text: string): string | undefined =>
+  /BEGIN TRANSLATION.*\bchksum\(tla\)\s*=\s*"(\w+)"/.exec(text)?.[1];
+
+const translationIn = (text: string): string =>
+  /BEGIN TRANSLATION.*([^]*?)\\\*+ END TRANSLATION/.exec(text)?.[1] ?? '';
+
 /**
  * The translation, without what differs between translators or layouts: comments, whitespace, the
  * order of variables, the name of the Terminating action and the line numbers of assertions.
  */
 function normalizedTranslation(text: string): string {
-  const [, translation = ''] = /BEGIN TRANSLATION.*([^]*?)\\\*+ END TRANSLATION/.exec(text) ?? [];
   const sorted = (names: string): string =>
     names
       .split(/\s*,\s*/)
       .sort()
       .join();
-  return withoutComments(translation, ' ')
+  return withoutComments(translationIn(text), ' ')
     .replace(/(?<=VARIABLES\s+|(?:vars ==|UNCHANGED) <<\s*)\w+(?:\s*,\s*\w+)*/g, sorted)
     .replace(/\s+/g, ' ')
     .replace(/assertion at line \d+, column \d+/g, 'assertion')
@@ -67,16 +73,31 @@ function normalizedTranslation(text: string): string {
 const normalizedConversion = (text: string): string =>
   normalizedTranslation(text.replace(/ +/g, ' ')).replace(/("(?:[^"\\]|\\.)*")| /g, '$1');
 
+/** The effects of the translation's whitespace: on its bulleted lists, and within its strings. */
+function significantSpacing(text: string): string {
+  const translation = translationIn(text).replace(/^Terminating == [^]*?UNCHANGED\s+vars/m, '');
+  const strings = withoutComments(translation, ' ').match(/"(?:[^"\\\n]|\\.)*"/g) ?? [];
+  const spaces = strings.flatMap((each) => each.match(/\s+/g) ?? []);
+  return JSON.stringify([listItemLengths(translation), spaces]);
+}
+
+export type TranslationStatus = 'same' | 'stale' | 'different' | 'respaced';
+
 /**
  * Compares a module with its text after a new translation. It is `stale` if its checksum shows that
  * the algorithm was edited. If it is `different` otherwise, the translation may have been edited on
- * purpose, or written by another version of the translator.
+ * purpose, or written by another version of the translator. `respaced` is the same case for a
+ * translation whose whitespace alone gives it another meaning.
  */
-export function compareTranslations(text: string, fresh: string): 'same' | 'stale' | 'different' {
+export function compareTranslations(text: string, fresh: string): TranslationStatus {
   const normalized = conversionOf(text) ? normalizedConversion : normalizedTranslation;
-  if (normalized(text) === normalized(fresh)) return 'same';
-  const checksum = algorithmChecksum(text);
-  return checksum === undefined || checksum === algorithmChecksum(fresh) ? 'different' : 'stale';
+  const hasChanged = (checksumOf: typeof algorithmChecksum): boolean =>
+    checksumOf(text) !== undefined && checksumOf(text) !== checksumOf(fresh);
+  if (normalized(text) !== normalized(fresh))
+    return hasChanged(algorithmChecksum) ? 'stale' : 'different';
+  if (significantSpacing(text) === significantSpacing(fresh)) return 'same';
+  // The checksum of an algorithm ignores its indentation, but that of a translation does not.
+  return hasChanged(algorithmChecksum) || hasChanged(translationChecksum) ? 'stale' : 'respaced';
 }
 
 /** The translator reads only the first. A marker within a sentence does not count. */

@@ -62,6 +62,20 @@ it('a translation is stale only if both its text and its checksum differ from a 
   expect(compareTranslations(translation('2', 'x, pc', "x' = x + 2"), fresh)).toBe('stale');
 });
 
+it('tells whitespace that changes the meaning of a translation from whitespace that does not', () => {
+  const translation = (checksum: string, indent: number, text = 'a b'): string =>
+    String.raw`\* BEGIN TRANSLATION (chksum(pcal) = "1" /\ chksum(tla) = "${checksum}")
+Up == \/ x = 0
+      \/ x = 1
+${' '.repeat(indent)}/\ y = "${text}"
+\* END TRANSLATION`;
+  const fresh = translation('1', 9);
+  expect(compareTranslations(translation('2', 12), fresh)).toBe('same');
+  expect(compareTranslations(translation('2', 4), fresh)).toBe('stale');
+  expect(compareTranslations(translation('2', 9, 'a  b'), fresh)).toBe('stale');
+  expect(compareTranslations(translation('1', 4), fresh)).toBe('respaced');
+});
+
 describe.skipIf(!hasJava)('the page on PlusCal', () => {
   it(
     'works from an empty folder, with each command as written',
