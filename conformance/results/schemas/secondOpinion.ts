@@ -18,7 +18,8 @@ export type Audit = z.output<typeof auditSchema>;
 export const secondOpinionSchema = z.object({
   /**
    * `agreed`: a complete search found the model safe too. `partial`: the search reached its budget
-   * without a difference. `unavailable`: the engine cannot evaluate the model. `off`: it was not run.
+   * without a difference. `unavailable`: the engine cannot evaluate the model, or an `audit` showed
+   * that it does so wrongly. `off`: it was not run.
    * `unconfirmed`: the engine passed the model, but TLC was stopped, so the result is inconclusive.
    */
   status: z.enum(['agreed', 'partial', 'unavailable', 'disagreed', 'off', 'unconfirmed']),

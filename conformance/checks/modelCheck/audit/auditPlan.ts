@@ -115,6 +115,8 @@ export class AuditPlan {
   /** Times TLC on states that the engine has recently expanded. This also warms up the auditor. */
   async #isTlcFaster(search: StoredSearch, previous: Position): Promise<boolean> {
     this.#signal.throwIfAborted();
+    // The engine has not even found an initial state.
+    if (search.size === 0) return true;
     const start = positionOf(search);
     const random = new Random(1);
     const end = Math.max(1, start.expanded);

@@ -15,6 +15,17 @@ export function withAudit(outcome: SearchOutcome, audit: Audit): SearchOutcome {
       gaps: [...gaps, gap('audited', text)],
     };
   }
+  // Equal verdicts or counts are no confirmation once the checkers are known to differ.
+  if (audit.status === 'differed' && search.verdict === 'ok' && secondOpinion) {
+    const reason = `its audit contradicts the engine (${audit.reason})`;
+    const text = `the pass rests on TLC's search alone, because ${reason}`;
+    const next = 'One of the checkers has a bug. Please report it, with the spec and its cfg.';
+    return {
+      ...outcome,
+      secondOpinion: { status: 'unavailable', distinct: secondOpinion.distinct, reason, audit },
+      gaps: [...gaps, gap('tlc-only', text, { next })],
+    };
+  }
   const cause = {
     unsuitable: 'a sample of the states would not do',
     failed: 'its audit of the engine failed',

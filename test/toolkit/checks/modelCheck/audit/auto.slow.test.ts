@@ -55,6 +55,26 @@ describe.skipIf(!hasJava)('the checker auto', () => {
     expect(foundBy).toBeUndefined();
   });
 
+  it('does not say that the checkers agree if TLC passes the model after a difference', async () => {
+    const check = await faultyCheckModel(['search/successorLookup.js', 'this.#store.find()', '-1']);
+    const { search, secondOpinion, findings } = await check(ring(), options);
+    expect(search).toMatchObject({ verdict: 'ok', checker: 'tlc' });
+    expect(secondOpinion).toMatchObject({ status: 'unavailable', audit: { status: 'differed' } });
+    expect(findings.gaps.map(({ id }) => id)).toContain('tlc-only');
+  });
+
+  it('lets TLC decide beside an engine that is slower in the trial', async () => {
+    const idle = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5)';
+    const check = await faultyCheckModel([
+      'search/breadthFirst.js',
+      'onSafe();',
+      `for (;;) yield ${idle}; $&`,
+    ]);
+    const { search, secondOpinion } = await check(ring('', 10), options);
+    expect(search).toMatchObject({ verdict: 'ok', checker: 'tlc', distinct: 10 });
+    expect(secondOpinion?.status).toBe('partial');
+  });
+
   it('is inconclusive if the audit is interrupted', async () => {
     const controller = new AbortController();
     const { search } = await checkModel(ring(), {
