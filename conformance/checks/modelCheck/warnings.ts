@@ -6,6 +6,7 @@
  */
 import { existsSync } from 'node:fs';
 import { basename, relative } from 'node:path';
+import { writtenModel } from '../../project/config/flagModel/store.ts';
 import type { SymmetryResult } from '../../results/schemas/symmetry.ts';
 import { isSearchedWithout, symmetryText } from '../../results/model/symmetryText.ts';
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
@@ -91,9 +92,10 @@ export function modelNotes(
     );
   else if (cfg.invariants.length + cfg.properties.length === 0 && cfg.postcondition === undefined) {
     const checked = (cfg.checkDeadlock ?? true) ? 'deadlock alone' : 'evaluation errors alone';
-    notes.push(
-      note(gap('no-property', `the cfg names no property: ${checker} looked for ${checked}`)),
-    );
+    const lacksCfg = writtenModel(options.files.cfg).flags?.withoutCfg === true;
+    const text = `the ${lacksCfg ? 'model' : 'cfg'} names no property: ${checker} looked for ${checked}`;
+    const next = 'Name what must hold with --invariant NAME or --property NAME.';
+    notes.push(note(gap('no-property', text, lacksCfg ? { next } : {})));
   }
   addNoteIf(
     isTlc && !options.budget && search.workers === 1 && (options.workers ?? 1) !== 1,

@@ -10,7 +10,13 @@ import { readHead } from '../../base/io/readHead.ts';
 import { detectSpecialEncoding } from '../../base/io/textEncoding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { communityModules } from '../../tla/tlc/communityModules.ts';
-import { cfgStem, hasConfigSection, isCfgPath, readCfgText } from '../../tla/tlc/cfgText.ts';
+import {
+  cfgStem,
+  hasConfigSection,
+  isCfgPath,
+  isNamedAfter,
+  readCfgText,
+} from '../../tla/tlc/cfgText.ts';
 import { specBytesMax } from '../../tla/modules/readModule.ts';
 import { type ProjectSettings, readProjectSettings } from './projectSettings.ts';
 import { rejectCommunityNeeds } from '../../tla/tlc/communityNeeds.ts';
@@ -201,7 +207,7 @@ function findDefaultCfg(module: string, folder: string): string {
   const sameName = join(folder, `${stem}.cfg`);
   if (existsSync(sameName)) return sameName;
   const matches = readdirSync(folder).filter(
-    (name) => name.endsWith('.cfg') && new RegExp(`^(MC)?${stem}(\\b|[-_])`).test(name),
+    (name) => name.endsWith('.cfg') && isNamedAfter(name, stem),
   );
   const [first] = matches;
   if (first !== undefined && matches.length === 1) return join(folder, first);

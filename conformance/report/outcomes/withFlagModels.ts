@@ -73,12 +73,22 @@ export function withFlagModels<T extends Outcome>(
   const facts = descriptions.map((lines) => ['Model from flags', lines.join('; ')]);
   // The last line would otherwise claim a result for the cfg as it is written.
   const flags = modelFlagArguments(built[0]?.flags).map(shellWord).join(' ');
-  const summary = `${ending?.summary}; with ${shorten(flags, lengthMax)}`;
+  const lacksProperties = built.some(
+    ({ cfg, invariants, properties }) =>
+      cfg === undefined && invariants.length + properties.length === 0,
+  );
+  const summary = [
+    ending?.summary,
+    ...(flags === '' ? [] : [`with ${shorten(flags, lengthMax)}`]),
+    ...(checksProperties && lacksProperties
+      ? ['there is no cfg, so no invariant was checked']
+      : []),
+  ].join('; ');
   return {
     ...outcome,
     report: { ...outcome.report, flagModels },
     text: [...paragraphs, outcome.text].filter(Boolean).join('\n'),
-    ...(ending && flags !== '' && { ending: { ...ending, summary } }),
+    ...(ending && { ending: { ...ending, summary } }),
     ...(page && { page: { ...page, facts: [...facts, ...page.facts] } }),
   };
 }

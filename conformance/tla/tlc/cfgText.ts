@@ -16,6 +16,10 @@ const extension = /\.(?:[cC][fF][gG]|tla)$/;
 /** The name of a model: that of the file with its cfg, without the extension. */
 export const cfgStem = (path: string): string => basename(path).replace(extension, '');
 
+/** Whether the name of a cfg's file starts with that of the module, optionally after `MC`. */
+export const isNamedAfter = (fileName: string, module: string): boolean =>
+  new RegExp(`^(MC)?${module}(\\b|[-_])`).test(fileName);
+
 /** Whether a .tla file has a CONFIG section, even a misnamed one. */
 export const hasConfigSection = (path: string): boolean =>
   configSections(readFileSync(path, 'utf8')).size > 0;

@@ -114,8 +114,12 @@ export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable
     return function (this: CliContext, flagValues: ParsedFlags, ...rest: [string, ...string[]]) {
       return runCommand(name, flagValues, this.startup, (context) => {
         const { cwd } = context;
-        const request = flagModelRequest(flags as object, flagValues as ModelFlagValues, cwd);
-        return reportingFlagModels({ command: name, cwd }, request, (modelFlags) =>
+        const request = flagModelRequest(
+          { command: name, cwd },
+          flags as object,
+          flagValues as ModelFlagValues,
+        );
+        return reportingFlagModels(cwd, request, (modelFlags) =>
           body(flagValues, { ...context, modelFlags }, ...rest),
         );
       });

@@ -21,12 +21,13 @@ export interface ModelFlagValues extends FlagsOf<typeof modelFlags> {
 
 /** These check no invariant of the model, or add rules of their own. */
 const commandsWithoutProperties = new Set(['eval', 'fuzz', 'linearize', 'prove', 'types']);
+const commandsOnCode = new Set(['coverage', 'mutate', 'replay', 'validate']);
 
 /** Undefined if the command takes no cfg. A command's own flag of the same name keeps its meaning. */
 export function flagModelRequest(
+  { command, cwd }: { readonly command: string; readonly cwd: string },
   table: object,
   values: ModelFlagValues,
-  cwd: string,
 ): FlagModelRequest | undefined {
   const isShared = (name: keyof typeof modelFlags): boolean =>
     Reflect.get(table, name) === modelFlags[name];
@@ -41,6 +42,8 @@ export function flagModelRequest(
     properties: names('property'),
     saveConfig: values.saveConfig && resolve(cwd, values.saveConfig),
     checkDeadlock: values.deadlock,
+    checksProperties: !commandsWithoutProperties.has(command),
+    checksCode: commandsOnCode.has(command),
     jar: values.jar,
     translates: values.translate === true || values.writeTranslation === true,
   };
@@ -49,7 +52,7 @@ export function flagModelRequest(
 let channelCount = 0;
 
 export async function reportingFlagModels<T extends Outcome>(
-  { command, cwd }: { readonly command: string; readonly cwd: string },
+  cwd: string,
   request: FlagModelRequest | undefined,
   run: (request: FlagModelRequest | undefined) => Promise<T>,
 ): Promise<T> {
@@ -71,7 +74,7 @@ export async function reportingFlagModels<T extends Outcome>(
     const sorted = [...models.keys()].sort().map((key) => models.get(key)!);
     return withFlagModels(outcome, sorted, {
       cwd,
-      checksProperties: !commandsWithoutProperties.has(command),
+      checksProperties: request.checksProperties === true,
     });
   } finally {
     channel.close();

@@ -22,6 +22,7 @@ import { canonicalText } from '../../../tla/value/table.ts';
 import type { FoundSpec } from '../specFiles.ts';
 import { applyFlags } from './applyFlags.ts';
 import { flagError, withEntries } from './constantFlags.ts';
+import { rejectLostCfg } from './lostCfg.ts';
 import type { FlagModel, FlagModelRequest, SavedFiles } from './modelFlags.ts';
 import { saveModel } from './saveModel.ts';
 import { storeCfg } from './store.ts';
@@ -133,6 +134,7 @@ export async function buildFlagModel(
   const base = spec.cfg === undefined ? parseCfg('') : readCfg(spec.cfg);
   const source = await sourceOf(spec, request);
   const syntax = await loadSyntax(source);
+  if (spec.cfg === undefined) await rejectLostCfg(spec.module, request, syntax);
   const given = await applyFlags(base, request, source, syntax);
   const reserved = given.constants.find(
     (each) => reservedConstants?.includes(each.name) && !base.constants.includes(each),

@@ -106,6 +106,13 @@ export function readConstantFlag(argument: string, syntax: SpecSyntax): Constant
     substitute?.kind === 'operator' &&
     substitute.arity === target.arity &&
     substitute.level <= target.level;
+  // A substitution would recurse without end, whereas an evaluation reports the cycle.
+  const mayBeCircular =
+    isSubstitute &&
+    target.arity === 0 &&
+    target.level === 0 &&
+    syntax.usedBy([substitute]).includes(target);
+  if (mayBeCircular) return flag;
   // TLC takes no qualified name after `<-`.
   if (isSubstitute && !expression.includes('!'))
     return { ...flag, entry: { name, kind: '<-', value: expression } };

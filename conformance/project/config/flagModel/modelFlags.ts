@@ -21,6 +21,10 @@ export interface FlagModelRequest extends ModelFlags {
   /** The absolute path at which to save the model for plain TLC. */
   readonly saveConfig?: string | undefined;
   readonly checkDeadlock?: boolean | undefined;
+  /** Whether the command's verdict covers the model's invariants and properties. */
+  readonly checksProperties?: boolean | undefined;
+  /** Whether the command compares code, or a recording of it, with the model. */
+  readonly checksCode?: boolean | undefined;
   readonly jar?: string | undefined;
   /** Whether the command will translate the PlusCal algorithms. */
   readonly translates?: boolean | undefined;

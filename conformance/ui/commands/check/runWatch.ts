@@ -122,11 +122,8 @@ async function checkOnce(spec: string, flags: CheckFlags, context: WatchContext)
     if (!signal.aborted) context.print(text);
   };
   const print = (text: string): void => write(terminalText(text));
-  const outcome = await reportingFlagModels(
-    { command: 'check', cwd: context.cwd },
-    context.modelFlags,
-    (modelFlags) =>
-      runCheck(spec, flags, { ...context, modelFlags }, { isWhole: true, isShared: true, print }),
+  const outcome = await reportingFlagModels(context.cwd, context.modelFlags, (modelFlags) =>
+    runCheck(spec, flags, { ...context, modelFlags }, { isWhole: true, isShared: true, print }),
   )
     .then((checked) => withExploreCommands(checked, context))
     .catch((error: unknown) => errorOutcome(taskError('check', error), flags.debug));

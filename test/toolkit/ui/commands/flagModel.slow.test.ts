@@ -1,6 +1,6 @@
 /** Tests the values of `--constant`, and that the engine, TLC and a saved model agree on them. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { FlagModelRequest } from '../../../../conformance/project/config/flagModel/modelFlags.ts';
@@ -104,6 +104,34 @@ describe.skipIf(!hasJava)('a model from flags', () => {
     const output = execFileSync((await findJava()).path, args, { cwd: folder, encoding: 'utf8' });
     expect(output).toContain('No error has been found');
     expect(readCfg(saveConfig).invariants).toEqual(['Expected']);
+  });
+
+  it('rejects a definition as the value of a constant that it uses', async () => {
+    await expect(modelOf(['A=1', 'B=Pair'])).rejects.toMatchObject({ code: 'model-flag' });
+  });
+
+  const fitting = 'INIT Init NEXT Next INVARIANT On';
+  const strict = { 'bisim.config.ts': 'export default { gaps: { strict: true } };' };
+  it.each<[string, Record<string, string>, FlagModelRequest, string]>([
+    ['a misnamed cfg', { 'small.cfg': fitting }, {}, 'no-file'],
+    ['a misnamed cfg and a flag', { 'small.cfg': fitting }, { invariants: ['On'] }, 'assumed'],
+    ['the cfg of another module', { 'Fan.cfg': fitting, 'Fan.tla': '' }, {}, 'assumed'],
+    ['unrelated cfgs', { 'setup.cfg': '[metadata]', 'b.cfg': 'INVARIANT Off' }, {}, 'assumed'],
+    ['a check of code', {}, { checksCode: true }, 'assumed'],
+    ['a strict check of code', strict, { checksCode: true }, 'no-file'],
+  ])('decides whether the cfg is lost, given %s', async (title, files, request, expected) => {
+    const from = join(folder, title);
+    const lamp =
+      "---- MODULE Lamp ----\nVARIABLE x\nInit == x = 1\nNext == x' = x\nOn == x = 1\n====\n";
+    mkdirSync(from);
+    for (const [name, text] of Object.entries({ 'Lamp.tla': lamp, ...files }))
+      writeFileSync(join(from, name), text);
+    const modelFlags = { checksProperties: true, ...request };
+    const result = await specFiles({ spec: 'Lamp', from, modelFlags }).then(
+      () => 'assumed',
+      (error: unknown) => (error as { code: string }).code,
+    );
+    expect(result).toBe(expected);
   });
 
   it('saves nothing if one of its files exists', async () => {
