@@ -132,6 +132,25 @@ describe.skipIf(!hasPostgres)(`a schema on a server, without a superuser ${needs
   });
   describeSchema(() => database);
 
+  /** The schema makes every statement serializable, so even a single UPDATE may have to be repeated. */
+  const withRetries = <T>(send: () => Promise<T>): Promise<T> =>
+    send().catch((error: unknown) => {
+      if ((error as pg.DatabaseError).code !== '40001') throw error;
+      return withRetries(send);
+    });
+
+  it('applies the default isolation to a single statement', async () => {
+    const binding: SpecFreeBinding<pg.Pool> = {
+      name: 'counter',
+      stepMs: 60_000,
+      overlap: { faults: 0 },
+      start: (_constants, _initial, runtime) => database.pool(runtime),
+      actions: { Count: (pool) => valuesOf(pool, 'UPDATE kept SET n = n + 1 RETURNING n') },
+    };
+    const { report } = await replayBinding(binding, { steps: 30, gaps: {} });
+    expect(JSON.stringify(report.failures)).toContain('could not serialize');
+  });
+
   it('recognizes serial columns in results, and no other numbers', async () => {
     const verdictOf = async (count: string): Promise<string> => {
       const binding: SpecFreeBinding<{ pool: pg.Pool }> = {
@@ -143,7 +162,7 @@ describe.skipIf(!hasPostgres)(`a schema on a server, without a superuser ${needs
           async Sell({ pool }) {
             const sql = 'INSERT INTO sales DEFAULT VALUES RETURNING no AS sale_no, label';
             const { sale_no: saleNo, label } = (await pool.query(sql)).rows[0];
-            const [rank] = await valuesOf(pool, count);
+            const [rank] = await withRetries(() => valuesOf(pool, count));
             return { saleNo, label, code: `S-00${saleNo}`, rank };
           },
         },
