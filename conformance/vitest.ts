@@ -5,6 +5,7 @@
 import type { AnyBinding, AnyRunningBinding } from './project/binding/loadBinding.ts';
 import type { Model as HistoryModel } from './checks/linearize/model.ts';
 import type { StepOracle } from './checks/validate/oracle.ts';
+import { connectionGuard } from './base/postgres/ownConnections.ts';
 import { keepParser } from './tla/tlc/resident/residentParser.ts';
 import { registerMatchers, type ConformOptions } from './ui/vitest/matchers.ts';
 
@@ -45,5 +46,7 @@ declare module 'vitest' {
 }
 
 registerMatchers();
+// The test file's later imports may use a real database.
+connectionGuard();
 // The parser ends with Vitest's worker.
 keepParser();

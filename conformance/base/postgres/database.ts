@@ -9,6 +9,7 @@ import type { LoadedCode } from './confinement/loadedCode.ts';
 import { textQuery, textRows, type Query } from './connection.ts';
 import { isAdapterError, messageOf, toAdapterError, usageError } from './errors.ts';
 import { commitFunctionSql } from './implicitCommit.ts';
+import { KeptRoles } from './keptRoles.ts';
 import type { PoolOptions, ScratchDatabaseOptions, ScratchPool } from './options.ts';
 import { connectionGuard, type Migration } from './ownConnections.ts';
 import { openPglite } from './pglite.ts';
@@ -41,6 +42,7 @@ export class Database {
     private readonly tables: Tables,
     private readonly ignore: readonly string[],
     readonly childTarget: ChildTarget | undefined,
+    private readonly keptRoles: readonly string[],
   ) {}
 
   static async open(
@@ -53,15 +55,22 @@ export class Database {
       if (url !== undefined) await backend.monitor.query(passportSql);
       const rules = url && new ServerRules(await readServerFacts(backend.monitor.query));
       const check = rules && new StatementCheck(rules);
-      const target = rules && { address: scratchAddress(url, rules.database), facts: rules.facts };
-      const refusal = typeof schema === 'string' ? check?.refusalOf(schema) : undefined;
+      const target = url &&
+        rules &&
+        check && { address: scratchAddress(url, rules.database), facts: rules.facts, check };
+      const kept = rules && new KeptRoles(rules.facts);
+      const rewrite = (text: string): string => kept?.withoutChanges(text) ?? text;
+      const refusal = typeof schema === 'string' ? check?.refusalOf(rewrite(schema)) : undefined;
       if (refusal !== undefined) throw refusal(source);
+      // A text is refused before any of it runs.
+      kept?.checkPowers(source);
       const markRoles = async (): Promise<void> => rules?.markCreatedRoles(backend.monitor.query);
-      await migrate(backend, { check, code, target }, schema, nowMs, markRoles);
+      await migrate(backend, { check, code, target }, schema, nowMs, markRoles, rewrite);
       await markRoles();
+      kept?.checkPowers(source);
       const tables = await Tables.open(backend.monitor.query, getSeed);
       checkIgnored(tables, ignore);
-      return new Database(backend, check, tables, ignore, target);
+      return new Database(backend, check, tables, ignore, target, kept?.names ?? []);
     } catch (error) {
       await backend.close().catch(() => undefined);
       throw error;
@@ -72,6 +81,11 @@ export class Database {
   async lend(host: StoreHost, onStop: () => void): Promise<Loan> {
     await this.#vacated;
     await this.tables.reset(this.backend.monitor.query);
+    if (this.keptRoles.length > 0)
+      host.noteGap(
+        'kept-role',
+        `the schema's changes of these roles were skipped, since they may be in real use, so the code may have had other rights or settings: ${this.keptRoles.join(', ')}`,
+      );
     const sessions = this.backend.createSessions(host);
     return new Loan(host, this.check, sessions, this.tables, this.ignore, () => {
       this.#vacated = sessions.stop();
@@ -162,6 +176,7 @@ async function migrate(
   schema: DatabaseSettings['schema'],
   nowMs: number,
   markRoles: () => Promise<void>,
+  rewrite: PoolTarget['rewrite'],
 ): Promise<void> {
   const ignore = (): void => undefined;
   let fail: StoreHost['fail'] = ignore;
@@ -187,6 +202,7 @@ async function migrate(
   const target: PoolTarget = {
     host,
     check: migration.check,
+    rewrite,
     async execute(session, config, storeCall) {
       const result = await sessions.execute(session, config, storeCall);
       // Another thread may be about to run the same schema.

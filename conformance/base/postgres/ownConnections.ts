@@ -9,10 +9,11 @@
  * - An instance and `close` may not even connect.
  * - An import, and the work that it began, may connect, since `start` may yet wrap that client as
  *   `external`. Its statements are stopped, and get no answer, because a rejection might end the process.
+ *   Those that may set up an external store are sent, and reported as a gap.
  * - The calls of an external store have none of these contexts.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { traceOrigins } from '../runtime/callSites.ts';
+import { captureSite, traceOrigins, userLinesOf } from '../runtime/callSites.ts';
 import { currentHost, thread, type StoreHost } from '../runtime/storeHost.ts';
 import { collectReports, interceptChildren } from './confinement/children.ts';
 import type { ChildTarget, Parent } from './confinement/children.ts';
@@ -52,6 +53,11 @@ function escapeError(use: Use): Error {
   return connectionRefusal(use, codeAdvice, outcome)(callerLine(undefined, use.site));
 }
 
+function isSentBy(file: string, { site = {} }: Use): boolean {
+  const [line = ''] = [captureSite(isSentBy), site].flatMap(userLinesOf);
+  return line.startsWith(`${file}:`);
+}
+
 function createTenant(host: StoreHost, code: LoadedCode): Tenant {
   let hasFailed = false;
   const fail = (error: Error): void => {
@@ -79,6 +85,9 @@ export class ConnectionGuard {
   readonly #externalDatabases = new Set<string | undefined>();
   readonly #externalSockets = new WeakSet<object>();
   readonly #addOns = new Set<string>();
+  /** Describes a use that may stem from a test file's own import of a binding. */
+  #useBeforeRuns: string | undefined;
+  #hasGuardedInstance = false;
   #isPrepared = false;
 
   constructor() {
@@ -128,14 +137,19 @@ export class ConnectionGuard {
 
   /** Stops the connections of an instance, for good. Throws if the run has already used one. */
   guardInstance(host: StoreHost, code: LoadedCode): void {
-    this.#running = code;
+    this.#hasGuardedInstance = true;
     code.addInstance(host);
     for (const addOn of this.#addOns) code.noteUnguarded(addOn);
+    if (!code.isImportWatched && this.#useBeforeRuns !== undefined)
+      code.noteUnguarded(this.#useBeforeRuns);
     if (!this.#tenants.has(host)) this.#tenants.set(host, createTenant(host, code));
     const error = this.#earlyUses.get(host) ?? code.escaped ?? code.error;
-    if (error === undefined) return;
-    host.fail(error);
-    throw error;
+    if (error !== undefined) {
+      host.fail(error);
+      throw error;
+    }
+    // Only a run that opens a database is ended by `endRun`.
+    this.#running = code;
   }
 
   /** Names the database for the children of a guarded instance. */
@@ -213,13 +227,23 @@ export class ConnectionGuard {
 
   #interceptImport(code: LoadedCode, use: Use): Answer {
     if (use.text === undefined) return undefined;
+    const address = use.address();
+    // `start` may use an external store before it asks for its pool.
+    const mayBeExternal = code.hasExternalStore || code === this.#jobCode;
+    if (mayBeExternal && this.#externalDatabases.has(address.database)) return undefined;
+    if (code.admitAsExternal(address, (file) => isSentBy(file, use))) {
+      const target = targetText({ database: address.database });
+      code.noteUnguarded(
+        `a connection${target} that an import used, perhaps for the external store`,
+      );
+      // A copy that a command only reads must not disturb the one that runs.
+      const isIdle = thread.command !== undefined && code.isDeclared && !code.isLoading;
+      return isIdle ? new Promise(() => undefined) : undefined;
+    }
     if (!code.isGuarded) {
       code.escaped ??= escapeError(use);
       return undefined;
     }
-    // `start` may use an external store before it asks for its pool.
-    const mayBeExternal = code.hasExternalStore || code === this.#jobCode;
-    if (mayBeExternal && this.#externalDatabases.has(use.address().database)) return undefined;
     if (code.error === undefined)
       code.fail(connectionRefusal(use, importAdvice)(callerLine(undefined, use.site)));
     return new Promise(() => undefined);
@@ -234,6 +258,8 @@ export class ConnectionGuard {
         code.noteUnguarded(`a connection${targetText(use.address())} outside the binding's calls`);
       return undefined;
     }
+    if (!this.#hasGuardedInstance && use.text !== undefined)
+      this.#useBeforeRuns ??= `a connection${targetText(use.address())} that the test file or its imports used before the run`;
     this.#externalDatabases.add(use.address().database);
     if (use.socket !== undefined) this.#externalSockets.add(use.socket);
     return undefined;

@@ -19,6 +19,8 @@ export interface PoolTarget {
   readonly host: StoreHost;
   /** Absent on PGlite, which has nothing else to change. */
   readonly check: StatementCheck | undefined;
+  /** Changes the text of a query before it is checked. */
+  readonly rewrite?: ((text: string) => string) | undefined;
   execute(session: Session, config: pg.QueryConfig, storeCall: StoreCall): Promise<unknown>;
   end(session: Session): Promise<void>;
   dump(listedBy: 'name'): Promise<StoreDump>;
@@ -36,7 +38,7 @@ const BasePool = pg.Pool as unknown as new (config: object) => EventEmitter & {
 };
 
 /** Accepts each form of the arguments of `query`. */
-function toRequest(host: StoreHost, [first, ...rest]: readonly unknown[]): Request {
+function toRequest({ host, rewrite }: PoolTarget, [first, ...rest]: readonly unknown[]): Request {
   if (first === null || first === undefined)
     throw new TypeError('Client was passed a null or undefined query');
   const request: Request = typeof first === 'string' ? { text: first } : first;
@@ -54,7 +56,7 @@ function toRequest(host: StoreHost, [first, ...rest]: readonly unknown[]): Reque
   const { text } = request;
   return {
     ...request,
-    text,
+    text: rewrite && typeof text === 'string' ? rewrite(text) : text,
     values: values ?? request.values,
     callback: callback ?? request.callback,
   } as Request;
@@ -100,7 +102,7 @@ class ScheduledClient extends BaseClient {
 
   query(...args: unknown[]): Promise<unknown> | undefined {
     const { host } = this.#target;
-    const request = toRequest(host, args);
+    const request = toRequest(this.#target, args);
     // oxlint-disable-next-line typescript/unbound-method -- it only marks a frame of the stack
     const site = host.captureSite(this.query);
     return answer(rejectionOf(this.#target, request) ?? this.run(request, site), request.callback);
@@ -212,7 +214,7 @@ export class ScheduledPool extends BasePool {
 
   query(...args: unknown[]): Promise<unknown> | undefined {
     const { host } = this.#target;
-    const request = toRequest(host, args);
+    const request = toRequest(this.#target, args);
     // oxlint-disable-next-line typescript/unbound-method -- it only marks a frame of the stack
     const site = host.captureSite(this.query);
     const run = async (client: ScheduledClient): Promise<unknown> => {

@@ -12,6 +12,10 @@ export interface Role {
   readonly canLogIn: boolean;
   /** Something outside the scratch databases may depend on it. */
   readonly isInUse: boolean;
+  /** It counts as in use only for its powers, and has no comment. See `keptRoles.ts`. */
+  readonly mayBeLeftOver: boolean;
+  /** Those that count as powers, such as `replication`. */
+  readonly attributes: readonly string[];
   /** Whether it owns, or was granted rights on, a database, a tablespace or a parameter. */
   readonly ownsShared: boolean;
   readonly hasSharedRights: boolean;
@@ -44,13 +48,17 @@ const factsSql = `WITH others AS (SELECT oid FROM pg_database WHERE datname !~ '
       OR classid IN ('pg_tablespace'::regclass, to_regclass('pg_parameter_acl'), 'pg_subscription'::regclass)
       OR classid = 'pg_database'::regclass AND objid IN (TABLE others)))
   SELECT current_database(), session_user, json_agg(json_build_object('oid', r.oid, 'name', rolname, 'canLogIn', rolcanlogin,
-    'isInUse', rolsuper OR rolname = session_user OR EXISTS (SELECT FROM uses WHERE pg_has_role(r.oid, role, 'MEMBER'))
-      OR EXISTS (SELECT FROM pg_stat_activity WHERE usesysid = r.oid AND (datid IS NULL OR datid IN (TABLE others)))
-      OR EXISTS (SELECT FROM pg_db_role_setting WHERE setrole = r.oid AND setdatabase IN (TABLE others))
-      OR coalesce(${markSql} <> ${commentSql}, false),
+    'isInUse', is_needed OR has_foreign_powers,
+    'mayBeLeftOver', has_foreign_powers AND NOT is_needed AND rolname !~ '^pg_' AND ${commentSql} = '',
+    'attributes', ARRAY(SELECT name FROM unnest('{replication,createdb,createrole,bypassrls}'::text[]) name
+      WHERE (to_json(r) ->> ('rol' || name))::bool),
     'ownsShared', (r.oid, true, 'o'::"char") IN (TABLE uses), 'hasSharedRights', (r.oid, true, 'a'::"char") IN (TABLE uses),
     'memberOf', ARRAY(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = r.oid)))
-  FROM pg_roles r`;
+  FROM pg_roles r, LATERAL (SELECT
+    rolsuper OR rolname = session_user OR EXISTS (SELECT FROM uses WHERE pg_has_role(r.oid, role, 'MEMBER'))
+      OR EXISTS (SELECT FROM pg_stat_activity WHERE usesysid = r.oid AND (datid IS NULL OR datid IN (TABLE others)))
+      OR EXISTS (SELECT FROM pg_db_role_setting WHERE setrole = r.oid AND setdatabase IN (TABLE others)),
+    coalesce(${markSql} <> ${commentSql}, false)) reasons (is_needed, has_foreign_powers)`;
 
 export async function readServerFacts(query: Query): Promise<ServerFacts> {
   const [database, user, json] = (await query(factsSql))[0]!;

@@ -24,6 +24,8 @@ const probeDelayMsMin = 2;
 const probeDelayMsMax = 32;
 const quotedLengthMax = 60;
 const queryCanceled = '57014';
+const untriedRaces =
+  'not tried: two PostgreSQL statements that are both half done, a second rival before an implicit commit, or any rival there if the query waited for a lock, used `rows` or wrote by reading a view';
 const terminated = (): Outcome => ({ error: new Error('Connection terminated') });
 
 export class ServerSessions extends Sessions {
@@ -70,7 +72,10 @@ export class ServerSessions extends Sessions {
       return;
     }
     session.owesCommit = false;
-    if (statement.stopsAtCommit) await this.#noteInnerCommit(statement);
+    if (statement.stopsAtCommit) {
+      this.host.noteGap('unsplit-statements', untriedRaces, 'outside the search');
+      await this.#noteInnerCommit(statement);
+    }
     session.connection ??= await this.#connections.take();
     this.active.add(session);
     statement.isSent = true;

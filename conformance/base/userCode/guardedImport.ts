@@ -4,12 +4,7 @@ import { resolve } from 'node:path';
 import { LoadedCode } from '../postgres/confinement/loadedCode.ts';
 import { connectionGuard } from '../postgres/ownConnections.ts';
 import type { ImportScope } from '../runtime/storeScopes.ts';
-import {
-  filesNamedBy,
-  namesScratchDatabase,
-  projectImports,
-  reachesScratchDatabase,
-} from './scratchImport.ts';
+import { entriesBegunBy, namesScratchDatabase, readSourceFacts } from './scratchImport.ts';
 
 const codeByModule = new WeakMap<object, LoadedCode>();
 const codeByConfig = new Map<string, LoadedCode>();
@@ -22,12 +17,10 @@ export async function guardedImport(
   if (!existsSync(path)) return evaluate();
   const entry = resolve(path);
   const guard = connectionGuard();
-  const expectsScratch = (): boolean =>
-    reachesScratchDatabase([entry, ...(isConfig ? filesNamedBy(entry) : [])]);
-  const code = new LoadedCode(expectsScratch);
+  const code = new LoadedCode(() => readSourceFacts(isConfig ? entriesBegunBy(entry) : [entry]));
   if (isConfig) {
     // A config declares no database itself, but the modules that it imports may begin lasting work.
-    code.isDeclared = projectImports(entry).length > 0 && expectsScratch();
+    code.isDeclared = code.sources.hasScratch;
     codeByConfig.set(entry, code);
   }
   if (code.isDeclared || namesScratchDatabase(entry)) guard.prepare();

@@ -3,11 +3,13 @@
  * binding that imports them, so their statements come before the call of `scratchDatabase`.
  */
 import { readFileSync, realpathSync } from 'node:fs';
+import { urlsIn } from '../postgres/confinement/childEnvironment.ts';
+import type { SourceFacts } from '../postgres/confinement/loadedCode.ts';
 import { directImports, isProjectFile } from './codeClosure.ts';
 import { candidatesOf } from './resolveImport.ts';
+import { findScratchCall, sourceName } from './scratchCall.ts';
 
 const stringOrComment = /('[^'\n]*'|"[^"\n]*"|`[^`]*`)|\/\/.*|\/\*[^]*?\*\//g;
-const sourceName = /\.[cm]?[jt]sx?$/;
 
 const codeOf = (path: string): string => readFileSync(path, 'utf8').replace(stringOrComment, '$1');
 
@@ -16,24 +18,48 @@ export function namesScratchDatabase(path: string): boolean {
   return /\bscratchDatabase\b/.test(code) && /['"`]bisim\/postgres['"`]/.test(code);
 }
 
-/** Whether one of the files, or a file of the project that they import, names `scratchDatabase`. */
-export function reachesScratchDatabase(entries: readonly string[]): boolean {
-  const files = new Set(entries);
-  for (const path of files) {
-    if (!sourceName.test(path)) continue;
-    if (namesScratchDatabase(path)) return true;
-    for (const each of projectImports(path)) files.add(each);
-  }
-  return false;
+/** The source files that the entries may import, directly or not, beginning with themselves. */
+function sourcesOf(...entries: string[]): string[] {
+  const files = new Set(entries.map((entry) => realpathSync(entry)));
+  for (const path of files)
+    if (sourceName.test(path)) for (const each of projectImports(path)) files.add(each);
+  return [...files].filter((path) => sourceName.test(path));
 }
 
-export const projectImports = (path: string): string[] =>
+export function readSourceFacts(entries: readonly string[]): SourceFacts {
+  const files = sourcesOf(...entries);
+  const urlTexts = files.some(namesScratchDatabase)
+    ? entries.flatMap((entry) => findScratchCall(entry) ?? [])
+    : [];
+  const text = urlTexts.join(' ');
+  const variables = ['DATABASE_URL', ...(text.match(/\w+/g) ?? [])];
+  return {
+    hasScratch: urlTexts.length > 0,
+    externalFiles: files.filter(
+      (path) =>
+        /\bexternal['"]?\s*:\s*true\b/.test(codeOf(path)) && /\binterleave\b/.test(codeOf(path)),
+    ),
+    realUrls: () => urlsIn([text, ...variables.map((name) => process.env[name])].join(' ')),
+  };
+}
+
+/** The config, and those of its bindings of which it imports a module itself. Empty if there is nothing to guard. */
+export function entriesBegunBy(config: string): string[] {
+  const imported = new Set(sourcesOf(config).slice(1));
+  if (imported.size === 0) return [];
+  const named = filesNamedBy(config);
+  if (!sourcesOf(config, ...named).some(namesScratchDatabase)) return [];
+  const isBegun = (entry: string): boolean => sourcesOf(entry).some((path) => imported.has(path));
+  return [config, ...named.filter(isBegun)];
+}
+
+const projectImports = (path: string): string[] =>
   directImports(path)
     .map((each) => realpathSync(each))
     .filter(isProjectFile);
 
 /** The source files whose paths a config has as strings, such as its bindings. */
-export function filesNamedBy(config: string): string[] {
+function filesNamedBy(config: string): string[] {
   return [...codeOf(config).matchAll(stringOrComment)]
     .map(([quoted]) => quoted.slice(1, -1))
     .filter((name) => sourceName.test(name))

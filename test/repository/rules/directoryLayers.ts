@@ -24,7 +24,8 @@ const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> =
     ['io', 'limits'],
     ['cache'],
     ['installation'],
-    ['postgres', 'userCode'],
+    ['postgres'],
+    ['userCode'],
     ['codeCoverage'],
   ],
   'conformance/tla/': [

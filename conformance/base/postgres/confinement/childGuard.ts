@@ -32,7 +32,7 @@ function guardThisChild({ address, factsFile, reportFile }: ChildOrder): void {
   const ignore = (): void => undefined;
   interceptSockets(intercept);
   interceptAddOns(intercept, ignore);
-  const target = address && facts && { address, facts };
+  const target = address && facts && check && { address, facts, check };
   interceptChildren(() => ({ target, fail, noteChild: ignore }));
   traceOrigins(() => true);
 }

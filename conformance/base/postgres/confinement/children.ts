@@ -15,13 +15,16 @@ import { resolveWorkerPath } from '../../installation/bundle.ts';
 import { usageError } from '../errors.ts';
 import { callerLine } from '../refusal.ts';
 import type { ServerFacts } from '../serverRoles.ts';
+import type { StatementCheck } from '../statementCheck.ts';
 import { childEnvironment, databaseOf, urlsIn, type ScratchAddress } from './childEnvironment.ts';
+import { psqlScripts } from './psqlScripts.ts';
 import { targetText, wrap } from './use.ts';
 
 /** The scratch database of a child. */
 export interface ChildTarget {
   readonly address: ScratchAddress;
   readonly facts: ServerFacts;
+  readonly check: StatementCheck;
 }
 
 /** The part of a run that starts a child. */
@@ -49,6 +52,7 @@ interface Launch {
   readonly args: readonly unknown[];
   readonly env?: NodeJS.ProcessEnv | undefined;
   readonly cwd?: string | URL | undefined;
+  readonly input?: string | Buffer | undefined;
 }
 
 /** For each running child, a function that reads its report and removes its files. */
@@ -74,14 +78,25 @@ function checkArguments(parent: Parent, child: string, args: readonly unknown[])
   throw error;
 }
 
+function checkScripts(parent: Parent, scripts: readonly string[]): void {
+  for (const script of scripts) {
+    const error = parent.target?.check.refusalOf(script)?.(callerLine());
+    if (error === undefined) continue;
+    parent.fail(error);
+    throw error;
+  }
+}
+
 /** `start` returns the child if that is still running. */
 function launch(
   parent: Parent,
-  { kind, args, env: given, cwd }: Launch,
+  { kind, args, env: given, cwd, input = '' }: Launch,
   start: (env: NodeJS.ProcessEnv) => EventEmitter | undefined,
 ): void {
   const child = `the ${kind} started at ${callerLine()}`;
   checkArguments(parent, child, args);
+  const directory = cwd instanceof URL ? fileURLToPath(cwd) : cwd || '.';
+  checkScripts(parent, psqlScripts(args.map(String), directory, String(input)));
   parent.noteChild(child);
   const folder = mkdtempSync(join(tmpdir(), 'bisim-child-'));
   const order: ChildOrder = {
@@ -98,7 +113,6 @@ function launch(
     const [message, next] = JSON.parse(report.split('\n')[0]!) as [string, string];
     parent.fail(usageError(`in ${child}, ${message}`, next));
   };
-  const directory = cwd instanceof URL ? fileURLToPath(cwd) : cwd || '.';
   const env = childEnvironment(given ?? process.env, directory, order.address);
   const guard = pathToFileURL(resolveWorkerPath('./childGuard.js', import.meta.url));
   env['NODE_OPTIONS'] = `--import=${guard.href} ${env['NODE_OPTIONS'] ?? ''}`;

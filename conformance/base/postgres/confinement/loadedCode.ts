@@ -1,4 +1,25 @@
 import type { StoreHost } from '../../runtime/storeHost.ts';
+import { databaseOf } from './childEnvironment.ts';
+import type { Address } from './use.ts';
+
+/** What the source files say before they have run. */
+export interface SourceFacts {
+  /** Whether they are certain to declare a scratch database. */
+  readonly hasScratch: boolean;
+  /** The files that wrap a store with `external: true`. */
+  readonly externalFiles: readonly string[];
+  /** The URLs of the database that the scratch one stands in for. An import may still set their variables. */
+  realUrls(): string[];
+}
+
+const noSources: SourceFacts = { hasScratch: false, externalFiles: [], realUrls: () => [] };
+
+function isAddressOf(url: string, { database, port }: Address): boolean {
+  const urlPort = /:(\d+)\/[^/@]*$/.exec(url)?.[1];
+  const isOtherServer = urlPort !== undefined && port !== undefined && String(port) !== urlPort;
+  const name = databaseOf(url);
+  return !isOtherServer && (name === undefined || database === undefined || name === database);
+}
 
 /**
  * One import of a binding or a config, with the work that its modules began and the instances that they
@@ -15,14 +36,23 @@ export class LoadedCode {
   onFail: ((error: Error) => void) | undefined;
   #latest: StoreHost | undefined;
   #hadExternalStore = false;
-  #isExpected: boolean | undefined;
+  #sources: SourceFacts | undefined;
+  readonly #admittedDatabases = new Set<string | undefined>();
   readonly #unguarded = new Set<string>();
 
-  /** `expectsScratch` reads the source files, so it is asked only if the answer matters. */
-  constructor(private readonly expectsScratch: () => boolean = () => false) {}
+  /** `readSources` is called only if its answer matters. It is absent if a test runner has imported the code. */
+  constructor(private readonly readSources?: () => SourceFacts) {}
+
+  get isImportWatched(): boolean {
+    return this.readSources !== undefined;
+  }
+
+  get sources(): SourceFacts {
+    return (this.#sources ??= this.readSources?.() ?? noSources);
+  }
 
   get isGuarded(): boolean {
-    return this.isDeclared || (this.isLoading && (this.#isExpected ??= this.expectsScratch()));
+    return this.isDeclared || (this.isLoading && this.sources.hasScratch);
   }
 
   get hasExternalStore(): boolean {
@@ -31,6 +61,19 @@ export class LoadedCode {
 
   get isServingActions(): boolean {
     return this.#latest?.isServingActions === true;
+  }
+
+  /**
+   * Decides whether a statement of the import may be that of an external store, which only `start` will
+   * wrap. The real database counts as one only if the file that wraps a store has sent to it itself.
+   */
+  admitAsExternal(address: Address, isSentBy: (file: string) => boolean): boolean {
+    const { externalFiles } = this.sources;
+    if (externalFiles.length === 0 || (this.isServingActions && !this.hasExternalStore))
+      return false;
+    if (!this.sources.realUrls().some((url) => isAddressOf(url, address))) return true;
+    if (externalFiles.some(isSentBy)) this.#admittedDatabases.add(address.database);
+    return this.#admittedDatabases.has(address.database);
   }
 
   addInstance(host: StoreHost): void {

@@ -85,6 +85,16 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
   const migrate = (schema: () => unknown): Promise<unknown> =>
     inInstance(scratchDatabase({ url: server().url, schema }), (pool) => pool.dump());
 
+  // This must be the first run in this thread.
+  it('reports a statement that the test file sent before its first run', async () => {
+    const database = scratchDatabase({ url: server().url, schema: '' });
+    await server().query('SELECT');
+    const gaps = await inInstance(database, (_pool, _runtime, subject) =>
+      Promise.resolve(subject.storeUse!.gaps),
+    );
+    expect([...gaps.keys()]).toEqual(['unguarded-connection']);
+  });
+
   describeAccidents('postgres.js', server, () => cwd, client);
   if (isLong) describeAccidents('pg', server, () => cwd, pgClient);
 
@@ -170,6 +180,20 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
       );
     });
 
+    it.each(['-f roles.sql', '<roles.sql', '--command="ALTER ROLE postgres NOINHERIT"'])(
+      'cannot change a real role by psql %s',
+      async (args) => {
+        writeFileSync(
+          join(cwd, 'roles.sql'),
+          '\\set ON_ERROR_STOP on\nALTER ROLE postgres NOINHERIT;',
+        );
+        const command = `${postgresProgram('psql')} -X ${args}`;
+        await expect(migrate(() => childProcess.execSync(command, { cwd }))).rejects.toThrow(
+          /ALTER ROLE/,
+        );
+      },
+    );
+
     it('is stopped at import, when there is no scratch database', async () => {
       const path = script('process.env.DATABASE_URL', 'DROP TABLE notes');
       const atImport = `(await import('node:child_process')).spawnSync(process.execPath, [${JSON.stringify(path)}])`;
@@ -198,7 +222,8 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
     it('works in a binding without a scratch database', async () => {
       const binding = `import { send, end } from './client.ts';
         import { defineRunningBinding } from 'bisim';
-        // import { scratchDatabase } from 'bisim/postgres';
+        import { scratchDatabase } from 'bisim/postgres';
+        export const unused = () => scratchDatabase({ schema: '' });
         await send('TABLE notes');
         export const binding = defineRunningBinding({
           name: 'own', overlap: { faults: 0 }, close: end,
@@ -224,6 +249,21 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
       expect(await runApplication(server(), cwd, application)).toEqual({
         exitCode: 0,
         all: expect.any(String),
+      });
+    });
+
+    it('may set up an external store at import, but the application may not use its database', async () => {
+      await server().query('CREATE DATABASE audit');
+      const action = "await runtime.interleave({ send }, { external: true }).send('TABLE notes')";
+      const atImport = `await send('CREATE TABLE IF NOT EXISTS notes (n int)'); await ${insert}`;
+      const second = client.replace('DATABASE_URL', "DATABASE_URL, { database: 'audit' }");
+      expect(await runApplication(server(), cwd, { client: second, atImport, action })).toEqual({
+        exitCode: 0,
+        all: expect.stringContaining('unguarded-connection'),
+      });
+      expect(await runApplication(server(), cwd, { client, atImport, action })).toEqual({
+        exitCode: 2,
+        all: expect.stringContaining('client.ts:3'),
       });
     });
 

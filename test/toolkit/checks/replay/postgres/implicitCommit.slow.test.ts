@@ -47,6 +47,7 @@ describe.skipIf(!hasPostgres)(`two calls of one query ${needsPostgres}`, () => {
     expect(failures.map(({ kind }) => kind)).toEqual(isSafe ? [] : ['forbidden']);
     expect(verdict === 'ok').toBe(isSafe);
     expect(gaps!.map(({ id }) => id)).not.toContain('unscheduled-waiters');
+    if (isSafe) expect(gaps!.find(({ id }) => id === 'unsplit-statements')?.accepted).toBeDefined();
   });
 
   it.each([
