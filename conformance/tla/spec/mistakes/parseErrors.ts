@@ -145,6 +145,10 @@ function explainCharacter(
     const line = module.rewrite(between(token, token), '"').replace(/[“”‘’`]/g, '"');
     return module.error(token, 'strings take plain double quotes', `Write: ${line}`);
   }
+  if (/^".*"$/.test(token.text) && /Encountered: "\\u(?!00)/.test(message)) {
+    const fix = 'Write the string in ASCII. Only the symbols outside strings are converted.';
+    return module.error(location, 'this TLC cannot read this character in a string', fix);
+  }
   if (token.text === ';') {
     const open = module.opener(token);
     if (open !== undefined && open.text !== '(' && !module.startsLine(module.after(token) ?? token))

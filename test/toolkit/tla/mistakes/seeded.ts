@@ -144,6 +144,7 @@ export const undoneMistakes: readonly Edit[] = [
 ];
 
 export const parseMistakes: readonly Advised<number>[] = [
+  ['= "waiting"]', '= "a∧b"]', 18, 'string in ASCII'],
   ['queue # <<>>', '!(queue = <<>>)', 21, '~(queue = <<>>)'],
   [' ELSE 0', '', 25, 'Add ELSE'],
   ['3 THEN total', '3 total', 25, 'IF condition THEN'],
