@@ -645,32 +645,3 @@ describe('overlapping calls', () => {
     });
   });
 });
-
-it('a bound in each group of calls does not close the gap of the first bound', async () => {
-  const keys = ['a', 'b', 'c', 'd', 'e', 'f'];
-  type Flags = Record<string, boolean>;
-  const byKey = <T>(valueOf: (key: string) => T): Record<string, T> =>
-    Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
-  const initial: Flags = byKey(() => false);
-  const start = (_constants: unknown, _initial: unknown, runtime: Runtime) => {
-    const flags = { ...initial };
-    const set = async (key: string) => void (flags[key] = true);
-    return { flags, store: runtime.interleave({ set }) };
-  };
-  type Subject = ReturnType<typeof start>;
-  const binding = {
-    deterministic: true,
-    overlap: { caller: [], faults: 0 },
-    start,
-    observe: ({ flags }: Subject) => flags,
-    actions: byKey((key) => (subject: Subject) => subject.store.set(key)),
-  };
-  const model = modelOf(
-    initial,
-    byKey((key) => () => ({ [key]: true })),
-  );
-  const { schedules, findings } = await run(model, binding, { mode: 'overlap', steps: 800 });
-  expect(schedules!.groups!.filter(({ completed }) => completed.length > 0)).toHaveLength(6);
-  const open = findings.gaps.filter(({ isNote }) => !isNote).map(({ id }) => id);
-  expect(open).toContain('no-schedule-bound');
-});

@@ -1,6 +1,10 @@
 /** Tests that the searches for races grow with the features of an application, and say what they left out. */
 import { performance } from 'node:perf_hooks';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { graphOf } from '../../../../bench/modelGraph.ts';
+import type { CodeBinding } from '../../../../conformance/checks/replay/driver.ts';
+import { replay } from '../../../../conformance/checks/replay/replay.ts';
+import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
 import type { Runtime } from '../../../../conformance/base/runtime/runtime.ts';
 import { mergeScheduleCoverage } from '../../../../conformance/results/replay/scheduleCoverage.ts';
 import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
@@ -203,4 +207,46 @@ it('does not miss a pair that `overlap.caller` forbids', async () => {
   const { report } = await replayBinding(binding, { steps: 100, gaps: {} });
   expect(report.schedules!.neverOverlapped).toEqual(['Add || Add']);
   expect(report.gaps!.map(({ id }) => id)).not.toContain('pair-not-overlapped');
+});
+
+it('a bound in each group of calls does not close the gap of the first bound', async () => {
+  const keys = ['a', 'b', 'c', 'd', 'e', 'f'];
+  type Flags = Record<string, boolean>;
+  const byKey = <T>(valueOf: (key: string) => T): Record<string, T> =>
+    Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
+  const initial: Flags = byKey(() => false);
+  const start = (_constants: unknown, _initial: unknown, runtime: Runtime) => {
+    const flags = { ...initial };
+    const set = async (key: string) => void (flags[key] = true);
+    return { flags, store: runtime.interleave({ set }) };
+  };
+  type Subject = ReturnType<typeof start>;
+  const binding: object = {
+    name: 'flags',
+    spec: 'Flags.tla',
+    deterministic: true,
+    overlap: { caller: [], faults: 0 },
+    start,
+    observe: ({ flags }: Subject) => flags,
+    actions: byKey((key) => (subject: Subject) => subject.store.set(key)),
+  };
+  const graph = graphOf({
+    initial: [initial],
+    labels: keys.map((action) => ({ action, args: [] })),
+    next: (state, { action }) => [{ ...state, [action]: true }],
+  });
+  const facts = { constants: {}, parameterNames: byKey(() => []), boundedLeaves: false };
+  const { schedules, findings } = await replay(
+    { graph, facts },
+    {
+      binding: binding as CodeBinding,
+      settings: replaySettings({ mode: 'overlap', steps: 800 }),
+      signal: new AbortController().signal,
+      timeoutMs: 120_000,
+      isSupervised: true,
+    },
+  );
+  expect(schedules!.groups!.filter(({ completed }) => completed.length > 0)).toHaveLength(6);
+  const open = findings.gaps.filter(({ isNote }) => !isNote).map(({ id }) => id);
+  expect(open).toContain('no-schedule-bound');
 });
