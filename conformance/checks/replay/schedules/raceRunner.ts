@@ -146,11 +146,9 @@ class InterruptingScheduler implements Scheduler {
 
   pick: Scheduler['pick'] = (point) => {
     const move = moveOf(point.fallback);
-    if (move?.type !== 'resume' || move.held.pause.kind === 'before') return this.pair.pick(point);
-    if (!this.pair.hasStruck) {
-      this.stall = move;
-      return this.pair.pick(point);
-    }
+    if (move?.type !== 'resume') return this.pair.pick(point);
+    if (!this.pair.hasStruck) this.stall = move;
+    if (!this.pair.hasStruck || move.held.pause.kind === 'before') return this.pair.pick(point);
     const others = this.calls.filter((call) => call !== move.call);
     const by = this.interruptions.find(({ at }) => at === this.seen.length)?.by;
     this.hasWaited ||= others.some(({ isWaiting }) => isWaiting);

@@ -13,7 +13,7 @@ import { addIfNew } from '../../../base/collections/addIfNew.ts';
 import type { Scheduler } from '../../../base/runtime/scheduler.ts';
 import { Dependencies, type RaceModel, type RacePath, type RaceStep } from './dependencies.ts';
 import type { SearchContext } from './scheduledRun.ts';
-import type { ScheduleStep } from './steps.ts';
+import { isBetweenParallelRequests, type ScheduleStep } from './steps.ts';
 
 /** `second` overtakes `first` at one of its steps, or `first` meets a fault or a store's choice. */
 export interface Race {
@@ -264,6 +264,10 @@ export class RaceScheduler implements Scheduler {
     }
     const { move } = stepOf(fallback);
     if (this.begun < path.length || move?.type !== 'resume') return fallback;
+    if (!this.hasStruck && typeof second === 'number' && isBetweenParallelRequests(move)) {
+      const rival = begin(second);
+      if (this.strikesWith(rival)) return rival;
+    }
     const { pause } = move.held;
     const mayRepeat =
       splitsRetry && pause.kind === 'before' && this.opportunities === this.position;
@@ -278,7 +282,12 @@ export class RaceScheduler implements Scheduler {
     if (second !== 'fail' && pause.kind === 'before') return fallback;
     const choice =
       typeof second === 'number' ? begin(second) : find((each) => each?.type === second);
-    this.hasStruck = choice !== undefined && (this.opportunities += 1) > this.position;
-    return this.hasStruck ? choice : fallback;
+    return this.strikesWith(choice) ? choice : fallback;
   };
+
+  /** Counts an opportunity if there is a choice, and returns whether it is the one to take. */
+  private strikesWith(choice: object | undefined): boolean {
+    this.hasStruck = choice !== undefined && (this.opportunities += 1) > this.position;
+    return this.hasStruck;
+  }
 }

@@ -87,6 +87,12 @@ export const backoffMsOf = <S>({ tickMs }: SchedulePolicy<S>): number =>
 export const checkpointOf = (nodes: readonly number[], scriptedCalls?: number): string =>
   `${scriptedCalls ?? ''} ${nodes.toSorted((a, b) => a - b).join()}`;
 
+/** Whether the move sends one of a call's parallel requests, after another has taken effect. */
+export const isBetweenParallelRequests = (move: Move | undefined): boolean =>
+  move?.type === 'resume' &&
+  move.held.pause.kind === 'before' &&
+  move.call.held.some(({ pause }) => pause.kind === 'after');
+
 export class StepLister<S> {
   private readonly labelTexts: readonly string[];
   private readonly argumentIds: readonly (readonly number[])[];

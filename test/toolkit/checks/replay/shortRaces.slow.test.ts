@@ -22,6 +22,9 @@ class Store {
     this.log.push(`${key} ${count}`);
     return true;
   };
+  addBoth = async (...keys: string[]) => {
+    for (const key of keys) this.rows[key] = (this.rows[key] ?? 0) + 1;
+  };
 }
 
 type Subject = {
@@ -74,6 +77,15 @@ describe('the short races', { timeout: 120_000 }, () => {
     const [alone, beside] = [await check(own), await check({ ...others, ...own })];
     expect([alone.verdict, beside.verdict]).toEqual(['violation', 'violation']);
     expect(beside.steps).toBeLessThanOrEqual(6 * alone.steps);
+  });
+
+  it('begin a rival between the parallel requests of a call', async () => {
+    const actions: Actions = {
+      Both: ({ db }) => Promise.all([db.get('left'), db.get('right')]),
+      Move: ({ db }) => db.addBoth('left', 'right'),
+    };
+    const { verdict } = await check({ ...merged(16, counter), ...actions }, 1_000);
+    expect(verdict).toBe('violation');
   });
 
   it('join the features whose rows a call only reads', async () => {
