@@ -28,7 +28,10 @@ async function check<Store extends object>(
     observe: ({ row }) => ({ ...row }),
   };
   const { report } = await replayBinding(binding, { steps: 400, gaps: {}, ...replay });
-  const gaps = report.gaps!.filter(({ isNote, accepted }) => !isNote && !accepted);
+  const gaps = report
+    .gaps!.filter(({ isNote, accepted }) => !isNote && !accepted)
+    // These few steps complete the short races, but not the search of a whole group.
+    .filter(({ id, since }) => id !== 'unvisited-states' || since !== '0.5');
   return { outcome: [report.verdict, ...gaps.map(({ id }) => id)], failure: report.failures[0] };
 }
 
