@@ -1,5 +1,5 @@
 /**
- * Runs the strategies of `replay --continue`. Each goes on after a failure, which it hands to one
+ * Runs the strategies of `replay --continue`. Each continues after a failure, which it hands to one
  * `DistinctFailures`. Paths avoid the calls that have failed (`detours.ts`), and schedules are sorted
  * by `scheduleTriage.ts`.
  *

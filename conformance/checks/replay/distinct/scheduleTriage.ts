@@ -1,5 +1,5 @@
 /**
- * Takes the failures out of a search of schedules, so that the search goes on as after a pass.
+ * Takes the failures out of a search of schedules, so that the search continues as after a pass.
  *
  * A failure has effects: a wrong part of the state, a wrong result, an exception or a hang. A
  * "sighting" is an effect together with the step at which a call was disturbed. A failure whose
