@@ -60,7 +60,7 @@ export const gapSchema: z.ZodType<Gap> = z.object({
       }),
     )
     .optional(),
-} satisfies FieldsOf<Gap>);
+} satisfies FieldsOf<Omit<Gap, 'nextIn'>>);
 
 /** Optional, because reports that earlier versions saved must still be read. */
 export const conclusionFields = {

@@ -14,7 +14,13 @@ import { checksOf, type Check, type Checks } from '../../results/verify/protocol
 import type { MutantReport, OmittedTier } from '../../results/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude, verdictBeforePolicy } from '../../base/verdict/conclude.ts';
-import { gap, mergeFindings, type Claim, type Findings } from '../../base/verdict/findings.ts';
+import {
+  advisedFor,
+  gap,
+  mergeFindings,
+  type Claim,
+  type Findings,
+} from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { directoryFindings, skipGaps } from './projectFindings.ts';
 import { judgesSample } from './plan.ts';
@@ -144,7 +150,8 @@ function violated(kind: Claim['kind'], name: string, subject: string, text: stri
  */
 export function taskFindings(result: TaskResult): Findings {
   const { models, errors } = result;
-  const findings = withoutUnreachedActions(result.findings ?? noFindings, models);
+  const found = advisedFor('verify', result.findings ?? noFindings);
+  const findings = withoutUnreachedActions(found, models);
   const [check] = checksOf(result);
   if (check === undefined || check.verdict === 'skipped' || errors.length > 0) return findings;
   const { name, verdict } = check;

@@ -6,6 +6,7 @@ import { applyControlVerdicts } from '../mutate/judge/verdict.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { OmittedTier } from '../../results/schemas/verifyReport.ts';
 import { sum } from '../../base/collections/sum.ts';
+import { advisedFor } from '../../base/verdict/findings.ts';
 import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';
 import { judgeRun, type Run } from './runFindings.ts';
 import type { ModelCheck, VerifyRun } from '../../results/verify/verifyRun.ts';
@@ -60,7 +61,7 @@ export function summarize(input: SummaryInput): VerifyRun {
     .flatMap(({ errors }) => errors)
     .flatMap(({ diagnostic }) => diagnostic ?? []);
   const { findings, problems, code } = judgeRun(run);
-  const conclusion = conclude(findings, policy);
+  const conclusion = conclude(advisedFor('verify', findings), policy);
   // A run that is partial or has failed may not have come to a gap.
   const isWhole =
     input.complete &&
