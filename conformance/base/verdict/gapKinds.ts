@@ -7,6 +7,7 @@ import { historyGaps } from './gaps/history.ts';
 import { mutateGaps } from './gaps/mutate.ts';
 import { proveGaps } from './gaps/prove.ts';
 import { replayGaps } from './gaps/replay.ts';
+import { scheduleGaps } from './gaps/schedules.ts';
 import { validateGaps } from './gaps/validate.ts';
 import { verifyGaps } from './gaps/verify.ts';
 
@@ -17,6 +18,7 @@ export const gapKinds = {
   ...checkGaps,
   ...proveGaps,
   ...replayGaps,
+  ...scheduleGaps,
   ...mutateGaps,
   ...validateGaps,
   ...historyGaps,
