@@ -170,7 +170,7 @@ it('counts the checks of other tiers, and still lists other skipped checks', () 
     ),
   });
   expect(text).toMatch(/Not checked +bisim verify: 1 model\n[^]*\[skipped-check\] .*no solver\n/);
-  expect(text).toContain('1 accepted gap (see --verbose): other-tier');
+  expect(text).toContain('[other-tier]');
 });
 
 it('names the HTML report only if one was requested', () => {

@@ -9,13 +9,13 @@ const claims: Claim[] = [
 ];
 
 it.each([
-  ['a fact', gap('ignored-field', 'text'), 'unknown', 'Gaps'],
+  ['a fact', gap('ignored-field', 'text'), 'unknown', 'Gaps that prevent a pass'],
   ['a fact that is only suspected', gap('ignored-field', 'text', { isNote: true }), 'ok', 'Notes'],
   ['a note', gap('tlc-only', 'text'), 'ok', 'Notes'],
   ['declared scope', gap('hidden-variable', 'text'), 'ok', 'Accepted gaps'],
 ])('concludes and shows %s in a strict project', (_, found, verdict, title) => {
   const conclusion = conclude({ claims, gaps: [found] }, { strict: '0.4' });
-  expect([conclusion.verdict, gapsText(conclusion).split('\n')[0]]).toEqual([verdict, title]);
+  expect([conclusion.verdict, gapsText(conclusion).split(/,| \(/)[0]]).toEqual([verdict, title]);
 });
 
 it("keeps a project's reason for declared scope, and misses only acceptances of facts", () => {

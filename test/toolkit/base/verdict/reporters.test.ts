@@ -11,7 +11,7 @@ import { formatJunit } from '../../../../conformance/ui/reporters/junit.ts';
 import type { Outcome } from '../../../../conformance/report/outcomes/outcome.ts';
 import { terminalText } from '../../../../conformance/report/text/terminalText.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
-import { gap, type Claim } from '../../../../conformance/base/verdict/findings.ts';
+import { advisedFor, gap, type Claim } from '../../../../conformance/base/verdict/findings.ts';
 
 const claim: Claim = {
   kind: 'property',
@@ -43,7 +43,8 @@ describe.each([
     const facts = [
       'WithinCapacity',
       'Capacity = 2',
-      'exhaustive',
+      'in the whole model',
+      'The action could be wrong in every step.',
       'unchecked-action',
       'Refund was never taken',
       'Sell a seat first.',
@@ -65,13 +66,23 @@ it('names the model of each abbreviated gap, and shows how to accept every open 
     ),
   );
   const text = briefConclusionText(conclude({ claims: [claim], gaps }, { strict: true }));
-  expect(text).toContain('likewise held in Timed');
+  expect(text).toContain('and 1 more of this kind: held in Timed');
   expect(text).toMatch(/"unrecorded-variable:due": .*"unrecorded-variable:held": /);
 });
 
 it("lists a model's mutants in the same block as its properties", () => {
   const mutant: Claim = { ...claim, kind: 'mutant', name: 'oversell', bounds: undefined };
   expect(establishedOf({ claims: [claim, mutant] })).toMatchObject([{ bounds: claim.bounds }]);
+});
+
+it('gives verify its own step, and keeps the other steps out of the report', () => {
+  const steps = { next: 'Pass --steps.', nextIn: { verify: 'Set "steps".' } };
+  const findings = { claims: [claim], gaps: [gap('unchecked-action', 'text', steps)] };
+  const gaps = [findings, advisedFor('verify', findings), advisedFor('vitest', findings)].flatMap(
+    (each) => conclude(each).gaps,
+  );
+  expect(gaps.map(({ next }) => next)).toEqual(['Pass --steps.', 'Set "steps".', 'Pass --steps.']);
+  expect(gaps.filter((each) => 'nextIn' in each)).toEqual([]);
 });
 
 it('makes an open gap an error only in a strict project', () => {
@@ -105,20 +116,20 @@ describe('the brief conclusion', () => {
     const claims = 'abcdefgh'.split('').map((subject) => ({ ...claim, subject }));
     const gaps = claims.map(({ subject }) => gap('hidden-variable', 'x is hidden', { subject }));
     expect(briefConclusionText(conclude({ claims, gaps }))).toBe(
-      '8 accepted gaps (see --verbose): hidden-variable\n',
+      'Left unchecked on purpose: 8 accepted gaps (--verbose says what and why)\n',
     );
   });
 
-  it('names as many accepted gaps as fit a line, after the open ones', () => {
-    const ids = [
-      'histories-not-checked',
-      'skipped-by-harness',
-      'tour-not-followed',
-      'unrun-code',
-    ] as const;
-    const gaps = [...ids.map((id) => gap(id, id, { accepted: 'safe' })), gap('ignored-field', 'x')];
-    expect(briefConclusionText({ gaps })).toMatch(
-      /^Gaps\n.*\n4 accepted gaps .*: histories-not-checked, skipped-by-harness and 2 more\n$/s,
+  it('shows a few accepted gaps with their reasons, but only after a pass', () => {
+    const gaps = [gap('hidden-variable', 'x is hidden', { accepted: 'it is a ghost' })];
+    expect(briefConclusionText({ gaps })).toMatch(/x is hidden\n +accepted: it is a ghost/);
+    expect(briefConclusionText({ gaps }, false)).toMatch(/^[^\n]*1 accepted gap[^\n]*\n$/);
+  });
+
+  it('separates the gaps that prevent a pass from the others', () => {
+    const gaps = [gap('ignored-field', 'harmless'), gap('unfinished', 'timed out')];
+    expect(briefConclusionText(conclude({ claims: [claim], gaps }), false)).toMatch(
+      /^Gaps that prevent a pass.*timed out.*\nGaps that do not fail.*harmless/s,
     );
   });
 

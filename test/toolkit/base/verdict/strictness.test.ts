@@ -60,7 +60,12 @@ it('fails on the gap of an old check, although a newer one reports the same word
 describe('a gap that is newer than the policy', () => {
   it('is shown with the version that would fail on it, after those that do fail', () => {
     expect(gapsText(conclude(passWith('newer'), { strict: true }))).toBe(
-      "Gaps\n  [newer] skipped\n    next: Close it. It would fail with strict: '0.4'.\n",
+      [
+        'Gaps that do not fail this run (bisim explain ID says more)',
+        '  [newer] skipped',
+        '    next: Close it.',
+        "    It will fail the run once you set gaps.strict to '0.4'.\n",
+      ].join('\n'),
     );
     const { gaps } = conclude(passWith('newer', 'symmetry-assumed'), { strict: true });
     expect(gaps.map(({ id }) => id)).toEqual(['symmetry-assumed', 'newer']);
