@@ -76,7 +76,23 @@ bugs that they must catch. \`npx vitest run test/repository/tidy.slow.test.ts -u
 The shared modules are in \`library\`. From \`replication\`, in a clone or in the installed package, run
 \`java -DTLA-Library=../library -cp "$JAR" tlc2.TLC -config MCPaxosGroup-Copy.cfg MCPaxosGroup\`, where \`JAR\` is the path
 that \`npx bisim fetch\` prints. In the TLA+ extension for VS Code, set \`"tlaplus.moduleSearchPaths": ["../library"]\`.
-[Changing a spec](../docs/bisim/changing.md) has the steps for both, and for changing a guard.`;
+[Changing a spec](../docs/bisim/changing.md) has the steps for both, and for changing a guard.
+
+## Overrides and former names
+
+Most operators of \`Replication\` and \`Membership\` are aliases of those in the \`Group\` modules. Every command applies an
+override of such an alias to the original too: for \`Holders <- Eager\`, it adds \`Holders <- [GroupCommit] Eager\`, unless the cfg
+has its own entry for that module. A cfg may also call an operator of an unedited shipped spec by a name from an earlier release, such as
+\`Better\` for \`MoreUpToDate\`. A module must use the current name.
+
+\`check\` and \`prove\` note each change, and the bounds under "Established" show the entries that applied. Your file is not changed, so
+write those entries yourself to run plain TLC.
+
+Nothing is added in these cases:
+
+- \`Enter\` of \`Membership\`, and tuples such as \`leaderVars\`, are not aliases. An override of them is inconclusive.
+- The spec imports the \`Group\` modules in a second way, which the entry would change too. This is inconclusive as well.
+- An override of \`Message\` bounds that set for your own definitions, and does not narrow \`TypeOK\`.`;
 
 const proofsIntroduction = `## Proved
 
