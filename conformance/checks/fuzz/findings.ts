@@ -4,16 +4,16 @@
  */
 import { formatInteger } from '../../base/text/quantities.ts';
 import type { FuzzFailure, FuzzReport } from '../../results/schemas/fuzzReport.ts';
-import { fuzzSetting } from '../../base/verdict/gaps/fuzz.ts';
 import { gap, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, ClaimKind, Findings, Gap } from '../../base/verdict/findings.ts';
+import { settingAdvice, type Advice } from './advice.ts';
 import type { RunSetup } from './clusterRun.ts';
 import { hasFailover, promisesToSurvive } from './outages.ts';
 import { undeclaredGap } from './promises.ts';
 import { convergingFields } from './service.ts';
 import type { Description } from './protocol.ts';
 import type { Rules, View } from './rules.ts';
-import type { Totals } from './search.ts';
+import { stepsDefault, type Totals } from './search.ts';
 
 export interface SearchResult {
   readonly setup: RunSetup;
@@ -28,6 +28,8 @@ export interface SearchResult {
   readonly failure: FuzzFailure | undefined;
   /** Saved schedules are short, so what they do not reach is no gap. */
   readonly isReplay: boolean;
+  /** The limit on the events of all shards, if one was given. */
+  readonly steps: number | undefined;
   readonly isOneShard: boolean;
   readonly isStopped: boolean;
 }
@@ -47,6 +49,18 @@ const configurationFields = ['voters', 'learners', 'witnesses'];
 const internalRules = ['NextAboveMatch', 'MatchGrows', 'MatchIsStored'];
 const internalFields = ['next', 'match'];
 const networkFaults = ['overtake', 'drop', 'duplicate', 'reconnect', 'partition'];
+const faultNames: Readonly<Record<string, string>> = {
+  overtake: 'reordered messages',
+  drop: 'lost messages',
+  duplicate: 'duplicated messages',
+  reconnect: 'broken connections',
+  partition: 'network partitions',
+  restart: 'restarts',
+};
+/** How many times longer a search should be after it has missed something. */
+const longerSearchFactor = 5;
+/** The history of a run of this depth has few concurrent calls. */
+const shortDepth = 50;
 /** A node is silent by more than chance if its peers would have answered so many of its reads. */
 const expectedAnswersMin = 20;
 
@@ -68,9 +82,9 @@ function boundsOf({ nodes }: Description, { eventCounts }: Totals): string {
       eventCounts[kind]! > 0 &&
       (networkFaults.includes(kind) || /^(restart|fault |change )/.test(kind)),
   );
-  const names = faults.map((kind) => kind.replace(/^fault /, ''));
+  const names = faults.map((kind) => faultNames[kind] ?? kind.replace(/^fault /, ''));
   const size = `${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`;
-  return `${size} and ${names.length === 0 ? 'no faults' : `the faults ${names.join(', ')}`}`;
+  return `${size} and ${names.length === 0 ? 'no faults' : `these faults: ${names.join(', ')}`}`;
 }
 
 class Accounting {
@@ -140,6 +154,12 @@ class Accounting {
     return [{ kind, name, evidence, violation }, ...this.claims.filter((each) => each !== claim)];
   }
 
+  private longerSearch(sentence: (setting: string) => string): Advice {
+    const { steps = Math.max(stepsDefault, this.totals.events) } = this.result;
+    const rounded = Number((longerSearchFactor * steps).toPrecision(1));
+    return settingAdvice('steps', Math.max(stepsDefault, rounded), sentence);
+  }
+
   private isWaived(name: string): boolean {
     return this.result.setup.waivers.has(name);
   }
@@ -157,7 +177,7 @@ class Accounting {
       const unread = fields.filter((field) => !this.converging.includes(field));
       if (unread.length > 0 && this.result.failure === undefined)
         gaps.push(
-          gap('no-rules', `no rule judges ${unread.join(', ')} in the view`, {
+          gap('no-rules', `no rule checks these fields of the view: ${unread.join(', ')}`, {
             items: unread.map((content) => ({ content })),
           }),
         );
@@ -198,11 +218,14 @@ class Accounting {
   private addGoals(): void {
     const { rules, gaps } = this;
     const { goals, failure, isStopped } = this.result;
-    const next = `Raise ${fuzzSetting('steps', 'depth')}, or check that the cluster offers the timers and clients that lead there.`;
+    const advice = this.longerSearch(
+      (setting) =>
+        `Search for longer, with ${setting}. If that fails too, add the timer or handler that leads there.`,
+    );
     for (const { name, reached } of goals) {
       this.claim('goal', name, Number(reached));
       if (!reached && failure === undefined && !isStopped)
-        gaps.push(gap('unreached-goal', `no run reached ${name}`, { name, next }));
+        gaps.push(gap('unreached-goal', `no run reached ${name}`, { name, ...advice }));
     }
     if (this.isComplete && rules !== undefined && goals.length + rules.skippedGoals.length === 0)
       gaps.push(gap('no-goals', `${rules.name} has no goal`));
@@ -249,11 +272,16 @@ class Accounting {
         const text = `only the waived check of linearizability looks at a ${name}`;
         this.gaps.push(gap('unchecked-operation', text, { name, accepted: waiver.reason }));
       } else if (name === 'write') {
-        const text = `no judge looked at any of the ${answered} acknowledged writes`;
+        const text = `nothing checked any of the ${answered} acknowledged writes`;
         this.gaps.push(gap('unchecked-writes', text, { name }));
       } else {
         const text = `none of the histories with the ${answered} answered reads was decided`;
-        this.gaps.push(gap('undecided', text, { name, next: `Lower ${fuzzSetting('depth')}.` }));
+        const advice = settingAdvice(
+          'depth',
+          shortDepth,
+          (setting) => `Make the runs shorter, as with ${setting}.`,
+        );
+        this.gaps.push(gap('undecided', text, { name, ...advice }));
       }
     }
   }
@@ -318,9 +346,15 @@ class Accounting {
     if (totals.unkeptPromises.has('outage')) return;
     if (totals.outages > 0 || !this.isComplete || nodes.length < 3 || tolerates === 0) return;
     const name = 'service with a minority down';
+    const advice = this.longerSearch(
+      (setting) =>
+        `Search for longer, with ${setting} and at least three voters. If no node may fail, set \`tolerates: 0\`.`,
+    );
     if (this.isWaived('progress')) this.notChecked.push({ name, reason: 'progress is waived' });
     else if (promisesToSurvive(description, firstView))
-      gaps.push(gap('no-outage', 'no run showed that the others serve while a node is down'));
+      gaps.push(
+        gap('no-outage', 'no run showed that the others serve while a node is down', advice),
+      );
     else if (write && !hasFailover(description, firstView))
       this.notChecked.push({ name, reason: 'the cluster has no timeouts, terms or `tolerates`' });
   }
@@ -331,7 +365,7 @@ class Accounting {
       this.gaps.push(gap('excused-stall', `a run made no progress, but ${reason}`, { count }));
     const excused = [...excusedRuns.values()].reduce((sum, count) => sum + count, 0);
     if (!this.isComplete || 2 * excused <= runs || this.isWaived('progress')) return;
-    const text = `${formatInteger(excused)} of ${formatInteger(runs)} runs stalled with an excuse`;
+    const text = `${formatInteger(excused)} of ${formatInteger(runs)} runs stalled during a change of membership`;
     const next = 'Check that each view shows the configuration that its node uses.';
     this.gaps.push(gap('mostly-waived', text, { name: 'progress', next }));
   }
@@ -404,23 +438,31 @@ class Accounting {
   private addMissingEvents(): void {
     const { nodes, network, reconnect, restarts } = this.description;
     const { eventCounts } = this.totals;
-    const add = (name: string, text: string, next?: string): void =>
-      void this.gaps.push(gap('event-never-happened', text, { name, ...(next && { next }) }));
+    const add = (name: string, text: string, advice: Advice): void =>
+      void this.gaps.push(gap('event-never-happened', text, { name, ...advice }));
+    const faultAdvice = this.longerSearch((setting) => `Search for longer, with ${setting}.`);
+    const handlerAdvice = this.longerSearch(
+      (setting) =>
+        `Correct or remove its handler, if that always returns false. Otherwise, search with ${setting}.`,
+    );
     const isSilent = eventCounts['deliver'] === 0;
     if (isSilent && nodes.length > 1)
-      add('deliver', 'no message was delivered', 'Connect the nodes to the `send` of `start`.');
+      add('deliver', 'no message was delivered', {
+        next: 'Make the nodes send through the `send` function that `start` receives.',
+      });
     for (const [kind, count] of Object.entries(eventCounts)) {
       // Whether a message can overtake another depends on the protocol.
       if (count > 0 || ['deliver', 'overtake', 'heal', 'write', 'read'].includes(kind)) continue;
-      if (!networkFaults.includes(kind)) add(kind, `the event "${kind}" never happened`);
-      else if (!isSilent)
-        add(kind, `the fault "${kind}" never happened`, `Raise ${fuzzSetting('steps')}.`);
+      const fault = faultNames[kind];
+      if (fault === undefined) add(kind, `the event "${kind}" never happened`, handlerAdvice);
+      else if (!isSilent || !networkFaults.includes(kind))
+        add(kind, `no run had ${fault}`, faultAdvice);
     }
     if (reconnect && (network.order !== 'fifo' || !(network.loss || restarts)))
       add(
         'reconnect',
         'the handler `reconnect` was never called, because no connection can break',
-        "Use a 'fifo' network with loss or restarts, or remove the handler.",
+        { next: "Use a 'fifo' network with loss or restarts, or remove the handler." },
       );
     this.gaps.push(...(this.result.setup.nodes.gaps?.() ?? []));
   }

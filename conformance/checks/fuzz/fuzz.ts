@@ -9,7 +9,8 @@ import type { FuzzFailure, FuzzReport } from '../../results/schemas/fuzzReport.t
 import type { SavedSchedule } from '../../results/schemas/schedule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { conclude, preventsPass } from '../../base/verdict/conclude.ts';
-import { gap, type Gap } from '../../base/verdict/findings.ts';
+import type { StepsByRunner } from '../../base/verdict/gaps/gapKind.ts';
+import { advisedFor, gap, type Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { ClusterRun, type RunSetup } from './clusterRun.ts';
 import { ConstantFields } from './constantFields.ts';
@@ -22,6 +23,8 @@ import type { Rules, View } from './rules.ts';
 import { FuzzSearch, type SearchOptions } from './search.ts';
 
 export interface FuzzOptions extends SearchOptions {
+  /** Who runs the search, unless `bisim fuzz` does. It decides how advice names a setting. */
+  readonly runner?: keyof StepsByRunner | undefined;
   /** Loads the property spec, given the fields of the views. Absent if there is none. */
   readonly loadRules?: ((fields: readonly string[]) => Promise<Rules>) | undefined;
   /** The goals that the user has added to those of the rules. */
@@ -95,16 +98,18 @@ function reportOf(search: FuzzSearch, options: FuzzOptions, outcome: Outcome): F
     ...(reason && { reason }),
   }));
   const part = shard && shard.count > 1 ? `${shard.index + 1}/${shard.count}` : null;
-  const { claims, gaps, checked, notChecked } = fuzzFindings({
+  const { checked, notChecked, ...findings } = fuzzFindings({
     ...outcome,
     totals,
     constantFields: constantFields!.names,
     goals,
     waivers: waivers.map((each) => ({ reason: 'requested with --waive', ...each })),
     isReplay: schedules !== undefined,
+    steps: options.steps,
     isOneShard: part !== null,
     isStopped: signal.aborted,
   });
+  const { claims, gaps } = options.runner ? advisedFor(options.runner, findings) : findings;
   const subject = nodes.description.name;
   const searchGaps = searchGapsOf(search, part, signal.aborted && failure === undefined);
   return concludeReport({
@@ -146,7 +151,12 @@ function searchGapsOf(search: FuzzSearch, shard: string | null, isUnfinished: bo
   return [
     isUnfinished && gap('unfinished', 'interrupted', { next: 'Run the search again.' }),
     nondeterminism !== undefined && gap('unrepeatable-runs', nondeterminism),
-    count > 0 && gap('inapplicable-event', 'an event of a saved schedule did not apply', { count }),
+    count > 0 &&
+      gap(
+        'inapplicable-event',
+        'an event of a saved schedule was no longer possible, and was skipped',
+        { count },
+      ),
     shard !== null && gap('other-shards', `only shard ${shard} was run`, { accepted }),
   ].filter((each) => each !== false);
 }

@@ -107,7 +107,6 @@ const optionNames = exhaustiveFieldList<FuzzClusterOptions>()([
 
 /** How long after the time limit a cluster in this thread is taken to be blocked. */
 const blockedAfterMs = 10_000;
-const limitAdvice = 'Raise --timeout or timeoutMs.';
 
 /**
  * Runs a cluster under random schedules, like `bisim fuzz`. It takes the cluster, the path or URL of
@@ -123,13 +122,18 @@ export async function fuzzCluster<Node, Message>(
   // A released program may pass further fields along with a `ClusterSource`.
   if (source !== cluster) rejectUnknownOptions('fuzzCluster', options, optionNames);
   rejectInvalidOptions('fuzzCluster', options);
-  return fuzzSource(source, options, unknownOptionGaps('fuzzCluster', options, optionNames));
+  // A program passes the same options as a test does.
+  return fuzzSource(
+    source,
+    { ...options, runner: 'vitest' },
+    unknownOptionGaps('fuzzCluster', options, optionNames),
+  );
 }
 
 /** `fuzzCluster` for callers that have validated their options. */
 export async function fuzzSource<Node, Message>(
   source: ClusterSource<Node, Message>,
-  options: FuzzClusterOptions & Pick<FuzzRequest, 'modelFlags'>,
+  options: FuzzClusterOptions & Pick<FuzzRequest, 'modelFlags' | 'runner'>,
   optionGaps: readonly Gap[] = [],
   judge: typeof judgeCodeOf = judgeCodeOf,
 ): Promise<FuzzReport> {
@@ -142,6 +146,7 @@ export async function fuzzSource<Node, Message>(
   const limit = new AbortController();
   const timer = realTimers.setTimeout(() => limit.abort(), Math.min(timeoutMs, timerMsMax));
   const limitText = `the time limit of ${timeoutMs / 1000} s was exceeded`;
+  const limitAdvice = `Raise ${options.runner === 'vitest' ? 'the option timeoutMs' : '--timeout'}.`;
   const search: FuzzRequest = {
     ...rest,
     from,

@@ -46,7 +46,10 @@ export async function fuzzInThread(path: string, search: FuzzRequest): Promise<F
     const lost = fatal.find(({ kind }) => search.waivers?.[kind] === undefined);
     if (lost === undefined || result.failure !== undefined) return result;
     const text = `a node ${lost.problem}, but not when the search was repeated`;
-    const details = { subject: result.cluster, next: 'Look for nondeterminism, or raise stepMs.' };
+    const details = {
+      subject: result.cluster,
+      next: "Remove real time and global state from the nodes. If they are only slow, raise the cluster's `stepMs`.",
+    };
     const gaps = [gap('nondeterministic-nodes', text, details), ...(result.gaps ?? [])];
     return { ...result, gaps };
   }

@@ -3,8 +3,8 @@ import { counted } from '../../base/text/quantities.ts';
 import { quoting, type Problem } from '../../results/problem.ts';
 import type { FuzzFailure, FuzzReport } from '../../results/schemas/fuzzReport.ts';
 
-export function fuzzWork({ runs, events, states, seed, shard }: FuzzReport): string {
-  const work = [counted(runs, 'run'), counted(events, 'event'), counted(states, 'abstract state')];
+export function fuzzWork({ runs, events, seed, shard }: FuzzReport): string {
+  const work = [counted(runs, 'run'), counted(events, 'event')];
   return `${work.join(', ')}, seed ${seed}${shard === null ? '' : `, shard ${shard}`}`;
 }
 

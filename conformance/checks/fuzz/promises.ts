@@ -14,7 +14,7 @@ const promises = {
     text: 'to answer each read that a node accepts',
     otherwise: 'return false or call `reply.fail` at such a node',
   },
-  repair: { text: 'to recover without an election', otherwise: 'set `needsElections`' },
+  repair: { text: 'to recover without an election', otherwise: 'set `needsElections: true`' },
 };
 
 export type ProgressPromise = keyof typeof promises;
@@ -27,6 +27,6 @@ export function isDeclared(promise: ProgressPromise, { nodes, rules }: RunSetup)
 
 export function undeclaredGap(name: ProgressPromise, summary: string): Gap {
   const { text, otherwise } = promises[name];
-  const next = `If the cluster promises ${text}, set \`tolerates\` to the number of nodes that may be down, which makes this a violation with a schedule. Otherwise, ${otherwise}.`;
+  const next = `If the cluster promises ${text}, set \`tolerates\` to the number of nodes that may be down, to see the failing run. Otherwise, ${otherwise}.`;
   return gap('undeclared-progress', summary, { name, next });
 }

@@ -61,7 +61,7 @@ export interface Totals {
   readonly waivedRuns: Map<string, number>;
 }
 
-const stepsDefault = 200_000;
+export const stepsDefault = 200_000;
 const depthDefault = 300;
 const depthFractions = [0.2, 0.5, 1];
 const guidedShare = 0.7;

@@ -176,7 +176,10 @@ async function checkBoundedStaleness(
     gaps,
   } = checkStaleness(history, { staleness: bound, init });
   const counts = { verdict, operations: history.length, steps: 0 };
-  const worstText = stalestRead === undefined ? '' : `, at most by ${stalestRead.staleness}`;
+  const worstText =
+    stalestRead === undefined
+      ? ''
+      : `, at most by ${stalestRead.staleness} in the history's unit of time`;
   const notes = [
     `${reads} eventual reads, ${staleReads} of them stale${worstText}`,
     ...guaranteeViolations.map((each) => each.reason),

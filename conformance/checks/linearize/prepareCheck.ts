@@ -56,7 +56,7 @@ export async function prepareCheck(
 const timelessGap = gap(
   'no-real-time-order',
   'the history has no timestamps, so it is only checked for strong-session-serializable',
-  { next: 'Choose a level that does not depend on real time with --consistency.' },
+  { next: 'Pass --consistency strong-session-serializable, which needs no times.' },
 );
 
 async function deriveModel(

@@ -341,8 +341,7 @@ export async function resolveOrders(
 }
 
 const orderNotes = {
-  matched:
-    'its events match in an order other than clock order, which is consistent with all messages and timestamps',
+  matched: 'concurrent events were reordered to match the spec, as their times and messages allow',
   unmatched:
     'no order of its events that respects process order, messages and timestamps matches the spec; this order gets furthest',
 };

@@ -77,7 +77,8 @@ function propertyFindings({ target, plan, counter, options }: SpecFindingsInput)
   const flag = skip === true ? '--no-properties' : '--skip-property';
   const accepted =
     options.skipProperties === undefined ? 'skipped by the binding' : `requested with ${flag}`;
-  const next = 'Write it as a conjunction of []P and [][A]_v, or skip it with --skip-property.';
+  const next =
+    'Write it as a conjunction of []P and [][A]_v. If runs need not satisfy it, pass --skip-property NAME.';
   return {
     claims: [...checked].map((name) => ({ kind: 'property', name, evidence: counter.events })),
     gaps: [
@@ -113,7 +114,7 @@ function actionFindings({ target: { binding }, plan, counter }: SpecFindingsInpu
     .map(({ action: name }) =>
       gap('unchecked-action', `no event is a step of ${name}`, {
         name,
-        next: 'Record a run in which the action is taken.',
+        next: 'Record a run in which the program takes that action, and pass its file too.',
         ...(ignored.includes(name) && { accepted: 'ignored by the binding' }),
       }),
     );
@@ -181,7 +182,7 @@ function valueGaps({ target: { binding }, plan, counter }: SpecFindingsInput): G
   );
   for (const name of counter.variablesKnownByElements()) {
     const text = `events give only some elements of ${name}, so a lost or extra one may go unnoticed`;
-    const next = 'Record its whole value or its #size in some events.';
+    const next = 'In some events, record its whole value, or its size as in {"#size": 3}.';
     gaps.push(gap('unrecorded-variable', text, { name, next }));
   }
   for (const [name, params] of counter.unrecordedArguments())

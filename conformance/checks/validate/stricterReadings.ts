@@ -68,7 +68,8 @@ function withinConstraints({ model }: TracePlan, events: readonly PlannedEvent[]
   const gapAt = (index: number): Gap => {
     const { file, line } = events[index]!.event;
     const text = `${file}:${line}: the run violates the constraint ${names.join(' or ')}, which is not required of runs`;
-    const next = 'If runs must satisfy it, list it as an INVARIANT or a PROPERTY too.';
+    const next =
+      'Widen the constraint to include this run. If runs must satisfy it, list it as an INVARIANT or a PROPERTY too.';
     return gap('beyond-graph', text, { next, location: { file, line } });
   };
   return [{ events, requirements, gapAt }];

@@ -94,7 +94,7 @@ export const unmatchedText = (event: RecordedEvent, reason: string): string =>
   `${citation(event)}: no match was found, but the run is not rejected: ${reason}`;
 
 export const boundedControlNote =
-  'it allows so many silent steps that its corrupted copy was rejected only for a bounded number of them';
+  'a copy of the run, corrupted to test this check, was rejected only for a bounded number of silent steps';
 
 /** The reasons why the trace cannot be accepted even if all of its events match. */
 export interface Doubts {
@@ -113,7 +113,7 @@ export function doubtGaps(
   const gapsOf = (id: GapId, texts: readonly (string | undefined)[], details = {}): Gap[] =>
     texts.flatMap((text) => (text === undefined ? [] : gap(id, text, { name, ...details })));
   return [
-    ...gapsOf('unfinished', unfinished),
+    ...gapsOf('unfinished', unfinished, { next: 'Raise that limit, or validate a shorter run.' }),
     ...gapsOf('undecided', undecided, { next: 'Correct that, and validate the run again.' }),
     ...gapsOf('unchecked-trace', [vacuous]),
   ];

@@ -239,7 +239,10 @@ export class EventReader {
     const ticksNs = new Set([...this.#precisions].map(({ tickNs }) => tickNs));
     return [...ticksNs]
       .filter((tickNs) => tickNs > 1)
-      .map((tickNs) => `${name}: ${precisionText(tickNs)}; --precision declares the step`);
+      .map(
+        (tickNs) =>
+          `${name}: ${precisionText(tickNs)}; --precision declares the clock's resolution`,
+      );
   }
 
   fail(message: string, line = this.#line): never {

@@ -183,7 +183,7 @@ export class MappedReader extends EventReader {
     const textFor = (what: string, lines: number): string =>
       `${file}: the mapping ${what} ${lines} of ${this.#linesRead} lines`;
     const skipped = this.#skipped.count === 0 ? [] : [textFor('skipped', this.#skipped.count)];
-    const next = `Map line ${line} and those like it, or return null if they do not matter.`;
+    const next = `In the --map file, return an event for line ${line} and those like it, or null if they are not steps.`;
     const details = { next, location: { file, line } };
     const unmapped =
       count === 0 ? [] : [gap('unmapped-lines', textFor('returned nothing for', count), details)];

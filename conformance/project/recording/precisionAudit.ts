@@ -19,7 +19,7 @@ export class PrecisionAudit {
     if (compareTimes(span, 'begin', lastSpan, 'begin') >= 0) this.#lastToBegin = event;
     const { precision } = span;
     if (precision === undefined || precision.isDeclared || !endsBefore(span, lastSpan)) return;
-    const text = `${citation(event)}: this event was matched after ${citation(last)}, which begins after its end, because its times seem cut to steps of ${precision.tickNs / 1e6} ms`;
+    const text = `${citation(event)}: this event was placed after ${citation(last)}, which begins after its end, because its times seem rounded down to ${precision.tickNs / 1e6} ms`;
     const location = { file: event.file, line: event.line };
     this.#gap ??= gap('assumed-precision', text, { location });
   }

@@ -46,7 +46,7 @@ export function assignLanes(
       span: widened(event.span!),
       ...(event.span!.precision && { writtenSpan: event.span! }),
     }));
-    // Lines within one tick keep their order, unless they are known to be concurrent calls.
+    // Lines with the same rounded time keep their order, unless they are known to be concurrent calls.
     const lanes = lanesWithoutOverlap(isSequential === false ? own : written);
     const count = lanes.reduce((max, lane) => Math.max(max, lane + 1), 0);
     const keepsOrder = count > 1 && (isSequential ?? hasMargins(written));

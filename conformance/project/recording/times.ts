@@ -114,7 +114,7 @@ export function widened(span: Span): Span {
 }
 
 export const precisionText = (tickNs: number): string =>
-  `some times seem cut to steps of ${tickNs / 1e6} ms, so their events may have ended up to that much later`;
+  `some times seem rounded down to ${tickNs / 1e6} ms, so their events may have ended up to that much later`;
 
 /** Negative if the first time is the earlier one, and 0 if they are equal. */
 export function compareTimes(a: Span, aSide: Side, b: Span, bSide: Side): number {

@@ -109,13 +109,22 @@ export const fuzzSummary = (report: FuzzReport): string =>
   `${verdictTexts[report.verdict]}: ${report.cluster}: ${effortText(report)}`;
 
 function effortText(report: FuzzReport): string {
-  const waived = report.waivers.length === 0 ? '' : `, ${report.waivers.length} waived`;
+  const waived =
+    report.waivers.length === 0 ? '' : `, ${counted(report.waivers.length, 'check')} waived`;
   return `${fuzzWork(report)}${waived}, ${formatSeconds(report.seconds)} s`;
 }
 
+/** Explains the terms of a result that has no schedule to show them. */
+function legendText({ checked }: FuzzReport): string {
+  const run = 'A run is one order of events: messages, timers, client calls and faults.\n';
+  const progress = 'The property progress says that the nodes recover once the faults end.\n';
+  return checked.includes('progress') ? run + progress : run;
+}
+
 export function fuzzText(report: FuzzReport, verbose = false): string {
-  const statistics = `search: ${fuzzWork(report)}\nevents: ${eventsText(report) || 'none'}\n`;
-  return `${report.failure ? `${failureText(report.failure)}\n` : ''}${verbose ? statistics : ''}`;
+  const variety = `${counted(report.states, 'kind')} of change to a node's view`;
+  const statistics = `search: ${fuzzWork(report)}, ${variety}\nevents: ${eventsText(report) || 'none'}\n`;
+  return `${report.failure ? `${failureText(report.failure)}\n` : legendText(report)}${verbose ? statistics : ''}`;
 }
 
 export function fuzzEnding(report: FuzzReport): Ending {

@@ -3,6 +3,7 @@ import { operationText, withLocation } from '../../results/history/operationText
 import type { Place } from './inputsText.ts';
 import type { HistoryEvidence, LongestPrefix } from '../../results/history/evidence.ts';
 import { printable } from '../../base/text/printable.ts';
+import { counted } from '../../base/text/quantities.ts';
 import type { FileResult } from '../../checks/linearize/linearizeFiles.ts';
 
 type Findings = HistoryEvidence & Pick<FileResult, 'reason' | 'plantedReads' | 'notes'>;
@@ -33,14 +34,14 @@ export function historyLines(found: Findings, quote?: (at: Place) => string[]): 
   if (longestPrefix !== undefined) lines.push(...prefixLines(longestPrefix));
   if (plantedReads === undefined) return lines;
   const { planted, exposed, undecided } = plantedReads;
-  const test = `sensitivity: of ${planted} stale reads planted in copies of this history`;
-  const rest = undecided === 0 ? '' : ` (${undecided} inconclusive)`;
-  return [...lines, `${test}, the check caught ${exposed}${rest}`];
+  const test = `caught ${exposed} of ${counted(planted, 'stale read')} planted in copies of this history`;
+  const rest = undecided === 0 ? '' : `, ${undecided} inconclusive`;
+  return [...lines, `sensitivity: ${test}${rest} (more is better)`];
 }
 
 export function historyNotes({ plantedReads, notes = [] }: Findings): readonly string[] {
   const advice =
-    'check that each call is timed when it is sent, and that not all reads overlap writes';
+    'a stale read could pass: check that each call is timed when it is sent, and that not all reads overlap writes';
   return plantedReads?.exposed === 0 && plantedReads.undecided === 0 ? [advice, ...notes] : notes;
 }
 

@@ -170,7 +170,7 @@ export function coverageLines(coverage: ValidateReport['coverage']): string[] {
   const counts = [
     `${matchedActions.length} of ${actions.length} actions`,
     `${comparedVariables.length} of ${variables.length} variables${partlyComparedCount > 0 ? ` (${partlyComparedCount} only in part)` : ''}`,
-    ...(args.total > 0 ? [`${args.recorded} of ${args.total} arguments`] : []),
+    ...(args.total > 0 ? [`${args.recorded} of ${args.total} argument values`] : []),
   ];
-  return [`covered: ${counts.join(', ')}`];
+  return [`covered: the events show ${counts.join(', ')} (more is better)`];
 }

@@ -25,6 +25,7 @@ export async function runClusterTask(
     jar: context.tlc?.jar,
     signal,
     onProgress: detail,
+    runner: 'verify' as const,
     // `verify` applies the project's policy to the findings of all tasks together.
     gaps: {},
   };

@@ -126,7 +126,7 @@ function inferredLines({ inferredForm }: CheckedFile): string[] {
   if (inferredForm === undefined) return [];
   const { form, field } = formFlags(inferredForm);
   const flags = flagArguments({ form: form || undefined, field: field || undefined });
-  return [`inferred: ${flags.map(shellWord).join(' ')}`];
+  return [`the file's layout was inferred, as if you had passed ${flags.map(shellWord).join(' ')}`];
 }
 
 /** What was checked, which for transactions can differ from what was requested. */

@@ -262,7 +262,7 @@ function quotedRejectionLines(rejection: Rejection, view: View, pathOf: PathOf):
 function statisticsLines({ traces, knownBad, seconds, tlc }: ValidateReport): string[] {
   const engineCount = traces.filter(({ judgedBy }) => judgedBy === 'engine').length;
   return [
-    `negative controls: ${knownBad.rejected} of ${knownBad.total} corrupted copies rejected`,
+    `negative controls: ${knownBad.rejected} of ${knownBad.total} corrupted copies rejected, as all must be`,
     `checked by the engine: ${counted(engineCount, 'trace')}`,
     ...(tlc === '' ? [] : [`TLC ${tlc}: ${seconds.toFixed(1)} s`]),
   ];

@@ -83,7 +83,13 @@ export class MembershipJudge implements Rules {
     const gaps = this.specs.flatMap((spec) => spec.mistakes?.(isComplete) ?? []);
     if (!isComplete || this.specs[0].goals.get(this.shippedName('CandidateShown')) !== false)
       return gaps;
-    return [...gaps, gap('no-candidate', 'no view showed a candidate to VotesForLaterLog')];
+    return [
+      ...gaps,
+      gap(
+        'no-candidate',
+        'no view showed a candidate, so the rule VotesForLaterLog checked no vote',
+      ),
+    ];
   }
 
   start(views: ReadonlyMap<string, View>): readonly RuleViolation[] {

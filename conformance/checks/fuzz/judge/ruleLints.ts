@@ -11,7 +11,6 @@ import type { Lint } from '../../modelCheck/checkTypes.ts';
 import type { Cfg } from '../../../tla/spec/cfg.ts';
 import type { Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
 import { closestName } from '../../../base/text/closestName.ts';
-import { fuzzSetting } from '../../../base/verdict/gaps/fuzz.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import { isShippedModule } from './views.ts';
 
@@ -87,7 +86,7 @@ export class RuleLints {
       const message = `no view had the string "${value}", with which ${property} compares`;
       const fix =
         closest === undefined
-          ? `Correct its spelling, or raise ${fuzzSetting('steps', 'depth')}.`
+          ? 'Correct its spelling. If it is right, search for more steps.'
           : `Did you mean "${closest}"?`;
       return [{ span, property, gap: 'unknown-string', message, fix }];
     });

@@ -119,7 +119,7 @@ export function mapOperations(
           `not checked: the ${field} of ${op}`,
           {
             name: op,
-            next: `Pass the ${field} to the action with --action.`,
+            next: `Pass the ${field} to a parameter of the action, as in --action '${op}=ACTION(${field})'.`,
           },
         ),
       ),

@@ -38,7 +38,7 @@ interface SpecModelOptions extends SpecFlags {
   readonly signal?: AbortSignal;
 }
 
-/** Without `--limit`, a single step of the spec may take this long. */
+/** Without `--timeout`, a single step of the spec may take this long. */
 const stepMsMax = 60_000;
 
 /**
@@ -240,7 +240,7 @@ function unusedPartGaps(
     ...unusedActions.map((name) =>
       gap('unchecked-action', `no operation takes the action ${name}`, {
         name,
-        next: 'Record the operation, or allow the action to occur unrecorded with --silent.',
+        next: 'Record a run with that operation. If clients never see the action, pass --silent ACTION.',
       }),
     ),
     ...formulas.map((name) =>

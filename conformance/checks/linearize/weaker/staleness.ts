@@ -104,8 +104,9 @@ function looseBoundGaps(history: readonly Operation[], { staleness }: StalenessB
   }
   const span = lastRead - firstWrite;
   if (staleness === undefined || span === -Infinity || span > staleness) return [];
-  const text = `no read could exceed the bound ${staleness}: the last one begins ${Math.max(0, span)} after the first write`;
-  const next = "Give the bound in the unit of the history's times, or record a longer run.";
+  const text = `no read could exceed the bound ${staleness}: the last one begins ${Math.max(0, span)} time units after the first write`;
+  const next =
+    "Record a run that lasts longer than the bound, which is in the unit of the history's times.";
   return [gap('unbounded-staleness', text, { next })];
 }
 

@@ -86,7 +86,9 @@ function withUnfollowedLog(
   files: string,
 ): SearchOutcome {
   const isByEngine = outcome.search.checker === 'engine';
-  const cause = isByEngine ? 'the engine found no position' : 'TLC reports no position';
+  const cause = isByEngine
+    ? 'no variable was found that steps through it'
+    : 'TLC does not report how far it read';
   const text = `the spec may have stopped before the end of ${files}: ${cause}`;
   const advice = isByEngine
     ? 'Read the log as Log[position], with an integer variable as the position'

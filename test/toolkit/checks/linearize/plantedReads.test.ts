@@ -58,7 +58,7 @@ describe('planted stale reads', () => {
         signal: new AbortController().signal,
       });
       expect(text).toContain(
-        'of 20 stale reads planted in copies of this history, the check caught 0\n',
+        'caught 0 of 20 stale reads planted in copies of this history',
       );
       expect(report).toMatchObject({
         verdict: 'ok',

@@ -130,7 +130,7 @@ describe.skipIf(!hasJava)('recordings of concurrent processes', () => {
     ];
     const { equal, skewed } = await validateByName(files);
     expect(equal).toMatchObject({ verdict: 'accepted', matched: 9 });
-    expect(equal!.notes.join()).toContain('an order other than clock order');
+    expect(equal!.notes.join()).toContain('concurrent events were reordered');
     expect(skewed).toMatchObject({ verdict: 'accepted', matched: 6 });
   });
 

@@ -93,7 +93,7 @@ describe.each([undefined, byRecord, byBatch])('mapping %#', (mapping) => {
       mapping,
     );
     expect(events[0]!.span!.exact!.end).toBe(time(end));
-    expect(notes.join().includes('cut to steps')).toBe(end !== 400_001);
+    expect(notes.join().includes('rounded down to')).toBe(end !== 400_001);
   });
 
   it('skips a resent span, but keeps and reports one that differs', async () => {

@@ -64,7 +64,7 @@ export function withUnknownValuesAssigned(columns: Columns): Columns {
     }
   }
   const text =
-    'a write has no value and no outcome, so it excuses one value that nothing else wrote';
+    'a write has no value and no outcome, so it may explain one value that nothing else wrote';
   const next = 'Record the value in the call, or in a completion of the type info.';
   const excuse = gap('ambiguous-form', text, {
     name: 'unknown values',
