@@ -330,7 +330,7 @@ class Accounting {
     const { tolerates, needsElections, nodes, write } = description;
     const { firstView } = this.result;
     const declare = (name: string, text: string): void =>
-      void gaps.push(gap('weaker-progress', text, { name, accepted: `declared: ${text}` }));
+      void gaps.push(gap('weaker-progress', text, { name, accepted: `declared by \`${name}\`` }));
     if (typeof tolerates === 'number' && 2 * (tolerates + 1) < nodes.length)
       declare('tolerates', `at most ${tolerates} of ${nodes.length} nodes stayed down`);
     if (needsElections) declare('needsElections', 'nodes timed out although they heard a leader');
@@ -402,7 +402,7 @@ class Accounting {
           reason: `${omitted}, because ${name} is waived`,
         });
       const text = `${omitted} was not checked`;
-      this.gaps.push(gap('run-cut-short', text, { name, accepted: `it is waived, so ${text}` }));
+      this.gaps.push(gap('run-cut-short', text, { name, accepted: `${name} is waived` }));
       if (!this.isComplete || 2 * runs <= allRuns) continue;
       const share = `${formatInteger(runs)} of ${formatInteger(allRuns)} runs`;
       // A waiver of progress ends a run only after the rules have judged all of its faults.

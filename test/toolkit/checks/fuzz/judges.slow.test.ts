@@ -1,6 +1,6 @@
 /** Each judge passes a correct cluster and finds a planted bug. */
 import { describe, expect, it, vi } from 'vitest';
-import { fuzzCluster } from '../../../../conformance/checks/fuzz/fuzzCluster.ts';
+import { fuzzCluster, fuzzSource } from '../../../../conformance/checks/fuzz/fuzzCluster.ts';
 import { gapsText } from '../../../../conformance/report/text/conclusionText.ts';
 import { fuzzText } from '../../../../conformance/report/text/fuzzText.ts';
 import { fuzzReportSchema } from '../../../../conformance/results/schemas/fuzzReport.ts';
@@ -47,6 +47,16 @@ describe('the judges of clients and of progress', () => {
       expect(report.verdict, fuzzText(report)).toBe(verdict);
     },
   );
+});
+
+it.each([
+  [undefined, '--steps 200000'],
+  ['verify', "`steps: 200000` in the cluster's entry"],
+  ['vitest', 'the option `steps: 200000`'],
+] as const)('advises a longer search as the runner %s takes it', async (runner, setting) => {
+  const cluster = { ...primaryBackup(), faults: { rare: (): boolean => false } };
+  const { gaps } = await fuzzSource({ cluster }, { ...small, steps: 100, runner });
+  expect(gaps!.find(({ name }) => name === 'fault rare')?.next).toContain(setting);
 });
 
 describe('the list of what was checked', () => {

@@ -57,9 +57,7 @@ describe('planted stale reads', () => {
         cwd: folder,
         signal: new AbortController().signal,
       });
-      expect(text).toContain(
-        'caught 0 of 20 stale reads planted in copies of this history',
-      );
+      expect(text).toContain('caught 0 of 20 stale reads planted in copies of this history');
       expect(report).toMatchObject({
         verdict: 'ok',
         gaps: [],
