@@ -36,7 +36,11 @@ export class BuildFacts {
     const tsconfig = this.#build.tsconfigOf(file);
     if (tsconfig?.missingBase !== undefined) {
       const predicate = `was ignored, because it extends ${tsconfig.missingBase}, which was not found`;
-      this.#assume(tsconfig.path, predicate, 'Install or generate that file.');
+      this.#assume(
+        tsconfig.path,
+        predicate,
+        'Install or generate that file, or correct `extends`.',
+      );
     }
     if (tsconfig?.error !== undefined || !mayHaveDecorators(text)) return;
     const { decorators, typeInputs = {} } = this.#tryTranspile(file, text) ?? {};

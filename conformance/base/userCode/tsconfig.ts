@@ -23,7 +23,7 @@ export interface Tsconfig {
   /** With the defaults of the project's TypeScript. Absent after an `error` or a `missingBase`. */
   readonly options?: CompilerOptions;
   readonly error?: TsconfigError;
-  /** What it extends, if that has yet to be installed or generated. */
+  /** What it extends, if that file does not exist. */
   readonly missingBase?: string;
   /** The tsconfigs of the projects that it references. */
   readonly references: readonly string[];
@@ -97,7 +97,8 @@ function interpret(path: string, calls: Map<string, string>): Partial<Tsconfig> 
   } catch (cause) {
     const { message } = cause as Error;
     const base = /^File '(.*)' not found/.exec(message)?.[1];
-    if (base !== undefined && mayBeMissing(base, folder)) return { missingBase: base };
+    // A correct project may lack it: before an install or a generator, or in a partial checkout.
+    if (base !== undefined) return { missingBase: base };
     return { error: new TsconfigError(path, message) };
   }
 }
@@ -105,12 +106,6 @@ function interpret(path: string, calls: Map<string, string>): Partial<Tsconfig> 
 /** In a tsconfig, null restores the default. */
 function withoutNulls<T extends object>(settings: T): T {
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== null)) as T;
-}
-
-/** A checkout lacks its packages, and the hidden folders that SvelteKit, Nuxt and others generate. */
-function mayBeMissing(base: string, folder: string): boolean {
-  if (/^[@#\w]/.test(base)) return findPackage(folder, base) === undefined;
-  return /(^|\/)(node_modules|\.\w[^/]*)\//.test(base);
 }
 
 /** TypeScript 6 changed these defaults. A project that has no TypeScript gets the newer ones. */

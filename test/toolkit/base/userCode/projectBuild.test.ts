@@ -113,7 +113,6 @@ describe('a tsconfig', () => {
       { ...extending, 'base.json': '{\n<<<<<<< HEAD\n}' },
       'base.json',
     ],
-    ['extends a missing file', extending, 'tsconfig.json'],
     ['extends itself', { ...extending, 'base.json': { extends: './tsconfig.json' } }, 'base.json'],
     ['has an unknown target', tsconfig({ target: 'es22' }), 'tsconfig.json'],
     ['has a string for a flag', tsconfig({ experimentalDecorators: 'false' }), 'tsconfig.json'],
@@ -127,7 +126,7 @@ describe('a tsconfig', () => {
     expect(tree.closure().buildFiles).toContain(tree.path(culprit));
   });
 
-  it.each(['@bases/gone', './node_modules/gts/google.json', './.svelte-kit/tsconfig.json'])(
+  it.each(['@bases/gone', '../tsconfig.base.json', './.svelte-kit/tsconfig.json'])(
     'that extends the missing %s is a gap',
     async (base) => {
       const tree = new SourceTree({
