@@ -12,7 +12,9 @@ export function notMeasured(reason: string, file?: string): CodeCoverage {
 }
 
 export const inOtherProcess: CodeCoverage = notMeasured('the code runs behind an adapter');
-export const inCallersThread: CodeCoverage = notMeasured("the code ran in the caller's thread");
+export const inCallersThread: CodeCoverage = notMeasured(
+  'the code was passed as a value, not as a path',
+);
 
 export function mergeCodeCoverage(
   given: readonly (CodeCoverage | undefined)[],

@@ -12,6 +12,7 @@ import { unnamedAction } from '../../results/replay/failure.ts';
 import { gapsBehindFailures } from './distinct/behindFailures.ts';
 import { capabilitiesOf, type CodeBinding } from './driver.ts';
 import { unreachedGoalAdvice, unreachedGoalsReason } from './goals.ts';
+import { longerRunAdvice, type Advice } from './longerRunAdvice.ts';
 import type { Comparison } from './replay.ts';
 import { controlVariables } from './rows.ts';
 import { conductGaps } from './running/conduct.ts';
@@ -45,7 +46,9 @@ export function bindingGaps(binding: CodeBinding): Gap[] {
     ...hidden
       .filter((variable) => !controlVariables.includes(variable))
       .map((variable) =>
-        gap('hidden-variable', `the variable ${variable} was not compared`, { name: variable }),
+        gap('hidden-variable', `the variable ${variable} was not compared with the code`, {
+          name: variable,
+        }),
       ),
   ];
 }
@@ -99,8 +102,8 @@ export function replayFindings(run: Comparison, request: FindingsRequest): Findi
   ];
   const unreachedGoals = goals.flatMap((goal) => {
     const text = unreachedGoalsReason([goal], request.shard);
-    const next = unreachedGoalAdvice(request.settings, request.shard);
-    return text === undefined ? [] : gap('unreached-goal', text, { name: goal.name, next });
+    const advice = unreachedGoalAdvice(request.settings, request.shard);
+    return text === undefined ? [] : gap('unreached-goal', text, { name: goal.name, ...advice });
   });
   const gaps =
     run.verdict === 'ok'
@@ -187,6 +190,9 @@ function actionCounts(run: Comparison, settings: ReplaySettings): ActionCount[] 
 }
 
 const shardReason = 'requested with --shard';
+const refinesAdvice = {
+  next: 'Remove `refines` from the binding, to get a path on which the code refuses it. If it may always refuse, accept this gap.',
+};
 
 function actionGaps(
   { binding, guided, gaps }: Comparison,
@@ -196,20 +202,31 @@ function actionGaps(
   const leftToOtherShards = shard.count > 1 && { accepted: shardReason };
   const coversEdges = ['default', 'edges', 'tours'].includes(settings.mode) && shard.count === 1;
   const refines = binding?.refines === true;
+  const ignored = binding?.ignored.join(', ');
+  const ignoredAdvice = ignored && {
+    next: `Move ${ignored} from the binding's \`ignored\` to its \`actions\`, so that the code reaches every state.`,
+  };
   return actions.flatMap(({ action: name, taken, edges }) => {
-    if (edges === 0) return gap('unchecked-action', neverEnabledMessage(name), { name });
+    if (edges === 0) {
+      const next = 'Change the constants in the cfg so that the guard of this action can be true.';
+      return gap('unchecked-action', neverEnabledMessage(name), { name, next });
+    }
     if (taken === 0) {
       if (gaps.some((each) => each.id === 'untaken-action' && each.name === name)) return [];
       const text = guided
-        ? `no guided walk took ${name}`
+        ? `no sampled path took ${name}`
         : `${name}: never taken by the code${refines ? ', which `refines` permits' : ''}`;
-      return gap('untaken-action', text, { name, ...leftToOtherShards });
+      const advice = longerRunAdvice[settings.mode] ?? (refines ? refinesAdvice : ignoredAdvice);
+      return gap('untaken-action', text, { name, ...advice, ...leftToOtherShards });
     }
     if (edges === undefined || taken === edges || !coversEdges) return [];
-    const accepted = refines && { accepted: 'the binding has `refines`' };
+    const accepted = refines && {
+      accepted: '`refines` in the binding lets the code do less than the spec',
+    };
     return gap('untaken-edges', `${name}: ${taken} of ${edges} transitions taken`, {
       items: [{ content: name, count: edges - taken }],
       name,
+      ...ignoredAdvice,
       ...accepted,
     });
   });
@@ -281,15 +298,24 @@ function uncheckedRefusals(
   return refusalsSkipped === undefined ? undefined : { reason: refusalsSkipped };
 }
 
+const timeLimitAdvice: Advice = {
+  next: 'Raise --timeout, unless the code is stuck in a loop.',
+  nextIn: {
+    verify: 'Raise `timeoutMs` in bisim.config.ts, unless the code is stuck in a loop.',
+    vitest: "Raise the suite's `timeoutMs`, unless the code is stuck in a loop.",
+  },
+};
+
 /** A run that ended early says nothing about coverage, but a misspelt field may explain it. */
-function failedRunGaps({ verdict, unfinished, gaps }: Comparison): Gap[] {
+function failedRunGaps({ verdict, unfinished, gaps, timedOut }: Comparison): Gap[] {
   const misspelt = gaps.filter(({ id }) => id === 'unknown-setting');
   if (verdict !== 'unknown') return misspelt;
   const { reason: text, next, isUndecidable } = unfinished!;
+  const limitAdvice = timedOut ? timeLimitAdvice : {};
   const ending =
     isUndecidable === true
       ? gap('undecided', text, { next: 'Make the code repeat under the same schedule.' })
-      : gap('unfinished', text, next === undefined ? {} : { next });
+      : gap('unfinished', text, next === undefined ? limitAdvice : { next });
   return [ending, ...misspelt];
 }
 

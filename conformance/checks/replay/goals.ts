@@ -8,6 +8,7 @@ import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import type { Goals, GoalSpec } from '../../tla/transitions/goals.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { PathResult } from './driver.ts';
+import { longerRunAdvice, type Advice } from './longerRunAdvice.ts';
 import type { ReplaySettings, Shard } from './shards/shard.ts';
 import { takenEdges, type ShardResult } from './shards/shardResult.ts';
 import type { ReplayContext } from './strategies.ts';
@@ -58,24 +59,18 @@ export function withGoals(
   return { ...result, reachedGoals, gaps: [...result.gaps, ...hiddenGaps] };
 }
 
-const graphAdvice = 'If the model reaches it, see which actions the code never took.';
-const adviceByMode: Readonly<Record<ReplaySettings['mode'], string>> = {
-  default: graphAdvice,
-  edges: graphAdvice,
-  tours: graphAdvice,
-  walk: 'If the model reaches it, raise --steps or --depth, or use --mode tours.',
-  overlap: 'Only calls that did not overlap count: raise --steps, or omit --mode.',
-  trace: 'If the model reaches it, add a trace that does.',
-  simulate:
-    'If the model reaches it, simulate more or longer behaviours (`simulate` in models.json, or bisim replay --num or --depth), or use the mode guided.',
-  guided:
-    'If the model reaches it, walk for longer (`guided` in models.json or the suite, or bisim replay --budget, --steps or --depth).',
-};
+const graphAdvice: Advice = { next: 'See which actions the code never took.', nextIn: {} };
 
-export function unreachedGoalAdvice({ mode }: ReplaySettings, shard?: Shard): string {
-  return shard !== undefined && shard.count > 1
-    ? 'Another shard may reach it: compare `goals` in their JSON reports, or use --parallel instead of --shard.'
-    : `Test each goal on the model with bisim check --reach. ${adviceByMode[mode]}`;
+export function unreachedGoalAdvice({ mode }: ReplaySettings, shard?: Shard): Advice {
+  if (shard !== undefined && shard.count > 1)
+    return { next: 'Another shard may reach it: use --parallel instead of --shard.', nextIn: {} };
+  const { next, nextIn } = longerRunAdvice[mode] ?? graphAdvice;
+  const withCheck = (step = next): string =>
+    `${step} bisim check --reach shows whether the model reaches the goal at all.`;
+  return {
+    next: withCheck(),
+    nextIn: { verify: withCheck(nextIn.verify), vitest: withCheck(nextIn.vitest) },
+  };
 }
 
 /** Names the goals that were not reached. Undefined if there are none. */

@@ -154,7 +154,14 @@ class HistoryCheck {
       steps: 0,
       failures: [],
       gaps: [
-        ...(this.#comparedCount > 0 ? [] : [gap('histories-not-checked', 'no history has a read')]),
+        ...(this.#comparedCount > 0
+          ? []
+          : [
+              gap(
+                'histories-not-checked',
+                'no history has a read in this model, so linearizability was not tested',
+              ),
+            ]),
         ...this.#gaps.values(),
       ],
       negativeControls: failed ? [] : this.#negativeControls(),

@@ -151,7 +151,9 @@ function evidenceLines(failure: ReplayFailure): string[] {
     lines.push(...pathLines(failure), ...failingStepLines(failure));
   else lines.push(...overlapLines(failure));
   if (stepsWithSameResult !== undefined && stepsWithSameResult.length > 0)
-    lines.push(`the model produces the same result for: ${stepsWithSameResult.join(', ')}`);
+    lines.push(
+      `the code's result would be right for another step: ${stepsWithSameResult.join(', ')}`,
+    );
   if (enabled !== undefined)
     lines.push(`the model allows there: ${listOf(enabled, callsShownMax) || 'nothing'}`);
   if (failure.refused !== undefined && failure.refused.length > 0)

@@ -7,6 +7,9 @@ import type { Ending } from '../outcomes/outcome.ts';
 import { actionRemark, guidedLines } from '../text/guidedText.ts';
 import { scheduleCoverageLine } from '../text/scheduleText.ts';
 import { warningText } from '../text/tlcOutputText.ts';
+import { groupBy } from '../../base/collections/groupBy.ts';
+import { sum } from '../../base/collections/sum.ts';
+import { phaseNoun } from './phaseNoun.ts';
 import { groupByCause } from '../../results/replay/causes.ts';
 import { unnamedAction } from '../../results/replay/failure.ts';
 import type { Problem } from '../../results/problem.ts';
@@ -88,8 +91,7 @@ function shrinkLines(failure: ReportedFailure): string[] {
   return [`shrunk from ${shown + foundSteps - steps} steps to ${shown}`];
 }
 
-const totalOf = (counts: readonly { count: number }[]): number =>
-  counts.reduce((sum, { count }) => sum + count, 0);
+const totalOf = (counts: readonly { count: number }[]): number => sum(counts, ({ count }) => count);
 
 /** Summarizes the failures that were only counted, for the actions that have no listed failure. */
 function unlistedFailureLines({ failures, failureCounts = [] }: ReplayReport): string[] {
@@ -118,7 +120,7 @@ function actionLines(report: ReplayReport): string[] {
     actionRemark(ignored, untaken.includes(action)),
   ]);
   const unit = mode === 'simulation' || mode === 'trace' ? 'steps' : 'transitions';
-  const title = specFree === true ? 'sequential calls that returned' : `${unit} by action`;
+  const title = specFree === true ? 'sequential calls that returned' : `${unit} taken, by action`;
   return [title, ...formatColumns(rows, { rightAligned: [1, 2] }), ''];
 }
 
@@ -136,29 +138,38 @@ function uncoveredLines({ uncovered, edges, replayed, ignored }: ReplayReport): 
 function workText(report: ReplayReport): string {
   const { verdict, mode, edges, replayed, steps, cached, claims = [] } = report;
   const untaken = verdict === 'ok' && mode === 'simulation' ? neverTaken(report) : [];
+  const sample = `a sample of ${pathsText(report)} (${counted(steps, 'step')})`;
+  const isExhaustive = claims.find(({ kind }) => kind === 'binding')?.scope === 'exhaustive';
   const remarks = [
-    mode === 'edges' ? '' : `${pathsText(report)}, ${counted(steps, 'step')}`,
-    edges === 0 ? '' : `${formatInteger(replayed)} of ${counted(edges, 'transition')}`,
-    verdict === 'ok' ? (claims.find(({ kind }) => kind === 'binding')?.scope ?? '') : '',
+    edges === 0
+      ? ''
+      : `the code took ${formatInteger(replayed)} of ${counted(edges, 'transition')}`,
+    mode === 'edges' ? '' : `${edges === 0 ? 'ran' : 'in'} ${sample}`,
+    mode === 'edges' && verdict === 'ok' ? `${isExhaustive ? '' : 'not '}exhaustive` : '',
     untaken.length === 0 ? '' : `never took ${untaken.join(' or ')}`,
     report.refusalsSkipped === undefined ? '' : 'disabled actions not tried',
     report.shard === null ? '' : `shard ${report.shard}`,
     // The paths from which the code legitimately departed, which hidden variables allow.
-    report.diverged > 0 ? `${report.diverged} diverged` : '',
+    report.diverged > 0
+      ? `${counted(report.diverged, 'path')} left early by another allowed step`
+      : '',
     // The graph was loaded from the file that an earlier run saved, not computed by TLC.
-    report.source === 'recording' ? 'on the recorded graph' : '',
+    report.source === 'recording' ? 'on the recorded state graph' : '',
     cached ? 'cached' : `${formatSeconds(report.seconds)} s`,
   ];
   return remarks.filter((part) => part !== '').join(', ');
 }
 
-/** For example, "3 paths, 120 walks". */
+/** For example, "33 paths and 120 schedules". */
 function pathsText(report: ReplayReport): string {
-  const { mode } = report;
-  const pathNoun =
-    mode === 'tours' ? 'path' : mode === 'walk' || mode === 'guided' ? 'walk' : 'trace';
-  const { phases = [{ name: pathNoun, paths: report.paths }] } = report;
-  return phases
-    .map(({ name, paths }) => counted(paths, name === 'tour' ? 'path' : name))
-    .join(', ');
+  const { schedules, phases = [{ name: report.mode, paths: report.paths }] } = report;
+  // The number of schedules must agree with the line that describes their search.
+  const countOf = ({ name, paths }: { name: string; paths: number }): number =>
+    name === 'overlap' && schedules ? schedules.systematic + schedules.sampled : paths;
+  const phasesByNoun = groupBy(
+    phases.filter((phase) => countOf(phase) > 0),
+    ({ name }) => phaseNoun(name),
+  );
+  const counts = Array.from(phasesByNoun, ([noun, group]) => counted(sum(group, countOf), noun));
+  return counts.join(' and ') || '0 paths';
 }

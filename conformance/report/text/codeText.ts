@@ -1,33 +1,62 @@
 /** Words which branches of the code ran. Those that should have run are among the gaps. */
 import { unrunBranches, type CodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
+import { counted, listOf } from '../../base/text/quantities.ts';
 
 const listedByDefault = 3;
+const columnsMax = 100;
+const uncountedKinds = 'bindings, tests and files outside `code`';
 
 export function branchCount(blocks: CodeCoverage['blocks']): string {
   const branches = blocks.filter(({ parent }) => parent !== undefined);
   return `${branches.filter(({ ran }) => ran).length} of ${branches.length} branches ran`;
 }
 
-/** The result is empty, or ends with a newline. Unloaded files are named even if the rest is only counted. */
-export function codeText(code: CodeCoverage | undefined, listedMax = listedByDefault): string {
+/** Lists at least `namesMin` names, and more if they fit on the line. */
+function listLine(title: string, names: readonly string[], namesMin: number): string {
+  if (names.length === 0) return '';
+  const lineWith = (count: number): string => `  ${title}: ${listOf(names, count)}\n`;
+  let count = Math.max(namesMin, 1);
+  while (count < names.length && lineWith(count + 1).length <= columnsMax) count += 1;
+  return lineWith(count);
+}
+
+/** The result is empty, or ends with a newline. With a `namesMin` of 0, it is as brief as it can be. */
+export function codeText(code: CodeCoverage | undefined, namesMin = listedByDefault): string {
   if (code === undefined || code.isCutShort) return '';
-  const { blocks, unmeasured, unloaded = [] } = code;
-  const list = (title: string, items: readonly string[], max = listedMax): string => {
-    if (items.length === 0) return '';
-    if (max === 0) return `; ${title}: ${items.length}`;
-    const more = items.length > max ? ` and ${items.length - max} more` : '';
-    return `\n  ${title}: ${items.slice(0, max).join(', ')}${more}`;
-  };
+  const { blocks, files, unmeasured, unloaded = [] } = code;
+  const reasons = unmeasured.map(({ file, reason }) => file ?? reason);
+  const neverLoaded = listLine(
+    `${counted(unloaded.length, 'file')} never loaded, so not checked`,
+    unloaded,
+    Math.max(namesMin, listedByDefault),
+  );
+  if (blocks.length === 0) {
+    const reason = reasons.join('; ') || `only ${uncountedKinds} ran`;
+    return `Code coverage: not measured (${reason})\n${neverLoaded}`;
+  }
   const excused = unrunBranches(code).flatMap(({ file, line, excuse }) =>
     excuse ? `${file}:${line} (${excuse})` : [],
   );
   const uncalled = blocks.flatMap(({ file, line, text, ran, parent }) =>
     ran || parent ? [] : `${text} (${file}:${line})`,
   );
-  const glue = Object.keys(code.files).filter((file) => code.files[file] === 'glue');
-  const reasons = unmeasured.map(({ file, reason }) => file ?? reason);
-  const neverLoaded = list('never loaded', unloaded, Math.max(listedMax, listedByDefault));
-  if (blocks.length === 0)
-    return `Code: not measured (${reasons.join('; ') || 'only test code and packages were loaded'})${neverLoaded}\n`;
-  return `Code: ${branchCount(blocks)}${list('excused', excused)}${list('never called', uncalled)}${list('test files', glue)}${list('not measured', reasons)}${neverLoaded}\n`;
+  const uncounted = Object.keys(files).filter((file) => files[file] === 'glue');
+  // A single such file is the binding itself, which nobody expects to be counted.
+  const showsUncounted = uncounted.length > 1 || namesMin > 0;
+  return [
+    `Code coverage: ${branchCount(blocks)}\n`,
+    listLine(
+      `${counted(excused.length, 'branch', 'branches')} not required to run`,
+      excused,
+      namesMin,
+    ),
+    listLine(
+      `${counted(uncalled.length, 'function')} never called, so not checked`,
+      uncalled,
+      namesMin,
+    ),
+    neverLoaded,
+    listLine(`not counted (${uncountedKinds})`, showsUncounted ? uncounted : [], namesMin),
+    listLine('not measured in some checks', reasons, namesMin),
+  ].join('');
 }

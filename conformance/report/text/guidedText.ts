@@ -8,15 +8,19 @@ import type { GuidedCoverage } from '../../results/schemas/guidedCoverage.ts';
 
 const gapsShownMax = 10;
 
-/** For example, "not exhaustive: 9,412 states, 27 of 28 actions, 101 of 120 guards both true and false". */
+/** For example, "not exhaustive: 9,412 states visited, 27 of 28 actions taken". */
 export function guidedSummary({ states, actions, guards, branches = [] }: GuidedCoverage): string {
   const takenCount = actions.filter((each) => each.taken > 0).length;
   const bothCount = guards.filter(({ wasTrue, wasFalse }) => wasTrue && wasFalse).length;
   const branchCount = branches.filter(({ taken }) => taken).length;
   return [
-    `not exhaustive: ${formatInteger(states)} states, ${takenCount} of ${actions.length} actions`,
-    ...(guards.length === 0 ? [] : [`${bothCount} of ${guards.length} guards both true and false`]),
-    ...(branches.length === 0 ? [] : [`${branchCount} of ${branches.length} branches`]),
+    `not exhaustive: ${formatInteger(states)} states visited, ${takenCount} of ${actions.length} actions taken`,
+    ...(guards.length === 0
+      ? []
+      : [`${bothCount} of ${guards.length} guards seen both true and false`]),
+    ...(branches.length === 0
+      ? []
+      : [`${branchCount} of ${branches.length} branches of the spec taken`]),
   ].join(', ');
 }
 
@@ -54,7 +58,7 @@ export function guidedLines(coverage: GuidedCoverage, verbose: boolean): string[
     ...formatColumns(rows, { rightAligned: [1] }),
     '',
     ...gapLines('guards not fully covered', gaps),
-    ...gapLines('branches never taken', untakenBranches),
+    ...gapLines('branches of the spec never taken', untakenBranches),
     `checked at every step: ${checked.join(', ') || 'no invariant; the cfg names none'}`,
     `${guidedSummary(coverage)}; longest path ${formatInteger(depth)} steps`,
   ];

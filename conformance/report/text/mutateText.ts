@@ -8,40 +8,55 @@ import type { Ending } from '../outcomes/outcome.ts';
 import { mutantDiffText } from '../../results/mutantDiff.ts';
 import { mutantProblems } from '../../suites/mutate/mutantProblems.ts';
 
+const wordsByVerdict = {
+  hole: 'survived',
+  unknown: 'not judged',
+  outside: 'never reached',
+  equivalent: 'equivalent',
+  invalid: 'invalid',
+} as const;
+
 export const mutantVerdictText = ({ verdict, by: killedBy, accepted }: MutantRow): string =>
-  verdict === 'killed' ? `killed by ${killedBy}` : accepted ? 'accepted' : verdict;
+  verdict === 'killed' ? `killed by ${killedBy}` : accepted ? 'accepted' : wordsByVerdict[verdict];
 export const scoreText = (score: number | null): string =>
   score === null ? 'none' : `${(Math.floor(score * 1_000) / 10).toFixed(1)} %`;
 
+const placesListedMax = 3;
+
 const sectionTitleByVerdict = {
-  hole: 'Holes: behaviour changed, but no check detected it',
+  hole: 'Survived: no check detected these changes, so a real bug there would pass too',
   unknown: 'Could not be judged',
-  outside: "Outside the model's bounds: never evaluated in it",
+  outside: 'Never reached: no step of this model runs the changed part',
   equivalent: 'Equivalent in this model: no state, step or result differs',
   invalid: 'Not counted: cannot be parsed or evaluated',
 } as const;
 
-export function mutateText({ mutants, score, seconds }: MutateReport, verbose = false): string {
+export function mutateText(report: MutateReport, verbose = false): string {
+  const { mutants } = report;
   const lines = Object.entries(sectionTitleByVerdict).flatMap(([verdict, title]) => {
     const rows = mutants.filter((mutant) => mutant.verdict === verdict && !mutant.accepted);
     if (rows.length === 0) return [];
-    const ids = rows.map(({ id }) => id);
+    const places = rows.map(({ file, line }) => `${file}:${line}`);
     if (!verbose && verdict !== 'hole' && verdict !== 'unknown')
-      return `${title} (--verbose shows each)\n  ${listOf(ids, 2)}`;
+      return `${title} (--verbose shows each)\n  ${counted(rows.length, 'mutant')}, at ${listOf(places, placesListedMax)}`;
     const described = rows.flatMap((mutant) => [
-      `  ${mutant.id} (${mutant.inside}): ${mutant.reason}`,
+      `  mutant ${mutant.id}${mutant.inside && `, in ${mutant.inside}`}: ${mutant.reason}`,
       mutantDiffText(mutant).replace(/^/gm, '    '),
     ]);
     return [title, ...described, ''];
   });
-  const total = `score ${scoreText(score)} in ${seconds.toFixed(1)} s\n`;
-  return [...lines, ...(verbose ? killTable(mutants) : []), total].join('\n');
+  return [...lines, ...(verbose ? killTable(mutants) : []), scoreLine(report)].join('\n');
+}
+
+function scoreLine({ score, killed, holes, seconds }: MutateReport): string {
+  const share = `${killed} of ${killed + holes} mutants (planted bugs) that they should detect`;
+  return `score ${scoreText(score)}: the checks killed ${share}, in ${seconds.toFixed(1)} s\n`;
 }
 
 export function mutateEnding(report: MutateReport): Ending {
   const { binding, model, possible, judged, killed, holes } = report;
   const problems = report.mutants.flatMap((each) => mutantProblems(each));
-  const result = `${holes > 0 ? `${holes} undetected, ` : ''}${killed} killed`;
+  const result = `${holes > 0 ? `${holes} survived, ` : ''}${killed} killed`;
   return {
     summary: `${caveatFor(report)}${binding} on ${model}: ran ${judged} of ${counted(possible, 'mutant')}: ${result}`,
     next: problems.find(({ kind }) => kind === 'hole')?.next,
@@ -55,8 +70,8 @@ function killTable(mutants: readonly MutantRow[]): string[] {
     nameOf(ofOperator[0]!),
     groupedBy(ofOperator, mutantVerdictText)
       .sort((a, b) => b.length - a.length)
-      .map((group) => `${mutantVerdictText(group[0]!)} ${group.length}`)
+      .map((group) => `${group.length} ${mutantVerdictText(group[0]!)}`)
       .join(', '),
   ]);
-  return formatColumns(rows);
+  return ['Mutants, by kind of change', ...formatColumns(rows)];
 }

@@ -42,15 +42,16 @@ export function mutantRow(
 export function survivorGap(row: MutantRow, root: string): Gap {
   const { id: name, file, line, reason, accepted } = row;
   const location = { file: relative('.', resolve(root, file)), line };
-  const text = `${name} survived: ${reason}\n${mutantDiffText(row)}`;
+  const text = `a bug planted at ${file}:${line} survived: ${reason}\n${mutantDiffText(row)}`;
   return gap('surviving-mutant', text, { name, stableName: row.key, location, accepted });
 }
 
 export function limitGaps(rows: readonly MutantRow[]): Gap[] {
-  return rows.flatMap(({ id: name, by, reason }) => {
+  return rows.flatMap(({ id: name, file, line, by, reason }) => {
     if (by !== 'limit') return [];
     const accepted = `${reason}; the original ends well within the limit, so this counts as a kill`;
-    return gap('mutant-reached-limit', `${name} reached a limit`, { name, accepted });
+    const text = `a bug planted at ${file}:${line} made its check reach a limit`;
+    return gap('mutant-reached-limit', text, { name, accepted });
   });
 }
 
@@ -69,7 +70,7 @@ const survivorGaps: readonly (readonly [MutantRow['verdict'], GapId, string, Par
     'a mutant could not be judged',
     { next: 'Read the reason that is given with each, and raise --timeout or --memory.' },
   ],
-  ['outside', 'unreached-mutant', 'the model never runs a mutated part', {}],
+  ['outside', 'unreached-mutant', 'a mutant lies in a part that the model never runs', {}],
   [
     'equivalent',
     'equivalent-mutant',
@@ -83,6 +84,11 @@ const survivorGaps: readonly (readonly [MutantRow['verdict'], GapId, string, Par
     { accepted: 'a mutant that cannot be parsed or evaluated tests no check' },
   ],
 ];
+
+const adviceByEmptyPart: ReadonlyMap<string, string> = new Map([
+  ['spec', 'Use --code, to mutate only the code.'],
+  ['code', 'Move the code into a file of the project that the binding imports.'],
+]);
 
 export function mutationFindings(
   subject: string,
@@ -108,11 +114,17 @@ export function mutationFindings(
   });
   for (const row of allRows) if (row.accepted !== undefined) gaps.push(survivorGap(row, root));
   gaps.push(...limitGaps(rows));
-  for (const name of emptyParts)
-    gaps.push(gap('nothing-to-mutate', `there is no mutant for ${name}`, { name }));
+  for (const name of emptyParts) {
+    const next = adviceByEmptyPart.get(name);
+    gaps.push(
+      gap('nothing-to-mutate', `there is no mutant for ${name}`, { name, ...(next && { next }) }),
+    );
+  }
   if (flags.length > 0) {
     const accepted = `requested with ${flags.join(', ')}`;
-    gaps.push(gap('unselected-mutants', 'only some mutants were judged', { accepted }));
+    gaps.push(
+      gap('unselected-mutants', 'only some of the possible mutants were tried', { accepted }),
+    );
   }
   return withSubject({ claims, gaps }, subject);
 }

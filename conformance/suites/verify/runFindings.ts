@@ -235,7 +235,7 @@ function unsampledFindings(run: Run): Findings {
   const { sampledMutants, models, clusters, harnesses } = run.project;
   if (!sampledMutants) return noFindings;
   const others = models.filter((model) => (model.exec ?? model.binding) && !judgesSample(model));
-  const accepted = 'only `replay`, `tours` and guided walks of a binding can run mutants';
+  const accepted = 'Bisim cannot plant bugs in the code of this kind of check';
   const gaps = [...others, ...clusters, ...harnesses]
     .filter(({ name }) => checksOf(run).some((check) => check.name === name))
     .map(({ name }) => gap('unsampled-code', 'no mutant was sampled', { subject: name, accepted }));

@@ -6,7 +6,7 @@ import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { bindingFiles } from '../../project/config/bindingFiles.ts';
 import type { CoverageReport } from '../../results/schemas/coverageReport.ts';
 import { formatColumns } from '../../report/text/columns.ts';
-import { formatInteger, listOf } from '../../base/text/quantities.ts';
+import { counted, formatInteger, listOf } from '../../base/text/quantities.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { caveatFor } from '../../report/text/conclusionText.ts';
 import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
@@ -185,7 +185,7 @@ function formatCoverage(result: BindingCoverage, verbose: boolean): string {
   const actions = shown.map((row) => [
     row.action,
     `${formatInteger(row.reached)} of ${formatInteger(row.edges)} transitions`,
-    row.recorded > 0 ? `${formatInteger(row.recorded)} recorded steps` : '',
+    row.recorded > 0 ? counted(row.recorded, 'recorded step') : '',
     row.ignored ? 'ignored: not implemented by the code' : '',
   ]);
   const alwaysEnabled = coverage.guards.flatMap((guard) =>
@@ -195,12 +195,12 @@ function formatCoverage(result: BindingCoverage, verbose: boolean): string {
   return [
     ...(verbose ? problems : problems.slice(0, 1)),
     ...(verbose || problems.length < 2 ? [] : [`and ${problems.length - 1} more (see --verbose)`]),
-    `${binding} on ${model}: ${formatInteger(reached)} of ${formatInteger(edges)} transitions, ${formatInteger(statesReached)} of ${formatInteger(states)} states`,
+    `${binding} on ${model}: covered ${formatInteger(reached)} of ${formatInteger(edges)} transitions, ${formatInteger(statesReached)} of ${formatInteger(states)} states`,
     ...(verbose ? [`measured by ${list(from)}`] : []),
     ...formatColumns(actions),
     ...(alwaysEnabled.length === 0
       ? []
-      : [`never disabled in the visited states: ${list(alwaysEnabled)}`]),
+      : [`never disabled in the visited states, so no refusal was tested: ${list(alwaysEnabled)}`]),
     ...(never.length === 0 ? [] : [`never taken: ${list(never)}`]),
     '',
   ].join('\n');

@@ -1,4 +1,5 @@
 /** The sections of the HTML report that say what a run established, and what it did not. */
+import { join } from 'node:path';
 import { preventsPass } from '../../../base/verdict/conclude.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import {
@@ -12,6 +13,7 @@ import { markup, truncateText, type Markup } from '../../../report/viewer/markup
 import type { Section } from './section.ts';
 import { sourceSections } from './sourceSection.ts';
 import { badge, table } from './tables.ts';
+import { branchQuoter } from '../../../base/codeCoverage/branchQuoter.ts';
 import { unrunBranches } from '../../../base/codeCoverage/codeCoverage.ts';
 import { branchCount, codeText } from '../../../report/text/codeText.ts';
 import { baselineLines } from '../../../report/text/baselineText.ts';
@@ -77,14 +79,15 @@ function codeSections({ code }: Concluded): Section[] {
   if (code === undefined || code.isCutShort) return [];
   const pieces = groupedBy(code.blocks, ({ file }) => file).map((blocks) => {
     const uncalled = blocks.filter(({ ran, parent }) => !ran && !parent);
-    const lines = [...unrunBranches({ ...code, blocks }), ...uncalled].map(
-      ({ line, text, parent, excuse = parent ? 'never ran' : 'never called' }) =>
-        markup`<div><span class="code">${line}: ${text}</span> <span class="muted">${excuse}</span></div>`,
-    );
+    const quote = branchQuoter(join(code.root ?? '.', blocks[0]!.file));
+    const lines = [...unrunBranches({ ...code, blocks }), ...uncalled].map((block) => {
+      const { line, parent, excuse = parent ? 'never ran' : 'never called' } = block;
+      return markup`<div><span class="code">${line}: ${quote(block)}</span> <span class="muted">${excuse}</span></div>`;
+    });
     return markup`<tr><th scope="row" class="code">${blocks[0]!.file}</th><td>${branchCount(blocks)}</td><td>${lines}</td></tr>`;
   });
   const frame = (rows: readonly Markup[]): Markup =>
-    markup`<p class="lines">${codeText(code)}</p>${rows[0] && table(['File', 'Branches', 'Lines'], rows, 'conclusion')}`;
+    markup`<p class="lines">${codeText(code)}</p>${rows[0] && table(['File', 'Branches', 'What did not run, by line'], rows, 'conclusion')}`;
   const isCollapsed = pieces.length > expandedRowsMax;
   return [{ id: 'code', title: 'Code', pieces, frame, pluralNoun: 'files', isCollapsed }];
 }

@@ -37,7 +37,7 @@ export const sourceStyle = `
 .listing i{font-style:normal}.listing .com{color:var(--muted)}.listing .str{color:var(--good)}.listing .kw{color:var(--accent)}
 `;
 
-const legend = markup`<p class="shades"><span class="ran">ran</span><span class="setup">ran only in start</span><span class="excused">never ran, and is excused</span><span class="unrun">never ran</span></p>`;
+const legend = markup`<p class="shades"><span class="ran">ran</span><span class="setup">ran only in start</span><span class="excused">never ran, and need not</span><span class="unrun">never ran</span></p>`;
 
 export function sourceSections(code: CodeCoverage | undefined): Section[] {
   if (code?.root === undefined || code.blocks.length === 0) return [];

@@ -413,6 +413,12 @@ it.skipIf(!hasGenhtml)('writes LCOV that genhtml accepts', async () => {
   );
 });
 
+it('quotes the unrun part of a line in the gap', async () => {
+  project.write({ 'part.ts': 'export function run(n) {\n  return n ?? [];\n}' });
+  const { gaps } = judge(await measure('part.ts'));
+  expect(gaps).toMatchObject([{ text: expect.stringContaining('`[]`') }]);
+});
+
 it('marks the unrun part of a line in the HTML, unless the file has changed', async () => {
   project.write({ 'page.ts': 'export const run = (n) => (n > 5 ? n<script : n);' });
   const { code } = judge(await measure('page.ts'));

@@ -141,7 +141,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
     expect(stdout).toMatch(/× .*pure conforms .*\n.*\(last started: Apply\)/);
     expect(stdout).not.toMatch(/✓ .*pure conforms .* edges/);
     expect(stdout).toMatch(/× .*running conforms .*\n.*\(last started: Invoke\)/);
-    expect(stdout).toMatch(/✓ .*register conforms .* takes every edge/);
+    expect(stdout).toMatch(/✓ .*register conforms .* takes every transition/);
     expect(exitCode).toBe(1);
   });
 });

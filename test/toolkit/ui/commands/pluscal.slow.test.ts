@@ -92,7 +92,7 @@ describe.skipIf(!hasJava)('the page on PlusCal', () => {
       ]);
       expect(exit, `${out}\n${err}`).toBe(0);
       expect(out).toMatch(/Ask +\d+ +\d+\n +Enter +\d+ +\d+\n +Leave/);
-      expect(out).toContain('ok: lock on Lock: 57 of 57 transitions');
+      expect(out).toContain('ok: lock on Lock: the code took 57 of 57 transitions');
       expect(out).toMatch(/failed \(invariant LineInv\)[^]*\d\. Enter\(self = "\w+"\)/);
       expect(out).toContain('the bug is found');
       expect(out).not.toContain('checksum');

@@ -107,8 +107,8 @@ describe.skipIf(!hasJava)('in watch mode', () => {
       expect(first).toContain(
         'lock conforms to specs/Lock.tla > Lock: TLC finds nothing wrong in 31 states',
       );
-      expect(first).toContain('> Ask(c): 27 edges');
-      expect(first).toContain('> rejects the model without one step of Ask');
+      expect(first).toContain('> Ask(c): 27 transitions');
+      expect(first).toContain('> self-test: rejects the model without one step of Ask');
       expect(first).toMatch(/Tests +8 passed \(8\)/);
 
       const runAfterCodeEdit = session.nextRun();
@@ -147,8 +147,8 @@ conformanceSuite({ ...lock, init: () => { throw new Error('unwritten'); } });
     write('test/unstarted.test.ts', test);
     try {
       const { stdout } = await waitForExit(startVitest(['run', 'unstarted']));
-      expect(stdout).toMatch(/↓ .* Ask\(c\): 27 edges.*only 0 transitions were reached/);
-      expect(stdout).not.toMatch(/✓ .* edges/);
+      expect(stdout).toMatch(/↓ .* Ask\(c\): 27 transitions.*only 0 transitions were reached/);
+      expect(stdout).not.toMatch(/✓ .*: \d+ transitions/);
     } finally {
       rmSync(path('test/unstarted.test.ts'));
     }
@@ -167,7 +167,7 @@ conformanceSuite({ ...lock, name: 'more' }, { ...options, histories: 'kv', trace
     write('test/guided.test.ts', test);
     try {
       const { stdout, stderr } = await waitForExit(startVitest(['run', 'guided']));
-      expect(stdout).toMatch(/✓ .* lock .* guided walks find no mismatch \(not exhaustive\)/);
+      expect(stdout).toMatch(/✓ .* lock .* sampled paths find no mismatch \(not exhaustive\)/);
       expect(stderr).toMatch(/missing: the model .* Grant here.*\n.*Lock\.tla:39:(.*\n){3}.*path:/);
       expect(stdout).toMatch(/× .* more .* histories are linearizable.*\n.*known in advance/);
       expect(stdout).toMatch(/× .* more .* trace absent.itf.json/);

@@ -130,7 +130,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
       '6 THEN',
     ]);
     expect(replayText(report, true)).toMatch(
-      /branches never taken\n.*Dial.tla:[^]*4 of 8 branches/,
+      /branches of the spec never taken\n.*Dial.tla:[^]*4 of 8 branches/,
     );
   });
 });

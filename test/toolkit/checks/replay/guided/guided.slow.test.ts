@@ -78,8 +78,10 @@ describe.skipIf(!hasJava).each([
     // Known-bad cases are deliberately corrupted models that the walk must reject.
     expect(report.knownBad.map(({ rejected }) => rejected)).toEqual([true, true]);
     const text = replayText(report);
-    expect(text).toMatch(/not exhaustive: [\d,]+ states, 3 of 3 actions, 3 of 3 guards/);
-    expect(replayEnding(report).summary).toMatch(/^mail on Mail: .*, sampled/);
+    expect(text).toMatch(
+      /not exhaustive: [\d,]+ states visited, 3 of 3 actions taken, 3 of 3 guards/,
+    );
+    expect(replayEnding(report).summary).toMatch(/^mail on Mail: ran a sample of /);
   });
 
   // Each case has a seeded bug, the kind of failure and the length of the shrunk path. The bugs
