@@ -32,6 +32,7 @@ import { diagnoseParseError } from '../../tla/spec/mistakes/parseErrors.ts';
 import { SpecTexts } from '../../tla/spec/mistakes/specTexts.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { withTranslationHint } from '../../tla/spec/untranslated.ts';
+import { writtenModel } from '../../project/config/flagModel/store.ts';
 import { cfgName } from '../../tla/tlc/cfgText.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
@@ -79,7 +80,9 @@ export async function diagnoseFailure(
     const cfgText = formatCfg(withoutSearchSections(model.cfg));
     const load = async (): Promise<Program> =>
       (await readProgram({ ...source, cfgText }, model.syntax)).program;
-    const cfg = basename(cfgName(originalFiles.cfg));
+    const cfg = writtenModel(originalFiles.cfg).flags?.withoutCfg
+      ? 'a cfg, which --save-config FILE writes'
+      : basename(cfgName(originalFiles.cfg));
     const named = { ...model, module: files.module, cfgName: cfg };
     const blocked = kind === 'deadlock' && (await explainBlockedProcesses(search, source, named));
     const found = blocked || (await diagnoseModel(search, named, load));
@@ -255,7 +258,7 @@ function explainDeadlock(model: Model): Diagnostic {
 function explainAssumption(program: Program, model: Model): Diagnostic | undefined {
   const findFalse = ({ assumptions }: Program) => assumptions.find(({ holds }) => !holds())?.span;
   const formula = describeFormula(program, findFalse, model);
-  const fix = `Give the constants values in ${model.cfgName} that satisfy it, or correct the ASSUME.`;
+  const fix = 'Give the constants values that satisfy it, or correct the ASSUME.';
   return formula?.error('this ASSUME is false', fix);
 }
 

@@ -137,7 +137,11 @@ export function neverTakenActions(
           name,
           ...(group && { group }),
           ...(context.options.budget && {
-            next: 'Raise the budget, or check its guard and the constants.',
+            next: 'Raise --budget or --steps. If it is still not taken, check its guard and the constants.',
+            nextIn: {
+              verify:
+                'Raise the model’s "steps" in models.json. If it is still not taken, check its guard and the constants.',
+            },
           }),
         }),
         `${module}!${name}`,

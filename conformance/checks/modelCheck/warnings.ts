@@ -82,7 +82,7 @@ export function modelNotes(
     search.verdict === 'ok' && typeof options.mode !== 'object' && search.queue > 0,
     gap(
       'search-ended-by-spec',
-      'not every state was searched: the spec ended the search with states left on the queue',
+      'not every state was searched: the spec ended the search with states left to explore',
     ),
   );
   if (hasNoBehaviour(cfg))

@@ -70,8 +70,13 @@ function undecidedGap({ problems, obligations }: ProofReport): Gap {
     return gap('vacuous-proof', 'the hypotheses of the proof may be contradictory');
   if (has('untranslatable')) return gap('undecided', 'the spec has no translation for the solver');
   const count = obligations.filter(({ status }) => status !== 'proved').length;
-  const next = 'Raise --rlimit, name the needed lemmas with --uses, or keep constants --fixed.';
-  return gap('undecided', 'an obligation was neither proved nor refuted', { count, next });
+  const next = 'Raise --rlimit tenfold, or pass --finite if the model’s constants are enough.';
+  const nextIn = { verify: 'Raise "rlimit" in the proof’s entry in models.json.' };
+  return gap('undecided', 'the solver neither proved nor refuted a part of the proof', {
+    count,
+    next,
+    nextIn,
+  });
 }
 
 /**
@@ -100,7 +105,8 @@ function scopeGaps({ constants, otherInstances = [] }: ProofReport, accepted: st
   const fixed = constants.flatMap((constant) => {
     const { name, reason, isGeneralizable } = constant;
     const text = `the proof holds only for ${name} = ${fixedValue(constant)}`;
-    if (reason !== undefined) return gap('fixed-constant', `${text} (${reason})`, { name });
+    const next = `Rewrite what keeps ${name} fixed, or pass --fixed ${name} if only that value is used.`;
+    if (reason !== undefined) return gap('fixed-constant', `${text} (${reason})`, { name, next });
     return isGeneralizable === true ? gap('fixed-constant', text, { name, accepted }) : [];
   });
   const others = otherInstances.flatMap(({ constants: values, result }) => {
@@ -109,7 +115,10 @@ function scopeGaps({ constants, otherInstances = [] }: ProofReport, accepted: st
       .join(', ');
     if (result === 'proved') return [];
     return result === 'undecided'
-      ? gap('undecided-instance', `the counterexample search is inconclusive for ${instance}`)
+      ? gap(
+          'undecided-instance',
+          `the solver did not decide whether the proof also holds for ${instance}`,
+        )
       : gap('not-inductive-elsewhere', `there is a counterexample to induction for ${instance}`);
   });
   return [...fixed, ...others];

@@ -12,7 +12,11 @@ export function locationText({ file, line, column }: SourceLocation): string {
 }
 
 /** The statement that an obligation must prove. */
-export function obligationTitle({ kind, action, goal }: ObligationReport): string {
+export function obligationTitle({
+  kind,
+  action,
+  goal,
+}: Pick<ObligationReport, 'kind' | 'action' | 'goal'>): string {
   switch (kind) {
     case 'definedness':
       if (goal !== undefined && action !== undefined) return `${goal} is defined after ${action}`;

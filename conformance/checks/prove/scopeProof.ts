@@ -7,6 +7,7 @@ import type { ObligationReport, ProofReport } from '../../results/schemas/proveR
 import type { Obligation, Query } from '../../tla/smt/translation.ts';
 import { proveByImport } from './imports.ts';
 import { attemptsAt, decide, type Attempt, type FoundHints } from './portfolio.ts';
+import { obligationTitle } from './proofSummary.ts';
 import { refute, refuteByModelCheck, type Refutation } from './refute.ts';
 import { locate } from './request.ts';
 import { roundOf } from './round.ts';
@@ -166,7 +167,7 @@ export class ScopeProof {
 
   async #tryToProve(goal: Goal, rlimit: number): Promise<void> {
     const { answers, limits, isPreliminary } = this.#run;
-    const activity = `${goal.obligation.id}, resource limit ${formatInteger(rlimit)}`;
+    const activity = `proving that ${obligationTitle(goal.obligation)} (solver’s work limit: ${formatInteger(rlimit)})`;
     this.#reportProgress(activity);
     goal.lastRlimit = rlimit;
     const started = performance.now();
@@ -208,7 +209,7 @@ export class ScopeProof {
 
   async #tryToRefute(goal: Goal, rlimit: number): Promise<void> {
     if (goal.refutation !== undefined) return;
-    this.#reportProgress(`looking for a counterexample to ${goal.obligation.id}`);
+    this.#reportProgress(`looking for a counterexample to "${obligationTitle(goal.obligation)}"`);
     const started = performance.now();
     goal.refutation = await refute(this.#run, this.scope, goal.obligation.id, rlimit);
     // A model of a special case rules out a proof, even if the engine cannot confirm it.
@@ -272,7 +273,7 @@ export class ScopeProof {
     const cause =
       giveUpReason === 'sat'
         ? whyUnproved
-        : `no answer within the resource limit of ${formatInteger(this.#run.limits.at(-1) ?? 0)}`;
+        : `no answer within the solver’s work limit (rlimit) of ${formatInteger(this.#run.limits.at(-1) ?? 0)}`;
     const reason = undefinedAt === undefined ? cause : `${cause} (${undefinedAt.reason})`;
     return { ...report, status: 'undecided', reason, suspects: this.#suspectsOf(goal) };
   }

@@ -101,7 +101,7 @@ export class VacuityCheck {
     this.reports.push(...reports);
     for (const rlimit of this.run.limits)
       for (const report of reports.filter(({ answer }) => answer === 'unknown')) {
-        this.onActivity(`looking for a model of ${report.name}`);
+        this.onActivity(`looking for values that satisfy ${report.name}`);
         Object.assign(report, await this.#findModel(report, rlimit));
       }
     const problem = vacuityProblem(kind, reports);

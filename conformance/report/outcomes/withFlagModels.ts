@@ -1,6 +1,8 @@
 /** States in a command's outcome which model its flags have made, and what was assumed. */
 import { delimiter, relative } from 'node:path';
 import { shellWord } from '../../base/text/shellWord.ts';
+import { isOpen } from '../../base/verdict/conclude.ts';
+import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import {
   modelFlagArguments,
@@ -69,7 +71,12 @@ export function withFlagModels<T extends Outcome>(
     title(each),
     ...detailLines(each, checksProperties),
   ]);
-  const paragraphs = descriptions.map((lines) => `model: ${lines.join('\n  ')}\n`);
+  // Some advice is to change a section of the cfg for which there is no flag.
+  const hasAdvice = outcome.exitCode !== exitCodes.ok || outcome.report.gaps?.some(isOpen) === true;
+  const lacksCfg = built.some(({ cfg, saved }) => cfg === undefined && saved === undefined);
+  const hint =
+    hasAdvice && lacksCfg ? '  for a cfg that you can edit, add --save-config FILE.cfg\n' : '';
+  const paragraphs = descriptions.map((lines) => `model: ${lines.join('\n  ')}\n${hint}`);
   const facts = descriptions.map((lines) => ['Model from flags', lines.join('; ')]);
   // The last line would otherwise claim a result for the cfg as it is written.
   const flags = modelFlagArguments(built[0]?.flags).map(shellWord).join(' ');

@@ -115,7 +115,7 @@ function openObligationLines(open: readonly ObligationReport[]): string[] {
     const title = obligationTitle(obligation);
     if (lastRlimit !== undefined)
       begun.push(
-        `${locationText(location)}: still open whether ${title}, at the resource limit of ${formatInteger(lastRlimit)}`,
+        `${locationText(location)}: still open whether ${title}, at the solver’s work limit (rlimit) of ${formatInteger(lastRlimit)}`,
       );
     else
       notBegun.set(action, [
@@ -166,8 +166,23 @@ export function proofEnding(report: ProveReport, [first]: readonly Problem[]): E
   return { summary: `proved that ${statement}${cached ? ', cached' : ''}` };
 }
 
+/** A conjunct without a name has TLA+'s selector, such as `Inv!2`, which failures and --uses share. */
+function lemmaLines(lemmas: readonly string[]): string[] {
+  if (lemmas.length === 0) return [];
+  const selector = lemmas.map((name) => /^(.+)!(\d+)$/.exec(name)).find(Boolean);
+  const example = selector ? `; ${selector[0]} is conjunct ${selector[2]} of ${selector[1]}` : '';
+  return [`${lemmas.join(', ')} (the parts of the invariant${example})`];
+}
+
+function obligationLines(proof: ProofReport): string[] {
+  const { obligations } = proof;
+  const example = obligations.find(({ kind }) => kind === 'consecution') ?? obligations[0];
+  if (example === undefined) return [];
+  return [`${obligationCounts(proof)} (each is a statement such as "${obligationTitle(example)}")`];
+}
+
 export function proofText(report: ProveReport, problems: readonly Problem[]): string {
-  const { constants, lemmas, obligations, notes, instance, result, otherInstances = [] } = report;
+  const { constants, lemmas, notes, instance, result, otherInstances = [] } = report;
   const { intermediateLemmas, unusedEntries = [] } = report;
   // Invariants and properties that were not proved are gaps.
   const unused = unusedEntries.filter((entry) => !isPropertyEntry(entry)).map(entryText);
@@ -177,26 +192,32 @@ export function proofText(report: ProveReport, problems: readonly Problem[]): st
       constants.map((each) => [each.name, constantText(each)]),
       { indent: '' },
     ),
-    Lemmas: lemmas.length === 0 ? [] : [lemmas.join(', ')],
+    Lemmas: lemmaLines(lemmas),
     'Intermediate lemmas': intermediateLemmas ? [intermediateLemmas.join(', ')] : [],
-    Obligations: obligations.length === 0 ? [] : [obligationCounts(report)],
+    Obligations: obligationLines(report),
     Imported: importTexts(report),
-    Instance:
+    'Partial result':
       instance === 'proved' && result !== 'proved'
-        ? ['holds for the cfg’s constants (--finite)']
+        ? ['holds for the model’s own constants (--finite)']
         : [],
     'Other values':
       cleanCount === 0 || result !== 'proved'
         ? []
-        : [`no counterexample in ${cleanCount} of ${otherInstances.length} further instances`],
-    'Not used': unused.length === 0 ? [] : [unused.join(', ')],
+        : [
+            `no counterexample in ${cleanCount} of ${otherInstances.length} other settings of the fixed constants`,
+          ],
+    'Not used':
+      unused.length === 0
+        ? []
+        : [`${unused.join(', ')} (a proof ignores these entries of the cfg)`],
     Notes: notes,
   };
   const rows = Object.entries(summary).flatMap(([label, lines]) =>
     lines.map((line, index) => [index === 0 ? label : '', line]),
   );
+  const files = report.cfg === report.spec ? report.spec : `${report.spec} with ${report.cfg}`;
   const paragraphs = [
-    `bisim prove: ${report.spec} with ${report.cfg}, ${solverText(report)}, ${formatSeconds(report.seconds)} s`,
+    `bisim prove: ${files}, solver ${solverText(report)}, ${formatSeconds(report.seconds)} s`,
     formatColumns(rows, { indent: '' }).join('\n'),
     ...failureParagraphs(problems),
     report.suggestion && suggestionText(report.suggestion),

@@ -2,7 +2,18 @@
 import type { Sample, VerifiedSample } from '../../results/schemas/sample.ts';
 import { counted, formatInteger } from '../../base/text/quantities.ts';
 
-export function sampleSummary(sample: Sample & Partial<VerifiedSample>): string {
+/** Values are recognized by a 32-bit hash, so they are not certain to be the same. */
+export function skippedTexts({ skipped }: Sample): string[] {
+  if (skipped === 0) return [];
+  return [
+    `${counted(skipped, 'property check')} skipped, because the same values had almost certainly passed before`,
+  ];
+}
+
+export const sampleSummary = (sample: Sample & Partial<VerifiedSample>): string =>
+  [sampleCounts(sample), ...skippedTexts(sample)].join('; ');
+
+export function sampleCounts(sample: Sample & Partial<VerifiedSample>): string {
   const { steps, states, depth, actions, seeds = 1, paths = 0, mutants = [] } = sample;
   const killedBy = (least: number): number => mutants.filter(({ kills }) => kills >= least).length;
   const always = seeds > 1 ? ` (${killedBy(seeds)} with all ${seeds} seeds)` : '';
@@ -10,8 +21,7 @@ export function sampleSummary(sample: Sample & Partial<VerifiedSample>): string 
     counted(steps, 'step'),
     `at least ${counted(states, 'distinct state')}`,
     `depth ${formatInteger(depth)}`,
-    `${actions.filter((action) => action.steps > 0).length} of ${counted(actions.length, 'action')}`,
-    ...(sample.skipped > 0 ? [`${counted(sample.skipped, 'evaluation')} skipped by hash`] : []),
+    `${actions.filter((action) => action.steps > 0).length} of ${counted(actions.length, 'action')} taken`,
     ...(paths > 0 ? [`${counted(paths, 'path')} replayed`] : []),
     ...(mutants.length > 0
       ? [`${killedBy(1)} of ${counted(mutants.length, 'mutant')} killed${always}`]

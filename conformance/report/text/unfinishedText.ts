@@ -18,7 +18,11 @@ export function profileLines({ variables, sampled }: StateProfile, distinct: num
     growth ? growthText(growth) : '',
   ]);
   const isGrowing = shown.some(({ growth }) => growth);
-  const header = ['variable', 'values', isGrowing ? 'growth, by quarter of the depth' : ''];
+  const header = [
+    'variable',
+    'distinct values',
+    isGrowing ? 'growth as the search went deeper' : '',
+  ];
   const omitted = variables.length - shown.length;
   return [
     '',

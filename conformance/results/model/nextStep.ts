@@ -25,7 +25,7 @@ export function nextStep(kind: string, tlcMessage = ''): string {
     disk: 'Free space on the disk, or point TMPDIR elsewhere.',
     doubtful: 'Search all states, without SYMMETRY and VIEW in the cfg.',
     excluded: 'Move that conjunct into Init and, primed, into Next.',
-    goal: 'Raise the constants or relax the constraints of the cfg, and check the goal and the guards of the actions that should lead to it.',
+    goal: 'Raise the model’s constants or relax its constraints. If they suffice, correct the goal or the guards that lead to it.',
     crash: javaFailureAdvice,
     interrupted: 'Run again.',
   };
@@ -40,7 +40,7 @@ export function nextStep(kind: string, tlcMessage = ''): string {
 export function violationAdvice(kind: string | null): string {
   const adviceByKind: Record<string, string> = {
     liveness: 'Add fairness for the action that should end this loop, or correct its guard.',
-    assume: 'Correct the constants in the cfg, or the ASSUME.',
+    assume: 'Correct the model’s constants, or the ASSUME.',
     empty: 'Check Init, the guards of Next, the constants, and any log that the spec reads.',
     rejected: 'Correct the program that wrote the log, or the spec if it should allow that step.',
     postcondition: 'Correct the spec, the input that it reads, or the POSTCONDITION.',

@@ -10,9 +10,6 @@ const comparisons = {
   graph: 'the same verdict and graph',
 } as const;
 
-export const confirmedStatesText = (confirmed: number, distinct: number): string =>
-  `TLC confirmed ${formatInteger(confirmed)} of ${formatInteger(distinct)} states`;
-
 export function secondOpinionText({
   status,
   distinct,
@@ -28,10 +25,10 @@ export function secondOpinionText({
   switch (status) {
     case 'agreed':
       if (audit?.status === 'confirmed')
-        return `${confirmedStatesText(audit.states, distinct)}, and the ${formatInteger(audit.steps)} steps from them`;
-      return `TLC and the engine agree on safety${confirmed.length > 0 ? ' and liveness' : ''}${compared ? ` (${comparisons[compared]})` : ''}${liveness}`;
+        return `the engine checked every state; TLC rechecked a sample of ${formatInteger(audit.states)}, and the ${formatInteger(audit.steps)} steps from them`;
+      return `two checkers, TLC and Bisim’s engine, agree on safety${confirmed.length > 0 ? ' and liveness' : ''}${compared ? ` (${comparisons[compared]})` : ''}${liveness}`;
     case 'partial':
-      return `TLC only; the engine found no difference in the ${formatInteger(distinct)} states within its budget (${limit === 'memory' ? 'see --memory' : 'see --engine-timeout'})`;
+      return `TLC only; Bisim’s engine ran out of ${limit === 'memory' ? 'memory' : 'time'} after ${formatInteger(distinct)} states, without finding a difference`;
     case 'unconfirmed':
       return `the engine found no violation in all ${formatInteger(distinct)} distinct states${reason ? ` (${reason})` : ''}, but TLC has not confirmed that`;
     case 'disagreed':

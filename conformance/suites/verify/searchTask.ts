@@ -166,7 +166,7 @@ export async function searchSpecOnly(taskContext: ReplayTaskContext): Promise<Mo
       ({ id, name = '' }) =>
         id === 'action-never-taken' && Object.hasOwn(facts.parameterNames, name),
     )
-    .map(({ text, name, next }) => gap('untaken-action', text, { name, next }));
+    .map(({ text, name, next, nextIn }) => gap('untaken-action', text, { name, next, nextIn }));
   // An action property whose variables never change holds without being evaluated.
   const claims = searched.findings.claims.map((claim) =>
     guided.checked.includes(claim.name) ? { ...claim, evidence: sample.states } : claim,

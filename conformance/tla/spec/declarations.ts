@@ -184,7 +184,7 @@ export function findReplayObstacle(
     ['VIEW', cfg.view],
   ] as const) {
     if (name === undefined) continue;
-    const message = `the cfg has ${section} ${name}: the graph is then a quotient, whose states are not the spec's`;
+    const message = `the cfg has ${section} ${name}, which merges different states of the spec into one`;
     return new SpecError('quotient', message, `Remove ${section} from a model that is replayed.`);
   }
   const operators = new Map(declarations.operators.map((each) => [each.name, each]));

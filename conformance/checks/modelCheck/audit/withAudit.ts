@@ -8,7 +8,7 @@ export function withAudit(outcome: SearchOutcome, audit: Audit): SearchOutcome {
   const { search, secondOpinion, gaps = [], notes = [] } = outcome;
   const { distinct } = search;
   if (audit.status === 'confirmed') {
-    const text = `only the engine checked ${formatInteger(distinct - audit.states)} of the states, so a rare bug in it could hide a violation`;
+    const text = `to save time, TLC did not check ${formatInteger(distinct - audit.states)} of the states that the engine passed`;
     return {
       ...outcome,
       secondOpinion: { status: 'agreed', distinct, tlcOnly: [], audit },
@@ -17,7 +17,7 @@ export function withAudit(outcome: SearchOutcome, audit: Audit): SearchOutcome {
   }
   // Equal verdicts or counts are no confirmation once the checkers are known to differ.
   if (audit.status === 'differed' && search.verdict === 'ok' && secondOpinion) {
-    const reason = `its audit contradicts the engine (${audit.reason})`;
+    const reason = `its check of a sample contradicts the engine (${audit.reason})`;
     const text = `the pass rests on TLC's search alone, because ${reason}`;
     const next = 'One of the checkers has a bug. Please report it, with the spec and its cfg.';
     return {
@@ -28,8 +28,8 @@ export function withAudit(outcome: SearchOutcome, audit: Audit): SearchOutcome {
   }
   const cause = {
     unsuitable: 'a sample of the states would not do',
-    failed: 'its audit of the engine failed',
-    differed: 'its audit found a difference, which is a bug in one of the checkers',
+    failed: 'its check of a sample of the engine’s states failed',
+    differed: 'its check of a sample found a difference, which is a bug in one of the checkers',
   }[audit.status];
   return {
     ...outcome,

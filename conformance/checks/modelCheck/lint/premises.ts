@@ -91,7 +91,7 @@ export async function falsePremises(
       message: occurrences[0]!.isDomain
         ? `this set in ${property} is empty wherever it is used in the ${formatInteger(states.size)} states, so the body of its \\A was never tested`
         : `this premise in ${property} holds in ${holdsOnStep ? 'no step from' : 'none of'} the ${formatInteger(states.size)} states, so its conclusion was never tested`,
-      fix: 'Correct the premise or the actions that should lead to it, or raise the constants of the cfg.',
+      fix: 'Correct the premise or the actions that should lead to it, or raise the model’s constants.',
     }));
 }
 

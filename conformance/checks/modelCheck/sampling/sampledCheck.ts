@@ -132,9 +132,17 @@ async function sample(
   const actionCounts = coverageOf(reached, syntax);
   const coverage = context.options.coverage === false ? [] : actionCounts;
   const finding = finder?.finding ?? verdictWithoutFailure(result, budget, context);
-  const next = 'Check it on a model that is small enough for an exhaustive search.';
+  const next =
+    'Run without --budget and --steps, with constants small enough to visit every state.';
+  const nextIn = {
+    verify: 'Move it to the cfg of a smaller model that has "mode": "check" in models.json.',
+  };
   const unchecked = (name: string, reason: string): Gap =>
-    gap('unchecked-property', `the search within a budget ${reason} of ${name}`, { name, next });
+    gap('unchecked-property', `the search within a budget ${reason} of ${name}`, {
+      name,
+      next,
+      nextIn,
+    });
   const idle = reached.properties.filter((each) => finding.verdict === 'ok' && !each.evaluations);
   const goals = context.goals?.names.map((name, i) => ({
     name,

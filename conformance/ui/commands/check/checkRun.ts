@@ -157,14 +157,15 @@ const atLeastZero = (count: number): number => Math.max(0, count);
 function announcement({ search, notes = [] }: SearchOutcome): string {
   const { verdict, kind, distinct, seconds, property, trace = [] } = search;
   if (verdict === 'ok') {
-    const pass = `the engine finds no violation in ${formatInteger(distinct)} distinct states (${formatSeconds(seconds)} s)`;
-    return [pass, ...notes, 'TLC follows'].join('; ');
+    const pass = `Bisim’s engine finds no violation in ${formatInteger(distinct)} distinct states (${formatSeconds(seconds)} s)`;
+    return [pass, ...notes, 'waiting for TLC to confirm'].join('; ');
   }
   const finding =
     kind === 'deadlock'
       ? 'a deadlock'
       : `${property || (kind === 'assume' ? 'an ASSUME' : 'an assertion')} violated`;
-  return `the engine finds ${finding} after ${counted(trace.length, 'state')}; TLC follows`;
+  const length = trace.length === 0 ? '' : `, with a trace of ${counted(trace.length, 'state')}`;
+  return `Bisim’s engine finds ${finding}${length}; waiting for TLC to confirm`;
 }
 
 export interface CompletedCheck {

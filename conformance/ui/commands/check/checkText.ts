@@ -5,14 +5,11 @@ import { gapsText } from '../../../report/text/conclusionText.ts';
 import { reachedGoalsLines } from '../../../results/model/goalText.ts';
 import { printedText } from '../../../report/text/tlcOutputText.ts';
 import { formatColumns } from '../../../report/text/columns.ts';
-import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
+import { counted, formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import type { CheckRun } from '../../../results/schemas/checkReport.ts';
-import { evaluationRows, sampleSummary } from '../../../report/text/sampleText.ts';
+import { evaluationRows, sampleCounts, skippedTexts } from '../../../report/text/sampleText.ts';
 import { isStopped } from '../../../tla/tlc/result.ts';
-import {
-  confirmedStatesText,
-  secondOpinionText,
-} from '../../../results/model/secondOpinionText.ts';
+import { secondOpinionText } from '../../../results/model/secondOpinionText.ts';
 import { profileLines } from '../../../report/text/unfinishedText.ts';
 import { isSearchedWithout, symmetryText } from '../../../results/model/symmetryText.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
@@ -117,11 +114,14 @@ function auditClause(runs: readonly CheckRun[]): string {
   const distinct = audited.reduce((sum, run) => sum + run.distinct, 0);
   const models =
     audited.length < runs.length ? ` of ${audited.map(({ cfg }) => cfg).join(', ')}` : '';
-  return `; ${confirmedStatesText(confirmed, distinct)}${models} (--checker both: all)`;
+  return `; TLC rechecked ${formatInteger(confirmed)} of ${formatInteger(distinct)} states${models}`;
 }
 
 function summaryLines(run: CheckRun, result: ModelResult): string[] {
-  const lines = [headline(run), `  ${formatCounts(run)}`, ...countsOriginLines(run)];
+  const hasSearched = run.verdict !== 'error' || run.generated > 0;
+  const counts = hasSearched ? [`  ${formatCounts(run)}`, ...countsOriginLines(run)] : [];
+  const lines = [headline(run), ...counts];
+  if (run.search) lines.push(...skippedTexts(run.search).map((text) => `  ${text}`));
   const isTlcOnly = listedGapsOf(run, result).some(({ id }) => id === 'tlc-only');
   // Among the gaps or in the message, the second opinion has already been given.
   if (run.secondOpinion && !isTlcOnly && !isUnconfirmed(run))
@@ -146,7 +146,7 @@ function detailSections({ run, result, failures }: CompletedCheck, verbose: bool
     if (lines.length > 0) sections.push({ text, key: text });
   };
   for (const { property, message, trace } of search.further.slice(furtherCounterexamplesMax))
-    add('', `also: ${property ?? message}, after ${trace.length} states (--json has them)`);
+    add('', `also: ${property ?? message}, with a trace of ${trace.length} states (--json has it)`);
   // Many trace specs print their progress, which says nothing once the whole log has matched.
   const isBrief = run.log !== undefined && search.verdict === 'ok' && !verbose;
   if (run.prints?.length) add('', printedText(run.prints, isBrief ? 1 : undefined).trimEnd());
@@ -169,12 +169,23 @@ function detailSections({ run, result, failures }: CompletedCheck, verbose: bool
   return sections;
 }
 
+/** The kinds of ending whose names in JSON do not explain themselves. */
+const kindWords: Readonly<Record<string, string>> = {
+  interrupted: '',
+  gap: 'no violation, but open gaps',
+  goal: 'goal not reached',
+  memory: 'out of memory',
+  states: 'too many states',
+  doubtful: 'unconfirmed counterexample',
+  excluded: 'the spec may exclude the counterexample',
+};
+
 function headline(run: CheckRun): string {
   const { cfg, verdict, kind, property, symmetry, search } = run;
   const reduction =
     symmetry && `${isSearchedWithout(symmetry) ? 'without' : 'under'} SYMMETRY ${symmetry.name}`;
   const scope = search && verdict === 'ok' && 'sampled';
-  const words = [kind !== 'interrupted' && kind, property, reduction, scope];
+  const words = [kindWords[kind ?? ''] ?? kind, property, reduction, scope];
   const detail = words.filter(Boolean).join(' ');
   return `${cfg}: ${statusOf(run)}${detail === '' ? '' : ` (${detail})`}`;
 }
@@ -184,22 +195,25 @@ function formatCounts(run: CheckRun): string {
   const workers = run.workers === 1 ? '1 worker' : `${run.workers} workers`;
   const hasNoCounts =
     run.verdict === 'unknown' && generated === 0 && run.decidedBy !== 'engine' && !run.profile;
-  const states = [
-    ...(mode === 'simulate' ? [] : [`${formatInteger(distinct)} distinct states`]),
-    `${formatInteger(generated)} generated`,
-    ...(mode === 'simulate' ? [] : [`depth ${formatInteger(depth)}`]),
-  ];
+  const states =
+    mode === 'simulate'
+      ? [`${formatInteger(generated)} states generated`]
+      : [
+          `${formatInteger(distinct)} distinct states`,
+          `${formatInteger(generated)} generated with repeats`,
+          `depth ${formatInteger(depth)}`,
+        ];
   const parts = [
     ...(run.log ? [matchedText(run.log)] : []),
     ...(hasNoCounts
       ? ['ended before TLC reported any progress']
       : run.search
-        ? [sampleSummary(run.search)]
+        ? [sampleCounts(run.search)]
         : states),
-    ...(queue > 0 ? [`${formatInteger(queue)} left on the queue`] : []),
+    ...(queue > 0 ? [`${counted(queue, 'state')} left to explore`] : []),
     `${formatSeconds(run.seconds)} s${run.cached ? ' when it ran (cached; --no-cache repeats it)' : ''}`,
     run.decidedBy === 'engine' || run.search
-      ? `built-in engine${run.workers === 1 ? '' : `, ${workers}`}`
+      ? `Bisim’s engine${run.workers === 1 ? '' : `, ${workers}`}`
       : `TLC ${run.tlc.version}, ${workers}`,
   ];
   return parts.join(', ');
@@ -235,7 +249,8 @@ function coverageLines(run: CheckRun, verbose: boolean): string[] {
     ...(countsNewStates ? ['new states'] : []),
   ];
   const table = formatColumns([header, ...rows], { rightAligned: [1, 2] });
-  const heading = kind === 'goal' ? 'never taken' : 'not taken before that';
+  const heading =
+    kind === 'goal' ? 'actions never taken' : 'actions not taken before the search stopped';
   // After a pass, these actions are among the gaps.
   const isListed = neverTaken.length > 0 && verdict !== 'ok' && kind !== 'gap';
   const neverTakenLines = isListed ? [`${heading}: ${neverTaken.join(', ')}`] : [];

@@ -9,7 +9,7 @@ import { graphSummary, type GraphSummary } from '../../../tla/graph/graphSummary
 import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { formatColumns } from '../../../report/text/columns.ts';
-import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
+import { counted, formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import { toGraphView } from '../../../results/graphView.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { secondOpinionText } from '../../../results/model/secondOpinionText.ts';
@@ -127,14 +127,14 @@ function buildOutcome(
 
 function summaryText(report: GraphReport, summary: GraphSummary, verbose: boolean): string {
   // Under an ACTION_CONSTRAINT (`boundedLeaves`), a state without edges may not be a deadlock.
-  const leafLabel = report.summary?.boundedLeaves ? 'leaves or deadlocks' : 'deadlocks';
+  const leafLabel = report.summary?.boundedLeaves ? 'states without a next step' : 'deadlocks';
   const formatDegree = ({ min, mean, max }: GraphSummary['out']): string =>
     `${min} to ${max}, mean ${mean}`;
   const rows = summary.actions.map(({ action, edges }) => [action, formatInteger(edges)]);
   return [
     `${report.cfg}: ${formatInteger(summary.states)} states, ${formatInteger(summary.edges)} transitions, depth ${summary.depth}`,
-    `  ${summary.initial} initial, ${formatInteger(summary.deadlocks)} ${leafLabel}, ${formatInteger(summary.loops)} transitions that change nothing`,
-    `  out-degree ${formatDegree(summary.out)}; in-degree ${formatDegree(summary.in)}`,
+    `  ${counted(summary.initial, 'initial state')}, ${formatInteger(summary.deadlocks)} ${leafLabel}, ${formatInteger(summary.loops)} transitions that change nothing`,
+    `  transitions out of a state: ${formatDegree(summary.out)}; into a state: ${formatDegree(summary.in)}`,
     `  ${formatSeconds(report.seconds)} s${report.cached ? ' when it ran (cached)' : ''}`,
     ...(verbose ? formatColumns([['action', 'transitions'], ...rows], { rightAligned: [1] }) : []),
     ...(report.message === null ? [] : ['', report.message]),

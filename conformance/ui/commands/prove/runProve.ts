@@ -159,7 +159,7 @@ function proveProgress({ progress: sink, environment }: CommandContext): ProvePr
   const timer = setInterval(draw, area ? 100 : 10_000);
   return {
     update({ proved, total, activity }) {
-      line = `[${proved}/${total}] ${activity}`;
+      line = `[${proved}/${total} proved] ${activity}`;
     },
     show(activity) {
       line = activity;

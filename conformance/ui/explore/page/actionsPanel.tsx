@@ -16,8 +16,8 @@ import { excerpt } from './sourceText.ts';
 /** The place of a PlusCal step's test of `pc` is its label, or the algorithm's start for `Done`. */
 const guardText = (text: string): string =>
   text
-    .replace(/^(\w+)\s*:$/, 'at the label $1')
-    .replace(/^--(fair|algorithm)\b.*/s, 'at the end of the algorithm');
+    .replace(/^(\w+)\s*:$/, 'the process must first reach the label $1')
+    .replace(/^--(fair|algorithm)\b.*/s, 'the algorithm must first end');
 
 const shownChangesMax = 2;
 

@@ -299,7 +299,7 @@ describe.skipIf(!hasJava)('a timeout', () => {
     const { report } = await outcomeOf({ skipInstance: true }, bucketCfg(), {
       signal: controller.signal,
       onProgress({ activity }) {
-        if (activity.endsWith('model of Take'))
+        if (activity.endsWith('satisfy Take'))
           controller.abort(new DOMException('', 'TimeoutError'));
       },
     });
@@ -318,7 +318,7 @@ describe.skipIf(!hasJava)('a timeout', () => {
         signal: controller.signal,
         onProgress({ proved, activity }) {
           counts.push(proved);
-          if (activity.includes('Take/Conserved'))
+          if (activity.includes('Take preserves Conserved'))
             controller.abort(new DOMException('', 'TimeoutError'));
         },
       });

@@ -337,7 +337,7 @@ export const cfgMistakes: readonly Advised<string>[] = [
   ['TypeOK Bounded', 'Progress', 'Shop.cfg:5', 'PROPERTY Progress'],
   ['Max = 2', '', 'Shop.tla:3', 'CONSTANT Max = 3'],
   ['Max = 2', 'max = 2', 'Shop.cfg:4', 'Write Max instead of max'],
-  ['Max = 2', 'Max = 0', 'Shop.tla:6', 'values in Shop.cfg'],
+  ['Max = 2', 'Max = 0', 'Shop.tla:6', 'values that satisfy it'],
   ['Max = 2', 'Max = "2"', 'Shop.tla:6', 'without quotes: Max = 2'],
   ['Max = 2', 'Max == 2', 'Shop.cfg:4', 'single ='],
   ['Max = 2', 'Max = 1 + 1', 'Shop.cfg:4', 'Max <- MaxValue'],

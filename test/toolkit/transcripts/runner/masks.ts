@@ -13,7 +13,7 @@ const timedProgress = [
 ];
 
 /** All that `prove` prints on stderr in this form comes from its timer. */
-const timedProgressOfProve = /^(?:reading the spec|\[\d+\/\d+\] .*)\n/gm;
+const timedProgressOfProve = /^(?:reading the spec|\[\d+\/\d+ proved\] .*)\n/gm;
 
 /** The tasks of `verify` run side by side, and each prints this line when it ends. */
 const finishedTask = /^\[\d+(\/\d+\] .*\n)/gm;

@@ -68,7 +68,7 @@ describe.skipIf(!hasJava)('check --watch', () => {
     await writeFile(module, (await readFile(module, 'utf8')).replace('n < 7', 'n < 5'));
     const second = await output.waitFor(/watching for changes/);
     expect(second).toMatch(
-      /the engine finds SmallInv violated[^]*Step\(\w+ = 2\)[^]*Result:\n.*failed \(invariant SmallInv\)/,
+      /engine finds SmallInv violated[^]*Step\(\w+ = 2\)[^]*Result:\n.*failed \(invariant SmallInv\)/,
     );
     expect([first.match(/new states|Established/g), second.match(/initial state/g)]).toEqual([
       ['new states', 'Established'],
@@ -129,7 +129,7 @@ describe.skipIf(!hasJava)('check --watch', () => {
       exitCode: 130,
       ending: { summary: expect.stringMatching(/^stopped watching/) },
     });
-    expect(provisional).toContain('the engine finds Ends violated');
+    expect(provisional).toContain('engine finds Ends violated');
     expect(provisional).not.toContain('initial state');
     expect(confirmed).toContain('initial state');
   });
