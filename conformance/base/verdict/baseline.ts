@@ -101,7 +101,7 @@ export function createCarrier(baseline: Baseline | undefined): (found: Gap) => G
     if (!isListed.includes(true)) return found;
     if (isListed.includes(false)) return withNewItems(found, isListed);
     const { strictSince: _, ...rest } = found;
-    return { ...rest, accepted: 'carried by the baseline', isCarried: true };
+    return { ...rest, accepted: 'listed in the baseline', isCarried: true };
   };
 }
 

@@ -6,7 +6,7 @@ import {
   unusedAcceptanceText,
   verifyOnlyCommand,
 } from '../../results/verify/labels.ts';
-import { allChecks } from '../../results/verify/protocolChecks.ts';
+import { allChecks, staleAcceptances } from '../../results/verify/protocolChecks.ts';
 import {
   type CombinationsCheck,
   type HarnessCheck,
@@ -27,7 +27,7 @@ import { hasOwnProblem, otherProblemJson } from './verifyJson.ts';
 export function verifyCases(run: VerifyRun): ReportCase[] {
   const { models, proofs, combinations, harnesses, clusters, mutants, sampledMutants } =
     allChecks(run);
-  const { knownBad: negativeControls, skipped, unusedAcceptances = [] } = run;
+  const { knownBad: negativeControls, skipped } = run;
   const checks = [
     ...models.map(modelCase),
     ...proofs.map(proofCase),
@@ -49,7 +49,7 @@ export function verifyCases(run: VerifyRun): ReportCase[] {
       .map(({ what, reason }): ReportCase => {
         return { group: 'skipped', name: what, verdict: 'skipped', message: reason };
       }),
-    ...unusedAcceptances.map(unusedAcceptanceCase),
+    ...staleAcceptances(run).map(unusedAcceptanceCase),
   ];
 }
 

@@ -28,7 +28,7 @@ export function baselineLines(
   if (baseline === undefined) return [];
   const { file, carried, stale = [] } = baseline;
   const lines = [
-    `The baseline ${file} has ${entries(baseline.entries)}, and carries ${counted(carried, 'gap')} of this run.`,
+    `The baseline ${file} (${entries(baseline.entries)}) accepts ${counted(carried, 'gap')} of this run as already known.`,
     ...updateLines(baseline),
   ];
   if (!strict) lines.push('New gaps do not fail this project until its config sets `gaps.strict`.');

@@ -5,41 +5,49 @@
  * searched. The "narrowest" model uses the first alternative of each constant.
  */
 import { formatColumns } from './columns.ts';
-import { formatInteger } from '../../base/text/quantities.ts';
+import { counted, formatInteger } from '../../base/text/quantities.ts';
 import type { GeneratedModel, TupleCoverage } from '../../results/schemas/combinationsReport.ts';
 import { modelLabel, type CombinationsFacts } from '../../results/model/combinations.ts';
 
 const tuplesShownMax = 20;
 
 function generatedSummary(generated: readonly GeneratedModel[]): string {
-  if (generated.length === 0) return 'no model to generate';
   const withStatus = (...statuses: readonly GeneratedModel['status'][]): GeneratedModel[] =>
     generated.filter(({ status }) => statuses.includes(status));
   const depths = withStatus('partial').map(({ depth }) => depth);
   const [minDepth, maxDepth] = [Math.min(...depths), Math.max(...depths)];
+  const failed = withStatus('violation', 'error', 'unknown');
   const parts = [
-    [withStatus('violation', 'error', 'unknown'), 'failed'],
-    [withStatus('complete'), 'complete'],
+    [failed, 'failed'],
+    [withStatus('complete'), 'checked in every state'],
     [
       withStatus('partial'),
-      `to depth ${minDepth === maxDepth ? minDepth : `${minDepth}-${maxDepth}`}`,
+      `checked to depth ${minDepth === maxDepth ? minDepth : `${minDepth}-${maxDepth}`}`,
     ],
-    [withStatus('invalid'), 'against an ASSUME'],
-    [withStatus('not-searched'), 'not searched'],
+    [withStatus('invalid'), 'ruled out by an ASSUME'],
+    [
+      withStatus('not-searched'),
+      failed.length > 0 ? 'not checked' : 'not checked, because of the limit on states',
+    ],
   ] as const;
   const counts = parts
     .filter(([models]) => models.length > 0)
     .map(([models, description]) => `${formatInteger(models.length)} ${description}`);
-  return `${formatInteger(generated.length)} generated: ${counts.join(', ')}`;
+  return counts.join(', ');
 }
 
-/** A one-line summary of one entry, or of all entries of a project. */
-export function combinationsSummary(reports: readonly CombinationsFacts[]): string {
-  const uncovered = (kind: 'pairs' | 'triples'): string =>
-    `${formatInteger(reports.reduce((sum, report) => sum + report[kind].uncovered, 0))} ${kind}`;
-  const models = generatedSummary(reports.flatMap(({ generated }) => generated));
-  return `${uncovered('pairs')} and ${uncovered('triples')} in no listed model; ${models}`;
+/** Summarizes one entry, or all entries of a project. */
+export function combinationsLines(reports: readonly CombinationsFacts[]): string[] {
+  const generated = reports.flatMap((report) => report.generated);
+  if (generated.length === 0) return ['no model had to be generated'];
+  return [
+    `${counted(generated.length, 'model')} generated for untried combinations of constants`,
+    generatedSummary(generated),
+  ];
 }
+
+export const combinationsSummary = (reports: readonly CombinationsFacts[]): string =>
+  combinationsLines(reports).join(': ');
 
 export function tupleSummary({ total, uncovered, complete, partial }: TupleCoverage): string {
   const missing = `${formatInteger(uncovered)} of ${formatInteger(total)} in no listed model`;
@@ -72,8 +80,8 @@ export function combinationsDetails(report: CombinationsFacts): string {
   return [
     `Combinations of ${report.name}`,
     `  narrowest: ${report.narrowest.join('; ')}`,
-    ...tuples('pairs', report.pairs),
-    ...tuples('triples', report.triples),
+    ...tuples('pairs of values', report.pairs),
+    ...tuples('triples of values', report.triples),
     ...(rows.length === 0
       ? []
       : formatColumns([['search', 'states', 'depth', 'model'], ...rows], { rightAligned: [1, 2] })),

@@ -6,25 +6,30 @@ import { idleGuardText, modelsShownMax } from '../../results/verify/labels.ts';
 
 const guardsShownMax = 10;
 
+const unrecordedAdvice = [
+  'The models have the same steps without such a guard, so code that lacks it passes.',
+  'Look for each in the code. After bisim verify --record, only new ones are reported.',
+];
+
 /** New guards are among the gaps, and recorded ones are only counted, so that they hide no other. */
 export function guardLines({ total, idle, unmeasured }: GuardsReport, verbose: boolean): string[] {
   const others = idle.filter(({ status }) => status !== 'new');
   const shown = verbose
     ? others
     : others.filter(({ status }) => status === 'unrecorded').slice(0, guardsShownMax);
-  const hint = shown.length < others.length ? ' (see --verbose)' : '';
-  const needed = `${total - idle.length} of ${total} needed to forbid a step in a replayed model`;
+  const hint = shown.length < others.length ? ' (--verbose)' : '';
+  const counts = `${total - idle.length} of ${total} in the spec forbid some step`;
+  const summary =
+    idle.length === 0
+      ? `${counts}, so replay can test them all`
+      : `${counts}; replay cannot test the other ${idle.length}${hint}`;
   return [
-    ...(total === 0 ? [] : [needed + hint]),
-    ...shown.map((guard) => `forbids no step: ${idleGuardText(guard)}`),
-    ...(idle.some(({ status }) => status === 'unrecorded')
-      ? [
-          'the code may lack these; check that, and run verify --record so that any new one is a gap',
-        ]
-      : []),
+    ...(total === 0 ? [] : [summary]),
+    ...shown.map((guard) => `untested: ${idleGuardText(guard)}`),
+    ...(idle.some(({ status }) => status === 'unrecorded') ? unrecordedAdvice : []),
     ...groupedBy(unmeasured, ({ reason }) => reason).map((group) => {
       const models = group.map(({ model }) => model);
-      return `not measured in ${listOf(models, modelsShownMax)}: ${group[0]!.reason}`;
+      return `not counted for ${listOf(models, modelsShownMax)}: ${group[0]!.reason}`;
     }),
   ];
 }

@@ -4,15 +4,18 @@
  * behaviour is "followed" if the system took all its steps; otherwise the first other step is its
  * "deviation".
  */
-import { formatInteger } from '../../base/text/quantities.ts';
+import { counted, formatInteger } from '../../base/text/quantities.ts';
 import type { HarnessFacts } from '../../results/verify/verifyRun.ts';
 
-export function runsSummary({ tours, counterexamples, seeds }: HarnessFacts): string {
+export function runsSummary({ tours, counterexamples, seeds, verdict }: HarnessFacts): string {
+  const leftCount = tours.run - tours.followed;
+  const allowance = verdict === 'ok' ? ', as the test allows' : '';
+  const left = leftCount === 0 ? '' : ` (${leftCount} left the path early${allowance})`;
   const parts = [
-    tours.run > 0 && `${tours.followed} of ${tours.run} paths through the model followed`,
+    seeds > 0 && counted(seeds, 'random run'),
+    tours.run > 0 && `${counted(tours.run, 'run')} along a model's path${left}`,
     counterexamples.run > 0 &&
-      `${counterexamples.followed} of ${counterexamples.run} mutants' counterexamples followed`,
-    seeds > 0 && `${seeds} ${seeds === 1 ? 'seed' : 'seeds'}`,
+      `${counted(counterexamples.run, 'attempt')} to provoke a mutant's bug`,
   ];
   return parts.filter((part) => part !== false).join(', ') || 'no run';
 }

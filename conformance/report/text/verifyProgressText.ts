@@ -97,8 +97,11 @@ function workText({ kind }: Task, result: TaskResult): string {
       return mutants.length === 0 ? summary : `${summary}; ${killed} mutants killed`;
     }
     case 'negative-controls': {
-      const rejectedCount = negativeControls.filter(({ rejected }) => rejected).length;
-      return `${rejectedCount} of ${negativeControls.length} deliberately wrong inputs rejected`;
+      // Other tasks have controls too, so only the report has the total.
+      const missedCount = negativeControls.filter(({ rejected }) => !rejected).length;
+      return missedCount === 0
+        ? 'ok, Bisim rejected the deliberately wrong inputs of its self-test'
+        : `failed, Bisim did not reject ${counted(missedCount, 'deliberately wrong input')}`;
     }
   }
 }
@@ -110,10 +113,12 @@ function modelText(report: ModelCheck, { expectsViolation, log }: TaskResult): s
   const parts = [
     isExpectedFailure ? 'violated as expected' : '',
     search ? sampleSummary(search) : guided ? guidedSummary(guided) : '',
-    distinct > 0 ? counted(distinct, 'state') + (report.constraintNote ? ' (bounded)' : '') : '',
+    distinct > 0
+      ? counted(distinct, 'state') + (report.constraintNote ? ' up to its constraint' : '')
+      : '',
     report.mode === 'simulate' ? counted(report.behaviours, 'random behaviour') : '',
     log ? matchedText(log) : '',
-    edges > 0 ? share + counted(edges, 'transition') : '',
+    edges > 0 ? `${share}${counted(edges, 'transition')} replayed` : '',
     histories > 0 ? counted(histories, 'history', 'histories') : '',
     cached ? 'cached' : '',
   ];

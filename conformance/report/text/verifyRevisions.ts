@@ -13,11 +13,7 @@ const namesMax = 5;
 
 export function revisions(printed: readonly TaskEnding[], report: VerifyRun): string[] {
   if (report.verdict === 'interrupted') return [];
-  return [
-    ...withdrawnPasses(printed, report),
-    ...withdrawnKills(printed, report),
-    ...allNegativeControls(printed, report),
-  ];
+  return [...withdrawnPasses(printed, report), ...withdrawnKills(printed, report)];
 }
 
 /** A row also counts the check's mutants, and the gaps that it shares with other checks. */
@@ -30,7 +26,7 @@ function withdrawnPasses(printed: readonly TaskEnding[], report: VerifyRun): str
     .filter(({ name, kind }) => kind !== 'ok' && passed.some((check) => check.name === name));
   return groupedBy(rows, ({ verdict }) => verdict).map((group) => {
     const names = group.map(({ name }) => name);
-    return `${listOf(names, namesMax)}: ${plainVerdict(group[0]!.verdict)} (was ok)`;
+    return `${listOf(names, namesMax)}: ${plainVerdict(group[0]!.verdict)} (was ok before its mutants and all gaps were counted)`;
   });
 }
 
@@ -46,12 +42,4 @@ function withdrawnKills(printed: readonly TaskEnding[], { mutants }: VerifyRun):
     const ids = group.map(({ id }) => id);
     return `mutant ${listOf(ids, namesMax)}: not judged (was killed), since ${group[0]!.reason}`;
   });
-}
-
-/** The task of that name tests only the checkers. Replays and harnesses have controls of their own. */
-function allNegativeControls(printed: readonly TaskEnding[], report: VerifyRun): string[] {
-  const { rejected, total } = report.knownBad;
-  const own = printed.find(({ task }) => task.kind === 'negative-controls');
-  if (own === undefined || own.result.negativeControls.length === total) return [];
-  return [`negative controls: ${rejected} of ${total} rejected, with those of the other tasks`];
 }

@@ -2,7 +2,7 @@
 import type { Ending } from '../outcomes/outcome.ts';
 import { formatColumns } from './columns.ts';
 import { counted, formatInteger, formatSeconds, listOf } from '../../base/text/quantities.ts';
-import { combinationsDetails, combinationsSummary } from './combinationsText.ts';
+import { combinationsDetails, combinationsLines } from './combinationsText.ts';
 import { caveatFor } from './conclusionText.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { countsSummary, runsSummary } from './harnessText.ts';
@@ -20,7 +20,9 @@ import {
   checksByName,
   isSampled,
   plainVerdict,
+  staleAcceptances,
   titleOf,
+  uncheckedTitles,
   unselectedChecks,
   type Checks,
 } from '../../results/verify/protocolChecks.ts';
@@ -90,7 +92,7 @@ function heading({ environment, seed }: VerifyRun): string {
 /** Has a row for each protocol in a summary, and otherwise for each model. */
 function table(report: VerifyRun, isSummary: boolean, verbose: boolean): string {
   const lead = isSummary ? ['Protocol', 'models'] : ['Model'];
-  if (verbose) lead.push('depth', 'TLC s');
+  if (verbose) lead.push('depth', 'check seconds');
   const header = [...lead, 'states', 'transitions', 'histories', 'mutants killed', 'verdict'];
   const groups = isSummary ? checksByDirectory(report) : checksByName(report, 'models');
   const rows = groups.map(({ name, checks, systemRuns, verdict }) => {
@@ -98,7 +100,7 @@ function table(report: VerifyRun, isSummary: boolean, verbose: boolean): string 
     const counts = countsOf({ checks, systemRuns });
     const notes = [
       !isSummary && models[0]!.source === 'recording' && 'recorded graph',
-      !isSummary && models[0]!.constraintNote && 'bounded',
+      !isSummary && models[0]!.constraintNote && 'up to its constraint',
       cacheNoteOf(checks) === 'cached' && 'cached',
     ].filter(Boolean);
     return [
@@ -137,19 +139,28 @@ const labelled = (label: string, lines: readonly string[]): Fact[] =>
 function summaryRows(report: VerifyRun): Fact[] {
   const { models, proofs = [], harnesses = [], clusters = [], claims = [] } = report;
   const scopeText = (model: ModelCheck): string => {
-    if (isSampled(model) && model.verdict === 'ok') return 'sampled';
+    if (isSampled(model) && model.verdict === 'ok') return 'on sampled paths';
     if (!model.modelChecked) return 'not checked';
     // A model that must fail establishes no property.
     const claim = claims.find(({ kind, subject }) => kind === 'property' && subject === model.name);
     if (claim === undefined) return 'violated as expected';
-    return claim.scope === 'exhaustive' ? 'checked in every state' : claim.scope;
+    if (claim.scope === 'exhaustive') return 'checked in every state';
+    return model.constraintNote ? "up to their cfg's constraint" : 'checked in part';
   };
   const scopes = groupedBy(models, scopeText).map((all) => `${all.length} ${scopeText(all[0]!)}`);
   const systems = [...harnesses, ...clusters].map(({ name }) => name);
   return [
     ['Models', scopes.join(', ')],
-    ...rowIf(proofs.length, 'Proofs', `${proofs.length}; --verbose states what each one assumes`),
-    ...rowIf(systems.length, 'Whole system', `sampled runs of ${listOf(systems, namesMax)}`),
+    ...rowIf(
+      proofs.length,
+      'Proofs',
+      `${proofs.length} checked by induction; --verbose states what each one assumes`,
+    ),
+    ...rowIf(
+      systems.length,
+      'Whole system',
+      `tested end to end, on sampled runs, by ${listOf(systems, namesMax)}`,
+    ),
   ];
 }
 
@@ -162,15 +173,23 @@ function totalRows(report: VerifyRun, verbose: boolean): Fact[] {
   const replayed = `${formatInteger(edges)} of ${formatInteger(edgesTotal)} replayed on the code`;
   const soFar = report.verdict === 'interrupted' ? ' before the interruption' : '';
   const killed = `${shareText(mutants)} planted bugs detected${soFar}`;
-  const generated = combinations.length > 0 ? combinationsSummary(combinations).split('; ') : [];
+  const generated = combinations.length > 0 ? combinationsLines(combinations) : [];
   const byTlc = report.models.filter(({ secondOpinion }) => secondOpinion?.status === 'off');
   return [
     ...rowIf(edgesTotal, 'Transitions', replayed + (verbose ? leastReplayed(report) : '')),
-    ...rowIf(histories, 'Histories', `${countCell(histories)} checked for linearizability${share}`),
+    ...rowIf(
+      histories,
+      'Histories',
+      `${countCell(histories)} of client calls checked for linearizability${share}`,
+    ),
     ...rowIf(mutants.whole, 'Mutants', killed + killsByKind(allChecks(report))),
     ...labelled('Guards', guards ? guardLines(guards, verbose) : []),
     ...labelled('Combinations', generated),
-    ...rowIf(byTlc.length, 'Checker', 'TLC only, for the models that were not given to the engine'),
+    ...rowIf(
+      byTlc.length,
+      'Checker',
+      `TLC only for ${counted(byTlc.length, 'model')}, without Bisim's own model checker`,
+    ),
   ];
 }
 
@@ -196,7 +215,7 @@ function checkRows(report: VerifyRun, verbose: boolean): Fact[] {
 function changedCountRows({ models }: VerifyRun): Fact[] {
   return models.flatMap(({ name, verdict, changedCounts = {} }) => {
     const counts = verdict === 'ok' ? Object.entries(changedCounts) : [];
-    const text = counts.map((each) => each.join(' ')).join(', ');
+    const text = counts.map(([key, count]) => `"${key}": ${count}`).join(', ');
     return rowIf(counts.length, 'Recorded', `${name}: models.json now expects ${text}`);
   });
 }
@@ -209,7 +228,11 @@ function verboseRows({ behaviours, mutants, knownBad, tasks = [] }: VerifyRun): 
   return [
     ...rowIf(behaviours, 'Behaviours', `${formatInteger(behaviours)} run on the code`),
     ...breachRows(mutants.list),
-    ...rowIf(total, 'Negative controls', `${rejected} of ${total} rejected`),
+    ...rowIf(
+      total,
+      'Negative controls',
+      `${rejected} of ${total} deliberately wrong inputs rejected`,
+    ),
     ...labelled('Slowest tasks', slowest.slice(0, slowestTasksMax)),
   ];
 }
@@ -224,7 +247,7 @@ function leastReplayed({ models }: VerifyRun): string {
     }
   }
   const [least] = [...sums].sort(([, a], [, b]) => a - b);
-  return least === undefined ? '' : `; least replayed: ${least[0]} ${formatInteger(least[1])}`;
+  return least === undefined ? '' : `; least replayed: ${least[0]}, ${counted(least[1], 'time')}`;
 }
 
 function killsByKind({ mutants, sampledMutants }: Checks): string {
@@ -233,7 +256,7 @@ function killsByKind({ mutants, sampledMutants }: Checks): string {
     (group) => `${kindOf(group[0]!)} ${shareText(killedMutants({ mutants: group }))}`,
   );
   if (sampledMutants.length > 0)
-    kinds.push(`sampled ${shareText(killedMutants({ sampledMutants }))}`);
+    kinds.push(`sampled from the code ${shareText(killedMutants({ sampledMutants }))}`);
   return kinds.length < 2 ? '' : ` (${kinds.join(', ')})`;
 }
 
@@ -257,10 +280,11 @@ function omittedRows(report: VerifyRun, verbose: boolean): Fact[] {
     (group) => `${counted(group.length, 'check')} ${group[0]!.reason}`,
   );
   const tiers = (report.omitted ?? []).map((each, index) => {
-    const checks = omittedChecksText(each, verbose ? Infinity : omittedKindsMax);
-    const { length } = index === 0 && unselected.length === 0 ? each.directories : [];
-    const note = ` (${counted(length, 'whole spec directory', 'whole spec directories')})`;
-    return `${each.command}: ${checks}${length === 0 ? '' : note}`;
+    const { length } = index === 0 ? uncheckedTitles(report, each.directories) : [];
+    const protocols = length === 0 ? '' : `${counted(length, 'other protocol')}; in all `;
+    const kindsMax = length === 0 ? omittedKindsMax : omittedKindsMax - 1;
+    const checks = omittedChecksText(each, verbose ? Infinity : kindsMax);
+    return `left to ${each.command}: ${protocols}${checks}`;
   });
   const actions = (report.gaps ?? [])
     .filter(({ id, accepted }) => id === 'unchecked-action' && accepted !== undefined)
@@ -286,7 +310,8 @@ function warningList(report: VerifyRun, verbose: boolean): string {
     const names = group.map(({ name }) => name);
     return `${listOf(names, namesMax)}: ${group[0]!.text}`;
   });
-  return warningText([...texts, ...unusedAcceptances.map(unusedAcceptanceText)]).trimEnd();
+  const unused = verbose ? unusedAcceptances : staleAcceptances(report);
+  return warningText([...texts, ...unused.map(unusedAcceptanceText)]).trimEnd();
 }
 
 function scopeSummary(report: VerifyRun): string {
@@ -295,7 +320,7 @@ function scopeSummary(report: VerifyRun): string {
   const counts = nonZeroCounts([
     [models.filter(({ verdict }) => verdict !== 'skipped').length, 'model'],
     [proofs.length, 'proof'],
-    [systems, 'whole system'],
+    [systems, 'whole-system test'],
   ]);
   if (counts.length === 0 && report.combinations?.length) counts.push('generated models');
   const isSelection = unselectedChecks(report).length > 0;
@@ -303,7 +328,8 @@ function scopeSummary(report: VerifyRun): string {
   const parts = [
     `${caveatFor(report)}${counts.join(', ') || 'the project'} in ${formatSeconds(report.seconds)} s`,
     report.edges + report.behaviours + systems === 0 && 'no code was run',
-    models.some(({ source }) => source === 'recording') && 'on recorded graphs, without TLC',
+    models.some(({ source }) => source === 'recording') &&
+      'on saved state graphs, without checking the specs',
     report.cached && 'all from the cache',
     report.shard ? `shard ${report.shard} only` : isSelection && 'selected checks only',
     isPartial && rest && `${rest.command} checks more`,

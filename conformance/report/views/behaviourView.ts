@@ -82,6 +82,7 @@ function explainsItself({ verdict, kind, property, diagnostic }: SearchFailure):
   if (kind === 'disagreement') return property !== undefined;
   return (
     diagnostic !== undefined ||
+    (kind === 'config' && property === undefined) ||
     ['memory', 'disk', 'states', 'goal', 'interrupted'].includes(kind ?? '')
   );
 }

@@ -24,11 +24,12 @@ import {
   onlyReplayed,
   scopeOf,
   titleOf,
+  uncheckedTitles,
   unselectedChecks,
   type Checks,
   type ProtocolChecks,
 } from '../../results/verify/protocolChecks.ts';
-import { omittedChecksText, shareText } from '../../results/verify/labels.ts';
+import { omittedChecksText, shareText, tierName } from '../../results/verify/labels.ts';
 import type {
   Fact,
   Figure,
@@ -68,15 +69,6 @@ export function verifyPage(report: VerifyRun, attachments: ReportAttachments): R
       sample: attachments.sample,
     },
   };
-}
-
-/** The titles of these spec directories, except those of which another directory was checked. */
-function uncheckedTitles(report: VerifyRun, directories: readonly string[]): string[] {
-  // With --only, the report does not name every directory that was left out.
-  if (unselectedChecks(report).length > 0) return [];
-  const titles = new Set(directories.map((each) => titleOf(report, each)));
-  for (const { name } of checksByDirectory(report)) titles.delete(titleOf(report, name));
-  return [...titles];
 }
 
 function leadOf(report: VerifyRun, protocols: readonly ProtocolView[]): string {
@@ -144,9 +136,11 @@ function tierOmission(
   const added = directories.filter((each) => !earlier.some((it) => it.directories.includes(each)));
   const titles = uncheckedTitles(report, added);
   return {
-    text: `Only with --tier ${tier}: ${omittedChecksText(omitted)}.`,
+    text: `Left to the ${tierName(tier)} tier: ${omittedChecksText(omitted)}.`,
     command,
-    ...(titles.length > 0 && { note: `This run checked nothing of: ${titles.join(', ')}.` }),
+    ...(titles.length > 0 && {
+      note: `That includes these protocols, which this run left out: ${titles.join(', ')}.`,
+    }),
   };
 }
 
@@ -242,7 +236,7 @@ function figuresOf(
     ),
     schedules: figure(
       sum(models, ({ schedules }) => (schedules?.completed.length ? schedules.systematic : 0)),
-      'within a bound',
+      'up to a limit on interleaving',
     ),
     proofs: share({
       part: proofs.filter(({ verdict }) => verdict === 'ok').length,
@@ -267,7 +261,7 @@ function sampledFigures(checks: Checks, systemRuns: ProtocolChecks['systemRuns']
   const counts = [
     [sum(systemRuns, ({ runs }) => runs), 'system run'],
     [countsOf({ checks, systemRuns }).histories, 'history', 'histories'],
-    [sum(models.filter(isSampled), ({ behaviours }) => behaviours), 'walk'],
+    [sum(models.filter(isSampled), ({ behaviours }) => behaviours), 'random behaviour'],
     [sum(models, randomSchedules), 'schedule'],
     [generated.length, 'generated model'],
     [sum(clusters, ({ runs }) => runs), 'fuzzed run'],
@@ -283,7 +277,10 @@ function sampledFigures(checks: Checks, systemRuns: ProtocolChecks['systemRuns']
 export function protocolFacts({ models, proofs, clusters }: Checks): Fact[] {
   return [
     ...models.flatMap(({ name, guided, search, goals, schedules }): Fact[] => [
-      [`Guided walks of ${name}`, guided ? `${guided.steps} steps, ${guidedSummary(guided)}` : ''],
+      [
+        `Sampled paths of ${name}`,
+        guided ? `${counted(guided.steps, 'step')}, ${guidedSummary(guided)}` : '',
+      ],
       [`Search of ${name}`, search ? sampleSummary(search) : ''],
       [`Goals reached in ${name}`, reachedGoalsText(goals)],
       ...scheduleFacts(schedules, `Schedules of ${name}`),
@@ -301,7 +298,7 @@ function searchText(model: ModelCheck): string {
   if (source === 'recording') return 'recorded graph';
   if (model.verdict === 'skipped') return '';
   if (mode === 'search') return 'sampled by a search';
-  if (isSampled(model)) return `sampled by ${mode === 'guided' ? 'guided' : 'random'} walks`;
+  if (isSampled(model)) return `sampled by ${mode === 'guided' ? 'guided' : 'random'} paths`;
   if (model.verdict === 'ok' && model.searchFailure) return 'stopped at the expected violation';
   if (!isSearchComplete(model)) return 'not completed';
   if (secondOpinion?.audit?.status === 'confirmed') return 'exhaustive, by Bisim; a sample by TLC';

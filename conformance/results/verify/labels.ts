@@ -3,6 +3,7 @@ import { shellWord } from '../../base/text/shellWord.ts';
 import { counted, listOf, formatInteger } from '../../base/text/quantities.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
 import type { GuardsReport, OmittedTier, MutantReport } from '../schemas/verifyReport.ts';
+import type { TierSelection } from '../../base/limits/tiers.ts';
 import type { Share } from './counts.ts';
 
 /**
@@ -10,12 +11,17 @@ import type { Share } from './counts.ts';
  */
 export const verifyOnlyCommand = (name: string): string => `bisim verify --only ${shellWord(name)}`;
 
+/** Manifests and reports call the default tier `fast`, although `first` is faster. */
+export const tierName = (tier: TierSelection): string => (tier === 'fast' ? 'default' : tier);
+
 export const modelsShownMax = 3;
 
 export function idleGuardText(guard: GuardsReport['idle'][number]): string {
   const { file, line, definition, text, decidesIn } = guard;
   const elsewhere =
-    decidesIn.length === 0 ? '' : ` (needed in ${listOf(decidesIn, modelsShownMax)})`;
+    decidesIn.length === 0
+      ? ''
+      : ` (it does forbid a step in ${listOf(decidesIn, modelsShownMax)})`;
   return `${file}:${line}: ${definition}: ${text}${elsewhere}`;
 }
 
@@ -59,5 +65,5 @@ export function mutantSentence({ id, title, file, model, verdict, reason }: Muta
 }
 
 export function unusedAcceptanceText(key: string): string {
-  return `bisim.config.ts accepts the gap ${key}, which did not occur; remove it, unless another command or --tier needs it`;
+  return `the accepted gap ${key} did not occur; remove it from bisim.config.ts, unless another run needs it`;
 }

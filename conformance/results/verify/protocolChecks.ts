@@ -188,6 +188,20 @@ export function unselectedChecks({ skipped }: VerifyRun): VerifyRun['skipped'] {
   return skipped.filter(({ cause }) => cause === 'only' || cause === 'shard');
 }
 
+/** The titles of these spec directories, except those of which another directory was checked. */
+export function uncheckedTitles(report: VerifyRun, directories: readonly string[]): string[] {
+  // With --only, the report does not name every directory that was left out.
+  if (unselectedChecks(report).length > 0) return [];
+  const titles = new Set(directories.map((each) => titleOf(report, each)));
+  for (const { name } of checksByDirectory(report)) titles.delete(titleOf(report, name));
+  return [...titles];
+}
+
+/** An unused acceptance deserves a warning only if no omitted tier can need it. */
+export function staleAcceptances({ unusedAcceptances = [], omitted = [] }: VerifyRun): string[] {
+  return omitted.length === 0 ? unusedAcceptances : [];
+}
+
 /** The verdict of a run that is smaller than the default must not be taken for the project's. */
 export function scopeOf({ tier, skipped, shard }: VerifyRun): string[] {
   return [

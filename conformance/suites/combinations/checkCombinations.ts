@@ -353,7 +353,9 @@ function generatedModelProblem(
     ...problem,
     subject,
     detail: { ...problem.detail, generatedCfg: cfg },
-    next: [`save it as ${name}.cfg, and add ${modelsEntry} to the models of models.json.`],
+    next: [
+      `Save the generated cfg as ${name}.cfg, and add ${modelsEntry} to the models of models.json.`,
+    ],
   };
 }
 

@@ -47,7 +47,7 @@ async function planTours(
     .filter(({ index }) => index < paths.length)
     .map(({ kind, index, seed }) => {
       const behaviour = behaviourAlong(graph, paths[index]!, checkResult.constants);
-      return { kind, title: `tour ${index + 1} of ${model.name}`, behaviour, seed };
+      return { kind, title: `path ${index + 1} of ${model.name}`, behaviour, seed };
     });
   return { runs, missing: [] };
 }

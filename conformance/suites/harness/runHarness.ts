@@ -89,7 +89,11 @@ export async function runHarness(
   } catch (error) {
     // A run that has failed is reported, whatever happened to a later one.
     if (!(error instanceof NoResponseError) && tally.failures.length === 0) throw error;
-    tally.addGap('unfinished', error instanceof Error ? error.message : String(error));
+    const next =
+      error instanceof NoResponseError
+        ? 'Find what the run waits for. If it is only slow, raise `timeoutMs` in the harness.'
+        : 'Make the run return a `failure` instead of throwing.';
+    tally.addGap('unfinished', error instanceof Error ? error.message : String(error), { next });
     return tally.result();
   } finally {
     ended.abort();

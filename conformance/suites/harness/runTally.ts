@@ -5,7 +5,7 @@ import type { HarnessRun, ModelBehaviour } from '../../project/binding/harness.t
 import { CombinedEvidence, recordingGaps } from '../../checks/linearize/evidence.ts';
 import type { DeclaredHarness } from '../../project/config/project.ts';
 import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
-import { deviationText, verifyOnlyCommand } from '../../results/verify/labels.ts';
+import { deviationText, tierName, verifyOnlyCommand } from '../../results/verify/labels.ts';
 import { sampleHistory, violationView } from '../../checks/linearize/historyView.ts';
 import type { HistorySample, HistoryView } from '../../results/history/evidence.ts';
 import type { HarnessShare } from '../../results/schemas/harnessReport.ts';
@@ -96,7 +96,11 @@ export class RunTally {
     for (const [name, count] of Object.entries(counts))
       this.#counts.set(name, (this.#counts.get(name) ?? 0) + count);
     for (const [name, count] of Object.entries(skipped))
-      if (count > 0) this.addGap('skipped-by-harness', `not checked: ${name}`, { name, count });
+      if (count > 0)
+        this.addGap('skipped-by-harness', `the harness reports that it did not check: ${name}`, {
+          name,
+          count,
+        });
     if (failure !== undefined) {
       const path = steps.length === 0 ? '' : `\nbehaviour: ${steps.join(', ')}`;
       this.failures.push(this.#problem('harness', `${title} (seed ${seed}): ${failure}${path}`));
@@ -148,11 +152,14 @@ export class RunTally {
    * the system must have followed the fraction `followedMin` of the tours.
    */
   checkGoals(goals: readonly string[], followedMin: number): void {
-    if (this.#runCount === 0) this.addGap('nothing-checked', 'no run was made');
+    if (this.#runCount === 0) {
+      const next = 'Give the harness a `run` function, and set `seeds: 10` in its budgets.';
+      this.addGap('nothing-checked', 'no run was made', { next });
+    }
     for (const name of goals) {
       const evidence = Math.max(0, Math.ceil(this.#counts.get(name) ?? 0));
       this.#claims.push(this.#claim('goal', name, evidence));
-      const next = 'Raise the budget of the harness, or make its runs provoke this case.';
+      const next = `Make a run of the harness provoke this case, and report it in counts[${JSON.stringify(name)}]. If it is only rare, raise \`seeds\`.`;
       if (evidence === 0)
         this.addGap('unreached-goal', `no run covered ${name}, which is required`, { name, next });
     }
@@ -161,7 +168,8 @@ export class RunTally {
     if (followed < followedMin * run) {
       const deviations = this.#tourDeviations.slice(0, deviationsShownMax).map(deviationText);
       const text = [`${summary}, and followedMin is ${followedMin}`, ...deviations].join('\n');
-      const next = 'Make the harness steer the system through these steps, or lower followedMin.';
+      const next =
+        "Make the harness's `follow` take these steps. If the system may leave a path, lower `followedMin`, the share that it must follow.";
       this.addGap('unreached-goal', text, { name: 'followedMin', next });
     } else if (followed < run) {
       const accepted = `allowed by followedMin: ${followedMin}`;
@@ -190,7 +198,7 @@ export class RunTally {
 
   #problem(kind: string, message: string): Problem {
     const { name: subject, path: file } = this.#harness;
-    const repeat = `${verifyOnlyCommand(subject)} --tier ${this.#tier}`;
+    const repeat = `${verifyOnlyCommand(subject)} --tier ${tierName(this.#tier)}`;
     return { ...plainError(kind, message), subject, places: [{ file }], repeat };
   }
 

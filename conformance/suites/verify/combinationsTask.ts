@@ -3,7 +3,7 @@ import { checkCombinations } from '../combinations/checkCombinations.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { emptyResult, type CombinationsTask, type TaskResult } from './task.ts';
 import { isError } from '../../results/problem.ts';
-import { verifyOnlyCommand } from '../../results/verify/labels.ts';
+import { tierName, verifyOnlyCommand } from '../../results/verify/labels.ts';
 
 export async function runCombinations(
   task: CombinationsTask,
@@ -11,7 +11,7 @@ export async function runCombinations(
   tools: TaskTools,
 ): Promise<TaskResult> {
   const { report, findings, problems } = await checkCombinations(task, context, tools);
-  const repeat = `${verifyOnlyCommand(task.name)} --tier ${report.tier}`;
+  const repeat = `${verifyOnlyCommand(task.name)} --tier ${tierName(report.tier)}`;
   const repeatable = problems.map((each) => (isError(each) ? { ...each, repeat } : each));
   return { ...emptyResult, findings, combinations: [{ ...report, problems: repeatable }] };
 }

@@ -3,6 +3,12 @@
  * another successor without it, in a state of a replayed model. Otherwise it is idle, and code that
  * lacks it conforms too.
  *
+ * A guard is a conjunct that assigns nothing, in an action or in a definition that the action uses
+ * as a conjunct. It also forbids a step if the action would be undefined without it. `x' = e`,
+ * `UNCHANGED`, `Assert` and `PrintT` are never guards. `x' \in S` is one if `x' = e` or `UNCHANGED x`
+ * has already assigned `x`, but an assignment inside an earlier branch does not count. A model that is
+ * unchanged since it was recorded or cached is not measured again.
+ *
  * Invariant: recording never excuses a new guard. It stays new until it forbids a step of a replay
  * that passes.
  */
@@ -75,8 +81,9 @@ async function measure(
 ): Promise<Measurement | string> {
   const { model, context, cache, tools } = request;
   if (context.tlc === undefined) return 'there is no Java to parse the spec';
-  if (context.checker === 'tlc' || context.secondOpinion === false) return 'the engine is off';
-  if (!isRepeatable(model)) return 'the spec is not repeatable';
+  if (context.checker === 'tlc' || context.secondOpinion === false)
+    return 'only TLC was selected as the checker';
+  if (!isRepeatable(model)) return 'the spec depends on randomness, time or the machine';
   if (exploration.facts!.distinct > recordedStatesMax)
     return `more than ${recordedStatesMax} states`;
   const cached = await cachedMeasurement(model, context, cache);
@@ -179,7 +186,7 @@ export function newGuardGaps({ root }: Project, report: GuardsReport | undefined
     .map((guard) =>
       gap(
         'idle-guard',
-        `a new guard forbids no step, so the code may lack it\n${idleGuardText(guard)}`,
+        `a new guard is untested: the replayed models have the same steps without it\n${idleGuardText(guard)}`,
         {
           name: `${guard.definition}: ${guard.text}`,
           location: { file: relative(process.cwd(), join(root, guard.file)), line: guard.line },

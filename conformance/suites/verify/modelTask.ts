@@ -107,7 +107,7 @@ async function checkWithAdapter(
   check: (withAdapter: ModelTaskContext) => Promise<TaskResult>,
 ): Promise<TaskResult> {
   const { model, context, tools } = taskContext;
-  if (context.tlc === undefined) return skippedModelResult(model, 'no Java: SANY parses its spec');
+  if (context.tlc === undefined) return skippedModelResult(model, 'no Java to parse its spec');
   const { withAdapter } = await import('../../checks/replay/adapter/withAdapter.ts');
   const { root, libraries: libraryPaths } = context;
   const files = { module: model.module, cfg: model.cfg, name: model.name, libraryPaths, root };
@@ -210,7 +210,7 @@ function skippedModelChecks({ name, row: { reach = [] } }: Model): TaskResult['s
     { what: `TLC's check of ${name}`, reason: 'no Java: the recorded graph was replayed' },
     ...reach.map((goal) => ({
       what: `the goal ${goal} of ${name}`,
-      reason: 'no Java: SANY parses its spec',
+      reason: 'no Java to parse its spec',
     })),
   ];
 }
@@ -296,9 +296,10 @@ function expectationFindings(
     const { invariants, properties } = readCfg(cfg);
     const isAmbiguous = expect.property === undefined && invariants.length + properties.length > 1;
     const text = `${name} is violated, but models.json does not say which property must fail`;
+    const next = `Add "property": "${name}" to the "expect" of ${subject} in models.json.`;
     return {
       claims: [{ ...claim, kind: 'goal', name: `a violation of ${name}` }],
-      gaps: isAmbiguous ? [gap('unnamed-violation', text, { subject, name })] : [],
+      gaps: isAmbiguous ? [gap('unnamed-violation', text, { subject, name, next })] : [],
     };
   }
   const isShared = ({ id, name }: Gap): boolean =>
@@ -321,7 +322,8 @@ function expectationFindings(
 
 function missingLiveness({ row, cfg }: Model, { verdict }: ModelCheckResult): Gap[] {
   if (row.mode !== 'liveness' || verdict !== 'ok' || readCfg(cfg).properties.length > 0) return [];
-  return [gap('no-property', 'its mode is liveness, but its cfg names no PROPERTY')];
+  const next = `Add a PROPERTY to ${row.cfg}. If it needs none, set "mode": "check" in models.json.`;
+  return [gap('no-property', 'its mode is liveness, but its cfg names no PROPERTY', { next })];
 }
 
 const codeFindings = ({ replayed, histories }: CodeResults = {}): Findings[] =>
@@ -517,7 +519,7 @@ async function checkBySampling(
   if (context.tlc === undefined)
     return skippedModelResult(
       model,
-      `no Java: ${isByEngine ? 'SANY parses its spec' : 'TLC generates its behaviours'}`,
+      isByEngine ? 'no Java to parse its spec' : 'no Java: TLC generates its behaviours',
     );
   if (!isByEngine && context.checker === 'engine')
     return skippedModelResult(model, '--checker engine: TLC generates its behaviours');

@@ -10,7 +10,7 @@ import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
 import { unusedSiblingBindings } from '../../project/config/siblingBindings.ts';
 import { counted } from '../../base/text/quantities.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
-import { omittedChecksText } from '../../results/verify/labels.ts';
+import { omittedChecksText, tierName } from '../../results/verify/labels.ts';
 import type { OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { includesModule, specClosure, type SpecClosure } from '../../tla/modules/specClosure.ts';
@@ -44,14 +44,28 @@ export function directoryFindings(directory: SpecDirectory, run: Run): Findings 
       : [{ kind: 'adapter', name: exec, users: usersOf((model) => model.exec === exec) }]),
   ];
   const gaps = [
-    ...(hasUnboundCode ? [gap('code-without-binding', 'its code was not run', { subject })] : []),
+    ...(hasUnboundCode
+      ? [
+          gap(
+            'code-without-binding',
+            'bisim.config.ts names its `code` but no binding, so no code was run',
+            { subject },
+          ),
+        ]
+      : []),
     ...unlistedCfgs.map((name) =>
       gap('unlisted-cfg', `${name} is not in models.json, so it was not checked`, {
         subject,
         name,
       }),
     ),
-    ...(unlistedMutants ? [gap('unlisted-mutants', 'mutants.json was not read', { subject })] : []),
+    ...(unlistedMutants
+      ? [
+          gap('unlisted-mutants', 'the mutants (planted bugs) in mutants.json were not run', {
+            subject,
+          }),
+        ]
+      : []),
     ...unlistedBindingGaps(subject, run.project),
     ...failingSpecGaps(subject, run.project),
   ];
@@ -167,12 +181,18 @@ function bindingFindings(
   const gaps = sourceGaps.map((each): Gap => ({ ...each, subject }));
   if (ownModel?.row.expect.verdict === 'ok' && !hasBinding(ownModel)) {
     const problem = `the binding ${name} names ${ownModel.row.cfg}, which is not replayed`;
-    gaps.push(gap('binding-model-not-replayed', problem, { subject, name }));
+    const next = `Set "replay": true for the model ${ownModel.name} in models.json.`;
+    gaps.push(gap('binding-model-not-replayed', problem, { subject, name, next }));
   }
   return { claims: [], gaps };
 }
 
-export function skipGaps(skipped: VerifyReport['skipped'], omitted: readonly OmittedTier[]): Gap[] {
+export function skipGaps(
+  skipped: VerifyReport['skipped'],
+  omitted: readonly OmittedTier[],
+  lacksJava = false,
+): Gap[] {
+  const advice = lacksJava && { next: 'Install Java 11 or newer, and put it on the PATH.' };
   const unselected = groupedBy(
     skipped.filter(({ cause }) => cause === 'only' || cause === 'shard'),
     ({ reason }) => reason,
@@ -180,14 +200,16 @@ export function skipGaps(skipped: VerifyReport['skipped'], omitted: readonly Omi
   return [
     ...skipped
       .filter(({ cause }) => cause === undefined)
-      .map(({ what, reason }) => gap('skipped-check', `skipped: ${reason}`, { subject: what })),
+      .map(({ what, reason }) =>
+        gap('skipped-check', `skipped: ${reason}`, { subject: what, ...advice }),
+      ),
     ...unselected.map((group) =>
       gap('not-selected', `${counted(group.length, 'check')} did not run`, {
         accepted: group[0]!.reason,
       }),
     ),
     ...omitted.map((each) =>
-      gap('other-tier', `--tier ${each.tier} did not run: ${omittedChecksText(each)}`, {
+      gap('other-tier', `the ${tierName(each.tier)} tier did not run: ${omittedChecksText(each)}`, {
         name: each.tier,
         next: `Run ${each.command}.`,
         accepted: `it is left to ${each.command}`,

@@ -44,6 +44,7 @@ export interface Run extends Checks {
   readonly skipped: VerifyRun['skipped'];
   readonly omitted: readonly OmittedTier[];
   readonly guards?: VerifyRun['guards'];
+  readonly environment?: VerifyRun['environment'];
   readonly tier: TierSelection;
   /** False if `--only` was given. */
   readonly complete: boolean;
@@ -82,7 +83,11 @@ export function judgeRun(
     ...directories.map((directory) => directoryFindings(directory, run)),
     { claims: [], gaps: (project.settingsFiles ?? []).flatMap(repeatedKeyGaps) },
     ...nothingRanFindings(checksOf(run)),
-    { claims: [], gaps: skipGaps(run.skipped, run.omitted), isInterrupted: interrupted },
+    {
+      claims: [],
+      gaps: skipGaps(run.skipped, run.omitted, run.environment?.java === null),
+      isInterrupted: interrupted,
+    },
   ];
   return {
     code,

@@ -13,6 +13,7 @@ import type {
   Project,
 } from '../../project/config/project.ts';
 import type { VerifyReport } from '../../results/schemas/verifyReport.ts';
+import { tierName } from '../../results/verify/labels.ts';
 import { estimateSeconds } from './estimates.ts';
 import { namesInShard, type ShardedCheck } from './shards.ts';
 
@@ -77,13 +78,13 @@ export interface Selectable {
 export const tierOf = ({ row }: Selectable): Tier => row?.tier ?? 'fast';
 
 export function tierCommand(tier: Tier, { tierCommands }: SelectionOptions): string {
-  return tierCommands?.[tier] ?? `bisim verify --tier ${tier}`;
+  return tierCommands?.[tier] ?? (tier === 'fast' ? 'bisim verify' : `bisim verify --tier ${tier}`);
 }
 
 export type Skip = Omit<VerifyReport['skipped'][number], 'what'>;
 
 export function otherTier(tier: Tier, options: SelectionOptions): Skip {
-  return { reason: `${tier} tier: ${tierCommand(tier, options)}`, cause: 'tier' };
+  return { reason: `${tierName(tier)} tier: ${tierCommand(tier, options)}`, cause: 'tier' };
 }
 
 function matchesOnly(
@@ -130,10 +131,10 @@ function requireSelection(checks: readonly Selectable[], options: SelectionOptio
   if (lowestTier !== undefined)
     throw new UsageError(
       'only',
-      `--only ${only} matches only checks of the ${matchingTiers.join(' tier and the ')} tier`,
+      `--only ${only} matches only checks of the ${matchingTiers.map(tierName).join(' tier and the ')} tier`,
       options.tierCommands?.[lowestTier] === undefined
-        ? `Use --tier ${lowestTier}.`
-        : `Use --tier ${lowestTier}, which ${tierCommand(lowestTier, options)} runs.`,
+        ? `Use --tier ${tierName(lowestTier)}.`
+        : `Use --tier ${tierName(lowestTier)}, which ${tierCommand(lowestTier, options)} runs.`,
     );
   const directories = [...new Set(checks.map(({ specDirectory }) => specDirectory))].join(', ');
   throw new UsageError(

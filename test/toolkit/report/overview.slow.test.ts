@@ -183,11 +183,11 @@ describe('the first screen', () => {
     const text = textOf(await firstScreen(outcome));
     expect(text).toMatch(/first tier only.*Every check that ran is ok, in 1 of 2 protocols\./);
     expect(text).toMatch(
-      /Not checked Only with --tier fast: 25 models, 39 mutants, 1 proof\. Run npm run verify:all ?This run checked nothing of: Write-ahead log\. Only with --tier long: 25 models, 39 mutants\. Run npm run long$/,
+      /Not checked Left to the default tier: 25 models, 39 mutants, 1 proof\. Run npm run verify:all ?That includes these protocols, which this run left out: Write-ahead log\. Left to the long tier: 25 models, 39 mutants\. Run npm run long$/,
     );
     // The summary of a GitHub job must not imply more either.
     expect(githubSummary(outcome)).toMatch(
-      /^### bisim verify: ok, first tier only\n[^]*Not checked.*Only with --tier fast[^]*\| Transitions run on code \|/,
+      /^### bisim verify: ok, first tier only\n[^]*Not checked.*Left to the default tier[^]*\| Transitions run on code \|/,
     );
   });
 

@@ -169,8 +169,22 @@ it('counts the checks of other tiers, and still lists other skipped checks', () 
       omitted,
     ),
   });
-  expect(text).toMatch(/Not checked +bisim verify: 1 model\n[^]*\[skipped-check\] .*no solver\n/);
+  expect(text).toMatch(
+    /Not checked +left to bisim verify: 1 model\n[^]*\[skipped-check\] .*no solver\n/,
+  );
   expect(text).toContain('[other-tier]');
+});
+
+it('warns of an unused acceptance only if no omitted tier can need it, or with --verbose', () => {
+  const counts = { models: 1, mutants: 0, proofs: 0, combinations: 0, clusters: 0, harnesses: 0 };
+  const whole = { ...sampleReport(), unusedAcceptances: ['unlisted-cfg'] };
+  const long = { tier: 'long' as const, command: 'make long', directories: [], ...counts };
+  const partial = { ...whole, omitted: [long] };
+  expect(formatVerifyReport(whole)).toContain('unlisted-cfg');
+  expect(formatVerifyReport(partial)).not.toContain('unlisted-cfg');
+  expect(formatVerifyReport(partial, { verbose: true })).toContain('unlisted-cfg');
+  const annotations = [whole, partial].map((run) => annotationsOf(verifyOutcome(run, noDrawings)));
+  expect(annotations.map(({ length }) => length)).toEqual([1, 0]);
 });
 
 it('names the HTML report only if one was requested', () => {
@@ -206,7 +220,7 @@ it('shows a constraint as the scope of its model, and still prints other warning
     constraintNote: 'cut off',
   });
   const text = formatVerifyReport(report, { verbose: true });
-  expect(rowCells(text, 'LockTwo')?.at(-1)).toBe('ok (bounded)');
+  expect(rowCells(text, 'LockTwo')?.at(-1)).toBe('ok (up to its constraint)');
   expect(text.match(/^warning: .*/gm)).toEqual(['warning: LockTwo: odd']);
 });
 

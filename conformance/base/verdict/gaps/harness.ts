@@ -4,20 +4,24 @@ import type { GapKindTable } from './gapKind.ts';
 export const harnessGaps = {
   'tour-not-followed': {
     meaning: 'The system left a path through the model early, so its remaining steps were not run.',
-    next: 'Read the deviations with --verbose, and make the harness steer the system through them.',
+    why: 'A bug in the remaining steps of that path would pass.',
+    next: "Make the harness's `follow` take the steps that bisim verify --verbose lists.",
     declaredBy: '`followedMin`',
   },
   'no-tours': {
     meaning: 'A harness has a budget of paths, but its spec directory has no replayed model.',
-    next: 'Set "replay": true for a model of the directory in models.json, or set `tours` to 0.',
+    why: 'A bug that needs a rare order of steps may not show in random runs.',
+    next: 'Set "replay": true for a model in models.json. If random runs suffice, set `tours: 0` in the harness.',
   },
   'missing-behaviour': {
     meaning: 'A run was not made, because its model failed or its mutant had no counterexample.',
-    next: 'Make the model pass and detect its mutants, and run the harness again.',
+    why: 'A bug that the system shows only on that path would pass.',
+    next: 'Run bisim verify without --only, and correct the model or the mutant that it reports.',
     isFatal: true,
   },
   'skipped-by-harness': {
     meaning: 'A run of a harness reported that it left something unchecked.',
-    next: 'Extend the harness so that it checks these cases, or accept the gap with a reason.',
+    why: 'A bug in the skipped cases would pass.',
+    next: 'Make the harness check these cases, so that its runs no longer count them in `skipped`.',
   },
 } as const satisfies GapKindTable;

@@ -121,7 +121,7 @@ describe.skipIf(!hasJava)('a baseline', { timeout: 180_000 }, () => {
         stale: [],
       },
     ]);
-    for (const kind of kinds) expect(read(`out.${kind}`)).toContain(`carries ${baseline!.carried}`);
+    for (const kind of kinds) expect(read(`out.${kind}`)).toContain(`accepts ${baseline!.carried}`);
   });
 
   it('fails on a copy of a carried branch and on a new survivor, which pruning does not add', async () => {

@@ -67,7 +67,7 @@ describe('the tasks of verify', () => {
     expect(started).toEqual([
       'Large',
       'Live',
-      'Starves in Live',
+      'spec mutant Starves of Live',
       'Small',
       'spec mutants of Large',
       'code mutants of Large',

@@ -83,7 +83,7 @@ describe('the plan', () => {
     const unmarked = { ...project, models: [usual], mutants: [], proofs: [] };
     expect(() => namesOf({ tier: 'first' }, unmarked)).toThrow('--tier first selects no check');
     expect(() => namesOf({ tier: 'first', only: 'Usual', isTierExplicit: true })).toThrow(
-      '--only Usual matches only checks of the fast tier',
+      '--only Usual matches only checks of the default tier',
     );
   });
 });
@@ -208,7 +208,9 @@ describe('the report', () => {
       ],
     });
     const text = formatVerifyReport(report);
-    expect(text).toMatch(/Not checked +make verify: 2 models, 1 mutant, 1 set of generated/);
+    expect(text).toMatch(
+      /Not checked +left to make verify: 1 other protocol; in all 2 models, 1 mutant, …/,
+    );
     expect(text).toMatch(/; make verify checks more.* \(exit 0\)\n$/);
   });
 
@@ -241,7 +243,7 @@ it('skips combinations with --checker tlc, because the engine searches them', ()
   expect(tasks.map(({ task }) => task.name)).not.toContain('Generated');
   expect(skipped).toContainEqual({
     what: 'Generated',
-    reason: '--checker tlc: the engine searches combinations',
+    reason: '--checker tlc: TLC cannot check generated models',
   });
 });
 
