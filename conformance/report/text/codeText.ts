@@ -3,6 +3,8 @@ import { unrunBranches, type CodeCoverage } from '../../base/codeCoverage/codeCo
 import { counted, listOf } from '../../base/text/quantities.ts';
 
 const listedByDefault = 3;
+/** Naming one or two of more blocks than this says little, so a brief text only counts them. */
+const namedBlocksMax = 20;
 const columnsMax = 100;
 const uncountedKinds = 'bindings, tests and files outside `code`';
 
@@ -41,6 +43,14 @@ export function codeText(code: CodeCoverage | undefined, namesMin = listedByDefa
     ran || parent ? [] : `${text} (${file}:${line})`,
   );
   const uncounted = Object.keys(files).filter((file) => files[file] === 'glue');
+  if (namesMin === 0 && excused.length + uncalled.length > namedBlocksMax) {
+    const omitted = [
+      `${counted(uncounted.length, 'file')} of tests or outside \`code\``,
+      ...unmeasured.map(({ file, reason }) => file ?? `checks where ${reason}`),
+    ];
+    const rest = `${excused.length} others need not; ${counted(uncalled.length, 'function')} never called`;
+    return `Code coverage: ${branchCount(blocks)}; ${rest}\n${neverLoaded}${listLine('not measured', omitted, 1)}`;
+  }
   // A single such file is the binding itself, which nobody expects to be counted.
   const showsUncounted = uncounted.length > 1 || namesMin > 0;
   return [
