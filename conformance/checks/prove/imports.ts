@@ -3,7 +3,10 @@
 // imported query is then asked instead, with its own hints, and the cache usually has the answer.
 //
 // No verdict, file hash or hint is trusted. The imported module is translated as it is now, and an
-// answer counts only for the very script that the solver was given.
+// answer counts only for the very script that the solver was given. A query is imported only if
+// it asserts everything that an unsatisfiable query of the base does, up to the names of symbols.
+// Another initial predicate, override, constant or assumption gives a different query, which goes to
+// the solver as usual. The cache is keyed by a query's text, so editing a comment changes nothing.
 
 import { matchConjuncts, subsumes } from '../../tla/smt/logic/subsumption.ts';
 import { Untranslatable, type Obligation, type Query } from '../../tla/smt/translation.ts';

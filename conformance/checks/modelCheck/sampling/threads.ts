@@ -52,10 +52,12 @@ export interface ThreadsResult {
   readonly isOutOfTime: boolean;
 }
 
+/** When the search stops, a slow step gets this much longer. */
 const abandonAfterMs = 1_000;
 const terminateAfterMs = 5_000;
 /** A search that fills its heap later has stored too many paths, and a new one takes its place. */
 const restartStepsMin = 10_000;
+/** One bit for each hash of a state, so the count of distinct states stops growing at 134 million. */
 const visitedBytes = 2 ** 24;
 /** The memory of the main thread, that of a worker besides its heap, and a worker's smallest heap. */
 const mainThreadMb = 200;

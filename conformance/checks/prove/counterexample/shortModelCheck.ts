@@ -13,6 +13,7 @@ import { conjunction, Evaluator, isEngineError, termOf, type StateVector } from 
 import { actionsOf, conjunctsOf, selectPart } from './formulaParts.ts';
 import { searchReachable, type Step } from './reachable.ts';
 
+/** A violation within this many states of the cfg's model is reported with its whole behaviour. */
 const statesMax = 5_000;
 const stepsMax = 100_000;
 /** These only guard against a spec whose single states are too costly. */

@@ -245,6 +245,7 @@ const grammars: readonly Grammar[] = [
   { literals: 5, variables: 4, hasExistentials: true },
 ];
 
+/** The reachable states of a larger model are sampled. */
 const statesMax = 20_000;
 /**
  * The state limit for instances other than the cfg's, such as those whose constants the solver

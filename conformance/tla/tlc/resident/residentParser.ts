@@ -109,7 +109,9 @@ let keepers = 0;
 
 /**
  * Makes this thread, and the threads that it starts later, share one parser until the returned
- * function is called or the process ends. The JVM starts with the first parse.
+ * function is called or the process ends. The JVM starts with the first parse, and takes about 100 MB.
+ * Java is started for each parse instead if that JVM fails, on Windows, with a jar that needs
+ * `--jar-sha256`, and if the path of the temporary folder is not ASCII.
  */
 export function keepParser(): () => Promise<void> {
   const isKeptElsewhere = server === undefined && getEnvironmentData(channelKey) !== undefined;

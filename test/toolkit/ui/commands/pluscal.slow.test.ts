@@ -76,14 +76,15 @@ ${' '.repeat(indent)}/\ y = "${text}"
   expect(compareTranslations(translation('1', 4), fresh)).toBe('respaced');
 });
 
-describe.skipIf(!hasJava)('the page on PlusCal', () => {
+describe.skipIf(!hasJava)('the manual’s section on PlusCal', () => {
   it(
     'works from an empty folder, with each command as written',
     () => {
       // The config of `init` is strict about gaps, which the specs of the other tests have.
       onTestFinished(() => rmSync(join(folder, 'bisim.config.ts'), { force: true }));
-      const page = readFileSync(join(repository, 'docs/bisim/reference/pluscal.md'), 'utf8');
-      const blocks = [...page.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, text]) => text);
+      const page = readFileSync(join(repository, 'docs/bisim/reference/checkers.md'), 'utf8');
+      const section = page.split(/^## /m).find((text) => text.startsWith('PlusCal'))!;
+      const blocks = [...section.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, text]) => text);
       // npx takes longer to start than most of these commands take to run.
       const npx = 'npx() { "node_modules/.bin/$1" "${@:2}"; }';
       const { exit, out, err } = run('bash', [
