@@ -75,7 +75,7 @@ class PgliteSessions extends Sessions {
     super(host);
     host.noteGap(
       'single-connection',
-      'PGlite ran one transaction at a time, so it produced no lost update, write skew, deadlock or serialization failure between open transactions, and no race between a single statement and its commit; its default role is a superuser, who bypasses row security',
+      'without a server, the code ran on PGlite: one transaction at a time, and by default as a superuser, who bypasses row security',
     );
   }
 

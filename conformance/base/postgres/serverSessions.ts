@@ -25,7 +25,7 @@ const probeDelayMsMax = 32;
 const quotedLengthMax = 60;
 const queryCanceled = '57014';
 const untriedRaces =
-  'not tried: two PostgreSQL statements that are both half done, a second rival before an implicit commit, or any rival there if the query waited for a lock, used `rows` or wrote by reading a view';
+  'races inside one SQL statement were tried only at its locks and, in part, before its commit';
 const terminated = (): Outcome => ({ error: new Error('Connection terminated') });
 
 export class ServerSessions extends Sessions {
@@ -73,7 +73,7 @@ export class ServerSessions extends Sessions {
     }
     session.owesCommit = false;
     if (statement.stopsAtCommit) {
-      this.host.noteGap('unsplit-statements', untriedRaces, 'outside the search');
+      this.host.noteGap('unsplit-statements', untriedRaces, 'a limit of Bisim');
       await this.#noteInnerCommit(statement);
     }
     session.connection ??= await this.#connections.take();
@@ -189,7 +189,7 @@ export class ServerSessions extends Sessions {
     const start = shorten(text.trim().replaceAll(/\s+/g, ' '), quotedLengthMax);
     this.host.noteGap(
       'unscheduled-commit',
-      `no other call ran just before or after a COMMIT in the middle of a query, so a race there would be missed: ${start}`,
+      `no other call ran just before or after a COMMIT in the middle of a query: ${start}`,
     );
   }
 
@@ -198,7 +198,7 @@ export class ServerSessions extends Sessions {
     this.host.noteRace();
     this.host.noteGap(
       'unscheduled-waiters',
-      'once two statements waited for locks together, the rest of a schedule was not varied',
+      'two statements waited for locks at once, and only the order that the server chose was tried',
     );
   }
 

@@ -3,7 +3,11 @@
  * action of the spec, each goal and each negative control. Their subject is the model's name.
  */
 import { unknownSettings } from '../../project/binding/fields.ts';
-import { groupsText, scheduleBoundsText } from '../../results/replay/scheduleCoverage.ts';
+import {
+  groupsText,
+  limitText,
+  scheduleBoundsText,
+} from '../../results/replay/scheduleCoverage.ts';
 import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, Findings, Gap, ClaimScope } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
@@ -18,10 +22,7 @@ import { controlVariables } from './rows.ts';
 import { conductGaps } from './running/conduct.ts';
 import type { ReplaySettings, Shard } from './shards/shard.ts';
 import { quoting, type Problem } from '../../results/problem.ts';
-import { stepsSetting } from '../../base/verdict/gaps/replay.ts';
-
-/** What reports name as the model of a binding without a spec. */
-export const specFreeSubject = 'its own sequential runs';
+import { moreStepsAdvice } from '../../base/verdict/gaps/schedules.ts';
 
 export interface FindingsRequest {
   readonly subject: string;
@@ -252,7 +253,7 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
   if (run.conduct !== undefined && !isPrescribed && mode !== 'overlap' && shard.count === 1)
     gaps.push(...conductGaps(run.conduct));
   if (run.binding?.hasSchedules && !isPrescribed && mode !== 'overlap' && mode !== 'default') {
-    const text = 'calls were not overlapped, so no race was looked for';
+    const text = 'no calls ran concurrently, so no race was looked for';
     const [next, accepted] = [
       'Also run bisim replay --mode overlap.',
       `requested with mode ${mode}`,
@@ -275,15 +276,18 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
 function scheduleBoundGaps({ schedules, gaps }: Comparison): Gap[] {
   // Without a spec, the short races take the place of the first bound, and have a gap of their own.
   if (schedules === undefined || gaps.some(({ id }) => id === 'no-spec')) return [];
-  const { stepsNeeded, groups = [] } = schedules;
+  const { stepsNeeded, secondsNeeded, groups = [] } = schedules;
   if (stepsNeeded === undefined) return [];
-  const next = `Set ${stepsSetting} to about ${stepsNeeded}. If that is too slow, use a smaller model, or accept that schedules are only sampled.`;
+  const advice = moreStepsAdvice(
+    { steps: stepsNeeded, seconds: secondsNeeded },
+    'If that is too slow, use smaller constants in the cfg.',
+  );
   const left = groups.filter(({ completed }) => !completed.some(({ calls }) => calls > 1));
   // The groups follow from the spec, whose variables may share a row in the code, so this stays a gap.
-  const among = left.length > 0 ? ` among ${groupsText(left)}` : ' between groups of calls';
-  const where = groups.length > 1 ? among : '';
-  const text = `the budget ended before even the shortest schedules had run from every state, so a race may remain${where}`;
-  return [gap('no-schedule-bound', text, { next })];
+  const among = left.length > 0 ? groupsText(left) : 'calls that share no variable';
+  const where = groups.length > 1 ? `\nraces are left among ${among}` : '';
+  const text = `${limitText(schedules)} before it had tried the shortest schedules from every state${where}`;
+  return [gap('no-schedule-bound', text, advice)];
 }
 
 function uncheckedRefusals(

@@ -31,7 +31,7 @@ export function replayText(
     ...(savedTest === undefined ? [] : [`saved a regression test to ${savedTest}`]),
     ...(verbose ? [...actionLines(report), ...uncoveredLines(report)] : []),
     ...(guided === undefined ? [] : guidedLines(guided, verbose)),
-    ...(schedules === undefined ? [] : [scheduleCoverageLine(schedules)]),
+    ...(schedules === undefined ? [] : [scheduleCoverageLine(schedules, verbose)]),
     // The reason for any other verdict is a gap.
     ...(verdict === 'violation' && reason !== null ? [reason] : []),
     ...(verbose && verdict !== 'ok' ? [`checked: ${workText(report)}`] : []),

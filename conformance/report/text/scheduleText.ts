@@ -6,8 +6,9 @@ import type { ScheduleCoverage, ScheduleReport } from '../../results/schemas/sch
 import {
   commonBounds,
   groupsText,
+  highestBoundTexts,
   leftAt,
-  scheduleBoundsText,
+  limitText,
 } from '../../results/replay/scheduleCoverage.ts';
 
 type ScheduleEvent = ScheduleReport['events'][number];
@@ -56,59 +57,71 @@ function eventText(
 }
 
 /** States only what was completed. What completing the rest would take is among the gaps. */
-function scheduleSummary(coverage: ScheduleCoverage): string {
-  const { systematic, sampled } = coverage;
-  const runs = `${counted(systematic + sampled, 'schedule')} run, ${formatInteger(sampled)} of them random`;
-  return [`${boundClaim(coverage)} (${runs})`, ...groupClaims(coverage)].join('; ');
+function summaryParts(coverage: ScheduleCoverage, verbose: boolean): string[] {
+  const { systematic, sampled, completed } = coverage;
+  const random = verbose ? `, ${formatInteger(sampled)} of them at random` : '';
+  const hasRacedAll = completed.some(({ calls }) => calls > 1);
+  return [
+    `${formatInteger(systematic + sampled)} tried${random} (a schedule is one order of the steps of concurrent calls)`,
+    ...boundLines(coverage),
+    ...(verbose || !hasRacedAll ? finishedGroupLines(coverage) : []),
+    ...omissionLines(coverage),
+  ];
 }
 
-function boundClaim(coverage: ScheduleCoverage): string {
+function boundLines(coverage: ScheduleCoverage): string[] {
   const { completed, notExhaustive, states, groups = [] } = coverage;
-  if (completed.length > 0)
-    return `exhaustive from ${counted(states, 'state')} ${scheduleBoundsText(coverage)}`;
-  if (notExhaustive !== undefined) return `not exhaustive: ${notExhaustive}`;
-  const inGroups = { completed: commonBounds(groups) };
-  if (inGroups.completed.length === 0) return 'not exhaustive: the budget ended first';
-  return `exhaustive only within each group of calls, ${scheduleBoundsText(inGroups)}`;
+  if (completed.length > 0) {
+    const starts = counted(states, 'starting state');
+    return highestBoundTexts(coverage).map((bound) => `all tried: ${bound}, from ${starts}`);
+  }
+  if (notExhaustive !== undefined) return [`not exhaustive: ${notExhaustive}`];
+  const inGroups = highestBoundTexts({ completed: commonBounds(groups) });
+  if (inGroups.length === 0) return [`not exhaustive: ${limitText(coverage)}`];
+  return inGroups.map((bound) => `all tried, but only among calls that share data: ${bound}`);
 }
 
-function groupClaims(coverage: ScheduleCoverage): string[] {
-  const { groups = [], unrelatedRacesLeft = 0, notExhaustive } = coverage;
+function finishedGroupLines({ groups = [], notExhaustive }: ScheduleCoverage): string[] {
   const finished = groups.filter(({ isFinished }) => isFinished);
-  const left = groups.filter(({ isFinished }) => !isFinished);
-  const claims: string[] = [];
   // Code that does not repeat, or has unpaused store calls, was not interrupted everywhere.
-  if (finished.length > 0 && notExhaustive === undefined) {
-    const pairs = reachText(leftAt(finished, 'pairsLeftAt'));
-    const triples = reachText(leftAt(finished, 'triplesLeftAt'));
-    const scope =
-      groups.length > 1 ? `in ${finished.length} of ${groups.length} groups of calls, ` : '';
-    claims.push(
-      `${scope}each call was interrupted after each store call, by each call that shares its data and may overlap it ${pairs}, and by each two of them ${triples}`,
-    );
-    if (groups.length > 1 && coverage.completed.length === 0)
-      claims.push('states that combine groups were only sampled');
-  }
-  if (left.length > 0)
-    claims.push(`races of two or three calls are unfinished among ${groupsText(left)}`);
-  if (unrelatedRacesLeft > 0) claims.push('calls that share no data were raced only in part');
-  return claims;
+  if (finished.length === 0 || notExhaustive !== undefined) return [];
+  const calls = finished.length < groups.length ? 'each call not named below' : 'each call';
+  const lines = [
+    `${calls} was interrupted, after each of its store calls,`,
+    `by each call that shares its data and may run concurrently, ${reachText(leftAt(finished, 'pairsLeftAt'))},`,
+    `and by each two such calls in a row, ${reachText(leftAt(finished, 'triplesLeftAt'))}`,
+  ];
+  return [lines.join('\n    ')];
+}
+
+function omissionLines({
+  groups = [],
+  unrelatedRacesLeft = 0,
+  completed,
+}: ScheduleCoverage): string[] {
+  const left = groups.filter(({ isFinished }) => !isFinished);
+  const omitted: string[] = [];
+  if (left.length > 0) omitted.push(`races of two or three calls among ${groupsText(left)}`);
+  if (unrelatedRacesLeft > 0) omitted.push('races between calls that share no data');
+  if (groups.length > 1 && completed.length === 0)
+    omitted.push('starting states that several unrelated calls have changed');
+  return omitted.map((each) => `only some tried: ${each}`);
 }
 
 function reachText(leftAtDepth: number): string {
-  if (leftAtDepth === Infinity) return 'in every visited state';
+  if (leftAtDepth === Infinity) return 'in every state that was reached';
   return leftAtDepth > 1
-    ? `within ${counted(leftAtDepth - 1, 'call')} of the start`
-    : 'at the start';
+    ? `after up to ${counted(leftAtDepth - 1, 'earlier call')}`
+    : 'in the initial state';
 }
 
-export const scheduleCoverageLine = (coverage: ScheduleCoverage): string =>
-  `schedules: ${scheduleSummary(coverage)}`;
+export const scheduleCoverageLine = (coverage: ScheduleCoverage, verbose = false): string =>
+  `schedules: ${summaryParts(coverage, verbose).join('\n  ')}`;
 
 /** The coverage as a pair of a label and a value, for the summary of a report. */
 export function scheduleFacts(
   coverage: ScheduleCoverage | undefined,
   label: string,
 ): [label: string, value: string][] {
-  return coverage === undefined ? [] : [[label, scheduleSummary(coverage)]];
+  return coverage === undefined ? [] : [[label, summaryParts(coverage, true).join('; ')]];
 }

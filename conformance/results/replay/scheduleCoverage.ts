@@ -8,14 +8,24 @@ type Bounded = Pick<ScheduleCoverage, 'completed'>;
 const callsShownMax = 4;
 
 function boundText({ calls, preemptions, faults }: ScheduleCoverage['completed'][number]): string {
-  const limits = [counted(preemptions, 'preemption'), counted(faults, 'fault')];
-  return `${counted(calls, 'call')} with ${limits.join(' and ')}`;
+  const interruptions = preemptions === 0 ? '' : `, ${counted(preemptions, 'interruption')}`;
+  const injected = faults === 0 ? 'no injected fault' : counted(faults, 'injected fault');
+  return `up to ${counted(calls, 'call')}${interruptions} and ${injected}`;
 }
 
-/** The highest bounds that were completed, such as "up to 2 calls with 1 preemption and 0 faults". */
-export function scheduleBoundsText({ completed }: Bounded): string {
+/** The highest bounds that were completed, such as "up to 2 calls, 1 interruption and 1 injected fault". */
+export function highestBoundTexts({ completed }: Bounded): string[] {
   const highest = completed.filter((a) => !completed.some((b) => b !== a && isWithin(a, b)));
-  return highest.map((bound) => `up to ${boundText(bound)}`).join(', and ');
+  return highest.map(boundText);
+}
+
+export function scheduleBoundsText(coverage: Bounded): string {
+  return `schedules of ${highestBoundTexts(coverage).join(', or ')}`;
+}
+
+export function limitText({ limit }: Pick<ScheduleCoverage, 'limit'>): string {
+  const amount = limit === undefined ? '' : ` of ${counted(limit.amount, limit.unit)}`;
+  return `the search reached its limit${amount}`;
 }
 
 /** The bounds that all these searches have completed. */
@@ -25,9 +35,9 @@ export function commonBounds(searches: readonly Bounded[]): Bounded['completed']
   );
 }
 
-/** For example, "{Book, Cancel}, {Like}". */
+/** For example, "Book, Cancel; and among Like". It follows the word "among". */
 export function groupsText(groups: readonly CallGroup[]): string {
-  return groups.map(({ calls }) => `{${listOf(calls, callsShownMax)}}`).join(', ');
+  return groups.map(({ calls }) => listOf(calls, callsShownMax)).join('; and among ');
 }
 
 /** The least depth at which one of the groups has such races left, or Infinity. */
@@ -62,10 +72,13 @@ export function mergeScheduleCoverage(a: ScheduleCoverage, b: ScheduleCoverage):
   const reachOf = ({ shortRaces }: ScheduleCoverage): number =>
     shortRaces?.isComplete === false ? -1 : (shortRaces?.unvisited?.length ?? Infinity);
   const stepsNeeded = Math.max(a.stepsNeeded ?? 0, b.stepsNeeded ?? 0);
+  const secondsNeeded = Math.max(a.secondsNeeded ?? 0, b.secondsNeeded ?? 0);
   return {
     ...a,
     ...b,
     ...(stepsNeeded > 0 && { stepsNeeded }),
+    ...(secondsNeeded > 0 && { secondsNeeded }),
+    ...(a.limit?.unit === 'second' && { limit: a.limit }),
     completed: commonBounds([a, b]),
     ...((a.groups ?? b.groups) && {
       groups: a.groups ? mergeGroups(a.groups, b.groups ?? []) : mergeGroups(b.groups!, []),

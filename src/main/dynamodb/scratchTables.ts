@@ -19,13 +19,9 @@ const neverTried = [
   'expiry by TTL',
   'throttling of a whole request',
   'reads that miss other writes than the last three',
-  'clocks that differ, and requests of varying duration',
-  'a retry that finds its transaction still in progress',
-  'a late attempt of a request that failed, or one that two writes overtake',
-  'more than one other order of a batch, or ten rounds of unprocessed items',
-  'late requests, batch orders, repeated rounds and short pages under `Limit` after a race or a fault',
+  'clock skew and varying latency',
   'other calls in the middle of a batch, query or scan',
-  'in short races, two choices at once, or a stale read while calls overlap',
+  'rare retries and combinations (see bisim explain store-choices-off)',
 ];
 
 /** Declares tables for the instances of a deterministic binding. */
@@ -65,8 +61,8 @@ function attachSession(host: StoreHost, api: ScratchApi, settings: Settings): Se
   sessions.set(host, session);
   host.attach(session);
   if (ignore.length > 0) host.noteGap('ignored-data', `not compared: ${ignore.join(', ')}`);
-  const untried = `not tried: ${[...without, ...neverTried].join('; ')}`;
-  host.noteGap('store-choices-off', untried, 'outside the search');
+  const untried = `not simulated: ${[...without, ...neverTried].join('; ')}`;
+  host.noteGap('store-choices-off', untried, 'a limit of Bisim, or listed in `without`');
   return session;
 }
 

@@ -13,6 +13,10 @@ const deeperShare = { withSpec: 0.25, withoutSpec: 0.5 } as const;
 const defaultDeeperShare = { perCall: 0.08, max: 2.5 } as const;
 /** The search of groups ends at this fraction of the time limit, since reaching that is inconclusive. */
 const timeLimitShare = 0.85;
+/** A search that took less than this fraction of the time limit was mostly warming up. */
+const measurableShare = 0.02;
+/** An advised time limit leaves room for the other strategies, and for a busier machine. */
+const timeMargin = 2;
 /** The gaps that a lack of time can cause. */
 const timeGaps: readonly GapId[] = [
   'short-races-unfinished',
@@ -52,6 +56,13 @@ export class DeeperBudget {
   /** Whether there is time for a search that takes `factor` times as long as this one has so far. */
   hasTimeFor(factor: number): boolean {
     return factor * (sharedNowMs() - this.createdAtMs) < timeLimitShare * this.timeLimitMs;
+  }
+
+  /** The time limit for a search that is `factor` times as long, unless the present one will do. */
+  secondsFor(factor: number): number | undefined {
+    const spentMs = sharedNowMs() - this.createdAtMs;
+    if (spentMs < measurableShare * this.timeLimitMs || this.hasTimeFor(factor)) return undefined;
+    return Math.max(1, (timeMargin * factor * spentMs) / 1_000);
   }
 
   get calls(): number {

@@ -66,7 +66,7 @@ export class RecoveryCheck<S> {
       if (!call.isRunning && (await this.run.worksAsUsual(call))) continue;
       if (await this.isStuck(call)) return;
       if (policy.recovers === false && !this.claimsSuccess(call)) return this.noteStop(call);
-      const text = `${name} did not work as usual after a fault in ${this.struckAction}`;
+      const text = `${name} hung, threw or disagreed with the model after an injected fault in ${this.struckAction}`;
       return excuses.count(gap('excused-after-fault', text, { name }));
     }
   }

@@ -1,11 +1,12 @@
 /** Completes the result of a binding without a spec. A pass needs calls that did something. */
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import { moreStepsAdvice } from '../../../base/verdict/gaps/schedules.ts';
 import type { SearchContext } from '../schedules/scheduledRun.ts';
 import type { SequentialModel } from './sequentialModel.ts';
 import { isClean, type StrategyResult } from '../strategyResult.ts';
 
 const noSpecText =
-  'the code was compared only with itself: a bug that also occurs when calls run one after another needs a spec';
+  'a bug that also occurs when calls run one at a time is not found without a spec';
 
 /** The fatal gap of a binding whose schedules could show nothing, if it is one. */
 export function vacuityGap<S>(
@@ -50,7 +51,9 @@ export async function specFreeResult<S>(
   if (!isClean(result)) return { ...rest, phases };
   const gaps = [vacuityGap(context, model) ?? [], gap('no-spec', noSpecText)].flat();
   if (result.type === 'schedules' && result.schedules && result.paths === 0)
-    gaps.push(gap('nothing-checked', 'no race had time to run', { next: 'Use --steps.' }));
+    gaps.push(
+      gap('nothing-checked', 'no race had time to run', moreStepsAdvice({ steps: 10_000 })),
+    );
   for (const name of Object.keys(driver.binding.actions)) {
     const error = model.errorOf(name);
     const traits = policy.traitsByAction.get(name);
@@ -60,7 +63,7 @@ export async function specFreeResult<S>(
     gaps.push(gap('untaken-action', `${name} ${text}`, { name, next }));
   }
   if (driver.binding.observe === undefined && context.hasPlainStore) {
-    const text = 'what the wrapped stores hold was compared only through the results of calls';
+    const text = 'only the results of calls were compared, and not what the store holds';
     gaps.push(gap('unobserved-store', text));
   }
   const hasClock = [...policy.traitsByAction.values()].some(({ advancesTime }) => advancesTime);

@@ -64,7 +64,8 @@ describe.skipIf(!hasJava)('a failing schedule', () => {
     expect(json()).toMatchObject({ explore: [{ schedule: { lanes } }] });
 
     fix();
-    for (const text of await verify()) expect(text).toMatch(/exhaustive from \d+ states up to/);
+    for (const text of await verify())
+      expect(text).toMatch(/all tried: up to .* from \d+ starting states/);
     const completed = expect.arrayContaining([{ calls: 2, preemptions: 1, faults: 0 }]) as unknown;
     expect(json()).toMatchObject({ verdict: 'ok', models: [{ schedules: { completed } }] });
   });

@@ -183,7 +183,9 @@ describe('a job with an owner', () => {
   it('claims no bound if the budget ends first', async () => {
     const { schedules } = await search(model, jobActions(true), { steps: 40 });
     expect(schedules!.completed).toEqual([]);
-    expect(scheduleCoverageLine(schedules!)).toMatch(/^schedules: not exhaustive: the budget/);
+    expect(scheduleCoverageLine(schedules!)).toContain(
+      'not exhaustive: the search reached its limit of 40 steps',
+    );
   });
 
   it('fails in at least one of several shards', async () => {

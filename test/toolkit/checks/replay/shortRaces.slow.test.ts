@@ -185,6 +185,8 @@ describe('the search of each group', { timeout: 120_000 }, () => {
     };
     const late = await check({ Count }, 200, '0.4');
     expect(late).toMatchObject({ verdict: 'ok', schedules: { groups: [{ isFinished: false }] } });
+    expect(late.schedules!.limit?.unit).toBe('second');
+    expect(late.gaps!.find(({ id }) => id === 'unvisited-states')!.next).toMatch(/--timeout \d{4}/);
     expect((await check({ Count }, 200)).schedules!.groups).toMatchObject([{ isFinished: true }]);
   });
 

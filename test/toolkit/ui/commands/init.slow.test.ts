@@ -144,7 +144,7 @@ describe('init', () => {
         bisimInProcess(directory, ['replay', 'test/leaseBinding.ts', '--steps', '1000']);
       const correct = await replay();
       expect(correct.exit, correct.out).toBe(0);
-      expect(correct.out).toContain('schedules: exhaustive');
+      expect(correct.out).toContain('all tried: up to');
 
       const [, find, replacement, file] = /To see a race, replace (.+) with (.+) in (.+)\./.exec(
         out,
