@@ -1,4 +1,19 @@
-/** Reads one tsconfig, with those that it extends. */
+/**
+ * Reads one tsconfig, with those that it extends. These options decide how users' code runs:
+ *
+ * - `experimentalDecorators`: whether decorators are experimental or standard.
+ * - `emitDecoratorMetadata`, `strictNullChecks`: the types that NestJS and TypeORM read, including
+ *   imported enums and aliases.
+ * - `useDefineForClassFields`, `target`: whether a declared field is reset to `undefined`, and when
+ *   fields are set.
+ * - `module`, and `type` in package.json: what an import of CommonJS gives, and whether imports run
+ *   before other code.
+ * - `verbatimModuleSyntax`: whether an unused import runs, except in the binding itself.
+ * - `paths`, `baseUrl`, `customConditions`: aliases.
+ * - `jsx` and its factories: what JSX calls. `preserve` counts as `react-jsx`.
+ *
+ * So an edit to a tsconfig invalidates cached results, and reloads the explorer.
+ */
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import {

@@ -3,6 +3,9 @@
  * force `graceMs` later. Code that blocks its thread cannot report anything, so two integers in
  * shared memory (the "cells") record its "activity": which function of the binding the thread
  * entered last, and how many calls it has made.
+ *
+ * A mismatch that replay has found is reported even if the code then hangs or exhausts its thread's
+ * memory, or the run is stopped. Its path may then not have been shrunk.
  */
 import { declarationOf, withDeclaration } from '../../project/binding/declaration.ts';
 import { withLoadOf } from '../../base/userCode/loadModule.ts';

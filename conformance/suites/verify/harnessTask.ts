@@ -25,6 +25,9 @@ class PlanningFailed extends Error {
 /**
  * With one thread, tasks may share a port or a database. A harness then keeps that thread from its
  * loading to its end, because its system may stay up between its steps.
+ *
+ * Otherwise the seeds start at once, and each path when its model has been checked. If the directory
+ * has a running binding or an adapter, the seeds wait for its models too. The controls come last.
  */
 export function runHarnessTask(
   scheduled: Scheduled<HarnessTask>,

@@ -30,6 +30,7 @@ import { StateGrowth } from './stateGrowth.ts';
 
 export type { ReplayOptions } from './pureReplayContext.ts';
 
+/** Replay is inconclusive after this many pairs, as it is at its time limit or with a nearly full heap. */
 const defaultPairsMax = 5_000_000;
 /** Faulty code may have endless states, so a failed replay ends this many pairs past the graph's size. */
 const failedExtraPairsMax = 1_000;

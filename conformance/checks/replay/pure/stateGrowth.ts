@@ -10,6 +10,10 @@ import { isObject } from '../../../base/collections/isObject.ts';
 /** Samples are spaced geometrically, so that a field that grows slowly still differs in most. */
 const sampleRatio = 1.1;
 const samplesPerReview = 8;
+/**
+ * A replay in progress names the field once a model state has a few hundred code states. The report
+ * of an unfinished one names it after a few dozen.
+ */
 const countMin = { advice: 16, note: 100 };
 const depthMax = 4;
 
