@@ -63,7 +63,7 @@ const graphAdvice: Advice = { next: 'See which actions the code never took.', ne
 
 export function unreachedGoalAdvice({ mode }: ReplaySettings, shard?: Shard): Advice {
   if (shard !== undefined && shard.count > 1)
-    return { next: 'Another shard may reach it: use --parallel instead of --shard.', nextIn: {} };
+    return { next: 'Another shard may reach it: use --workers instead of --shard.', nextIn: {} };
   const { next, nextIn } = longerRunAdvice[mode] ?? graphAdvice;
   const withCheck = (step = next): string =>
     `${step} bisim check --reach shows whether the model reaches the goal at all.`;

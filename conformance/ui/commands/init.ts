@@ -92,7 +92,7 @@ export const initCommand = defineCommand({
       }
       if (isC) {
         const next =
-          'Add --fuzz. For bisim replay, docs/bisim/reference/adapters.md describes the protocol.';
+          'Add --fuzz. For bisim replay, docs/bisim/reference/binding.md#adapters describes the protocol.';
         throw new UsageError('init-flags', `--language ${language} needs --fuzz`, next);
       }
       if (language === undefined) {

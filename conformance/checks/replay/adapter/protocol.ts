@@ -1,6 +1,6 @@
 /**
  * The JSON messages that Bisim exchanges with an adapter. The adapter's first reply, its
- * "greeting", lists its actions. docs/bisim/reference/adapters.md specifies the protocol.
+ * "greeting", lists its actions. docs/bisim/reference/binding.md#adapters specifies the protocol.
  */
 
 import { z } from 'zod';

@@ -1,4 +1,4 @@
-/** Runs the binding of docs/bisim/reference/networks.md as the page prints it. */
+/** Runs the example of a network in docs/bisim/reference/binding.md as the page prints it. */
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -8,7 +8,7 @@ import { hasJava, testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 
 const repository = join(import.meta.dirname, '../../../..');
-const manualPage = readFileSync(join(repository, 'docs/bisim/reference/networks.md'), 'utf8');
+const manualPage = readFileSync(join(repository, 'docs/bisim/reference/binding.md'), 'utf8');
 const binding = /```ts test=\S+\n([^]*?)```/.exec(manualPage)![1]!;
 
 const spec = String.raw`---- MODULE Gossip ----
@@ -41,7 +41,7 @@ export function receive(node: Node, { term }: Message) {
 }
 `;
 
-describe.skipIf(!hasJava)('the example of docs/bisim/reference/networks.md (needs Java)', () => {
+describe.skipIf(!hasJava)('the example of docs/bisim/reference/binding.md (needs Java)', () => {
   let project: ToyProject;
   beforeAll(async () => {
     const model = { model: 'Gossip', cfg: 'Gossip.cfg', mode: 'check', replay: true };
