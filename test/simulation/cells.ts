@@ -2,6 +2,20 @@
  * Crosses features on purpose, since independent random choices rarely combine three of them. A
  * cell is one combination of an activity, a loss, a state of the archive and a group size, such as
  * `split-items-hung-3`. Its runs repeat the activity and the loss throughout.
+ *
+ * A run repeats its activity and its loss for two or three simulated seconds, and for up to four
+ * more until both have happened in the cell's state of the archive. `npm run storm -- --cells`
+ * reports the runs in which they did not, and fails if they never did in some cell. The repair of a
+ * log takes seconds, so many runs of a `log` cell have only one loss. A run costs about half a CPU
+ * second.
+ *
+ * A table's own groups always have three members. A `split` cell of five therefore splits groups of
+ * three on five nodes, beside a configured group of five. While the archive is unavailable, no
+ * fault takes the last copy of a group's items.
+ *
+ * `test/triad/scenarios/cells.slow.test.ts` runs one seed of each activity, loss and state of the
+ * archive in CI, each at one of the two group sizes, and 100 seeds of every cell with
+ * `BISIM_LONG=1`.
  */
 import { crc32 } from 'node:zlib';
 import { busyRegion, repeatedFaults, shortRun } from './busyRuns.ts';

@@ -1,6 +1,31 @@
 /**
  * Runs whose only faults are lasting ones, which come in stages: see outageSteps.ts. Healing waits
  * for timeouts of several seconds, so these runs are long, and have few calls to keep them cheap.
+ *
+ * In a gray failure, a node's peers and the control plane disagree about its health. The simulator
+ * cuts one link (`linkCut`), one direction (`oneWayCut`), all links to peers (`cutFromPeers`) or
+ * only that to the control plane (`cutFromControl`), or hangs a disk (`diskHung`).
+ *
+ * Clients write during most stages, and pause during others, in which no lag can reveal a fault.
+ * Each stage must make the progress of obligations.ts, even if that means waiting two minutes for a
+ * silent storage node before a spare one gets the items. It must also meet the rules of
+ * memoryBound.ts and settling.ts. The truncation floor must advance on every member, even without
+ * the control plane, unless the leader does not reach every member.
+ *
+ * The runs are:
+ * - Seven variants, such as `gray-links`: faults that need each remedy, a fault that comes and
+ *   goes, a hung item store, a storage node lost for good, and a leader lost amid a membership
+ *   change. `npm run verify` runs all of them.
+ * - 80 cells, such as `gray-diskHung-splitting-0`: a gray fault; a split, rebuild, wiped disk,
+ *   handover, promoted log host or replacement; zero to two log hosts; and a second failure. CI
+ *   runs one in 13.
+ * - Five cells, such as `gray-linkCut-idle-1`: each kind of cut in a group without writes, and a
+ *   hung item store whose member cannot be replaced. CI samples them with the 80.
+ * - 256 cells, such as `cuts-000101-managed-1`: each of the 64 patterns of one-way cuts among three
+ *   members, with and without the control plane and a free log host. CI runs one in 19.
+ *
+ * `test/triad/scenarios/grayCells.slow.test.ts` runs all of these cells with `BISIM_LONG=1`. Their
+ * groups have three members.
  */
 import { busyRegion, shortRun } from './busyRuns.ts';
 import { grayKinds } from './lastingFaults.ts';

@@ -1,6 +1,9 @@
 /**
  * Checks that no replica's log grows in memory while the lasting faults stay the same, whether or not
  * its group can be healed. Time is divided into periods, each long enough to evict an entry.
+ *
+ * A replica is excused while it rebuilds its items or is not yet a member. A hung item store is
+ * excused for about three stall timeouts.
  */
 import { defaultMemoryLimits } from '../../src/services/replica/limits.ts';
 import type { Replica } from '../../src/services/replica/replica.ts';

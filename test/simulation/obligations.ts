@@ -8,6 +8,24 @@
  *
  * Groups and members come from the chosen logs, and damage from the simulator's record of what it
  * did. A node's own state can end an excuse, by showing that it has recovered, but cannot create one.
+ *
+ * Only the last two obligations need the control plane. These are the excuses:
+ * - A group, including the child of every chosen split, need not answer a consistent read if no
+ *   storage member can exchange messages with a majority of intact logs, or no former member can
+ *   during a change. It is also excused if nothing can supply its items.
+ * - A storage member on a working node need not have its items if its log is damaged or torn. It is
+ *   also excused if it reaches no leader, unless it is rebuilding, reaches some node, and a peer or
+ *   the archive has the items.
+ * - A member need not catch up if its log is damaged or torn, or it reaches no leader.
+ * - The leader need not reach every member if its group is excused, or neither another leader nor a
+ *   free node would add a current copy. A log replica need not replace the only member that could
+ *   take over.
+ * - A log replica may remain if its group is excused, or no free storage node reaches all storage
+ *   members. It is also excused while the healer waits for a silent storage node.
+ *
+ * The last two are excused unless the control plane reaches the leader, and the successor or the
+ * free node. They are also excused if it may need the records in an excused group. A log or an item
+ * store counts as damaged only if the simulator damaged it, or ended a process during a write.
  */
 import { spread } from '../../src/protocol/membership/zones.ts';
 import { zoneOfNode } from '../../src/services/region/nodeZones.ts';

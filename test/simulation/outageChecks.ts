@@ -1,4 +1,11 @@
-/** The checks that precede the end of a lasting fault: progress, after each stage and with one source. */
+/**
+ * The checks that precede the end of a lasting fault: progress, after each stage and with one
+ * source.
+ *
+ * The obligations (obligations.ts) must be met within 30 seconds. A gray failure adds twice the
+ * time in which the healer must notice one, which is its stall timeout plus five seconds. If no
+ * group is excused from serving, every key must then be written and read.
+ */
 import { crc32 } from 'node:zlib';
 import { checkProgress, writeSteadily } from './progress.ts';
 import type { ProgressOptions } from './progress.ts';

@@ -1,6 +1,15 @@
 /**
  * Checks that the healing of one group ends, and does no harm on the way. The lasting faults must
  * stay the same meanwhile, and no other fault may have struck recently.
+ *
+ * These rules need the control plane:
+ * - No storage member is replaced if it reaches the others, or if a handover would do. A node that
+ *   was involved in a fault which has ended is excused.
+ * - No replacement costs a group its majority.
+ * - Healing settles after at most four new leaders and four new members.
+ *
+ * A group has settled if neither its leader nor its members change during the time in which the
+ * healer must notice a failure.
  */
 import type { GroupObligations } from './obligations.ts';
 

@@ -1,6 +1,15 @@
 /**
  * Drills in which a log replica replaces a member of a group of three. `failOver` holds the nodes to
  * the bounds of specs/detection/Failover.tla, and first establishes that model's assumptions.
+ *
+ * The drill `leaderLost` kills the leader, or cuts its power, at one of seven points of a write,
+ * and keeps it down. The model leaves `Delay` open. The drill fixes it from the periods of the
+ * timers, so a slower timer does not loosen the bound. If a region remembers so few deduplication
+ * tokens that it refuses the retry, the drill writes again, within the same bound.
+ *
+ * The first tier makes two such failovers with a lease of 500 ms, in the variant `failovers`.
+ * `test/triad/scenarios/failoverBound.slow.test.ts` covers every point with the default settings
+ * and drifting clocks.
  */
 import type { StateWithoutLeases } from '../../../src/services/replica/deferredLeases.ts';
 import { retentionFactor } from '../../../src/services/replica/copying/logRetention.ts';

@@ -2,6 +2,12 @@
  * Cuts a leader off from its peers while its group is idle, writes or changes its members. Random
  * faults rarely reach these states: clients keep every replica awake, and a leader that is also cut
  * off from the control plane is removed, so it never has to reconcile its log as a member.
+ *
+ * The variant `partitions` ends with this drill. An idle leader is cut off in either direction and
+ * in both. The leader must step down within a lease plus one second, and a successor must answer
+ * reads. A leader then returns with entries that were never chosen, once to a later ballot and once
+ * to a later epoch. The drill has one group of three. It sets the default lease, because the short
+ * leases of most runs keep replicas awake.
  */
 import { stepDownMs } from '../duties/leases.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';

@@ -1,6 +1,9 @@
 /**
  * Checks what a message claims against what the simulated disks have synced. A false claim does harm
  * only if its receiver acts on it just before a crash.
+ *
+ * The claims are promises, acknowledgements, commit indexes and floors. Besides the synced logs,
+ * they are compared with the highest commit index.
  */
 import { compareBallots } from '../../../src/protocol/replication/ballot.ts';
 import { nodeOf } from '../../../src/services/region/replicaNames.ts';

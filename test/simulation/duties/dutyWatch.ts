@@ -1,4 +1,17 @@
-/** Feeds the oracles of this folder with the starts, steps, messages and requests of all replicas. */
+/**
+ * Feeds the oracles of this folder with the starts, steps, messages and requests of all replicas.
+ *
+ * The specs check what a step does with its arguments. The node must supply true arguments, take
+ * the step only when it may, and send true messages. The oracles take times, settings and durable
+ * state from the simulator. Each file's header states its duties and what it excuses, as does that
+ * of ../storage/fileWatch.ts.
+ *
+ * Every step must use the current time of its machine's clock, except that a deferred lease step
+ * uses an earlier one.
+ *
+ * No oracle objects at once if peers overlook a node that was rolled back, or if a follower
+ * suspects its leader too late; drills check both.
+ */
 import { StateMachineRunner } from '../../../src/platform/stateMachineRunner.ts';
 import type { Output, State } from '../../../src/protocol/membership/state.ts';
 import { DoubtTracker } from '../../../src/services/node/hosting/doubtTracker.ts';

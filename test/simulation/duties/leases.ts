@@ -9,6 +9,10 @@
  * - A grantor's disk always tells a restart, with any config, to wait until its grants have ended.
  * - A leader reveals its state only under a lease, and never after its clocks have jumped.
  * - A leader that cannot get a lease steps down.
+ *
+ * The synced identity file is compared with the grants every 50 ms, unless the disk is damaged or
+ * was rolled back. Clock jumps of up to twice the drift, or 16 ms, are excused. A node that is
+ * paused or has a full disk need not step down.
  */
 import type { State } from '../../../src/protocol/membership/state.ts';
 import { sameBallot } from '../../../src/protocol/replication/ballot.ts';

@@ -1,6 +1,9 @@
 /**
  * Asks a replica for each kind of read, without a client or a message. The states in which it must
  * refuse, such as a rebuild or an expired lease, are too brief for clients to meet with every kind.
+ *
+ * Item and range reads are probed every 50 ms. Followers are asked for consistent reads only by
+ * clients.
  */
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import { unlessDamaged } from '../storage/storedItems.ts';

@@ -7,6 +7,9 @@
  * - A replica that has lost synced records to visible damage starts only on a quarantined log.
  * - A replica that starts on a quarantined log is in doubt: it accepts, grants and serves nothing.
  * - Its vote elects a leader, and its doubt ends, only in a ballot that all members have promised.
+ *
+ * Members that an operator has declared lost need not promise. The second invariant excuses disks
+ * that were rolled back or ignored syncs, and replicas that were in doubt before.
  */
 import type { State } from '../../../src/protocol/membership/state.ts';
 import { compareBallots, sameBallot } from '../../../src/protocol/replication/ballot.ts';

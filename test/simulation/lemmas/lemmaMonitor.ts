@@ -1,6 +1,24 @@
 /**
  * Checks the lemmas on one group. The caller reports each sync and each new state, and
  * then calls `check`. The simulator, the fuzzed cluster and replay all use this class.
+ *
+ * Each of them takes what is durable, and the real time, from outside the replica:
+ * - In simulated runs and drills, the log's bytes that the simulated disk has synced are durable.
+ *   Runs of disasters and of admission are not checked.
+ * - In `bisim fuzz` of test/triad/cluster, the writes that the node's driver has saved are durable.
+ *   That cluster has no truncation, handover or drift.
+ * - In the replay of PaxosGroup (replay.slow.test.ts), the model's synced writes are durable.
+ *
+ * The proofs assume that disks keep what they have synced. A replica that restarts on a damaged log
+ * is therefore excused from remembering its promises, entries and grants, and each run counts such
+ * replicas. Before such a replica joins a ballot, it may copy slots that the others have dropped
+ * from their logs. `CommitIndexInv` then requires only that some leader of its epoch has committed
+ * them.
+ *
+ * In the tests that change a clock's rate, the durations of leases are not compared. The lemmas
+ * allow for the rate of a leader's clock, but not for time that it misses after the election. They
+ * therefore do not check that a suspended leader resigns, which ../duties/leases.ts covers. They
+ * also do not check the margin for a tick that a model's clock misses, which replay covers.
  */
 import type { State } from '../../../src/protocol/membership/state.ts';
 import * as lemmas from './lemmas.ts';

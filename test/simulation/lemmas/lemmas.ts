@@ -5,6 +5,22 @@
  *
  * Each function assumes that its lemma held before a change, and examines only what that change
  * could have broken. It returns a description of the violation, or undefined.
+ *
+ * These lemmas have no check of their own:
+ * - `AgreementInv`, `LeadersAgreeInv`, `CaughtUpInv`, `LeaderCaughtUpInv`, `LeaderEpochInv`,
+ *   `StopIsLastInv`. The models and the simulator check them as `AgreementInv`, `CaughtUpInv` and
+ *   `LastEntryInv`.
+ * - `CopiedInv`. The simulator compares each stored copy with the chosen log, in runs with `held`.
+ * - `CommitWaitedInv`, `StopFencesInv`. The code has no step that ends the wait. A leader counts as
+ *   having waited once it proposes a stop sign (the entry that ends an epoch), or commits without
+ *   holding one, and `WaitedInv` must hold then.
+ * - `PromiseLogLengthInv`, `WrittenReportInv`, `SyncedReportInv`, and the reported log in
+ *   `PromiseAcksInv`. They describe messages, which replay and the step checker compare with the
+ *   spec. A wrong report that matters violates `InheritanceInv` or `WaitedInv`.
+ * - The type invariants, `LeaderLogLengthInv`, `CommitSlotInv`, `FencedEpochInv`, and those from
+ *   `EpochOrderInv` to `NewestCommittedInv`. They relate the proofs' history variables to each
+ *   other, and the code has none of those.
+ * - Those named `…Lemma`. They are proved from the invariants alone.
  */
 import { compareBallots, sameBallot } from '../../../src/protocol/replication/ballot.ts';
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';

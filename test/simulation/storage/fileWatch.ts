@@ -7,6 +7,8 @@
  *   manifests that list it.
  * - A file is renamed only after its content is durable.
  * - A running log removes a segment only after no durable manifest lists it.
+ *
+ * A damaged disk is excused.
  */
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { manifestNames } from '../../../src/storage/log/logManifest.ts';

@@ -3,6 +3,19 @@
  * and so the exact cost of scans, batches and failed writes, which concurrent clients cannot know.
  *
  * Invariant: a request reports that cost, and its table, indexes and partitions are charged it.
+ *
+ * The variant `costs` sends about 370 requests, to a table with indexes and one without. They
+ * include scans, batches, failed conditions, and cancelled and repeated transactions. A failed
+ * write costs the larger of the existing item and the item that it carried.
+ *
+ * Partitions are charged only with throttling on, and with these exceptions:
+ * - They pay nothing for a write to a global index, or for a repeated transaction.
+ * - They may pay nothing for a Query of at most one unit with a start key, since its range may be
+ *   empty.
+ * - They pay up to one more read for a Scan, since each partition rounds up.
+ * - They pay at least the cost of the entries for a read of a local or vector index. A node
+ *   measures what it stores, and no upper bound is checked.
+ * - They pay from two units an item up to its cost for a cancelled transaction of several items.
  */
 import type { Payer } from '../../../src/services/admission/admissionClient.ts';
 import { withRegionFixture } from '../calmRegion.ts';

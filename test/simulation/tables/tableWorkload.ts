@@ -4,6 +4,17 @@
  * endpoints are killed, a global index is created and deleted, and a client follows the stream.
  *
  * tableHistory.ts judges the responses, and derivedData.ts everything that is derived from the table.
+ *
+ * Everything is judged from the request that the client sent:
+ * - The calls on each partition key are linearizable under a reference model that shares no code
+ *   with the store.
+ * - `ConsumedCapacity` equals the model's. Only a lower bound is checked for writes of several
+ *   items, for resent writes, and for some filtered or projected reads. Without `--held`, that
+ *   applies to every write. The capacity of reads from global and vector indexes is not checked.
+ *   costAudit.ts checks exact costs.
+ * - Indexes match the table within 60 seconds.
+ * - The stream has each acknowledged write once, no rejected write, and all or none of a
+ *   transaction.
  */
 import type { Operation } from 'bisim/history';
 import { streamArnOf } from '../bankRequests.ts';
