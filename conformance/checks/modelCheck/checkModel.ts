@@ -4,9 +4,9 @@
  *
  * 1. Read the cfg (modelInput.ts), and return a cached result if there is one.
  * 2. Run the selected checkers (decide.ts). By default the engine searches first (engineSearch.ts),
- *    and TLC confirms its result (secondOpinion.ts). With a limit on states (limitedSearch.ts) or a
- *    budget (sampling/), TLC confirms only a failure.
- * 3. Explain a violation (counterexample.ts, explain.ts) or an error (diagnoseFailure.ts).
+ *    and TLC confirms its result (secondOpinion.ts) or audits a large search (audit/). With a limit
+ *    on states (limitedSearch.ts) or a budget (sampling/), TLC confirms only a failure.
+ * 3. Explain a violation (counterexample.ts, falseConjunct.ts) or an error (diagnoseFailure.ts).
  * 4. Test the SYMMETRY, and look for mistakes that weaken the verdict (lint/).
  * 5. After a pass, search for the user's goals (goalSearch.ts).
  * 6. List the caveats (collectCaveats.ts), and the claims and gaps (modelFindings.ts).

@@ -1,6 +1,6 @@
 /**
  * Generates specs/README.md from the specs, their cfgs and models.json: how each property is
- * checked, and within which bounds. `npx vitest run test/repository/tidy.slow.test.ts -u` updates the page.
+ * checked, and within which bounds. `npm test -- test/repository/tidy.slow.test.ts -u` updates the page.
  */
 import { basename, dirname, join } from 'node:path/posix';
 import { parseCfg } from '../../../conformance/tla/spec/cfg.ts';
