@@ -47,15 +47,17 @@ export async function loadRoutes(commandName: string | undefined): Promise<Route
 }
 
 /** Replaces Stricli's help, whose usage lines list every flag. */
-const helpFlag: NonNullable<StricliIntegration<CommandContext>['flag']> = {
+const helpFlag = (
+  extent: 'common' | 'all',
+): NonNullable<StricliIntegration<CommandContext>['flag']> => ({
   brief: 'Print help',
   global: true,
   async run(_application, { result }) {
     const { formatHelp } = await import('bisim/internal/help');
     const { programHelp } = await import('./programHelp.ts');
-    this.process.stdout.write(formatHelp(programHelp, result));
+    this.process.stdout.write(formatHelp(programHelp, result, extent));
   },
-};
+});
 
 export async function runCommandLine(args: readonly string[]): Promise<void> {
   const application = buildApplication(
@@ -71,8 +73,8 @@ export async function runCommandLine(args: readonly string[]): Promise<void> {
       documentation: { caseStyle: 'convert-camel-to-kebab' },
     },
     {
-      help: { flag: { ...helpFlag, aliases: ['h'], defaultForRouteMap: true } },
-      helpAll: { flag: { ...helpFlag, aliases: ['H'], hidden: true } },
+      help: { flag: { ...helpFlag('common'), aliases: ['h'], defaultForRouteMap: true } },
+      helpAll: { flag: { ...helpFlag('all'), aliases: ['H'] } },
       version: version({
         brief: 'Print the version',
         info: { currentVersion: thisProgram.version },

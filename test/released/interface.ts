@@ -99,7 +99,9 @@ function describeFlag(entry: string): string[] {
     ...(negation === undefined ? [] : [negation]),
     ...(value === undefined ? [] : [`${name} value`]),
     ...(/[(\s]repeatable\b/.test(entry) ? [`${name} repeats`] : []),
-    ...(value?.includes('|') === true ? value.split('|').map((each) => `${name}=${each}`) : []),
+    ...(value !== undefined && /^[a-z]|\|/.test(value)
+      ? value.split('|').map((each) => `${name}=${each}`)
+      : []),
   ];
 }
 
@@ -107,7 +109,7 @@ async function commandsOf(program: string): Promise<Lists> {
   const rows = (await runForStdout(program, '--help')).matchAll(/ {2}([a-z]+) {2,}[A-Z]/g);
   const names = [...rows].map(([, name = '']) => [name, name] as const);
   return mapValues(names, async (name) => {
-    const help = await runForStdout(program, name, '--help');
+    const help = await runForStdout(program, name, '--help-all');
     return (help.match(/(?<=^ {2})--.*(?:\n {3,}.*)*/gm) ?? []).flatMap(describeFlag);
   });
 }

@@ -18,6 +18,11 @@ const programs = [
 
 const tooWide = (text: string): string[] => text.split('\n').filter((line) => line.length > 80);
 
+const flagKeysIn = (help: string): string[] =>
+  [...help.matchAll(/^ {2}--([\w-]+)/gm)].map(([, flag = '']) =>
+    flag.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()),
+  );
+
 /** The words that a shell would pass to `command`, which is a part of the example. */
 function argumentsIn(example: string, command: string): string[] {
   expect(example).toContain(command);
@@ -50,7 +55,7 @@ describe.each(programs)('the help of $name', (program) => {
 
   it('lists the commands on one screen', () => {
     const target = buildRouteMap({ routes, docs: { brief: program.name } });
-    const text = formatHelp(program, { target, prefix: [program.name] });
+    const text = formatHelp(program, { target, prefix: [program.name] }, 'common');
     expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(24);
     expect(tooWide(text)).toEqual([]);
     for (const [name] of commands) expect(text).toMatch(new RegExp(` ${name} +[A-Z]`));
@@ -58,7 +63,17 @@ describe.each(programs)('the help of $name', (program) => {
 
   describe.each(commands)('for %s', (name, { examples, common, page }) => {
     const target = routes[name]!;
-    const help = (): string => formatHelp(program, { target, prefix: [program.name, name] });
+    const help = (extent: 'common' | 'all' = 'all'): string =>
+      formatHelp(program, { target, prefix: [program.name, name] }, extent);
+
+    it('fits its examples and common flags on one screen, and says how to see the rest', () => {
+      const text = help('common');
+      expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(30);
+      expect(tooWide(text)).toEqual([]);
+      for (const [, example] of examples) expect(text).toContain(example);
+      expect(flagKeysIn(text).slice(0, common.length)).toEqual(common);
+      expect(text.includes(`${program.name} ${name} --help-all`)).toBe(text !== help('all'));
+    });
 
     it('gives its usage and examples on the first screen, and ends with the manual', () => {
       const lines = help().trimEnd().split('\n');
@@ -80,10 +95,10 @@ describe.each(programs)('the help of $name', (program) => {
     });
 
     it('lists every flag once, the common ones first, and names their values', () => {
-      const listed = [...help().matchAll(/^ {2}--([\w-]+)/gm)].map(([, flag = '']) =>
-        flag.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()),
-      );
-      expect(listed.toSorted()).toEqual(Object.keys(target.parameters.flags ?? {}).sort());
+      const listed = flagKeysIn(help().split('Older spellings')[0]!);
+      const flags = Object.entries<{ hidden?: boolean }>(target.parameters.flags ?? {});
+      const current = flags.filter(([, { hidden }]) => hidden !== true).map(([key]) => key);
+      expect(listed.toSorted()).toEqual(current.sort());
       expect(listed.slice(0, common.length)).toEqual(common);
       expect(help()).not.toMatch(/^ {2}--(?!null)\S+ VALUE/m);
     });

@@ -5,7 +5,12 @@
 export const tiers = ['first', 'fast', 'long'] as const;
 export type Tier = (typeof tiers)[number];
 
-/** The values of `--tier`. */
+/** Users write `default` for the tier that the code and the JSON reports call `fast`. */
+export function storedTier<Name extends string>(name: Name): Exclude<Name, 'default'> | 'fast' {
+  return name === 'default' ? 'fast' : (name as Exclude<Name, 'default'>);
+}
+
+/** What `--tier` can select. */
 export const tierSelections = ['first', 'rest', 'fast', 'long'] as const;
 export type TierSelection = (typeof tierSelections)[number];
 

@@ -3,11 +3,14 @@
  * results, and mutants.json, which lists seeded bugs and the models that kill them. A row is one
  * entry of such a list, and its `tier` says which runs of `verify` check it. Parsing is strict, so
  * a misspelt key is an error instead of falling back to a default.
+ *
+ * The comments and defaults of the keys also make the tables of docs/bisim/reference/config.md.
  */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { tiers } from '../../base/limits/tiers.ts';
+import { tierSchema, withStoredTierKeys } from '../../base/limits/tierSchema.ts';
+import { storedTier } from '../../base/limits/tiers.ts';
 import { specKinds } from '../../base/verdict/specKinds.ts';
 
 const cfgFile = z
@@ -15,61 +18,85 @@ const cfgFile = z
   .regex(/\.(cfg|tla)$/, 'expected a .cfg file, or a .tla file with a CONFIG section');
 
 const expectation = z.strictObject({
+  /** `ok` or `violation`. */
   verdict: z.enum(['ok', 'violation']).default('ok'),
   /** The property that the model must violate, if a violation is expected. */
   property: z.string().optional(),
-  /** TLC's expected counts of distinct and generated states, and its expected search depth. */
+  /** The number of distinct states. */
   distinct: z.number().int().nonnegative().optional(),
+  /** The number of generated states. */
   generated: z.number().int().nonnegative().optional(),
+  /** The depth of the search. */
   depth: z.number().int().nonnegative().optional(),
 });
 
 const modelRowFields = z.strictObject({
+  /** The model's name: that of its module, optionally followed by a dash and a suffix. */
   model: z.string().min(1),
-  /** The root module's name, if it differs from the model's. */
+  /** The root module. Default: from `model`. */
   module: z.string().min(1).optional(),
+  /** The TLC configuration file. */
   cfg: cfgFile,
+  /**
+   * `check` and `liveness` both check every property of the cfg in all states. `simulate`, `guided`
+   * and `search` sample a model that is too large for that.
+   */
   mode: z.preprocess(
     (mode) => (mode === 'simulation' ? 'simulate' : mode),
     z.enum(['check', 'simulate', 'liveness', 'guided', 'search']),
   ),
+  /** Whether to run every transition on the code. */
   replay: z.boolean().default(false),
   /**
-   * Whether to run the code along tours (paths that cover the state graph) and check the resulting
-   * histories for linearizability.
+   * Whether to run the code along paths that cover the model, and check their client histories for
+   * linearizability.
    */
   tours: z.boolean().default(false),
   /**
-   * For a binding that drives a live system: how many steps its random walks and its concurrent
-   * calls take. If set, it replaces the time budget.
+   * For a running binding: the steps of its random paths, and the calls in its search of schedules.
+   * If set, it replaces the time budget. Default: 10,000, within 20 s, or 100 s if the binding is
+   * deterministic.
    */
   steps: z.number().int().positive().optional(),
   /** Goals: state predicates and actions that the model, and the code if it runs, must reach. */
   reach: z.array(z.string().min(1)).optional(),
-  /** Whether a spec that reads a file is a trace spec or a design. Without it, Bisim guesses. */
+  /** `trace` or `design`, for a spec that reads a file. Default: a guess. */
   specKind: z.enum(specKinds).optional(),
-  tier: z.enum(tiers).default('fast'),
+  /** The tier: `first`, `default` or `long`. */
+  tier: tierSchema,
+  /** The result that the check must have. */
   expect: expectation.default({ verdict: 'ok' }),
+  /** A description. */
   about: z.string().default(''),
-  /** The measured duration of the model's check, which is used to schedule the work. */
+  /** The typical duration of the model's check, which is used to schedule the work. */
   seconds: z.number().nonnegative().optional(),
+  /** The budget of the mode `simulate`, which needs it. */
   simulate: z
     .strictObject({
+      /** The number of behaviours. */
       num: z.number().int().positive(),
+      /** The maximum length of a behaviour. */
       depth: z.number().int().positive(),
+      /** The random seed. */
       seed: z.number().int(),
     })
     .optional(),
   /**
-   * The budget of guided mode, which replays random walks through the spec without building a state
+   * The budget of the mode `guided`, which runs the code on random paths without building a state
    * graph.
    */
   guided: z
     .strictObject({
+      /** The steps of all paths. Only this budget gives the same result on every machine. */
       steps: z.number().int().positive().optional(),
+      /** The time for all paths. Default: 10, or no limit with `steps`. */
       seconds: z.number().positive().optional(),
+      /** The maximum length of a path. */
       depth: z.number().int().positive().optional(),
-      /** The earlier way to ask for the mode `search`. */
+      /**
+       * The earlier way to ask for the mode `search`, which then takes 50 steps for each of
+       * `steps`.
+       */
       specOnly: z.boolean().optional(),
     })
     .optional(),
@@ -78,8 +105,9 @@ const modelRowFields = z.strictObject({
     .strictObject({
       /** The steps with each seed. */
       steps: z.int().positive(),
+      /** The number of independent searches, whose seeds derive from the config's `seed`. */
       seeds: z.int().min(1).max(1_000).default(1),
-      /** The number of rare paths to replay on the code. */
+      /** How many of the rarest paths to replay through a TypeScript binding. */
       paths: z.int().nonnegative().default(0),
       /** Whether to check the client histories of those paths for linearizability. */
       histories: z.boolean().default(false),
@@ -129,15 +157,19 @@ export const modelRow = modelRowFields
   );
 
 const proofRow = z.strictObject({
+  /** A name that is unique among models, proofs and combinations. */
   name: z.string().min(1),
+  /** The root module. */
   module: z.string().min(1),
+  /** The cfg with the constants. */
   cfg: cfgFile,
+  /** The inductive invariant. */
   invariant: z.string().min(1),
   /** The names of the proofs to reuse, with their invariants, intermediate lemmas and hints. */
   imports: z.array(z.string().min(1)).optional(),
   /** State predicates that are proved in this order from the invariant, and then used as hypotheses. */
   lemmas: z.array(z.string()).optional(),
-  /** The default is the cfg's invariants. */
+  /** The safety properties that must follow. Default: the cfg's invariants. */
   properties: z.array(z.string()).optional(),
   /**
    * The constants that the proof treats as arbitrary. The list is required, so that an edit of the
@@ -146,11 +178,13 @@ const proofRow = z.strictObject({
   any: z.array(z.string()),
   /** TLA+ formulas about the constants, which the proof assumes and its result states. */
   assume: z.array(z.string()).optional(),
-  /** For each proof goal, the lemmas to try first as hypotheses. */
+  /** For each goal, the lemmas to try first as hypotheses, as in `{"Lemma": ["A"]}`. */
   uses: z.record(z.string(), z.array(z.string())).optional(),
-  /** The SMT solver's resource limit. */
+  /** The SMT solver's resource limit. Default: that of `prove --rlimit`. */
   rlimit: z.int32().positive().optional(),
-  tier: z.enum(tiers).default('fast'),
+  /** The tier: `first`, `default` or `long`. */
+  tier: tierSchema,
+  /** A description. */
   about: z.string().default(''),
 });
 
@@ -165,11 +199,13 @@ const tooFewAlternatives = 'list at least two alternatives, the narrowest first'
 
 /** An entry that generates many models by varying the constants of one cfg. */
 const combinationsRow = z.strictObject({
+  /** A name that is unique among models, proofs and combinations. */
   name: z.string().min(1),
+  /** The root module. */
   module: z.string().min(1),
   /** Supplies the properties, and the constants that do not vary. */
   cfg: cfgFile,
-  /** The settings of one constant, or named settings of constants that change together. */
+  /** The alternatives of each constant, or of a group of constants, the narrowest first. */
   vary: z
     .record(
       z.string(),
@@ -191,22 +227,33 @@ const combinationsRow = z.strictObject({
       ),
     )
     .refine((vary) => Object.keys(vary).length > 0, 'list at least one constant'),
+  /** The combinations to leave out. */
   exclude: z.array(z.record(z.string(), z.union([setting, z.array(setting).min(1)]))).default([]),
   /** How many states the searches of all generated models may find together, by tier. */
   states: z
-    .strictObject({
-      fast: z.int().nonnegative().default(20_000),
-      long: z.int().nonnegative().default(5_000_000),
-    })
+    .preprocess(
+      withStoredTierKeys,
+      z.strictObject({
+        /** The budget of the default tier. The key may also be written `default`. */
+        fast: z.int().nonnegative().default(20_000),
+        /** The budget of the long tier. */
+        long: z.int().nonnegative().default(5_000_000),
+      }),
+    )
     .prefault({}),
+  /** A description. */
   about: z.string().default(''),
 });
 
-const modelsSchema = z
+export const modelsSchema = z
   .strictObject({
+    /** One model for each cfg. */
     models: z.array(modelRow).default([]),
+    /** The inductive invariants to prove. */
     proofs: z.array(proofRow).default([]),
+    /** The alternatives from which further models are generated. */
     combinations: z.array(combinationsRow).default([]),
+    /** The name of the file of mutants, usually `mutants.json`. */
     mutants: z.string().optional(),
   })
   .refine(
@@ -217,22 +264,32 @@ const modelsSchema = z
     },
   );
 
-const mutantsSchema = z.array(
+export const mutantsSchema = z.array(
   z.strictObject({
+    /** The mutant's name in reports. */
     id: z.string().min(1),
+    /** What goes wrong with the change. */
     title: z.string().min(1),
+    /** The spec or source file to change, relative to `bisim.config.ts`. */
     file: z.string().min(1),
+    /** The text to replace, which must occur exactly once. */
     find: z.string().min(1),
+    /** The text that takes its place. */
     replace: z.string(),
+    /** The model or proof that must fail with the change. */
     killedBy: z.string().min(1),
+    /**
+     * The property that must be violated, or `replay` for a mutant of code, or `history` if the
+     * client histories of a model with `tours` must expose it.
+     */
     property: z.string().min(1),
-    /** The model or proof that must pass without the mutation. */
+    /** The model or proof that must pass without the change. It is usually that of `killedBy`. */
     control: z.string().min(1),
     /**
      * A mutant runs in the tier of the model or proof that kills it. Only the mutant of a proof may
      * set this, and `long` then defers it to the long tier.
      */
-    tier: z.enum(['fast', 'long']).optional(),
+    tier: z.enum(['default', 'fast', 'long']).transform(storedTier).optional(),
   }),
 );
 

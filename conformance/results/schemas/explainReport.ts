@@ -2,10 +2,33 @@
 import { z } from 'zod';
 import { problemFields } from './problem.ts';
 
+const gapDescriptionSchema = z.object({
+  id: z.string(),
+  class: z.enum(['fatal', 'fact', 'scope', 'note', 'retired']),
+  meaning: z.string(),
+  /** The kind of bug that could pass unseen. */
+  why: z.string().optional(),
+  /** When exactly the gap is reported. */
+  details: z.string().optional(),
+  /** The step that closes the gap. A retired gap has none. */
+  next: z.string().optional(),
+  nextIn: z.object({ verify: z.string().optional(), vitest: z.string().optional() }).optional(),
+  /** For a fact, the first version of strictness that fails on it. */
+  strictSince: z.string().optional(),
+  /** For a limit of scope, how the user declares it. */
+  declaredBy: z.string().optional(),
+  /** Another id whose acceptance covers this gap. */
+  formerId: z.string().optional(),
+  /** The key for `gaps.accept`, or null if the gap cannot be accepted. */
+  acceptanceKey: z.string().nullable(),
+});
+
+export type GapDescription = z.output<typeof gapDescriptionSchema>;
+
 export const explainReportSchema = z.object({
   schema: z.literal('bisim.explain.1'),
   ...problemFields,
-  /** The command whose result was explained, and the verdict of that result. */
+  /** The command whose result was explained, and the verdict of that result. For a gap: `gap` and `ok`. */
   of: z.string(),
   verdict: z.enum(['ok', 'violation', 'error', 'unknown', 'skipped', 'interrupted']),
   /** A one-sentence summary. */
@@ -22,6 +45,8 @@ export const explainReportSchema = z.object({
   ),
   /** Advice on what to do next. */
   next: z.array(z.string()),
+  /** Present if a gap was explained, rather than a result. */
+  gap: gapDescriptionSchema.optional(),
 });
 
 export type ExplainReport = z.output<typeof explainReportSchema>;

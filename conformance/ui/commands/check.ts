@@ -18,6 +18,7 @@ import {
   seconds,
   seed,
   specArgument,
+  specConfig,
   specKindFlag,
   text,
   timeoutFlag,
@@ -25,24 +26,24 @@ import {
   toggle,
   type FlagsOf,
   modelFlags,
+  withDetails,
 } from './options.ts';
 import { tuneForSearch } from './v8Tuning.ts';
 
 const flags = {
-  config: repeatable(
-    text('FILE', 'TLC model configuration (.cfg) file (default: SPEC with the extension .cfg)'),
-  ),
+  config: repeatable(specConfig),
   ...modelFlags,
-  workers: parsed(
-    'N',
-    parseWorkers,
-    'Number of threads, or auto for one per CPU core (default: 1, which gives the ' +
-      'shortest counterexamples; with --budget or --steps, every core that --memory allows)',
+  workers: withDetails(
+    parsed('N', parseWorkers, 'Threads, or auto for one per CPU core (default: 1)'),
+    'With several, a counterexample may not be the shortest. With --budget or --steps, each is an independent search, and the default is every core that --memory allows',
   ),
-  budget: parsed(
-    'SECONDS',
-    seconds,
-    'Search a model of any size for deep bugs for this long, instead of enumerating it. A pass is a sample, and omits liveness',
+  budget: withDetails(
+    parsed(
+      'SECONDS',
+      seconds,
+      'Search a model of any size for this long. A pass is then only a sample, and omits liveness',
+    ),
+    'The time is for each cfg; parsing and TLC’s confirmation are extra',
   ),
   steps: parsed(
     'N',
@@ -106,9 +107,9 @@ const flags = {
     'With --distributed: TCP port that workers connect to (default: 10997 with ' +
       '--distributed 0, else any free port)',
   ),
-  save: text(
-    'DIR',
-    'Write counterexamples to this directory as ITF (for bisim replay --trace) and NDJSON',
+  save: withDetails(
+    text('DIR', 'Write counterexamples to this directory'),
+    'The formats are ITF, for bisim replay --trace, and NDJSON',
   ),
   translate: optionalToggle(
     'Translate the PlusCal algorithm to TLA+ in a temporary copy before checking; SPEC is' +
@@ -117,8 +118,9 @@ const flags = {
   writeTranslation: optionalToggle('Like --translate, but also write the translation into SPEC'),
   ...tlcFlags,
   timeout: timeoutFlag(defaultLimits.searchTimeoutMs),
-  memory: memoryFlag(
-    'a quarter of system memory; with --budget or --steps, at most 330 per worker or 1000 in all, whichever is more',
+  memory: withDetails(
+    memoryFlag('a quarter of system memory'),
+    'With --budget or --steps, the main thread takes 200 and each worker at least 260, and the default is at most 330 per worker or 1000 in all, whichever is more',
   ),
   ...secondOpinionFlags,
   allowOverrides: toggle(
@@ -128,10 +130,7 @@ const flags = {
   ),
   allowWrites: optionalToggle('Allow the spec to write files with the modules Json and CSV'),
   cache: toggle('Reuse the cached result while the spec, model and options are unchanged', true),
-  watch: toggle(
-    'Check again whenever a model file changes: the engine’s result first, then TLC’s',
-    false,
-  ),
+  watch: toggle('Check again whenever a file of the model changes', false),
 } as const;
 
 export type CheckFlags = Omit<FlagsOf<typeof flags> & Partial<CommandFlags>, 'watch'>;

@@ -15,6 +15,7 @@ import {
   withDefault,
   type FlagsOf,
   modelFlags,
+  renamedTo,
 } from './options.ts';
 
 const flags = {
@@ -22,15 +23,17 @@ const flags = {
   ...modelFlags,
   mode: choice(
     ['edges', 'tours', 'simulate', 'simulation', 'walk', 'trace'],
-    'Replay strategy when there is no --trace: edges, tours or walk, as in bisim replay ' +
-      '(default: edges for a pure binding, tours and walks for a running one)',
+    'What to run without --trace: edges (each transition alone), tours (paths that cover the model) or walk (random paths). The default is edges for a pure binding, and both kinds of path for a running one',
   ),
   trace: repeatable(
     text('FILE', 'Measure this recording, ITF or NDJSON trace instead of a replay'),
   ),
-  steps: integer(1, 1e9, 'Total number of steps across all random walks (default: 10000)'),
-  seed: withDefault('1', seed('Random seed for paths and walks')),
-  parallel: withDefault('1', integer(1, 256, 'Number of worker threads that replay in parallel')),
+  steps: integer(1, 1e9, 'Total number of steps of all random paths (default: 10000)'),
+  seed: withDefault('1', seed('Random seed for the choice of paths')),
+  parallel: renamedTo(
+    'workers',
+    withDefault('1', integer(1, 256, 'Number of threads that replay in parallel')),
+  ),
   timeout: timeoutFlag(),
   memory: memoryFlag(),
   ...jarFlags,

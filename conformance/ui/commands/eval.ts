@@ -17,7 +17,7 @@ import {
 const flags = {
   config: text(
     'FILE',
-    'TLC model configuration (.cfg) file with the constants (default: that of the trace or of SPEC, if any)',
+    'The cfg with the constants (default: that of the trace or of SPEC, if any)',
   ),
   ...modelFlags,
   trace: text(

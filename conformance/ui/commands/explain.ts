@@ -2,17 +2,33 @@
 import { defineCommand } from './command.ts';
 import { argument } from './options.ts';
 
+const [subject] = argument(
+  'ID|FILE',
+  'The id of a gap, which the output shows in brackets, or a file with --json output (- for standard input)',
+).parameters;
+
+async function proposeGapIds(prefix: string): Promise<string[]> {
+  const { readdirSync } = await import('node:fs');
+  const { gapKinds } = await import('../../base/verdict/gapKinds.ts');
+  const matches = (name: string): boolean => name.startsWith(prefix);
+  // Any proposal would replace the shell's own completion of file names.
+  return readdirSync('.').some(matches) ? [] : Object.keys(gapKinds).filter(matches);
+}
+
+const completedSubject = { ...subject, proposeCompletions: proposeGapIds };
+
 export const explainCommand = defineCommand({
   name: 'explain',
-  brief: 'Explain a saved --json result and how to reproduce it',
+  brief: 'Describe a gap, or explain a saved --json result',
   fullDescription:
-    'Reads the --json output of another subcommand and describes what failed, what each ' +
-    'preceding step changed, and the command that reproduces the failure. Exits with 0 ' +
-    'even if the result it explains is a failure.',
-  positional: argument('RESULT', 'File containing --json output, or - for standard input'),
+    'For a gap, it says what was not checked, why that matters, and how to close or accept it. ' +
+    'For a result, it describes what failed, what each preceding step changed, and the ' +
+    'command that reproduces the failure. It exits with 0 even if that run failed. ' +
+    'A file takes precedence over a gap of the same name.',
+  positional: { kind: 'tuple', parameters: [completedSubject] },
   flags: {},
   load: async () => {
     const { runExplain } = await import('./explain/runExplain.ts');
-    return (_flags, context, result) => runExplain(result, context);
+    return (_flags, context, idOrPath) => runExplain(idOrPath, context);
   },
 });

@@ -14,10 +14,7 @@ import {
 } from './options.ts';
 
 const flags = {
-  config: text(
-    'FILE',
-    'TLC model configuration (.cfg) file (default: that of the spec, binding or result)',
-  ),
+  config: text('FILE', 'The model’s cfg (default: that of the spec, binding or result)'),
   ...modelFlags,
   exec: text(
     'COMMAND',

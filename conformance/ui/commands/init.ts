@@ -10,8 +10,8 @@ const flags = {
     'Write asynchronous code with a race to find. With --from: write a binding for code with state, promises or timers',
     false,
   ),
-  postgres: toggle('With --async: write a service on PostgreSQL, instead of the lease', false),
-  fuzz: toggle('Write a small replicated protocol for bisim fuzz, instead of the lock', false),
+  postgres: toggle('With --async: write a service on PostgreSQL', false),
+  fuzz: toggle('Write a small replicated protocol for bisim fuzz', false),
   language: choice(
     ['go', 'python', 'rust', 'java', 'c', 'cpp', 'c++'],
     'Write the code in this language, with an adapter for --exec (C and C++ need --fuzz)',

@@ -16,6 +16,8 @@ import {
   toggle,
   withDefault,
   modelFlags,
+  renamedTo,
+  withDetails,
 } from './options.ts';
 
 const parseThreads = (input: string): number => {
@@ -41,7 +43,10 @@ const flags = {
     ),
   ),
   form: repeatable(
-    text('NAME=VALUE', 'How to read the files, from the list below (default: inferred)'),
+    text(
+      'NAME=VALUE',
+      'How to read the files: one of the forms in the command’s description (default: inferred)',
+    ),
   ),
   field: repeatable(
     text(
@@ -49,14 +54,25 @@ const flags = {
       'Field or column that has a role, as in key=item_id (default: inferred from its name)',
     ),
   ),
-  consistency: withDefault(
-    'linearizable',
-    text('NAME', 'Consistency model or isolation level to check, from the list below'),
+  consistency: withDetails(
+    withDefault(
+      'linearizable',
+      text(
+        'NAME',
+        'Consistency model or isolation level to check, such as sequential or serializable',
+      ),
+    ),
+    'The command’s description lists them all',
   ),
-  limit: text(
-    'DURATION',
-    'Time limit per file, such as 500ms, 10s or 2m; exceeding it makes the result ' +
-      'inconclusive (default: none; 10s for transactions and session guarantees)',
+  limit: renamedTo(
+    'timeout',
+    withDetails(
+      text(
+        'DURATION',
+        'Time limit per file, such as 500ms, 10s or 2m (default: none; 10s for transactions and session guarantees)',
+      ),
+      'A plain number means seconds. Exceeding the limit makes the result inconclusive',
+    ),
   ),
   recover: toggle(
     'Ignore a truncated last line instead of rejecting the file; pending operations get ' +
@@ -84,10 +100,7 @@ const flags = {
     'SPEC',
     'TLA+ spec to check against instead of --model; each operation is a step of the action with its name',
   ),
-  config: text(
-    'FILE',
-    'Model configuration (.cfg) file of --spec (default: the spec with the extension .cfg)',
-  ),
+  config: text('FILE', 'The cfg of --spec (default: the spec with the extension .cfg)'),
   ...modelFlags,
   action: repeatable(
     text(

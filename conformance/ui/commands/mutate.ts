@@ -3,6 +3,7 @@ import { defaultLimits } from '../../base/limits/limits.ts';
 import { type CommandFlags, defineCommand } from './command.ts';
 import {
   argument,
+  bindingConfig,
   cache,
   integer,
   jarFlags,
@@ -16,26 +17,26 @@ import {
   withDefault,
   type FlagsOf,
   modelFlags,
+  renamedTo,
+  withDetails,
 } from './options.ts';
 
 const flags = {
-  config: text(
-    'FILE',
-    'TLC model configuration (.cfg) file (default: the binding’s model); smaller models ' +
-      'run faster',
-  ),
+  config: withDetails(bindingConfig, 'Smaller models run faster'),
   ...modelFlags,
   spec: toggle('Mutate only the spec', false),
   code: toggle('Mutate only the code', false),
   only: repeatable(
-    text('TEXT', 'Run only mutants with this mutation operator, file path substring or ID'),
+    text(
+      'TEXT',
+      'Run only the mutants (planted bugs) with this id, kind of change, or part of a file’s path',
+    ),
   ),
   max: integer(1, 1_000_000, 'Maximum number of mutants, sampled using --seed (default: all)'),
   seed: withDefault('1', seed('Random seed for the sample taken by --max')),
-  parallel: integer(
-    1,
-    64,
-    'Number of mutants to test in parallel (default: one per CPU core, at most 4)',
+  parallel: renamedTo(
+    'workers',
+    integer(1, 64, 'Number of mutants to test in parallel (default: one per CPU core, at most 4)'),
   ),
   timeout: withDefault(
     `${defaultLimits.mutantTimeoutMs / 1000}`,

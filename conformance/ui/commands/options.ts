@@ -56,6 +56,12 @@ export const optionalToggle = (brief: string) =>
 
 export const repeatable = <Flag>(flag: Flag) => ({ ...flag, variadic: true as const });
 
+/** Adds the sentences that only `--help-all` and the manual show. */
+export const withDetails = <Flag>(flag: Flag, details: string) => ({ ...flag, details });
+
+/** The flag's key, which was released as its name, keeps working. See spellings.ts. */
+export const renamedTo = <Flag>(name: string, flag: Flag) => ({ ...flag, renamedTo: name });
+
 export const reachFlag = (subject: string) =>
   repeatable(
     text(
@@ -144,15 +150,9 @@ export function parseSimulate(input: string): SimulateFlag {
 
 export const specArgument = argument('SPEC', 'Root module of the spec (.tla file)');
 
-export const specConfig = text(
-  'FILE',
-  'TLC model configuration (.cfg) file (default: SPEC with the extension .cfg)',
-);
+export const specConfig = text('FILE', 'The model’s cfg (default: SPEC with the extension .cfg)');
 
-export const bindingConfig = text(
-  'FILE',
-  'TLC model configuration (.cfg) file (default: the binding’s model)',
-);
+export const bindingConfig = text('FILE', 'The model’s cfg (default: the binding’s model)');
 
 function parseCfgName(input: string): string {
   if (/[^/\\]\.cfg$/.test(input)) return input;
@@ -161,22 +161,23 @@ function parseCfgName(input: string): string {
 
 /** Every command that takes a cfg has these, and receives them as `modelFlags` in its context. */
 export const modelFlags = {
-  constant: repeatable(
-    text(
-      'NAME=VALUE',
-      'Set a constant, or replace a definition, with a TLA+ expression; unknown names in it are model values',
-    ),
+  constant: withDetails(
+    repeatable(text('NAME=VALUE', 'Set a constant to a TLA+ expression')),
+    'It can also replace a definition. Unknown names in the value are model values, and the cfg’s other constants stay',
   ),
-  invariant: repeatable(text('NAME', 'An invariant to use instead of the cfg’s INVARIANTs')),
-  property: repeatable(text('NAME', 'A temporal property to use instead of the cfg’s PROPERTIES')),
+  invariant: repeatable(text('NAME', 'Use this instead of the cfg’s invariants')),
+  property: repeatable(text('NAME', 'Use this instead of the cfg’s temporal properties')),
   saveConfig: parsed(
     'FILE',
     parseCfgName,
-    'Save the model as a new .cfg file that TLC runs by itself, with a module if a value needs one',
+    'Save the model as a .cfg file for plain TLC, with a root module of the same name if a cfg cannot hold a value. It overwrites nothing',
   ),
 } as const;
 
-export const projectConfig = text('FILE', 'Project configuration file (default: bisim.config.ts)');
+export const projectConfig = text(
+  'FILE',
+  'Project configuration file (default: the nearest bisim.config.ts)',
+);
 
 export const cache = toggle(
   'Reuse cached results while the spec, code and options are unchanged',
@@ -209,7 +210,7 @@ export function timeoutFlag(defaultMs: number = defaultLimits.timeoutMs) {
  * The --memory flag. The default is only displayed in the help: each subcommand applies its own.
  */
 export function memoryFlag(defaultText = String(defaultLimits.memoryMb)) {
-  const brief = `Maximum heap size of the model checker in MB (default: ${defaultText})`;
+  const brief = `Memory limit of each model checker in MB (default: ${defaultText})`;
   return parsed('MB', megabytes, brief);
 }
 
@@ -235,9 +236,12 @@ export const checkerFlag = choice(
 
 export const secondOpinionFlags = {
   checker: checkerFlag,
-  secondOpinion: optionalToggle(
-    'Check safety with Bisim’s own engine as well as with TLC; a disagreement is never ok (default: on)',
-  ),
+  secondOpinion: {
+    ...optionalToggle(
+      'Check safety with Bisim’s own engine as well as with TLC. Use --checker instead (default: on)',
+    ),
+    hidden: true,
+  },
   engineTimeout: parsed(
     'SECONDS',
     seconds,
@@ -266,5 +270,5 @@ export function parseShard(input: string): Shard {
 export const shard = parsed(
   'INDEX/COUNT',
   parseShard,
-  'Run one part of the work, as INDEX/COUNT; 2/4 is the second of four parts (default: all)',
+  'Run one part of the work; 2/4 is the second of four parts (default: all)',
 );

@@ -3,6 +3,7 @@ import {
   ArgumentScannerError,
   buildApplication,
   buildRouteMap,
+  FlagNotFoundError,
   formatMessageForArgumentScannerError,
   run,
   text_en,
@@ -18,10 +19,11 @@ import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import { lastLine } from '../../report/text/outcomeText.ts';
 import { usesColour } from '../../report/text/progress.ts';
 import type { CliContext, Startup } from './command.ts';
+import { flagName, inCurrentSpelling, isHiddenFlag, type SpellingTable } from './spellings.ts';
 import { subcommandsFor } from './subcommands.ts';
 
 /** Messages for a command line that cannot be parsed. Each gives the next step, and none a stack trace. */
-const commandText = (helpAdvice: string): ApplicationText => ({
+const commandText = (helpAdvice: string, flags: SpellingTable): ApplicationText => ({
   ...text_en,
   noCommandRegisteredForInput: (input) =>
     formatUsageError(
@@ -33,6 +35,12 @@ const commandText = (helpAdvice: string): ApplicationText => ({
       return formatUsageError(messageOf(exception), helpAdvice);
     let advice = helpAdvice;
     const text = formatMessageForArgumentScannerError(exception, {
+      // Stricli suggests the keys of the table, such as `saveTest`.
+      FlagNotFoundError: ({ input, corrections, aliasName }) => {
+        const names = corrections.map(flagName).filter((name) => !isHiddenFlag(name, flags));
+        const bareNames = names.map((name) => name.slice('--'.length));
+        return new FlagNotFoundError(input, bareNames, aliasName).message;
+      },
       ArgumentParseError: ({ externalFlagNameOrPlaceholder: name, input, exception: cause }) => {
         advice = adviceOf(cause) ?? helpAdvice;
         return `--${name} ${input}: ${messageOf(cause)}`.replace(/^--(?=[A-Z])/, '');
@@ -75,15 +83,18 @@ function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
 }
 
 /** Replaces Stricli's help, whose usage lines list every flag. */
-const helpFlag: NonNullable<StricliIntegration<CommandContext>['flag']> = {
+const helpFlag = (
+  extent: 'common' | 'all',
+): NonNullable<StricliIntegration<CommandContext>['flag']> => ({
   brief: 'Print help',
   global: true,
+  complete: true,
   async run(_application, { result }) {
     const { formatHelp } = await import('./help/formatHelp.ts');
     const { programHelp } = await import('./help/programHelp.ts');
-    this.process.stdout.write(formatHelp(programHelp, result));
+    this.process.stdout.write(formatHelp(programHelp, result, extent));
   },
-};
+});
 
 /** How long a binding's `close` gets, once the command has ended. */
 const closeGraceMs = 1_000;
@@ -101,6 +112,8 @@ export async function runCommandLine(args: readonly string[], startup?: Startup)
   const [name = ''] = args;
   const routes = await subcommandsFor(name);
   const command = Object.hasOwn(routes, name) ? `bisim ${name}` : 'bisim';
+  const flagsOf = (word = ''): SpellingTable =>
+    Object.hasOwn(routes, word) ? (routes[word]!.parameters.flags ?? {}) : {};
   const application = buildApplication<CliContext>(
     buildRouteMap({
       routes,
@@ -113,11 +126,11 @@ export async function runCommandLine(args: readonly string[], startup?: Startup)
         caseStyle: 'convert-camel-to-kebab',
         disableAnsiColor: process.env['NO_COLOR'] !== undefined,
       },
-      localization: { text: commandText(`Run ${command} --help for usage.`) },
+      localization: { text: commandText(`Run ${command} --help for usage.`, flagsOf(name)) },
     },
     {
-      help: { flag: { ...helpFlag, aliases: ['h'], defaultForRouteMap: true } },
-      helpAll: { flag: { ...helpFlag, aliases: ['H'], hidden: true } },
+      help: { flag: { ...helpFlag('common'), aliases: ['h'], defaultForRouteMap: true } },
+      helpAll: { flag: { ...helpFlag('all'), aliases: ['H'] } },
       version: version({ brief: 'Print the version', info: { getCurrentVersion } }),
     },
   );
@@ -127,8 +140,11 @@ export async function runCommandLine(args: readonly string[], startup?: Startup)
   const stricliProcess: StricliProcess = { stdout, stderr, env };
   if (await isCompletionRequest(args[0])) {
     const { listCompletions } = await import('./completion.ts');
-    stdout.write(await listCompletions(application, args.slice(1)));
-  } else await run(application, [...args], { process: stricliProcess, startup });
+    stdout.write(await listCompletions(application, args.slice(1), flagsOf(args[1])));
+  } else {
+    const words = inCurrentSpelling(args, flagsOf(name));
+    await run(application, words, { process: stricliProcess, startup });
+  }
   // Stricli uses negative exit codes for an unknown command or flag. Report those as usage errors.
   if (!stricliProcess.exitCode) return;
   process.exitCode = exitCodes.usage;

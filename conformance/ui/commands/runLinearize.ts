@@ -196,7 +196,7 @@ function repeatCommand(options: LinearizeRequest, files: readonly string[]): str
   const model = isIsolationLevel(options.consistency) ? undefined : options.model;
   const consistency = options.consistency === 'linearizable' ? undefined : options.consistency;
   const { modelFlags, ...specFlags } = specFlagsOf(options);
-  const flags = { model, ...specFlags, init, form, field, consistency, limit, recover };
+  const flags = { model, ...specFlags, init, form, field, consistency, timeout: limit, recover };
   return [
     'bisim',
     'linearize',

@@ -1,13 +1,17 @@
 /** Defines the flags and help of `bisim types`. */
 import { defineCommand } from './command.ts';
-import { jarFlags, libraryFlags, specArgument, text, toggle, modelFlags } from './options.ts';
+import {
+  jarFlags,
+  libraryFlags,
+  specArgument,
+  specConfig,
+  text,
+  toggle,
+  modelFlags,
+} from './options.ts';
 
 const flags = {
-  config: text(
-    'FILE',
-    'TLC model configuration (.cfg) file that defines the constants (default: SPEC with ' +
-      'the extension .cfg)',
-  ),
+  config: specConfig,
   ...modelFlags,
   out: text('FILE', 'Output file (default: <Module>.types.ts next to the spec)'),
   from: text(

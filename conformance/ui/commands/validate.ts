@@ -31,8 +31,7 @@ function parseTickNs(input: string): number {
 const flags = {
   config: text(
     'FILE',
-    'TLC model configuration (.cfg) file (default: the binding’s model, or SPEC with the ' +
-      'extension .cfg)',
+    'The model’s cfg (default: the binding’s model, or SPEC with the extension .cfg)',
   ),
   ...modelFlags,
   silent: repeatable(

@@ -1,6 +1,5 @@
 /** Defines the flags and help of `bisim verify`. */
 import { parallelMax } from '../../base/limits/limits.ts';
-import { tierSelections } from '../../base/limits/tiers.ts';
 import { defineCommand, type CommandFlags } from './command.ts';
 import {
   cache,
@@ -13,6 +12,8 @@ import {
   text,
   toggle,
   type FlagsOf,
+  renamedTo,
+  withDetails,
 } from './options.ts';
 import { delayOptimization, tuneForWorkers } from './v8Tuning.ts';
 
@@ -27,20 +28,29 @@ const flags = {
     false,
   ),
   pruneBaseline: toggle('Remove the entries that no longer occur from the baseline', false),
-  tier: choice(
-    tierSelections,
-    'Which checks to run: first is a part of fast, rest is the other part, and long adds the large models (default: fast, and any model that --only names)',
-  ),
+  tier: {
+    ...withDetails(
+      choice(
+        ['first', 'rest', 'default', 'long'],
+        'Which checks to run: first is a quick part of the default tier, rest is its other part, and long adds the large models',
+      ),
+      'Without this flag, the default tier runs, and so does any check that --only names',
+    ),
+    formerValues: { fast: 'default' },
+  },
   config: projectConfig,
-  only: text(
-    'TEXT',
-    'Check only models, proofs, combinations, harnesses and clusters whose name or spec directory contains this text, and their mutants',
+  only: withDetails(
+    text('TEXT', 'Run only the checks whose name or spec directory contains this text'),
+    'It selects models, proofs, combinations, harnesses and clusters, with their mutants. Selecting nothing is an error',
   ),
   shard,
-  parallel: integer(
-    1,
-    parallelMax,
-    'Number of tasks to run at once (default: parallel in the config, or as many as the cores and the memory allow)',
+  parallel: renamedTo(
+    'workers',
+    integer(
+      1,
+      parallelMax,
+      'Number of tasks to run at once (default: parallel in the config, or as many as the cores and the memory allow)',
+    ),
   ),
   ...secondOpinionFlags,
   ...jarFlags,

@@ -34,7 +34,10 @@ export const workerCommand = defineCommand({
     'explores states until the run ends. The machines must be able to reach each other on' +
     ' all ports. TLC uses Java RMI without encryption or authentication, so use trusted ' +
     'networks only.',
-  positional: argument('HOST', 'Host name or address of the coordinator'),
+  positional: argument(
+    'HOST',
+    'The machine that runs bisim check --distributed. Use a trusted network: there is no authentication',
+  ),
   flags,
   load: async () => {
     const { runWorker } = await import('./check/runWorker.ts');

@@ -4,6 +4,7 @@
  */
 import { fork } from 'node:child_process';
 import { resolveWorkerPath } from '../../base/installation/bundle.ts';
+import { storedTier } from '../../base/limits/tiers.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
 import type { VerifyRequest } from '../../suites/verify/verify.ts';
 import type { VerifyJob, VerifyMessage } from './verifyProcess.ts';
@@ -12,7 +13,9 @@ import type { VerifyResult } from './verifyResult.ts';
 export type { VerifyResult };
 
 /** Options for {@link verify}. Most correspond to flags of `bisim verify`, and have their defaults. */
-export interface VerifyOptions extends Omit<VerifyRequest, 'baseline'> {
+export interface VerifyOptions extends Omit<VerifyRequest, 'baseline' | 'tier'> {
+  /** `fast` is the earlier name of `default`. */
+  readonly tier: VerifyRequest['tier'] | 'default';
   /** Default: no progress is shown. */
   readonly progress: ProgressSink;
   /** Variables to add to the process of its own. Without one, they only affect `progress`. */
@@ -93,7 +96,7 @@ function jobOf(options: Partial<VerifyOptions>): VerifyJob {
     request: {
       ...request,
       from: request.from ?? process.cwd(),
-      tier: request.tier ?? 'fast',
+      tier: storedTier(request.tier ?? 'default'),
       cache: request.cache ?? true,
       record: request.record ?? false,
       pictures: request.pictures ?? false,

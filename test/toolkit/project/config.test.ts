@@ -7,10 +7,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { z } from 'zod';
 import { configSchema, findConfig, loadConfig } from '../../../conformance/config.ts';
 import { loadProject } from '../../../conformance/project/config/bindModels.ts';
-import { modelRow } from '../../../conformance/project/config/manifests.ts';
 import { plan } from '../../../conformance/suites/verify/plan.ts';
 
 let root = '';
@@ -197,42 +195,6 @@ describe('a project is refused, with a next step, if', () => {
 
   it('there is no config', () => {
     expect(() => findConfig(root)).toThrow(/there is no bisim.config.ts/);
-  });
-});
-
-describe('docs/bisim/reference/config.md', () => {
-  const page = readFileSync(
-    new URL('../../../docs/bisim/reference/config.md', import.meta.url),
-    'utf8',
-  );
-  /**
-   * Maps each field to its documented default: the last cell of its row in the table with this
-   * heading.
-   */
-  const documentedDefaults = (heading: string): Record<string, string> => {
-    const [, table = ''] = page.split(new RegExp(`^\\| ${heading} .*$`, 'm'));
-    const lines = table.split('\n\n')[0]!.matchAll(/^\| `(\w+)` .*\| (.*?) +\|$/gm);
-    return Object.fromEntries([...lines].map(([, name, defaultText]) => [name!, defaultText!]));
-  };
-
-  it.each([
-    // The fields without the rule that rooms and clusters cannot both be empty.
-    ['Field', z.object(configSchema.shape), {}],
-    ['Entry field', configSchema.shape.rooms.unwrap().element, { specs: 'specs' }],
-    ['Cluster field', z.object(configSchema.shape.clusters.unwrap().element.shape), { name: 'x' }],
-    ['Model field', modelRow, { model: 'Lock', cfg: 'Lock.cfg', mode: 'check' }],
-  ])('lists each %s with its default', (heading, schema, requiredFields) => {
-    const documented = documentedDefaults(heading);
-    expect(Object.keys(documented).sort()).toEqual(Object.keys(schema.shape).sort());
-    const parsed = schema.parse(requiredFields) as Record<string, unknown>;
-    for (const [name, defaultText] of Object.entries(documented)) {
-      if (name in requiredFields) expect(defaultText, name).toBe('required');
-      // The parsed value is false for released programs, but only a written false declines the modules.
-      else if (name === 'community') expect(defaultText).toBe('If they need them');
-      else if (name in parsed)
-        expect(defaultText, name).toBe(`\`${JSON.stringify(parsed[name])}\``);
-      else expect(defaultText, name).not.toBe('required');
-    }
   });
 });
 

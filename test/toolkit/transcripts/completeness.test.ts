@@ -46,7 +46,7 @@ const reporterKinds = Object.keys({
   lcov: true,
 } satisfies Record<Reporter['kind'], true>);
 
-const calls = storedCalls().filter(({ words }) => !words.includes('--help'));
+const calls = storedCalls().filter(({ words }) => !words.some((word) => word.startsWith('--help')));
 
 it('has a transcript for each exit code of each subcommand', async () => {
   const shown = new Set(calls.map(({ subcommand, exitCode }) => `${subcommand} ${exitCode}`));

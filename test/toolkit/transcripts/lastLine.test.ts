@@ -20,7 +20,7 @@ const commandsWithData = ['simulate', 'graph', 'eval'];
 
 /** Help is no run, and a utility that ran has no verdict. Any command reports an error alike. */
 function hasVerdict({ subcommand, words, exitCode }: StoredCall): boolean {
-  if (words.includes('--help')) return false;
+  if (words.some((word) => word.startsWith('--help'))) return false;
   return exitCode === 2 || [...checkingCommands, 'explain'].includes(subcommand);
 }
 

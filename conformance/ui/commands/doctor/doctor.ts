@@ -13,6 +13,7 @@ import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import type { DoctorReport } from '../../../results/schemas/doctorReport.ts';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import { makeFolder } from '../../../base/io/makeFolder.ts';
+import { counted } from '../../../base/text/quantities.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { Cache, cacheKey } from '../../../base/cache/cache.ts';
 import { contentKey, isContentUnchanged } from '../../../tla/spec/contentKey.ts';
@@ -211,7 +212,7 @@ async function projectFindings(options: ProjectOptions): Promise<Finding[]> {
     const transpiled = cacheFolder('transpiled', options.environment);
     project = await loadProject(await loadConfig(path, transpiled), transpiled);
     const { models, mutants } = project;
-    return `${relative(options.cwd, path)}: ${models.length} models, ${mutants.length} mutants`;
+    return `${relative(options.cwd, path)}: ${counted(models.length, 'model')}, ${counted(mutants.length, 'mutant')}`;
   });
   const specs = project === undefined ? [] : await specFindings(project, options);
   const root = dirname(path);
@@ -277,7 +278,7 @@ async function describeSpec(source: SpecSource): Promise<string> {
   const cached = await cache.getJson(key);
   if (typeof cached === 'string') return cached;
   const { variables, operators } = await readSpec(source);
-  const description = `parses: ${variables.length} variables, ${operators.length} operators`;
+  const description = `parses: ${counted(variables.length, 'variable')}, ${counted(operators.length, 'operator')}`;
   if (await isContentUnchanged(source, content)) await cache.putJson(key, description);
   return description;
 }

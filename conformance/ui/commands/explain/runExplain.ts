@@ -1,5 +1,5 @@
-/** `bisim explain RESULT` reads the `--json` output of a command, and describes it in words. */
-import { readFileSync, statSync } from 'node:fs';
+/** `bisim explain` describes the saved `--json` output of a command in words, or else a gap. */
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { requireFile } from '../../../project/config/specFiles.ts';
 import { isOpen } from '../../../base/verdict/conclude.ts';
@@ -18,13 +18,20 @@ import { problemTextWithAdvice } from '../../../report/text/problemText.ts';
 import { isError, type Problem } from '../../../results/problem.ts';
 import type { SavedProblem } from '../../../results/schemas/problem.ts';
 import { earlierProblems } from './earlierProblems.ts';
+import { explainGap, parseGapReference } from './explainGap.ts';
 import { describeVerdict, overviewOf } from './explanations.ts';
 import { repeatOf } from './repeatCommands.ts';
 
 const findingsMax = 10;
 
-export async function runExplain(path: string, { cwd }: { cwd: string }): Promise<Outcome> {
-  const result = await readResult(path, cwd);
+export async function runExplain(idOrPath: string, { cwd }: { cwd: string }): Promise<Outcome> {
+  const path = resolve(cwd, idOrPath);
+  const isFile = existsSync(path) && !statSync(path).isDirectory();
+  const gap = isFile ? undefined : parseGapReference(idOrPath);
+  return gap === undefined ? explainResult(await readResult(idOrPath, cwd)) : explainGap(gap);
+}
+
+function explainResult(result: ReadResult): Outcome {
   const { commandName, report } = result;
   const explainedCommand = commandName === 'error' ? String(report.verb) : commandName;
   const verdict = report.verdict as ReportVerdict;

@@ -4,13 +4,15 @@
  * triad may import the toolkit only through the package's exports, so this file is exported as
  * `bisim/internal/help`. That entry is not part of the public API.
  */
+import { wrapWords } from '../../../base/text/wrapWords.ts';
+import { flagName, type FlagSpellings } from '../spellings.ts';
 
 /** What a command's help needs beyond its Stricli definition. */
 export interface CommandHelp {
   /** The forms of the command line after the command's name, if its parameters do not imply them. */
   readonly usage?: readonly string[];
   readonly examples: readonly [Example, Example];
-  /** The keys of the flags to list first. */
+  /** The keys of the flags that `--help` lists. `--help-all` lists them first. */
   readonly common: readonly string[];
   /** The page of the manual, relative to the package. */
   readonly page: string;
@@ -27,9 +29,10 @@ export interface ProgramHelp {
 }
 
 /** The parts of Stricli's definitions that the help reads. */
-interface Flag {
+interface Flag extends FlagSpellings {
   readonly kind: string;
   readonly brief: string;
+  readonly details?: string;
   readonly placeholder?: string;
   readonly values?: readonly string[];
   readonly default?: string | boolean;
@@ -57,7 +60,7 @@ interface RouteMap {
   getRoutingTargetForInput(name: string): { readonly brief: string } | undefined;
 }
 
-type Row = readonly [term: string, text: string];
+export type HelpRow = readonly [term: string, text: string];
 
 const lineWidth = 80;
 const textColumn = 24;
@@ -66,19 +69,20 @@ const textColumn = 24;
 export function formatHelp(
   program: ProgramHelp,
   { target, prefix }: { readonly target: object; readonly prefix: readonly string[] },
+  extent: 'common' | 'all',
 ): string {
   const [, name] = prefix;
   const lines =
     name === undefined
       ? overview(program, target as RouteMap)
-      : commandHelp(program, name, target as Command);
+      : commandHelp(describeCommand(program, name, target), extent);
   return `${lines.join('\n')}\n`;
 }
 
-/** A group's title shares a line with its first command, so that twenty commands fit a screen. */
 /** The overview omits its blank line if it would otherwise be longer. */
 const screenLines = 24;
 
+/** A group's title shares a line with its first command, so that twenty commands fit a screen. */
 function overview({ name, groups, footer }: ProgramHelp, routes: RouteMap): string[] {
   const rows = Object.entries(groups).flatMap(([title, commands]) =>
     Object.keys(commands).map((command, i) => [i === 0 ? title : '', command] as const),
@@ -87,7 +91,7 @@ function overview({ name, groups, footer }: ProgramHelp, routes: RouteMap): stri
   const commandWidth = Math.max(...rows.map(([, command]) => command.length)) + 2;
   return [
     `${routes.brief}.`,
-    `Usage: ${name} COMMAND [FLAGS]    ${name} COMMAND --help    ${name} --version`,
+    `Usage: ${name} COMMAND [FLAGS | --help | --help-all]    ${name} --version`,
     ...(rows.length + 4 <= screenLines ? [''] : []),
     ...rows.map(
       ([title, command]) =>
@@ -99,33 +103,82 @@ function overview({ name, groups, footer }: ProgramHelp, routes: RouteMap): stri
   ];
 }
 
-function commandHelp(program: ProgramHelp, name: string, command: Command): string[] {
-  const help = Object.values(program.groups).find((group) => name in group)![name]!;
-  const { flags = {} } = command.parameters;
-  const flagRows = (keys: readonly string[]): string[] =>
-    keys.flatMap((key) => formatRow(flagRow(key, flags[key]!)));
-  const otherKeys = Object.keys(flags).filter((key) => !help.common.includes(key));
-  const paragraphs = command.fullDescription?.split('\n\n') ?? [];
-  const sections = [
-    [`${command.brief}.`],
-    [
-      'Usage:',
-      ...(help.usage ?? [usageOf(command)]).map((form) => `  ${program.name} ${name} ${form}`),
-    ],
-    argumentsOf(command).flatMap(({ placeholder = '', brief }) => formatRow([placeholder, brief])),
-    ['Examples:', ...help.examples.flatMap(([purpose, line]) => [`  # ${purpose}`, `  ${line}`])],
-    titled('Common flags:', flagRows(help.common)),
-    titled(help.common.length > 0 ? 'Other flags:' : 'Flags:', flagRows(otherKeys)),
-    ...paragraphs.map((paragraph) => wrap(paragraph, lineWidth)),
-    [`Manual: ${help.page} in the bisim package`],
-  ];
-  return sections
-    .filter((lines) => lines.length > 0)
-    .flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
+/** All that the help and the manual say about a command. */
+export interface CommandDescription extends Pick<CommandHelp, 'examples' | 'page'> {
+  /** With the program's name, as in `bisim check`. */
+  readonly name: string;
+  readonly brief: string;
+  readonly paragraphs: readonly string[];
+  readonly usage: readonly string[];
+  readonly arguments: readonly HelpRow[];
+  /** The common flags without their details. */
+  readonly briefFlags: readonly HelpRow[];
+  readonly commonFlags: readonly HelpRow[];
+  readonly otherFlags: readonly HelpRow[];
+  readonly olderSpellings: readonly HelpRow[];
 }
 
-const titled = (title: string, lines: readonly string[]): string[] =>
-  lines.length === 0 ? [] : [title, ...lines];
+export function describeCommand(
+  program: ProgramHelp,
+  name: string,
+  target: object,
+): CommandDescription {
+  const command = target as Command;
+  const group = Object.values(program.groups).find((commands) => name in commands)!;
+  const { usage = [usageOf(command)], examples, common, page } = group[name]!;
+  const { flags = {} } = command.parameters;
+  return {
+    name: `${program.name} ${name}`,
+    brief: command.brief,
+    paragraphs: command.fullDescription?.split('\n\n') ?? [],
+    usage,
+    arguments: argumentsOf(command).map(({ placeholder = '', brief }) => [placeholder, brief]),
+    examples,
+    briefFlags: common.map((key) => flagRow(key, flags[key]!)),
+    commonFlags: common.map((key) => detailedFlagRow(key, flags[key]!)),
+    otherFlags: Object.entries(flags)
+      .filter(([key, { hidden }]) => !common.includes(key) && hidden !== true)
+      .map(([key, flag]) => detailedFlagRow(key, flag)),
+    olderSpellings: Object.entries(flags).flatMap(([key, flag]) => olderSpellingRows(key, flag)),
+    page,
+  };
+}
+
+/** To stay within this length, `--help` omits the other flags, and then the description too. */
+const commonHelpLines = 30;
+
+function commandHelp(command: CommandDescription, extent: 'common' | 'all'): string[] {
+  const { name, examples, commonFlags } = command;
+  const opening = [
+    [`${command.brief}.`],
+    ['Usage:', ...command.usage.map((form) => `  ${name} ${form}`)],
+    command.arguments.flatMap(formatRow),
+    ['Examples:', ...examples.flatMap(([purpose, line]) => [`  # ${purpose}`, `  ${line}`])],
+  ];
+  const paragraphs = command.paragraphs.map((paragraph) => wrapWords(paragraph, lineWidth));
+  const manual = `Manual: ${command.page} in the bisim package`;
+  const whole = joinSections([
+    ...opening,
+    titled('Common flags:', commonFlags),
+    titled(commonFlags.length > 0 ? 'Other flags:' : 'Flags:', command.otherFlags),
+    titled('Older spellings, which still work:', command.olderSpellings),
+    ...paragraphs,
+    [manual],
+  ]);
+  if (extent === 'all' || whole.length <= commonHelpLines) return whole;
+  const essentials = [...opening, titled('Common flags:', command.briefFlags)];
+  const closing = [`All flags and details: ${name} --help-all`, manual];
+  const described = joinSections([...essentials, ...paragraphs, closing]);
+  return described.length <= commonHelpLines ? described : joinSections([...essentials, closing]);
+}
+
+const joinSections = (sections: readonly string[][]): string[] =>
+  sections
+    .filter((lines) => lines.length > 0)
+    .flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
+
+const titled = (title: string, rows: readonly HelpRow[]): string[] =>
+  rows.length === 0 ? [] : [title, ...rows.flatMap(formatRow)];
 
 function argumentsOf({ parameters: { positional } }: Command): readonly Argument[] {
   if (positional === undefined) return [];
@@ -152,16 +205,16 @@ const isRequired = (flag: Flag): boolean =>
   flag.kind !== 'boolean' && flag.optional !== true && flag.default === undefined;
 
 function flagSyntax(key: string, flag: Flag): string {
-  const name = key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  const name = flagName(key);
   if (flag.kind === 'boolean') {
     const isNegatable = flag.default !== false && flag.withNegated !== false;
-    return isNegatable ? `--${name}, --no-${name}` : `--${name}`;
+    return isNegatable ? `${name}, ${flagName(`no-${key}`)}` : name;
   }
   const value = flag.values?.join('|') ?? flag.placeholder ?? 'VALUE';
-  return `--${name} ${flag.inferEmpty === true ? `[${value}]` : value}`;
+  return `${name} ${flag.inferEmpty === true ? `[${value}]` : value}`;
 }
 
-function flagRow(key: string, flag: Flag): Row {
+function flagRow(key: string, flag: Flag): HelpRow {
   const defaultText = flag.default === true ? 'on' : flag.default;
   const notes = [
     isRequired(flag) && 'required',
@@ -175,22 +228,29 @@ function flagRow(key: string, flag: Flag): Row {
   return [flagSyntax(key, flag), `${opening}${notes.join('; ')})`];
 }
 
+function detailedFlagRow(key: string, flag: Flag): HelpRow {
+  const [term, text] = flagRow(key, flag);
+  return [term, flag.details === undefined ? text : `${text}. ${flag.details}`];
+}
+
+function olderSpellingRows(key: string, flag: Flag): HelpRow[] {
+  if (flag.hidden === true) return [detailedFlagRow(key, flag)];
+  const name = flagName(key);
+  const rows = Object.entries(flag.formerValues ?? {}).map(([former, current]): HelpRow => [
+    `${name} ${former}`,
+    `The same as ${name} ${current}`,
+  ]);
+  if (flag.formerName !== undefined)
+    rows.push([flagSyntax(flag.formerName, flag), `The same as ${name}`]);
+  return rows;
+}
+
 /** A term that is too long for its column gets a line of its own. */
-function formatRow([term, text]: Row): string[] {
+function formatRow([term, text]: HelpRow): string[] {
   const head = `  ${term}`;
-  const [first = '', ...rest] = wrap(text, lineWidth - textColumn);
+  const [first = '', ...rest] = wrapWords(text, lineWidth - textColumn);
   const indent = (line: string): string => ' '.repeat(textColumn) + line;
   return head.length + 2 <= textColumn
     ? [head.padEnd(textColumn) + first, ...rest.map(indent)]
     : [head, ...[first, ...rest].map(indent)];
-}
-
-function wrap(text: string, width: number): string[] {
-  const lines: string[] = [];
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1);
-    if (last === undefined || last.length + 1 + word.length > width) lines.push(word);
-    else lines[lines.length - 1] = `${last} ${word}`;
-  }
-  return lines;
 }

@@ -13,7 +13,7 @@ export const programHelp: ProgramHelp = {
             'bisim check specs/Lock.tla --config specs/Large.cfg --budget 60',
           ],
         ],
-        common: ['config', 'constant', 'invariant', 'workers', 'budget', 'watch', 'reach', 'save'],
+        common: ['config', 'constant', 'invariant', 'workers', 'budget', 'watch', 'save'],
         page: 'docs/bisim/design.md',
       },
       eval: {
@@ -83,7 +83,7 @@ export const programHelp: ProgramHelp = {
           ],
         ],
         common: ['workers', 'port', 'memory'],
-        page: 'docs/bisim/reference/limits.md',
+        page: 'docs/bisim/reference/checkers.md',
       },
     },
     Code: {
@@ -107,7 +107,7 @@ export const programHelp: ProgramHelp = {
             'bisim replay specs/Lock.tla --exec "python3 adapter/main.py"',
           ],
         ],
-        common: ['config', 'exec', 'mode', 'save', 'trace'],
+        common: ['config', 'exec', 'steps', 'save', 'trace', 'verbose'],
         page: 'docs/bisim/code.md',
       },
       coverage: {
@@ -130,7 +130,7 @@ export const programHelp: ProgramHelp = {
           ],
         ],
         common: ['config', 'spec', 'code', 'max', 'only'],
-        page: 'docs/bisim/code.md',
+        page: 'docs/bisim/reference/code-coverage.md',
       },
     },
     'A cluster': {
@@ -171,14 +171,14 @@ export const programHelp: ProgramHelp = {
         examples: [
           [
             'Check linearizability, and draw a timeline',
-            'bisim linearize run.jsonl --limit 10s --html run.html',
+            'bisim linearize run.jsonl --timeout 10s --html run.html',
           ],
           [
             'Check the transactions of a Jepsen test',
             'bisim linearize history.edn --consistency snapshot-isolation',
           ],
         ],
-        common: ['model', 'consistency', 'limit', 'html', 'spec'],
+        common: ['model', 'consistency', 'timeout', 'html', 'spec'],
         page: 'docs/bisim/history.md',
       },
     },
@@ -188,7 +188,7 @@ export const programHelp: ProgramHelp = {
           ['Create a working example in a new directory', 'bisim init my-protocol'],
           ['Bind a class to a spec of your own', 'bisim init --from specs/Queue.tla --async'],
         ],
-        common: ['from', 'language', 'async', 'fuzz', 'agents'],
+        common: ['from', 'language', 'async', 'postgres', 'fuzz', 'agents'],
         page: 'docs/bisim/ten-minutes.md',
       },
       verify: {
@@ -199,7 +199,7 @@ export const programHelp: ProgramHelp = {
             'bisim verify --reporter html=report.html --reporter junit=junit.xml',
           ],
         ],
-        common: ['only', 'tier', 'reporter', 'verbose'],
+        common: ['only', 'tier', 'baseline', 'reporter', 'verbose'],
         page: 'docs/bisim/ci.md',
       },
       doctor: {
@@ -212,13 +212,10 @@ export const programHelp: ProgramHelp = {
       },
       explain: {
         examples: [
+          ['Describe a gap that a run reported', 'bisim explain unchecked-action'],
           ['Explain a result that was saved with --json', 'bisim explain result.json'],
-          [
-            'Explain the result of another command',
-            'bisim check specs/Lock.tla --json | bisim explain -',
-          ],
         ],
-        common: [],
+        common: ['json'],
         page: 'docs/bisim/reference/commands.md',
       },
     },

@@ -144,7 +144,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
           ]),
       ...(row.mode === 'guided'
         ? [
-            'With SYMMETRY or VIEW in the cfg, the code is checked by guided walks, not on every transition.',
+            'With SYMMETRY or VIEW in the cfg, the code is checked on a sample of paths, not on every transition.',
           ]
         : []),
       ...types.unknown.map((each) => `type not inferred, using TlaValue: ${each}`),

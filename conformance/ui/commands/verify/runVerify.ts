@@ -8,6 +8,7 @@ import { verifyOutcome } from '../../../report/outcomes/verifyOutcome.ts';
 import type { VerifyReport } from '../../../results/schemas/verifyReport.ts';
 import type { TaskError } from '../../../project/tasks/runContext.ts';
 import { taskError } from '../../../project/tasks/taskError.ts';
+import { storedTier } from '../../../base/limits/tiers.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import {
   verifyProject,
@@ -54,7 +55,7 @@ function verifyWith(flags: VerifyFlags, context: CommandContext): Promise<Verifi
     record,
     ...(flags.baseline && { baseline: 'write' }),
     ...(flags.pruneBaseline && { baseline: 'prune' }),
-    tier: tier ?? 'fast',
+    tier: storedTier(tier ?? 'default'),
     isTierExplicit: tier !== undefined,
     shard: flags.shard,
     parallel: flags.parallel,

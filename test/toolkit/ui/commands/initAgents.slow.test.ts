@@ -60,7 +60,7 @@ describe('the skill', () => {
     const commands = [...shipped.matchAll(/`npx bisim ([a-z]+)([^`]*)`/g)];
     expect(commands.length).toBeGreaterThan(5);
     for (const [, command, rest] of commands) {
-      const { stdout, exitCode } = await runInProcess(project, [command!, '--help']);
+      const { stdout, exitCode } = await runInProcess(project, [command!, '--help-all']);
       expect(exitCode).toBe(0);
       expect(stdout).toContain(`bisim ${command}`);
       for (const flag of rest!.match(/--[a-z-]+/g) ?? []) expect(stdout).toContain(flag);
