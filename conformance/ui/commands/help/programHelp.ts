@@ -39,7 +39,7 @@ export const programHelp: ProgramHelp = {
           ['Open a failure that was saved with --json', 'bisim explore result.json'],
         ],
         common: ['config', 'watch', 'exec', 'out'],
-        page: 'docs/bisim/reference/checkers.md#the-explorer',
+        page: 'docs/bisim/reference/checkers.md',
       },
       prove: {
         examples: [
