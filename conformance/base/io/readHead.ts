@@ -12,7 +12,10 @@ export function readHead(path: string, bytesMax: number): Buffer {
   }
 }
 
-/** A line of a plain UTF-8 file, unless it lies beyond `bytesMax`. A pipe is never opened. */
+/**
+ * A line of a plain UTF-8 file, unless it lies beyond `bytesMax`. A report thus quotes a log or a
+ * history only from its first 16 MiB. A pipe is never opened.
+ */
 export function readLine(path: string, line: number, bytesMax = 2 ** 24): string | undefined {
   if (!isFile(path)) return undefined;
   const bytes = readHead(path, bytesMax);

@@ -4,6 +4,9 @@
  *
  * After `put(1)` and `put(2)`, `get() = 2` becomes `get() = 1`. That is exposed unless the read
  * overlaps the second put, so a recorder that takes its call times too early exposes none.
+ *
+ * The reads are chosen evenly from the first operations of the first keys that return a value. The
+ * count is a lower bound for those reads, and says nothing about the rest of a long history.
  */
 import { FAIL, OK, operationAt, toColumns, type Columns } from './columns.ts';
 import type { Coroutine } from './coroutine.ts';

@@ -25,6 +25,7 @@ import { didChange, groupByElement, insertionWitness, memberUntil } from './setE
 import type { Element, Read, SetHistory } from './setElements.ts';
 import { linearizeSet } from './setOrder.ts';
 
+/** An element that is removed, and has a repeated add or removal, is searched on its own for so many steps. */
 const elementStepsMax = 2000;
 
 export function* decideSet(columns: Columns, key: Partition, untilMs: number): Coroutine<Decision> {

@@ -1,6 +1,9 @@
 // Proofs that an event matches in no order of a run's lanes. Each relaxes the run in a way that
 // allows at least every real order, and so needs no search of the orders. A proof that fails says
 // nothing.
+//
+// A line is rejected early if it contradicts its own log, needs a message that no line sends, or
+// fails for every value of a shared variable.
 
 import {
   isKnown,

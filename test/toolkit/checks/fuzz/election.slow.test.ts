@@ -15,7 +15,7 @@ interface Candidate {
   yields: boolean;
 }
 
-const reference = readFileSync('docs/bisim/reference/rules.md', 'utf8');
+const reference = readFileSync('docs/bisim/reference/fuzz.md', 'utf8');
 const toy = new ToyProject({
   'Election.tla': /---- MODULE Election [^`]*/.exec(reference)![0],
   'Election.cfg': /INVARIANT AtMostOneLeader/.exec(reference)![0],

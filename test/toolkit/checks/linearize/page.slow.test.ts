@@ -43,6 +43,17 @@ describe('the pages on histories', () => {
     },
   );
 
+  it.each([
+    ['events.jsonl', codeBlocks('jsonl')[1], {}],
+    ['stock.csv', codeBlocks('csv')[0], { field: ['key=sku'], init: ['tea=3'] }],
+  ])('has an example %s that passes without a gap', async (file, text, flags) => {
+    writeFileSync(join(folder, file), text ?? '');
+    const { signal } = new AbortController();
+    const request = { files: [file], consistency: 'linearizable', recover: false, cwd: folder };
+    const { report } = await linearize({ ...request, ...flags, signal });
+    expect(report).toMatchObject({ verdict: 'ok', gaps: [] });
+  });
+
   it('has an example spec that rejects a double allocation', async () => {
     const allocate = (process: number): string =>
       JSON.stringify({ process, op: 'allocate', result: 7, invoke: 0, return: 1, status: 'ok' });
@@ -74,7 +85,7 @@ describe('the pages on histories', () => {
     const outcome = await linearize({ ...request, html, recover: false, cwd: folder, signal });
 
     expect(outcomeText(outcome)).toBe(codeBlocks('text')[0]);
-    expect(pages).toContain('bisim linearize run.jsonl --model kv --limit 10s --html run.html');
+    expect(pages).toContain('bisim linearize run.jsonl --model kv --timeout 10s --html run.html');
     expect(readFileSync(join(folder, html), 'utf8')).toContain('run.jsonl: failed');
   });
 });
