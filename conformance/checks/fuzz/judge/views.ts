@@ -314,5 +314,5 @@ const badView = (node: string, problem: string): UsageError =>
   new UsageError(
     'bad-view',
     `in the view of node ${node}, the field ${problem}`,
-    "Correct the adapter's view. docs/bisim/reference/rules.md lists the fields and their types.",
+    "Correct the adapter's view. docs/bisim/reference/fuzz.md lists the fields and their types.",
   );

@@ -82,7 +82,7 @@ class Replica {
     }
   }
 
-  /** The fields that the rules read. See docs/bisim/reference/rules.md. */
+  /** The fields that the rules read. See docs/bisim/reference/fuzz.md. */
   view(): Record<string, unknown> {
     const { saved, role, commit } = this;
     const values = saved.log.slice(0, commit).map(({ value }) => value);

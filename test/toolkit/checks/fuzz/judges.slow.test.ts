@@ -189,7 +189,9 @@ describe.skipIf(!hasJava)('the rules', () => {
     const waived = await fuzzCluster({ cluster: primaryBackup('takesOldList') }, options);
     expect(waived.verdict, fuzzText(waived)).toBe('ok');
     expect(waived.checked).not.toContain('AppliedGrows');
-    expect(gapsText(waived)).toMatch(/AppliedGrows: known \(failed in \d+ runs?\)/);
+    expect(gapsText(waived)).toMatch(
+      /AppliedGrows is waived\s+accepted: known \(failed in \d+ runs?\)/,
+    );
     const next = await fuzzCluster(
       { cluster: primaryBackup('takesOldList', 'staleRead') },
       options,
@@ -241,6 +243,6 @@ describe('checkCluster', () => {
     await checkCluster(primaryBackup(), { ...small, steps: 300, waivers: { crash: 'old bug' } });
     const printed = write.mock.calls.join();
     write.mockRestore();
-    expect(printed).toMatch(/crash: old bug \(never applied; remove /);
+    expect(printed).toMatch(/crash is waived\s+accepted: old bug \(never applied; remove /);
   });
 });

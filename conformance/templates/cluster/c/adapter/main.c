@@ -152,7 +152,7 @@ static void receive(void *node, int from, const void *message, size_t size) {
   }
 }
 
-/* Adds the fields that the rules read. See docs/bisim/reference/rules.md. */
+/* Adds the fields that the rules read. See docs/bisim/reference/fuzz.md. */
 static void view(void *node, bisim_json *json) {
   const Replica *r = (const Replica *)node;
   const Log *log = &r->saved->log;

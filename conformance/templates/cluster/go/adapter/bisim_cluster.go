@@ -57,7 +57,7 @@ type Cluster[N, M any] struct {
 	Tolerates      *int
 	NeedsElections bool
 	// Goroutines runs each node in a bubble with a virtual clock, which time.Sleep in a handler
-	// advances. An event ends when all its goroutines are blocked. See docs/bisim/reference/threads.md.
+	// advances. An event ends when all its goroutines are blocked. See docs/bisim/reference/fuzz.md.
 	Goroutines bool
 
 	Start     func(context Context[M]) N

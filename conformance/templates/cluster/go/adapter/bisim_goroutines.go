@@ -1,7 +1,7 @@
 //go:build go1.25
 
 // Runs each node of a cluster with Goroutines in a bubble of testing/synctest. A bubble has a clock
-// of its own, and knows when all of its goroutines are blocked. See docs/bisim/reference/threads.md.
+// of its own, and knows when all of its goroutines are blocked. See docs/bisim/reference/fuzz.md.
 
 package main
 

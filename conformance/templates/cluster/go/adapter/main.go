@@ -110,7 +110,7 @@ func (r *Replica) receive(from string, m Message) {
 	}
 }
 
-// view returns the fields that the rules read. See docs/bisim/reference/rules.md.
+// view returns the fields that the rules read. See docs/bisim/reference/fuzz.md.
 func (r *Replica) view() any {
 	entries, applied := []map[string]int{}, []int{}
 	for i, entry := range r.log {

@@ -73,7 +73,7 @@ class Replica:
                         self.waiting.pop(entry["value"]).ok()
 
     def view(self):
-        """The fields that the rules read. See docs/bisim/reference/rules.md."""
+        """The fields that the rules read. See docs/bisim/reference/fuzz.md."""
         applied = [entry["value"] for entry in self.saved.log[:self.commit] if entry["value"]]
         return {**vars(self.saved), "role": self.role, "commit": self.commit, "applied": applied}
 
