@@ -130,7 +130,10 @@ const flags = {
   ),
   allowWrites: optionalToggle('Allow the spec to write files with the modules Json and CSV'),
   cache: toggle('Reuse the cached result while the spec, model and options are unchanged', true),
-  watch: toggle('Check again whenever a file of the model changes', false),
+  watch: withDetails(
+    toggle('Check again whenever a file of the model changes', false),
+    'The engine reports the safety of a small model at once, and TLC’s verdict follows. That line has no exit code, because the command keeps running',
+  ),
 } as const;
 
 export type CheckFlags = Omit<FlagsOf<typeof flags> & Partial<CommandFlags>, 'watch'>;

@@ -31,8 +31,9 @@ export const graphCommand = defineCommand({
   brief: 'Compute, summarize and export a model’s state graph',
   fullDescription:
     'Explores the model and builds its full state graph, with the action and arguments of' +
-    ' each transition. A graph reduced by SYMMETRY, VIEW or CONSTRAINT can be exported ' +
-    'but not used to test code; the report says when this applies.',
+    ' each transition. A graph reduced by SYMMETRY or VIEW can be exported ' +
+    'but not used to test code; the report says when this applies. Under a CONSTRAINT, it ' +
+    'omits the steps across the bound, which replay compares too.',
   positional: specArgument,
   flags,
   load: async () => {

@@ -28,7 +28,7 @@ export const programHelp: ProgramHelp = {
           ],
         ],
         common: ['config', 'constant', 'trace', 'state'],
-        page: 'docs/bisim/reference/commands.md',
+        page: 'docs/bisim/reference/checkers.md',
       },
       explore: {
         examples: [
