@@ -139,7 +139,8 @@ const builtFiles = /\/dist\/(src|conformance|test)\//;
 
 /** Projects do not extend the root config: they would inherit `maxWorkers`, and ignore `--maxWorkers`. */
 const common = {
-  env: certificateVariables,
+  // The commands that Bisim prints must not depend on the package manager that runs the tests.
+  env: { ...certificateVariables, npm_config_user_agent: '' },
   execArgv,
   setupFiles: ['test/seedProperties.ts', 'test/realTimePriority.ts', 'test/keepParser.ts'],
   server: { deps: { external: [builtFiles] } },

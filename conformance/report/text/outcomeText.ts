@@ -7,6 +7,7 @@
  * Invariant: The last line's first word is derived from the exit code, so the two always agree.
  */
 import { isOpen } from '../../base/verdict/conclude.ts';
+import { withLauncher } from '../../base/io/launcher.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import type { Outcome } from '../outcomes/outcome.ts';
 import { counted } from '../../base/text/quantities.ts';
@@ -30,6 +31,8 @@ export interface LineStyle {
   readonly isExplanation?: boolean | undefined;
   /** The process keeps running, so the line names no exit code. */
   readonly isWatching?: boolean;
+  /** Tells how the user starts `bisim`. */
+  readonly environment?: Readonly<NodeJS.ProcessEnv>;
 }
 
 /** The ANSI codes of green and yellow. Every other verdict is red. */
@@ -56,10 +59,13 @@ export function outcomeText(outcome: Outcome, verbose = false, style?: LineStyle
   const gaps = openCount === 0 ? '' : `; ${counted(openCount, 'open gap')}`;
   const carriedCount = listed.gaps?.filter(({ isCarried }) => isCarried).length ?? 0;
   const carried = carriedCount === 0 ? '' : `; ${counted(carriedCount, 'gap')} in the baseline`;
+  const commands = [repeat ?? []]
+    .flat()
+    .map((each) => withLauncher(each, style?.environment ?? {}));
   const body = [
     text,
     verbose ? conclusionText(listed) : briefConclusionText(listed, exitCode === exitCodes.ok),
-    [...labelled('next', next), ...labelled('repeat', repeat), explore].join('\n'),
+    [...labelled('next', next), ...labelled('repeat', commands), explore].join('\n'),
   ];
   return paragraphs([
     ...body.map(terminalText),

@@ -76,13 +76,14 @@ function namedCall(
   };
 }
 
-/** The messages of these failures name the limit, the goal or the property that is their title. */
-function explainsItself({ verdict, kind, property, diagnostic }: SearchFailure): boolean {
+/** These failures have no title, or a message that names the limit, the goal or the property. */
+function explainsItself(failure: SearchFailure): boolean {
+  const { verdict, kind, property, diagnostic, message } = failure;
   if (verdict === 'violation') return false;
   if (kind === 'disagreement') return property !== undefined;
   return (
     diagnostic !== undefined ||
-    (kind === 'config' && property === undefined) ||
+    (failureTitle(failure) === undefined && message !== undefined) ||
     ['memory', 'disk', 'states', 'goal', 'interrupted'].includes(kind ?? '')
   );
 }

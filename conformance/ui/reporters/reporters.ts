@@ -88,7 +88,7 @@ export async function printOutcome(
   let final = outcome;
   const textFor = (sink?: Sink): string => {
     const hasColour = sink !== undefined && usesColour({ sink, environment });
-    return outcomeText(final, verbose, { hasColour, isWatching });
+    return outcomeText(final, verbose, { hasColour, isWatching, environment });
   };
   const onWriteError = (error: unknown): void => {
     if (!(error instanceof EnvironmentError)) throw error;

@@ -13,6 +13,7 @@ import type {
 } from '../../../conformance/results/schemas/verifyReport.ts';
 import { verifyOutcome } from '../../../conformance/report/outcomes/verifyOutcome.ts';
 import { annotationsOf } from '../../../conformance/ui/reporters/annotations.ts';
+import { printOutcome } from '../../../conformance/ui/reporters/reporters.ts';
 import { gap } from '../../../conformance/base/verdict/findings.ts';
 import { skipGaps } from '../../../conformance/suites/verify/projectFindings.ts';
 import { emptyReport } from '../../../conformance/suites/verify/task.ts';
@@ -281,6 +282,19 @@ it('shows each failed action once, with at most one long counterexample', () => 
     'FAILED: LockTwo: Take differs; 4 more did not pass (exit 1)',
   ]);
   expect(verifyOutcome(report, noDrawings).cases[0]!.name).toBe('LockTwo');
+});
+
+it.each([
+  ['npm/10.8.2 node/v20', 'npx bisim'],
+  ['pnpm/9.1.0 npm/? node/v20', 'pnpm exec bisim'],
+  ['', 'bisim'],
+])('repeats a failure through the package manager "%s"', async (agent, command) => {
+  const problems = [{ ...failure('LockTwo', 'Take differs'), repeat: 'bisim verify' }];
+  const outcome = verifyOutcome(sampleReport({ verdict: 'violation', problems }), noDrawings);
+  const written: string[] = [];
+  const stdout = { write: (text: string) => written.push(text) };
+  await printOutcome(outcome, [], { stdout, environment: { npm_config_user_agent: agent } });
+  expect(written.join('')).toContain(`\nrepeat: ${command} verify\n`);
 });
 
 it('annotates warnings, but not a constraint', () => {

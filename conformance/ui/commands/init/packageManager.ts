@@ -1,6 +1,7 @@
 /** Detects the package manager of a `bisim init` project. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { launchers } from '../../../base/io/launcher.ts';
 import { manifestIn, type HostProject } from './hostProject.ts';
 
 export interface PackageManager {
@@ -21,28 +22,28 @@ const managers: readonly PackageManager[] = [
   {
     name: 'npm',
     add: 'npm install --save-dev',
-    exec: 'npx',
+    exec: launchers.npm,
     test: 'npm test',
     lockfiles: ['package-lock.json', 'npm-shrinkwrap.json'],
   },
   {
     name: 'pnpm',
     add: 'pnpm add --save-dev',
-    exec: 'pnpm exec',
+    exec: launchers.pnpm,
     test: 'pnpm test',
     lockfiles: ['pnpm-lock.yaml', 'pnpm-workspace.yaml'],
   },
   {
     name: 'yarn',
     add: 'yarn add --dev',
-    exec: 'yarn',
+    exec: launchers.yarn,
     test: 'yarn test',
     lockfiles: ['yarn.lock'],
   },
   {
     name: 'bun',
     add: 'bun add --dev',
-    exec: 'bun run',
+    exec: launchers.bun,
     test: 'bun run test',
     lockfiles: ['bun.lock', 'bun.lockb'],
   },

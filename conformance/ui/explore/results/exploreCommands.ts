@@ -12,6 +12,7 @@ import type { SavedScenario } from '../../../results/schemas/scenario.ts';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import { hashParts } from '../../../base/cache/contentHash.ts';
 import { makeFolder } from '../../../base/io/makeFolder.ts';
+import { withLauncher } from '../../../base/io/launcher.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
 import { packSteps } from './savedSteps.ts';
 import { cfgStem } from '../../../tla/tlc/cfgText.ts';
@@ -58,7 +59,7 @@ export function withExploreCommands(outcome: Outcome, context: Context): Outcome
   });
   const report = { ...outcome.report, ...(failures.length > 0 && { explore: failures }) };
   const chosen = failures.find(({ title }) => title === outcome.ending?.explored);
-  const explore = formatCommands(chosen ? [chosen] : [...failures, ...clusterFailures]);
+  const explore = formatCommands(chosen ? [chosen] : [...failures, ...clusterFailures], context);
   const ending = outcome.ending && { ending: { ...outcome.ending, explore } };
   return { ...outcome, report, ...ending, page: { ...page, counterexamples } };
 }
@@ -112,13 +113,14 @@ function commandFor(file: string, origin: FailureOrigin, cwd: string): string {
   return execDirectory === cwd ? command : `(cd ${shellWord(execDirectory)} && ${command})`;
 }
 
-function formatCommands(failures: readonly PrintedFailure[]): string {
+function formatCommands(failures: readonly PrintedFailure[], { environment }: Context): string {
   const printed = failures
     .filter(({ command }) => command !== undefined)
     .slice(0, printedCommandsMax);
-  const lines = printed.flatMap(({ title, command }) =>
-    failures.length === 1 ? [`explore: ${command}`] : [title, `  explore: ${command}`],
-  );
+  const lines = printed.flatMap(({ title, command }) => {
+    const line = `explore: ${withLauncher(command!, environment)}`;
+    return failures.length === 1 ? [line] : [title, `  ${line}`];
+  });
   const omittedCount = failures.length - printed.length;
   if (omittedCount > 0) {
     const qualifier = printed.length > 0 ? `${omittedCount} more` : 'without a writable cache';
