@@ -67,6 +67,15 @@ function interestOf(operations: readonly Operation[]): number {
   return score / (1 + nameLength / 50);
 }
 
+/** A client that calls again no later than its last reply is drawn in two rows. */
+function hasOneRowPerClient(operations: readonly Operation[]): boolean {
+  return operations.every((later, index) =>
+    operations
+      .slice(0, index)
+      .every((each) => each.process !== later.process || (each.return ?? Infinity) < later.invoke),
+  );
+}
+
 export function betterSample(
   a: HistorySample | undefined,
   b: HistorySample | undefined,
@@ -106,6 +115,7 @@ export function sampleHistory(
   let sample = best;
   for (const operations of excerptsOf(history)) {
     if (new Set(operations.map(({ process }) => process)).size > sampleClientsMax) continue;
+    if (!hasOneRowPerClient(operations)) continue;
     const interest = interestOf(operations);
     if (interest <= (sample?.interest ?? 0) || widthOf(operations) > sampleWidthMax) continue;
     if (checkRunHistory(operations).verdict === 'ok')

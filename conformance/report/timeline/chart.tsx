@@ -14,6 +14,8 @@ interface ChartProps {
   readonly layout: Layout;
   readonly view: Viewport;
   readonly selected: number;
+  /** Omits the times, whose uneven spacing misleads where no control offers a true scale. */
+  readonly showsOnlyOrder: boolean;
   readonly onSelect: (operation: number) => void;
 }
 
@@ -28,25 +30,32 @@ const clipToViewport = (view: Viewport, x: number): number =>
   clamp(toScreen(view, x), -3, view.width + 3);
 
 export function Chart(props: ChartProps): VNode {
-  const { analysis, layout, view, selected } = props;
+  const { analysis, layout, view, selected, showsOnlyOrder } = props;
+  const { timeUnit } = analysis.data;
+  const timeTitle = timeUnit ? `time in ${timeUnit}` : 'time';
+  const ticks = showsOnlyOrder ? [] : visibleTicks(layout, view);
   const pinnedOperations = new Set([
     selected,
     ...[...analysis.offenders.keys()].slice(0, listedOffendersMax),
   ]);
   const rows = visibleRows(layout, view, pinnedOperations);
   const bands = visibleBands(analysis.data.bands, layout, view);
-  const axisLineCount = 2 + Math.max(0, ...bands.map(({ line }) => line + 1));
+  const scaleLineCount = showsOnlyOrder ? 1 : 2;
+  const axisLineCount = scaleLineCount + Math.max(0, ...bands.map(({ line }) => line + 1));
   return (
     <>
       <div class="tl-axis" style={{ height: px(axisLineCount * lineHeight + 4) }}>
         <span>client</span>
         <div style={{ width: px(view.width) }}>
-          <small>time{analysis.data.timeUnit && ` in ${analysis.data.timeUnit}`} →</small>
-          {visibleTicks(layout, view).map(({ x, text }) => (
+          <small>{showsOnlyOrder ? 'order of calls and replies' : timeTitle} →</small>
+          {ticks.map(({ x, text }) => (
             <span style={{ left: px(x), top: px(lineHeight + 2) }}>{text}</span>
           ))}
           {bands.map(({ left, label, line }) => (
-            <span class="warn" style={{ left: px(left), top: px((line + 2) * lineHeight + 3) }}>
+            <span
+              class="warn"
+              style={{ left: px(left), top: px((line + scaleLineCount) * lineHeight + 3) }}
+            >
               {label}
             </span>
           ))}

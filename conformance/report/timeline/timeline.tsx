@@ -36,6 +36,7 @@ function Viewer({ data, container, staticWidth, isCompact = false }: TimelinePro
       onKey={(event) => handleKey(state, event)}
     >
       <Chart
+        showsOnlyOrder={isCompact}
         analysis={analysis}
         layout={layout}
         view={view}

@@ -289,6 +289,11 @@ describe('the sample of a history', () => {
     expect(checkRunHistory(operations).verdict).toBe('ok');
   });
 
+  it('has no client with two calls at once', () => {
+    const history = [call('c1', 'put', 'x', [0, 2]), call('c1', 'get', 'x', [2, 3])];
+    expect(sampleHistory(undefined, history, 'run 1')!.operations).toHaveLength(1);
+  });
+
   it('is absent if no operation completed', () => {
     const lost = { ...call('c1', 'put', 'x', [0, 1]), status: 'info', return: null } as const;
     expect(sampleHistory(undefined, [lost], 'run 1')).toBeUndefined();

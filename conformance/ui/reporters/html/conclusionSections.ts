@@ -8,14 +8,11 @@ import {
   gapSentence,
   type Concluded,
 } from '../../../report/text/conclusionText.ts';
-import { groupedBy } from '../../../base/collections/groupBy.ts';
 import { markup, truncateText, type Markup } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
 import { sourceSections } from './sourceSection.ts';
 import { badge, table } from './tables.ts';
 import { branchQuoter } from '../../../base/codeCoverage/branchQuoter.ts';
-import { unrunBranches } from '../../../base/codeCoverage/codeCoverage.ts';
-import { branchCount, codeText } from '../../../report/text/codeText.ts';
 import { baselineLines } from '../../../report/text/baselineText.ts';
 
 const textMax = 4_000;
@@ -27,7 +24,6 @@ export function conclusionSections(report: Concluded): Section[] {
     ...gapSections(report),
     ...baselineSections(report),
     ...establishedSections(report),
-    ...codeSections(report),
     ...sourceSections(report.code),
   ];
 }
@@ -75,27 +71,10 @@ function gapSections({ gaps = [], strict = false }: Concluded): Section[] {
   ];
 }
 
-function codeSections({ code }: Concluded): Section[] {
-  if (code === undefined || code.isCutShort) return [];
-  const pieces = groupedBy(code.blocks, ({ file }) => file).map((blocks) => {
-    const uncalled = blocks.filter(({ ran, parent }) => !ran && !parent);
-    const quote = branchQuoter(join(code.root ?? '.', blocks[0]!.file));
-    const lines = [...unrunBranches({ ...code, blocks }), ...uncalled].map((block) => {
-      const { line, parent, excuse = parent ? 'never ran' : 'never called' } = block;
-      return markup`<div><span class="code">${line}: ${quote(block)}</span> <span class="muted">${excuse}</span></div>`;
-    });
-    return markup`<tr><th scope="row" class="code">${blocks[0]!.file}</th><td>${branchCount(blocks)}</td><td>${lines}</td></tr>`;
-  });
-  const frame = (rows: readonly Markup[]): Markup =>
-    markup`<p class="lines">${codeText(code)}</p>${rows[0] && table(['File', 'Branches', 'What did not run, by line'], rows, 'conclusion')}`;
-  const isCollapsed = pieces.length > expandedRowsMax;
-  return [{ id: 'code', title: 'Code', pieces, frame, pluralNoun: 'files', isCollapsed }];
-}
-
 function gapRow(gap: Gap, strict: boolean): Markup {
   const unaccepted = gap.isNote ? 'note' : 'open';
   const settlement = gap.accepted === undefined ? unaccepted : 'accepted';
   return markup`<tr><th scope="row" class="code">${gap.id}</th><td>${preventsPass(gap, strict) ? badge('unknown') : badge('skipped', settlement)}</td>
-<td><div class="lines">${truncateText(gapSentence(gap), textMax)}</div><div class="muted">${truncateText(gapAdvice(gap), textMax)}</div></td></tr>
+<td><div class="lines">${truncateText(gapSentence(gap), textMax)}</div><div class="lines muted">${truncateText(gapAdvice(gap), textMax)}</div></td></tr>
 `;
 }

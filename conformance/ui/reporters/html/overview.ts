@@ -34,7 +34,7 @@ const columnGroups: readonly ColumnGroup[] = [
   },
   { title: 'Proved', meaning: '', columns: ['proofs'] },
   { title: 'Sampled', meaning: 'not exhaustive', columns: ['sampled'] },
-  { title: 'Seeded bugs', meaning: '', columns: ['mutants'] },
+  { title: 'Planted bugs', meaning: '', columns: ['mutants'] },
 ];
 
 const textMax = 600;
@@ -117,7 +117,7 @@ export function sampleFigure(sample: HistorySample, width: number): Markup {
   });
   return markup`<section id="sample" aria-labelledby="sample-title">
 <h2 id="sample-title">A linearizable client history <span class="count">from ${truncateText(source, textMax)}</span></h2>
-<p>${size} calls, on the key <code>${key}</code>. Each takes effect at its dot, and that order explains every result. Time is not to scale.</p>
+<p>${size} calls, on the key <code>${key}</code>. Each takes effect at its dot, and that order explains every result.</p>
 ${Markup.trusted(timeline)}</section>
 `;
 }

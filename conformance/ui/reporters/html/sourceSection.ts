@@ -8,7 +8,7 @@ import {
   type CodeCoverage,
 } from '../../../base/codeCoverage/codeCoverage.ts';
 import { groupedBy } from '../../../base/collections/groupBy.ts';
-import { branchCount } from '../../../report/text/codeText.ts';
+import { branchCount, codeText } from '../../../report/text/codeText.ts';
 import { markup, type Markup } from '../../../report/viewer/markup.ts';
 import type { Section } from './section.ts';
 
@@ -37,11 +37,11 @@ export const sourceStyle = `
 .listing i{font-style:normal}.listing .com{color:var(--muted)}.listing .str{color:var(--good)}.listing .kw{color:var(--accent)}
 `;
 
-const legend = markup`<p class="shades"><span class="ran">ran</span><span class="setup">ran only in start</span><span class="excused">never ran, and need not</span><span class="unrun">never ran</span></p>`;
+const legend = markup`<p class="shades"><span class="ran">ran</span><span class="setup">ran only during set-up</span><span class="excused">never ran, and need not</span><span class="unrun">never ran</span></p>`;
 
 export function sourceSections(code: CodeCoverage | undefined): Section[] {
-  if (code?.root === undefined || code.blocks.length === 0) return [];
-  const { root } = code;
+  if (code === undefined || (code.isCutShort && code.blocks.length === 0)) return [];
+  const { root = '.' } = code;
   // The last files are the first to be left out of a large report.
   const rank = (blocks: readonly CodeBlock[]): number => Number(blocks.every(({ ran }) => ran));
   const files = groupedBy(code.blocks, ({ file }) => file).sort((a, b) => rank(a) - rank(b));
@@ -50,12 +50,12 @@ export function sourceSections(code: CodeCoverage | undefined): Section[] {
     (blocks) =>
       markup`<details class="source-file"${isShort ? markup` open` : undefined}><summary><span class="code">${blocks[0]!.file}</span> ${branchCount(blocks)}</summary>${listingOf(root, blocks)}</details>\n`,
   );
-  const frame = (included: readonly Markup[]): Markup => markup`${legend}${included}`;
+  const frame = (included: readonly Markup[]): Markup =>
+    markup`<p class="lines">${codeText(code)}</p>${included[0] && legend}${included}`;
   return [
     {
-      id: 'source',
-      title: code.isCutShort ? 'Source, as far as the run got' : 'Source',
-      count: files.length,
+      id: 'code',
+      title: code.isCutShort ? 'Code, as far as the run got' : 'Code',
       pieces,
       frame,
       pluralNoun: 'files',
@@ -80,10 +80,16 @@ function listingOf(root: string, blocks: readonly CodeBlock[]): Markup {
   const lineStarts = [0, ...[...text.matchAll(/\n/g)].map(({ index }) => index + 1)];
   const paints = paintsOf(blocks, lineStarts, text.length);
   const tokens = tokenClassesOf(text);
+  const unrun = blocks.filter(({ ran }) => !ran);
   const items = lines.map((line, index) => {
     const start = lineStarts[index]!;
     const end = start + line.length;
-    return lineItem(line, paints.slice(start, end), tokens.slice(start, end));
+    const reasons = unrun.flatMap((block) =>
+      block.line === index + 1 ? (block.excuse ?? []) : [],
+    );
+    return lineItem(line, paints.slice(start, end), tokens.slice(start, end), [
+      ...new Set(reasons),
+    ]);
   });
   return markup`<ol class="listing" tabindex="0">${items}</ol>`;
 }
@@ -127,11 +133,12 @@ function tokenClassesOf(text: string): (string | undefined)[] {
   return classes;
 }
 
-/** The margin shows the worst shade of its line. */
+/** The margin shows the worst shade of its line. `reasons` say why parts of it need not run. */
 function lineItem(
   line: string,
   paints: readonly (Paint | undefined)[],
   tokens: readonly (string | undefined)[],
+  reasons: readonly string[],
 ): Markup {
   const coloured = (start: number, end: number): Markup[] =>
     runsOf(tokens, start, end).map(({ value, from, to }) =>
@@ -148,7 +155,8 @@ function lineItem(
   );
   const worstFirst: Shade[] = ['unrun', 'excused', 'ran', 'setup'];
   const shade = worstFirst.find((each) => runs.some(({ value }) => value?.shade === each));
-  return markup`<li${shade && markup` class="${shade}"`}>${line.slice(0, indent)}${parts}</li>`;
+  const notes = reasons.map((reason) => markup` <small class="muted">← ${reason}</small>`);
+  return markup`<li${shade && markup` class="${shade}"`}>${line.slice(0, indent)}${parts}${notes}</li>`;
 }
 
 /** Splits a range of a list wherever the value changes. */
