@@ -1,6 +1,8 @@
 /**
  * Converts the report of `bisim verify` to its HTML page: the failures, an overview with a row per
- * protocol (a spec directory, or a cluster), and each protocol's details.
+ * protocol (a spec directory, or a cluster), and each protocol's details. Directories with the same
+ * title share a row. Failures that violate the same action or property count as one problem, and
+ * mutants whose model failed are listed as skipped.
  *
  * Invariants:
  * - A figure counts as exhaustive only if its search was completed.

@@ -169,7 +169,11 @@ const guardsReport = z.object({
       line: count,
       definition: z.string(),
       text: z.string(),
-      /** `unrecorded` if there is no record from which to tell whether it is new. */
+      /**
+       * - `new`: added or edited after `--record` first wrote `recorded/guards.json`.
+       * - `recorded`: there from the start, or has forbidden a step of a recorded replay.
+       * - `unrecorded`: there is no record from which to tell whether it is new.
+       */
       status: z.enum(['new', 'recorded', 'unrecorded']),
       /** The other models in which it forbade a step when they were last measured. */
       decidesIn: z.array(z.string()),

@@ -4,6 +4,10 @@
  *     specs/Lock.tla:42:21: error: lin is not defined
  *         42 |   /\ holder' = Head(lin)
  *
+ * Errors, warnings and false invariants are placed at their line in the spec. A failed replay is
+ * placed at the line of the spec that it quotes, or else at the binding's file. An exception in
+ * TypeScript or JavaScript is placed at the first stack frame that is in the project.
+ *
  * Invariant: the details of a problem are indented, so text from a spec or from code cannot start
  * another problem. The task that `bisim init` writes matches only lines that are not indented.
  */

@@ -73,10 +73,9 @@ bugs that they must catch. \`npx vitest run test/repository/tidy.slow.test.ts -u
 
 ## Plain TLC and the editor
 
-The shared modules are in \`library\`. From \`replication\`, in a clone or in the installed package, run
-\`java -DTLA-Library=../library -cp "$JAR" tlc2.TLC -config MCPaxosGroup-Copy.cfg MCPaxosGroup\`, where \`JAR\` is the path
-that \`npx bisim fetch\` prints. In the TLA+ extension for VS Code, set \`"tlaplus.moduleSearchPaths": ["../library"]\`.
-[Changing a spec](../docs/bisim/changing.md) has the steps for both, and for changing a guard.
+The manual shows how to [run plain TLC and the VS Code extension](../docs/bisim/ci.md#plain-tlc-and-the-editor) on these specs,
+and how to [change a guard](../docs/bisim/ci.md#changing-a-spec). In a clone, try a change of Paxos with
+\`npm run verify -- --only MCPaxosGroup-Swap\`, and finish with \`npm run record\`, which takes about 17 CPU minutes.
 
 ## Overrides and former names
 

@@ -99,7 +99,7 @@ export const editorTasks: ToolConfigFile = {
   template: 'project/editor',
   path: '.vscode/tasks.json',
   equivalents: ['.vscode/tasks.json'],
-  note: 'docs/bisim/agents.md in the bisim package has a task that shows problems at their lines',
+  note: 'docs/bisim/ci.md in the bisim package has a task that shows problems at their lines',
 };
 
 /** Tool configuration files, which most existing projects already have. */
