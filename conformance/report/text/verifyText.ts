@@ -177,11 +177,7 @@ function totalRows(report: VerifyRun, verbose: boolean): Fact[] {
   const byTlc = report.models.filter(({ secondOpinion }) => secondOpinion?.status === 'off');
   return [
     ...rowIf(edgesTotal, 'Transitions', replayed + (verbose ? leastReplayed(report) : '')),
-    ...rowIf(
-      histories,
-      'Histories',
-      `${countCell(histories)} of client calls checked for linearizability${share}`,
-    ),
+    ...rowIf(histories, 'Histories', `${countCell(histories)} checked for linearizability${share}`),
     ...rowIf(mutants.whole, 'Mutants', killed + killsByKind(allChecks(report))),
     ...labelled('Guards', guards ? guardLines(guards, verbose) : []),
     ...labelled('Combinations', generated),

@@ -263,7 +263,7 @@ function sampledFigures(checks: Checks, systemRuns: ProtocolChecks['systemRuns']
   const counts = [
     [sum(systemRuns, ({ runs }) => runs), 'system run'],
     [countsOf({ checks, systemRuns }).histories, 'history', 'histories'],
-    [sum(models.filter(isSampled), ({ behaviours }) => behaviours), 'random behaviour'],
+    [sum(models.filter(isSampled), ({ behaviours }) => behaviours), 'path'],
     [sum(models, randomSchedules), 'schedule'],
     [generated.length, 'generated model'],
     [sum(clusters, ({ runs }) => runs), 'fuzzed run'],
