@@ -88,7 +88,7 @@ function leadOf(report: VerifyRun, protocols: readonly ProtocolView[]): string {
     unknown: 'Some checks were inconclusive, so this is not a pass.',
     interrupted: 'The run was interrupted. Only the checks that had finished are listed.',
   }[verdict];
-  const controls = `The checks detected ${knownBad.rejected} of ${counted(knownBad.total, 'negative control')} (deliberate faults).`;
+  const controls = `In its self-test, Bisim rejected ${knownBad.rejected} of ${counted(knownBad.total, 'deliberately wrong input')}.`;
   return [
     outcome,
     ...(knownBad.total === 0 ? [] : [controls]),
