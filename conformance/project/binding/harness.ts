@@ -101,7 +101,7 @@ export interface Harness {
    * harness's own list, which the remaining runs must meet. Default: one tour and one seed.
    */
   readonly first?: HarnessBudget & { readonly required?: readonly string[] };
-  /** The budget of `bisim verify --tier fast`. */
+  /** The budget of `bisim verify` in the default tier. */
   readonly fast: HarnessBudget;
   /** The budget of `bisim verify --tier long`. */
   readonly long: HarnessBudget;
