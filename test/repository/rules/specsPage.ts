@@ -69,7 +69,7 @@ models, and are replayed too. [PaxosCore](replication/PaxosCore.tla) and [LeaseC
 abstract Replication, whose members are fixed.
 
 In each directory, \`models.json\` lists the proofs and the finite \`MC\` models, and \`mutants.json\` the seeded
-bugs that they must catch. \`npx vitest run test/repository/tidy.slow.test.ts -u\` generates this page.
+bugs that they must catch. \`npm test -- test/repository/tidy.slow.test.ts -u\` generates this page.
 
 ## Plain TLC and the editor
 
