@@ -21,18 +21,20 @@ const scopeLabels: Readonly<Record<ClaimScope, string>> = {
   sampled: 'in the cases tried',
 };
 
-/** The input of these kinds is not a model. */
-const exhaustiveLabels: Readonly<Partial<Record<ClaimKind, string>>> = {
-  operation: 'in the whole history',
-  history: 'in the whole history',
-  trace: 'from start to end',
+/** For these, the two parts above would mislead. */
+const ownLabels: Readonly<Partial<Record<`${ClaimKind} ${ClaimScope}`, string>>> = {
+  'action proved': 'actions shown to be possible',
+  'operation exhaustive': 'operations checked in the whole history',
+  'history exhaustive': 'consistency that holds in the whole history',
+  'trace exhaustive': 'recordings that the spec allows from start to end',
 };
 
 /** For these kinds one witness is conclusive, so a scope would say nothing. */
 export const witnessedKinds: readonly ClaimKind[] = ['goal', 'mutant', 'control'];
 
-export function claimLabel({ kind, scope }: Claim): string {
+export function claimLabel({ kind, scope, evidence }: Claim): string {
+  // One claim stands for a whole sample, so its name is a count and not a mutant's id.
+  if (kind === 'mutant' && scope === 'sampled' && evidence > 1) return 'generated mutants killed';
   if (witnessedKinds.includes(kind)) return kindLabels[kind];
-  const ownLabel = scope === 'exhaustive' ? exhaustiveLabels[kind] : undefined;
-  return `${kindLabels[kind]} ${ownLabel ?? scopeLabels[scope]}`;
+  return ownLabels[`${kind} ${scope}`] ?? `${kindLabels[kind]} ${scopeLabels[scope]}`;
 }
