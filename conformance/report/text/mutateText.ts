@@ -49,6 +49,7 @@ export function mutateText(report: MutateReport, verbose = false): string {
 }
 
 function scoreLine({ score, killed, holes, seconds }: MutateReport): string {
+  if (score === null) return 'no score: no mutant (planted bug) was either killed or missed\n';
   const share = `${killed} of ${killed + holes} mutants (planted bugs) that they should detect`;
   return `score ${scoreText(score)}: the checks killed ${share}, in ${seconds.toFixed(1)} s\n`;
 }

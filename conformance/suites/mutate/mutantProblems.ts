@@ -9,10 +9,12 @@ const adviceByVerdict = {
   hole: mutateGaps['surviving-mutant'].next,
   unknown: 'Raise --timeout or --memory.',
 };
+const specSurvivorAdvice =
+  'Add a property that this change violates, or let the binding observe what it changes. If the change is harmless, write "\\* bisim-accept-mutant: REASON" above the line.';
 
 /** The mutant's file is relative to `root`. `repeat` judges this mutant alone. */
 export function mutantProblems(mutant: MutantRow, root = '.', repeat?: string): Problem[] {
-  const { id, verdict, accepted, reason, file, line } = mutant;
+  const { id, kind, verdict, accepted, reason, file, line } = mutant;
   if (accepted || (verdict !== 'hole' && verdict !== 'unknown')) return [];
   return [
     {
@@ -22,7 +24,7 @@ export function mutantProblems(mutant: MutantRow, root = '.', repeat?: string): 
       summary: reason,
       places: [{ file: join(root, file), line }],
       detail: { type: 'quoted', text: mutantDiffText(mutant) },
-      next: [adviceByVerdict[verdict]],
+      next: [kind === 'spec' && verdict === 'hole' ? specSurvivorAdvice : adviceByVerdict[verdict]],
       repeat,
     },
   ];
