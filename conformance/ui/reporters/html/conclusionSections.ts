@@ -1,5 +1,4 @@
 /** The sections of the HTML report that say what a run established, and what it did not. */
-import { join } from 'node:path';
 import { preventsPass } from '../../../base/verdict/conclude.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import {
@@ -12,7 +11,6 @@ import { markup, truncateText, type Markup } from '../../../report/viewer/markup
 import type { Section } from './section.ts';
 import { sourceSections } from './sourceSection.ts';
 import { badge, table } from './tables.ts';
-import { branchQuoter } from '../../../base/codeCoverage/branchQuoter.ts';
 import { baselineLines } from '../../../report/text/baselineText.ts';
 
 const textMax = 4_000;
