@@ -93,6 +93,12 @@ ${todoFunction}
 export const binding = defineRunningBinding<Subject, ${bindingType}<Subject>>({
 ${modelFields(paths)}
   deterministic: true, // Timers use a virtual clock, which runtime.advance(ms) moves.
+  // What the code promises. docs/bisim/reference/async.md describes these and further options.
+  overlap: {
+    caller: [], // Any two calls may overlap. If each c makes one call at a time, write 'c'.
+    faults: 1, // In each schedule, one store call may fail. Write 0 if none can.
+    recovers: true, // After a store call has failed, the code must serve the next call.
+  },
   start: (constants, initial, runtime) => {
     // Create a new instance, and wrap each asynchronous dependency in runtime.interleave(…).
     // Return it with the runtime.${constantsComment(types)}    return todo('start');

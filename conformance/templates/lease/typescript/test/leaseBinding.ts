@@ -11,8 +11,12 @@ export const lease = defineRunningBinding<{ store: Store; ttlMs: number; runtime
   model: 'specs/Lease.cfg',
   // The code sees a virtual clock, so every run can be repeated exactly.
   deterministic: true,
-  // Each client makes one call at a time. The calls of different clients overlap.
-  overlap: { caller: 'c' },
+  overlap: {
+    caller: 'c', // Each client makes one call at a time. The calls of different clients overlap.
+    faults: 1, // In each schedule, one store call may fail, or the process may crash.
+    recovers: true, // After a store call has failed, the code must serve the next call.
+    waits: ['Tick'], // This action only passes time.
+  },
   start: ({ Ttl }, _initial, runtime) => ({
     // Bisim can pause a call at each method of the store, run other calls, or make the method fail.
     store: runtime.interleave(new Store()),
