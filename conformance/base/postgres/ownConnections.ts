@@ -40,7 +40,7 @@ export interface Migration extends Tenant {
 }
 
 const codeAdvice =
-  'Pass the code the pool from `await database.pool(runtime)` in `start`, in place of its own pool or client. For a pool that a module exports, see "An HTTP application" in docs/bisim/reference/postgres-clients.md.';
+  'Pass the code the pool from `await database.pool(runtime)` in `start`, in place of its own pool or client. For a pool that a module exports, see "An HTTP application" in docs/bisim/reference/stores.md.';
 const importAdvice =
   'Pass the code the pool from `await database.pool(runtime)`, and begin this work in `start` or `schema`, not when its module is imported.';
 const schemaAdvice = 'Give the migrations the pool that `schema` receives, in place of a URL.';

@@ -1,6 +1,36 @@
 /**
  * Decides whether one statement reaches beyond the scratch database. The rules catch accidents, such
  * as a set-up script that was written for `psql`. They are no sandbox.
+ *
+ * - Databases. Refused: creating, dropping or renaming one, and \connect; ALTER, COMMENT, SECURITY
+ *   LABEL, GRANT and REVOKE on another. Allowed: ALTER, COMMENT, SECURITY LABEL, GRANT and REVOKE
+ *   on the scratch database.
+ * - Roles. Refused: ALTER, DROP and COMMENT on a shared role; ALTER ROLE ALL. Allowed: CREATE
+ *   ROLE; ALTER ROLE … IN DATABASE on the scratch database; DROP ROLE IF EXISTS of a role that is
+ *   not in use.
+ * - Membership. Refused: adding a shared role to, or removing it from, a role that is in use or
+ *   predefined. Allowed: granting any role to the user of the URL.
+ * - Ownership. Refused: REASSIGN OWNED if the role owns another database or a tablespace; DROP
+ *   OWNED if it was granted rights on one. Allowed: REASSIGN OWNED and DROP OWNED for any other
+ *   role.
+ * - Remote data. Refused: calls of dblink; CREATE SERVER; CREATE SUBSCRIPTION. Allowed: CREATE
+ *   EXTENSION; servers of file_fdw.
+ * - The server. Refused: ALTER SYSTEM; rights on parameters; ALTER and REVOKE on a tablespace;
+ *   COPY to a file or with a program; lo_export; pg_drop_replication_slot. Allowed: creating a
+ *   tablespace, and dropping an empty one.
+ * - Catalogs. Refused: writes to the catalogs of databases, roles and tablespaces; ending or
+ *   cancelling sessions by datname. Allowed: the same statements, if restricted by datname =
+ *   current_database().
+ *
+ * A role is in use if it is a superuser or the user of the URL, or has objects, rights, settings
+ * or a session outside the scratch databases. So is one with a predefined role, an attribute such
+ * as REPLICATION or CREATEDB, or a login as a member, unless `schema` created it that way through
+ * its pool. It is shared if it is in use, or if it could log in before the run and the binding has
+ * sent no CREATE ROLE for it.
+ *
+ * A name may be computed with `format`, `concat`, `quote_ident`, `||`, variables and arguments.
+ * The statements above are refused if they compute one in another way. The exception is the name
+ * of a role, if the binding also creates roles under computed names.
  */
 import type { Query } from './connection.ts';
 import { markOwnRoles, type Role, type ServerFacts } from './serverRoles.ts';

@@ -1,6 +1,9 @@
 /**
  * Applies the `ServerRules` to all that a text would run: its statements, the bodies of DO blocks and
  * of the functions that it calls, and the strings that those give to EXECUTE.
+ *
+ * A text is read whole before any of it is sent, with every branch of a body, but without comments
+ * and data. PGlite has no other database, so no statement is refused there.
  */
 import { printable } from '../text/printable.ts';
 import { shorten } from '../text/shorten.ts';

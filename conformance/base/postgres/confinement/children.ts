@@ -2,6 +2,9 @@
  * Confines the processes and threads that the code starts. Each gets a `childEnvironment`, and one that
  * runs Node also loads `childGuard.ts`. That reports a refusal in a file, because the code may ignore
  * its child's exit code and output.
+ *
+ * PGOPTIONS makes the server refuse any other database to programs such as psql. The SQL in the
+ * arguments of psql, in its `input` and in the .sql files that they name is checked too.
  */
 import childProcess from 'node:child_process';
 import type { EventEmitter } from 'node:events';

@@ -1,7 +1,8 @@
 /**
- * Probabilistic concurrency testing (Burckhardt et al., ASPLOS 2010). Each actor gets a random
- * priority, and the highest that can act always does. At a few random steps the running actor drops
- * below all others, which stalls it for long: a uniform choice at each step almost never does that.
+ * Probabilistic concurrency testing (Burckhardt et al., ASPLOS 2010, doi:10.1145/1736020.1736040).
+ * Each actor gets a random priority, and the highest that can act always does. At a few random
+ * steps the running actor drops below all others, which stalls it for long: a uniform choice at each
+ * step almost never does that.
  *
  * Each run also draws its own weights for the kinds of choice, and its own rates (swarm testing),
  * because no single mix finds every bug.

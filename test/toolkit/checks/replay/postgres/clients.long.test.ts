@@ -1,4 +1,4 @@
-/** Runs the recipes of docs/bisim/reference/postgres-clients.md in a copy, with their pinned libraries. */
+/** Runs the recipes of docs/bisim/reference/stores.md in a copy, with their pinned libraries. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
