@@ -123,5 +123,5 @@ export function scheduleFacts(
   coverage: ScheduleCoverage | undefined,
   label: string,
 ): [label: string, value: string][] {
-  return coverage === undefined ? [] : [[label, summaryParts(coverage, true).join('; ')]];
+  return coverage === undefined ? [] : [[label, summaryParts(coverage, false).join(';\n  ')]];
 }
