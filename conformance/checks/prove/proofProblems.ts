@@ -14,6 +14,8 @@ export interface ProofSource {
   readonly subject?: string | undefined;
   /** The model of the proof. With it, the explorer can open a counterexample. */
   readonly origin?: FailureOrigin | undefined;
+  /** The proof is an entry of models.json, so the advice names its fields instead of flags. */
+  readonly isListed?: boolean | undefined;
   /** Quotes the spec. */
   readonly sourceAt?: ((location: SourceLocation) => Excerpt | undefined) | undefined;
 }
@@ -22,7 +24,7 @@ export interface ProofSource {
 export function proofProblems(proof: ProofReport, source: ProofSource = {}): Problem[] {
   const rank = ({ counterexample }: ObligationReport): number => (counterexample ? 0 : 1);
   const failed = failedObligations(proof).sort((a, b) => rank(a) - rank(b));
-  const next = [...nextSteps(proof), ...counterexampleAdvice(proof)];
+  const next = [...nextSteps(proof, source), ...counterexampleAdvice(proof, source)];
   return [
     ...failed.map((each) => ({ ...obligationProblem(each, proof, source), next })),
     ...proof.problems.map((each) => obstacleProblem(each, proof, source)),
@@ -126,7 +128,7 @@ export function separationAdvice({ separation }: ProofReport): string[] {
   ];
 }
 
-export function nextSteps(proof: ProofReport): string[] {
+export function nextSteps(proof: ProofReport, { isListed }: ProofSource = {}): string[] {
   if (proof.separation !== undefined) return separationAdvice(proof);
   const [first] = failedObligations(proof);
   if (first === undefined || proof.problems.length > 0) return [];
@@ -137,19 +139,29 @@ export function nextSteps(proof: ProofReport): string[] {
             'Break the cycle: add a lemma that states the needed consequence without one of these quantifiers.',
           ]
         : []),
-      'Raise --rlimit, name the lemmas that are needed with --uses, or keep constants --fixed.',
+      isListed
+        ? 'In models.json, raise the proof’s "rlimit", or name the lemmas that are needed in "uses".'
+        : 'Raise --rlimit, name the lemmas that are needed with --uses, or keep constants --fixed.',
     ];
   }
   const solverChosenConstants = (first.chosenConstants ?? []).join(',');
-  const restrictionAdvice = `If the spec is not meant for these constants, add an ASSUME or pass --fixed ${solverChosenConstants}.`;
+  const fixing = isListed
+    ? `remove ${solverChosenConstants} from "any" in models.json`
+    : `pass --fixed ${solverChosenConstants}`;
+  const restrictionAdvice = `If the spec is not meant for these constants, add an ASSUME or ${fixing}.`;
   return solverChosenConstants === '' ? [] : [restrictionAdvice];
 }
 
-function counterexampleAdvice({ obligations, suggestion }: ProofReport): string[] {
+function counterexampleAdvice(
+  { obligations, suggestion }: ProofReport,
+  { isListed }: ProofSource,
+): string[] {
   const reachabilities = obligations.flatMap(({ counterexample }) =>
     counterexample?.confirmed ? [counterexample.reachability] : [],
   );
   if (reachabilities.length === 0 || suggestion?.definitions.length) return [];
   if (reachabilities.includes('reachable')) return ['Correct the spec, or else the invariant.'];
-  return [`Add the missing lemmas${suggestion ? '' : ', or pass --suggest to search for them'}.`];
+  if (suggestion) return ['Add the missing lemmas.'];
+  const how = isListed ? 'run bisim prove with' : 'pass';
+  return [`Add the missing lemmas, or ${how} --suggest to search for them.`];
 }

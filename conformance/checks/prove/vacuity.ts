@@ -56,7 +56,11 @@ function vacuityProblem(
     return { ...problem, message: `there are no ${what}, so a proof would be vacuous`, next };
   }
   const message = `the solver found no ${what}, so a proof might be vacuous`;
-  return { ...problem, message, next: 'Use smaller constants in the cfg, or raise --rlimit.' };
+  return {
+    ...problem,
+    message,
+    next: 'Use smaller constants in the cfg, or raise --rlimit ("rlimit" in models.json).',
+  };
 }
 
 function isWitness(

@@ -66,7 +66,7 @@ function failuresOf(report: ProofReport, { proof, context }: ProofTaskContext): 
   const { name: subject } = proof;
   const origin = originOf({ ...proof, libraryPaths: context.libraries });
   const problems = [
-    ...proofProblems(report, { subject, origin }),
+    ...proofProblems(report, { subject, origin, isListed: true }),
     ...disabledActionProblems(report, subject),
   ];
   return problems.map((each) => ({ ...each, repeat: verifyOnlyCommand(subject) }));
