@@ -40,10 +40,16 @@ export interface ClientReply {
 /** Returns `false`, and changes nothing, if the event does not apply to the node in its state. */
 type Handler<Node, Args extends unknown[] = []> = (node: Node, ...args: Args) => unknown;
 
-/** Describes a cluster to `bisim fuzz`. Handlers may be asynchronous, but must not use real I/O. */
+/**
+ * Describes a cluster to `bisim fuzz`. Handlers other than `start` and `view` may be asynchronous, but
+ * must not wait for real I/O. An event ends when none of the node's promises can continue.
+ */
 export interface Cluster<Node, Message = unknown> {
   readonly name: string;
-  /** The number of nodes, which are then called a, b, c and so on, or their names. Default: 3. */
+  /**
+   * The number of nodes, which are then called a, b, c and so on, or their names. The maximum is
+   * nine. Default: 3.
+   */
   readonly nodes?: number | readonly string[];
   readonly network?: 'fifo' | 'unordered' | ClusterNetwork;
   /** The properties to check: `raft`, `log`, `leases`, or the path of a spec relative to this file. */
@@ -71,7 +77,10 @@ export interface Cluster<Node, Message = unknown> {
    * and a failure is a violation only under the rules of a consensus protocol.
    */
   readonly tolerates?: number;
-  /** Whether a node may stay behind, or a call unanswered, until the next election. Default: false. */
+  /**
+   * Whether a node may stay behind, or a call unanswered, until the next election. A timeout may then
+   * fire at any node of a stuck cluster. Default: false.
+   */
   readonly needsElections?: boolean;
   /** Whether the same seed and schedule give the same run. Default: true. */
   readonly repeatable?: boolean;
@@ -87,7 +96,7 @@ export interface Cluster<Node, Message = unknown> {
   readonly converge?: readonly string[];
   /** The time limit for one event, after which the node counts as hung. Default: 5,000. */
   readonly stepMs?: number;
-  /** Releases a node, at the end of a run or when it crashes. */
+  /** Releases a node, at the end of a run or when it crashes. It must not save anything. */
   stop?(node: Node): unknown;
 }
 

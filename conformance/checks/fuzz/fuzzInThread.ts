@@ -4,6 +4,9 @@
  * repeats it, and fails the fatal request instead of making it. That yields an ordinary finding.
  *
  * Invariant: a lost thread is a failure or a fatal gap, unless a waiver covers it.
+ *
+ * If the nodes hang while a failure is being shrunk, or the search is stopped, the report shows the
+ * failure as it was found.
  */
 import { clearInterval, setInterval } from 'node:timers';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';

@@ -7,6 +7,9 @@
  * 2. With all nodes up. Those that have returned must catch up without a new write.
  * 3. After one more change of membership.
  *
+ * The leader is known from `role` or `leader` in the views, or else it is the node that acknowledged
+ * the write.
+ *
  * Consensus is live only if timeouts eventually exceed the time that the work takes. A leader may
  * need a round per entry to repair a follower's log, with no change in any view, and starts again
  * after each election. The wait before a timeout therefore grows in proportion to the time spent.

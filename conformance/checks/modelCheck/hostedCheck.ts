@@ -5,6 +5,9 @@
  *
  * The `Host` gives the spec what TLC's runtime normally would, such as files, environment variables
  * and TLCGet. A `HostedModel` is a model that is compiled to use a host.
+ *
+ * Temporal properties under SYMMETRY or --simulate, and a POSTCONDITION under --simulate, are
+ * inconclusive.
  */
 import { relative } from 'node:path';
 import {

@@ -1,6 +1,10 @@
 /**
  * `bisim validate --follow`: checks one log as it is written, keeping no history of events. The
  * verdict is ok only if the input ended and every event was accepted.
+ *
+ * If silent steps exceed --max-steps, checking continues from some of the states, and a later
+ * mismatch is inconclusive. So is a log that is truncated, or whose times contradict the order of
+ * its lines.
  */
 
 import { statSync } from 'node:fs';

@@ -15,12 +15,15 @@ const operation = z.object({
   key: z.unknown().optional(),
   value: z.unknown().optional(),
   result: z.unknown().optional(),
+  /** If the times are dates or very large numbers, they are relative to the first in the history. */
   invoke: z.number(),
+  /** For a coarse date, this includes the tick by which it may have been rounded down. */
   return: z.number().nullable(),
   status: z.enum(['ok', 'fail', 'info']),
   eventual: z.boolean().optional(),
   token: z.string().optional(),
   position: z.number().optional(),
+  /** The operation's place in its file, and its original spellings. */
   sourceLocation: z.object({ file: z.string(), line: count, ...spellings }).optional(),
 } satisfies FieldsOf<Operation>);
 

@@ -5,6 +5,9 @@
 //
 // A route is one occurrence of an action within Next, with the quantifiers and conjuncts around it.
 // An effect is a conjunct that may change variables.
+//
+// An operator is split into handlers only if it chooses among at least two named actions, so a
+// shared helper such as Reply is not counted.
 
 import { behaviourSpec, inlineNextId, resolveOverride } from './behaviourSpec.ts';
 import { leavesOf, type BehaviourSource, type SpecBehaviour } from './declarations.ts';

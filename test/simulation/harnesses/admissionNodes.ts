@@ -2,6 +2,10 @@
  * A harness that checks admitted and throttled traffic against the bounds of the admission specs.
  * Each seed overloads a table on whole endpoints and nodes for seconds, and runs their admission
  * code alone under longer, generated traffic.
+ *
+ * Each request must pay exactly its cost, unless a fault hides that cost from the client. The
+ * admitted traffic must stay within `WindowInv`, `CapWindowInv` and the overdraft that `Settlement`
+ * allows. The admission code alone is compared with ideal token buckets.
  */
 // A value import would load the whole toolkit a second time, from outside its bundle.
 import type { Harness, HarnessRun } from 'bisim';

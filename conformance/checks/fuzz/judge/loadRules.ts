@@ -1,4 +1,11 @@
-/** Loads a shipped property spec or a user's, which inherits the rules of the shipped modules that it extends. */
+/**
+ * Loads a shipped property spec or a user's, which inherits the rules of the shipped modules that
+ * it extends.
+ *
+ * The shipped rules are tested against compact models of Raft, Multi-Paxos and leases in
+ * specs/rules, some with changing members and delayed fsync. `npm run long` checks that they
+ * satisfy every rule, and that each rule catches a seeded bug.
+ */
 import { existsSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

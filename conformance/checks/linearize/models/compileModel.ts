@@ -5,6 +5,11 @@
  * Invariant: that decision depends only on the current values of the model's fields, and never on
  * its name or identity. `{ ...kv, init: 5 }` compiles like `kvModel(5)`, whereas
  * `{ ...kv, partition }` gets the general search.
+ *
+ * A copy with another `step` keeps the conventions for files if it keeps the `name`, and `pure` or
+ * `resultUse`. The built-in `resultUse` is dropped, and the built-in `pure` holds for an operation
+ * only until the search sees it change the state. If that is rare, a valid order of more than ten
+ * operations may be missed.
  */
 import type { CompiledModel, Model, Shortcuts } from '../model.ts';
 import { conventionsOf, originOf } from './builtIn.ts';

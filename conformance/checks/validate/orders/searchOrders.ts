@@ -5,6 +5,10 @@
 // Invariants:
 // - The analysis never accepts a run. An order that it finds is matched again in full.
 // - It never loses a verdict. If it decides nothing, the plain search runs to its limit.
+//
+// The limit is likely to be reached with silent steps, with over 10,000 events or events without an
+// action, with ENABLED or a parameterized INSTANCE, or if a fault shows only in an invariant or in
+// the combined effect of several nodes.
 
 import { isEvaluationFailure, UnsupportedError } from '../../../tla/engine/entry/values.ts';
 import type { State } from '../../../tla/transitions/transitionSystem.ts';

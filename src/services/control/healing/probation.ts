@@ -3,6 +3,11 @@
  * time, and each replica that was moved back to it would have to be replaced again. It is therefore
  * "on probation" until it has worked without interruption for a while.
  *
+ * Until then its node gets a replica only if a failed member has no other replacement, or most members
+ * lack the items, so it may have to copy the items in full. A disk without replicas is idle, and shows
+ * a relapse only once it is used again. A node is also on probation if it falls silent again soon
+ * after it has returned without a restart.
+ *
  * Invariants:
  * - A probation doubles, up to an hour, whenever the fault returns soon after it.
  * - A restart ends the probations of a node, since it usually follows a repair.

@@ -1,4 +1,9 @@
-/** Turns transcripts into tests. CONTRIBUTING.md says how to write and update one. */
+/**
+ * Turns transcripts into tests. CONTRIBUTING.md says how to write and update one.
+ *
+ * The outcome of each check is also printed by every reporter and explained, and all must agree on
+ * the verdict, the counts and the first failure.
+ */
 import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';

@@ -2,6 +2,9 @@
  * Finds the texts that a format reads as one value, such as `3.2` and `3.20` in a table, or `:a` and
  * `"a"` in EDN. If clients wrote both, they are different values, unless the file shows that its store
  * respells such values. Otherwise the store or the recorder may have reformatted one, so they stay equal.
+ *
+ * A violation shows dates and a table's numbers as they were written, but states, lists and values
+ * with several spellings show 3.20 as 3.2.
  */
 import { noteRetained } from '../../../../base/limits/heapLimit.ts';
 import { contradiction, type HistoryForm } from '../form.ts';

@@ -3,6 +3,8 @@
  * bars, and are quoted if they contain the delimiter. The header is the first line that names the
  * fields of an operation. Titles above it and empty rows are skipped. Empty cells and `null` are
  * missing values.
+ *
+ * An unclosed quote is an error, and --recover skips that record only if it is the last.
  */
 import { noteRetained } from '../../../../base/limits/heapLimit.ts';
 import { isJson } from '../../../../base/text/exactJson.ts';
