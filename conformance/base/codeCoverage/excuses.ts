@@ -1,4 +1,15 @@
-/** Tells an assertion, which need not run, from a refusal. In doubt, a `throw` is a refusal. */
+/**
+ * Tells an assertion, which need not run, from a refusal. In doubt, a `throw` is a refusal.
+ *
+ * These branches are assertions:
+ * - One that only calls `assertNever`, `unreachable`, `assert.fail` or the like.
+ * - One that only throws an error whose class or message calls the state impossible, or "unknown"
+ *   in the `default` of a `switch`. An error for corrupt data is a refusal from `strict: '0.5'` on.
+ * - One that only throws a caught error again.
+ * - The `throw` of the user's own function `assert` or `invariant`.
+ * - An `if` that ends a function, follows an assignment, and only throws `Error`, `TypeError` or
+ *   `RangeError`.
+ */
 import { typescript, type TS } from '../userCode/compiler/typescript.ts';
 import type { CodeBlock } from './codeCoverage.ts';
 

@@ -5,6 +5,8 @@
  * read only around the first starts, and the rest is arithmetic: if a function ran twice in a measured
  * start, 500 starts followed, and it ran 1,000 more times, then nothing else called it. Code whose
  * count differs from start to start fails that test, and is judged like the code of an action.
+ * So are the callbacks and loops that `start` leaves running, and a cluster's `start`, which also
+ * recovers from crashes.
  */
 
 /** What ran between two readings. `run` includes the starts that were not measured. */

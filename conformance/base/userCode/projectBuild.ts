@@ -1,4 +1,14 @@
-/** What the user's own build would do with a file: how it is compiled, and what its imports mean. */
+/**
+ * What the user's own build would do with a file: how it is compiled, and what its imports mean.
+ *
+ * A file uses the nearest tsconfig.json above it, with these exceptions:
+ * - If a tsconfig.build.json beside it includes the file, that one applies, except for aliases.
+ * - If it leaves the file to one of its `references`, the referenced project applies.
+ * - If there is none above the file, the nearest one above the binding applies.
+ * - If there is none at all, or the file is in node_modules, class fields are native and decorators
+ *   are experimental.
+ * An omitted option has the default of the project's TypeScript, or of version 6 if it has none.
+ */
 import { existsSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';

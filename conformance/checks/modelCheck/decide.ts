@@ -7,6 +7,9 @@
  * the machine are not retried.
  *
  * Each checker's modules are loaded only if it runs.
+ *
+ * To replay the graph or a simulation of a model that only the engine can check, TLC must still be
+ * able to evaluate `Init` and `Next`. With TLC 1.7, the engine evaluates POSTCONDITION and ALIAS.
  */
 import { readModule } from '../../tla/modules/readModule.ts';
 import { formatCfg, namesIn } from '../../tla/spec/cfg.ts';

@@ -5,6 +5,9 @@
  * Invariants:
  * - Nothing here changes a verdict.
  * - The checker's own message is retained unless the diagnostic is about the same expression.
+ *
+ * Only the first error is reported. No values are shown for a spec that only TLC can evaluate, or
+ * that reads files or uses `TLCGet`.
  */
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { parseState, textOf, UnsupportedError } from '../../tla/engine/entry/values.ts';

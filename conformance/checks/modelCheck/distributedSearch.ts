@@ -2,6 +2,10 @@
  * Runs a distributed search with TLC's server and workers. The server of TLC 2.18 skips some checks
  * of ASSUMEs, the cfg and the initial states, so a local run does those first. It never checks
  * PROPERTIES, so a cfg that has any is rejected.
+ *
+ * If the server fails at the end, or after a local worker has died, the search starts again, at
+ * most twice. TLC returns only the last two states of a counterexample, so the path is searched
+ * locally, for a minute or as long as the original search. The workers' output is not shown.
  */
 import { UsageError } from '../../base/errors/usageError.ts';
 import { behaviourSpec } from '../../tla/spec/behaviourSpec.ts';

@@ -2,6 +2,8 @@
  * Finds the false conjunct of a violated invariant or action property. The engine evaluates the
  * property again at the end of the counterexample, whichever checker found that. A failure to do so
  * never changes the verdict.
+ *
+ * The search for the innermost false part stops at a disjunction or an `\E`.
  */
 import { isStackOverflow, parseState, shouldFallBackToTlc } from '../../tla/engine/entry/values.ts';
 import type { HostedModel } from '../../tla/engine/entry/hosted.ts';

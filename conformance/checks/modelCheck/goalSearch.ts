@@ -1,6 +1,9 @@
 /**
  * Searches a model for its goals, breadth first, until all are reached. The engine does this, since
  * TLC would need a separate run for each goal.
+ *
+ * `verify` does not search `guided` and `simulate` models for their goals. Goals need Java; without
+ * it, `verify` and Vitest report them as skipped.
  */
 import { UnsupportedError } from '../../tla/engine/entry/values.ts';
 import { exploreYielding } from '../../tla/engine/entry/searches.ts';

@@ -8,6 +8,7 @@
  *
  * Temporal properties under SYMMETRY or --simulate, and a POSTCONDITION under --simulate, are
  * inconclusive.
+ * In a simulation, a seed always gives the same behaviours, but not those of TLC.
  */
 import { relative } from 'node:path';
 import {

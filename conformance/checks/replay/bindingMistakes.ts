@@ -4,6 +4,8 @@
  * no binding that passes is refused.
  *
  * Invariant: each finding states something that the replay or the watched run did.
+ *
+ * Races, guided walks, traces, adapters and bindings without a spec are not diagnosed.
  */
 import { isObject } from '../../base/collections/isObject.ts';
 import { BindingError } from '../../project/binding/binding.ts';

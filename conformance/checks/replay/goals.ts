@@ -1,6 +1,7 @@
 /**
  * The goals of a replay. The code reaches a goal only in a state or step that was compared with the
  * model's, and negative controls never count.
+ * Nor do ignored actions or overlapping calls. Each shard must reach the goal itself.
  */
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import { unreachedGoalsText } from '../../results/model/goalText.ts';

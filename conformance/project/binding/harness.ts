@@ -51,7 +51,7 @@ export interface HarnessRun {
   readonly timeUnit?: string | undefined;
   /**
    * The spec directory, relative to the config, under whose protocol reports count this run and its
-   * history. Default: the directory of the harness.
+   * history. A failure fails both protocols. Default: the directory of the harness.
    */
   readonly countsUnder?: string | undefined;
 }
@@ -98,7 +98,8 @@ export interface Harness {
   /**
    * The part of `fast` that `bisim verify --tier first` runs if the spec directory has a model in
    * that tier: the first tours of those models, and the first seeds. `required` replaces the
-   * harness's own list, which the remaining runs must meet. Default: one tour and one seed.
+   * harness's own list, which the remaining runs must meet. Both parts run the controls, and both
+   * must meet `followedMin`. Default: one tour and one seed.
    */
   readonly first?: HarnessBudget & { readonly required?: readonly string[] };
   /** The budget of `bisim verify` in the default tier. */

@@ -3,6 +3,10 @@
  * the values that a `combinations` entry lists for a cfg setting (a dimension). An uncertain case
  * counts as not covered: that only costs a search, whereas the opposite mistake would leave a
  * combination unchecked.
+ *
+ * A listed model counts only if it is in the same directory and extends the module. It must also be
+ * searched exhaustively, with the same properties and no further constraint. A larger value does
+ * not cover a smaller one.
  */
 import { readConstants } from '../../tla/engine/entry/terms.ts';
 import {

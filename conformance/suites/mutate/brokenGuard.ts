@@ -5,6 +5,9 @@
 //
 // Three kinds of failure concern a step: the code took a step that the spec forbids (`forbidden`),
 // declined one that the spec allows (`missing`), or threw (`threw`).
+//
+// No conjunct is named for a mutant that fails only in the view or a history, or whose spec needs
+// TLC. Disjunctions and unprimed operators are reported whole.
 
 import { exactly, isSame, parseValue, shouldFallBackToTlc } from '../../tla/engine/entry/values.ts';
 import type { ModelSource } from '../../tla/engine/entry/programs.ts';

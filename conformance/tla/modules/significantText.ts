@@ -2,6 +2,10 @@
  * The text of a module or cfg that hashes cover, so that editing a comment changes none of them.
  *
  * Invariant: files with equal significant text mean the same to SANY, TLC and the PlusCal translator.
+ *
+ * A comment is significant if it holds a PlusCal algorithm or a translation marker, or if its
+ * module has `PlusCal options`. So is the column of the first token of a line, and of each `/\` and
+ * `\/`, since columns delimit junction lists.
  */
 import { replaceComments } from './specText.ts';
 

@@ -2,6 +2,8 @@
 //
 // Invariants: the target appears atomically, and only when it is complete and verified. An
 // interrupted or rejected download leaves neither the target nor a temporary file.
+//
+// Downloads of TLC 1.7.4 and the CommunityModules are tested only against a local server.
 
 import { createHash, randomUUID } from 'node:crypto';
 import { createWriteStream, createReadStream } from 'node:fs';

@@ -7,6 +7,8 @@
 //   one.
 // - The first error determines the result's `kind`.
 // - Memory use is bounded.
+//
+// TLC 1.7 reports the progress of an exhaustive search only once a minute.
 
 import { code, classifyError, classifyExitCode, type TlcOutcome } from './codes.ts';
 import type { Frame, FrameEvent } from './frames.ts';

@@ -1,4 +1,9 @@
-/** Writes the coverage of the code as an LCOV tracefile. A count is 1 for anything that ran. */
+/**
+ * Writes the coverage of the code as an LCOV tracefile. A count is 1 for anything that ran.
+ *
+ * It includes implicit arms, so it may count more branches than the summary. Its paths are relative
+ * to the project's root.
+ */
 import type { CodeBlock } from '../../base/codeCoverage/codeCoverage.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import type { Concluded } from '../../report/text/conclusionText.ts';

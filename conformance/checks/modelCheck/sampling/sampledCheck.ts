@@ -5,6 +5,11 @@
  * Invariants:
  * - Unless the engine is the only checker, a failure that TLC does not confirm is inconclusive.
  * - A pass covers only the properties that were evaluated, and none with a temporal part.
+ *
+ * A total of `--steps` repeats a run only with the same workers and version of Bisim. A worker that
+ * fills its memory starts afresh at a moment that depends on the machine, so only the `repeat` line
+ * repeats such a run. A search that ends stuck in a step which took more than half of the budget
+ * is inconclusive.
  */
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import type { Sample } from '../../../results/schemas/sample.ts';

@@ -1,4 +1,9 @@
-/** Keeps a cfg that was renamed or deleted from turning a failing check into one that checks no property. */
+/**
+ * Keeps a cfg that was renamed or deleted from turning a failing check into one that checks no property.
+ *
+ * Without flags that describe a model, a missing cfg is an error if a cfg of another name beside
+ * the spec fits it, or if a strict project checks code or a recording.
+ */
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { UsageError } from '../../../base/errors/usageError.ts';
