@@ -17,6 +17,10 @@ it('declares each gap once', () => {
   expect(ids.toSorted()).toEqual(Object.keys(gapKinds).toSorted());
 });
 
+it('says why each gap matters', () => {
+  expect(allKinds.filter(([, { why, isRetired }]) => !why && !isRetired)).toEqual([]);
+});
+
 it('retires exactly the gaps that nothing reports', () => {
   const sources = [...readRepository(root)]
     .filter(([path]) => path.startsWith('conformance/') && !path.startsWith(folder))
