@@ -34,6 +34,7 @@ export interface MemoPolicy {
   readonly warmUpStates: number;
   /** A slot with this many values is wide. So is a set with this many samples. */
   readonly wideMin: number;
+  /** Each thread's memo starts again when its estimated size exceeds this. */
   readonly bytesMax: number;
   /** The memo is given up after this many failed evaluations. */
   readonly failuresMax: number;
