@@ -22,6 +22,7 @@ export interface RejectedRun {
   readonly recorded: Readonly<Record<string, string>>;
 }
 
+/** A rejection includes at most this many earlier states, which the explorer shows. */
 const prefixStepsMax = 1_000;
 const prefixCharsMax = 4 << 20;
 
