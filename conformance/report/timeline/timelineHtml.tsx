@@ -72,10 +72,7 @@ export function timelinePage(view: HistoryView): string {
 export function compactTimeline(
   history: readonly Operation[],
   result: HistoryResult,
-  {
-    width,
-    ...options
-  }: Pick<TimelineOptions, 'model' | 'describe' | 'timeUnit'> & { readonly width: number },
+  { width, ...options }: Pick<TimelineOptions, 'model' | 'describe'> & { readonly width: number },
 ): string {
   const data = runSync(timelineData(toColumns(history), result, options));
   return renderToString(

@@ -76,14 +76,13 @@ function namedCall(
   };
 }
 
-/** These failures have no title, or a message that names the limit, the goal or the property. */
-function explainsItself(failure: SearchFailure): boolean {
-  const { verdict, kind, property, diagnostic, message } = failure;
+/** The messages of these failures say all that their titles would, such as the limit or the goal. */
+function explainsItself({ verdict, kind, property, diagnostic }: SearchFailure): boolean {
   if (verdict === 'violation') return false;
   if (kind === 'disagreement') return property !== undefined;
   return (
     diagnostic !== undefined ||
-    (failureTitle(failure) === undefined && message !== undefined) ||
+    ((kind === 'config' || kind === 'unsupported') && property === undefined) ||
     ['memory', 'disk', 'states', 'goal', 'interrupted'].includes(kind ?? '')
   );
 }

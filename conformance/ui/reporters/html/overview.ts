@@ -112,7 +112,6 @@ export function sampleFigure(sample: HistorySample, width: number): Markup {
   const timeline = compactTimeline(operations, checkRunHistory(operations), {
     model: kv,
     describe: sampleLabel,
-    timeUnit: sample.timeUnit,
     width,
   });
   return markup`<section id="sample" aria-labelledby="sample-title">

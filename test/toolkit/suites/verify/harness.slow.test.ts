@@ -104,7 +104,6 @@ describe.skipIf(!hasJava)('a harness', () => {
 
     const passed = await verify(runReading("'new'"), args);
     expect(passed.report.harnesses).toMatchObject([{ verdict: 'ok', histories: 3 }]);
-    expect(readPage()).toContain('time in ticks');
     expect(readPage()).toMatch(/A linearizable client history[^]*from whole, run 1 /);
 
     const ignored = await verify(runReading('false', 'delete'), args);
@@ -118,6 +117,7 @@ describe.skipIf(!hasJava)('a harness', () => {
       expect.stringMatching(/^whole: run 1 \(seed \d+\): history is not linearizable/),
     ]);
     expect(readPage()).toMatch(/id="histories"[^]*class="tl-bar [^"]*tl-involved/);
+    expect(readPage()).toContain('time in ticks');
     expect(readPage()).not.toContain('id="sample"');
 
     const unsupported = await verify(runReading('null', 'scan'), args);
