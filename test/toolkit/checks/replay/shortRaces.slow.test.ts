@@ -47,7 +47,8 @@ async function check(actions: Actions, steps = 10_000, strict: boolean | '0.4' |
     observe: ({ direct: { rows, log } }) => ({ rows, log, logged: log.length }),
   };
   const { report } = await replayBinding(binding, { steps, gaps: { strict } });
-  return { ...report, gaps: report.gaps!.map(({ id }) => id) };
+  const advice = report.gaps!.map(({ next }) => next);
+  return { ...report, advice, gaps: report.gaps!.map(({ id }) => id) };
 }
 
 const merged = (length: number, feature: (i: number) => Actions): Actions =>
@@ -186,7 +187,7 @@ describe('the search of each group', { timeout: 120_000 }, () => {
     const late = await check({ Count }, 200, '0.4');
     expect(late).toMatchObject({ verdict: 'ok', schedules: { groups: [{ isFinished: false }] } });
     expect(late.schedules!.limit?.unit).toBe('second');
-    expect(late.gaps!.find(({ id }) => id === 'unvisited-states')!.next).toMatch(/--timeout \d{4}/);
+    expect(late.advice).toContainEqual(expect.stringMatching(/--timeout \d{4}/));
     expect((await check({ Count }, 200)).schedules!.groups).toMatchObject([{ isFinished: true }]);
   });
 
