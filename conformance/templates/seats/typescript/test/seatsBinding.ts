@@ -14,7 +14,6 @@ export const seats = defineRunningBinding<{ pool: ScratchPool }>({
   deterministic: true,
   overlap: {
     caller: 'c', // Each client makes one call at a time. The calls of different clients overlap.
-    faults: 1, // In each schedule, one store call may fail, or the process may crash.
     recovers: true, // After a store call has failed, the code must serve the next call.
   },
   // Bisim can pause a call at each statement, run other calls, or drop the connection.

@@ -10,8 +10,8 @@ const database = scratchDatabase({ url: process.env['POSTGRES_URL'], schema });
 
 export const races = defineRunningBinding<{ pool: ScratchPool }>({
   name: 'races',
-  // Any two calls may overlap, one statement may fail, and the code must then serve again.
-  overlap: { caller: [], faults: 1, recovers: true },
+  // Any two calls may overlap. On a scratch database any statement may fail, and the code must recover.
+  overlap: { caller: [], recovers: true },
   start: async (_constants, _initial, runtime) => ({ pool: await database.pool(runtime) }),
   actions: {
     Book: ({ pool }, { c }: { c: string }) => book(pool, c),
