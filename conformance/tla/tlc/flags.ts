@@ -92,6 +92,8 @@ export function jvmFlags(options: TlcOptions, stage: Stage): string[] {
     // TLC emits Flight Recorder events. Initializing the unused recorder is a quarter of a short
     // run's CPU time.
     '-Djfr.unsupported.vm=true',
+    // This lets the launcher skip the JVM's own management beans.
+    '--add-opens=java.management/java.lang.management=ALL-UNNAMED',
     ...(stopsItself(options)
       ? [`-Dtlc2.TLC.stopAfter=${Math.ceil(options.timeoutMs / 1_000)}`]
       : []),

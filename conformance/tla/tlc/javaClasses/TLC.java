@@ -1,10 +1,13 @@
 package bisim.tlc2;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.reflect.Field;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.rmi.server.RMISocketFactory;
 import java.util.Arrays;
+import javax.management.MBeanServerFactory;
 
 /**
  * Starts TLC without a listening socket. TLC's fingerprint set is an RMI object, so even a local
@@ -13,12 +16,27 @@ import java.util.Arrays;
 public class TLC {
   public static void main(String[] args) throws Exception {
     RMISocketFactory.setSocketFactory(new NoSockets());
+    skipPlatformBeans();
     if (Arrays.asList(args).contains("-simulate")) {
       Thread waker = new ProgressWaker();
       waker.setDaemon(true);
       waker.start();
     }
     tlc2.TLC.main(args);
+  }
+
+  /**
+   * TLC registers its statistics with the platform's JMX server. Java would first fill that server
+   * with beans of its own, which TLC does not need, and which cost a seventh of a short run.
+   */
+  private static void skipPlatformBeans() {
+    try {
+      Field server = ManagementFactory.class.getDeclaredField("platformMBeanServer");
+      server.setAccessible(true);
+      if (server.get(null) == null) server.set(null, MBeanServerFactory.createMBeanServer());
+    } catch (ReflectiveOperationException | RuntimeException inaccessible) {
+      // Java then creates its usual server.
+    }
   }
 
   static class NoSockets extends RMISocketFactory {
