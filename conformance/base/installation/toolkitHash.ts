@@ -14,7 +14,7 @@ const isSourceFile = (path: string): boolean =>
 
 /**
  * The hashes are memoized, because the running code does not change. The bundler supplies those of
- * `checkDirectories`, so that a command need not read hundreds of files as it starts.
+ * `prehashedDirectories`, so that a command need not read hundreds of files as it starts.
  */
 const hashes = new Map<string, string>(
   Object.entries((import.meta as { hashes?: Record<string, string> }).hashes ?? {}),
@@ -46,6 +46,15 @@ export const checkDirectories: readonly string[] = [
   'results/model',
   'checks/modelCheck',
   'base/verdict',
+];
+
+/** A check of code also hashes the whole toolkit, and each of its threads hashes the loader. */
+export const prehashedDirectories: readonly string[] = [
+  ...checkDirectories,
+  '.',
+  'base/codeCoverage',
+  'base/userCode',
+  'suites/mutate',
 ];
 
 /** Hashes a top-level file of the toolkit, as TypeScript source or compiled JavaScript. */
