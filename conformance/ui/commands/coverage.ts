@@ -17,6 +17,7 @@ import {
   modelFlags,
   renamedTo,
 } from './options.ts';
+import { delayOptimization } from './v8Tuning.ts';
 
 const flags = {
   config: bindingConfig,
@@ -53,6 +54,7 @@ export const coverageCommand = defineCommand({
   flags,
   load: async () => {
     const { runCoverage } = await import('./runCoverage.ts');
+    delayOptimization();
     return (flagValues, context, ...paths) => runCoverage(paths, flagValues, context);
   },
 });
