@@ -128,6 +128,7 @@ const execArgv = process.versions.node.startsWith('20.')
   ? [
       '--interrupt-budget=250000',
       '--max-inlined-bytecode-size-cumulative=150',
+      '--wasm-tiering-budget=1000000000',
       '--min-semi-space-size=16',
       '--initial-old-space-size=512',
       '--no-parallel-scavenge',
