@@ -13,10 +13,18 @@ const runsPerCell = isLong ? scaled(100) : 1;
 const seedsMax = 2 * runsPerCell + 3;
 const timeoutMs = 60_000 * seedsMax;
 
-/** Two adjacent cells differ only in the size of their groups. CI runs one of each pair. */
-const selectedCells = Object.keys(cells).filter(
-  (_, index) => isLong || index % 2 === (Math.floor(index / 2) + firstSeed) % 2,
-);
+/** CI pairs each activity, loss and state of the archive with each other, at alternating group sizes. */
+function runsInCi(index: number): boolean {
+  const size = index % 2;
+  const archive = Math.floor(index / 2) % 3;
+  const loss = Math.floor(index / 6) % 3;
+  const activity = Math.floor(index / 18);
+  return (
+    archive === (activity + loss + firstSeed) % 3 && size === (activity + loss + firstSeed) % 2
+  );
+}
+
+const selectedCells = Object.keys(cells).filter((_, index) => isLong || runsInCi(index));
 
 it.each(selectedCells)(
   'the cell %s loses nothing and makes progress',
