@@ -13,8 +13,8 @@
  * three on five nodes, beside a configured group of five. While the archive is unavailable, no
  * fault takes the last copy of a group's items.
  *
- * `test/triad/scenarios/cells.slow.test.ts` runs one seed of each activity, loss and state of the
- * archive in CI, each at one of the two group sizes, and 100 seeds of every cell with
+ * `test/triad/scenarios/cells.slow.test.ts` runs one seed of twelve cells in CI, which pair each
+ * activity, loss and state of the archive with each other, and 100 seeds of every cell with
  * `BISIM_LONG=1`.
  */
 import { crc32 } from 'node:zlib';
