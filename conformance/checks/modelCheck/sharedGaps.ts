@@ -58,7 +58,7 @@ export function gapsOfAllModels(
     if (same.length >= each.models) return each.gap;
     const { length: pending } = each.names.filter((name) => unsearched.has(name));
     const what = each.gap.id === 'false-premise' ? 'a premise never held' : 'never taken';
-    const accepted = `${what}, but this run skipped or only sampled other models of the spec`;
+    const accepted = `${what}, but this run skipped or only sampled other models of the spec; a run that searches them all judges it, and may fail`;
     return same.length + pending >= each.models ? { ...gapOfOneModel(each), accepted } : [];
   });
 }

@@ -1,7 +1,18 @@
 /** Words what `verify` found about its baseline, for every reporter. */
 import { counted, formatInteger } from '../../base/text/quantities.ts';
 import type { BaselineEntry } from '../../base/verdict/baseline.ts';
+import type { TierSelection } from '../../base/limits/tiers.ts';
 import type { BaselineReport } from '../../results/schemas/baselineReport.ts';
+
+interface BaselineRun {
+  readonly baseline?: BaselineReport | undefined;
+  readonly strict?: boolean | undefined;
+  readonly tier?: TierSelection | undefined;
+}
+
+/** Advice about the baseline names the run's tier, because another tier has other gaps. */
+export const verifyCommand = (tier: TierSelection = 'fast'): string =>
+  tier === 'fast' ? 'bisim verify' : `bisim verify --tier ${tier}`;
 
 const entries = (count: number): string =>
   `${formatInteger(count)} ${count === 1 ? 'entry' : 'entries'}`;
@@ -17,12 +28,16 @@ function updateLines({ update, stale }: BaselineReport): string[] {
     return [
       'It was not written, because a baseline cannot cover a run that failed or did not finish.',
     ];
-  const removed = stale === undefined ? 'none, because it left out checks' : update.removed;
-  return [`This run added ${entries(update.added)}, and removed ${removed}.`];
+  const added = `This run added ${entries(update.added)}`;
+  if (stale !== undefined) return [`${added}, and removed ${update.removed}.`];
+  return [
+    `${added}, and removed none, because it left out checks.`,
+    'A full update needs --tier long, no --only or --shard, and no skipped check or unmeasured code.',
+  ];
 }
 
 export function baselineLines(
-  { baseline, strict }: { baseline?: BaselineReport | undefined; strict?: boolean | undefined },
+  { baseline, strict, tier }: BaselineRun,
   staleMax = Infinity,
 ): string[] {
   if (baseline === undefined) return [];
@@ -35,7 +50,7 @@ export function baselineLines(
   if (stale.length === 0) return lines;
   return [
     ...lines,
-    `${entries(stale.length)} no longer ${stale.length === 1 ? 'occurs' : 'occur'}. Run bisim verify --prune-baseline to remove what is stale:`,
+    `${entries(stale.length)} no longer ${stale.length === 1 ? 'occurs' : 'occur'}. Run ${verifyCommand(tier)} --prune-baseline to remove what is stale:`,
     ...stale.slice(0, staleMax).map(entryText),
     ...(stale.length > staleMax ? ['  and more (see --verbose)'] : []),
   ];

@@ -40,12 +40,13 @@ export function clusterParts(failure: FuzzFailure): ProblemParts {
   const { summary, detail } = quoting(failure.summary);
   const { kind, details, views, events, foundEvents, notes, falseConjunct } = failure;
   const healing = kind === 'progress' || kind === 'history' ? ', then the healed network' : '';
+  const shrunk = foundEvents > events ? `, shrunk from ${foundEvents}` : '';
   const explanation = details === undefined ? [] : [details];
   const body = [
     ...(detail?.type === 'quoted' ? [detail.text] : []),
     ...(kind === 'progress' || kind === 'crash' ? explanation : []),
     ...(falseConjunct ? falseConjunctLines(falseConjunct) : []),
-    `schedule (${counted(events, 'event')}, shrunk from ${foundEvents})${healing}, with a lane per node:`,
+    `schedule (${counted(events, 'event')}${shrunk})${healing}, with a lane per node:`,
     ...eventLines(failure),
     'last views:',
     ...Object.entries(views).map(([node, view]) => `  ${node}: ${shorten(view, viewLengthMax)}`),

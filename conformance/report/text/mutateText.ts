@@ -57,11 +57,21 @@ function scoreLine({ score, killed, holes, seconds }: MutateReport): string {
 export function mutateEnding(report: MutateReport): Ending {
   const { binding, model, possible, judged, killed, holes } = report;
   const problems = report.mutants.flatMap((each) => mutantProblems(each));
-  const result = `${holes > 0 ? `${holes} survived, ` : ''}${killed} killed`;
+  const unscored = report.mutants.filter(
+    ({ verdict, accepted }) => verdict !== 'killed' && (verdict !== 'hole' || accepted),
+  );
+  const survivors = holes > 0 ? [`${holes} survived`] : [];
+  const result = [...survivors, `${killed} killed`, ...verdictCounts(unscored)].join(', ');
   return {
     summary: `${caveatFor(report)}${binding} on ${model}: ran ${judged} of ${counted(possible, 'mutant')}: ${result}`,
     next: problems.find(({ kind }) => kind === 'hole')?.next,
   };
+}
+
+function verdictCounts(mutants: readonly MutantRow[]): string[] {
+  return groupedBy(mutants, mutantVerdictText)
+    .sort((a, b) => b.length - a.length)
+    .map((group) => `${group.length} ${mutantVerdictText(group[0]!)}`);
 }
 
 /** Counts the verdicts of each mutation operator. */
@@ -69,10 +79,7 @@ function killTable(mutants: readonly MutantRow[]): string[] {
   const nameOf = ({ kind, operator }: MutantRow): string => `${kind} ${operator}`;
   const rows = groupedBy(mutants, nameOf).map((ofOperator) => [
     nameOf(ofOperator[0]!),
-    groupedBy(ofOperator, mutantVerdictText)
-      .sort((a, b) => b.length - a.length)
-      .map((group) => `${group.length} ${mutantVerdictText(group[0]!)}`)
-      .join(', '),
+    verdictCounts(ofOperator).join(', '),
   ]);
   return ['Mutants, by kind of change', ...formatColumns(rows)];
 }

@@ -8,7 +8,10 @@ type Bounded = Pick<ScheduleCoverage, 'completed'>;
 const callsShownMax = 4;
 
 function boundText({ calls, preemptions, faults }: ScheduleCoverage['completed'][number]): string {
-  const interruptions = preemptions === 0 ? '' : `, ${counted(preemptions, 'interruption')}`;
+  // A lone call is interrupted by a timer, a choice of the store, or another of its own requests.
+  const cause = calls === 1 ? ' (such as a timer)' : '';
+  const interruptions =
+    preemptions === 0 ? '' : `, ${counted(preemptions, 'interruption')}${cause}`;
   const injected = faults === 0 ? 'no injected fault' : counted(faults, 'injected fault');
   return `up to ${counted(calls, 'call')}${interruptions} and ${injected}`;
 }

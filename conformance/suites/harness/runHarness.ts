@@ -91,7 +91,7 @@ export async function runHarness(
     if (!(error instanceof NoResponseError) && tally.failures.length === 0) throw error;
     const next =
       error instanceof NoResponseError
-        ? 'Find what the run waits for. If it is only slow, raise `timeoutMs` in the harness.'
+        ? 'Find what the run waits for. If it is only slow, raise `timeoutMs` in bisim.config.ts.'
         : 'Make the run return a `failure` instead of throwing.';
     tally.addGap('unfinished', error instanceof Error ? error.message : String(error), { next });
     return tally.result();

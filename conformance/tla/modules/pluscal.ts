@@ -4,12 +4,14 @@ import { withoutComments } from './specText.ts';
 import { conversionOf } from './unicode/conversion.ts';
 
 const algorithmPattern = /--(?:fair\s+)?algorithm\b/;
+const beginMarker = /^\s*\\\*+ BEGIN TRANSLATION/m;
+const emptyMarkers = /^[ \t]*\\\*+ BEGIN TRANSLATION\s+\\\*+ END TRANSLATION/m;
 
 /**
  * Whether the module has an algorithm but no translation. To TLA+, the algorithm is only a comment.
  */
 export const isUntranslated = (text: string): boolean =>
-  algorithmPattern.test(text) && !/^\s*\\\*+ BEGIN TRANSLATION/m.test(text);
+  algorithmPattern.test(text) && (!beginMarker.test(text) || emptyMarkers.test(text));
 
 export const hasAlgorithm = (text: string): boolean => algorithmPattern.test(text);
 
@@ -32,7 +34,8 @@ export const withChecksum = (text: string): string =>
  */
 export const hasChecksum = (text: string): boolean => /BEGIN TRANSLATION.*\bchksum\(/.test(text);
 
-export const isTranslated = (text: string): boolean => hasAlgorithm(text) && !isUntranslated(text);
+/** Empty markers count here, so that they too are compared with a new translation. */
+export const isTranslated = (text: string): boolean => hasAlgorithm(text) && beginMarker.test(text);
 
 /** Whether the module has a translation, but a marker that ties it to an algorithm is missing. */
 export const hasDetachedTranslation = (text: string): boolean =>
