@@ -107,6 +107,11 @@ const optionNames = exhaustiveFieldList<FuzzClusterOptions>()([
 
 /** How long after the time limit a cluster in this thread is taken to be blocked. */
 const blockedAfterMs = 10_000;
+const timeLimitSettings = {
+  command: '--timeout',
+  verify: '`timeoutMs` in bisim.config.ts',
+  vitest: 'the option timeoutMs',
+} as const;
 
 /**
  * Runs a cluster under random schedules, like `bisim fuzz`. It takes the cluster, the path or URL of
@@ -146,7 +151,7 @@ export async function fuzzSource<Node, Message>(
   const limit = new AbortController();
   const timer = realTimers.setTimeout(() => limit.abort(), Math.min(timeoutMs, timerMsMax));
   const limitText = `the time limit of ${timeoutMs / 1000} s was exceeded`;
-  const limitAdvice = `Raise ${options.runner === 'vitest' ? 'the option timeoutMs' : '--timeout'}.`;
+  const limitAdvice = `Raise ${timeLimitSettings[options.runner ?? 'command']}.`;
   const search: FuzzRequest = {
     ...rest,
     from,

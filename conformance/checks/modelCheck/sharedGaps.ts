@@ -140,7 +140,7 @@ export function neverTakenActions(
             next: 'Raise --budget or --steps. If it is still not taken, check its guard and the constants.',
             nextIn: {
               verify:
-                'Raise the model’s "steps" in models.json. If it is still not taken, check its guard and the constants.',
+                'Raise "steps" under this model’s "search" in models.json. If it is still not taken, check its guard and the constants.',
             },
           }),
         }),

@@ -121,7 +121,7 @@ function requireSelection(checks: readonly Selectable[], options: SelectionOptio
     throw new UsageError(
       'tier',
       `--tier ${tier} selects no check`,
-      `Set "tier": "${tier === 'first' ? 'first' : 'fast'}" for some models in models.json, or omit --tier.`,
+      `Set "tier": "${tier === 'first' ? 'first' : 'default'}" for some models in models.json, or omit --tier.`,
     );
   }
   const matchingTiers = tiers.filter((each) =>

@@ -11,7 +11,7 @@ export const harnessGaps = {
   'no-tours': {
     meaning: 'A harness has a budget of paths, but its spec directory has no replayed model.',
     why: 'A bug that needs a rare order of steps may not show in random runs.',
-    next: 'Set "replay": true for a model in models.json. If random runs suffice, set `tours: 0` in the harness.',
+    next: 'Set "replay": true for a model in models.json. If random runs suffice, set `tours: 0` in each budget of the harness.',
   },
   'missing-behaviour': {
     meaning: 'A run was not made, because its model failed or its mutant had no counterexample.',

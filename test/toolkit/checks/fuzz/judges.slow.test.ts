@@ -59,6 +59,12 @@ it.each([
   expect(gaps!.find(({ name }) => name === 'fault rare')?.next).toContain(setting);
 });
 
+it('advises the time limit of the config in verify, which has no --timeout', async () => {
+  const options = { steps: 1e9, timeoutMs: 100, runner: 'verify' } as const;
+  const { gaps } = await fuzzSource({ cluster: primaryBackup() }, options);
+  expect(gaps!.find(({ id }) => id === 'unfinished')?.next).toContain('bisim.config.ts');
+});
+
 describe('the list of what was checked', () => {
   it('is empty if no run was completed', async () => {
     const start = (): never => {
