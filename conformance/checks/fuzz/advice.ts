@@ -7,12 +7,14 @@ export function settingAdvice(
   name: 'steps' | 'depth',
   value: number,
   sentence: (setting: string) => string,
+  replacesBudget = false,
 ): Advice {
+  const instead = (budget: string): string => (replacesBudget ? ` and without ${budget}` : '');
   return {
-    next: sentence(`--${name} ${value}`),
+    next: sentence(`--${name} ${value}${instead('--budget')}`),
     nextIn: {
       verify: sentence(`\`${name}: ${value}\` in the cluster's entry in bisim.config.ts`),
-      vitest: sentence(`the option \`${name}: ${value}\``),
+      vitest: sentence(`the option \`${name}: ${value}\`${instead('`budgetMs`')}`),
     },
   };
 }

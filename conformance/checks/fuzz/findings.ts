@@ -8,6 +8,7 @@ import { gap, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, ClaimKind, Findings, Gap } from '../../base/verdict/findings.ts';
 import { settingAdvice, type Advice } from './advice.ts';
 import type { RunSetup } from './clusterRun.ts';
+import { missingFieldsAdvice } from './missingFields.ts';
 import { hasFailover, promisesToSurvive } from './outages.ts';
 import { undeclaredGap } from './promises.ts';
 import { convergingFields } from './service.ts';
@@ -30,6 +31,7 @@ export interface SearchResult {
   readonly isReplay: boolean;
   /** The limit on the events of all shards, if one was given. */
   readonly steps: number | undefined;
+  readonly hasTimeBudget: boolean;
   readonly isOneShard: boolean;
   readonly isStopped: boolean;
 }
@@ -157,7 +159,12 @@ class Accounting {
   private longerSearch(sentence: (setting: string) => string): Advice {
     const { steps = Math.max(stepsDefault, this.totals.events) } = this.result;
     const rounded = Number((longerSearchFactor * steps).toPrecision(1));
-    return settingAdvice('steps', Math.max(stepsDefault, rounded), sentence);
+    return settingAdvice(
+      'steps',
+      Math.max(stepsDefault, rounded),
+      sentence,
+      this.result.hasTimeBudget,
+    );
   }
 
   private isWaived(name: string): boolean {
@@ -189,19 +196,27 @@ class Accounting {
     for (const name of rules.initialOnly)
       gaps.push(gap('initial-states-only', `${name} was checked only at the start`, { name }));
     const unread = fields.filter((field) => !rules.fields.includes(field));
-    const hint = unread.length === 0 ? '' : ` No rule reads its fields ${unread.join(', ')}.`;
-    const next = `Add the missing fields to the view, under exactly these names.${hint}`;
+    const isGoal = (name: string): boolean => rules.skippedGoals.includes(name);
+    const isOptional = (name: string): boolean =>
+      internalRules.includes(name) && !internalFields.some((field) => fields.includes(field));
     for (const { name, fields: missing } of rules.skipped) {
       const reason = `the view lacks ${missing.join(', ')}`;
       const text = `${name} was skipped, because ${reason}`;
       this.notChecked.push({ name, reason });
-      if (rules.skippedGoals.includes(name)) {
+      // Gaps that are listed together share one step.
+      const alike = rules.skipped.filter(
+        (each) => isGoal(each.name) === isGoal(name) && isOptional(each.name) === isOptional(name),
+      );
+      const next = missingFieldsAdvice(
+        rules.name,
+        alike.flatMap((each) => each.fields),
+        unread,
+      );
+      if (isGoal(name)) {
         gaps.push(gap('skipped-goal', text, { name, next }));
         continue;
       }
-      const isOptional =
-        internalRules.includes(name) && !internalFields.some((field) => fields.includes(field));
-      const accepted = isOptional && { accepted: 'optional, for views with next and match' };
+      const accepted = isOptional(name) && { accepted: 'optional, for views with next and match' };
       this.claim('rule', name, 0);
       gaps.push(gap('unchecked-rule', text, { name, next, ...accepted }));
     }

@@ -106,6 +106,7 @@ function reportOf(search: FuzzSearch, options: FuzzOptions, outcome: Outcome): F
     waivers: waivers.map((each) => ({ reason: 'requested with --waive', ...each })),
     isReplay: schedules !== undefined,
     steps: options.steps,
+    hasTimeBudget: options.budgetMs !== undefined,
     isOneShard: part !== null,
     isStopped: signal.aborted,
   });

@@ -22,7 +22,7 @@ import { controlVariables } from './rows.ts';
 import { conductGaps } from './running/conduct.ts';
 import type { ReplaySettings, Shard } from './shards/shard.ts';
 import { quoting, type Problem } from '../../results/problem.ts';
-import { moreStepsAdvice } from '../../base/verdict/gaps/schedules.ts';
+import { ampleStepsFor, moreStepsAdvice } from '../../base/verdict/gaps/schedules.ts';
 
 export interface FindingsRequest {
   readonly subject: string;
@@ -279,14 +279,14 @@ function scheduleBoundGaps({ schedules, gaps }: Comparison): Gap[] {
   const { stepsNeeded, secondsNeeded, groups = [] } = schedules;
   if (stepsNeeded === undefined) return [];
   const advice = moreStepsAdvice(
-    { steps: stepsNeeded, seconds: secondsNeeded },
+    { steps: ampleStepsFor(stepsNeeded), seconds: secondsNeeded },
     'If that is too slow, use smaller constants in the cfg.',
   );
   const left = groups.filter(({ completed }) => !completed.some(({ calls }) => calls > 1));
   // The groups follow from the spec, whose variables may share a row in the code, so this stays a gap.
   const among = left.length > 0 ? groupsText(left) : 'calls that share no variable';
   const where = groups.length > 1 ? `\nraces are left among ${among}` : '';
-  const text = `${limitText(schedules)} before it had tried the shortest schedules from every state${where}`;
+  const text = `${limitText(schedules)} before it had tried the simplest cases (two racing calls, or one fault) from every state${where}`;
   return [gap('no-schedule-bound', text, advice)];
 }
 

@@ -114,7 +114,7 @@ function actionFindings({ target: { binding }, plan, counter }: SpecFindingsInpu
     .map(({ action: name }) =>
       gap('unchecked-action', `no event is a step of ${name}`, {
         name,
-        next: 'Record a run in which the program takes that action, and pass its file too.',
+        next: 'Record a run in which the program takes that action, and pass its file too. If the cfg’s constants rule the action out, change them first.',
         ...(ignored.includes(name) && { accepted: 'ignored by the binding' }),
       }),
     );

@@ -138,7 +138,9 @@ function uncoveredLines({ uncovered, edges, replayed, ignored }: ReplayReport): 
 function workText(report: ReplayReport): string {
   const { verdict, mode, edges, replayed, steps, cached, claims = [] } = report;
   const untaken = verdict === 'ok' && mode === 'simulation' ? neverTaken(report) : [];
-  const sample = `a sample of ${pathsText(report)} (${counted(steps, 'step')})`;
+  // The total includes steps that the limit on schedules does not count, and would seem to exceed it.
+  const total = report.schedules ? '' : ` (${counted(steps, 'step')})`;
+  const sample = `a sample of ${pathsText(report)}${total}`;
   const isExhaustive = claims.find(({ kind }) => kind === 'binding')?.scope === 'exhaustive';
   const remarks = [
     edges === 0

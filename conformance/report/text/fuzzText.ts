@@ -118,7 +118,8 @@ function effortText(report: FuzzReport): string {
 /** Explains the terms of a result that has no schedule to show them. */
 function legendText({ checked }: FuzzReport): string {
   const run = 'A run is one order of events: messages, timers, client calls and faults.\n';
-  const progress = 'The property progress says that the nodes recover once the faults end.\n';
+  const progress =
+    'Runs were checked for progress, which means that the nodes recover once the faults end.\n';
   return checked.includes('progress') ? run + progress : run;
 }
 

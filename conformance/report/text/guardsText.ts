@@ -12,16 +12,23 @@ const unrecordedAdvice = [
 ];
 
 /** New guards are among the gaps, and recorded ones are only counted, so that they hide no other. */
-export function guardLines({ total, idle, unmeasured }: GuardsReport, verbose: boolean): string[] {
+export function guardLines(
+  { total, idle, unmeasured }: GuardsReport,
+  verbose: boolean,
+  triedRefusals: boolean,
+): string[] {
   const others = idle.filter(({ status }) => status !== 'new');
   const shown = verbose
     ? others
     : others.filter(({ status }) => status === 'unrecorded').slice(0, guardsShownMax);
   const hint = shown.length < others.length ? ' (--verbose)' : '';
-  const counts = `${total - idle.length} of ${total} in the spec forbid some step`;
+  const counts = `${total - idle.length} of ${total} conditions in the spec's actions forbid some step`;
+  const tested = triedRefusals
+    ? 'replay tried such steps on the code'
+    : 'replay left some such steps untried';
   const summary =
     idle.length === 0
-      ? `${counts}, so replay can test them all`
+      ? `${counts}; ${tested}`
       : `${counts}; replay cannot test the other ${idle.length}${hint}`;
   return [
     ...(total === 0 ? [] : [summary]),

@@ -64,7 +64,7 @@ export function outcomeText(outcome: Outcome, verbose = false, style?: LineStyle
     .map((each) => withLauncher(each, style?.environment ?? {}));
   const body = [
     text,
-    verbose ? conclusionText(listed) : briefConclusionText(listed, exitCode === exitCodes.ok),
+    verbose ? conclusionText(listed) : briefConclusionText(listed, exitCode),
     [...labelled('next', next), ...labelled('repeat', commands), explore].join('\n'),
   ];
   return paragraphs([

@@ -1,4 +1,5 @@
 /** Formats the result of validating a trace, and the reason for a rejection. */
+import { counted } from '../../base/text/quantities.ts';
 import { elementText } from '../../results/model/logText.ts';
 import { escapeControlCharacters } from '../../base/errors/diagnostic.ts';
 import { citation } from '../../project/recording/recording.ts';
@@ -170,7 +171,9 @@ export function coverageLines(coverage: ValidateReport['coverage']): string[] {
   const counts = [
     `${matchedActions.length} of ${actions.length} actions`,
     `${comparedVariables.length} of ${variables.length} variables${partlyComparedCount > 0 ? ` (${partlyComparedCount} only in part)` : ''}`,
-    ...(args.total > 0 ? [`${args.recorded} of ${args.total} argument values`] : []),
   ];
-  return [`covered: the events show ${counts.join(', ')} (more is better)`];
+  const omitted = args.total - args.recorded;
+  const omissions =
+    omitted === 0 ? '' : `; they omit ${omitted} of their ${counted(args.total, 'argument')}`;
+  return [`covered: the events show ${counts.join(', ')} (more is better)${omissions}`];
 }

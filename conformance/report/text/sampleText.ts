@@ -6,7 +6,7 @@ import { counted, formatInteger } from '../../base/text/quantities.ts';
 export function skippedTexts({ skipped }: Sample): string[] {
   if (skipped === 0) return [];
   return [
-    `${counted(skipped, 'property check')} skipped, because the same values had almost certainly passed before`,
+    `${counted(skipped, 'property check')} skipped as repeats of checks that passed (rarely, a new one is mistaken for a repeat)`,
   ];
 }
 

@@ -93,8 +93,18 @@ function heading({ environment, seed }: VerifyRun): string {
 function table(report: VerifyRun, isSummary: boolean, verbose: boolean): string {
   const lead = isSummary ? ['Protocol', 'models'] : ['Model'];
   if (verbose) lead.push('depth', 'check seconds');
-  const header = [...lead, 'states', 'transitions', 'histories', 'mutants killed', 'verdict'];
   const groups = isSummary ? checksByDirectory(report) : checksByName(report, 'models');
+  const hasHistories = groups.some((group) => countsOf(group).histories > 0);
+  const header = [
+    ...lead,
+    'states',
+    'transitions',
+    ...(hasHistories ? ['histories'] : []),
+    'mutants killed',
+    'verdict',
+  ];
+  const looksLikePass =
+    report.verdict === 'unknown' && groups.every(({ verdict }) => verdict === 'ok');
   const rows = groups.map(({ name, checks, systemRuns, verdict }) => {
     const { models } = checks;
     const counts = countsOf({ checks, systemRuns });
@@ -102,13 +112,14 @@ function table(report: VerifyRun, isSummary: boolean, verbose: boolean): string 
       !isSummary && models[0]!.source === 'recording' && 'recorded graph',
       !isSummary && models[0]!.constraintNote && 'up to its constraint',
       cacheNoteOf(checks) === 'cached' && 'cached',
+      looksLikePass && 'but the project has gaps',
     ].filter(Boolean);
     return [
       ...(isSummary ? [titleOf(report, name), countCell(counts.models)] : [name]),
       ...(verbose ? [countCell(models[0]!.depth), checkTimeText(models[0]!)] : []),
       countCell(counts.states),
       shareCell(counts.replayedTransitions),
-      countCell(counts.histories),
+      ...(hasHistories ? [countCell(counts.histories)] : []),
       shareCell(counts.killedMutants),
       plainVerdict(verdict) + (notes.length === 0 ? '' : ` (${notes.join(', ')})`),
     ];
@@ -174,12 +185,13 @@ function totalRows(report: VerifyRun, verbose: boolean): Fact[] {
   const soFar = report.verdict === 'interrupted' ? ' before the interruption' : '';
   const killed = `${shareText(mutants)} planted bugs detected${soFar}`;
   const generated = combinations.length > 0 ? combinationsLines(combinations) : [];
+  const triedRefusals = edges > 0 && !report.gaps?.some(({ id }) => id === 'unchecked-refusals');
   const byTlc = report.models.filter(({ secondOpinion }) => secondOpinion?.status === 'off');
   return [
     ...rowIf(edgesTotal, 'Transitions', replayed + (verbose ? leastReplayed(report) : '')),
     ...rowIf(histories, 'Histories', `${countCell(histories)} checked for linearizability${share}`),
     ...rowIf(mutants.whole, 'Mutants', killed + killsByKind(allChecks(report))),
-    ...labelled('Guards', guards ? guardLines(guards, verbose) : []),
+    ...labelled('Guards', guards ? guardLines(guards, verbose, triedRefusals) : []),
     ...labelled('Combinations', generated),
     ...rowIf(
       byTlc.length,
@@ -321,9 +333,12 @@ function scopeSummary(report: VerifyRun): string {
   if (counts.length === 0 && report.combinations?.length) counts.push('generated models');
   const isSelection = unselectedChecks(report).length > 0;
   const isPartial = (tier === 'first' || tier === 'rest') && !isSelection;
+  // A replay that was stopped reports no counts, although it may have run code.
+  const wasStopped =
+    report.verdict === 'interrupted' || report.gaps?.some(({ id }) => id === 'unfinished');
   const parts = [
     `${caveatFor(report)}${counts.join(', ') || 'the project'} in ${formatSeconds(report.seconds)} s`,
-    report.edges + report.behaviours + systems === 0 && 'no code was run',
+    report.edges + report.behaviours + systems === 0 && !wasStopped && 'no code was run',
     models.some(({ source }) => source === 'recording') &&
       'on saved state graphs, without checking the specs',
     report.cached && 'all from the cache',

@@ -27,6 +27,8 @@ export function scheduleBoundsText(coverage: Bounded): string {
 }
 
 export function limitText({ limit }: Pick<ScheduleCoverage, 'limit'>): string {
+  if (limit?.unit === 'step')
+    return `the search reached its \`steps\` limit of ${counted(limit.amount, 'call')}`;
   const amount = limit === undefined ? '' : ` of ${counted(limit.amount, limit.unit)}`;
   return `the search reached its limit${amount}`;
 }

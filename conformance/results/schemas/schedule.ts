@@ -67,7 +67,7 @@ export const scheduleCoverageSchema = z.object({
   notExhaustive: z.string().optional(),
   /** If the budget ended before the first bound: an estimate of the `--steps` that complete it. */
   stepsNeeded: count.optional(),
-  /** An estimate of the `--timeout` for those steps, if the present one is too short. */
+  /** An estimate of the `--timeout` for the advised steps, if the present one is too short. */
   secondsNeeded: count.optional(),
   /** The time limit that ended the search, or else its limit of steps. */
   limit: z.object({ amount: count, unit: z.enum(['step', 'second']) }).optional(),

@@ -94,12 +94,18 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const failure = cases.find(({ verdict }) => verdict === 'failed')?.problems?.[0];
   const scope = [modelName && `model ${modelName}`, counted(combined.operations, 'operation')];
   const standard = `${levelsOf(results, consistency)}; ${scope.filter(Boolean).join(', ')}`;
+  const hasCompared = results.some(({ claims }) =>
+    claims.some(({ kind, evidence }) => kind === 'history' && evidence > 0),
+  );
   return {
     exitCode,
     report,
     text: inputsText(inputs, conclusion, request.verbose),
     ending: {
-      summary: inputsSummary(inputs, exitCode, 'histories', standard),
+      summary:
+        exitCode === 0 && !hasCompared
+          ? `no result was compared, so nothing could violate ${standard}`
+          : inputsSummary(inputs, exitCode, 'histories', standard),
       next: failure?.next,
       repeat: failure?.repeat,
     },

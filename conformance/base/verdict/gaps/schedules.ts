@@ -6,6 +6,11 @@ export interface SearchNeeds {
   readonly seconds?: number | undefined;
 }
 
+const advisedStepsMin = 10_000;
+
+/** A search that ended very early has seen too little to estimate what it needs. */
+export const ampleStepsFor = (estimate: number): number => Math.max(advisedStepsMin, estimate);
+
 /** Each runner has its own place for the limits of a search. */
 export function moreStepsAdvice(
   { steps, seconds }: SearchNeeds,
@@ -27,7 +32,7 @@ export function moreStepsAdvice(
 export const scheduleGaps = {
   'no-schedule-bound': {
     meaning:
-      'The search reached its limit before it had tried even the shortest schedules from every state.',
+      'The search reached its limit before it had tried even the simplest cases (two racing calls, or one fault) from every state.',
     why: 'A race in a state that was left out would pass.',
     ...moreStepsAdvice({ steps: 50_000 }),
     details:

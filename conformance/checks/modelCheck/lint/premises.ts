@@ -81,6 +81,9 @@ export async function falsePremises(
     await run(
       scanSteps(pending, states, await loadProgram(), isLarge ? sampledStepsMax : Infinity),
     );
+  const enlarge = hasBound
+    ? 'relax the cfg’s constraint and any constants that bound the model'
+    : 'raise the model’s constants';
   const neverHeld = new Set([...pending].map(({ occurrences }) => spanKey(occurrences[0]!.span)));
   return [...pending]
     .filter((premise) => !isWithinAny(premise, neverHeld))
@@ -91,7 +94,7 @@ export async function falsePremises(
       message: occurrences[0]!.isDomain
         ? `this set in ${property} is empty wherever it is used in the ${formatInteger(states.size)} states, so the body of its \\A was never tested`
         : `this premise in ${property} holds in ${holdsOnStep ? 'no step from' : 'none of'} the ${formatInteger(states.size)} states, so its conclusion was never tested`,
-      fix: 'Correct the premise or the actions that should lead to it, or raise the model’s constants.',
+      fix: `Correct the premise or the actions that should lead to it, or ${enlarge}.`,
     }));
 }
 

@@ -6,7 +6,7 @@
  *
  * Invariant: a rate or an estimate comes from two samples of one search by one checker.
  */
-import { formatInteger } from '../../../base/text/quantities.ts';
+import { counted, formatInteger } from '../../../base/text/quantities.ts';
 import {
   isLive,
   makeProgress,
@@ -69,15 +69,16 @@ export function progressText(
   if (last === undefined) return total === undefined ? elapsedText : `TLC, ${elapsedText}`;
   if (last.phase === 'audit') return `TLC checks a sample of the states, ${elapsedText}`;
   if (last.phase === 'sampling')
-    return `${formatInteger(last.generated)} steps, at least ${formatInteger(last.distinct)} distinct states, depth ${formatInteger(last.depth)}, ${elapsedText}`;
+    return `${counted(last.generated, 'step')}, at least ${counted(last.distinct, 'distinct state')}, depth ${formatInteger(last.depth)}, ${elapsedText}`;
   // Under a VIEW or a SYMMETRY, TLC may find more states than the engine.
-  const share = total !== undefined && last.distinct <= total ? ` of ${formatInteger(total)}` : '';
+  const share =
+    total !== undefined && last.distinct <= total ? ` of the engine’s ${formatInteger(total)}` : '';
   const parts =
     last.phase === 'simulation'
       ? [`${formatInteger(last.generated)} states of random behaviours`, ...formatSpeed(samples)]
       : [
           `depth ${formatInteger(last.depth)}`,
-          `${formatInteger(last.distinct)}${share} distinct`,
+          `${formatInteger(last.distinct)}${share} distinct states`,
           ...formatSpeed(samples),
           last.queue > 0 && `${formatInteger(last.queue)} on the queue`,
           last.phase === 'liveness' ? 'checking liveness' : formatEstimate(samples, total),

@@ -1,7 +1,7 @@
 /** Formats the result of a check as text: the verdict, the counterexample and the coverage. */
 import { matchedText } from '../../../results/model/logText.ts';
 import { shorten } from '../../../base/text/shorten.ts';
-import { gapsText } from '../../../report/text/conclusionText.ts';
+import { isOpen } from '../../../base/verdict/conclude.ts';
 import { reachedGoalsLines } from '../../../results/model/goalText.ts';
 import { printedText } from '../../../report/text/tlcOutputText.ts';
 import { formatColumns } from '../../../report/text/columns.ts';
@@ -31,6 +31,7 @@ const expressionsMax = 400;
  * full.
  */
 const furtherCounterexamplesMax = 3;
+const announcedGapsMax = 5;
 const sourceLengthMax = 60;
 
 export const statusOf = ({ exitCode }: CheckRun): string => verdictWordOf(exitCode).toLowerCase();
@@ -50,8 +51,13 @@ export function provisionalSections(check: CompletedCheck, verbose = false): Sec
   const { run, result } = check;
   // TLC searches for a loop of its own, which may differ from the engine's and need other advice.
   if (result.search.kind === 'liveness') return [];
-  const gaps = gapsText({ ...run, gaps: listedGapsOf(run, result) }).trimEnd();
-  return [...detailSections(check, verbose), ...(gaps ? [{ text: `\n${gaps}`, key: gaps }] : [])];
+  // The final report explains the gaps, so this one only announces them.
+  const gaps = listedGapsOf(run, result)
+    .filter(isOpen)
+    .map(({ text }) => `gap: ${text.split('\n', 1)[0]}`);
+  const omitted = gaps.splice(announcedGapsMax);
+  if (omitted.length > 0) gaps.push(`and ${counted(omitted.length, 'more gap')}`);
+  return [...detailSections(check, verbose), ...gaps.map((text) => ({ text, key: text }))];
 }
 
 /** TLC and the engine list the variables of a state in different orders. */
@@ -72,7 +78,9 @@ export function checkText(check: CompletedCheck, verbose = false): string {
   const unseen = details.filter(({ key }) => !shownKeys.has(key)).map(({ text }) => text);
   const reference =
     unseen.length < details.length
-      ? ['  unchanged details are in the provisional report above']
+      ? [
+          '  notes, tables and traces that are the same as in the provisional report are not repeated',
+        ]
       : [];
   return `${[...summaryLines(run, result), ...reference, ...unseen].join('\n')}\n`;
 }
@@ -122,6 +130,8 @@ function summaryLines(run: CheckRun, result: ModelResult): string[] {
   const counts = hasSearched ? [`  ${formatCounts(run)}`, ...countsOriginLines(run)] : [];
   const lines = [headline(run), ...counts];
   if (run.search) lines.push(...skippedTexts(run.search).map((text) => `  ${text}`));
+  if (run.search?.repeat !== undefined && run.search.repeatSteps.length > 1)
+    lines.push('  in the repeat command below, --steps lists the steps of each worker');
   const isTlcOnly = listedGapsOf(run, result).some(({ id }) => id === 'tlc-only');
   // Among the gaps or in the message, the second opinion has already been given.
   if (run.secondOpinion && !isTlcOnly && !isUnconfirmed(run))

@@ -1,5 +1,6 @@
 /** Every reporter shows the same claims and gaps, and shows users' text as text. */
 import { describe, expect, it } from 'vitest';
+import { exitCodes } from '../../../../conformance/base/verdict/exitCodes.ts';
 import {
   briefConclusionText,
   conclusionText,
@@ -116,20 +117,25 @@ describe('the brief conclusion', () => {
     const claims = 'abcdefgh'.split('').map((subject) => ({ ...claim, subject }));
     const gaps = claims.map(({ subject }) => gap('hidden-variable', 'x is hidden', { subject }));
     expect(briefConclusionText(conclude({ claims, gaps }))).toBe(
-      'Left unchecked on purpose: 8 accepted gaps (--verbose says what and why)\n',
+      "Not shown: 8 gaps accepted by Bisim's defaults or your settings (--verbose says what and why)\n",
     );
   });
 
-  it('shows a few accepted gaps with their reasons, but only after a pass', () => {
+  it('shows a few accepted gaps with their reasons, but not after a violation', () => {
     const gaps = [gap('hidden-variable', 'x is hidden', { accepted: 'it is a ghost' })];
     expect(briefConclusionText({ gaps })).toMatch(/x is hidden\n +accepted: it is a ghost/);
-    expect(briefConclusionText({ gaps }, false)).toMatch(/^[^\n]*1 accepted gap[^\n]*\n$/);
+    expect(briefConclusionText({ gaps }, exitCodes.inconclusive)).toContain('it is a ghost');
+    expect(briefConclusionText({ gaps }, exitCodes.violation)).toMatch(
+      /^[^\n]*1 gap accepted[^\n]*\n$/,
+    );
   });
 
   it('separates the gaps that prevent a pass from the others', () => {
     const gaps = [gap('ignored-field', 'harmless'), gap('unfinished', 'timed out')];
-    expect(briefConclusionText(conclude({ claims: [claim], gaps }), false)).toMatch(
-      /^Gaps that prevent a pass.*timed out.*\nGaps that do not fail.*harmless/s,
+    expect(
+      briefConclusionText(conclude({ claims: [claim], gaps }), exitCodes.inconclusive),
+    ).toMatch(
+      /^Gaps that prevent a pass.*timed out.*cannot be accepted\.\nGaps that do not fail.*harmless/s,
     );
   });
 

@@ -190,6 +190,14 @@ describe.skipIf(!hasJava)('the rules', () => {
     expect(report.reason).toMatch(/no run reached .*GoalLeaseChange/);
   });
 
+  it('advise dropping a time budget, and describe a field that the view lacks', async () => {
+    const cluster = { ...leases(false), timers: {} };
+    const timed = await fuzzCluster({ cluster }, { steps: 200, budgetMs: 60_000 });
+    expect(gapsText(timed)).toContain('`steps: 200000` and without `budgetMs`');
+    const lacking = await fuzzCluster({ cluster: primaryBackup() }, { ...raft, steps: 200 });
+    expect(gapsText(lacking)).toContain('`commit` (the commit index)');
+  });
+
   it('can be waived without hiding another failure', async () => {
     const options = { ...raft, waivers: { AppliedGrows: 'known' } };
     const waived = await fuzzCluster({ cluster: primaryBackup('takesOldList') }, options);

@@ -184,7 +184,7 @@ describe('a job with an owner', () => {
     const { schedules } = await search(model, jobActions(true), { steps: 40 });
     expect(schedules!.completed).toEqual([]);
     expect(scheduleCoverageLine(schedules!)).toContain(
-      'not exhaustive: the search reached its limit of 40 steps',
+      'not exhaustive: the search reached its `steps` limit of 40 calls',
     );
   });
 

@@ -294,7 +294,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
       run: [votes[0]!, step('Receive', {}, { net: { '#size': 0 } })],
     });
     expect(coverageLines(coverage)).toEqual([
-      'covered: the events show 2 of 9 actions, 1 of 5 variables (1 only in part), 1 of 2 argument values (more is better)',
+      'covered: the events show 2 of 9 actions, 1 of 5 variables (1 only in part) (more is better); they omit 1 of their 2 arguments',
     ]);
   });
 

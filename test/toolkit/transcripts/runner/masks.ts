@@ -9,7 +9,7 @@ const timedProgress = [
   /^start (?:has run for|takes) \d.*\n/gm,
   /^.+: (?:TLC|engine), (?:depth \d|[\d,]+ states of random behaviours).*\n/gm,
   /^.+: TLC checks a sample of the states, .*\n/gm,
-  /^.+: [\d,]+ steps, at least [\d,]+ distinct states, depth .*\n/gm,
+  /^.+: [\d,]+ steps?, at least [\d,]+ distinct states?, depth .*\n/gm,
 ];
 
 /** All that `prove` prints on stderr in this form comes from its timer. */

@@ -54,7 +54,7 @@ describe('the time estimate', () => {
 
   it('is shown next to depth, states, speed and queue length', () => {
     expect(progressText([sample(60, 400), sample(120, 300)], 130)).toBe(
-      'TLC, depth 9, 12,000 distinct, 1,000 states/s, 300 on the queue, about 3 min left, 2 min',
+      'TLC, depth 9, 12,000 distinct states, 1,000 states/s, 300 on the queue, about 3 min left, 2 min',
     );
     expect(progressText([sample(60, 4, { phase: 'liveness' })], 61)).toContain('checking liveness');
     expect([formatElapsed(5), formatElapsed(500), formatElapsed(50_000)]).toEqual([
@@ -113,7 +113,7 @@ describe('the progress of a check', () => {
 
   it('measures TLC against the states that the engine found', () => {
     expect(linesFor(sample(80, 9, engine), 9_000, sample(10, 5), sample(20, 7)).at(-1)).toBe(
-      'M: TLC, depth 9, 2,000 of 9,000 distinct, 1,000 states/s, 7 on the queue, about 70 s left, 40 s',
+      'M: TLC, depth 9, 2,000 of the engine’s 9,000 distinct states, 1,000 states/s, 7 on the queue, about 70 s left, 40 s',
     );
   });
 });
