@@ -413,9 +413,7 @@ describe('overlapping calls', () => {
     const short = await run(counter, binding, { mode: 'overlap', steps: 60 });
     const steps = short.schedules!.stepsNeeded!;
     const found = short.findings.gaps.find(({ id }) => id === 'no-schedule-bound');
-    expect(found).toMatchObject({
-      next: expect.stringContaining(`--steps ${Math.max(steps, 10_000)}.`),
-    });
+    expect(found!.next).toContain(`--steps ${Math.max(steps, 10_000)}.`);
     expect(found!.accepted).toBeUndefined();
     expect((await run(counter, binding, { mode: 'overlap', steps })).gaps).toEqual(others);
   });
