@@ -116,9 +116,8 @@ describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
       .replace("todo('Add')", 'subject.count + args.new <= 3 && void (subject.count += args.new)')
       .replace("todo('observe')", '{ count: subject.count }');
     write('running/test/counterBinding.ts', filled);
-    const budget = isLong ? [] : ['--steps', '300'];
-    expect(await bisim('running', 'replay', 'test/counterBinding.ts', ...budget)).toMatchObject({
-      status: 0,
-    });
+    const budget = isLong ? [] : ['--steps', '1000'];
+    const replayed = await bisim('running', 'replay', 'test/counterBinding.ts', ...budget);
+    expect(replayed.status, replayed.output).toBe(0);
   });
 });
