@@ -183,7 +183,7 @@ export class MappedReader extends EventReader {
     const textFor = (what: string, lines: number): string =>
       `${file}: the mapping ${what} ${lines} of ${this.#linesRead} lines`;
     const skipped = this.#skipped.count === 0 ? [] : [textFor('skipped', this.#skipped.count)];
-    const next = `In the --map file, return an event for line ${line} and those like it, or null if they are not steps.`;
+    const next = `In the --map file, return an event for line ${line} and those like it, or null if they are not steps. A line of a log arrives as a string, even if it is JSON.`;
     const details = { next, location: { file, line } };
     const unmapped =
       count === 0 ? [] : [gap('unmapped-lines', textFor('returned nothing for', count), details)];

@@ -23,7 +23,7 @@ const scopeLabels: Readonly<Record<ClaimScope, string>> = {
 
 /** For these, the two parts above would mislead. */
 const ownLabels: Readonly<Partial<Record<`${ClaimKind} ${ClaimScope}`, string>>> = {
-  'action proved': 'actions shown to be possible',
+  'action proved': 'actions enabled in some state that satisfies the invariant',
   'rule exhaustive': 'all that a history without reads can show',
   'operation exhaustive': 'operations checked in the whole history',
   'history exhaustive': 'consistency that holds in the whole history',

@@ -38,7 +38,7 @@ function doPassesStand(inputs: CheckedInput[], { exitCode, gaps, strict }: RunEn
 export function inputsText(inputs: CheckedInput[], ending: RunEnding, verbose = false): string {
   const hasVerdict = doPassesStand(inputs, ending);
   const lines = ['failed', 'inconclusive', 'ok'].flatMap((verdict) => {
-    const word = verdict === 'ok' && !hasVerdict ? 'checked' : verdict;
+    const word = verdict === 'ok' && !hasVerdict ? 'no violation found' : verdict;
     const group = inputs.filter((each) => each.verdict === verdict);
     if (verdict === 'ok') group.sort((a, b) => b.notes.length - a.notes.length);
     const rest = verbose ? [] : group.splice(shownMax);

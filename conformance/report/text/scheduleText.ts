@@ -104,7 +104,9 @@ function omissionLines({
   if (left.length > 0) omitted.push(`races of two or three calls among ${groupsText(left)}`);
   if (unrelatedRacesLeft > 0) omitted.push('races between calls that share no data');
   if (groups.length > 1 && completed.length === 0)
-    omitted.push('starting states that several unrelated calls have changed');
+    omitted.push(
+      'starting states, because calls that seem to share no data were searched separately',
+    );
   return omitted.map((each) => `only some tried: ${each}`);
 }
 

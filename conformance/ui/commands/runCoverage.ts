@@ -150,7 +150,7 @@ function endingOf(
     formatInteger(bindings.reduce((sum, each) => sum + each[field], 0));
   const subject = bindings.length === 1 ? bindings[0]!.binding : `${bindings.length} bindings`;
   const share = `${total('reached')} of ${total('edges')} transitions`;
-  return { summary: `${caveatFor({ verdict })}${subject} covered ${share}` };
+  return { summary: `${caveatFor({ verdict })}${subject}: covered ${share}` };
 }
 
 const reportVerdict = ({ verdict }: Pick<Conclusion, 'verdict'>): CoverageReport['verdict'] =>

@@ -65,7 +65,7 @@ describe.skipIf(!hasJava)('a failing schedule', () => {
 
     fix();
     for (const text of await verify())
-      expect(text).toMatch(/all tried\\?: up to .* from \d+ starting states/);
+      expect(text).toMatch(/all tried(:|&#58;) up to .* from \d+ starting states/);
     const completed = expect.arrayContaining([{ calls: 2, preemptions: 1, faults: 0 }]) as unknown;
     expect(json()).toMatchObject({ verdict: 'ok', models: [{ schedules: { completed } }] });
   });

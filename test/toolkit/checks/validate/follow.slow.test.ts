@@ -213,7 +213,7 @@ describe.skipIf(!hasJava)('following a log', () => {
       '--map',
       'map.ts',
     ]);
-    expect(strict.stdout).toMatch(/^\S+: checked [^]*\nINCONCLUSIVE: .*\(exit 4\)\n$/);
+    expect(strict.stdout).toMatch(/^\S+: no violation found [^]*\nINCONCLUSIVE: .*\(exit 4\)\n$/);
     project.write({ 'server.log': lines.replace('ann acquired', 'bob acquired') });
     const { exitCode, stdout } = await run([...command, '--follow']);
     expect(exitCode).toBe(1);
