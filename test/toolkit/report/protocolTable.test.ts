@@ -64,8 +64,8 @@ function rowCells(text: string, firstCell: string): string[] | undefined {
 
 it('sums the models of each directory in one row', () => {
   const text = formatVerifyReport(sampleReport());
-  expect(rowCells(text, 'Locking')).toEqual(['Locking', '2', '1,200', '20', '-', '1', 'ok']);
-  expect(rowCells(text, 'specs/queue')).toEqual(['specs/queue', '1', '600', '10', '-', '-', 'ok']);
+  expect(rowCells(text, 'Locking')).toEqual(['Locking', '2', '1,200', '20', '1', 'ok']);
+  expect(rowCells(text, 'specs/queue')).toEqual(['specs/queue', '1', '600', '10', '-', 'ok']);
   expect(text).not.toContain('LockOne');
 });
 
@@ -102,7 +102,7 @@ it('shows no seconds for a cached model check, even if the code ran again', () =
       formatVerifyReport(sampleReport({ seconds: 7, ...overrides }), { verbose: true }),
       'LockTwo',
     );
-  expect(cellsOf({})).toEqual(['LockTwo', '-', '7.0', '600', '10', '-', '1', 'ok']);
+  expect(cellsOf({})).toEqual(['LockTwo', '-', '7.0', '600', '10', '1', 'ok']);
   expect(cellsOf({ modelCheckCached: true })?.[2]).toBe('cached');
 });
 
@@ -112,12 +112,12 @@ it('calls no protocol of an interrupted run ok', () => {
 });
 
 it.each([
-  [{ verdict: 'violation', replayed: 3 }, 'killed', ['13 of 20', '-', '1', 'failed']],
-  [{ verdict: 'unknown' }, 'killed', ['20', '-', '1', 'inconclusive']],
-  [{ verdict: 'skipped' }, 'killed', ['20', '-', '1', 'ok (1 skipped)']],
-  [{ source: 'recording' }, 'killed', ['20', '-', '1', 'replayed, not checked']],
-  [{}, 'survived', ['20', '-', '0 of 1', 'failed']],
-  [{}, 'error', ['20', '-', '0 of 1', 'error']],
+  [{ verdict: 'violation', replayed: 3 }, 'killed', ['13 of 20', '1', 'failed']],
+  [{ verdict: 'unknown' }, 'killed', ['20', '1', 'inconclusive']],
+  [{ verdict: 'skipped' }, 'killed', ['20', '1', 'ok (1 skipped)']],
+  [{ source: 'recording' }, 'killed', ['20', '1', 'replayed, not checked']],
+  [{}, 'survived', ['20', '0 of 1', 'failed']],
+  [{}, 'error', ['20', '0 of 1', 'error']],
 ] as const)(
   'shows the worst verdict of model %j and mutant "%s"',
   (modelOverrides, mutant, expected) => {
@@ -208,7 +208,7 @@ it('gives directories with one title one row and their worst verdict, on the pag
     ],
   };
   expect(rowCells(formatVerifyReport(report), 'Both')?.join(' ')).toBe(
-    'Both 3 1,800 30 - 1 failed',
+    'Both 3 1,800 30 1 failed',
   );
   expect(verifyOutcome(report, noDrawings).page!.overview?.protocols).toMatchObject([
     { title: 'Both', verdict: 'violation' },
