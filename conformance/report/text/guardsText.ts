@@ -26,12 +26,9 @@ export function guardLines(
   const tested = triedRefusals
     ? 'replay tried such steps on the code'
     : 'replay left some such steps untried';
-  const summary =
-    idle.length === 0
-      ? `${counts}; ${tested}`
-      : `${counts}; replay cannot test the other ${idle.length}${hint}`;
+  const result = idle.length === 0 ? tested : `replay cannot test the other ${idle.length}${hint}`;
   return [
-    ...(total === 0 ? [] : [summary]),
+    ...(total === 0 ? [] : [`${counts};`, result]),
     ...shown.map((guard) => `untested: ${idleGuardText(guard)}`),
     ...(idle.some(({ status }) => status === 'unrecorded') ? unrecordedAdvice : []),
     ...groupedBy(unmeasured, ({ reason }) => reason).map((group) => {
