@@ -139,7 +139,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
       spawn(process.execPath, args, { cwd: project.root, env }),
     );
     expect(stdout).toMatch(/× .*pure conforms .*\n.*\(last started: Apply\)/);
-    expect(stdout).not.toMatch(/✓ .*pure conforms .* edges/);
+    expect(stdout).not.toMatch(/✓ .*pure conforms .* transitions/);
     expect(stdout).toMatch(/× .*running conforms .*\n.*\(last started: Invoke\)/);
     expect(stdout).toMatch(/✓ .*register conforms .* takes every transition/);
     expect(exitCode).toBe(1);
