@@ -207,9 +207,7 @@ it('gives directories with one title one row and their worst verdict, on the pag
       },
     ],
   };
-  expect(rowCells(formatVerifyReport(report), 'Both')?.join(' ')).toBe(
-    'Both 3 1,800 30 1 failed',
-  );
+  expect(rowCells(formatVerifyReport(report), 'Both')?.join(' ')).toBe('Both 3 1,800 30 1 failed');
   expect(verifyOutcome(report, noDrawings).page!.overview?.protocols).toMatchObject([
     { title: 'Both', verdict: 'violation' },
   ]);
