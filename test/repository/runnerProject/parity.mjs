@@ -8,6 +8,12 @@ const cases = JSON.parse(readFileSync('cases.json', 'utf8'));
 const load = async (file) => (await import(`./test/${file}.mjs`)).default;
 const isAuditGap = ({ id }) => id === 'unaudited-binding';
 
+/** `fuzzCluster` advises its own option where the command advises a flag. */
+const withOptionForFlag = (gap) => ({
+  ...gap,
+  next: gap.next.replace(/--steps (\d+)/, 'the option `steps: $1`'),
+});
+
 export function registerTests(test) {
   test('runs on the expected Node', () =>
     assert.equal(process.versions.node.split('.')[0], process.env.EXPECTED_NODE));
@@ -18,7 +24,8 @@ export function registerTests(test) {
       test(`${command} ${file}, given its ${form}`, async () => {
         const result = await checks[command](await source(), options);
         const report = JSON.parse(JSON.stringify(result.report ?? result));
-        const { claims, gaps } = expected;
+        const { claims } = expected;
+        const gaps = command === 'fuzz' ? expected.gaps.map(withOptionForFlag) : expected.gaps;
         const isUnaudited = command === 'replay' && form === 'value';
         assert.equal(report.gaps.some(isAuditGap), isUnaudited);
         const otherGaps = report.gaps.filter((gap) => !isAuditGap(gap));
