@@ -110,6 +110,7 @@ export function sampleHistory(
   best: HistorySample | undefined,
   history: readonly Operation[],
   source: string,
+  timeUnit?: string,
 ): HistorySample | undefined {
   let sample = best;
   for (const operations of excerptsOf(history)) {
@@ -118,7 +119,7 @@ export function sampleHistory(
     const interest = interestOf(operations);
     if (interest <= (sample?.interest ?? 0) || widthOf(operations) > sampleWidthMax) continue;
     if (checkRunHistory(operations).verdict === 'ok')
-      sample = { source, operations, historyLength: history.length, interest };
+      sample = { source, operations, historyLength: history.length, interest, timeUnit };
   }
   return sample;
 }

@@ -109,7 +109,7 @@ class HistoryCheck {
     for (const each of recordingGaps(result)) this.#gaps.set(each.text, each);
     if (verdict === 'unknown') this.#undecidedCount += 1;
     const title = `${this.context.settings.histories}, behaviour ${this.#behaviourCount}`;
-    if (verdict === 'ok') this.#sample = sampleHistory(this.#sample, operations, title);
+    if (verdict === 'ok') this.#sample = sampleHistory(this.#sample, operations, title, timeUnit);
     if (verdict !== 'violation') return;
     this.#timelines.push(await violationView(title, operations, result, timeUnit));
     const involved = operationsInvolved.map((operation) => JSON.stringify(operation));

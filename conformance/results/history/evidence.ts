@@ -52,6 +52,8 @@ export interface HistorySample {
   readonly operations: readonly Operation[];
   /** The number of operations in the whole history. */
   readonly historyLength: number;
+  /** The unit of the operations' times, if it is known. */
+  readonly timeUnit?: string | undefined;
   /** The report shows the sample with the highest value. */
   readonly interest: number;
 }

@@ -133,7 +133,7 @@ export class RunTally {
       this.addGap(id, text, { name, count });
     const { verdict, reason = '' } = historyResult;
     const source = `${this.#harness.name}, ${title}`;
-    if (verdict === 'ok') this.#sample = sampleHistory(this.#sample, history, source);
+    if (verdict === 'ok') this.#sample = sampleHistory(this.#sample, history, source, timeUnit);
     else if (verdict === 'violation')
       this.#timelines.push(await violationView(source, history, historyResult, timeUnit));
     else this.addGap('undecided', `${title}: its history could not be decided: ${reason}`);
