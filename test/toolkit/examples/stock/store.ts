@@ -1,4 +1,4 @@
-/** Stands in for a database. Each method is one atomic request. */
+/** A fake database. Each method is one atomic request. */
 export class Store {
   constructor(public units: number) {}
 
