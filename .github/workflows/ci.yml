@@ -22,6 +22,7 @@ jobs:
           - lint
           - test
           - package
+          - walks
           - toolkit:1/8
           - toolkit:2/8
           - toolkit:3/8

@@ -60,10 +60,11 @@ function runCi(args: readonly string[], failing = '', oldReports: readonly strin
   };
 }
 
-const allCalls = 'ci lint verify test test:node24 test:toolkit test:store verify:rest verify:code';
+const allCalls =
+  'ci lint verify test test:node24 test:toolkit test:store verify:rest verify:rest verify:code';
 
 it('installs, lints, and then runs every other stage', () => {
-  expect(runCi([])).toMatchObject({ status: 0, calls: allCalls, lastLine: '12 passed, 0 failed' });
+  expect(runCi([])).toMatchObject({ status: 0, calls: allCalls, lastLine: '13 passed, 0 failed' });
 });
 
 it('runs one stage alone', () => {
@@ -77,14 +78,16 @@ it('runs one stage alone', () => {
 it.each(['ci', 'lint'])('stops once npm %s fails, and says how to continue', (failing) => {
   const { status, calls, stdout, lastLine } = runCi([], failing);
   expect([status, calls.split(' ').at(-1), lastLine]).toEqual([1, failing, '0 passed, 1 failed']);
-  expect(stdout).toContain('To continue: .ci/run lint verify test package toolkit store models');
+  expect(stdout).toContain(
+    'To continue: .ci/run lint verify test package toolkit store walks models',
+  );
 });
 
 it('continues after a failure with --keep-going, and still fails', () => {
   expect(runCi(['--keep-going'], 'verify')).toMatchObject({
     status: 1,
     calls: allCalls,
-    lastLine: '11 passed, 1 failed',
+    lastLine: '12 passed, 1 failed',
   });
 });
 

@@ -107,30 +107,38 @@ describe('the checks of verify', () => {
     const harnesses = (tier: TierSelection): object[] =>
       tasksOf(tier).flatMap((task) => (task.kind === 'harness' ? { ...task, tier: '' } : []));
     expect(harnesses('fast')).toHaveLength(project.harnesses.length);
-    expect(harnesses('first')).toEqual(harnesses('fast'));
+    expect(harnesses('fast')).toEqual(expect.arrayContaining(harnesses('first')));
+    expect(harnesses('first')).toMatchObject([
+      { name: 'replicationNodes' },
+      { name: 'admissionNodes' },
+    ]);
     expect(harnesses('rest')).toEqual(harnesses('fast'));
   });
 
   // The run itself fails unless its models reach every action of the specs that they replay.
-  it('replay all specs of the three main protocols in the first tier, and kill both kinds of mutant', () => {
-    for (const specDirectory of ['specs/replication', 'specs/membership', 'specs/admission']) {
-      const models = project.models.filter((model) => model.specDirectory === specDirectory);
-      const first = models.filter(({ row }) => row.tier === 'first');
-      const specsOf = (list: typeof models): Set<string> =>
-        new Set(list.flatMap(({ row, binding }) => (row.replay && binding?.spec) || []));
-      expect(specsOf(first.filter(({ row }) => row.mode === 'check'))).toEqual(specsOf(models));
-      const mutants = project.mutants.filter(({ model }) => first.includes(model));
-      expect(new Set(mutants.map(({ kind }) => kind)), specDirectory).toEqual(
-        new Set(['spec', 'code']),
+  it.each(['specs/replication', 'specs/detection', 'specs/admission'])(
+    'search and replay models of %s in the first tier, and kill mutants of the code',
+    (specDirectory) => {
+      const first = project.models.filter(
+        (model) => model.specDirectory === specDirectory && model.row.tier === 'first',
       );
-    }
-    expect(project.models.some(({ row }) => row.tier === 'first' && row.tours)).toBe(true);
+      for (const { row } of first) expect(row).toMatchObject({ mode: 'check', replay: true });
+      const mutants = project.mutants.filter(({ model }) => first.includes(model));
+      expect(mutants.map(({ kind }) => kind)).toContain('code');
+    },
+  );
+
+  it('have a stage for each model that the engine alone would skip', () => {
+    const simulated = tasksOf('rest').filter(
+      (task) => task.kind === 'model' && task.model.row.mode === 'simulate',
+    );
+    expect(simulated.map(({ name }) => name)).toEqual(read('.ci/run').match(/(?<=--only )\S+/g));
   });
 });
 
 it('has scripts for the first tier, the rest and all of both commands', () => {
   const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
   const tierOf = (name: string): unknown => /--(?:tier|mode) (\w+)/.exec(scripts[name]!)?.[1];
-  for (const name of ['verify', 'test'])
-    expect([name, `${name}:rest`, `${name}:all`].map(tierOf)).toEqual(['first', 'rest', undefined]);
+  expect(['test', 'test:rest', 'test:all'].map(tierOf)).toEqual(['first', 'rest', undefined]);
+  expect(['verify:rest', 'verify:all'].map(tierOf)).toEqual(['rest', undefined]);
 });

@@ -9,6 +9,7 @@ import { formatVerifyReport } from '../toolkit/report/verifyTerminal.ts';
 import type { VerifyRun } from '../../conformance/results/verify/verifyRun.ts';
 
 const json = JSON.parse(readFileSync(process.argv[2]!, 'utf8')) as VerifyReport;
+assert.equal(json.tier, 'first');
 assert.deepEqual(json.problems, []);
 // Without failures, the JSON differs from its run only in the warnings, which are checked below.
 const report = {

@@ -21,9 +21,9 @@ afterAll(() => rmSync(copy, { recursive: true, force: true }));
 function bisim(command: string, jar: string) {
   const { scripts } = JSON.parse(read('package.json')) as { scripts: { verify: string } };
   const args = command
-    .replace('npm run verify --', scripts.verify.split('cli.js ')[1]!)
-    .replace('npx bisim ', '');
-  return execa(process.execPath, ['dist/conformance/cli.js', ...args.trim().split(' ')], {
+    .replace('npm run verify --', scripts.verify.split('&& node ')[1]!)
+    .replace('npx bisim', 'dist/conformance/cli.js');
+  return execa(process.execPath, args.trim().split(' '), {
     cwd: copy,
     env: { TLA2TOOLS_JAR: jar },
     reject: false,
@@ -35,7 +35,7 @@ describe.skipIf(!hasJava)('the walkthrough (needs Java)', { timeout: 300_000 }, 
     const configs = ['bisim.config.ts', 'package.json', 'tsconfig.json', 'test/tsconfig.json'];
     for (const path of ['src', 'specs', 'test/triad', ...configs])
       cpSync(join(repository, path), join(copy, path), { recursive: true });
-    for (const path of ['conformance', 'dist', 'node_modules', 'test/simulation'])
+    for (const path of ['conformance', 'dist', 'node_modules', 'scripts', 'test/simulation'])
       symlinkSync(join(repository, path), join(copy, path));
     const file = /^```ts from=(.+)/m.exec(section)![1]!;
     writeFileSync(join(copy, file), read(file).replace(guard, ''));

@@ -3,7 +3,7 @@
  * they have one group, the smallest limits, and a few kinds of fault that strike again and again.
  *
  * They have four clients, and clocks at the extremes of their drift. The faults often strike at a
- * message of an election, a membership change, a copy or a rebuild. In the first tier, each of
+ * message of an election, a membership change, a copy or a rebuild. In `verify:all`, each of
  * these variants gets two seeds.
  */
 import type { FaultKind, ScriptedFault } from './faults.ts';

@@ -15,7 +15,7 @@
  * The runs are:
  * - Seven variants, such as `gray-links`: faults that need each remedy, a fault that comes and
  *   goes, a hung item store, a storage node lost for good, and a leader lost amid a membership
- *   change. `npm run verify` runs all of them.
+ *   change. `npm run verify:all` runs all of them.
  * - 80 cells, such as `gray-diskHung-splitting-0`: a gray fault; a split, rebuild, wiped disk,
  *   handover, promoted log host or replacement; zero to two log hosts; and a second failure. CI
  *   runs one in 13.

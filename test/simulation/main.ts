@@ -13,7 +13,7 @@ import type { FrameTransit, LogLine } from './diagram.ts';
 import { reportDirectory, reproductionCommand, shrink } from './shrink.ts';
 import { runSimulation } from './simulation.ts';
 import type { SimulationOptions, SimulationResult, Variant } from './simulationOptions.ts';
-import { afterBehaviour, firstRuns, seedsPerSet, variantNamed, variantNames } from './variants.ts';
+import { afterBehaviour, shortRuns, seedsPerSet, variantNamed, variantNames } from './variants.ts';
 
 const usage = `npm run storm -- [--seeds N] [--first SEED] [--minutes M] [--twice] [--json]
 
@@ -25,14 +25,15 @@ const usage = `npm run storm -- [--seeds N] [--first SEED] [--minutes M] [--twic
   --json                   print all counts as one line of JSON; failures go to standard error
   --verbose                print the event log
   --shrink-seconds S       the time limit for shrinking a failing seed (default: 60;
-                           with --cells or --first-tier, 0, which also omits the diagram)
+                           with --cells or --short-runs, 0, which also omits the diagram)
   --only 1,2,3 | none      inject only these of the seed's faults
   --clients N              the number of clients (default: 10)
   --variant NAME           one of the kinds of run that npm run verify:all makes: see variants.ts
   --cells all | WORD,…     run each seed in every cell whose name has all these words, such as
                            split,hung: see cells.ts. The cells of grayRuns.ts are not among all;
                            select them with gray or cuts. --variant also accepts the name of a cell
-  --first-tier             make the seeded runs of npm run verify, once for each seed of the project
+  --short-runs             make the short seeded runs of npm run verify:all, once for each seed of
+                           the project. Its former name is --first-tier
   --behaviour FILE         follow the behaviour of a spec that a failed run of verify has saved
   --held                   check each replica step against specs/membership and specs/replication
   --aimed                  begin with faults and calls that race with elections and reconfigurations
@@ -60,6 +61,7 @@ function readArguments() {
         clients: { type: 'string' },
         variant: { type: 'string' },
         cells: { type: 'string' },
+        'short-runs': { type: 'boolean', default: false },
         'first-tier': { type: 'boolean', default: false },
         behaviour: { type: 'string' },
         tables: { type: 'boolean', default: false },
@@ -82,6 +84,7 @@ function exitWithUsage(why: string): never {
 }
 
 const flags = readArguments();
+flags['short-runs'] ||= flags['first-tier'];
 if (flags.help) {
   process.stdout.write(usage);
   process.exit();
@@ -107,7 +110,7 @@ const only = flags.only
   .filter((each) => each !== 'none')
   .map(Number);
 
-const selectors = (['variant', 'behaviour', 'cells', 'first-tier'] as const).filter(
+const selectors = (['variant', 'behaviour', 'cells', 'short-runs'] as const).filter(
   (name) => flags[name],
 );
 if (selectors.length > 1) exitWithUsage(`choose only one of --${selectors.join(' and --')}`);
@@ -116,7 +119,7 @@ if (cellNames?.length === 0)
   exitWithUsage(
     `--cells ${flags.cells}: expected all, or words of a name such as split-items-hung-3`,
   );
-const isSweep = cellNames !== undefined || flags['first-tier'];
+const isSweep = cellNames !== undefined || flags['short-runs'];
 const shrinkMs = numericFlag('shrink-seconds', isSweep ? 0 : 60) * 1_000;
 
 function presetOptions(variant: string | undefined): Variant {
@@ -146,12 +149,12 @@ const optionsOf = (seed: number, variant: string | undefined): SimulationOptions
 
 function* plannedRuns(): Generator<SimulationOptions> {
   for (let seed = first; seed < first + seeds; seed += 1) {
-    if (flags['first-tier'])
-      yield* firstRuns.map((name, i) => optionsOf(seed * seedsPerSet + i + 1, name));
+    if (flags['short-runs'])
+      yield* shortRuns.map((name, i) => optionsOf(seed * seedsPerSet + i + 1, name));
     else yield* (cellNames ?? [flags.variant]).map((name) => optionsOf(seed, name));
   }
 }
-const runCount = seeds * (flags['first-tier'] ? firstRuns.length : (cellNames?.length ?? 1));
+const runCount = seeds * (flags['short-runs'] ? shortRuns.length : (cellNames?.length ?? 1));
 const unit = isSweep ? 'runs' : 'seeds';
 
 const endMs = performance.now() + minutes * 60_000;

@@ -8,7 +8,7 @@
  * simulation can find them. For these, the script checks that the guard never fails.
  *
  * `--matrix` instead runs the variants of `bisim verify` against the mutants: see mutantMatrix.ts.
- * `--variants NAME,…` chooses them (default: those of the first tier), and `--stop-early` ends each
+ * `--variants NAME,…` chooses them (default: the short ones), and `--stop-early` ends each
  * mutant's row at its first detection.
  *
  * The exit code is 1 if a mutant was not found or such a guard failed.
@@ -20,7 +20,7 @@ import { execa } from 'execa';
 import ts from 'typescript';
 import type { MatrixRequest } from './mutantMatrix.ts';
 import { switchableSource } from './mutantSchemata.ts';
-import { firstVariants, variantNames } from './variants.ts';
+import { shortVariants, variantNames } from './variants.ts';
 
 interface SourceEdit {
   readonly file: string;
@@ -237,7 +237,7 @@ if (unknownName !== undefined)
   exitWithUsage(`unknown mutant ${unknownName}; an example of a name is ${mutants[0]!.name}`);
 
 async function runMatrix(): Promise<number> {
-  const variants = flags.variants?.split(',') ?? Object.keys(firstVariants);
+  const variants = flags.variants?.split(',') ?? Object.keys(shortVariants);
   const unknownVariant = variants.find((variant) => !variantNames.includes(variant));
   if (unknownVariant !== undefined)
     exitWithUsage(`unknown variant ${unknownVariant}; the names are ${variantNames.join(', ')}`);

@@ -94,8 +94,8 @@ const hasty = (...faultKinds: readonly FaultKind[]): Variant => ({
   faultKinds,
 });
 
-/** The variants of the first tier: see "Choosing the first tier" in docs/internals/reliability.md. */
-export const firstVariants: Readonly<Record<string, Variant>> = {
+/** Each takes a few CPU seconds. The first `firstTierRuns` of them are those of `npm run verify`. */
+export const shortVariants: Readonly<Record<string, Variant>> = {
   'lost-replies': {
     held: true,
     briefUs: 1_500_000,
@@ -208,18 +208,21 @@ const laterVariants: Readonly<Record<string, Variant>> = {
   ...recoveryVariants,
 };
 
-export const variantNames = [...Object.keys(firstVariants), ...Object.keys(laterVariants)];
+export const variantNames = [...Object.keys(shortVariants), ...Object.keys(laterVariants)];
 
-/** How many seeds the first tier gives each busy variant. */
+/** How many seeds each busy variant gets. */
 const busyRounds = 2;
 
-/** The variant of each seeded run of the first tier, in order. */
-export const firstRuns: readonly string[] = [
-  ...Object.keys(firstVariants),
+/** See "Choosing the first tier" in docs/internals/reliability.md. */
+export const firstTierRuns = 3;
+
+/** The variant of each short seeded run, in order. */
+export const shortRuns: readonly string[] = [
+  ...Object.keys(shortVariants),
   ...Array.from({ length: busyRounds - 1 }, () => Object.keys(busyVariants)).flat(),
 ];
-/** The same for `npm run verify:all`. */
-export const allRuns: readonly string[] = [...firstRuns, ...Object.keys(laterVariants)];
+/** The same for all seeded runs of `npm run verify:all`. */
+export const allRuns: readonly string[] = [...shortRuns, ...Object.keys(laterVariants)];
 
 /**
  * Returns a variant or a cell, or undefined for an unknown name. By default, one fault outlasts the
@@ -228,7 +231,7 @@ export const allRuns: readonly string[] = [...firstRuns, ...Object.keys(laterVar
 export function variantNamed(variant: string): Variant | undefined {
   if (Object.hasOwn(allCells, variant)) return { variant, ...allCells[variant] };
   if (!variantNames.includes(variant)) return undefined;
-  const options = firstVariants[variant] ?? {
+  const options = shortVariants[variant] ?? {
     held: true,
     lasting: [...plainKinds, ...grayKinds],
     ...laterVariants[variant],

@@ -1,0 +1,9 @@
+/**
+ * `npm run verify`: runs `bisim verify` on the first tier. With `--only`, it searches the default tier
+ * too, so that nobody needs to know the tier of a check in order to run it.
+ */
+const hasFlag = (name) => process.argv.some((argument) => argument.split('=')[0] === name);
+
+const tier = hasFlag('--only') ? 'default' : 'first';
+process.argv.splice(2, 0, 'verify', ...(hasFlag('--tier') ? [] : ['--tier', tier]));
+await import('../dist/conformance/cli.js');
