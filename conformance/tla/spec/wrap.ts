@@ -33,6 +33,12 @@ export interface Wrapper {
   readonly stepVariable?: string;
 }
 
+export interface WrapOptions {
+  readonly simulation?: boolean;
+  readonly crossesBound?: boolean;
+  readonly keepsChecks?: boolean;
+}
+
 const moduleName = 'BisimModel';
 const stepVariable = 'bisimStep';
 /** With `crossesBound`: the action of the self-loop that marks each state beyond the bound. */
@@ -83,13 +89,13 @@ const instanceFormula = ({ calls }: ActionInstance): string =>
  *
  * With `crossesBound`, the cfg's constraints become guards of every action. TLC then dumps the steps
  * that cross the bound, which it otherwise drops, and evaluates no action in the states beyond it.
- * Such a wrapper checks no property.
+ * Such a wrapper checks no property, unless `keepsChecks` is set.
  */
 export function wrap(
   spec: SpecBehaviour,
   evaluated: EvaluatedArguments,
   cfg: Cfg,
-  options: { simulation?: boolean; crossesBound?: boolean } = {},
+  options: WrapOptions = {},
 ): Wrapper {
   const constraints = options.crossesBound ? [...cfg.constraints, ...cfg.actionConstraints] : [];
   const guard = options.crossesBound ? `(${isWithinBound} = TRUE) /\\ ` : '';
@@ -142,16 +148,17 @@ export function wrap(
   ].join('\n');
   return {
     module: { name: moduleName, text },
-    cfg: wrapperCfg(spec, options.crossesBound ? graphOnlyCfg(cfg) : cfg, modelValues),
+    cfg: wrapperCfg(spec, searchedCfg(cfg, options), modelValues),
     ...labelLookups(names, evaluated.instances),
     ...(stepVariableName === undefined ? {} : { stepVariable: stepVariableName }),
   };
 }
 
-const graphOnlyCfg = (cfg: Cfg): Cfg => ({
-  ...withoutSearchSections(withoutChecks(cfg)),
-  checkDeadlock: false,
-});
+function searchedCfg(cfg: Cfg, { crossesBound, keepsChecks }: WrapOptions): Cfg {
+  if (!crossesBound) return cfg;
+  if (keepsChecks) return { ...cfg, constraints: [], actionConstraints: [] };
+  return { ...withoutSearchSections(withoutChecks(cfg)), checkDeadlock: false };
+}
 
 /**
  * For `WF_v(Next)`, TLC evaluates Next and ENABLED Next again on every edge. Under `[][Next]_v`,
