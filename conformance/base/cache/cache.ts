@@ -19,7 +19,7 @@ const magic = Buffer.from('bisimc1\n');
 const digestBytes = 32;
 const cacheBytesMax = 2 * 2 ** 30;
 /** Entries are never modified in place. A user who can write the folder replaces them instead. */
-const entryMode = 0o644;
+export const entryMode = 0o644;
 const groupOrOthersWrite = 0o022;
 
 interface CacheOptions {

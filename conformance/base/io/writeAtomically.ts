@@ -23,10 +23,10 @@ export async function writeAtomically(
   }
 }
 
-export function writeAtomicallySync(path: string, content: Content): void {
+export function writeAtomicallySync(path: string, content: Content, mode?: number): void {
   const temporary = temporaryFor(path);
   try {
-    writeFileSync(temporary, content, { flag: 'wx' });
+    writeFileSync(temporary, content, { flag: 'wx', mode });
     renameSync(temporary, path);
   } finally {
     rmSync(temporary, { force: true });

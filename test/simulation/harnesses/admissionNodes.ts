@@ -7,7 +7,6 @@
  * admitted traffic must stay within `WindowInv`, `CapWindowInv` and the overdraft that `Settlement`
  * allows. The admission code alone is compared with ideal token buckets.
  */
-// A value import would load the whole toolkit a second time, from outside its bundle.
 import type { Harness, HarnessRun } from 'bisim';
 import { overloadTable } from '../capacity.ts';
 import { changeTerms, nodeLoads } from '../capacityTerms.ts';

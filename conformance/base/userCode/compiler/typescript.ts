@@ -5,12 +5,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, sep } from 'node:path';
-import { cachedDataVersionTag } from 'node:v8';
-import { Script } from 'node:vm';
 import type * as TS from 'typescript';
-import { cacheFolder } from '../../cache/cacheFolder.ts';
-import { readCheckedEntry, writeCheckedEntry } from '../../cache/checkedEntry.ts';
-import { hashParts } from '../../cache/contentHash.ts';
+import { callCached } from '../../cache/codeCache.ts';
 import { ownPackage } from '../../installation/packageVersion.ts';
 
 export type { TS };
@@ -40,22 +36,16 @@ export function typescript(): typeof TS {
 /** V8's code cache halves the time from here to the first compiled file. */
 function evaluateCompiler(filename: string): typeof TS {
   const source = readFileSync(filename, 'utf8');
-  const engine = `${process.version} ${process.arch} ${cachedDataVersionTag()}`;
-  const key = hashParts([compilerVersion(), String(source.length), engine]);
-  const entry = join(cacheFolder('transpiled'), key);
-  const cachedData = readCheckedEntry(entry);
+  const name = `typescript ${compilerVersion()} ${source.length}`;
   const wrapped = `(function (module, require, __filename, __dirname) { ${source}\n})`;
-  const script = new Script(wrapped, { filename: 'typescript:compiler', cachedData });
   const module = { exports: {} as typeof TS };
-  const evaluate = script.runInThisContext() as (...args: unknown[]) => void;
-  evaluate(module, createRequire(filename), filename, dirname(filename));
-  if (cachedData === undefined || script.cachedDataRejected === true) {
-    // The cache holds only functions that have run.
+  const warmUp = (): void => {
     module.exports.transpileModule('import { a } from "a"; export class B { c: number = a() }', {
       compilerOptions: { module: module.exports.ModuleKind.CommonJS, sourceMap: true },
     });
-    writeCheckedEntry(entry, script.createCachedData());
-  }
+  };
+  const script = { name, version: name, source: wrapped, filename: 'typescript:compiler', warmUp };
+  callCached(script, [module, createRequire(filename), filename, dirname(filename)]);
   return module.exports;
 }
 
