@@ -49,6 +49,9 @@ export function verifyCases(run: VerifyRun): ReportCase[] {
       .map(({ what, reason }): ReportCase => {
         return { group: 'skipped', name: what, verdict: 'skipped', message: reason };
       }),
+    ...(run.bail?.unfinished ?? []).map(({ name }): ReportCase => {
+      return { group: 'skipped', name, verdict: 'skipped', message: '--bail ended the run' };
+    }),
     ...staleAcceptances(run).map(unusedAcceptanceCase),
   ];
 }

@@ -298,7 +298,19 @@ function omittedRows(report: VerifyRun, verbose: boolean): Fact[] {
     .filter(({ id, accepted }) => id === 'unchecked-action' && accepted !== undefined)
     .flatMap((gap) => (report.models.some(({ room }) => room === gap.subject) ? gap.name! : []));
   const unreached = `actions that these models never enable: ${listOf(actions, namesMax)}`;
-  return labelled('Not checked', [...unselected, ...(actions[0] ? [unreached] : []), ...tiers]);
+  return labelled('Not checked', [
+    ...bailLines(report, verbose),
+    ...unselected,
+    ...(actions[0] ? [unreached] : []),
+    ...tiers,
+  ]);
+}
+
+function bailLines({ bail }: VerifyRun, verbose: boolean): string[] {
+  if (bail === undefined) return [];
+  const names = bail.unfinished.map(({ name }) => name);
+  const lines = verbose ? names : [listOf(names, namesMax)];
+  return lines.map((line) => `because of --bail: ${line}`);
 }
 
 /** A constraint is shown as the scope of its model, like the constants, and so is no warning. */

@@ -123,7 +123,9 @@ function omissionsOf(report: VerifyRun): Omission[] {
       }),
     };
   });
+  const unfinished = report.bail?.unfinished.map(({ name }) => name).join(', ');
   return [
+    ...(unfinished ? [{ text: `Because of --bail: ${unfinished}.` }] : []),
     ...otherSkips,
     ...omitted.map((each, index) => tierOmission(report, each, omitted.slice(0, index))),
   ];

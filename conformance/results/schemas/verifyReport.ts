@@ -144,6 +144,13 @@ const sampledMutant = mutateReportSchema.shape.mutants.element.extend({
   model: z.string().optional(),
 });
 
+const bail = z.object({
+  /** The last task that ended. */
+  after: z.string(),
+  /** The tasks that were stopped or never started, each with its spec directory if it has one. */
+  unfinished: z.array(z.object({ name: z.string(), room: z.string().optional() })),
+});
+
 /** The checks of one tier that a run left out, because it ran another tier. */
 const omittedTier = z.object({
   tier: z.enum(tiers),
@@ -257,6 +264,8 @@ export const verifyReportSchema = z.object({
       cause: z.enum(['tier', 'only', 'shard']).optional(),
     }),
   ),
+  /** Present if `--bail` ended the run early. */
+  bail: bail.optional(),
   /** Human-readable descriptions of the failures of models, mutants and negative controls. */
   problems: z.array(z.string()),
   /** Those of the problems that are not in the report of a check or of a mutant. */
@@ -282,6 +291,7 @@ export type VerifiedProof = z.output<typeof verifiedProof>;
 export type VerifiedCluster = z.output<typeof verifiedCluster>;
 export type SampledMutant = z.output<typeof sampledMutant>;
 export type OtherProblem = z.output<typeof otherProblem>;
+export type BailReport = z.infer<typeof bail>;
 export type OmittedTier = z.output<typeof omittedTier>;
 export type GuardsReport = z.output<typeof guardsReport>;
 export type Breach = z.output<typeof breach>;

@@ -96,7 +96,11 @@ function verdictInRun(
   const isInconclusive =
     runVerdicts.includes('unknown') ||
     gaps.some((gap) => subjects.has(gap.subject) && preventsPass(gap, strict));
-  const isIncomplete = report.verdict === 'interrupted' || ownProblems.length > 0;
+  const title = titleOf(report, names[0]!);
+  const wasCutShort = (report.bail?.unfinished ?? []).some(
+    ({ room }) => room !== undefined && titleOf(report, room) === title,
+  );
+  const isIncomplete = report.verdict === 'interrupted' || ownProblems.length > 0 || wasCutShort;
   return verdictOf(checks, { isInconclusive, isIncomplete });
 }
 

@@ -34,6 +34,7 @@ export interface HarnessStep {
 /** Shares the machine between a harness and other work. */
 export interface HarnessHost {
   readonly signal: AbortSignal;
+  readonly stopsAtFirstFailure?: boolean;
   /** Calls `work` when a thread is free for this step. */
   readonly schedule: <T>(step: HarnessStep, work: () => Promise<T>) => Promise<T>;
   /** Computes behaviours, once the models or mutants that they come from have been checked. */
@@ -132,7 +133,7 @@ class Runner {
   }
 
   async makeRuns(tours: number): Promise<void> {
-    const { tally, slots } = this.#parts;
+    const { host, tally, slots } = this.#parts;
     this.#reportProgress();
     const seedRuns = slots
       .filter((slot) => slot.kind === 'seeds')
@@ -145,7 +146,7 @@ class Runner {
       // A counted run is removed, so that its history does not stay in memory.
       for (let run = runs.shift(); run !== undefined; run = runs.shift()) {
         await tally.addRun(run.planned, await run.outcome());
-        if (tally.failures.length >= failuresMax) return;
+        if (tally.failures.length >= (host.stopsAtFirstFailure ? 1 : failuresMax)) return;
       }
     }
   }

@@ -21,7 +21,7 @@ export async function executePlan(
   capacity: Capacity,
   inputs: Omit<Execution, 'scheduler' | 'pool'>,
 ): Promise<{ results: TaskResult[]; times: TaskTime[] }> {
-  const { tasks, context, progress, signal } = inputs;
+  const { tasks, context, progress, signal, bail } = inputs;
   const scheduler = new Scheduler(capacity);
   const pool = await openPool(context, capacity.threads);
   const execution = { ...inputs, scheduler, pool };
@@ -32,6 +32,8 @@ export async function executePlan(
       return result === undefined ? [] : { ...result, directory: directoryOf(task) };
     });
   const finish = (task: Task, timed: TimedResult): void => {
+    // A task that was cut short would seem to have failed too.
+    if (bail?.signal.aborted) return;
     ended.set(task, timed);
     if (timed.time === undefined) progress.dropped(task, timed.result);
     else progress.finished(task, timed.result, timed.time.seconds);

@@ -1,6 +1,7 @@
 /** What the main thread's side of every task shares while a plan is executed. */
 import type { RunContext } from '../../project/tasks/runContext.ts';
 import type { TaskTime } from '../../results/schemas/verifyReport.ts';
+import type { Bail } from './bail.ts';
 import type { TaskPool } from './pool.ts';
 import type { Scheduled, Scheduler } from './schedule.ts';
 import type { Task, TaskResult } from './task.ts';
@@ -12,7 +13,9 @@ export interface Execution {
   readonly scheduler: Scheduler;
   readonly pool: TaskPool;
   readonly progress: VerifyProgress;
+  /** Aborted by an interrupt, and by `bail`. */
   readonly signal: AbortSignal;
+  readonly bail?: Bail | undefined;
 }
 
 export interface TimedResult {

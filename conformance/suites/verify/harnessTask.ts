@@ -81,6 +81,7 @@ async function runInSteps(
 
 class Host implements HarnessHost {
   readonly signal: AbortSignal;
+  readonly stopsAtFirstFailure: boolean;
   readonly #scheduled: Scheduled<HarnessTask>;
   readonly #execution: Execution;
   readonly #times = new Map<string, Omit<TaskTime, 'steps'>>();
@@ -90,6 +91,7 @@ class Host implements HarnessHost {
 
   constructor(scheduled: Scheduled<HarnessTask>, execution: Execution) {
     this.signal = execution.signal;
+    this.stopsAtFirstFailure = execution.bail !== undefined;
     this.#scheduled = scheduled;
     this.#execution = execution;
   }

@@ -22,6 +22,7 @@ import {
   type Findings,
 } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { bailGaps } from './bail.ts';
 import { directoryFindings, skipGaps } from './projectFindings.ts';
 import { judgesSample } from './plan.ts';
 import type { TaskResult } from './task.ts';
@@ -49,6 +50,7 @@ export interface Run extends Checks {
   /** False if `--only` was given. */
   readonly complete: boolean;
   readonly interrupted: boolean;
+  readonly bail?: VerifyRun['bail'];
   readonly policy?: GapPolicy | undefined;
 }
 
@@ -82,7 +84,8 @@ export function judgeRun(
     { claims: [], gaps: [...newGuardGaps(project, run.guards), ...codeGaps] },
     ...directories.map((directory) => directoryFindings(directory, run)),
     { claims: [], gaps: (project.settingsFiles ?? []).flatMap(repeatedKeyGaps) },
-    ...nothingRanFindings(checksOf(run)),
+    ...(run.bail ? [] : nothingRanFindings(checksOf(run))),
+    { claims: [], gaps: bailGaps(run.bail) },
     {
       claims: [],
       gaps: skipGaps(run.skipped, run.omitted, run.environment?.java === null),
@@ -198,7 +201,8 @@ function actionFindings(run: Run): Part[] {
     ({ verdict, mode }) =>
       verdict === 'error' || verdict === 'unknown' || (verdict === 'skipped' && mode === 'check'),
   );
-  const judged = models.filter(({ room }) => !unfinished.some((each) => each.room === room));
+  const incomplete = [...unfinished, ...(run.bail?.unfinished ?? [])];
+  const judged = models.filter(({ room }) => !incomplete.some((each) => each.room === room));
   const unselected = skipped.filter(({ cause }) => cause === 'only' || cause === 'shard');
   const partOf = ({ specDirectory: subject, action: name, text }: UnreachedAction): Part => {
     const isLeftToOthers = project.models.some(

@@ -1,6 +1,6 @@
 /**
  * Runs jobs concurrently, within the threads and the memory of a run. Jobs may be added at any time.
- * Among those that can start, it chooses in this order:
+ * Among those that can start, or among the urgent ones if there are any, it chooses in this order:
  *
  * 1. a step of a series, which may be of any length: each series gets a thread, and together they
  *    get at least half of all threads;
@@ -18,6 +18,8 @@ export interface Job {
   readonly id: string;
   /** Lower ranks start first. */
   readonly rank: number;
+  /** Set for the jobs that the first result needs. */
+  readonly isUrgent?: boolean;
   /** A rough estimate of its duration. */
   readonly seconds: number;
   /** An estimate of the most memory that it needs. */
@@ -107,9 +109,11 @@ export class Scheduler {
 
   #choose(): WaitingJob | undefined {
     const running = [...this.#running];
-    const ready = [...this.#waiting]
+    const startable = [...this.#waiting]
       .filter((job) => this.#canStart(job, running))
       .sort((a, b) => a.rank - b.rank);
+    const urgent = startable.filter(({ isUrgent }) => isUrgent);
+    const ready = urgent.length > 0 ? urgent : startable;
     const busySeries = running.flatMap(({ series }) => series ?? []);
     const steps = ready.filter(({ series }) => series !== undefined);
     const stepOfIdleSeries = steps.find(({ series }) => !busySeries.includes(series!));

@@ -24,7 +24,7 @@ export interface SummaryInput extends Omit<Run, keyof Checks> {
 }
 
 export function summarize(input: SummaryInput): VerifyRun {
-  const { project, results, tier, shard, policy = {} } = input;
+  const { project, results, tier, shard, bail, policy = {} } = input;
   const shared = results.flatMap((result) => result.sharedGaps ?? []);
   const reported = gapsOfAllModels(shared, new Set(), policy);
   const sharedGaps = shared.filter(({ gap }) => reported.includes(gap));
@@ -40,8 +40,12 @@ export function summarize(input: SummaryInput): VerifyRun {
     allMutants.filter(({ model }) => model === name),
   );
   const modelMutants = allMutants.filter((mutant) => !proofMutants.includes(mutant));
+  const unfinished = bail?.unfinished.map(({ name }) => name);
   // A killed mutant counts only if its control, the unmutated model, passed.
-  const mutants = [...applyControlVerdicts(modelMutants, project, models), ...proofMutants];
+  const mutants = [
+    ...applyControlVerdicts(modelMutants, project, models, unfinished),
+    ...proofMutants,
+  ];
   const sampledMutants = results.flatMap((result) => result.sampledMutants ?? []);
   const skipped = [...input.skipped, ...results.flatMap((result) => result.skipped)];
   const run: Run = {
@@ -68,6 +72,7 @@ export function summarize(input: SummaryInput): VerifyRun {
     shard === undefined &&
     (tier === 'fast' || tier === 'long') &&
     checks.every(({ verdict }) => verdict === 'ok') &&
+    bail === undefined &&
     !input.interrupted;
   const unused = isWhole ? unusedAcceptances(conclusion.gaps, policy) : [];
   return {
@@ -101,6 +106,7 @@ export function summarize(input: SummaryInput): VerifyRun {
       total: negativeControls.length,
     },
     skipped,
+    ...(bail && { bail }),
     problems,
     cached:
       checks.length > 0 &&

@@ -17,12 +17,14 @@ import { betterSample } from '../../checks/linearize/historyView.ts';
 import { checkConfigImport } from '../../base/userCode/guardedImport.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
-import { getJar, type Jar, type JarOptions } from '../../tla/tlc/jar.ts';
+import type { Jar, JarOptions } from '../../tla/tlc/jar.ts';
+import { withPrefetchedJar } from '../../tla/tlc/prefetch.ts';
 import { javaForRun } from './javaForRun.ts';
 import { keepParser } from '../../tla/tlc/resident/residentParser.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { machine } from '../../base/limits/machine.ts';
 import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
+import { Bail } from './bail.ts';
 import { capacityOf } from './capacity.ts';
 import { executePlan } from './executePlan.ts';
 import { loadSelected } from './loadSelected.ts';
@@ -48,6 +50,8 @@ export interface VerifyRequest {
   readonly shard?: Shard | undefined;
   /** How many tasks run at once. Replaces the `parallel` of the project's config. */
   readonly parallel?: number | undefined;
+  /** Stops at the first failure. The report then lists the tasks that did not finish. Default: false. */
+  readonly bail?: boolean | undefined;
   /** Replaces the `gaps` of the project's config. */
   readonly gaps?: GapPolicy | undefined;
   /** Set to false to neither read nor write cached results. */
@@ -80,13 +84,15 @@ export async function verifyProject(
   const transpileCacheFolder = cacheFolder('transpiled');
   const config = findConfig(options.from, options.config);
   const loadedConfig = await loadConfig(config, transpileCacheFolder);
-  const project = await loadSelected(loadedConfig, options, transpileCacheFolder);
+  const { project, java, jar } = await withPrefetchedJar(jarOption(options), async (awaitJar) => {
+    const loaded = await loadSelected(loadedConfig, options, transpileCacheFolder);
+    const found = await javaForRun(loaded, { ...options, onNotice: listener.notice });
+    return { project: loaded, java: found, jar: found && (await awaitJar()) };
+  });
   const titles = titlesOf(loadedConfig);
   const recordedGuards = new Map(
     project.directories.flatMap((each) => readGuardRecord(join(project.root, each.specDirectory))),
   );
-  const java = await javaForRun(project, { ...options, onNotice: listener.notice });
-  const jar = java === undefined ? undefined : await getJar(jarOption(options));
   const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
   const releaseParser = keepParser();
   try {
@@ -199,15 +205,22 @@ async function runAll(
   }: Pick<SummaryInput, 'project' | 'titles'> & { options: VerifyRequest },
   context: RunContext,
   listener: VerifyListener,
-): Promise<Pick<SummaryInput, 'results' | 'skipped' | 'omitted' | 'times'>> {
-  const planned = plan(project, { ...options, java: context.tlc !== undefined });
+): Promise<Pick<SummaryInput, 'results' | 'skipped' | 'omitted' | 'times' | 'bail'>> {
+  const planned = plan(project, { ...options, titles, java: context.tlc !== undefined });
   const { tasks, skipped, omitted } = planned;
-  const { signal } = options;
-  const progress = makeVerifyProgress({ project, titles, planned, options }, listener);
+  const bail = options.bail ? new Bail() : undefined;
+  const signal = bail ? AbortSignal.any([options.signal, bail.signal]) : options.signal;
+  const progress = makeVerifyProgress({ project, titles, planned, options, bail }, listener);
   const capacity = capacityOf(machine(), options.parallel ?? project.parallel);
   try {
-    const executed = await executePlan(project, capacity, { tasks, context, progress, signal });
-    return { ...executed, skipped, omitted };
+    const executed = await executePlan(project, capacity, {
+      tasks,
+      context,
+      progress,
+      signal,
+      bail,
+    });
+    return { ...executed, skipped, omitted, bail: bail?.report(tasks.map(({ task }) => task)) };
   } finally {
     progress.end();
   }

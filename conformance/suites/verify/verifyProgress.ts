@@ -6,6 +6,7 @@ import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { Project } from '../../project/config/project.ts';
 import { checksOf, verdictWord } from '../../results/verify/protocolChecks.ts';
 import type { OmittedTier } from '../../results/schemas/verifyReport.ts';
+import type { Bail } from './bail.ts';
 import { EarlyVerdicts, type EarlyVerdict } from './earlyVerdicts.ts';
 import type { Plan } from './plan.ts';
 import { taskFindings } from './runFindings.ts';
@@ -17,6 +18,7 @@ export interface VerifyProgressInput {
   /** Keyed by spec directory. */
   readonly titles: ReadonlyMap<string, string>;
   readonly planned: Plan & { readonly omitted: OmittedTier[] };
+  readonly bail?: Bail | undefined;
   readonly options: {
     readonly signal: AbortSignal;
     readonly tier: TierSelection;
@@ -69,7 +71,7 @@ export function makeVerifyProgress(
   input: VerifyProgressInput,
   runListener: VerifyListener,
 ): VerifyProgress {
-  const { project, titles, planned, options } = input;
+  const { project, titles, planned, options, bail } = input;
   const { signal, tier, shard } = options;
   const { tasks, skipped, omitted } = planned;
   const policy = options.gaps ?? project.gaps;
@@ -83,7 +85,10 @@ export function makeVerifyProgress(
   );
   const judge = (task: Task, result: TaskResult): void => {
     if (signal.aborted) return;
-    for (const verdict of verdicts.add(task, result)) listener.judged(verdict);
+    const changes = verdicts.add(task, result);
+    for (const verdict of changes) listener.judged(verdict);
+    const failsProtocol = changes.some(({ row }) => row.kind === 'violation');
+    bail?.add(task, result, failsProtocol);
   };
   return {
     ...listener,

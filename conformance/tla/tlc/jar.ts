@@ -249,6 +249,13 @@ async function fetchJar(folder: string, options: JarOptions, notes: string[]): P
   );
 }
 
+/** Whether `getJar` has no file to start from. */
+export function needsDownload({ jar, environment = process.env }: JarOptions): boolean {
+  if (jar !== undefined || environment['TLA2TOOLS_JAR']) return false;
+  const folder = cacheFolder('jar', environment);
+  return !pins.some((pin) => isFile(cachedJarPath(folder, pin)));
+}
+
 /** Locates the TLC jar, downloading it if necessary, and verifies its checksum. */
 export async function getJar(options: JarOptions = {}): Promise<Jar> {
   const environment = options.environment ?? process.env;

@@ -43,6 +43,10 @@ const flags = {
     text('TEXT', 'Run only the checks whose name or spec directory contains this text'),
     'It selects models, proofs, combinations, harnesses and clusters, with their mutants. Selecting nothing is an error',
   ),
+  bail: withDetails(
+    toggle('Stop at the first failure, and list the checks that did not run', false),
+    'An inconclusive check does not stop the run',
+  ),
   shard,
   parallel: renamedTo(
     'workers',

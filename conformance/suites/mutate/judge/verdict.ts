@@ -89,6 +89,7 @@ export function applyControlVerdicts(
   mutants: readonly MutantReport[],
   project: Project,
   models: readonly ModelCheck[],
+  unfinishedModels: readonly string[] = [],
 ): MutantReport[] {
   // Mutants of different directories may have the same id, and edit the same library module.
   const keyOf = ({ id, file, model }: Pick<MutantReport, 'id' | 'file' | 'model'>): string =>
@@ -107,6 +108,12 @@ export function applyControlVerdicts(
       const name = controlNameByMutant.get(keyOf(mutant));
       const control = models.find((model) => model.name === name);
       if (mutant.verdict !== 'killed' || control?.verdict === 'ok') return mutant;
+      if (name !== undefined && unfinishedModels.includes(name))
+        return {
+          ...mutant,
+          verdict: 'skipped' as const,
+          reason: `its control ${name} did not finish`,
+        };
       const reason = `its control ${name ?? ''} did not pass (${control ? verdictWord(control) : 'not run'})`;
       return { ...mutant, verdict: 'error' as const, reason };
     });

@@ -199,7 +199,7 @@ export const programHelp: ProgramHelp = {
             'bisim verify --reporter html=report.html --reporter junit=junit.xml',
           ],
         ],
-        common: ['only', 'tier', 'baseline', 'reporter', 'verbose'],
+        common: ['only', 'tier', 'bail', 'baseline', 'reporter', 'verbose'],
         page: 'docs/bisim/ci.md',
       },
       doctor: {

@@ -57,6 +57,7 @@ function verifyWith(flags: VerifyFlags, context: CommandContext): Promise<Verifi
     ...(flags.pruneBaseline && { baseline: 'prune' }),
     tier: storedTier(tier ?? 'default'),
     isTierExplicit: tier !== undefined,
+    bail: flags.bail,
     shard: flags.shard,
     parallel: flags.parallel,
     from: cwd,

@@ -84,6 +84,16 @@ describe('the scheduler', () => {
     expect([0, 1, 2].map((time) => stepsAt(time).length)).toEqual([4, 8, 8]);
   });
 
+  it('starts urgent jobs before any series, which gets the threads that they leave', async () => {
+    const steps = jobsOf(4, 'seed', { series: 'harness' });
+    const { spans } = await simulate(
+      [...steps, ...jobsOf(3, 'quick', { rank: 1, isUrgent: true })],
+      2,
+    );
+    const early = spans.filter(({ start }) => start < 2);
+    expect(early.map(({ id }) => id)).toEqual(['quick 0', 'quick 1', 'quick 2', 'seed 0']);
+  });
+
   it('starts no job after an abort, and goes past one that failed', async () => {
     const scheduler = new Scheduler({ threads: 1, memoryMb: 1 });
     const controller = new AbortController();

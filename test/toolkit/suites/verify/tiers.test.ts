@@ -79,6 +79,15 @@ describe('the plan', () => {
     expect(namesOf({ tier: 'first' }, { ...project, mutants })).toContain('Usual');
   });
 
+  it('hurries the quickest protocol, if there are several', () => {
+    const urgentNames = (titles = new Map<string, string>()) =>
+      plan(project, { tier: 'fast', java: true, titles })
+        .tasks.filter(({ isUrgent }) => isUrgent)
+        .map(({ task }) => task.name);
+    expect(urgentNames()).toEqual(['Queue', 'queues nodes']);
+    expect(urgentNames(new Map([['queues', 'locks']]))).toEqual([]);
+  });
+
   it('is a usage error if the tier has nothing that was asked for', () => {
     const unmarked = { ...project, models: [usual], mutants: [], proofs: [] };
     expect(() => namesOf({ tier: 'first' }, unmarked)).toThrow('--tier first selects no check');
