@@ -82,7 +82,7 @@ export async function runCompiler(args) {
   const detached = process.platform !== 'win32';
   const launcher = spawn(process.execPath, command, { env, stdio: 'inherit', detached });
   const removeHandler = onExit(() => {
-    if (detached) process.kill(-launcher.pid, 'SIGKILL');
+    if (detached && launcher.pid !== undefined) process.kill(-launcher.pid, 'SIGKILL');
   });
   const [code] = await once(launcher, 'exit').finally(removeHandler);
   return code === 0;

@@ -152,7 +152,7 @@ function groupReport(lowered: LoweredGroup, run: ToolkitRun | undefined): GroupR
 }
 
 /** Leaves out the toolkit's verdict, which follows the policy of a surrounding project. */
-function detailsOf({ traces, problems, gaps = [], output }: ToolkitRun): string {
+function detailsOf({ traces, problems, gaps, output }: ToolkitRun): string {
   if (problems.length > 0 || traces.some(({ verdict }) => verdict !== 'accepted'))
     return output.slice(0, output.lastIndexOf('\n\n') + 1);
   const lines = [...new Set(gaps.map(({ id }) => id))].map((id) => {

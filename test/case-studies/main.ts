@@ -29,7 +29,7 @@ function parseCommandLine(): { seeds: number; selected: readonly Check[] } {
   if (!/^[1-9]\d*$/.test(seeds)) throw new Error(`--seeds must be a positive integer: ${seeds}`);
   const unmatchedName = names.find((name) => !checks.some((check) => check.name.includes(name)));
   if (unmatchedName !== undefined) {
-    const libraries = [...new Set(checks.map(({ name }) => name.split('@')[0]))].sort();
+    const libraries = [...new Set(checks.map(({ name }) => name.split('@')[0]!))].sort();
     throw new Error(
       `No check matches "${unmatchedName}". The libraries are ${libraries.join(', ')}.`,
     );

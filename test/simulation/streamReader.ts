@@ -72,7 +72,7 @@ export class StreamReader<Item> {
         return `a stream record has the old image ${oldImage}, but the previous new image was ${items.get(key)}`;
       items.set(key, JSON.stringify(dynamodb.NewImage));
     }
-    const fromStream = [...items.values()].filter(Boolean).sort().join();
+    const fromStream = [...items.values()].filter(Boolean).map(String).sort().join();
     const fromTable = table
       .map((item) => JSON.stringify(item))
       .sort()

@@ -76,6 +76,7 @@ function readValue(bytes: Uint8Array): void {
     }
   } finally {
     const known = '[a |-> {1, <<2>>}, b |-> (x :> "y")]';
+    // oxlint-disable-next-line no-unsafe-finally -- this must replace an expected syntax error
     if (table.format(table.parse(known)) !== known) throw new Error('the value table is corrupted');
   }
 }

@@ -14,6 +14,7 @@ export const isAdapterError = (error: unknown): error is UsageError | Environmen
 
 /** A failed connection to a name with several addresses has a code, but no message. */
 export function messageOf(error: unknown): string {
+  // oxlint-disable-next-line typescript/no-useless-default-assignment -- anything may have been thrown
   const { message = '', code = String(error) } = Object(error) as NodeJS.ErrnoException;
   return message === '' ? code : message;
 }

@@ -84,7 +84,7 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   constructor(
     private readonly source: RandomSource,
     { now = defaultNow, autoAdvance = true }: RuntimeOptions = {},
-    readonly storeUse: StoreUse | undefined = undefined,
+    readonly storeUse?: StoreUse,
   ) {
     installGlobals();
     this.clock = new VirtualClock(now);

@@ -92,10 +92,11 @@ export class Probes {
       const count = run.history.filter(({ op }) => op === 'write').length;
       const reverse = (value: number): number => count + 1 - value;
       const lists = listsOf(await replaySchedule({ ...this.setup, renameValue: reverse }, run));
+      const ascending = (list: readonly number[]): number[] => list.toSorted((a, b) => a - b);
       const isReordered = (list: readonly number[], index: number): boolean => {
         const other = lists[index]?.map(reverse) ?? [];
         return (
-          !isDeepStrictEqual(list, other) && isDeepStrictEqual(list.toSorted(), other.toSorted())
+          !isDeepStrictEqual(list, other) && isDeepStrictEqual(ascending(list), ascending(other))
         );
       };
       if (listsOf(run).some(isReordered)) return true;

@@ -118,7 +118,7 @@ export class EngineValidator {
   }
 
   get #limits(): Limits {
-    const { memoryMb = Infinity, signal = new AbortController().signal } = this.#options.limits;
+    const { memoryMb, signal = new AbortController().signal } = this.#options.limits;
     return { timeoutMs: this.#deadline - performance.now(), memoryMb, signal };
   }
 

@@ -91,6 +91,7 @@ export function mapNodes<R>(
     return new Map(entries.map(([name, node]) => [name, f(node, name)]));
   }
   const record: Record<string, R> = {};
+  // oxlint-disable-next-line typescript/no-for-in-array -- arrays have been handled above
   for (const name in nodes) record[name] = f((nodes as Record<string, unknown>)[name], name);
   return record;
 }

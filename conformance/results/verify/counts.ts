@@ -27,7 +27,7 @@ export function countsOf({
       part: sum(models, ({ replayed }) => replayed),
       whole: sum(models, ({ edges }) => edges),
     },
-    histories: sum([...models, ...systemRuns], ({ histories = 0 }) => histories),
+    histories: sum([...models, ...systemRuns], ({ histories }) => histories),
     killedMutants: killedMutants(checks),
   };
 }

@@ -119,7 +119,7 @@ export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<t
   ];
   let isPartial = false;
   const checks = declared.flatMap<MeasuredCheck>(
-    ({ name, file, isMeasured, folders, shards = 1, tier: own, subject }) => {
+    ({ name, file, isMeasured, folders, shards, tier: own, subject }) => {
       const runs = results.flatMap((result) => {
         const check = result.models[0] ?? result.clusters?.[0];
         return check?.name === name ? { code: result.code, hasFailed: check.verdict !== 'ok' } : [];

@@ -225,7 +225,9 @@ function buildReport(outcome: ValidateOutcome): ValidateReport {
     ) as ValidateReport['traces'],
     matched: traces.reduce((sum, trace) => sum + trace.matched, 0),
     events: traces.reduce((sum, trace) => sum + trace.events, 0),
-    actions: [...matchCountByAction].sort().map(([action, count]) => ({ action, matched: count })),
+    actions: [...matchCountByAction]
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([action, count]) => ({ action, matched: count })),
   };
 }
 

@@ -173,7 +173,7 @@ function readTrace(path: string, { variables, parameterNames }: GraphSystem): Na
   if (file === undefined) throw new ConformanceError(`trace file not found: ${path}`);
   const text = readFileSync(file, 'utf8');
   const options = { file: path, variables, parameterNames };
-  return /\.(nd)?jsonl?$/.test(path) && !/\.json$/.test(path)
+  return /\.(nd)?jsonl?$/.test(path) && !path.endsWith('.json')
     ? readNdjsonTrace(text, options)
     : readItf(text, options);
 }

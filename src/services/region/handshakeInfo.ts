@@ -161,7 +161,7 @@ export function findIncompatibility(
       continue;
     const { node } = localInfo;
     const { node: peer } = peerInfo;
-    return `${name} is ${ownValue} on ${node} and ${peerValue} on ${peer}. ${hint(node, peer)}.`;
+    return `${name} is ${String(ownValue)} on ${node} and ${String(peerValue)} on ${peer}. ${hint(node, peer)}.`;
   }
   return (
     findOutdatedFormat(peerInfo.node, peerInfo, localInfo) ??

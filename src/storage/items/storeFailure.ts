@@ -21,7 +21,8 @@ const messageOf = (cause: unknown): string =>
   cause instanceof Error ? cause.message : String(cause);
 
 export const isDamage = (cause: unknown): boolean =>
-  /^Corruption/.test(messageOf(cause)) || (cause as { code?: string }).code === 'LEVEL_CORRUPTION';
+  messageOf(cause).startsWith('Corruption') ||
+  (cause as { code?: string }).code === 'LEVEL_CORRUPTION';
 
 export function toStoreError(cause: unknown): StoreStopped {
   const message = messageOf(cause);

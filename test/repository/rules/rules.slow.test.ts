@@ -58,7 +58,7 @@ const cleanFiles: Record<string, string> = {
 };
 
 const repository = (planted: Record<string, string> = {}): FileSet =>
-  new Map(Object.entries({ ...cleanFiles, ...planted }).sort());
+  new Map(Object.entries({ ...cleanFiles, ...planted }).sort(([a], [b]) => (a < b ? -1 : 1)));
 
 const repositoryWithout = (path: string): FileSet => {
   const files = new Map(repository());

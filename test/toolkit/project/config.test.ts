@@ -204,6 +204,7 @@ it.each(['reference/config.md', 'gaps.md'])('has only valid configs in %s', (nam
   expect(examples).toHaveLength(page.split('test=test/toolkit/project/config.test.ts').length - 1);
   expect(examples).not.toHaveLength(0);
   for (const [, text] of examples) {
+    // oxlint-disable-next-line typescript/no-implied-eval -- the text is an example of our manual
     const example: unknown = new Function(`return ${text}`)();
     expect(configSchema.safeParse(example).error).toBeUndefined();
   }

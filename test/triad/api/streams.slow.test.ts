@@ -138,7 +138,9 @@ it('a stream has every write of a committed transaction, and none of a cancelled
   await expect(
     db.transactWriteItems({ TransactItems: [put('c', 3), put('b', 4)] }),
   ).rejects.toThrow('cancelled');
-  expect(numbersIn(await streams.getRecords(await getShardIterator(arn))).sort()).toEqual([1, 2]);
+  expect(
+    numbersIn(await streams.getRecords(await getShardIterator(arn))).sort((a, b) => a - b),
+  ).toEqual([1, 2]);
 });
 
 it('a stream can be enabled, disabled and replaced while another endpoint writes to the table', async () => {

@@ -165,7 +165,7 @@ export const doubtBinding = defineBinding<World>({
             receiver === r ? [[sender, ballotOf(promised)]] : [],
           ),
         ),
-        joining: [...promisedInDoubt[r]!].sort().map(ballotOf),
+        joining: [...promisedInDoubt[r]!].sort((a, b) => a - b).map(ballotOf),
       },
       promised: (values.promised as NumberByMember)[r]!,
       accepted: (values.accepted as NumberByMember)[r]!,

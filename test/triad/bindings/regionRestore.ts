@@ -63,7 +63,7 @@ export const regionRestoreBinding = defineBinding<World>({
     Publish: (world, { i }: { readonly i: number }) => {
       const mark = publish(world.observed.slice(i - 1, i), environment.lastSlots(world));
       if (mark === undefined || world.marks.includes(i)) return undefined;
-      return { ...world, marks: [...world.marks, i].sort() };
+      return { ...world, marks: [...world.marks, i].sort((a, b) => a - b) };
     },
     Restore: environment.restore,
   },

@@ -116,7 +116,9 @@ function release(
   const { sent, released } = world.txs[t - 1]!;
   if (!sent.has(d) || !keysOf(world, t).includes(k) || !ownsItem(world, g, k)) return undefined;
   const item = transaction.release(itemAt(world, k), stampFor(t), d);
-  return withTx(withItem(world, k, item), t, { released: new Set([...released, k].sort()) });
+  return withTx(withItem(world, k, item), t, {
+    released: new Set([...released, k].sort((a, b) => a - b)),
+  });
 }
 
 function finish(world: World, { t }: TxArgs): World | undefined {

@@ -51,7 +51,7 @@ it('leaders spread after a rolling restart, even with two control planes', () =>
     // A write would take longer if another follower campaigned before the chosen successor, or if
     // the successor waited for a lease to expire.
     expect(await measureLongestWriteMs(fixture, 20, 12)).toBeLessThan(250);
-    expect(leaderCounts(fixture).sort()).toEqual([2, 3, 3]);
+    expect(leaderCounts(fixture).sort((a, b) => a - b)).toEqual([2, 3, 3]);
     const settledBallots = ballots(fixture);
     await seconds(40);
     expect(ballots(fixture)).toEqual(settledBallots);

@@ -26,6 +26,7 @@ export class StateShape {
   private readonly valueAt = new Map<string, StateShape>();
   private hasSequences = false;
   private hasEmptyFunction = false;
+  // oxlint-disable-next-line no-unused-private-class-members -- other instances read it
   private hasIntegers = false;
 
   /**

@@ -316,6 +316,7 @@ class NodesReader implements ColumnReader {
         nodes[count++] = node;
       }
     } else {
+      // oxlint-disable-next-line typescript/no-for-in-array -- arrays have been handled above
       for (const name in collection) {
         hasSameNames &&= names[count] === name;
         nodes[count++] = (collection as Readonly<Record<string, unknown>>)[name];

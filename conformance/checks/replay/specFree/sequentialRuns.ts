@@ -15,6 +15,7 @@ export class SequenceNode {
   /** It has been run again, with its own seed and with another. */
   isConfirmed = false;
   step: RaceStep | undefined;
+  // oxlint-disable-next-line no-unused-private-class-members -- other instances read it
   private readonly children = new Map<number, SequenceNode>();
 
   constructor(

@@ -35,7 +35,7 @@ export class Place {
     readonly time: Time,
     readonly node: number,
     readonly isDomain = false,
-    readonly updates: Updates | undefined = undefined,
+    readonly updates?: Updates,
     base?: Place,
   ) {
     this.base = base ?? this;

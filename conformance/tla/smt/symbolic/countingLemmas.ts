@@ -199,7 +199,7 @@ class Uses {
     const isNamed = terms.isNamed(term);
     const isKept = (arg: Expr): boolean => isClosed(arg) && arg.args.length === 0;
     const pattern = term.symbol
-      ? [term.symbol.id, ...term.args.map((each) => (isKept(each) ? each.id : '_'))]
+      ? [term.symbol.id, ...term.args.map((each) => (isKept(each) ? each.id : '_'))].join()
       : term.sort;
     const key = `${isClosed(term) ? term.id : `(${pattern})`} ${factor?.id}`;
     if (this.all.has(key)) return this.all.get(key)!;

@@ -257,7 +257,7 @@ function explainAssignment(module: ModuleText, token: Token): Diagnostic {
       pluscal: 'To change one element, write f[key] := …. To compare, write =.',
     });
   const { text: name } = target!;
-  const isInit = /^Init/.test(module.unitAt(token)[0]!.text);
+  const isInit = module.unitAt(token)[0]!.text.startsWith('Init');
   if (isInit || module.after(target!, -1)?.text === 'LET')
     return module.replace(token, `TLA+ has no ${text}`, isInit ? '=' : '==');
   const update = text === ':=' ? '' : ` ${name} ${text[0]}${text === '++' ? ' 1' : ''}`;

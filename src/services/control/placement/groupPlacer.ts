@@ -103,6 +103,7 @@ export class GroupPlacer {
   /** The highest group number that any record or node has reported. */
   #highestGroupNumber = configuredGroupsMax;
   #currentPass: Promise<unknown> | undefined;
+  // oxlint-disable-next-line no-unused-private-class-members -- `??=` reads it
   #queuedPass: Promise<unknown> | undefined;
   #isFailing = false;
   #isClosed = false;

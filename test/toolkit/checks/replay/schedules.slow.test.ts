@@ -86,7 +86,7 @@ describe('the calls after a fault', () => {
   const set = ({ db }: Subject) => db.write({ on: true }, { on: false });
   const outcomeOf = async (Set: Actions[string], overlap = {}) => {
     const options = { steps: 100, overlap: { caller: [], ...overlap } };
-    const { verdict, gaps = [] } = await search(model, { Set }, options);
+    const { verdict, gaps } = await search(model, { Set }, options);
     return gaps.find(({ id }) => id === 'excused-after-fault')?.id ?? verdict;
   };
 
@@ -613,7 +613,7 @@ describe('a binding that expects no faults', () => {
   it('may await its calls in `observe`', async () => {
     const Set: Actions[string] = (s) => pending.set(s, s.db.write({ n: 1 })).get(s);
     const observe = async (s: Subject) => (await pending.get(s), { n: s.table.row.n! });
-    const { verdict, gaps = [] } = await search(model, { Set }, { observe, steps: 100 });
+    const { verdict, gaps } = await search(model, { Set }, { observe, steps: 100 });
     expect(verdict).toBe('ok');
     expect(gaps.map(({ id }) => id)).toContain('unchecked-final-state');
   });

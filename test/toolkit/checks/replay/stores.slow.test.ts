@@ -61,7 +61,7 @@ function describeRecipe<Db, S extends { db: Db }>(
       const { lanes, events } = failureOf(await replay(withBook(bugs.racyBook)));
       expect(lanes.map(({ result }) => result)).toEqual(['taken', 'taken']);
       const reads = events.filter(({ text, code }) => code && text.includes(statements.read));
-      expect(reads.map(({ lane }) => lane).sort()).toEqual([0, 1]);
+      expect(reads.map(({ lane }) => lane).sort((a, b) => Number(a) - Number(b))).toEqual([0, 1]);
       for (const { code } of reads) expect(code).toContain(statements.read);
       expect(events.filter(({ kind }) => ['fault', 'crash'].includes(kind))).toEqual([]);
     });

@@ -55,7 +55,8 @@ export function lookUp<T>(map: ByName<T>, r: string): T {
   return found;
 }
 
-const messageKey = (message: Message): string => JSON.stringify(Object.entries(message).sort());
+const messageKey = (message: Message): string =>
+  JSON.stringify(Object.entries(message).sort(([a], [b]) => (a < b ? -1 : 1)));
 
 /** Adds messages to the network, except for duplicates and messages whose link is cut. */
 export function withSent(world: World, sent: readonly Message[]): World {

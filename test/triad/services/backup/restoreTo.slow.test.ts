@@ -103,7 +103,8 @@ async function itemsOf(data: string, node: string): Promise<ReadonlyMap<string, 
   return items;
 }
 
-const sorted = (items: ReadonlyMap<string, string>) => [...items].sort();
+const sorted = (items: ReadonlyMap<string, string>) =>
+  [...items].sort(([a], [b]) => (a < b ? -1 : 1));
 
 it('restores on every node the writes up to that second, and no later ones', async () => {
   for (const second of [0, 3, 4, 5, 131, 398, 399, 5_000]) {

@@ -47,7 +47,7 @@ const commitsOf = ({ node }: NodeProcess): Map<number, number> =>
 const damageFunctions: Readonly<Record<string, (itemsFolder: string) => Promise<void>>> = {
   'its manifest is lost': async (itemsFolder) => {
     for (const name of await readdir(itemsFolder))
-      if (/^MANIFEST/.test(name)) await rm(join(itemsFolder, name));
+      if (name.startsWith('MANIFEST')) await rm(join(itemsFolder, name));
   },
   'a bit of a key flips': async (itemsFolder) => {
     // Opening the store makes LevelDB flush its journal into an SSTable file.

@@ -116,7 +116,7 @@ it('the scheduler soon retries a group that could not be compared, and reports h
   expect(scrubTimes.get(2)!.length).toBeGreaterThan(100);
   expect(scrubTimes.get(5)!.length).toBeGreaterThan(100);
   expect(scheduler.status).toMatchObject({ compared: 4, oldestSeconds: (2 * dayMs) / 1_000 });
-  expect([scheduler.status.lacking, failedGroups.sort()]).toEqual([2, [2, 5]]);
+  expect([scheduler.status.lacking, failedGroups.sort((a, b) => a - b)]).toEqual([2, [2, 5]]);
 });
 
 it('the scheduler counts matching live replicas as a full comparison if the region has no archive', async () => {
@@ -137,7 +137,7 @@ it('the scheduler reaches every group even if the control plane restarts every f
     await advance(dayMs / 4);
     for (const [group, times] of scrubTimes) if (times.length > 1) compared.add(group);
   }
-  expect([...compared].sort()).toEqual(groups);
+  expect([...compared].sort((a, b) => a - b)).toEqual(groups);
 });
 
 it('the scheduler spreads newly added groups over a day, and does not count them as overdue', async () => {

@@ -105,7 +105,7 @@ describe('truncation', () => {
       const image = (group: number): LogEntry => entryOf(group, 10 - group, 16, imageKind);
       const before = log.segments;
       disk.hook = (operation) => {
-        if (/^sync manifest/.test(operation)) throw Object.assign(new Error(code), { code });
+        if (operation.startsWith('sync manifest')) throw Object.assign(new Error(code), { code });
       };
       await expect(
         log.truncate((group) => retentionOf(group, { image: image(group) })),

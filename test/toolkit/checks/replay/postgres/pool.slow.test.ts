@@ -102,7 +102,8 @@ function describePool(isPglite: boolean): () => ScratchDatabase {
 
   it.each(Object.entries(builders))('serves %s, with transactions and savepoints', (_, change) =>
     inInstance(database, async (pool) => {
-      const values = async () => (await pool.dump())['cells']!.map(({ n }) => n).sort();
+      const values = async () =>
+        (await pool.dump())['cells']!.map(({ n }) => n).sort((a, b) => Number(a) - Number(b));
       const abort = (): never => {
         throw undo;
       };

@@ -293,7 +293,9 @@ it('two regions that find one archive empty at the same time do not both archive
       return runArchiver(archive, history, { 1: leaderWith(logOf(history, 20)) });
     }),
   );
-  expect(results.map(({ archivedSlots }) => archivedSlots[0]).sort()).toEqual([0, 20]);
+  expect(
+    results.map(({ archivedSlots }) => archivedSlots[0]).sort((a, b) => Number(a) - Number(b)),
+  ).toEqual([0, 20]);
   const loser = results.find(({ archivedSlots }) => archivedSlots[0] === 0);
   expect(loser?.failure?.name).toBe('ForeignArchive');
 });
