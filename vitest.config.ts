@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import type { Plugin, TestProjectConfiguration } from 'vitest/config';
@@ -6,6 +6,7 @@ import { parseCLI, type Reporter } from 'vitest/node';
 import { cacheFolder } from './conformance/base/cache/cacheFolder.ts';
 import { machine } from './conformance/base/limits/machine.ts';
 import { CostSequencer } from './.ci/costSequencer.ts';
+import { usesInstallation } from './test/repository/installPackage.ts';
 
 const root = import.meta.dirname;
 const compiled = /^(src|conformance|test\/simulation)\//;
@@ -41,70 +42,7 @@ const testFiles = readdirSync(join(root, 'test'), { recursive: true, encoding: '
   .filter((path) => path.endsWith('.test.ts') && !path.includes(installed))
   .filter((path) => !path.startsWith(transcriptInputs));
 
-function mentions(path: string, pattern: RegExp): boolean {
-  return pattern.test(readFileSync(join(root, path), 'utf8'));
-}
-
-/**
- * Tests that stop or set the time. All periodic work of a process shares one timer: what another test has left
- * behind would have it set by their clock, and no later region in that process would choose a leader.
- */
-const ownTime = testFiles.filter((path) => mentions(path, /useFakeTimers|spyOn\(performance/));
-
-/** Tests of commands and real processes. Those that mostly wait run alongside those that compute. */
-const endToEnd = testFiles.filter((path) =>
-  /^test\/(triad\/process\/|released\/|repository\/(package|installedPackage)\.|toolkit\/(\w+\/(commands|mutate|recording|replay|tlc|verify|vitest)\/|transcripts\/|[^/]+$))/.test(
-    path,
-  ),
-);
-
-/** Changes to the environment, to shared objects or (by a binding's `runtime`) to globals outlive a file. */
-const changesProcess = /stubEnv|spyOn|process\.env\[.*\] = |\bruntime\b/;
-
-/** These keep many syntax trees, allocate large buffers or force collections: all are slow in a shared heap. */
-const ownHeap = [
-  'test/repository/tidy.slow.test.ts',
-  'test/triad/api/largeTransactions.slow.test.ts',
-  ...testFiles.filter((path) => mentions(path, /--expose-gc/)),
-];
-
-/** Tests that need a process of their own. */
-const apart = [
-  ...testFiles.filter((path) => /^test\/(simulation|triad\/scenarios)\//.test(path)),
-  ...endToEnd.filter((path) => mentions(path, changesProcess)),
-  ...ownTime,
-  ...ownHeap,
-];
-
-/** Simulations share a process, and so its loaded and optimized code. Real timers must stay out of that process. */
-const simulated = testFiles.filter(
-  (path) =>
-    path.startsWith('test/triad/scenarios/') &&
-    !ownTime.includes(path) &&
-    !ownHeap.includes(path) &&
-    !mentions(path, /startedEndpoint/),
-);
-
-/** Tests that reload modules or replace their exports, which only Vitest's own loader allows. */
-const mocking = [
-  'test/triad/services/local/freePorts.test.ts',
-  'test/simulation/transactionStep/checkTransactions.slow.test.ts',
-  'test/triad/storage/log/plantedBugs.slow.test.ts',
-  'test/toolkit/checks/validate/tlcValidator.slow.test.ts',
-];
-
-const inToolkit = (path: string): boolean => /^test\/(toolkit|case-studies)\//.test(path);
-const inApi = (path: string): boolean => path.startsWith('test/triad/api/');
-
-/**
- * The other tests share processes, because loading modules is more than half of their time. Each group has
- * processes of its own: in one heap with everything, the same tests take twice the CPU time.
- */
-const shared = {
-  api: testFiles.filter(inApi),
-  store: testFiles.filter((path) => !inToolkit(path) && !inApi(path)),
-  toolkit: testFiles.filter(inToolkit),
-};
+const inToolkit = /^test\/(toolkit|case-studies)\//;
 
 const jars = cacheFolder('jar');
 const hasJar = existsSync(jars) && readdirSync(jars).some((name) => name.endsWith('.jar'));
@@ -138,39 +76,61 @@ const execArgv = process.versions.node.startsWith('20.')
 /** Node loads these itself. This must be a RegExp: Vitest takes a string for a package in node_modules. */
 const builtFiles = /\/dist\/(src|conformance|test)\//;
 
+const tags = [
+  {
+    name: 'slow',
+    description: 'A costly case in a file of unit tests. `npm test` leaves it to CI.',
+  },
+  { name: 'full', description: 'The gate leaves this case to `.ci/run --full`.' },
+];
+
 /** Projects do not extend the root config: they would inherit `maxWorkers`, and ignore `--maxWorkers`. */
 const common = {
   // The commands that Bisim prints must not depend on the package manager that runs the tests.
   env: { ...certificateVariables, npm_config_user_agent: '' },
   execArgv,
+  tags,
   setupFiles: ['test/seedProperties.ts', 'test/realTimePriority.ts', 'test/keepParser.ts'],
   server: { deps: { external: [builtFiles] } },
   testTimeout: 180_000,
   hookTimeout: 180_000,
 };
 
-/** The projects, each with the files that it may run. A file runs in the first one that lists it. */
+/**
+ * A file runs in the first project that its path matches. Loading modules is more than half of most tests'
+ * time, so they share processes. Each project has its own: in one heap, they take twice the CPU time.
+ */
 const groups = [
-  { name: 'mocking', files: mocking, isolate: true },
-  { name: 'simulated', files: simulated, isolate: false },
-  { name: 'apart', files: apart, isolate: true },
-  { name: 'end-to-end', files: endToEnd, isolate: false },
-  ...Object.entries(shared).map(([name, files]) => ({ name, files, isolate: false })),
+  // These reload modules or replace their exports, which only Vitest's own loader allows.
+  { name: 'mocked', paths: /\.mocked\./, isolate: true },
+  {
+    name: 'isolated',
+    paths: /\.isolated\.|^test\/(simulation|repository|toolkit\/checks\/replay\/postgres)\//,
+    isolate: true,
+  },
+  // Real timers must stay out of the processes of simulations.
+  { name: 'simulated', paths: /^test\/triad\/scenarios\//, isolate: false },
+  {
+    name: 'end-to-end',
+    paths:
+      /^test\/(triad\/process\/|released\/|toolkit\/(\w+\/(commands|mutate|recording|replay|tlc|verify|vitest)\/|transcripts\/|[^/]+$))/,
+    isolate: false,
+  },
+  { name: 'api', paths: /^test\/triad\/api\//, isolate: false },
+  { name: 'toolkit', paths: inToolkit, isolate: false },
+  { name: 'store', paths: /^test\//, isolate: false },
 ];
 
-function projectsFor(selected: readonly string[], mode: string): TestProjectConfiguration[] {
-  const env = { ...common.env, ...(mode === 'node24' && { BISIM_EXPECTED_NODE: '24' }) };
+function projectsFor(selected: readonly string[], settings: object): TestProjectConfiguration[] {
   const unassigned = new Set(selected);
-  return groups.flatMap(({ name, files, isolate }) => {
-    const include = files.filter((path) => unassigned.delete(path));
-    const plugins = name === 'mocking' ? [] : [built];
-    return include.length === 0
-      ? []
-      : { plugins, test: { ...common, env, name, include, isolate } };
+  return groups.flatMap(({ name, paths, isolate }) => {
+    const include = selected.filter((path) => paths.test(path) && unassigned.delete(path));
+    const plugins = name === 'mocked' ? [] : [built];
+    const test = { ...common, ...settings, name, include, isolate };
+    return include.length === 0 ? [] : { plugins, test };
   });
 }
 
-const onNode24 = 'test/repository/installedPackage.slow.test.ts';
 const isSlow = (path: string): boolean => path.endsWith('.slow.test.ts');
 
 /**
@@ -180,9 +140,9 @@ const isSlow = (path: string): boolean => path.endsWith('.slow.test.ts');
 const modes: Readonly<Record<string, (path: string) => boolean>> = {
   first: (path) => !/\.(slow|long)\.test\.ts$/.test(path),
   rest: isSlow,
-  toolkit: (path) => isSlow(path) && inToolkit(path),
-  store: (path) => isSlow(path) && !inToolkit(path) && path !== onNode24,
-  node24: (path) => path === onNode24,
+  toolkit: (path) => isSlow(path) && inToolkit.test(path),
+  store: (path) => isSlow(path) && !inToolkit.test(path) && !usesInstallation(path),
+  node24: usesInstallation,
 };
 
 /**
@@ -196,27 +156,33 @@ function workersFor(mode: string): number {
 
 /** Vitest's own summary does not say that files were left out. */
 function omissionReporter(count: number): Reporter {
-  const note = `${count} test files of other tiers or stages did not run. To run everything: npm run test:all`;
+  const note = `${count} test files of other tiers or stages did not run, nor did any case that a tag excludes. To run everything: npm run test:all`;
   return { onTestRunEnd: () => void process.stdout.write(`${note}\n`) };
 }
 
 // The JSON reports are what `.ci/run` counts; the reporters are named so that no
 // environment (a CI variable, say) changes what is printed or written.
 export default defineConfig(({ mode }) => {
-  // A file that the command line names runs whatever its tier.
+  // A file that the command line names runs whole, whatever its tier.
   const hasFilter = parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0;
   const files = testFiles.filter((path) => hasFilter || (modes[mode]?.(path) ?? true));
   const omitted = testFiles.length - files.length;
+  const settings = mode === 'first' && !hasFilter ? { tagsFilter: ['!slow && !full'] } : {};
   const report = mode in modes && mode !== 'first' ? `vitest-${mode}` : 'vitest';
   return {
     test: {
+      tags,
       maxWorkers: workersFor(mode),
       reporters: ['default', 'json', ...(omitted > 0 ? [omissionReporter(omitted)] : [])],
       outputFile: { json: `reports/${report}.json` },
-      globalSetup: ['test/provideJava.ts', 'test/prepareSlowTests.ts'],
+      globalSetup: [
+        'test/provideJava.ts',
+        'test/prepareSlowTests.ts',
+        'test/repository/installPackage.ts',
+      ],
       // The recorded costs say nothing about the long tier.
       ...(mode in modes && { sequence: { sequencer: CostSequencer } }),
-      projects: projectsFor(files, mode),
+      projects: projectsFor(files, settings),
     },
   };
 });

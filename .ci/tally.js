@@ -29,6 +29,7 @@ export function tally(text) {
       passed: 0,
       failed: 1,
       skipped: 0,
+      deferred: 0,
       failures: [],
       problem: 'the test report cannot be read',
     };
@@ -36,15 +37,26 @@ export function tally(text) {
   const files = Array.isArray(report?.testResults) ? report.testResults : [];
   let passed = 0;
   let skipped = 0;
+  let deferred = 0;
   for (const file of files) {
-    const states = (file.assertionResults ?? []).map((test) => test.status);
-    passed += states.filter((state) => state === 'passed').length;
-    skipped += states.filter((state) => state !== 'passed' && state !== 'failed').length;
+    const tests = file.assertionResults ?? [];
+    passed += tests.filter(({ status }) => status === 'passed').length;
+    const unrun = tests.filter(({ status }) => status !== 'passed' && status !== 'failed');
+    skipped += unrun.length;
+    deferred += unrun.filter(({ tags }) => tags?.includes('full')).length;
   }
   const failures = files.flatMap(failuresOf);
   const failed = failures.length;
   const problem = passed + failed === 0 ? 'no test ran' : undefined;
-  return { passed, failed: failed + (problem ? 1 : 0), skipped, failures, problem, files };
+  return {
+    passed,
+    failed: failed + (problem ? 1 : 0),
+    skipped,
+    deferred,
+    failures,
+    problem,
+    files,
+  };
 }
 
 /** Formats the summary line, which mentions skipped tests only if there are any. */
@@ -74,7 +86,7 @@ function read(path) {
 
 if (process.argv[1]?.endsWith('tally.js')) {
   const [passed, failed] = process.argv.slice(-2).map(Number);
-  const counts = { passed, failed, skipped: 0 };
+  const counts = { passed, failed, skipped: 0, deferred: 0 };
   const reports = process.argv.slice(2, -2).map((path) => ({ path, ...tally(read(path)) }));
   process.stdout.write(slowestText(reports.flatMap(({ files = [] }) => files)));
   for (const { path, problem, failures, ...added } of reports) {
@@ -83,6 +95,8 @@ if (process.argv[1]?.endsWith('tally.js')) {
     if (problem) process.stdout.write(`${path}: ${problem}\n`);
     for (const key of Object.keys(counts)) counts[key] += added[key];
   }
+  if (counts.deferred > 0)
+    process.stdout.write(`\nSkipped tests that only .ci/run --full selects: ${counts.deferred}\n`);
   process.stdout.write(`\n${closingLine(counts)}\n`);
   process.exitCode = counts.failed > 0 ? 1 : 0;
 }

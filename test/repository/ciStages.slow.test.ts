@@ -67,6 +67,13 @@ it('installs, lints, and then runs every other stage', () => {
   expect(runCi([])).toMatchObject({ status: 0, calls: allCalls, lastLine: '13 passed, 0 failed' });
 });
 
+it('selects every tag with --full, and says how to continue that run', () => {
+  const { commands, stdout } = runCi(['--full', 'test', 'store'], 'test:store');
+  const withEveryTag = expect.stringContaining(' --tags-filter full || !full ');
+  expect(commands).toEqual([withEveryTag, withEveryTag]);
+  expect(stdout).toContain('To continue: .ci/run --full store\n');
+});
+
 it('runs one stage alone', () => {
   expect(runCi(['lint'])).toMatchObject({
     status: 0,
@@ -101,8 +108,8 @@ it('runs shards, each with a report of its own', () => {
   expect(runCi(['store:1/3', 'store:3/3', 'models:2/4'])).toMatchObject({
     status: 0,
     commands: [
-      'test:store -- --shard 1/3 --outputFile.json=reports/vitest-store-1-of-3.json',
-      'test:store -- --shard 3/3 --outputFile.json=reports/vitest-store-3-of-3.json',
+      'test:store -- --shard 1/3 --tags-filter !full --outputFile.json=reports/vitest-store-1-of-3.json',
+      'test:store -- --shard 3/3 --tags-filter !full --outputFile.json=reports/vitest-store-3-of-3.json',
       'verify:rest -- --checker engine --shard 2/4 --reporter json=reports/verify-rest-2-of-4.json',
     ],
     lastLine: '5 passed, 0 failed',

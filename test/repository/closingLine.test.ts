@@ -103,6 +103,17 @@ describe('the summary line', () => {
     );
   });
 
+  it('says how many of the skipped tests belong to the full run', () => {
+    const assertionResults = [
+      { status: 'passed', tags: ['full'] },
+      { status: 'skipped', tags: ['full'] },
+      { status: 'skipped', tags: [] },
+    ];
+    expect(spawnTally([report({ assertionResults })], 0).stdout.toString()).toContain(
+      '--full selects: 1\n\n1 passed, 0 failed, 2 skipped\n',
+    );
+  });
+
   it('lists the slowest files first', () => {
     const files = [1, 3].map((n) => ({ name: `${n}.test.ts`, startTime: 0, endTime: n * 1_000 }));
     expect(spawnTally([report(...files)], 0).stdout.toString()).toMatch(

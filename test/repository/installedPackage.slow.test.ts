@@ -1,6 +1,6 @@
 /**
  * End-to-end tests of the installed package: every subcommand, and the library under `node:test`,
- * Jest and Mocha. CI runs this file on Node 24, with `npm run test:node24`, and the nightly workflow on Node 20.
+ * Jest and Mocha. CI runs their commands on Node 24, with `npm run test:node24`, and the nightly workflow on Node 20.
  */
 import { once } from 'node:events';
 import {
@@ -14,9 +14,8 @@ import {
 } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { packTarball } from '../../conformance/ui/commands/init/tarball.ts';
+import { delimiter, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished, vi } from 'vitest';
 import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 import {
@@ -29,9 +28,9 @@ import {
 } from './packedPackage.ts';
 
 const runners = ['jest@30.5.2', 'mocha@11.8.0'];
-/** vitest.config.ts sets this for the run on another Node. */
-const otherNodeMajor = process.env['BISIM_EXPECTED_NODE'];
-const nodeMajor = otherNodeMajor ?? process.versions.node.split('.')[0]!;
+/** `.ci/node24` sets this to the folder of the Node that the commands below must use. */
+const node24 = process.env['BISIM_NODE24'];
+const nodeMajor = node24 === undefined ? process.versions.node.split('.')[0]! : '24';
 
 let folder = '';
 let productionProject = '';
@@ -41,14 +40,14 @@ const bisim = (...args: string[]): ProcessResult =>
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'bisim-installed-'));
+  if (node24 !== undefined) vi.stubEnv('PATH', node24 + delimiter + process.env['PATH']);
   // Node 22 and later then compile each module once for all the processes below.
   vi.stubEnv('NODE_COMPILE_CACHE', join(folder, 'compiled'));
   productionProject = join(folder, 'production install');
-  // package.slow.test.ts checks that the slower `npm pack` gives the same files.
-  const tarball = join(folder, 'bisim.tgz');
-  writeFileSync(tarball, packTarball(repository));
-  installWithNpm(productionProject, tarball);
-  copyExample('twoPhase', join(productionProject, 'twoPhase'));
+  cpSync(inject('installation').project, productionProject, {
+    recursive: true,
+    verbatimSymlinks: true,
+  });
 }, installTimeoutMs);
 
 afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));

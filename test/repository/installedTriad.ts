@@ -5,11 +5,9 @@ import type { Server } from 'node:http';
 import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { Kinesis } from '@aws-sdk/client-kinesis';
 import { S3 } from '@aws-sdk/client-s3';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
-import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 import { loadOrCreateLayout, regionFile } from '../../src/services/local/devLayout.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
@@ -20,32 +18,6 @@ const kinesalite = createRequire(import.meta.url)('kinesalite') as (options: obj
 
 export const triadOf = (project: string): string =>
   join(project, 'node_modules/bisim/dist/src/main.js');
-
-export interface DevRegion {
-  /** Retries, as an application's client would: a new region may still be electing its leaders. */
-  readonly client: DynamoDB;
-  /** What the region has logged so far. */
-  readonly log: () => string;
-}
-
-/** Runs `triad dev` until the test ends, and resolves when its endpoint serves. */
-export async function startDev(
-  project: string,
-  flags: readonly string[],
-  env: Readonly<Record<string, string>> = {},
-): Promise<DevRegion> {
-  const [port, control] = await freePorts(2, '127.0.0.1');
-  const args = ['dev', '--port', `${port}`, '--control', `${control}`, '--groups', '1', ...flags];
-  const child = execa(process.execPath, [triadOf(project), ...args], { env, reject: false });
-  onTestFinished(async () => void (child.kill(), await child));
-  let log = '';
-  child.stderr.on('data', (text: Buffer) => (log += text.toString()));
-  const hasStarted = once(child.stdout, 'data').then(() => true);
-  if (!(await Promise.race([hasStarted, child.then(() => false)])))
-    throw new Error(`triad dev ended: ${log}`);
-  const client = new DynamoDB({ ...clientConfig(`http://127.0.0.1:${port}`), maxAttempts: 8 });
-  return { client, log: () => log };
-}
 
 export interface AwsRegion {
   readonly config: string;

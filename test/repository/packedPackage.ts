@@ -19,7 +19,8 @@ const npmEnvironment = {
 
 /** Only installers get the extra certificates, which slow every start of Node; see vitest.config.ts. */
 export const registryEnvironment = {
-  NODE_EXTRA_CA_CERTS: process.env['BISIM_EXTRA_CA_CERTS'] ?? '',
+  NODE_EXTRA_CA_CERTS:
+    process.env['BISIM_EXTRA_CA_CERTS'] ?? process.env['NODE_EXTRA_CA_CERTS'] ?? '',
 };
 
 export interface ProcessResult {

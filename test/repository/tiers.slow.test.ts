@@ -50,11 +50,11 @@ describe('the test files', () => {
     expect(Math.max(...costs) / Math.min(...costs)).toBeLessThan(1.1);
   });
 
-  it('include every subcommand in the first tier', () => {
+  it('include both built commands in the first tier', () => {
     expect(filesOf('first')).toEqual(
       expect.arrayContaining([
-        'test/triad/process/subcommands.test.ts',
-        'test/toolkit/subcommands.test.ts',
+        'test/triad/process/builtCommand.test.ts',
+        'test/toolkit/builtCommand.test.ts',
       ]),
     );
   });

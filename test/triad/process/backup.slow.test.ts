@@ -1,6 +1,6 @@
 /**
  * Backs up a region on disk, writes more data, and restores it. The restored region must
- * hold exactly the data from the time of the backup. subcommands.test.ts backs up real processes.
+ * hold exactly the data from the time of the backup. subcommands.slow.test.ts backs up real processes.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

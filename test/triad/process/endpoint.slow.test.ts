@@ -211,7 +211,7 @@ it('refuses a port that is in use, and starts nothing', async () => {
 const readProcFile = (pid: number, file: string): string =>
   readFileSync(`/proc/${pid}/${file}`, 'utf8');
 
-// The child processes are called roles. devRegion.slow.test.ts checks the order in which they stop.
+// The child processes are called roles. devRegion.isolated.slow.test.ts checks the order in which they stop.
 it('stops its child processes on Ctrl-C, although they ignore the signal that they also receive', async () => {
   const pid = regionProcess.pid!;
   const roles = readProcFile(pid, `task/${pid}/children`).trim().split(' ').map(Number);

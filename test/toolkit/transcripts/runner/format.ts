@@ -60,6 +60,8 @@ export interface Transcript {
   /** Folders that are copied before the transcript's own, relative to it. */
   readonly uses: readonly string[];
   readonly needs: readonly string[];
+  /** Vitest's tags. */
+  readonly tags: readonly string[];
   readonly masks: readonly RegExp[];
   /** The hash of the inputs and commands that the releases ran. */
   recordedInputs: string | undefined;
@@ -73,7 +75,7 @@ export function parseTranscript(text: string, path: string): Transcript {
   const lines = text.replace(/\n$/, '').split('\n');
   const firstCommand = lines.findIndex((line) => line.startsWith('$ '));
   if (firstCommand < 0) throw new Error(`${path} has no command`);
-  const isDirective = (line: string): boolean => /^(uses|needs|mask|recorded): /.test(line);
+  const isDirective = (line: string): boolean => /^(uses|needs|tag|mask|recorded): /.test(line);
   const headerLength = lines.slice(0, firstCommand).findLastIndex(isDirective) + 1;
   const header = lines.slice(0, headerLength);
   const stray = header.find((line) => !isDirective(line) && !isComment(line));
@@ -86,6 +88,7 @@ export function parseTranscript(text: string, path: string): Transcript {
     header: header.filter((line) => !line.startsWith('recorded: ')),
     uses: valuesOf('uses'),
     needs: valuesOf('needs'),
+    tags: valuesOf('tag'),
     masks: valuesOf('mask').map((source) => new RegExp(source, 'gm')),
     recordedInputs: valuesOf('recorded')[0],
     steps: parseSteps(lines, headerLength, path),

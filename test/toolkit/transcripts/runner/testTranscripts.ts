@@ -81,8 +81,9 @@ export function testTranscripts(topic: string, checkReport?: ReportCheck): void 
   describe.skipIf(!hasJava)('the transcript', () => {
     beforeAll(async () => void (await testJar()));
     for (const path of transcriptsUnder(join(casesFolder, topic))) {
-      it(relative(casesFolder, path), { timeout: transcriptTimeoutMs }, async ({ skip }) => {
-        const transcript = parseTranscript(readFileSync(path, 'utf8'), path);
+      const transcript = parseTranscript(readFileSync(path, 'utf8'), path);
+      const options = { timeout: transcriptTimeoutMs, tags: [...transcript.tags] };
+      it(relative(casesFolder, path), options, async ({ skip }) => {
         const needs = transcript.needs as Parameters<typeof hasToolchain>[0][];
         skip(!needs.every(hasToolchain), `needs ${needs.join(' and ')}`);
         expect.soft(await run(path, transcript, checkReport)).toEqual([]);

@@ -152,7 +152,7 @@ describe('a job with an owner', () => {
     expect(storeCalls[3]).toMatchObject({
       text: "write({ status: 'done' }, { status: 'running' })",
       result: 'true',
-      source: expect.stringMatching(/schedules\.slow\.test\.ts:\d+$/) as string,
+      source: expect.stringMatching(/schedules\.isolated\.slow\.test\.ts:\d+$/) as string,
     });
     expect(steps).toBe(5);
   });
@@ -166,7 +166,7 @@ describe('a job with an owner', () => {
     const failure = await failureOf(model, { ...jobActions(true), Claim });
     expect(failure?.schedule!.events.find(({ kind }) => kind === 'store')).toMatchObject({
       text: "query('SELECT $1', [ 1 ])",
-      source: expect.stringMatching(/schedules\.slow\.test\.ts:\d+$/) as string,
+      source: expect.stringMatching(/schedules\.isolated\.slow\.test\.ts:\d+$/) as string,
     });
   });
 

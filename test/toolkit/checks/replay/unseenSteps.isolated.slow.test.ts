@@ -225,6 +225,6 @@ describe('the schedule of a race', () => {
   it('has the line of a store call that is made from a queue', async () => {
     const later = (call: () => Promise<number>) => Promise.resolve().then(call);
     const { failure } = await check(table, (db) => () => later(db.get).then((n) => db.set(n + 1)));
-    expect(failure!.schedule!.events[1]!.source).toContain('unseenSteps.slow.test.ts:');
+    expect(failure!.schedule!.events[1]!.source).toContain('unseenSteps.isolated.slow.test.ts:');
   });
 });
