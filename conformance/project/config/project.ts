@@ -120,6 +120,7 @@ export interface Project {
   readonly clusters: readonly DeclaredCluster[];
   readonly checker?: Config['checker'];
   readonly tierCommands?: Config['tierCommands'];
+  readonly tierDescriptions?: Config['tierDescriptions'];
 }
 
 /**
@@ -193,6 +194,7 @@ export async function readProject(loadedConfig: LoadedConfig): Promise<Project> 
     clusters: config.clusters,
     checker: config.checker,
     tierCommands: config.tierCommands,
+    tierDescriptions: config.tierDescriptions,
   };
 }
 

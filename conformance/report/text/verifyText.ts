@@ -61,6 +61,7 @@ export function verifyText(
   const isSummary = isLarge && !verbose;
   const failure = failuresEnding(failures, report.verdict === 'unknown');
   const rows = [
+    ...tierRows(report),
     ...(isSummary && !failure ? summaryRows(report) : []),
     ...(verbose || !failure ? totalRows(report, verbose) : []),
     ...(verbose ? verboseRows(report) : []),
@@ -145,6 +146,13 @@ const rowIf = (count: number, label: string, text: string): Fact[] =>
 
 const labelled = (label: string, lines: readonly string[]): Fact[] =>
   lines.map((line, index) => [index === 0 ? label : '', line]);
+
+/** The description is a claim about what was checked, so only a whole tier that passed gets it. */
+function tierRows(report: VerifyRun): Fact[] {
+  const description = report.tierDescriptions?.['first'];
+  const isWhole = report.verdict === 'ok' && report.skipped.every(({ cause }) => cause === 'tier');
+  return description && report.tier === 'first' && isWhole ? [['First tier', description]] : [];
+}
 
 /** Counts what the table of protocols does not show. */
 function summaryRows(report: VerifyRun): Fact[] {
@@ -288,6 +296,8 @@ function omittedRows(report: VerifyRun, verbose: boolean): Fact[] {
     (group) => `${counted(group.length, 'check')} ${group[0]!.reason}`,
   );
   const tiers = (report.omitted ?? []).map((each, index) => {
+    const description = report.tierDescriptions?.[each.tier];
+    if (description !== undefined && !verbose) return `left to ${each.command}: ${description}`;
     const { length } = index === 0 ? uncheckedTitles(report, each.directories) : [];
     const protocols = length === 0 ? '' : `${counted(length, 'other protocol')}; in all `;
     const kindsMax = length === 0 ? omittedKindsMax : omittedKindsMax - 1;

@@ -264,6 +264,8 @@ export const verifyReportSchema = z.object({
       cause: z.enum(['tier', 'only', 'shard']).optional(),
     }),
   ),
+  /** What the config says that each tier covers. */
+  tierDescriptions: z.record(z.string(), z.string()).optional(),
   /** Present if `--bail` ended the run early. */
   bail: bail.optional(),
   /** Human-readable descriptions of the failures of models, mutants and negative controls. */

@@ -83,6 +83,7 @@ export function summarize(input: SummaryInput): VerifyRun {
     tier,
     ...(shard && { shard: `${shard.index + 1}/${shard.count}` }),
     omitted: input.omitted,
+    ...(project.tierDescriptions && { tierDescriptions: project.tierDescriptions }),
     ...(diagnostics.length > 0 && { diagnostics }),
     models,
     ...(project.proofs.length > 0 && { proofs }),

@@ -223,6 +223,17 @@ describe('the report', () => {
     expect(text).toMatch(/; make verify checks more.* \(exit 0\)\n$/);
   });
 
+  it('describes the tiers as the config does, but claims only a tier that passed', () => {
+    const report = {
+      ...reportOf('first'),
+      tierDescriptions: { first: 'safety', fast: 'liveness' },
+    };
+    expect(formatVerifyReport(report)).toMatch(
+      /^First tier +safety$[^]*left to make verify: liveness\n.*--tier long: 1 model/m,
+    );
+    expect(formatVerifyReport({ ...report, verdict: 'interrupted' })).not.toContain('safety');
+  });
+
   it('of the rest says that it left out the first tier', () => {
     expect(formatVerifyReport(reportOf('rest'))).toMatch(
       /; bisim verify --tier first checks more.* \(exit 0\)\n$/,
