@@ -147,8 +147,16 @@ const sampledMutant = mutateReportSchema.shape.mutants.element.extend({
 const bail = z.object({
   /** The last task that ended. */
   after: z.string(),
-  /** The tasks that were stopped or never started, each with its spec directory if it has one. */
-  unfinished: z.array(z.object({ name: z.string(), room: z.string().optional() })),
+  /** The tasks that were stopped or never started. */
+  unfinished: z.array(
+    z.object({
+      name: z.string(),
+      /** Its spec directory, if it has one. */
+      room: z.string().optional(),
+      /** The checks whose verdicts it could have changed. */
+      checks: z.array(z.string()),
+    }),
+  ),
 });
 
 /** The checks of one tier that a run left out, because it ran another tier. */

@@ -98,7 +98,9 @@ function verdictInRun(
     gaps.some((gap) => subjects.has(gap.subject) && preventsPass(gap, strict));
   const title = titleOf(report, names[0]!);
   const wasCutShort = (report.bail?.unfinished ?? []).some(
-    ({ room }) => room !== undefined && titleOf(report, room) === title,
+    ({ room, checks: affected }) =>
+      affected.some((name) => checkNames.includes(name)) ||
+      (room !== undefined && titleOf(report, room) === title),
   );
   const isIncomplete = report.verdict === 'interrupted' || ownProblems.length > 0 || wasCutShort;
   return verdictOf(checks, { isInconclusive, isIncomplete });

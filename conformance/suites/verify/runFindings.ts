@@ -256,9 +256,9 @@ function hasTaskError(mutant: MutantReport, { results }: Run): boolean {
 }
 
 /** Without a negative control, a passing check proves nothing, because it might be unable to fail. */
-function negativeControlFindings({ results, models }: Run): Part[] {
+function negativeControlFindings({ results, models, bail }: Run): Part[] {
   const cases = results.flatMap(({ negativeControls }) => negativeControls);
-  if (cases.length === 0 && models.some(({ verdict }) => verdict === 'ok')) {
+  if (cases.length === 0 && !bail && models.some(({ verdict }) => verdict === 'ok')) {
     const text = 'no negative control was run, so nothing shows that the checks can fail';
     return [{ claims: [], gaps: [gap('unchecked-control', text)] }];
   }

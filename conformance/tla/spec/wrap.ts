@@ -117,7 +117,8 @@ export function wrap(
     const variables = spec.declarations.variables.join(', ');
     actions.unshift(
       `${boundMarker} ==`,
-      `  /\\ BisimTlc!TLCSet(${boundRegister}, ${constraints.join(' /\\ ')})`,
+      // IF makes TLC reject a model value, which would be neither within the bound nor beyond it.
+      `  /\\ BisimTlc!TLCSet(${boundRegister}, IF ${constraints.join(' /\\ ')} THEN TRUE ELSE FALSE)`,
       `  /\\ ${isWithinBound} = FALSE`,
       `  /\\ UNCHANGED <<${variables}>>`,
     );

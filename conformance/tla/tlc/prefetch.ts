@@ -3,6 +3,7 @@
  * thread, guards its connections, and lets Ctrl-C end this process without any clean-up.
  */
 import { fork } from 'node:child_process';
+import { isDeepStrictEqual } from 'node:util';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { findBuiltWorker } from '../../base/installation/bundle.ts';
 import { getJar, needsDownload, type Jar, type JarOptions } from './jar.ts';
@@ -10,9 +11,6 @@ import { isJavaPresent } from './java.ts';
 import type { FetchFailure } from './prefetchProcess.ts';
 
 type Options = Pick<JarOptions, 'jar' | 'signal'>;
-
-/** Such as `--use-openssl-ca`. Node's other flags might start a loader or a debugger. */
-const networkFlag = /^--use-/;
 
 /** Calls `work` with a replacement for `getJar`. A download that it has not awaited is cancelled. */
 export async function withPrefetchedJar<T>(
@@ -24,8 +22,11 @@ export async function withPrefetchedJar<T>(
   if (path === undefined || !needsDownload(options) || !(await isJavaPresent()))
     return work(() => getJar(options));
 
+  const env = { ...process.env };
   const child = fork(path, {
-    execArgv: process.execArgv.filter((flag) => networkFlag.test(flag)),
+    env,
+    // Node's flags might start a loader or a debugger.
+    execArgv: [],
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   });
   let failure: FetchFailure | undefined;
@@ -37,7 +38,11 @@ export async function withPrefetchedJar<T>(
     // The loaded code may have named a jar in the environment.
     if (!needsDownload(options) || options.signal?.aborted) return getJar(options);
     await ended;
-    if (failure !== undefined) throw new EnvironmentError('no-jar', failure.message, failure.next);
+    // A flag, or a variable that the loaded code has set, may give this process a proxy or certificates.
+    const hasSameSettings =
+      process.execArgv.length === 0 && isDeepStrictEqual({ ...process.env }, env);
+    if (failure !== undefined && hasSameSettings)
+      throw new EnvironmentError('no-jar', failure.message, failure.next);
     return getJar(options);
   };
   try {

@@ -44,7 +44,7 @@ const flags = {
     'It selects models, proofs, combinations, harnesses and clusters, with their mutants. Selecting nothing is an error',
   ),
   bail: withDetails(
-    toggle('Stop at the first failure, and list the checks that did not run', false),
+    toggle('Stop at the first failure, and say which tasks did not finish', false),
     'An inconclusive check does not stop the run',
   ),
   shard,

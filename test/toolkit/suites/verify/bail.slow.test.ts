@@ -57,6 +57,29 @@ describe.skipIf(!hasJava)('verify --bail', () => {
     expect(report).toMatchObject({ exitCode: 1, bail: { after: 'code mutants of MCRegister' } });
   });
 
+  it('stops at a mutant that cannot be judged', async () => {
+    const { report } = await verify({ 'specs/mutants.json': [{ ...specMutant, replace: '((' }] });
+    expect(report).toMatchObject({ exitCode: 1, bail: { after: 'spec mutants of MCRegister' } });
+  });
+
+  it('calls a model incomplete whose mutants have not run, and blames no missing control', async () => {
+    const passing = { ...toyModel, replay: false, tours: false, seconds: 20 };
+    const failing = {
+      ...passing,
+      cfg: 'Other.cfg',
+      seconds: 10,
+      expect: { verdict: 'ok', distinct: 1 },
+    };
+    const { report, stdout } = await verify({
+      'bisim.config.ts': "export default { rooms: [{ specs: 'specs' }], parallel: 1 };",
+      'specs/Other.cfg': toyFiles['specs/MCRegister.cfg'],
+      'specs/models.json': { models: [passing, failing], mutants: 'mutants.json' },
+      'specs/mutants.json': [specMutant],
+    });
+    expect(stdout).toMatch(/^MCRegister .* incomplete$/m);
+    expect(report.gaps!.filter(({ isFatal }) => isFatal)).toMatchObject([{ id: 'unfinished' }]);
+  });
+
   it('stops a harness at its first failed run', async () => {
     const { report } = await verify(
       {

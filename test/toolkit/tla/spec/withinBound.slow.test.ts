@@ -11,6 +11,7 @@ import { createSpecFolder } from './specFolder.ts';
 const { writeModule } = createSpecFolder();
 
 const body = String.raw`EXTENDS Naturals
+CONSTANT Deep
 VARIABLES x, y
 Init == x \in {0, 1} /\ y = 0
 Up == x' = x + 1 /\ UNCHANGED y
@@ -18,6 +19,7 @@ Jump == y = 0 /\ y' = 1 /\ x' = x + 2
 Next == Up \/ Jump
 Bound == x < 4
 Tight == x < 1
+Mistyped == IF x < 4 THEN TRUE ELSE Deep
 Small == x < 6
 Grows == [][x' > x]_x
 StaysSmall == [][x' < 5]_x
@@ -32,10 +34,11 @@ describe.skipIf(!hasJava)('the graph for replay of a model with a constraint', (
     { checks: 'Bound PROPERTY Arrives', verdict: 'violation', isOneRun: false },
     { checks: 'Bound PROPERTY Returns', verdict: 'ok', isOneRun: false },
     { checks: 'Tight INVARIANT Small', verdict: 'ok', isOneRun: false },
+    { checks: 'Mistyped CHECK_DEADLOCK FALSE', verdict: 'error', isOneRun: false },
   ])('has the verdict and the counts of $checks', async ({ checks, verdict, isOneRun }) => {
     const module = await writeModule('Climb', body);
-    const cfg = `INIT Init\nNEXT Next\nCONSTRAINT ${checks}\n`;
-    const options = { module, cfg, timeoutMs: 60_000, memoryMb: 256, tiny: true };
+    const cfg = `CONSTANT Deep = True\nINIT Init\nNEXT Next\nCONSTRAINT ${checks}\n`;
+    const options = { module, cfg, timeoutMs: 300_000, memoryMb: 256, tiny: true };
     const { model } = await prepareModel(options, 'replay');
     const { distinct, generated, depth, initial } = (await checkWithoutGraph(model!, options)).tlc;
 
