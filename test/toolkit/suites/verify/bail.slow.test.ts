@@ -13,7 +13,8 @@ async function verify(files: ConstructorParameters<typeof ToyProject>[0], ...fla
   const project = new ToyProject({ ...oneThread, ...files });
   onTestFinished(() => project.remove());
   const args = ['verify', '--bail', '--reporter', 'json=report.json', ...flags];
-  const { stdout } = await project.run(args, { TLA2TOOLS_JAR: (await testJar()).path });
+  const { stdout, stderr } = await project.run(args, { TLA2TOOLS_JAR: (await testJar()).path });
+  expect(stdout, stderr).not.toBe('');
   const json: unknown = JSON.parse(readFileSync(join(project.root, 'report.json'), 'utf8'));
   return { project, stdout, report: verifyReportSchema.parse(json) };
 }
@@ -66,12 +67,15 @@ describe.skipIf(!hasJava)('verify --bail', () => {
     const passing = { ...toyModel, replay: false, tours: false, seconds: 20 };
     const failing = {
       ...passing,
+      model: 'Other',
+      module: 'MCRegister',
       cfg: 'Other.cfg',
       seconds: 10,
       expect: { verdict: 'ok', distinct: 1 },
     };
     const { report, stdout } = await verify({
-      'bisim.config.ts': "export default { rooms: [{ specs: 'specs' }], parallel: 1 };",
+      'bisim.config.ts':
+        "export default { rooms: [{ specs: 'specs' }], libraries: [], parallel: 1 };",
       'specs/Other.cfg': toyFiles['specs/MCRegister.cfg'],
       'specs/models.json': { models: [passing, failing], mutants: 'mutants.json' },
       'specs/mutants.json': [specMutant],
