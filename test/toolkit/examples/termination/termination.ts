@@ -31,7 +31,6 @@ export class RingNode {
   }
 
   with(change: Partial<RingNode>): RingNode {
-    // oxlint-disable-next-line typescript/no-misused-spread -- the constructor takes only the fields
     return new RingNode({ ...this, ...change });
   }
 
