@@ -18,7 +18,7 @@ import { ids, threeNodes } from '../triad/services/region/threeNodes.ts';
 import { currentBuild, firstRelease, lastRelease, laterReleases, versions } from './programs.ts';
 import { isAvailable, programOf } from './programs.ts';
 import { allAssignments, allSteps, rollingRestart } from './rolling.ts';
-import { isLong } from '../tier.ts';
+import { deferredIf, isLong } from '../tier.ts';
 
 const timeout = isLong ? 3_600_000 : 600_000;
 const groupCount = 2;
@@ -45,64 +45,66 @@ it('has a restart sequence that covers every single-node step', () => {
   expect(new Set(steps).size).toBe(8 * 3);
 });
 
-it.for(isLong ? everyPair : [firstRelease, lastRelease].map(withToday))(
-  '%s and %s serve keys together without errors or lost writes',
-  { timeout },
-  async ([earlier, later], { skip }) => {
-    skip(![earlier, later].every(isAvailable), 'needs the Git history');
-    const programs = [await programOf(earlier), await programOf(later)] as const;
-    const ports = await freePorts(7, '127.0.0.1');
-    const nextAddress = () => ({ host: '127.0.0.1', port: ports.pop()! });
-    const baseConfig = threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false }, groupCount);
-    const nodes = baseConfig.nodes.map((node) => ({
-      ...node,
-      address: nextAddress(),
-      http: nextAddress(),
-    }));
-    const region = { ...baseConfig, nodes, control: nextAddress() };
-    const config = join(temporaryFolder(), 'region.json');
-    writeFileSync(config, JSON.stringify(region));
-    const start = (node: string, program: string, ...extraArgs: string[]) => {
-      const args = [program, 'node', '--config', config, '--node', node, ...extraArgs];
-      return execa(process.execPath, args, { env: { TRIAD_LOG: 'silent' }, reject: false });
-    };
-    const running = new Map(ids.map((id) => [id, start(id, programs[0], '--fresh')]));
-    const client = connect(nodes, groupCount, { timeoutMs: 120_000 });
-    try {
-      const writtenKeys = ['first'];
-      await client.put('first', 'first');
-      // Each client uses its own keys. Otherwise a `putIf` that another write overtakes during a
-      // failover would have an unknown outcome.
-      const workloads = ['a', 'b', 'c'].map((name) =>
-        startWorkload({ client, name, clients: 1, restMs: isLong ? 20 : 100 }),
-      );
-      const visitedCombinations = await rollingRestart({
-        region,
-        steps: isLong ? allSteps : allAssignments,
-        async restart(node, useLaterVersion) {
-          running.get(node)!.kill('SIGTERM');
-          expect((await running.get(node)!).exitCode).toBe(0);
-          running.set(node, start(node, programs[useLaterVersion ? 1 : 0]));
-        },
-        async waitUntilServed() {
-          const key = `step ${writtenKeys.length}`;
-          await Promise.all([
-            ...workloads.map((workload) => workload.nextWrite()),
-            client.put(key, key),
-          ]);
-          writtenKeys.push(key);
-        },
-      });
-      expect(new Set(visitedCombinations).size).toBe(8);
-      for (const workload of workloads) {
-        expect((await workload.end()).verdict).toBe('ok');
-        expect(workload.history.filter(({ status }) => status !== 'ok')).toEqual([]);
+for (const [earlier, later] of isLong ? everyPair : [firstRelease, lastRelease].map(withToday)) {
+  it(
+    `${earlier} and ${later} serve keys together without errors or lost writes`,
+    { ...deferredIf(earlier !== lastRelease), timeout },
+    async ({ skip }) => {
+      skip(![earlier, later].every(isAvailable), 'needs the Git history');
+      const programs = [await programOf(earlier), await programOf(later)] as const;
+      const ports = await freePorts(7, '127.0.0.1');
+      const nextAddress = () => ({ host: '127.0.0.1', port: ports.pop()! });
+      const baseConfig = threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false }, groupCount);
+      const nodes = baseConfig.nodes.map((node) => ({
+        ...node,
+        address: nextAddress(),
+        http: nextAddress(),
+      }));
+      const region = { ...baseConfig, nodes, control: nextAddress() };
+      const config = join(temporaryFolder(), 'region.json');
+      writeFileSync(config, JSON.stringify(region));
+      const start = (node: string, program: string, ...extraArgs: string[]) => {
+        const args = [program, 'node', '--config', config, '--node', node, ...extraArgs];
+        return execa(process.execPath, args, { env: { TRIAD_LOG: 'silent' }, reject: false });
+      };
+      const running = new Map(ids.map((id) => [id, start(id, programs[0], '--fresh')]));
+      const client = connect(nodes, groupCount, { timeoutMs: 120_000 });
+      try {
+        const writtenKeys = ['first'];
+        await client.put('first', 'first');
+        // Each client uses its own keys. Otherwise a `putIf` that another write overtakes during a
+        // failover would have an unknown outcome.
+        const workloads = ['a', 'b', 'c'].map((name) =>
+          startWorkload({ client, name, clients: 1, restMs: isLong ? 20 : 100 }),
+        );
+        const visitedCombinations = await rollingRestart({
+          region,
+          steps: isLong ? allSteps : allAssignments,
+          async restart(node, useLaterVersion) {
+            running.get(node)!.kill('SIGTERM');
+            expect((await running.get(node)!).exitCode).toBe(0);
+            running.set(node, start(node, programs[useLaterVersion ? 1 : 0]));
+          },
+          async waitUntilServed() {
+            const key = `step ${writtenKeys.length}`;
+            await Promise.all([
+              ...workloads.map((workload) => workload.nextWrite()),
+              client.put(key, key),
+            ]);
+            writtenKeys.push(key);
+          },
+        });
+        expect(new Set(visitedCombinations).size).toBe(8);
+        for (const workload of workloads) {
+          expect((await workload.end()).verdict).toBe('ok');
+          expect(workload.history.filter(({ status }) => status !== 'ok')).toEqual([]);
+        }
+        for (const key of writtenKeys) expect(await client.get(key)).toBe(key);
+      } finally {
+        client.close();
+        for (const child of running.values()) child.kill('SIGKILL');
+        await Promise.all(running.values());
       }
-      for (const key of writtenKeys) expect(await client.get(key)).toBe(key);
-    } finally {
-      client.close();
-      for (const child of running.values()) child.kill('SIGKILL');
-      await Promise.all(running.values());
-    }
-  },
-);
+    },
+  );
+}

@@ -66,6 +66,7 @@ describe.each(Object.entries(resultsByRelease))('a project of %s', (release, res
 
   it.skipIf(!hasJava).for(results)(
     'keeps its result: %s, %s',
+    { tags: 'full' },
     async ([project, command, expectedCode, ...gapIds], { skip }) => {
       skip(isPython(project) && !hasToolchain('python'));
       const adapter = isPython(project) ? ['--exec', 'python3 adapter/main.py'] : [];

@@ -88,27 +88,31 @@ describe.skipIf(!hasJava)('an override without a module', { timeout: 300_000 }, 
   it.each([
     ['Replication', 'acceptorVars clientVars environmentVars leaderVars'],
     ['Membership', 'Enter acceptorVars configVars environmentVars keptVars leaderVars'],
-  ])('reaches every use of each operator of %s, or is a gap for %s', async (spec, expected) => {
-    const source = await whatIf(spec);
-    const syntax = await loadSyntax(source);
-    const names = syntax.visible
-      .filter(
-        ({ kind, span, name }) =>
-          kind === 'operator' && span.module === spec && !name.includes('!'),
-      )
-      .map(({ name }) => name);
-    // A released cfg lists these as PremiseInv and SeenInv.
-    const renamed = ['ConditionsHoldInv', 'NoDirtyReadInv'];
-    const properties = names
-      .filter((name) => /(Inv|Prop|Spec|TypeOK)$/.test(name) && !renamed.includes(name))
-      .join(' ');
-    const bypassed = names.filter((name) => {
-      const cfg = `SPECIFICATION Spec PROPERTIES ${properties} CONSTANT ${name} = 0`;
-      const model = new SpecTerms(syntax, readEffectiveCfg({ ...source, cfg }));
-      return bypassedOverrides(model, []).length > 0;
-    });
-    expect(bypassed.sort().join(' ')).toBe(expected);
-  });
+  ])(
+    'reaches every use of each operator of %s, or is a gap for %s',
+    { tags: 'full' },
+    async (spec, expected) => {
+      const source = await whatIf(spec);
+      const syntax = await loadSyntax(source);
+      const names = syntax.visible
+        .filter(
+          ({ kind, span, name }) =>
+            kind === 'operator' && span.module === spec && !name.includes('!'),
+        )
+        .map(({ name }) => name);
+      // A released cfg lists these as PremiseInv and SeenInv.
+      const renamed = ['ConditionsHoldInv', 'NoDirtyReadInv'];
+      const properties = names
+        .filter((name) => /(Inv|Prop|Spec|TypeOK)$/.test(name) && !renamed.includes(name))
+        .join(' ');
+      const bypassed = names.filter((name) => {
+        const cfg = `SPECIFICATION Spec PROPERTIES ${properties} CONSTANT ${name} = 0`;
+        const model = new SpecTerms(syntax, readEffectiveCfg({ ...source, cfg }));
+        return bypassedOverrides(model, []).length > 0;
+      });
+      expect(bypassed.sort().join(' ')).toBe(expected);
+    },
+  );
 
   it.each([
     ['Replication', 'Reply', 'Serving'],
@@ -120,24 +124,28 @@ describe.skipIf(!hasJava)('an override without a module', { timeout: 300_000 }, 
     expect(bypassedOverrides(model, [])).toMatchObject([{ property: used }]);
   });
 
-  it('lets both checkers find that a leader must not count its unsynced copy', async () => {
-    const listed = readFileSync(join(specs, 'replication/MCReplication-Fsync.cfg'), 'utf8');
-    const cfg = listed.replace(
-      /^INVARIANT.*/ms,
-      'CONSTANT Holders <- Eager INVARIANT DurableInv CHECK_DEADLOCK FALSE',
-    );
-    const source = { ...(await whatIf('Replication')), cfg };
-    const added = 'Holders <- [GroupCommit] Eager';
-    const result = await reportedCheck(source, {
-      coverage: false,
-      timeoutMs: 280_000,
-      memoryMb: 512,
-    });
-    expect(result).toMatchObject({ verdict: 'violation', property: 'DurableInv' });
-    expect(result.warnings).toContainEqual(expect.stringContaining(added));
-    for (const loaded of [await loadInput(source, cfg), await loadModel(source)])
-      expect(boundsOf(loaded.cfg)).toContain(added);
-  });
+  it(
+    'lets both checkers find that a leader must not count its unsynced copy',
+    { tags: 'full' },
+    async () => {
+      const listed = readFileSync(join(specs, 'replication/MCReplication-Fsync.cfg'), 'utf8');
+      const cfg = listed.replace(
+        /^INVARIANT.*/ms,
+        'CONSTANT Holders <- Eager INVARIANT DurableInv CHECK_DEADLOCK FALSE',
+      );
+      const source = { ...(await whatIf('Replication')), cfg };
+      const added = 'Holders <- [GroupCommit] Eager';
+      const result = await reportedCheck(source, {
+        coverage: false,
+        timeoutMs: 280_000,
+        memoryMb: 512,
+      });
+      expect(result).toMatchObject({ verdict: 'violation', property: 'DurableInv' });
+      expect(result.warnings).toContainEqual(expect.stringContaining(added));
+      for (const loaded of [await loadInput(source, cfg), await loadModel(source)])
+        expect(boundsOf(loaded.cfg)).toContain(added);
+    },
+  );
 });
 
 describe.skipIf(!hasJava)('a module that extends PaxosGroup', { timeout: 300_000 }, () => {

@@ -111,20 +111,19 @@ const exitCodesForEmptyFile = (fileKind: FileKind): number[] =>
 
 describe.each(fileArguments)('%s', (_title, fileKind, args) => {
   const extension = extensions[fileKind];
-  it('refuses a missing file', () =>
-    expectRefusal(args(`bad/missing${extension}`), { exitCodes: [2] }));
+  it('refuses a missing file', { tags: 'full' }, () =>
+    expectRefusal(args(`bad/missing${extension}`), { exitCodes: [2] }),
+  );
   it('refuses a folder', () => expectRefusal(args(`bad/folder${extension}`), { exitCodes: [2] }));
   it('refuses an empty file', () => {
     return expectRefusal(args(`bad/empty${extension}`), {
       exitCodes: exitCodesForEmptyFile(fileKind),
     });
   });
-  it(
-    'refuses random bytes',
-    () => expectRefusal(args(`bad/noise${extension}`), { exitCodes: [2] }),
-    300_000,
+  it('refuses random bytes', { tags: 'full', timeout: 300_000 }, () =>
+    expectRefusal(args(`bad/noise${extension}`), { exitCodes: [2] }),
   );
-  it('treats -x as a file name', () => {
+  it('treats -x as a file name', { tags: 'full' }, () => {
     return expectRefusal(args(`-x${extension}`), { exitCodes: [2], messagePattern: /-x/ });
   });
 });
@@ -140,7 +139,7 @@ it('worker refuses an invalid host name', () =>
 
 describe('a path with spaces and quotes', () => {
   const folder = 'it\'s a "dir"';
-  it('works with check', async () => {
+  it('works with check', { tags: 'full' }, async () => {
     const { exitCode, stdout, stderr } = await run([
       'check',
       `${folder}/Register.tla`,
@@ -172,8 +171,9 @@ describe('input that belongs to another spec', () => {
     ['coverage', 'test/running.ts'],
     ['validate', 'test/running.ts', foreignTrace],
   ]) {
-    it(`${args[0]} refuses the cfg`, () =>
-      expectRefusal([...args, ...otherCfgFlags], { exitCodes: [2] }));
+    it(`${args[0]} refuses the cfg`, { tags: 'full' }, () =>
+      expectRefusal([...args, ...otherCfgFlags], { exitCodes: [2] }),
+    );
   }
   it('replay refuses the trace', () => {
     return expectRefusal(['replay', 'test/running.ts', '--trace', foreignTrace], {
@@ -199,13 +199,13 @@ describe('a binding', () => {
     expect(stdout + stderr).not.toMatch(stackTracePattern);
     expect(readdirSync(toy.temporary)).toEqual([]);
   };
-  it('whose code under test never responds fails at the step timeout', () => {
+  it('whose code under test never responds fails at the step timeout', { tags: 'full' }, () => {
     return expectViolation('test/silent.ts', /did not answer|no answer|400 ms/i);
   });
-  it('whose code under test reports a step before performing it fails', () => {
+  it('whose code under test reports a step before performing it fails', { tags: 'full' }, () => {
     return expectViolation('test/outOfOrder.ts', /Apply/);
   });
-  it('without a fault passes the same replay', async () => {
+  it('without a fault passes the same replay', { tags: 'full' }, async () => {
     const { exitCode, stdout, stderr } = await replay('test/running.ts');
     expect(exitCode, stdout + stderr).toBe(0);
   });
@@ -246,7 +246,7 @@ describe('an unwritable folder', () => {
     ['read-only', 'ro'],
     ['full', 'size=4k,nr_inodes=1'],
   ] as const) {
-    it(`is reported as an environment error: ${condition}`, async ({ skip }) => {
+    it(`is reported as an environment error: ${condition}`, { tags: 'full' }, async ({ skip }) => {
       const folder = mountTmpfs(condition, options);
       if (folder === undefined) return skip('mounting a disk requires root');
       for (const args of commandsWritingTo(folder)) {
@@ -315,7 +315,7 @@ describe('Ctrl-C', () => {
     ['mutate', 'test/endless.ts'],
     ['validate', 'test/running.ts', 'bad/one.ndjson'],
   ]) {
-    it(`stops ${args.join(' ')} in the same way`, () => {
+    it(`stops ${args.join(' ')} in the same way`, { tags: 'full' }, () => {
       return expectCleanInterrupt(args, { JAVA_HOME: join(toy.root, 'endless') });
     });
   }

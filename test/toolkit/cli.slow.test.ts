@@ -12,7 +12,7 @@ beforeAll(() => {
 afterAll(() => toy.remove());
 
 describe('bisim', () => {
-  it('publishes the schema of its JSON', async () => {
+  it('publishes the schema of its JSON', { tags: 'full' }, async () => {
     const { exitCode, stdout } = await toy.run(['schema']);
     expect(exitCode).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({
@@ -27,16 +27,20 @@ describe('bisim', () => {
     expect(output).toBe('0\n');
   });
 
-  it.each(['SIGINT', 'SIGTERM'])('reports a %s that arrives during startup', async (name) => {
-    toy.write({
-      'hooks.mjs': `export function resolve(specifier, context, next) {
+  it.each(['SIGINT', 'SIGTERM'])(
+    'reports a %s that arrives during startup',
+    { tags: 'full' },
+    async (name) => {
+      toy.write({
+        'hooks.mjs': `export function resolve(specifier, context, next) {
         if (specifier.endsWith('runCommandLine.js')) process.kill(process.pid, '${name}');
         return next(specifier, context);
       }`,
-    });
-    const NODE_OPTIONS = '--loader ./hooks.mjs';
-    const { exitCode, stdout } = await toy.run(['verify', '--json'], { NODE_OPTIONS });
-    expect(exitCode).toBe(130);
-    expect(JSON.parse(stdout)).toMatchObject({ verb: 'verify', verdict: 'interrupted' });
-  });
+      });
+      const NODE_OPTIONS = '--loader ./hooks.mjs';
+      const { exitCode, stdout } = await toy.run(['verify', '--json'], { NODE_OPTIONS });
+      expect(exitCode).toBe(130);
+      expect(JSON.parse(stdout)).toMatchObject({ verb: 'verify', verdict: 'interrupted' });
+    },
+  );
 });

@@ -114,7 +114,7 @@ describe.skipIf(!hasJava)('goals', () => {
     return { exitCode, missed, report, output: stdout + stderr };
   }
 
-  it('check does not count a state outside the constraints', async () => {
+  it('check does not count a state outside the constraints', { tags: 'full' }, async () => {
     const { stdout } = await run('check Lift.tla --config Low.cfg --json', ['AtTop']);
     expect(JSON.parse(stdout) as CheckReport).toMatchObject({
       verdict: 'unknown',
@@ -135,7 +135,7 @@ describe.skipIf(!hasJava)('goals', () => {
     'running.ts --mode overlap --steps 500',
     'running.ts --mode guided --steps 200',
     'running.ts --trace long.itf.json',
-  ])('replay %s misses only the goal that no step satisfies', async (args) => {
+  ])('replay %s misses only the goal that no step satisfies', { tags: 'full' }, async (args) => {
     const { exitCode, missed, output } = await replay(args, [...reachable, 'Jumps']);
     expect({ exitCode, missed }, output).toEqual({ exitCode: 4, missed: ['Jumps'] });
   });
@@ -149,18 +149,22 @@ describe.skipIf(!hasJava)('goals', () => {
     expect({ exitCode, missed }, output).toEqual({ exitCode: 4, missed: ['LeavesTop'] });
   });
 
-  it('a goal counts if any thread reaches it, but a separate shard cannot know that', async () => {
-    const args = 'pure.ts --trace short.itf.json --trace long.itf.json';
-    expect(await replay(`${args} --parallel 2`, ['AtTop'])).toMatchObject({
-      exitCode: 0,
-      missed: [],
-    });
-    const { exitCode, report } = await replay(`${args} --shard 1/2`, ['AtTop']);
-    expect(report.reason).toMatch(/this shard did not reach the goal AtTop\nnext: Another shard/);
-    expect(exitCode).toBe(4);
-  });
+  it(
+    'a goal counts if any thread reaches it, but a separate shard cannot know that',
+    { tags: 'full' },
+    async () => {
+      const args = 'pure.ts --trace short.itf.json --trace long.itf.json';
+      expect(await replay(`${args} --parallel 2`, ['AtTop'])).toMatchObject({
+        exitCode: 0,
+        missed: [],
+      });
+      const { exitCode, report } = await replay(`${args} --shard 1/2`, ['AtTop']);
+      expect(report.reason).toMatch(/this shard did not reach the goal AtTop\nnext: Another shard/);
+      expect(exitCode).toBe(4);
+    },
+  );
 
-  it('replay warns of a goal that reads a hidden variable', async () => {
+  it('replay warns of a goal that reads a hidden variable', { tags: 'full' }, async () => {
     const { missed, report, output } = await replay('hidden.ts --mode tours', [
       'AtTop',
       'Returned',
@@ -171,23 +175,31 @@ describe.skipIf(!hasJava)('goals', () => {
     ]);
   });
 
-  it('a failure outranks a missed goal, and its command repeats the goals', async () => {
-    const { exitCode, report } = await replay('broken.ts', ['Jumps']);
-    expect(report.failures[0]!.repeat).toContain('--reach Jumps');
-    expect(exitCode).toBe(1);
-  });
+  it(
+    'a failure outranks a missed goal, and its command repeats the goals',
+    { tags: 'full' },
+    async () => {
+      const { exitCode, report } = await replay('broken.ts', ['Jumps']);
+      expect(report.failures[0]!.repeat).toContain('--reach Jumps');
+      expect(exitCode).toBe(1);
+    },
+  );
 
-  it('a cached replay is reused only for the same goals and definitions', async () => {
-    const args = 'pure.ts --trace long.itf.json';
-    await replay(args, ['AtTop']);
-    expect(await replay(args, ['AtTop'])).toMatchObject({ missed: [], report: { cached: true } });
-    expect(await replay(args, ['Jumps'])).toMatchObject({ missed: ['Jumps'] });
-    const path = join(project.root, 'Lift.tla');
-    try {
-      writeFileSync(path, spec.replace('AtTop == floor = 3', 'AtTop == floor = 4'));
-      expect(await replay(args, ['AtTop'])).toMatchObject({ missed: ['AtTop'] });
-    } finally {
-      writeFileSync(path, spec);
-    }
-  });
+  it(
+    'a cached replay is reused only for the same goals and definitions',
+    { tags: 'full' },
+    async () => {
+      const args = 'pure.ts --trace long.itf.json';
+      await replay(args, ['AtTop']);
+      expect(await replay(args, ['AtTop'])).toMatchObject({ missed: [], report: { cached: true } });
+      expect(await replay(args, ['Jumps'])).toMatchObject({ missed: ['Jumps'] });
+      const path = join(project.root, 'Lift.tla');
+      try {
+        writeFileSync(path, spec.replace('AtTop == floor = 3', 'AtTop == floor = 4'));
+        expect(await replay(args, ['AtTop'])).toMatchObject({ missed: ['AtTop'] });
+      } finally {
+        writeFileSync(path, spec);
+      }
+    },
+  );
 });

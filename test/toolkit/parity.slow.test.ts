@@ -32,18 +32,20 @@ const rows: readonly Row[] = [
   },
   {
     title: 'code that never returns',
+    isDeferred: true,
     raise: `level === 2 ? block() : ${raise}`,
     verdict: 'inconclusive',
     expectedOutput: ['last started: Raise'],
     appliesTo: replayingEntries,
   },
   { ...running.conforms, appliesTo: ['replay', 'vitest', 'explore', 'libraryValue'] },
-  running.forbiddenStep,
-  running.noAnswer,
+  { ...running.forbiddenStep, isDeferred: true },
+  { ...running.noAnswer, isDeferred: true },
   adapter.conforms,
-  adapter.wrongState,
+  { ...adapter.wrongState, isDeferred: true },
   {
     title: 'running code that never returns',
+    isDeferred: true,
     code: 'running',
     raise: `level === 2 ? block() : ${raise}`,
     verdict: 'inconclusive',
@@ -53,6 +55,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'an action that is never enabled',
+    isDeferred: true,
     specEdit: ['Reset == level = 3', 'Reset == level = 4'],
     verdict: 'ok',
     expectedOutput: ['Reset', /never (enabled|taken)/],
@@ -60,6 +63,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'a goal that the model does not reach',
+    isDeferred: true,
     reach: ['AtTop', 'Never'],
     verdict: 'inconclusive',
     expectedOutput: ['did not reach the goal Never'],
@@ -67,6 +71,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'edges that the code cannot reach',
+    isDeferred: true,
     ignored: ['Raise'],
     specEdit: ['Init == level = 0', 'Init == level = 1'],
     initialLevel: 1,
@@ -82,6 +87,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'the engine as the only checker',
+    isDeferred: true,
     checker: 'engine',
     verdict: 'ok',
     expectedOutput: ['checked by the engine alone'],
@@ -89,6 +95,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'TLC as the only checker',
+    isDeferred: true,
     checker: 'tlc',
     verdict: 'ok',
     expectedOutput: [/TLC only|not given to the engine/],
@@ -96,6 +103,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'a state predicate under PROPERTY, and a premise that never holds',
+    isDeferred: true,
     specEdit: ['Post ==', 'Vacuous == level > 3 => level = 9\nPost =='],
     cfg: 'PROPERTY AtRest\nINVARIANT Vacuous',
     verdict: 'ok',
@@ -109,12 +117,14 @@ const rows: readonly Row[] = [
   },
   {
     title: 'POSTCONDITION, ALIAS and _PERIODIC',
+    isDeferred: true,
     cfg: 'POSTCONDITION Post\nALIAS Shown\n_PERIODIC Report',
     verdict: 'ok',
     appliesTo: ['check', 'replay', 'simulate', 'types', 'validate', 'explore'],
   },
   {
     title: 'a false POSTCONDITION',
+    isDeferred: true,
     cfg: 'POSTCONDITION Never',
     verdict: 'violation',
     expectedOutput: ['Never'],
@@ -122,6 +132,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'an override of an alias in Replication',
+    isDeferred: true,
     specEdit: [
       'TLC\nVARIABLE level',
       'TLC, Replication\nVARIABLE level\nFits == level \\in Allowed',
@@ -132,6 +143,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'an override that is bypassed',
+    isDeferred: true,
     specEdit: [
       'Init == level = 0',
       'B == INSTANCE Bounds\nTop == B!Top\nInit == level \\in B!Allowed',
@@ -144,6 +156,7 @@ const rows: readonly Row[] = [
   {
     title:
       'overrides within an instantiated module and within the spec, which apply inside invariants',
+    isDeferred: true,
     specEdit: [
       'Post ==',
       'B == INSTANCE Bounds\nThree == 3\nFits == level \\in B!Allowed\nSafe == Low\nPost ==',
@@ -154,12 +167,13 @@ const rows: readonly Row[] = [
   },
   {
     title: 'an override within a module, which leaves the invariant of that name alone',
+    isDeferred: true,
     cfg: 'CONSTANT Low <- [Dial]InRange\nINVARIANT Low',
     verdict: 'violation',
     expectedOutput: ['Low'],
     appliesTo: [...searchingEntries, 'simulate', 'validate', 'explore'],
   },
-  { ...engineOnlyProperty, appliesTo: ['check', 'replay'] },
+  { ...engineOnlyProperty, isDeferred: true, appliesTo: ['check', 'replay'] },
   {
     title: 'a syntax error',
     specEdit: ['level > 0 /\\', 'level > 0) /\\'],
@@ -169,6 +183,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'an expression that cannot be evaluated',
+    isDeferred: true,
     specEdit: ['level > 0 /\\', '1 \\div (level - 1) < 9 /\\ level > 0 /\\'],
     verdict: 'invalid',
     expectedOutput: [/Dial\.tla(:|, line )6\b/],
@@ -176,6 +191,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'an unknown keyword in the cfg',
+    isDeferred: true,
     cfg: 'CHECK_DEADLOCK TRUE\nINVARAINT Low',
     verdict: 'invalid',
     expectedOutput: [/Dial\.cfg(:|, line )4\b/, 'INVARAINT'],

@@ -9,7 +9,7 @@ import { entryPoints, repository, runVitest, suiteText } from './parityEntryPoin
 import type { EntryPoint, Observation, Project } from './parityEntryPoints.ts';
 import { testJar } from './tlcPresent.ts';
 import { createEmptyCache, externalToolkit } from './toyProject.ts';
-import { isLong } from '../tier.ts';
+import { deferredIf, isLong } from '../tier.ts';
 
 const dialSpec = String.raw`---- MODULE Dial ----
 EXTENDS Naturals, TLC
@@ -51,6 +51,8 @@ export const raise = 'level < 3 ? level + 1 : undefined';
 
 export interface Row {
   readonly title: string;
+  /** Leaves the row to `.ci/run --full`. */
+  readonly isDeferred?: true;
   /**
    * How the code is attached to the spec: as a stateful object (`running`) or as a child process
    * (`adapterScript`). Default: as pure functions.
@@ -217,7 +219,8 @@ function filesOf(row: Row, project: Project): Record<string, string> {
 export function testParity(rows: readonly Row[]): void {
   const projects = new Map<Row, Project>();
   let folder = '';
-  let vitestResults: Promise<Map<string, Observation>> | undefined;
+  /** One run of Vitest has all rows of the gate, and another all deferred ones. */
+  const vitestResults = new Map<Row['isDeferred'], Promise<Map<string, Observation>>>();
 
   beforeAll(async () => {
     folder = realpathSync(mkdtempSync(join(tmpdir(), 'bisim-parity-')));
@@ -262,19 +265,19 @@ export function testParity(rows: readonly Row[]): void {
   async function observe(row: Row, entry: EntryPoint): Promise<Observation> {
     const project = projects.get(row)!;
     if (entry !== 'vitest') return entryPoints[entry](project);
-    const suites = [...projects].filter(([{ appliesTo }]) => appliesTo.includes('vitest'));
-    vitestResults ??= runVitest(
-      folder,
-      suites.map(([, suiteProject]) => suiteProject),
-    );
-    return (await vitestResults).get(project.root)!;
+    const { isDeferred } = row;
+    const suites = rows
+      .filter((each) => each.appliesTo.includes('vitest') && each.isDeferred === isDeferred)
+      .map((each) => projects.get(each)!);
+    if (!vitestResults.has(isDeferred)) vitestResults.set(isDeferred, runVitest(folder, suites));
+    return (await vitestResults.get(isDeferred)!).get(project.root)!;
   }
 
   // Vitest comes last, when the other entry points have filled the cache.
   const testCases = rows.flatMap((row) => row.appliesTo.map((entry) => ({ row, entry })));
   testCases.sort((a, b) => Number(a.entry === 'vitest') - Number(b.entry === 'vitest'));
   for (const { row, entry } of testCases) {
-    it(`${row.title}: ${entry}`, async () => {
+    it(`${row.title}: ${entry}`, deferredIf(row.isDeferred), async () => {
       const { exitCode, text } = await observe(row, entry);
       expect(exitCode, text).toBe(expectedExit(row, entry));
       for (const part of row.expectedOutput ?? []) expect(text).toMatch(part);

@@ -81,7 +81,7 @@ describe('regressions found by fuzzing', () => {
     ['a line of opening brackets', () => parseOutput(2217, 4, `1: <A${'('.repeat(300_000)}`)],
     ['coverage of opening brackets', () => parseOutput(2772, 0, `<A${'('.repeat(300_000)}`)],
   ] as const) {
-    it(`parses ${title} in TLC's output quickly`, () => {
+    it(`parses ${title} in TLC's output quickly`, { tags: 'full' }, () => {
       expect(relativeCost(run)).toBeLessThan(20);
     });
   }

@@ -11,7 +11,7 @@ describe.skipIf(!hasPostgres)('a wallet on PostgreSQL', { timeout: 600_000 }, ()
     ['tornWrite', 'forbidden', 'Deposit'],
   ]);
 
-  it('passes without a bug', async () => {
+  it('passes without a bug', { tags: 'full' }, async () => {
     const { verdict, failures } = await check(undefined, { steps: isLong ? 10_000 : 400 });
     expect([verdict, failures]).toEqual(['ok', []]);
   });

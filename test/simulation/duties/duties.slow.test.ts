@@ -15,20 +15,30 @@ async function failureOf(): Promise<string | undefined> {
 
 afterEach(() => void vi.restoreAllMocks());
 
-it('finds a restart that honours its grants for a millisecond too little', async () => {
-  const { set } = Replicas.prototype;
-  vi.spyOn(Replicas.prototype, 'set').mockImplementation(function (this: Replicas, group, replica) {
-    for (const grant of replica.state.grants) Object.assign(grant, { untilMs: grant.untilMs - 1 });
-    return set.call(this, group, replica);
-  });
-  expect(await failureOf()).toMatch(/honours its forgotten grants for/);
-});
+it(
+  'finds a restart that honours its grants for a millisecond too little',
+  { tags: 'full' },
+  async () => {
+    const { set } = Replicas.prototype;
+    vi.spyOn(Replicas.prototype, 'set').mockImplementation(function (
+      this: Replicas,
+      group,
+      replica,
+    ) {
+      for (const grant of replica.state.grants)
+        Object.assign(grant, { untilMs: grant.untilMs - 1 });
+      return set.call(this, group, replica);
+    });
+    expect(await failureOf()).toMatch(/honours its forgotten grants for/);
+  },
+);
 
 it.each([
   [true, /would answer an eventual read/],
   [false, /would answer a consistent read/],
 ])(
   'finds a range read that is never refused, though no client sends one (eventual: %s)',
+  { tags: 'full' },
   async (isBroken, expected) => {
     vi.spyOn(CallTracker.prototype, 'snapshot').mockImplementation((isEventual) =>
       isEventual === isBroken ? ({ close: () => undefined } as never) : undefined,

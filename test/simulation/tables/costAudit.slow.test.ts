@@ -6,7 +6,7 @@ import { createPlainTable, TableName, toJson } from './items.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
-it('charges a query whose start key leaves an empty range', () =>
+it('charges a query whose start key leaves an empty range', { tags: 'full' }, () =>
   withRegionFixture(async ({ endpoints, first }) => {
     await endpoints.askUntilDone('CreateTable', createPlainTable);
     const complete = vi.spyOn(Meter.prototype, 'complete');
@@ -17,7 +17,8 @@ it('charges a query whose start key leaves an empty range', () =>
       ExpressionAttributeValues: toJson({ ':k': 'a', ':s': 1 }),
     });
     expect(complete.mock.calls).toEqual([[0.5]]);
-  }));
+  }),
+);
 
 it('finds a range read that is charged less than it reports', async () => {
   const { settle } = RangeMeter.prototype;

@@ -67,7 +67,7 @@ const sweepWhilePausedAt = (kind: 'prepare' | 'decide') => async (fixture: Regio
   await resume();
 };
 
-it('maps the steps of correct code to the actions of the spec', async () => {
+it('maps the steps of correct code to the actions of the spec', { tags: 'full' }, async () => {
   const checker = await checkTransactions();
   try {
     await withBankTableNoSpecCheck(async (fixture) => {
@@ -134,7 +134,7 @@ it('rejects a coordinator that commits before its items have voted', async () =>
   );
 });
 
-it('rejects a prepare that is accepted after its cancel', async () => {
+it('rejects a prepare that is accepted after its cancel', { tags: 'full' }, async () => {
   const { prepare } = transaction;
   vi.spyOn(transaction, 'prepare').mockImplementation((item, ...rest) =>
     prepare({ ...item, stamp: '', floor: '' }, ...rest),

@@ -115,19 +115,23 @@ describe('Cache', () => {
     expect(isPresent).toEqual([false, true, true]);
   });
 
-  it('never returns a partial entry during concurrent reads and writes', async () => {
-    const bytes = Buffer.alloc(200_000, 'x');
-    const other = new Cache({ folder, warn: (message) => warnings.push(message) });
-    const work: Promise<unknown>[] = [];
-    for (let i = 0; i < 40; i++) {
-      work.push(cache.put(key, bytes), other.put(key, bytes));
-      work.push(
-        other.get(key).then((found) => expect(found?.length ?? bytes.length).toBe(bytes.length)),
-      );
-    }
-    await Promise.all(work);
-    expect((await cache.get(key))!.equals(bytes)).toBe(true);
-    expect(warnings).toEqual([]);
-    expect(await readdir(join(folder, key.slice(0, 2)))).toHaveLength(1);
-  });
+  it(
+    'never returns a partial entry during concurrent reads and writes',
+    { tags: 'slow' },
+    async () => {
+      const bytes = Buffer.alloc(200_000, 'x');
+      const other = new Cache({ folder, warn: (message) => warnings.push(message) });
+      const work: Promise<unknown>[] = [];
+      for (let i = 0; i < 40; i++) {
+        work.push(cache.put(key, bytes), other.put(key, bytes));
+        work.push(
+          other.get(key).then((found) => expect(found?.length ?? bytes.length).toBe(bytes.length)),
+        );
+      }
+      await Promise.all(work);
+      expect((await cache.get(key))!.equals(bytes)).toBe(true);
+      expect(warnings).toEqual([]);
+      expect(await readdir(join(folder, key.slice(0, 2)))).toHaveLength(1);
+    },
+  );
 });

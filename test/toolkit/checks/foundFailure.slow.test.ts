@@ -45,16 +45,20 @@ it.each([
   ['edges', pure],
   ['walk', running],
   ['overlap', running],
-] as const)('keeps a failure in the mode %s if the code then blocks', async (mode, kind) => {
-  const stop = new AbortController();
-  const channel = new BroadcastChannel('blocked');
-  channel.addEventListener('message', () => stop.abort());
-  const request = { settings: replaySettings({ mode }), signal: stop.signal };
-  const run = await replaySource(`${kind}, ${failsThenBlocks}`, request);
-  channel.close();
-  expect([run.verdict, stop.signal.aborted]).toEqual(['violation', true]);
-  expect(run.failures[0]?.summary).toContain('bug');
-});
+] as const)(
+  'keeps a failure in the mode %s if the code then blocks',
+  { tags: 'full' },
+  async (mode, kind) => {
+    const stop = new AbortController();
+    const channel = new BroadcastChannel('blocked');
+    channel.addEventListener('message', () => stop.abort());
+    const request = { settings: replaySettings({ mode }), signal: stop.signal };
+    const run = await replaySource(`${kind}, ${failsThenBlocks}`, request);
+    channel.close();
+    expect([run.verdict, stop.signal.aborted]).toEqual(['violation', true]);
+    expect(run.failures[0]?.summary).toContain('bug');
+  },
+);
 
 it('makes no further call of pure code in a walk that has failed', async () => {
   let calls = 0;
@@ -77,16 +81,20 @@ it('makes no further call of pure code in a walk that has failed', async () => {
   expect([verdict, calls]).toEqual(['violation', 1]);
 });
 
-it('names a growing field while it runs, and keeps its coverage when it is stopped', async () => {
-  const stop = new AbortController();
-  const actions = 'actions: { Press: (s) => ({ on: !s.on, count: s.count + 1 }) }';
-  const request = { signal: stop.signal, onSlowStart: () => stop.abort() };
-  const run = await replaySource(`${pure}, ${actions}`, request);
-  expect([run.verdict, run.coverage?.replayed]).toEqual(['unknown', graph.edgeCount]);
-  expect(run.unfinished?.next).toContain('state.count');
-});
+it(
+  'names a growing field while it runs, and keeps its coverage when it is stopped',
+  { tags: 'full' },
+  async () => {
+    const stop = new AbortController();
+    const actions = 'actions: { Press: (s) => ({ on: !s.on, count: s.count + 1 }) }';
+    const request = { signal: stop.signal, onSlowStart: () => stop.abort() };
+    const run = await replaySource(`${pure}, ${actions}`, request);
+    expect([run.verdict, run.coverage?.replayed]).toEqual(['unknown', graph.edgeCount]);
+    expect(run.unfinished?.next).toContain('state.count');
+  },
+);
 
-it('keeps the failure of a cluster that blocks while it is shrunk', async () => {
+it('keeps the failure of a cluster that blocks while it is shrunk', { tags: 'full' }, async () => {
   project.write({
     'cluster.ts': `let hasFailed = false;
       export const cluster = {

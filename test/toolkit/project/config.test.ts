@@ -56,15 +56,19 @@ const load = async (overrides: Record<string, unknown> = {}) => {
 };
 
 describe('a project', () => {
-  it('does not treat a spec as part of a model just because a comment mentions it', async () => {
-    const { models } = await load({
-      'bisim.config.ts': configText([{ specs: 'specs', binding: ['lock.ts', 'queue.ts'] }]),
-      'queue.ts': binding.replaceAll('lock', 'queue').replace('Lock', 'Queue'),
-      'specs/Queue.tla': '---- MODULE Queue ----\n====\n',
-      'specs/Lock.tla': '---- MODULE Lock ----\n(* Unlike Queue it is not fair. *)\n====\n',
-    });
-    expect(models[0]?.binding?.path).toBe(join(root, 'lock.ts'));
-  });
+  it(
+    'does not treat a spec as part of a model just because a comment mentions it',
+    { tags: 'slow' },
+    async () => {
+      const { models } = await load({
+        'bisim.config.ts': configText([{ specs: 'specs', binding: ['lock.ts', 'queue.ts'] }]),
+        'queue.ts': binding.replaceAll('lock', 'queue').replace('Lock', 'Queue'),
+        'specs/Queue.tla': '---- MODULE Queue ----\n====\n',
+        'specs/Lock.tla': '---- MODULE Lock ----\n(* Unlike Queue it is not fair. *)\n====\n',
+      });
+      expect(models[0]?.binding?.path).toBe(join(root, 'lock.ts'));
+    },
+  );
 
   it('links models to their bindings and mutants to their models', async () => {
     const { models, mutants } = await load();

@@ -54,7 +54,7 @@ describe('the libraries of a config', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('follow edits to the config file', async () => {
+  it('follow edits to the config file', { tags: 'full' }, async () => {
     const path = join(folder, 'bisim.config.ts');
     const entry = join(import.meta.dirname, '../../../conformance/config.ts');
     for (const importPath of ['bisim', entry]) {

@@ -60,78 +60,90 @@ describe.skipIf(executablePath === undefined)(
       return page;
     }
 
-    it('shows each section when its link in the navigation bar is clicked', async () => {
-      const page = await openReport(fullOutcome());
-      for (const id of sections) {
-        await page.locator(`nav a[href="#${id}"]`).click();
-        const top = await page.locator(`#${id}`).evaluate((element) => {
-          return (
-            element as unknown as { getBoundingClientRect(): { top: number } }
-          ).getBoundingClientRect().top;
-        });
-        expect(top, id).toBeLessThan(900);
-        expect(await page.locator(`#${id} h2`).isVisible()).toBe(true);
-      }
-      expect(await page.locator('#histories .tl-bar.tl-involved').count()).toBe(2);
-      expect(await page.locator('#coverage').innerText()).toMatch(/never reached/);
-      expect(pageMessages).toEqual([]);
-      expect(requestedUrls.filter((url) => !/^(file|about):/.test(url))).toEqual([]);
-      await page.evaluate('scrollTo(0, 0)');
-      mkdirSync(reportsFolder, { recursive: true });
-      await page.screenshot({ path: join(reportsFolder, 'report.png'), fullPage: true });
-      await page.close();
-    });
+    it(
+      'shows each section when its link in the navigation bar is clicked',
+      { tags: 'full' },
+      async () => {
+        const page = await openReport(fullOutcome());
+        for (const id of sections) {
+          await page.locator(`nav a[href="#${id}"]`).click();
+          const top = await page.locator(`#${id}`).evaluate((element) => {
+            return (
+              element as unknown as { getBoundingClientRect(): { top: number } }
+            ).getBoundingClientRect().top;
+          });
+          expect(top, id).toBeLessThan(900);
+          expect(await page.locator(`#${id} h2`).isVisible()).toBe(true);
+        }
+        expect(await page.locator('#histories .tl-bar.tl-involved').count()).toBe(2);
+        expect(await page.locator('#coverage').innerText()).toMatch(/never reached/);
+        expect(pageMessages).toEqual([]);
+        expect(requestedUrls.filter((url) => !/^(file|about):/.test(url))).toEqual([]);
+        await page.evaluate('scrollTo(0, 0)');
+        mkdirSync(reportsFolder, { recursive: true });
+        await page.screenshot({ path: join(reportsFolder, 'report.png'), fullPage: true });
+        await page.close();
+      },
+    );
 
-    it('steps through a counterexample by button, key and row, and draws its messages', async () => {
-      const page = await openReport(fullOutcome());
-      const viewer = page.locator('.behaviour').first();
-      const stepLabel = (): Promise<string> => viewer.locator('output').innerText();
-      const detail = (): Promise<string> => viewer.locator('.detail').innerText();
-      expect(await viewer.locator('.lane-arrow:not(.undelivered)').count()).toBe(3);
-      expect(await viewer.locator('.lanes span').allInnerTexts()).toEqual(['rm1', 'rm2', 'TM']);
-      expect(await stepLabel()).toBe('Step 5 of 5');
-      await viewer.getByLabel('Previous step').click();
-      expect(await stepLabel()).toBe('Step 4 of 5');
-      expect(await detail()).toMatch(/TMCommit[^]*by TM[^]*receives[^]*sends/);
-      expect(await viewer.locator('.lane-arrow.now').count()).toBe(3);
-      await page.keyboard.press('Home');
-      expect(await stepLabel()).toBe('Step 1 of 5');
-      await page.keyboard.press('ArrowRight');
-      expect(await viewer.locator('.detail ins').first().innerText()).toBe('"prepared"');
-      await viewer.getByRole('option').nth(2).click();
-      expect(await stepLabel()).toBe('Step 3 of 5');
-      expect(await viewer.locator('.detail:visible').count()).toBe(1);
-      expect(await page.locator('.behaviour .lasso').count()).toBe(1);
-      expect(await seriousFindings(page)).toEqual([]);
-      expect(pageMessages).toEqual([]);
-      await page.close();
-    });
+    it(
+      'steps through a counterexample by button, key and row, and draws its messages',
+      { tags: 'full' },
+      async () => {
+        const page = await openReport(fullOutcome());
+        const viewer = page.locator('.behaviour').first();
+        const stepLabel = (): Promise<string> => viewer.locator('output').innerText();
+        const detail = (): Promise<string> => viewer.locator('.detail').innerText();
+        expect(await viewer.locator('.lane-arrow:not(.undelivered)').count()).toBe(3);
+        expect(await viewer.locator('.lanes span').allInnerTexts()).toEqual(['rm1', 'rm2', 'TM']);
+        expect(await stepLabel()).toBe('Step 5 of 5');
+        await viewer.getByLabel('Previous step').click();
+        expect(await stepLabel()).toBe('Step 4 of 5');
+        expect(await detail()).toMatch(/TMCommit[^]*by TM[^]*receives[^]*sends/);
+        expect(await viewer.locator('.lane-arrow.now').count()).toBe(3);
+        await page.keyboard.press('Home');
+        expect(await stepLabel()).toBe('Step 1 of 5');
+        await page.keyboard.press('ArrowRight');
+        expect(await viewer.locator('.detail ins').first().innerText()).toBe('"prepared"');
+        await viewer.getByRole('option').nth(2).click();
+        expect(await stepLabel()).toBe('Step 3 of 5');
+        expect(await viewer.locator('.detail:visible').count()).toBe(1);
+        expect(await page.locator('.behaviour .lasso').count()).toBe(1);
+        expect(await seriousFindings(page)).toEqual([]);
+        expect(pageMessages).toEqual([]);
+        await page.close();
+      },
+    );
 
-    it('draws a small graph, opens its states, and highlights an action', async () => {
-      const page = await openReport(fullOutcome());
-      const graph = page.locator('.stategraph').first();
-      expect(await graph.locator('svg.graph').isVisible()).toBe(true);
-      expect(await graph.locator('svg .state').count()).toBe(3);
-      expect(await graph.locator('svg .step').count()).toBe(4);
-      await graph.locator('svg .state[data-state="0"]').click();
-      expect(await graph.locator('.picked').innerText()).toMatch(/State 0[^]*initial[^]*value/);
-      await graph.locator('.picked button', { hasText: 'Write(c2)' }).click();
-      expect(await graph.locator('.picked').innerText()).toMatch(/State 2/);
-      await graph.locator('.picked button').first().press('Tab');
-      await graph.locator('svg .state[tabindex="0"]').press('ArrowRight');
-      await graph.locator('svg .state[tabindex="0"]').press('ArrowRight');
-      expect(await graph.locator('.picked').innerText()).toMatch(/State 2/);
-      await graph.locator('[data-action=Write]').click();
-      expect(await graph.locator('.step.now').count()).toBe(3);
-      const width = (await graph.locator('svg.graph').boundingBox())?.width ?? 0;
-      await graph.locator('[data-zoom=in]').click();
-      expect((await graph.locator('svg.graph').boundingBox())?.width).toBeGreaterThan(width);
-      expect(await page.locator('.stategraph').nth(1).innerText()).toMatch(
-        /402,306[^]*Steps from a state/,
-      );
-      expect(pageMessages).toEqual([]);
-      await page.close();
-    });
+    it(
+      'draws a small graph, opens its states, and highlights an action',
+      { tags: 'full' },
+      async () => {
+        const page = await openReport(fullOutcome());
+        const graph = page.locator('.stategraph').first();
+        expect(await graph.locator('svg.graph').isVisible()).toBe(true);
+        expect(await graph.locator('svg .state').count()).toBe(3);
+        expect(await graph.locator('svg .step').count()).toBe(4);
+        await graph.locator('svg .state[data-state="0"]').click();
+        expect(await graph.locator('.picked').innerText()).toMatch(/State 0[^]*initial[^]*value/);
+        await graph.locator('.picked button', { hasText: 'Write(c2)' }).click();
+        expect(await graph.locator('.picked').innerText()).toMatch(/State 2/);
+        await graph.locator('.picked button').first().press('Tab');
+        await graph.locator('svg .state[tabindex="0"]').press('ArrowRight');
+        await graph.locator('svg .state[tabindex="0"]').press('ArrowRight');
+        expect(await graph.locator('.picked').innerText()).toMatch(/State 2/);
+        await graph.locator('[data-action=Write]').click();
+        expect(await graph.locator('.step.now').count()).toBe(3);
+        const width = (await graph.locator('svg.graph').boundingBox())?.width ?? 0;
+        await graph.locator('[data-zoom=in]').click();
+        expect((await graph.locator('svg.graph').boundingBox())?.width).toBeGreaterThan(width);
+        expect(await page.locator('.stategraph').nth(1).innerText()).toMatch(
+          /402,306[^]*Steps from a state/,
+        );
+        expect(pageMessages).toEqual([]);
+        await page.close();
+      },
+    );
 
     it('filters mutants by verdict and by text', async () => {
       const page = await openReport(fullOutcome());
@@ -145,7 +157,7 @@ describe.skipIf(executablePath === undefined)(
       await page.close();
     });
 
-    it('fits a phone screen, and is readable without JavaScript', async () => {
+    it('fits a phone screen, and is readable without JavaScript', { tags: 'full' }, async () => {
       const page = await openReport(fullOutcome(), 360);
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
       await page.close();
@@ -159,53 +171,61 @@ describe.skipIf(executablePath === undefined)(
       await context.close();
     });
 
-    it.each([4, 17])('fits the overview of %i protocols on one screen', async (count) => {
-      const page = await openReport(largeOutcome(count));
-      const { y, height } = (await page.locator('#overview').boundingBox())!;
-      expect(y + height).toBeLessThanOrEqual(800);
-      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(1_280);
-      expect(await page.locator('.protocols tbody tr:visible').count()).toBe(count);
-      expect(await page.locator('#sample .tl-dot:visible').count()).toBe(7);
-      expect(await page.locator('#warnings li:visible, #omissions li:visible').count()).toBe(2);
-      expect(await page.locator('#details table:visible').count()).toBe(0);
-      await page.close();
-    });
+    it.each([4, 17])(
+      'fits the overview of %i protocols on one screen',
+      { tags: 'full' },
+      async (count) => {
+        const page = await openReport(largeOutcome(count));
+        const { y, height } = (await page.locator('#overview').boundingBox())!;
+        expect(y + height).toBeLessThanOrEqual(800);
+        expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(1_280);
+        expect(await page.locator('.protocols tbody tr:visible').count()).toBe(count);
+        expect(await page.locator('#sample .tl-dot:visible').count()).toBe(7);
+        expect(await page.locator('#warnings li:visible, #omissions li:visible').count()).toBe(2);
+        expect(await page.locator('#details table:visible').count()).toBe(0);
+        await page.close();
+      },
+    );
 
-    it("opens a protocol's details from its row, and shows a call's state, by keyboard", async () => {
-      const page = await openReport(largeOutcome(3));
-      await page.locator('#sample .tl-chart').press('n');
-      expect(await page.locator('#sample .tl-details').innerText()).toMatch(/Step 2 of 7/);
-      // The second time, the address does not change.
-      for (let time = 0; time < 2; time += 1) {
-        await page.locator('.protocols a').nth(1).press('Enter');
-        expect(await page.locator('#details table:visible').allInnerTexts()).toEqual([
-          expect.stringContaining('Small1'),
-        ]);
-        await page.locator('.protocol[open] > summary').press('Enter');
-      }
-      await page.evaluate(
-        `document.querySelectorAll('details').forEach((each) => (each.open = true))`,
-      );
-      await page.locator('#p2-mutants input').fill('no such text');
-      expect(await page.locator('.mutants tbody tr:visible').count()).toBe(2);
-      expect(await seriousFindings(page)).toEqual([]);
-      await page.emulateMedia({ colorScheme: 'dark' });
-      await page.setViewportSize({ width: 360, height: 900 });
-      expect(await seriousFindings(page)).toEqual([]);
-      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
-      expect(pageMessages).toEqual([]);
-      await page.close();
+    it(
+      "opens a protocol's details from its row, and shows a call's state, by keyboard",
+      { tags: 'full' },
+      async () => {
+        const page = await openReport(largeOutcome(3));
+        await page.locator('#sample .tl-chart').press('n');
+        expect(await page.locator('#sample .tl-details').innerText()).toMatch(/Step 2 of 7/);
+        // The second time, the address does not change.
+        for (let time = 0; time < 2; time += 1) {
+          await page.locator('.protocols a').nth(1).press('Enter');
+          expect(await page.locator('#details table:visible').allInnerTexts()).toEqual([
+            expect.stringContaining('Small1'),
+          ]);
+          await page.locator('.protocol[open] > summary').press('Enter');
+        }
+        await page.evaluate(
+          `document.querySelectorAll('details').forEach((each) => (each.open = true))`,
+        );
+        await page.locator('#p2-mutants input').fill('no such text');
+        expect(await page.locator('.mutants tbody tr:visible').count()).toBe(2);
+        expect(await seriousFindings(page)).toEqual([]);
+        await page.emulateMedia({ colorScheme: 'dark' });
+        await page.setViewportSize({ width: 360, height: 900 });
+        expect(await seriousFindings(page)).toEqual([]);
+        expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
+        expect(pageMessages).toEqual([]);
+        await page.close();
 
-      const context = await browser.newContext({ javaScriptEnabled: false });
-      const scriptlessPage = await context.newPage();
-      await scriptlessPage.goto(pathToFileURL(join(folder, 'report.html')).href);
-      expect(await scriptlessPage.locator('#sample .tl-dot:visible').count()).toBe(7);
-      await scriptlessPage.locator('.protocols a').first().click();
-      expect(await scriptlessPage.locator('#p0-models').isVisible()).toBe(true);
-      await context.close();
-    });
+        const context = await browser.newContext({ javaScriptEnabled: false });
+        const scriptlessPage = await context.newPage();
+        await scriptlessPage.goto(pathToFileURL(join(folder, 'report.html')).href);
+        expect(await scriptlessPage.locator('#sample .tl-dot:visible').count()).toBe(7);
+        await scriptlessPage.locator('.protocols a').first().click();
+        expect(await scriptlessPage.locator('#p0-models').isVisible()).toBe(true);
+        await context.close();
+      },
+    );
 
-    it('does not turn user-supplied text into elements', async () => {
+    it('does not turn user-supplied text into elements', { tags: 'full' }, async () => {
       const elementNamesQuery = `[...new Set([...document.querySelectorAll('*')].map((one) => one.localName))].sort()`;
       const riskyAttributeCountQuery = `[...document.querySelectorAll('*')].flatMap((one) => [...one.attributes].map(({ name }) => name)).filter((name) => /^(on|src$|href$)/.test(name) ).length`;
       const baseline = await openReport(fullOutcome());

@@ -94,39 +94,50 @@ describe.skipIf(!hasJava)('a counterexample', () => {
     expect(behaviourText(traceToBehaviourView(restored, options))).toBe(behaviourText(view));
   });
 
-  it('gets the same arguments as in a TLC run that labels its edges', async () => {
-    const cfg = `SPECIFICATION Spec\nINVARIANT SeenOnceInv\n${constants}`;
-    const { tlc } = await stateGraph({ ...limits, module, cfg });
-    expect(tlc.trace?.[1]?.args).toHaveLength(1);
-    const withoutArgs = tlc.trace?.map(({ args: _, ...step }) => step) ?? [];
-    const spec = await readSpecBehaviour({ module, cfg: parseCfg(cfg) });
-    const restored = await labelCounterexample({ ...tlc, trace: withoutArgs }, spec, {
-      module,
-      cfg: parseCfg(cfg),
-    });
-    expect(restored.trace?.slice(1)).toEqual(tlc.trace?.slice(1));
-  }, 180_000);
+  it(
+    'gets the same arguments as in a TLC run that labels its edges',
+    { tags: 'full', timeout: 180_000 },
+    async () => {
+      const cfg = `SPECIFICATION Spec\nINVARIANT SeenOnceInv\n${constants}`;
+      const { tlc } = await stateGraph({ ...limits, module, cfg });
+      expect(tlc.trace?.[1]?.args).toHaveLength(1);
+      const withoutArgs = tlc.trace?.map(({ args: _, ...step }) => step) ?? [];
+      const spec = await readSpecBehaviour({ module, cfg: parseCfg(cfg) });
+      const restored = await labelCounterexample({ ...tlc, trace: withoutArgs }, spec, {
+        module,
+        cfg: parseCfg(cfg),
+      });
+      expect(restored.trace?.slice(1)).toEqual(tlc.trace?.slice(1));
+    },
+  );
 
-  it('leaves a step without arguments if it is not a step of the spec', async () => {
-    const { tlc } = invariantViolation;
-    const cfg = parseCfg(`SPECIFICATION Spec\n${constants}`);
-    const spec = await readSpecBehaviour({ module, cfg });
-    const trace = tlc
-      .trace!.slice(0, 3)
-      .map(({ args: _, ...step }, index) =>
-        index === 2
-          ? { ...step, state: { ...step.state, server: '[seen |-> 2, last |-> c2]' } }
-          : step,
-      );
-    const restored = await labelCounterexample<TlcResult>({ ...tlc, trace }, spec, { module, cfg });
-    expect(restored.trace?.map(({ action, args }) => [action, args])).toEqual([
-      [undefined, undefined],
-      ['Send', ['c1']],
-      ['Send', undefined],
-    ]);
-  }, 180_000);
+  it(
+    'leaves a step without arguments if it is not a step of the spec',
+    { tags: 'full', timeout: 180_000 },
+    async () => {
+      const { tlc } = invariantViolation;
+      const cfg = parseCfg(`SPECIFICATION Spec\n${constants}`);
+      const spec = await readSpecBehaviour({ module, cfg });
+      const trace = tlc
+        .trace!.slice(0, 3)
+        .map(({ args: _, ...step }, index) =>
+          index === 2
+            ? { ...step, state: { ...step.state, server: '[seen |-> 2, last |-> c2]' } }
+            : step,
+        );
+      const restored = await labelCounterexample<TlcResult>({ ...tlc, trace }, spec, {
+        module,
+        cfg,
+      });
+      expect(restored.trace?.map(({ action, args }) => [action, args])).toEqual([
+        [undefined, undefined],
+        ['Send', ['c1']],
+        ['Send', undefined],
+      ]);
+    },
+  );
 
-  it('shows where a cycle starts', async () => {
+  it('shows where a cycle starts', { tags: 'full', timeout: 180_000 }, async () => {
     const { tlc, parameterNames } = await findCounterexample(
       'SPECIFICATION FairSpec\nPROPERTY TakenProp\n',
     );
@@ -145,7 +156,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
          and goes back to step 1 by Lose(c = c1): steps 1 to 3 repeat for ever"
     `);
     expect(counterexampleTrace(tlc)?.loop).toBe(0);
-  }, 180_000);
+  });
 
   it('shows where the behaviour stutters', async () => {
     const { tlc, parameterNames } = await findCounterexample(

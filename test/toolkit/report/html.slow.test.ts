@@ -103,15 +103,19 @@ describe('the report', () => {
     expect(html).toMatch(/60 checks[^]*not chosen[^]*M59/);
   });
 
-  it('does not turn user-supplied text into elements', async () => {
-    await fc.assert(
-      fc.asyncProperty(hostileText, async (payload) => {
-        for (const outcome of [fullOutcome(payload), largeOutcome(2, payload)])
-          expect(stripAllowedTags(await htmlReport(outcome))).not.toMatch(/[<"]/);
-      }),
-      { numRuns: isLong ? 2_000 : 20 },
-    );
-  }, 600_000);
+  it(
+    'does not turn user-supplied text into elements',
+    { tags: 'full', timeout: 600_000 },
+    async () => {
+      await fc.assert(
+        fc.asyncProperty(hostileText, async (payload) => {
+          for (const outcome of [fullOutcome(payload), largeOutcome(2, payload)])
+            expect(stripAllowedTags(await htmlReport(outcome))).not.toMatch(/[<"]/);
+        }),
+        { numRuns: isLong ? 2_000 : 20 },
+      );
+    },
+  );
 
   it('fails the injection check if an element or handler is inserted', async () => {
     const html = await htmlReport(fullOutcome());
@@ -127,18 +131,22 @@ describe('the report', () => {
     expect(html.replaceAll('http://www.w3.org/', '')).not.toMatch(/https?:\/\/|@import|url\((?!#)/);
   });
 
-  it('stays within its size limit, notes what it omits, and keeps the most important parts', async () => {
-    const outcome = fullOutcome();
-    const [counterexample] = outcome.page?.counterexamples ?? [];
-    const counterexamples = Array.from({ length: 300 }, () => counterexample!);
-    const manyCounterexamples = { ...outcome, page: { ...outcome.page!, counterexamples } };
-    const maxBytes = 400_000;
-    const html = await htmlReport(manyCounterexamples, maxBytes);
-    expect(Buffer.byteLength(html)).toBeLessThan(maxBytes);
-    expect(html).toMatch(/\d+ of 300 counterexamples left out: this file is capped in size/);
-    expect(html.includes('<summary class="first">missing</summary>')).toBe(true);
-    expect(Buffer.byteLength(await htmlReport(manyCounterexamples))).toBeGreaterThan(1_000_000);
-  });
+  it(
+    'stays within its size limit, notes what it omits, and keeps the most important parts',
+    { tags: 'full' },
+    async () => {
+      const outcome = fullOutcome();
+      const [counterexample] = outcome.page?.counterexamples ?? [];
+      const counterexamples = Array.from({ length: 300 }, () => counterexample!);
+      const manyCounterexamples = { ...outcome, page: { ...outcome.page!, counterexamples } };
+      const maxBytes = 400_000;
+      const html = await htmlReport(manyCounterexamples, maxBytes);
+      expect(Buffer.byteLength(html)).toBeLessThan(maxBytes);
+      expect(html).toMatch(/\d+ of 300 counterexamples left out: this file is capped in size/);
+      expect(html.includes('<summary class="first">missing</summary>')).toBe(true);
+      expect(Buffer.byteLength(await htmlReport(manyCounterexamples))).toBeGreaterThan(1_000_000);
+    },
+  );
 
   it('shows the cases of a command that has no section of its own', async () => {
     const { cases, report } = fullOutcome();

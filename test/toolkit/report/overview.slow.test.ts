@@ -255,16 +255,20 @@ describe('the first screen', () => {
   });
 });
 
-it('omits a graph that is too large to draw, and gives every element its own id', async () => {
-  const { graphs = [] } = fullPage();
-  const models = [model('MCRegister'), model('Large', { room: 'specs/large' })];
-  const list = [mutant('M1', 'MCRegister'), mutant('M2', 'Large')];
-  const html = await htmlReport(outcomeOf({ models, list }, { graphs }));
-  expect(html.match(/<article class="stategraph"/g)).toHaveLength(1);
-  expect(html).not.toMatch(/p1-graph|402,306/);
-  const ids = html.match(/ id="[^"]*"/g) ?? [];
-  expect(new Set(ids).size).toBe(ids.length);
-});
+it(
+  'omits a graph that is too large to draw, and gives every element its own id',
+  { tags: 'full' },
+  async () => {
+    const { graphs = [] } = fullPage();
+    const models = [model('MCRegister'), model('Large', { room: 'specs/large' })];
+    const list = [mutant('M1', 'MCRegister'), mutant('M2', 'Large')];
+    const html = await htmlReport(outcomeOf({ models, list }, { graphs }));
+    expect(html.match(/<article class="stategraph"/g)).toHaveLength(1);
+    expect(html).not.toMatch(/p1-graph|402,306/);
+    const ids = html.match(/ id="[^"]*"/g) ?? [];
+    expect(new Set(ids).size).toBe(ids.length);
+  },
+);
 
 describe('the sample of a history', () => {
   it('prefers concurrent operations on one key, wherever they are in the history', () => {

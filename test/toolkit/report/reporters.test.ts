@@ -46,34 +46,38 @@ describe('JUnit', () => {
     expect(text).toContain('file="specs/A.tla" line="12"');
   });
 
-  it('is well-formed XML with only JUnit elements, for any user-supplied text', () => {
-    const junitElements = new Set([
-      'testsuites',
-      'testsuite',
-      'testcase',
-      'failure',
-      'error',
-      'skipped',
-    ]);
-    fc.assert(
-      fc.property(hostileText, (payload) => {
-        const openElements: string[] = [];
-        const text = formatJunit(fullOutcome(payload)).replace(/^<\?xml[^?]*\?>/, '');
-        expect(text).not.toMatch(/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/);
-        const rest = text.replace(
-          /<(\/?)([a-z]+)((?: [a-z]+="[^"<]*")*)(\/?)>/g,
-          (_tag, closing: string, name: string, _attributes, empty: string) => {
-            expect(junitElements).toContain(name);
-            if (closing !== '') expect(openElements.pop()).toBe(name);
-            else if (empty === '') openElements.push(name);
-            return '';
-          },
-        );
-        expect(openElements).toEqual([]);
-        expect(rest).not.toMatch(/[<>"]|&(?!#\d+;)/);
-      }),
-    );
-  });
+  it(
+    'is well-formed XML with only JUnit elements, for any user-supplied text',
+    { tags: 'slow' },
+    () => {
+      const junitElements = new Set([
+        'testsuites',
+        'testsuite',
+        'testcase',
+        'failure',
+        'error',
+        'skipped',
+      ]);
+      fc.assert(
+        fc.property(hostileText, (payload) => {
+          const openElements: string[] = [];
+          const text = formatJunit(fullOutcome(payload)).replace(/^<\?xml[^?]*\?>/, '');
+          expect(text).not.toMatch(/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/);
+          const rest = text.replace(
+            /<(\/?)([a-z]+)((?: [a-z]+="[^"<]*")*)(\/?)>/g,
+            (_tag, closing: string, name: string, _attributes, empty: string) => {
+              expect(junitElements).toContain(name);
+              if (closing !== '') expect(openElements.pop()).toBe(name);
+              else if (empty === '') openElements.push(name);
+              return '';
+            },
+          );
+          expect(openElements).toEqual([]);
+          expect(rest).not.toMatch(/[<>"]|&(?!#\d+;)/);
+        }),
+      );
+    },
+  );
 });
 
 describe('GitHub annotations', () => {
@@ -143,14 +147,18 @@ describe('warnings about a model that passed', () => {
     cases: [{ group: 'A.tla', name: 'A.cfg', verdict: 'passed', file: 'A.tla', problems }] as const,
   };
 
-  it('appear in JUnit, annotations, the summary and the HTML report', async () => {
-    expect(formatJunit(outcome)).toContain(`<system-err>warning: ${warnings[0]}\n</system-err>`);
-    expect(githubAnnotations(outcome)).toBe(
-      `::warning file=A.tla,title=A.tla%3A A.cfg::${warnings[0]}\n`,
-    );
-    expect(githubSummary(outcome)).toContain(`warning: ${warnings[0]}`);
-    expect(await htmlReport(outcome)).toMatch(/<section id="warnings"[^]*has changed since/);
-  });
+  it(
+    'appear in JUnit, annotations, the summary and the HTML report',
+    { tags: 'slow' },
+    async () => {
+      expect(formatJunit(outcome)).toContain(`<system-err>warning: ${warnings[0]}\n</system-err>`);
+      expect(githubAnnotations(outcome)).toBe(
+        `::warning file=A.tla,title=A.tla%3A A.cfg::${warnings[0]}\n`,
+      );
+      expect(githubSummary(outcome)).toContain(`warning: ${warnings[0]}`);
+      expect(await htmlReport(outcome)).toMatch(/<section id="warnings"[^]*has changed since/);
+    },
+  );
 });
 
 describe('reporters', () => {

@@ -47,7 +47,7 @@ function sabotage(
   sabotages: readonly Sabotage[],
   filesOf: (sabotage?: Sabotage) => Files,
 ): void {
-  it('finds the bug', async () => {
+  it('finds the bug', { tags: 'full' }, async () => {
     expect(await resultOf(command, filesOf())).toBe('violation');
   });
   it.each(sabotages.map((each) => [titleOf(each), each] as const))('%s', async (_, each) => {
@@ -92,7 +92,7 @@ describe.skipIf(!hasJava)('with a spec', () => {
     }));
   });
 
-  describe('replay of asynchronous code', () => {
+  describe('replay of asynchronous code', { tags: 'full' }, () => {
     const command = 'replay binding.ts --checker engine --steps 200';
     // Outside of an action, a call that never returns is only ended by a limit of real time.
     const sabotages = sabotagesOf(flawed.running(), { observe: view }).filter(
@@ -108,7 +108,7 @@ describe.skipIf(!hasJava)('with a spec', () => {
     });
   });
 
-  describe('fuzz', () => {
+  describe('fuzz', { tags: 'full' }, () => {
     const sabotages = sabotagesOf(flawed.cluster, { view: { applied: [] } });
     // `fuzz` caches no result, so the module can stay the same, and its worker need not transpile it.
     const reader = `JSON.parse(process.getBuiltinModule('node:fs').readFileSync('sabotage.json', 'utf8'))`;
@@ -130,7 +130,7 @@ describe.skipIf(!hasJava)('with a spec', () => {
     }));
   });
 
-  describe('verify', () => {
+  describe('verify', { tags: 'full' }, () => {
     const settings = {
       config: { rooms: [{ specs: 'stock', binding: 'binding.ts', code: ['src'] }], parallel: 1 },
       manifest: { models: [{ model: 'Stock', cfg: 'Stock.cfg', mode: 'check', replay: true }] },
@@ -163,26 +163,30 @@ describe.skipIf(!hasJava)('with a spec', () => {
     ['a relative import', './limit.ts', 'limit.ts'],
     ['a JavaScript module', './outer.mjs', 'inner.mjs'],
     ['a package under another lockfile', './server/limit.ts', 'server/node_modules/quota/index.js'],
-  ])('an edit behind %s, while the cache is warm', async (_, specifier, edited) => {
-    project.write({
-      ...baseFiles,
-      'outer.mjs': "export * from /* the limit */ './inner.mjs';",
-      'server/limit.ts': "export * from 'quota';",
-      'server/package-lock.json': {},
-      'server/node_modules/quota/package.json': { type: 'module', main: 'index.js' },
-      [edited]: 'export const limit = 2;',
-      'binding.ts': `import { limit } from '${specifier}';
+  ])(
+    'an edit behind %s, while the cache is warm',
+    { tags: 'full' },
+    async (_, specifier, edited) => {
+      project.write({
+        ...baseFiles,
+        'outer.mjs': "export * from /* the limit */ './inner.mjs';",
+        'server/limit.ts': "export * from 'quota';",
+        'server/package-lock.json': {},
+        'server/node_modules/quota/package.json': { type: 'module', main: 'index.js' },
+        [edited]: 'export const limit = 2;',
+        'binding.ts': `import { limit } from '${specifier}';
         export const b = { name: 'stock', spec: 'specs/Stock.tla', init: () => ({ stock: 2, sold: 0 }),
           view: (s) => s,
           actions: {
             Buy: (s) => (s.sold < limit ? { stock: s.stock - 1, sold: s.sold + 1 } : undefined),
             Restock: (s) => (s.stock === 0 ? { stock: 2, sold: 0 } : undefined) } };`,
-    });
-    const environment = { TLA2TOOLS_JAR: (await testJar()).path };
-    const replay = async () =>
-      (await project.run(['replay', 'binding.ts', '--checker', 'engine'], environment)).exitCode;
-    expect(await replay()).toBe(0);
-    project.write({ [edited]: 'export const limit = 3;' });
-    expect(await replay()).toBe(1);
-  });
+      });
+      const environment = { TLA2TOOLS_JAR: (await testJar()).path };
+      const replay = async () =>
+        (await project.run(['replay', 'binding.ts', '--checker', 'engine'], environment)).exitCode;
+      expect(await replay()).toBe(0);
+      project.write({ [edited]: 'export const limit = 3;' });
+      expect(await replay()).toBe(1);
+    },
+  );
 });

@@ -76,7 +76,7 @@ describe.skipIf(!hasJava)('in the example of init (needs Java)', () => {
     ['a misspelled name', 'Head(line)', 'Head(lin)', /^lin is not defined$/],
     ['a false invariant', 'holder \\notin Waiting', 'holder = Nobody', /LineInv does not hold/],
     ['a gap', 'holder \\notin Waiting', '(holder = Nobody \\/ TRUE)', /^this part of LineInv/],
-  ])('shows %s once, at its line', async (_, find, replace, message) => {
+  ])('shows %s once, at its line', { tags: 'full' }, async (_, find, replace, message) => {
     const { line, problems } = await problemsAfterEdit(checkTask, 'specs/Lock.tla', find, replace);
     expect(problems).toEqual([
       {
@@ -87,7 +87,7 @@ describe.skipIf(!hasJava)('in the example of init (needs Java)', () => {
     ]);
   });
 
-  it('shows a failed replay at the false guard', async () => {
+  it('shows a failed replay at the false guard', { tags: 'full' }, async () => {
     const guard = 'lock.holder !== undefined || ';
     const { problems } = await problemsAfterEdit(verifyTask, 'src/lock.ts', guard, '');
     expect(problems[0]).toEqual({

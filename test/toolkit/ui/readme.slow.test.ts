@@ -27,7 +27,7 @@ async function replayWith(name: string, correct: string, wrong: string): Promise
 }
 
 describe.skipIf(!hasJava)('a failure of replay (needs Java)', () => {
-  it('is quoted in the tutorial', async () => {
+  it('is quoted in the tutorial', { tags: 'full' }, async () => {
     const stdout = await replayWith('tutorial', 'line: rest', 'line: lock.line');
     const text = readFileSync(join(repository, 'docs/bisim/ten-minutes.md'), 'utf8');
     const [, quoted] = /^```text test=\S*readme.*\n([^]*?)^```/m.exec(text)!;
@@ -42,11 +42,11 @@ describe.skipIf(!hasJava)('a failure of replay (needs Java)', () => {
       /Lock\.tla:39:1: .*\n +39 \| Grant ==/,
     ],
     ['exception', 'line: rest', 'line: rest.x.y', /lock\.ts:17\)\n +17 \| .*rest\.x\.y/],
-  ])('has the source line of the %s', async (name, correct, wrong, excerpt) => {
+  ])('has the source line of the %s', { tags: 'full' }, async (name, correct, wrong, excerpt) => {
     expect(await replayWith(name, correct, wrong)).toMatch(excerpt);
   });
 
-  it('names state in a module as the one cause', async () => {
+  it('names state in a module as the one cause', { tags: 'full' }, async () => {
     const wrong = '(line = [...line, client]) };\n}\nlet line = [];';
     const stdout = await replayWith('module', '[...lock.line, client] };\n}', wrong);
     expect(stdout).toMatch(/^unstable: Ask[^]*a variable of a module/);

@@ -107,7 +107,7 @@ it('an endpoint serves no requests until it has fetched the keys, and then accep
   expect(await outcomeOf('X', 'ListTables', {})).toBe('UnrecognizedClientException');
 });
 
-it('restricts a key to the tables that it may read and write', async () => {
+it('restricts a key to the tables that it may read and write', { tags: 'full' }, async () => {
   const statement = (text: string) => ({ Statement: text });
   const keyRequest = (TableName: string): object => ({ TableName, Key });
   const cases: [string, object, string][] = [

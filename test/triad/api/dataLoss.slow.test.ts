@@ -129,7 +129,7 @@ describe(
       },
     );
 
-    it('lets the region be restored once it has been repaired', async () => {
+    it('lets the region be restored once it has been repaired', { tags: 'full' }, async () => {
       const groups = [1, ...(await region.dedicatedGroups())];
       await Promise.all(groups.map(waitUntilScrubPasses));
       const [from, data] = [join(folder, 'region'), join(folder, 'restored')];

@@ -34,7 +34,7 @@ async function remainingKeys(): Promise<readonly string[]> {
   return (Items as { k: { S: string } }[]).map(({ k }) => k.S).sort();
 }
 
-it('deletes expired items and no others', async () => {
+it('deletes expired items and no others', { tags: 'full', timeout: 220_000 }, async () => {
   await send('CreateTable', {
     BillingMode: 'PAY_PER_REQUEST',
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
@@ -54,7 +54,7 @@ it('deletes expired items and no others', async () => {
   await expect.poll(remainingKeys, { timeout: 100_000 }).toEqual([...unexpired, 'until later']);
   clockOffsetMs += 2 * hourSeconds * 1_000;
   await expect.poll(remainingKeys, { timeout: 100_000 }).toEqual(unexpired);
-}, 220_000);
+});
 
 it('does not delete an item that was renewed after it was read', () => {
   const item = (until: string) => new Map([['until', { type: 'N', value: until }]] as const);

@@ -136,7 +136,7 @@ it('an index rejects consistent reads', async () => {
 
 it(
   'an index converges to its table while two endpoints write to the table and update the index',
-  { timeout: 60_000 },
+  { tags: 'full', timeout: 60_000 },
   async () => {
     const otherUrl = await endpoint.startSecond();
     const urls = [endpoint.url, otherUrl];

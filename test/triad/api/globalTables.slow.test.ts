@@ -364,28 +364,32 @@ it('fails over to the next endpoint of a region after one returns a server error
   failingServer.close();
 });
 
-it('replicates an item that an earlier release stored with 32 nested maps', async () => {
-  const TableName = 'deep';
-  const nestedMaps = (n: number): object =>
-    n === 0 ? { N: '0' } : { M: { a: nestedMaps(n - 1) } };
-  const deepItem = { ...Key, doc: nestedMaps(32) };
-  await east.createTable({ ...plainTable(TableName), StreamSpecification: streamSpecification });
-  await waitUntilActive(TableName, east);
-  // PutItem now rejects such an item, so it is written to the storage nodes directly. A starting
-  // depth of -1 lets the parser accept one more level.
-  const { items } = endpoints[0]!;
-  const groups = new TableGroups(items, { onDemandGroupCount: 1, wake: () => undefined });
-  const tables = new Tables({ items, groups, clock: realClock, nowMs: wallMs });
-  const item = parseAttributeMap(deepItem, -1);
-  const key = keyOfItem(await tables.get(TableName), item);
-  await items.change(key, encodeChange({ kind: 'put', item, values: new Map() }));
+it(
+  'replicates an item that an earlier release stored with 32 nested maps',
+  { tags: 'full', timeout: 240_000 },
+  async () => {
+    const TableName = 'deep';
+    const nestedMaps = (n: number): object =>
+      n === 0 ? { N: '0' } : { M: { a: nestedMaps(n - 1) } };
+    const deepItem = { ...Key, doc: nestedMaps(32) };
+    await east.createTable({ ...plainTable(TableName), StreamSpecification: streamSpecification });
+    await waitUntilActive(TableName, east);
+    // PutItem now rejects such an item, so it is written to the storage nodes directly. A starting
+    // depth of -1 lets the parser accept one more level.
+    const { items } = endpoints[0]!;
+    const groups = new TableGroups(items, { onDemandGroupCount: 1, wake: () => undefined });
+    const tables = new Tables({ items, groups, clock: realClock, nowMs: wallMs });
+    const item = parseAttributeMap(deepItem, -1);
+    const key = keyOfItem(await tables.get(TableName), item);
+    await items.change(key, encodeChange({ kind: 'put', item, values: new Map() }));
 
-  await changeReplicas({ TableName, ReplicaUpdates: createUpdates('west') }, 'west');
-  await eventually(async () =>
-    expect((await west.getItem({ TableName, Key })).Item).toEqual(deepItem),
-  );
-  await west.updateItem({ TableName, Key, UpdateExpression: 'SET b = k' });
-  await eventually(async () =>
-    expect((await east.getItem({ TableName, Key })).Item).toEqual({ ...deepItem, b: Key.k }),
-  );
-}, 240_000);
+    await changeReplicas({ TableName, ReplicaUpdates: createUpdates('west') }, 'west');
+    await eventually(async () =>
+      expect((await west.getItem({ TableName, Key })).Item).toEqual(deepItem),
+    );
+    await west.updateItem({ TableName, Key, UpdateExpression: 'SET b = k' });
+    await eventually(async () =>
+      expect((await east.getItem({ TableName, Key })).Item).toEqual({ ...deepItem, b: Key.k }),
+    );
+  },
+);

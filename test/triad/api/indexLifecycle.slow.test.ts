@@ -134,52 +134,60 @@ afterAll(async () => {
   expect(endpoint.warnings).toEqual([]);
 });
 
-it('a backfilled index has every indexable item, and no stale entries', async () => {
-  let isStopped = false;
-  let writeCount = 0;
-  const write = async (url: string, from: number): Promise<void> => {
-    for (let i = from; !isStopped; i = (i + 2) % 600) {
-      const key = { k: { S: `k${i}` } };
-      const response =
-        i % 5 === 0
-          ? await call(url, 'DeleteItem', { Key: key })
-          : await call(url, 'PutItem', { Item: item(i, indexKeyValue(writeCount)) });
-      expect(response).toEqual({});
-      writeCount += 1;
-    }
-  };
-  // The other endpoint continues to use its cached table definition for a while.
-  const writers = [write(endpoint.url, 0), write(otherUrl, 1)];
-  await expect.poll(() => writeCount, { timeout: 30_000 }).toBeGreaterThan(20);
-  expect(await send('UpdateTable', createIndex)).not.toHaveProperty('__type');
-  await expect
-    .poll(describeIndexes, { timeout: 60_000 })
-    .toMatchObject([{ IndexName: 'by-g', IndexStatus: 'ACTIVE' }]);
-  isStopped = true;
-  await Promise.all(writers);
-  const expected = (await scanAll({ ConsistentRead: true })).filter(
-    (text) => !text.includes('no number'),
-  );
-  await expect.poll(() => scanAll({ IndexName: 'by-g' }), { timeout: 30_000 }).toEqual(expected);
-  expect(await send('PutItem', { Item: item(1, { S: 'no number' }) })).toMatchObject({
-    message: expect.stringMatching('Type mismatch for Index Key g Expected: N Actual: S'),
-  });
-}, 120_000);
+it(
+  'a backfilled index has every indexable item, and no stale entries',
+  { tags: 'full', timeout: 120_000 },
+  async () => {
+    let isStopped = false;
+    let writeCount = 0;
+    const write = async (url: string, from: number): Promise<void> => {
+      for (let i = from; !isStopped; i = (i + 2) % 600) {
+        const key = { k: { S: `k${i}` } };
+        const response =
+          i % 5 === 0
+            ? await call(url, 'DeleteItem', { Key: key })
+            : await call(url, 'PutItem', { Item: item(i, indexKeyValue(writeCount)) });
+        expect(response).toEqual({});
+        writeCount += 1;
+      }
+    };
+    // The other endpoint continues to use its cached table definition for a while.
+    const writers = [write(endpoint.url, 0), write(otherUrl, 1)];
+    await expect.poll(() => writeCount, { timeout: 30_000 }).toBeGreaterThan(20);
+    expect(await send('UpdateTable', createIndex)).not.toHaveProperty('__type');
+    await expect
+      .poll(describeIndexes, { timeout: 60_000 })
+      .toMatchObject([{ IndexName: 'by-g', IndexStatus: 'ACTIVE' }]);
+    isStopped = true;
+    await Promise.all(writers);
+    const expected = (await scanAll({ ConsistentRead: true })).filter(
+      (text) => !text.includes('no number'),
+    );
+    await expect.poll(() => scanAll({ IndexName: 'by-g' }), { timeout: 30_000 }).toEqual(expected);
+    expect(await send('PutItem', { Item: item(1, { S: 'no number' }) })).toMatchObject({
+      message: expect.stringMatching('Type mismatch for Index Key g Expected: N Actual: S'),
+    });
+  },
+);
 
-it('a deleted index disappears, and its name can be reused', async () => {
-  const deleteIndex = { GlobalSecondaryIndexUpdates: [{ Delete: { IndexName: 'by-g' } }] };
-  expect(await send('UpdateTable', deleteIndex)).not.toHaveProperty('__type');
-  await expect.poll(describeIndexes, { timeout: 60_000 }).toBeUndefined();
-  expect(await send('Scan', { IndexName: 'by-g' })).toMatchObject({
-    message: 'The table does not have the specified index: by-g',
-  });
-  expect(await send('PutItem', { Item: item(1, { S: 'no number' }) })).toEqual({});
-  await send('UpdateTable', createIndex);
-  await expect
-    .poll(describeIndexes, { timeout: 60_000 })
-    .toMatchObject([{ IndexStatus: 'ACTIVE' }]);
-  const expected = (await scanAll({ ConsistentRead: true })).filter(
-    (text) => !text.includes('no number'),
-  );
-  await expect.poll(() => scanAll({ IndexName: 'by-g' }), { timeout: 30_000 }).toEqual(expected);
-}, 120_000);
+it(
+  'a deleted index disappears, and its name can be reused',
+  { tags: 'full', timeout: 120_000 },
+  async () => {
+    const deleteIndex = { GlobalSecondaryIndexUpdates: [{ Delete: { IndexName: 'by-g' } }] };
+    expect(await send('UpdateTable', deleteIndex)).not.toHaveProperty('__type');
+    await expect.poll(describeIndexes, { timeout: 60_000 }).toBeUndefined();
+    expect(await send('Scan', { IndexName: 'by-g' })).toMatchObject({
+      message: 'The table does not have the specified index: by-g',
+    });
+    expect(await send('PutItem', { Item: item(1, { S: 'no number' }) })).toEqual({});
+    await send('UpdateTable', createIndex);
+    await expect
+      .poll(describeIndexes, { timeout: 60_000 })
+      .toMatchObject([{ IndexStatus: 'ACTIVE' }]);
+    const expected = (await scanAll({ ConsistentRead: true })).filter(
+      (text) => !text.includes('no number'),
+    );
+    await expect.poll(() => scanAll({ IndexName: 'by-g' }), { timeout: 30_000 }).toEqual(expected);
+  },
+);

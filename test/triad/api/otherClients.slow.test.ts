@@ -56,18 +56,22 @@ it('serves the DocumentClient, with native JavaScript values', async () => {
   expect(Item).toEqual({ ...Key, ...rest, plays: 0.3, tags: new Set(['a', 'b']) });
 });
 
-it('serves the AWS CLI, with pagination (skipped if it is not installed)', async ({ skip }) => {
-  const keys = ['cli 1', 'cli 2', 'cli 3'];
-  for (const k of keys) await documents.put({ TableName, Item: { k, cli: true } });
-  const { code, stdout, stderr, exitCode } = await run('aws', [
-    ...['dynamodb', 'scan', '--endpoint-url', endpoint.url, '--table-name', TableName],
-    ...['--consistent-read', '--page-size', '1', '--filter-expression', 'attribute_exists(cli)'],
-    ...['--query', 'sort(Items[].k.S)', '--output', 'json'],
-  ]);
-  skip(code === 'ENOENT', 'aws is not installed');
-  expect(exitCode, stderr).toBe(0);
-  expect(JSON.parse(stdout)).toEqual(keys);
-}, 120_000);
+it(
+  'serves the AWS CLI, with pagination (skipped if it is not installed)',
+  { tags: 'full', timeout: 120_000 },
+  async ({ skip }) => {
+    const keys = ['cli 1', 'cli 2', 'cli 3'];
+    for (const k of keys) await documents.put({ TableName, Item: { k, cli: true } });
+    const { code, stdout, stderr, exitCode } = await run('aws', [
+      ...['dynamodb', 'scan', '--endpoint-url', endpoint.url, '--table-name', TableName],
+      ...['--consistent-read', '--page-size', '1', '--filter-expression', 'attribute_exists(cli)'],
+      ...['--query', 'sort(Items[].k.S)', '--output', 'json'],
+    ]);
+    skip(code === 'ENOENT', 'aws is not installed');
+    expect(exitCode, stderr).toBe(0);
+    expect(JSON.parse(stdout)).toEqual(keys);
+  },
+);
 
 const notInstalledCode = 77;
 const script = `
@@ -89,11 +93,13 @@ except table.meta.client.exceptions.ConditionalCheckFailedException:
     print('refused')
 `;
 
-it('serves boto3, which recognizes its errors (skipped if it is not installed)', async ({
-  skip,
-}) => {
-  const { code, stdout, stderr, exitCode } = await run('python3', ['-c', script, endpoint.url]);
-  skip(code === 'ENOENT' || exitCode === notInstalledCode, 'python3 with boto3 is not installed');
-  expect(exitCode, stderr).toBe(0);
-  expect(stdout).toBe('True\nrefused');
-}, 120_000);
+it(
+  'serves boto3, which recognizes its errors (skipped if it is not installed)',
+  { tags: 'full', timeout: 120_000 },
+  async ({ skip }) => {
+    const { code, stdout, stderr, exitCode } = await run('python3', ['-c', script, endpoint.url]);
+    skip(code === 'ENOENT' || exitCode === notInstalledCode, 'python3 with boto3 is not installed');
+    expect(exitCode, stderr).toBe(0);
+    expect(stdout).toBe('True\nrefused');
+  },
+);

@@ -250,14 +250,18 @@ it('gives a stream its own policy', async () => {
   streams.destroy();
 });
 
-it('a policy is also enforced by endpoints other than the one that attached it', async () => {
-  await attachPolicy([allow]);
-  const otherClient = new DynamoDB(configOf('GUEST', await endpoint.startSecond()));
-  expect(await canRead(otherClient)).toBe(true);
-  await attachPolicy([allow, deny]);
-  await expect.poll(() => canRead(otherClient), { timeout: 20_000 }).toBe(false);
-  otherClient.destroy();
-});
+it(
+  'a policy is also enforced by endpoints other than the one that attached it',
+  { tags: 'full' },
+  async () => {
+    await attachPolicy([allow]);
+    const otherClient = new DynamoDB(configOf('GUEST', await endpoint.startSecond()));
+    expect(await canRead(otherClient)).toBe(true);
+    await attachPolicy([allow, deny]);
+    await expect.poll(() => canRead(otherClient), { timeout: 20_000 }).toBe(false);
+    otherClient.destroy();
+  },
+);
 
 it('matches a pattern exactly when the equivalent regular expression does', () => {
   const textOf = (...letters: string[]) =>

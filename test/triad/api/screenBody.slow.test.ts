@@ -111,7 +111,7 @@ describe('on generated items', () => {
   const bodyOf = (Item: object, isEscaped: boolean): string =>
     (isEscaped ? escapeNonAscii : String)(JSON.stringify({ TableName: 'abc', Item }, null, 1));
 
-  it('accepts every item of exactly the maximum size', () => {
+  it('accepts every item of exactly the maximum size', { tags: 'full' }, () => {
     const property = fc.property(value, fc.boolean(), (v, isEscaped) => {
       const padding = itemBytesMax - attributesBytes(parseAttributeMap({ v, p: { S: '' } }));
       const body = bodyOf({ v, p: { S: 'x'.repeat(padding) } }, isEscaped);
@@ -196,6 +196,7 @@ describe('an endpoint', () => {
     ['UpdateItem', (value) => `${key},"AttributeUpdates":{"v":{"Value":${value}}}`],
   ])(
     'gives %s the same error for many values as for one long value (%#)',
+    { tags: 'full' },
     async (operation, members) => {
       const unscreened = await errorOf(operation, members(`{"L":[${text(3 << 20)}]}`));
       expect(await errorOf(operation, members(numberList(500_000)))).toBe(
@@ -204,7 +205,7 @@ describe('an endpoint', () => {
     },
   );
 
-  it('stores a valid large batch', async () => {
+  it('stores a valid large batch', { tags: 'full' }, async () => {
     const v: unknown = JSON.parse(numberList(30_000));
     const large = [...'abc'].map((S) => ({ PutRequest: { Item: { k: { S }, v } } }));
     const body = JSON.stringify({ RequestItems: { large } });

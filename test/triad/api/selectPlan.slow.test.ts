@@ -193,21 +193,25 @@ it.each([
   ['grid', 's'],
   ['grid.byX', 'x'],
   ['grid.wide', 'x'],
-] as const)('returns each matching item of %s once and in order', async (from, sort) => {
-  const property = fc.asyncProperty(
-    clauses(2),
-    fc.integer({ min: 1, max: 4 }),
-    fc.boolean(),
-    async ([where, holds], limit, isReverse) => {
-      const order = `ORDER BY p, ${sort} ${isReverse ? 'DESC' : 'ASC'}`;
-      const pages = await pagesOf(`${from} WHERE p IN [2, 1] AND ${where} ${order}`, limit);
-      if (typeof pages === 'string') expect(pages).toMatch(/^Overlapping/);
-      fc.pre(typeof pages !== 'string');
-      const expected = rows
-        .filter(holds)
-        .sort((a, b) => a.p - b.p || (a[sort] - b[sort] || a.s - b.s) * (isReverse ? -1 : 1));
-      expect(pages.flatMap(({ labels }) => labels)).toEqual(expected.map(label));
-    },
-  );
-  await fc.assert(property, { seed, numRuns });
-});
+] as const)(
+  'returns each matching item of %s once and in order',
+  { tags: 'full' },
+  async (from, sort) => {
+    const property = fc.asyncProperty(
+      clauses(2),
+      fc.integer({ min: 1, max: 4 }),
+      fc.boolean(),
+      async ([where, holds], limit, isReverse) => {
+        const order = `ORDER BY p, ${sort} ${isReverse ? 'DESC' : 'ASC'}`;
+        const pages = await pagesOf(`${from} WHERE p IN [2, 1] AND ${where} ${order}`, limit);
+        if (typeof pages === 'string') expect(pages).toMatch(/^Overlapping/);
+        fc.pre(typeof pages !== 'string');
+        const expected = rows
+          .filter(holds)
+          .sort((a, b) => a.p - b.p || (a[sort] - b[sort] || a.s - b.s) * (isReverse ? -1 : 1));
+        expect(pages.flatMap(({ labels }) => labels)).toEqual(expected.map(label));
+      },
+    );
+    await fc.assert(property, { seed, numRuns });
+  },
+);

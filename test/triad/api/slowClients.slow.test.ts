@@ -47,13 +47,17 @@ it.each([
     'body',
     `${requestHead}X-Amz-Target: DynamoDB_20120810.ListTables\r\nContent-Length: 9\r\n\r\n{`,
   ],
-])('closes a connection that never finishes its %s, and serves other clients', async (_, text) => {
-  const endpoint = await startWithLimits({ headersMs: 400, requestMs: 800 });
-  const closing = readUntilClosed(await openSocket(endpoint, text));
-  expect((await sendRequest(endpoint.url, 'ListTables', '{}')).status).toBe(200);
-  expect(await closing).toMatch(/^HTTP\/1.1 408 /);
-  expect(endpoint.warnings).toEqual([]);
-});
+])(
+  'closes a connection that never finishes its %s, and serves other clients',
+  { tags: 'full' },
+  async (_, text) => {
+    const endpoint = await startWithLimits({ headersMs: 400, requestMs: 800 });
+    const closing = readUntilClosed(await openSocket(endpoint, text));
+    expect((await sendRequest(endpoint.url, 'ListTables', '{}')).status).toBe(200);
+    expect(await closing).toMatch(/^HTTP\/1.1 408 /);
+    expect(endpoint.warnings).toEqual([]);
+  },
+);
 
 it('refuses connections above the limit until one closes', async () => {
   const endpoint = await startWithLimits({ connectionsMax: 3 });
@@ -94,21 +98,25 @@ it('rejects large requests beyond its memory limit, but still serves small ones'
 it.each([
   ['after a timeout', { stallTimeoutMs: 100 }],
   ['when they exceed the memory limit', { responsesBytesMax: 1 << 20, responseGracePeriodMs: 0 }],
-])('closes a connection that does not read its responses, %s', async (_, limits) => {
-  const endpoint = await startWithLimits(limits);
-  const Key = { k: { S: 'a' } };
-  const Item = { ...Key, text: { S: 'a'.repeat(390_000) } };
-  await sendRequest(endpoint.url, 'CreateTable', JSON.stringify(plainTable('large')));
-  await sendRequest(endpoint.url, 'PutItem', JSON.stringify({ TableName: 'large', Item }));
-  const get = JSON.stringify({ TableName: 'large', Key, ConsistentRead: true });
-  const request = `${requestHead}${targetHeader.replace('ListTables', 'GetItem')}Content-Length: ${get.length}\r\n\r\n${get}`;
-  // The responses exceed what the kernel buffers for a client that does not read.
-  const socket = await openSocket(endpoint, request.repeat(30));
-  // The client notices the close only by writing. Empty lines between requests are ignored.
-  const isClosed = (): boolean => socket.destroyed || (socket.write('\r\n'), false);
-  await expect.poll(isClosed, { timeout: 30_000 }).toBe(true);
-  expect((await sendRequest(endpoint.url, 'ListTables', '{}')).status).toBe(200);
-});
+])(
+  'closes a connection that does not read its responses, %s',
+  { tags: 'full' },
+  async (_, limits) => {
+    const endpoint = await startWithLimits(limits);
+    const Key = { k: { S: 'a' } };
+    const Item = { ...Key, text: { S: 'a'.repeat(390_000) } };
+    await sendRequest(endpoint.url, 'CreateTable', JSON.stringify(plainTable('large')));
+    await sendRequest(endpoint.url, 'PutItem', JSON.stringify({ TableName: 'large', Item }));
+    const get = JSON.stringify({ TableName: 'large', Key, ConsistentRead: true });
+    const request = `${requestHead}${targetHeader.replace('ListTables', 'GetItem')}Content-Length: ${get.length}\r\n\r\n${get}`;
+    // The responses exceed what the kernel buffers for a client that does not read.
+    const socket = await openSocket(endpoint, request.repeat(30));
+    // The client notices the close only by writing. Empty lines between requests are ignored.
+    const isClosed = (): boolean => socket.destroyed || (socket.write('\r\n'), false);
+    await expect.poll(isClosed, { timeout: 30_000 }).toBe(true);
+    expect((await sendRequest(endpoint.url, 'ListTables', '{}')).status).toBe(200);
+  },
+);
 
 it('authenticates a large body before parsing it, but parses a small body first', async () => {
   const endpoint = await startedEndpoint({ secrets: new Map([['local', 'local']]) });

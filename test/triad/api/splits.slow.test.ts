@@ -36,7 +36,7 @@ const table = {
 
 it(
   'splits a table under writes without losing or duplicating any',
-  { timeout: timeoutMs },
+  { tags: 'full', timeout: timeoutMs },
   async () => {
     await region.send('CreateTable', { ...table, TableName: 'counts' });
     const workload = region.startCounters('counts', 20);
@@ -52,7 +52,7 @@ it(
 
 it(
   'keeps a global index consistent with its table while the groups of both split',
-  { timeout: timeoutMs },
+  { tags: 'full', timeout: timeoutMs },
   async () => {
     const index = {
       IndexName: 'by-owner',
@@ -105,21 +105,25 @@ it('deletes a table and all its groups during a split', { timeout: timeoutMs }, 
   await expect.poll(names, { timeout: 60_000 }).toEqual(['counts', 'songs']);
 });
 
-it('splits a group automatically when it grows too large', { timeout: timeoutMs }, async () => {
-  await region.send('CreateTable', { ...table, TableName: 'large' });
-  const value = { S: 'x'.repeat(4_000) };
-  const items = Array.from({ length: 100 }, (_, i) => ({ k: { S: `${i}` }, value }));
-  for (const Item of items) await region.send('PutItem', { TableName: 'large', Item });
-  const before = (await region.dedicatedGroups()).length;
-  const stopAutoSplit = region.startAutoSplit(250_000);
-  // After one split, both halves are below the threshold.
-  await expect
-    .poll(async () => (await region.dedicatedGroups()).length, { timeout: 60_000 })
-    .toBe(before + 1);
-  await stopAutoSplit();
-  const { Count } = await region.send('Scan', { TableName: 'large', ConsistentRead: true });
-  expect(Count).toBe(items.length);
-});
+it(
+  'splits a group automatically when it grows too large',
+  { tags: 'full', timeout: timeoutMs },
+  async () => {
+    await region.send('CreateTable', { ...table, TableName: 'large' });
+    const value = { S: 'x'.repeat(4_000) };
+    const items = Array.from({ length: 100 }, (_, i) => ({ k: { S: `${i}` }, value }));
+    for (const Item of items) await region.send('PutItem', { TableName: 'large', Item });
+    const before = (await region.dedicatedGroups()).length;
+    const stopAutoSplit = region.startAutoSplit(250_000);
+    // After one split, both halves are below the threshold.
+    await expect
+      .poll(async () => (await region.dedicatedGroups()).length, { timeout: 60_000 })
+      .toBe(before + 1);
+    await stopAutoSplit();
+    const { Count } = await region.send('Scan', { TableName: 'large', ConsistentRead: true });
+    expect(Count).toBe(items.length);
+  },
+);
 
 it(
   'ignores a delayed split request after the split was abandoned',

@@ -72,6 +72,7 @@ it.each([
   ['NEW_AND_OLD_IMAGES', item(1), item(2)],
 ] as const)(
   'a %s stream records changes, and omits writes that change nothing',
+  { tags: 'full' },
   async (TableName, before, after) => {
     const arn = await createSingleShardTable(TableName, withStream(TableName));
     for (const n of [1, 1, 2]) await db.putItem({ TableName, Item: item(n) });

@@ -77,7 +77,7 @@ const writes: readonly ((db: DynamoDB, n: number) => Promise<unknown>)[] = [
 ];
 
 describe('test mode', () => {
-  it('shows every kind of write to every kind of read', async () => {
+  it('shows every kind of write to every kind of read', { tags: 'full' }, async () => {
     const { db } = await startWithTable();
     let n = 0;
     for (const write of writes)
@@ -134,23 +134,27 @@ describe('test mode', () => {
     ]);
   });
 
-  it('runs concurrent transactions and writes on one item without conflicts', async () => {
-    const { db } = await startWithTable();
-    const Update = {
-      TableName,
-      Key,
-      UpdateExpression: 'ADD n :one',
-      ExpressionAttributeValues: { ':one': { N: '1' } },
-    };
-    await Promise.all(
-      Array.from({ length: 40 }, (_, i) =>
-        i % 4 === 0
-          ? db.updateItem(Update)
-          : db.transactWriteItems({ TransactItems: [{ Update }] }),
-      ),
-    );
-    expect(versionOf((await db.getItem({ TableName, Key })).Item)).toBe(40);
-  });
+  it(
+    'runs concurrent transactions and writes on one item without conflicts',
+    { tags: 'full' },
+    async () => {
+      const { db } = await startWithTable();
+      const Update = {
+        TableName,
+        Key,
+        UpdateExpression: 'ADD n :one',
+        ExpressionAttributeValues: { ':one': { N: '1' } },
+      };
+      await Promise.all(
+        Array.from({ length: 40 }, (_, i) =>
+          i % 4 === 0
+            ? db.updateItem(Update)
+            : db.transactWriteItems({ TransactItems: [{ Update }] }),
+        ),
+      );
+      expect(versionOf((await db.getItem({ TableName, Key })).Item)).toBe(40);
+    },
+  );
 
   it('keeps regions separate, unless they share a database', async () => {
     const otherRegionClient = ({ endpoint }: TestServer): DynamoDB =>
@@ -199,6 +203,7 @@ describe('test mode', () => {
 describe('stale reads', () => {
   it.each(Object.entries(reads))(
     '%s misses a write up to three times, and never returns an older version afterwards',
+    { tags: 'full' },
     async (_, read) => {
       const { db } = await startWithTable({ stale: 1 });
       const lags: string[] = [];
@@ -231,21 +236,25 @@ describe('stale reads', () => {
     expect((await db.scan({ TableName })).Items!.map(versionOf)[0]).toBeGreaterThanOrEqual(2);
   });
 
-  it('staleness depends on the seed, but not on names, keys or other tables', async () => {
-    const counts = async (db: DynamoDB): Promise<readonly number[]> => {
-      const ownTable = { TableName: randomUUID() };
-      await db.createTable({ ...indexedTable, ...ownTable });
-      const seen: number[] = [];
-      for (let n = 0; n < 10; n += 1) {
-        await db.putItem({ ...ownTable, Item: { ...version(n), k: { S: randomUUID() } } });
-        seen.push((await db.scan({ ...ownTable, IndexName })).Count!);
-      }
-      await db.deleteTable(ownTable);
-      return seen;
-    };
-    const first = await counts((await startWithTable({ stale: 0 })).db);
-    const { db } = await startWithTable({ stale: 0 });
-    expect(await Promise.all([counts(db), counts(db)])).toEqual([first, first]);
-    expect(await counts((await startWithTable({ stale: 1 })).db)).not.toEqual(first);
-  });
+  it(
+    'staleness depends on the seed, but not on names, keys or other tables',
+    { tags: 'full' },
+    async () => {
+      const counts = async (db: DynamoDB): Promise<readonly number[]> => {
+        const ownTable = { TableName: randomUUID() };
+        await db.createTable({ ...indexedTable, ...ownTable });
+        const seen: number[] = [];
+        for (let n = 0; n < 10; n += 1) {
+          await db.putItem({ ...ownTable, Item: { ...version(n), k: { S: randomUUID() } } });
+          seen.push((await db.scan({ ...ownTable, IndexName })).Count!);
+        }
+        await db.deleteTable(ownTable);
+        return seen;
+      };
+      const first = await counts((await startWithTable({ stale: 0 })).db);
+      const { db } = await startWithTable({ stale: 0 });
+      expect(await Promise.all([counts(db), counts(db)])).toEqual([first, first]);
+      expect(await counts((await startWithTable({ stale: 1 })).db)).not.toEqual(first);
+    },
+  );
 });

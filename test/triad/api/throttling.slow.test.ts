@@ -41,28 +41,32 @@ async function exhaustWriteCapacity(
   }
 }
 
-it('gives a new table 300 seconds of burst capacity, then throttles it as AWS does', async () => {
-  const startMs = performance.now();
-  await createProvisionedTable('small', 1);
-  const { served, throttledResponse } = await exhaustWriteCapacity('small');
-  // The table gains one unit per second, and the last write may overdraw its capacity.
-  const units = 300 + (performance.now() - startMs) / 1_000;
-  expect(served).toBeGreaterThanOrEqual(10);
-  expect(served).toBeLessThanOrEqual(units / 30 + 2);
-  expect(throttledResponse.status).toBe(400);
-  expect(throttledResponse.json).toEqual({
-    __type: 'com.amazonaws.dynamodb.v20120810#ProvisionedThroughputExceededException',
-    message:
-      'The level of configured provisioned throughput for the table was exceeded. Consider increasing ' +
-      'your provisioning level with the UpdateTable API.',
-    ThrottlingReasons: [
-      {
-        reason: 'TableWriteProvisionedThroughputExceeded',
-        resource: 'arn:aws:dynamodb:local:000000000000:table/small',
-      },
-    ],
-  });
-});
+it(
+  'gives a new table 300 seconds of burst capacity, then throttles it as AWS does',
+  { tags: 'full' },
+  async () => {
+    const startMs = performance.now();
+    await createProvisionedTable('small', 1);
+    const { served, throttledResponse } = await exhaustWriteCapacity('small');
+    // The table gains one unit per second, and the last write may overdraw its capacity.
+    const units = 300 + (performance.now() - startMs) / 1_000;
+    expect(served).toBeGreaterThanOrEqual(10);
+    expect(served).toBeLessThanOrEqual(units / 30 + 2);
+    expect(throttledResponse.status).toBe(400);
+    expect(throttledResponse.json).toEqual({
+      __type: 'com.amazonaws.dynamodb.v20120810#ProvisionedThroughputExceededException',
+      message:
+        'The level of configured provisioned throughput for the table was exceeded. Consider increasing ' +
+        'your provisioning level with the UpdateTable API.',
+      ThrottlingReasons: [
+        {
+          reason: 'TableWriteProvisionedThroughputExceeded',
+          resource: 'arn:aws:dynamodb:local:000000000000:table/small',
+        },
+      ],
+    });
+  },
+);
 
 it('returns the throttled items of a batch as unprocessed, and fails a batch that is throttled entirely', async () => {
   await createProvisionedTable('first', 1);
@@ -152,7 +156,7 @@ it('applies none of the concurrent writes that it throttles, and overdraws by on
   expect(json['Item']).toMatchObject({ n: { N: `${served}` } });
 });
 
-it('does not throttle an on-demand table under a typical test load', async () => {
+it('does not throttle an on-demand table under a typical test load', { tags: 'full' }, async () => {
   await send('CreateTable', { TableName: 'demand', ...keys, BillingMode: 'PAY_PER_REQUEST' });
   const writes = Array.from({ length: 200 }, (_, i) =>
     send('PutItem', { TableName: 'demand', Item: itemOf(`${i}`) }),

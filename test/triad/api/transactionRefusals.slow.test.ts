@@ -98,6 +98,7 @@ describe('during a running transaction', () => {
 
   it.each(['decide', 'release'] as const)(
     'single writes to its items are rejected before its %s step, and succeed afterwards',
+    { tags: 'full' },
     async (kind) => {
       const keys = ['new', 'replaced', 'deleted', 'checked'].map((k) => `${kind} ${k}`);
       const [newKey = '', replacedKey = '', deletedKey = '', checkedKey = ''] = keys;
@@ -191,21 +192,28 @@ describe('a table that has no capacity left', () => {
       'provisioned throughput for the table was exceeded',
     ],
     ['ThrottlingError', onDemand, 'exceeds the current capacity of your table or index'],
-  ])('cancels writes and reads with the reason %s', async (Code, capacity, message) => {
-    await db.createTable({ ...plainTable(Code), ...capacity });
-    // This write costs more than the table's burst capacity, and overdraws it for minutes.
-    await db.putItem(put('large', 'x'.repeat(400_000), Code));
-    const reasons = [
-      { Code: 'None' },
-      { Code, Message: expect.stringContaining(message) as string },
-    ];
-    const writes = [{ Put: put(Code, 'transaction') }, { Put: put('small', 'transaction', Code) }];
-    const reads = [{ Get: itemKey(Code) }, { Get: itemKey('large', Code) }];
+  ])(
+    'cancels writes and reads with the reason %s',
+    { tags: 'full' },
+    async (Code, capacity, message) => {
+      await db.createTable({ ...plainTable(Code), ...capacity });
+      // This write costs more than the table's burst capacity, and overdraws it for minutes.
+      await db.putItem(put('large', 'x'.repeat(400_000), Code));
+      const reasons = [
+        { Code: 'None' },
+        { Code, Message: expect.stringContaining(message) as string },
+      ];
+      const writes = [
+        { Put: put(Code, 'transaction') },
+        { Put: put('small', 'transaction', Code) },
+      ];
+      const reads = [{ Get: itemKey(Code) }, { Get: itemKey('large', Code) }];
 
-    expect(await reasonsOf(db.transactWriteItems({ TransactItems: writes }))).toEqual(reasons);
-    expect(await lastWriterOf(Code)).toBeUndefined();
-    // A read is charged only after it has found its item, so the first reads may succeed.
-    const read = () => reasonsOf(db.transactGetItems({ TransactItems: reads }));
-    await expect.poll(read, pollOptions).toEqual(reasons);
-  });
+      expect(await reasonsOf(db.transactWriteItems({ TransactItems: writes }))).toEqual(reasons);
+      expect(await lastWriterOf(Code)).toBeUndefined();
+      // A read is charged only after it has found its item, so the first reads may succeed.
+      const read = () => reasonsOf(db.transactGetItems({ TransactItems: reads }));
+      await expect.poll(read, pollOptions).toEqual(reasons);
+    },
+  );
 });

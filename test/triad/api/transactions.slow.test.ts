@@ -242,7 +242,7 @@ describe('TransactWriteItems', () => {
     expect(await read(...all)).toEqual(all.map((k) => item(k, n(1))));
   });
 
-  it('accepts exactly 4 MB in a request or a response, and no more', async () => {
+  it('accepts exactly 4 MB in a request or a response, and no more', { tags: 'full' }, async () => {
     const all = keys('L', 16);
     const putOfSize = (k: string, extra = 0): TransactWriteItem =>
       put(k, { t: { S: 'x'.repeat((256 << 10) - 'kL100t'.length + extra) } });

@@ -69,14 +69,18 @@ it('warm throughput rises to the rate that an unthrottled table and its index su
   expect(warmRates()).toEqual({ read: 12_000, write: 5_400, index: 8_100 });
 });
 
-it('warm throughput rises to twice the peak of a throttled table, but only after the scaling delay', async () => {
-  const { write, warmRates } = simulateTable(/* isThrottled */ true);
-  await write(3_500, 29 * 60);
-  expect(warmRates().write).toBe(4_000);
-  await write(3_500, 2 * 60);
-  expect(warmRates().write / 7_000).toBeCloseTo(1, 0);
-  expect(warmRates().write).toBeGreaterThanOrEqual(7_000);
-});
+it(
+  'warm throughput rises to twice the peak of a throttled table, but only after the scaling delay',
+  { tags: 'full' },
+  async () => {
+    const { write, warmRates } = simulateTable(/* isThrottled */ true);
+    await write(3_500, 29 * 60);
+    expect(warmRates().write).toBe(4_000);
+    await write(3_500, 2 * 60);
+    expect(warmRates().write / 7_000).toBeCloseTo(1, 0);
+    expect(warmRates().write).toBeGreaterThanOrEqual(7_000);
+  },
+);
 
 it('warm throughput ignores what a provisioned table consumes', async () => {
   const { write, warmRates } = simulateTable(/* isThrottled */ false, {

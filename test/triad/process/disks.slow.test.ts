@@ -101,35 +101,44 @@ async function replicasOn(node: string): Promise<(string | undefined)[]> {
 }
 
 describe.skipIf(!canMount)('a node whose disk is full (skipped if tmpfs cannot be mounted)', () => {
-  it('becomes read-only, stops leading, and is replaced', { timeout: limitMs }, async () => {
-    const workload = startLoad('full');
-    await workload.nextWrite();
-    const before = await replicasOn('n1');
-    const freeSpace = fillDisk(join(region.folder, 'n1'));
-    await waitForAllGroups(
-      (members) => memberOn(members, 'n1') === undefined && memberOn(members, 'l1') !== undefined,
-    );
-    await workload.nextWrite();
+  it(
+    'becomes read-only, stops leading, and is replaced',
+    { tags: 'full', timeout: limitMs },
+    async () => {
+      const workload = startLoad('full');
+      await workload.nextWrite();
+      const before = await replicasOn('n1');
+      const freeSpace = fillDisk(join(region.folder, 'n1'));
+      await waitForAllGroups(
+        (members) => memberOn(members, 'n1') === undefined && memberOn(members, 'l1') !== undefined,
+      );
+      await workload.nextWrite();
 
-    const statusOutput = execFileSync(process.execPath, [main, 'status', '--data', region.folder]);
-    expect(statusOutput.toString()).toMatch(/^ {2}n1 +z1 +readOnly/m);
-    const { mode, groups: hostedGroups } = await statusOf('n1');
-    expect([mode, hostedGroups.filter(({ phase }) => phase !== 'follower')]).toEqual([
-      'readOnly',
-      [],
-    ]);
-    await expectFullDiskReported(statusOutput.toString());
+      const statusOutput = execFileSync(process.execPath, [
+        main,
+        'status',
+        '--data',
+        region.folder,
+      ]);
+      expect(statusOutput.toString()).toMatch(/^ {2}n1 +z1 +readOnly/m);
+      const { mode, groups: hostedGroups } = await statusOf('n1');
+      expect([mode, hostedGroups.filter(({ phase }) => phase !== 'follower')]).toEqual([
+        'readOnly',
+        [],
+      ]);
+      await expectFullDiskReported(statusOutput.toString());
 
-    // After space is freed and the node is restarted, it works normally again.
-    freeSpace();
-    region.kill('n1', 'SIGTERM');
-    await waitForAllGroups(
-      (members) => memberOn(members, 'n1') !== undefined && isFullyHealed(members),
-    );
-    const after = await replicasOn('n1');
-    expect(after.filter((name) => before.includes(name))).toEqual([]);
-    await expectLinearizable(workload);
-  });
+      // After space is freed and the node is restarted, it works normally again.
+      freeSpace();
+      region.kill('n1', 'SIGTERM');
+      await waitForAllGroups(
+        (members) => memberOn(members, 'n1') !== undefined && isFullyHealed(members),
+      );
+      const after = await replicasOn('n1');
+      expect(after.filter((name) => before.includes(name))).toEqual([]);
+      await expectLinearizable(workload);
+    },
+  );
 });
 
 /**
@@ -203,22 +212,26 @@ describe.skipIf(!canTrace)('slow disks (skipped without strace)', () => {
   const totalRounds = async (): Promise<number> =>
     (await groupsOn('n1')).reduce((sum, { round }) => sum + round, 0);
 
-  it('on a leader cause another node to take over', { timeout: limitMs }, async () => {
-    const workload = startLoad('slow');
-    const leader = await region.leaderOf(1);
-    const stopFault = await injectFsyncFault(pidOf(leader), delayFault);
-    const groupsLed = async (): Promise<unknown[]> =>
-      (await groupsOn(leader)).filter(({ phase }) => phase === 'leader');
-    while ((await groupsLed()).length > 0) await workload.nextWrite();
-    // The other nodes no longer wait for the slow node, which does not lead again until its disk
-    // recovers.
-    for (let writes = 0; writes < 40; writes += 1) await workload.nextWrite();
-    expect([await groupsLed(), (await region.leaderOf(1)) === leader]).toEqual([[], false]);
-    await stopFault();
-    await expectLinearizable(workload);
-  });
+  it(
+    'on a leader cause another node to take over',
+    { tags: 'full', timeout: limitMs },
+    async () => {
+      const workload = startLoad('slow');
+      const leader = await region.leaderOf(1);
+      const stopFault = await injectFsyncFault(pidOf(leader), delayFault);
+      const groupsLed = async (): Promise<unknown[]> =>
+        (await groupsOn(leader)).filter(({ phase }) => phase === 'leader');
+      while ((await groupsLed()).length > 0) await workload.nextWrite();
+      // The other nodes no longer wait for the slow node, which does not lead again until its disk
+      // recovers.
+      for (let writes = 0; writes < 40; writes += 1) await workload.nextWrite();
+      expect([await groupsLed(), (await region.leaderOf(1)) === leader]).toEqual([[], false]);
+      await stopFault();
+      await expectLinearizable(workload);
+    },
+  );
 
-  it('on all nodes still leave a stable leader', { timeout: limitMs }, async () => {
+  it('on all nodes still leave a stable leader', { tags: 'full', timeout: limitMs }, async () => {
     const workload = startLoad('all-slow');
     await workload.nextWrite();
     const nodes = ['n1', 'n2', 'n3'];
@@ -240,7 +253,7 @@ describe.skipIf(!canTrace)('slow disks (skipped without strace)', () => {
 describe('corruption of acknowledged log entries', () => {
   it(
     'on two nodes, in a different group on each, is repaired from peers',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       const workload = startLoad('damaged');
       for (let writes = 0; writes < 40; writes += 1) await workload.nextWrite();

@@ -70,7 +70,7 @@ describe('docs/triad', () => {
     expect(regionSchema.parse({ ...region, archive }).archive).toMatchObject({ kind: 's3' });
   });
 
-  it('shows a client that runs', { timeout: limitMs }, async () => {
+  it('shows a client that runs', { tags: 'full', timeout: limitMs }, async () => {
     // The other blocks are fragments.
     const [example, ...otherBlocks] = codeBlocks('js').filter((text) => text.includes('import '));
     expect(otherBlocks).toEqual([]);
@@ -111,7 +111,7 @@ describe('a region', () => {
 
   it(
     'handles more data in one event loop turn than fits in a frame',
-    { timeout: 2 * limitMs },
+    { tags: 'full', timeout: 2 * limitMs },
     async () => {
       // The nodes and the client share one thread, so allow extra time on a busy machine.
       const options = { region: region.region, timeoutMs: limitMs };

@@ -87,7 +87,7 @@ it('logs the first rejected access key once, with a hint about --no-auth', async
   expect(regionLog.match(/--no-auth/g)).toHaveLength(1);
 });
 
-it('creates a table, writes and queries its items, and deletes it', async () => {
+it('creates a table, writes and queries its items, and deletes it', { tags: 'full' }, async () => {
   const TableName = 'music';
   await client.send(
     new CreateTableCommand({
@@ -144,7 +144,7 @@ it('creates a table, writes and queries its items, and deletes it', async () => 
   );
 });
 
-it('restores a table from a backup, with a different capacity', async () => {
+it('restores a table from a backup, with a different capacity', { tags: 'full' }, async () => {
   const db = officialClient(`http://127.0.0.1:${port}`);
   const pollOptions = { timeout: 60_000, interval: 200 };
   const Item = { k: { S: 'a' }, cover: { B: new Uint8Array([0, 127, 255]) } };
@@ -212,11 +212,15 @@ const readProcFile = (pid: number, file: string): string =>
   readFileSync(`/proc/${pid}/${file}`, 'utf8');
 
 // The child processes are called roles. devRegion.isolated.slow.test.ts checks the order in which they stop.
-it('stops its child processes on Ctrl-C, although they ignore the signal that they also receive', async () => {
-  const pid = regionProcess.pid!;
-  const roles = readProcFile(pid, `task/${pid}/children`).trim().split(' ').map(Number);
-  for (const role of roles) expect(readProcFile(role, 'environ')).toContain(`${roleVariable}=`);
-  for (const each of [...roles, pid]) process.kill(each, 'SIGINT');
-  expect(await exited).toEqual([0, null]);
-  expect(roles.filter((role) => existsSync(`/proc/${role}`))).toEqual([]);
-});
+it(
+  'stops its child processes on Ctrl-C, although they ignore the signal that they also receive',
+  { tags: 'full' },
+  async () => {
+    const pid = regionProcess.pid!;
+    const roles = readProcFile(pid, `task/${pid}/children`).trim().split(' ').map(Number);
+    for (const role of roles) expect(readProcFile(role, 'environ')).toContain(`${roleVariable}=`);
+    for (const each of [...roles, pid]) process.kill(each, 'SIGINT');
+    expect(await exited).toEqual([0, null]);
+    expect(roles.filter((role) => existsSync(`/proc/${role}`))).toEqual([]);
+  },
+);

@@ -55,23 +55,27 @@ describe('a game day', () => {
     expect(reportPage({ ...report, checks })).toContain('<li>&#60;script&#62;</li>');
   });
 
-  it('resumes in a stopped region, and leaves no process behind after SIGINT', async () => {
-    cpSync(gamedayFolder, join(root, 'again'), { recursive: true });
-    const running = gameday('--data again --rounds 1000');
-    onTestFinished(() => void running.kill('SIGKILL'));
-    // Its first line says that the region is up.
-    await once(running.stderr, 'data');
-    const children = `/proc/${running.pid}/task/${running.pid}/children`;
-    const pids = existsSync(children) ? readFileSync(children, 'utf8').trim().split(' ') : [];
-    const secondRun = await gameday('--data again');
-    expect(secondRun.stderr).toContain('a region is already running in this folder');
-    expect(secondRun.exitCode).toBe(2);
-    running.kill('SIGINT');
-    const { exitCode, stdout } = await running;
-    expect(exitCode).toBe(130);
-    expect(stdout).toContain('stored data was not verified');
-    expect(pids.filter((pid) => existsSync(`/proc/${pid}`))).toEqual([]);
-  });
+  it(
+    'resumes in a stopped region, and leaves no process behind after SIGINT',
+    { tags: 'full' },
+    async () => {
+      cpSync(gamedayFolder, join(root, 'again'), { recursive: true });
+      const running = gameday('--data again --rounds 1000');
+      onTestFinished(() => void running.kill('SIGKILL'));
+      // Its first line says that the region is up.
+      await once(running.stderr, 'data');
+      const children = `/proc/${running.pid}/task/${running.pid}/children`;
+      const pids = existsSync(children) ? readFileSync(children, 'utf8').trim().split(' ') : [];
+      const secondRun = await gameday('--data again');
+      expect(secondRun.stderr).toContain('a region is already running in this folder');
+      expect(secondRun.exitCode).toBe(2);
+      running.kill('SIGINT');
+      const { exitCode, stdout } = await running;
+      expect(exitCode).toBe(130);
+      expect(stdout).toContain('stored data was not verified');
+      expect(pids.filter((pid) => existsSync(`/proc/${pid}`))).toEqual([]);
+    },
+  );
 
   it('refuses a folder with unrelated files, and leaves it unchanged', async () => {
     const before = readdirSync(root);
@@ -180,7 +184,7 @@ describe('verification of stored data', () => {
     ]);
   });
 
-  it('accepts a vector index, and an item that has no vector', async () => {
+  it('accepts a vector index, and an item that has no vector', { tags: 'full' }, async () => {
     const folder = join(root, 'vectors');
     const region = await SplitRegion.start(folder, await freePorts(2, '127.0.0.1'));
     const [TableName, IndexName] = ['products', 'alike'];

@@ -28,7 +28,7 @@ afterAll(() => region.close());
 describe('a group under load', () => {
   it.each(slices)(
     'gets a new replica for a wiped one (%i)',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async (slice) => {
       const workload = startWorkload({ client: region.client, name: `wiped-${slice}-` });
       const lostReplicas = new Set<string>();
@@ -57,7 +57,7 @@ describe('a group under load', () => {
 
   it(
     'adds a log replica for a node that stays down, and then survives a second failure',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       const workload = startWorkload({ client: region.client, name: 'dead' });
       await workload.nextWrite();

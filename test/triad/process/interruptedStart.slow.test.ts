@@ -63,7 +63,7 @@ async function expectRegionServes(groups: number): Promise<void> {
 
 it(
   'a first start leaves nothing behind after Ctrl-C, and the next may use another group count',
-  { timeout: limitMs },
+  { tags: 'full', timeout: limitMs },
   async () => {
     const firstStart = spawnDev(2);
     await waitForFirstNode();

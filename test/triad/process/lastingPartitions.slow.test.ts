@@ -82,19 +82,23 @@ async function expectNothingLost(workload: Workload): Promise<void> {
 }
 
 describe('a lasting cut', { timeout: limitMs }, () => {
-  it('between the leader and a follower moves the leader, and replaces no member', async () => {
-    const replicas = await waitForCopiesOn(storageNodes);
-    const { leader, follower, third } = await currentRoles();
-    const workload = startWorkload({ client: region.client, name: 'link' });
-    network.cutBothWays(leader, follower);
+  it(
+    'between the leader and a follower moves the leader, and replaces no member',
+    { tags: 'full' },
+    async () => {
+      const replicas = await waitForCopiesOn(storageNodes);
+      const { leader, follower, third } = await currentRoles();
+      const workload = startWorkload({ client: region.client, name: 'link' });
+      network.cutBothWays(leader, follower);
 
-    await waitForMembers(region, (members) => memberOn(members, third)?.phase === 'leader');
-    await expectCutLinks(leader, [follower]);
-    const linkLine = [leader, follower].sort().join(' cannot exchange messages with ');
-    await expect.poll(runStatusCommand, pollOptions).toContain(linkLine);
-    await expectNothingLost(workload);
-    expect(await waitForCopiesOn(storageNodes)).toEqual(replicas);
-  });
+      await waitForMembers(region, (members) => memberOn(members, third)?.phase === 'leader');
+      await expectCutLinks(leader, [follower]);
+      const linkLine = [leader, follower].sort().join(' cannot exchange messages with ');
+      await expect.poll(runStatusCommand, pollOptions).toContain(linkLine);
+      await expectNothingLost(workload);
+      expect(await waitForCopiesOn(storageNodes)).toEqual(replicas);
+    },
+  );
 
   it('of a follower from all peers replaces it, so that the group survives another failure', async () => {
     const { leader, follower, third } = await currentRoles();
@@ -115,14 +119,18 @@ describe('a lasting cut', { timeout: limitMs }, () => {
     await expectNothingLost(workload);
   });
 
-  it('of only the messages from the leader elects another, and replaces the old one', async () => {
-    const { leader, follower, third } = await currentRoles();
-    const workload = startWorkload({ client: region.client, name: 'one-way' });
-    await workload.nextWrite();
-    for (const node of [follower, third]) network.cut(leader, node);
+  it(
+    'of only the messages from the leader elects another, and replaces the old one',
+    { tags: 'full' },
+    async () => {
+      const { leader, follower, third } = await currentRoles();
+      const workload = startWorkload({ client: region.client, name: 'one-way' });
+      await workload.nextWrite();
+      for (const node of [follower, third]) network.cut(leader, node);
 
-    await expectCutLinks(leader, [follower, third]);
-    await waitForCopiesOn([follower, third, 'l1']);
-    await expectNothingLost(workload);
-  });
+      await expectCutLinks(leader, [follower, third]);
+      await waitForCopiesOn([follower, third, 'l1']);
+      await expectNothingLost(workload);
+    },
+  );
 });

@@ -74,55 +74,59 @@ function containerCommands(): string[][] {
   ]);
 }
 
-it('the commands of the units and the container run a region, which stops on SIGTERM', async () => {
-  const data = mkdtempSync(join(tmpdir(), 'triad-commands-'));
-  const [controlPort = 0, port = 0] = await freePorts(2, '127.0.0.1');
-  const layout = { folder: data, groups: 1, inMemory: false, controlPort };
-  // Create the region first, as an operator does by hand.
-  const { region, close } = await startInProcessRegion({
-    ...layout,
-    logger: pino({ level: 'silent' }),
-  });
-  const client = connect(region.nodes, 1, { timeoutMs: 60_000 });
-  await client.put('k', 'before');
-  await close();
-  const [unitNodeCommand, controlCommand, endpointCommand] = ['node@', 'control', 'endpoint'].map(
-    (name) => {
-      const unit = read(`triad-${name}.service`).replaceAll('/var/lib/triad', data);
-      return [
-        main,
-        ...commandsOf(unit.replaceAll('%i', 'n2').replace(/8000 \$\w+/, `${port}`))[0]!,
-      ];
-    },
-  );
-  const [containerCommand, containerNodeCommand] = containerCommands();
-  const start = (args: readonly string[]) =>
-    execa(process.execPath, args, { cwd: data, reject: false });
-  const isControlPlaneUp = () =>
-    fetch(`http://127.0.0.1:${controlPort}/status`).then(({ ok }) => ok);
+it(
+  'the commands of the units and the container run a region, which stops on SIGTERM',
+  { tags: 'full' },
+  async () => {
+    const data = mkdtempSync(join(tmpdir(), 'triad-commands-'));
+    const [controlPort = 0, port = 0] = await freePorts(2, '127.0.0.1');
+    const layout = { folder: data, groups: 1, inMemory: false, controlPort };
+    // Create the region first, as an operator does by hand.
+    const { region, close } = await startInProcessRegion({
+      ...layout,
+      logger: pino({ level: 'silent' }),
+    });
+    const client = connect(region.nodes, 1, { timeoutMs: 60_000 });
+    await client.put('k', 'before');
+    await close();
+    const [unitNodeCommand, controlCommand, endpointCommand] = ['node@', 'control', 'endpoint'].map(
+      (name) => {
+        const unit = read(`triad-${name}.service`).replaceAll('/var/lib/triad', data);
+        return [
+          main,
+          ...commandsOf(unit.replaceAll('%i', 'n2').replace(/8000 \$\w+/, `${port}`))[0]!,
+        ];
+      },
+    );
+    const [containerCommand, containerNodeCommand] = containerCommands();
+    const start = (args: readonly string[]) =>
+      execa(process.execPath, args, { cwd: data, reject: false });
+    const isControlPlaneUp = () =>
+      fetch(`http://127.0.0.1:${controlPort}/status`).then(({ ok }) => ok);
 
-  // n3 is not started, so a write needs both of the other nodes.
-  const processes = [
-    controlCommand!,
-    unitNodeCommand!,
-    containerNodeCommand!,
-    endpointCommand!,
-  ].map(start);
-  try {
-    expect(await client.putIf('k', 'after', 'before')).toBe(true);
-    await expect.poll(isControlPlaneUp, { timeout: 60_000 }).toBe(true);
-    const isEndpointReady = () => fetch(`http://127.0.0.1:${port}/ready`).then(({ ok }) => ok);
-    await expect.poll(isEndpointReady, { timeout: 60_000 }).toBe(true);
-    // The container's default command also runs a control plane, which needs the same port.
-    processes[0]!.kill('SIGTERM');
-    await processes[0];
-    processes.push(start(containerCommand!));
-    await expect.poll(isControlPlaneUp, { timeout: 60_000 }).toBe(true);
-  } finally {
-    client.close();
-    for (const child of processes) child.kill('SIGTERM');
-  }
+    // n3 is not started, so a write needs both of the other nodes.
+    const processes = [
+      controlCommand!,
+      unitNodeCommand!,
+      containerNodeCommand!,
+      endpointCommand!,
+    ].map(start);
+    try {
+      expect(await client.putIf('k', 'after', 'before')).toBe(true);
+      await expect.poll(isControlPlaneUp, { timeout: 60_000 }).toBe(true);
+      const isEndpointReady = () => fetch(`http://127.0.0.1:${port}/ready`).then(({ ok }) => ok);
+      await expect.poll(isEndpointReady, { timeout: 60_000 }).toBe(true);
+      // The container's default command also runs a control plane, which needs the same port.
+      processes[0]!.kill('SIGTERM');
+      await processes[0];
+      processes.push(start(containerCommand!));
+      await expect.poll(isControlPlaneUp, { timeout: 60_000 }).toBe(true);
+    } finally {
+      client.close();
+      for (const child of processes) child.kill('SIGTERM');
+    }
 
-  expect((await Promise.all(processes)).map(({ exitCode }) => exitCode)).toEqual([0, 0, 0, 0, 0]);
-  rmSync(data, { recursive: true });
-});
+    expect((await Promise.all(processes)).map(({ exitCode }) => exitCode)).toEqual([0, 0, 0, 0, 0]);
+    rmSync(data, { recursive: true });
+  },
+);

@@ -93,7 +93,7 @@ afterAll(async () => {
 describe('triad dev', () => {
   it(
     'refuses a folder that cannot be created, including one below /proc',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       const file = join(root, 'file');
       writeFileSync(file, '');
@@ -125,44 +125,52 @@ describe('triad dev', () => {
     },
   );
 
-  it('refuses a folder in which a region is running', { timeout: limitMs }, async () => {
-    const link = join(root, 'link');
-    symlinkSync(region.folder, link);
-    const config = readFileSync(join(region.folder, 'region.json'));
-    for (const folder of [region.folder, link]) {
-      const { code, stderr } = await triad('dev', '--data', folder);
+  it(
+    'refuses a folder in which a region is running',
+    { tags: 'full', timeout: limitMs },
+    async () => {
+      const link = join(root, 'link');
+      symlinkSync(region.folder, link);
+      const config = readFileSync(join(region.folder, 'region.json'));
+      for (const folder of [region.folder, link]) {
+        const { code, stderr } = await triad('dev', '--data', folder);
+        expect([code, stderr]).toEqual([
+          1,
+          expect.stringContaining('a region is already running in this folder'),
+        ]);
+        expect(stderr).toContain('Stop it, or pass another folder to --data.');
+      }
+      expect(readFileSync(join(region.folder, 'region.json'))).toEqual(config);
+      await region.client.put('a', 'still there');
+    },
+  );
+
+  it(
+    'refuses a port that is in use, and leaves nothing behind',
+    { tags: 'full', timeout: limitMs },
+    async () => {
+      const { port, server } = await occupyPort();
+      const newFolder = join(root, 'fresh');
+      const { code, stderr } = await triad(
+        'dev',
+        '--data',
+        join(newFolder, 'er'),
+        '--control',
+        `${port}`,
+      );
+      server.close();
       expect([code, stderr]).toEqual([
         1,
-        expect.stringContaining('a region is already running in this folder'),
+        expect.stringContaining(`127.0.0.1:${port}, needed by the control`),
       ]);
-      expect(stderr).toContain('Stop it, or pass another folder to --data.');
-    }
-    expect(readFileSync(join(region.folder, 'region.json'))).toEqual(config);
-    await region.client.put('a', 'still there');
-  });
-
-  it('refuses a port that is in use, and leaves nothing behind', { timeout: limitMs }, async () => {
-    const { port, server } = await occupyPort();
-    const newFolder = join(root, 'fresh');
-    const { code, stderr } = await triad(
-      'dev',
-      '--data',
-      join(newFolder, 'er'),
-      '--control',
-      `${port}`,
-    );
-    server.close();
-    expect([code, stderr]).toEqual([
-      1,
-      expect.stringContaining(`127.0.0.1:${port}, needed by the control`),
-    ]);
-    expect(stderr).toContain('choose another with --control');
-    expect(existsSync(newFolder)).toBe(false);
-  });
+      expect(stderr).toContain('choose another with --control');
+      expect(existsSync(newFolder)).toBe(false);
+    },
+  );
 
   it(
     'exits if the endpoint of an in-process region cannot start',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       const [port] = await freePorts(1, '127.0.0.1');
       // The port is free until the control plane binds it.
@@ -174,7 +182,7 @@ describe('triad dev', () => {
 
   it(
     'refuses to start an existing region if one of its ports is in use',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       const config = JSON.parse(
         readFileSync(join(stoppedFolder, 'region.json'), 'utf8'),
@@ -200,7 +208,7 @@ describe('triad dev', () => {
     },
   );
 
-  it('refuses a config that it cannot read', { timeout: limitMs }, async () => {
+  it('refuses a config that it cannot read', { tags: 'full', timeout: limitMs }, async () => {
     const folder = join(root, 'newer');
     mkdirSync(folder);
     const config = JSON.parse(
@@ -219,7 +227,7 @@ describe('triad dev', () => {
     ['--groups', 'x'],
     ['--control', '0'],
     ['--control', '65536'],
-  ])('refuses %s %s', { timeout: limitMs }, async (flag, value) => {
+  ])('refuses %s %s', { tags: 'full', timeout: limitMs }, async (flag, value) => {
     const { code, stderr } = await triad('dev', flag, value);
     expect([code, stderr]).toEqual([2, expect.stringContaining(`Failed to parse "${value}"`)]);
   });
@@ -286,7 +294,7 @@ describe('triad node', () => {
 
   it(
     'refuses data that belongs to another config, and leaves it unchanged',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       const path = join(stoppedFolder, 'region.json');
       const text = readFileSync(path, 'utf8');
@@ -342,7 +350,7 @@ describe('triad node', () => {
 
   it(
     'refuses files in a newer format, and leaves them unchanged',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       const folder = join(stoppedFolder, 'n1');
       const names = readdirSync(folder).filter((name) =>

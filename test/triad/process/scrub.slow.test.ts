@@ -172,47 +172,54 @@ describe('a scrub', { timeout: limitMs }, () => {
     expect(tempFolders()).not.toContain(newFolder);
   }
 
-  it('run as a command with an S3 archive, reports an unavailable node and a bug in all replicas', async () => {
-    const s3 = await startS3Server();
-    const mutantBuild = buildMutant({
-      find: 'writes.push(toItemWrite(command));',
-      replace: "if (command.key !== 'key-31') writes.push(toItemWrite(command));",
-    });
-    const region = await startProcessRegion({
-      groups: 1,
-      program: mutantBuild.program,
-      archive: { kind: 's3', ...s3.archive },
-      environment: s3.environment,
-    });
-    const main = join(import.meta.dirname, '../../../dist/src/main.js');
-    const run = (...args: string[]) =>
-      execa(process.execPath, [main, 'scrub', '--data', region.folder, ...args], {
-        reject: false,
-        env: s3.environment,
+  it(
+    'run as a command with an S3 archive, reports an unavailable node and a bug in all replicas',
+    { tags: 'full' },
+    async () => {
+      const s3 = await startS3Server();
+      const mutantBuild = buildMutant({
+        find: 'writes.push(toItemWrite(command));',
+        replace: "if (command.key !== 'key-31') writes.push(toItemWrite(command));",
       });
-    try {
-      await putKeys(region, 1, 30);
-      const equalRun = await run('--json');
-      expect([equalRun.exitCode, equalRun.stdout]).toEqual([0, expect.stringContaining('"equal"')]);
-      const [group] = (JSON.parse(equalRun.stdout) as ScrubReport).groups;
-      expect(group).toMatchObject({ verdict: 'equal', rebuilt: { items: 30 } });
-      // Stop the control plane, so that it does not replace the unavailable node.
-      await region.dev.halt('control');
-      const leader = await region.leaderOf(1);
-      const follower = ['n1', 'n2', 'n3'].find((node) => node !== leader)!;
-      region.kill(follower, 'SIGSTOP');
-      await expectCleanInterrupt(run);
-      await region.dev.halt(follower);
-      await putKeys(region, 31, 32);
-      const differingRun = await run();
-      expect(differingRun.exitCode, differingRun.stdout).toBe(1);
-      expect(differingRun.stdout.match(/DIFFERS/g), differingRun.stdout).toHaveLength(2);
-      expect(differingRun.stdout).toContain('not read (its node does not answer)');
-      expect(differingRun.stdout).toContain('all live replicas differ from the rebuilt copy');
-    } finally {
-      await region.close();
-      mutantBuild.remove();
-      await s3.close();
-    }
-  });
+      const region = await startProcessRegion({
+        groups: 1,
+        program: mutantBuild.program,
+        archive: { kind: 's3', ...s3.archive },
+        environment: s3.environment,
+      });
+      const main = join(import.meta.dirname, '../../../dist/src/main.js');
+      const run = (...args: string[]) =>
+        execa(process.execPath, [main, 'scrub', '--data', region.folder, ...args], {
+          reject: false,
+          env: s3.environment,
+        });
+      try {
+        await putKeys(region, 1, 30);
+        const equalRun = await run('--json');
+        expect([equalRun.exitCode, equalRun.stdout]).toEqual([
+          0,
+          expect.stringContaining('"equal"'),
+        ]);
+        const [group] = (JSON.parse(equalRun.stdout) as ScrubReport).groups;
+        expect(group).toMatchObject({ verdict: 'equal', rebuilt: { items: 30 } });
+        // Stop the control plane, so that it does not replace the unavailable node.
+        await region.dev.halt('control');
+        const leader = await region.leaderOf(1);
+        const follower = ['n1', 'n2', 'n3'].find((node) => node !== leader)!;
+        region.kill(follower, 'SIGSTOP');
+        await expectCleanInterrupt(run);
+        await region.dev.halt(follower);
+        await putKeys(region, 31, 32);
+        const differingRun = await run();
+        expect(differingRun.exitCode, differingRun.stdout).toBe(1);
+        expect(differingRun.stdout.match(/DIFFERS/g), differingRun.stdout).toHaveLength(2);
+        expect(differingRun.stdout).toContain('not read (its node does not answer)');
+        expect(differingRun.stdout).toContain('all live replicas differ from the rebuilt copy');
+      } finally {
+        await region.close();
+        mutantBuild.remove();
+        await s3.close();
+      }
+    },
+  );
 });

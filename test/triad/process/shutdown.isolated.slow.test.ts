@@ -43,7 +43,7 @@ function countHandovers(node: string): number {
 
 it(
   'a leader hands over on SIGTERM: every call is answered, and the next leader need not wait for a lease',
-  { timeout: isLong ? 900_000 : 180_000 },
+  { tags: 'full', timeout: isLong ? 900_000 : 180_000 },
   async () => {
     const putIf = vi.spyOn(region.client, 'putIf');
     const workload = startWorkload({
@@ -81,7 +81,7 @@ it(
 
 it(
   'an endpoint exits if its parent process disconnects before it has started',
-  { timeout: 60_000 },
+  { tags: 'full', timeout: 60_000 },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'triad-ending-'));
     const config = join(folder, 'region.json');

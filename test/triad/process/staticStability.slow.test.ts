@@ -84,13 +84,17 @@ async function waitForMetadataRecovery(digest: MetadataStatus['digest']): Promis
   }, pollOptions);
 }
 
-it('a region keeps serving without the metadata service, and queries and updates it once it is back', async () => {
-  const { digest } = await metadataStatus();
-  await region.halt('m1');
-  await writeAndRead(20);
-  region.resume('m1');
-  await waitForMetadataRecovery(digest);
-});
+it(
+  'a region keeps serving without the metadata service, and queries and updates it once it is back',
+  { tags: 'full' },
+  async () => {
+    const { digest } = await metadataStatus();
+    await region.halt('m1');
+    await writeAndRead(20);
+    region.resume('m1');
+    await waitForMetadataRecovery(digest);
+  },
+);
 
 it('a region keeps serving without the control plane, and keeps querying the metadata service', async () => {
   await region.halt('control');
@@ -102,10 +106,14 @@ it('a region keeps serving without the control plane, and keeps querying the met
   );
 });
 
-it('a region keeps serving without either service, and refills the metadata service without the control plane', async () => {
-  const { digest } = await metadataStatus();
-  for (const role of ['m1', 'control']) await region.halt(role);
-  await writeAndRead(5);
-  region.resume('m1');
-  await waitForMetadataRecovery(digest);
-});
+it(
+  'a region keeps serving without either service, and refills the metadata service without the control plane',
+  { tags: 'full' },
+  async () => {
+    const { digest } = await metadataStatus();
+    for (const role of ['m1', 'control']) await region.halt(role);
+    await writeAndRead(5);
+    region.resume('m1');
+    await waitForMetadataRecovery(digest);
+  },
+);

@@ -36,7 +36,7 @@ it.each([
   expect(result.status).toBe(2);
 });
 
-it('runs the setup from the manual, and then lets the process exit', () => {
+it('runs the setup from the manual, and then lets the process exit', { tags: 'full' }, () => {
   const page = readFileSync(join(repository, 'docs/triad/testing.md'), 'utf8');
   const input = `${/```js test=\S+\n(.*?)```/s.exec(page)![1]}
     const teardown = await setup();

@@ -61,7 +61,7 @@ it("reports consumed write capacity in the nodes' metrics", testOptions, async (
 
 it(
   'splits a hot partition, and shows its traffic in `triad top` and `triad status`',
-  testOptions,
+  { ...testOptions, tags: 'full' },
   async () => {
     const partitionCounts = new Set<number>();
     let k = 0;
@@ -97,7 +97,7 @@ const [pauseMs, responsesAfterRecovery] = isLong ? [50, 100] : [250, 20];
 // One of these nodes holds the table's token bucket.
 it.each(['n1', 'n2', 'n3'])(
   'fails no request while %s is killed and restarted',
-  testOptions,
+  { ...testOptions, tags: 'full' },
   async (node) => {
     const responses: object[] = [];
     let isStopped = false;

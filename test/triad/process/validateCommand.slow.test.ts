@@ -22,7 +22,7 @@ function validate(name: string): { exit: number | null; output: string } {
   return { exit: status, output: stdout + stderr };
 }
 
-it('explains which folder to pass if it finds no recordings', () => {
+it('explains which folder to pass if it finds no recordings', { tags: 'full' }, () => {
   mkdirSync(join(folder, 'empty'));
   const { exit, output } = validate('empty');
   expect([exit, output]).toEqual([2, expect.stringMatching(/no recordings\. Pass the folder/)]);
@@ -62,49 +62,61 @@ describe.skipIf(!hasJava)(
     const withUnknownAction = (line: string): string =>
       /"group":1\b/.test(line) ? line.replace('"Reconfigure"', '"Teleport"') : line;
 
-    it('is inconclusive if one group cannot be translated, and compares every value that the others read', () => {
-      const report = reportOn(
-        unpackRecording(savedRecordings.version2, (lines) => lines.map(withUnknownAction)),
-      );
-      expect([report.exitCode, ...verdicts(report)]).toEqual([
-        4,
-        'unknown',
-        'accepted',
-        'accepted',
-      ]);
-      expect(report.notChecked[0]).toMatch(
-        /^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/,
-      );
-      const [, parent, child] = report.groups;
-      expect(child).toMatchObject({ parent: parent!.group, undeterminedValues: 0 });
-      expect(report.notChecked.join()).toMatch(/expressions.*range reads/);
-    });
+    it(
+      'is inconclusive if one group cannot be translated, and compares every value that the others read',
+      { tags: 'full' },
+      () => {
+        const report = reportOn(
+          unpackRecording(savedRecordings.version2, (lines) => lines.map(withUnknownAction)),
+        );
+        expect([report.exitCode, ...verdicts(report)]).toEqual([
+          4,
+          'unknown',
+          'accepted',
+          'accepted',
+        ]);
+        expect(report.notChecked[0]).toMatch(
+          /^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/,
+        );
+        const [, parent, child] = report.groups;
+        expect(child).toMatchObject({ parent: parent!.group, undeterminedValues: 0 });
+        expect(report.notChecked.join()).toMatch(/expressions.*range reads/);
+      },
+    );
 
-    it('reports a stale read in an old recording, even if another group cannot be translated', () => {
-      const withStaleRead = (line: string): string =>
-        line.includes('"StrongRead"') ? line.replace('after-put-a', 'during-put-a') : line;
-      const edit = (lines: string[]): string[] =>
-        until(3_000, lines).map(withStaleRead).map(withUnknownAction);
-      const report = reportOn(unpackRecording(savedRecordings.version1, edit));
-      expect([report.exitCode, ...verdicts(report).sort()]).toEqual([
-        1,
-        'accepted',
-        'rejected',
-        'unknown',
-      ]);
-      expect(report.notChecked).toContainEqual(
-        expect.stringMatching(/^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/),
-      );
-      const { reason } = report.groups.find(({ verdict }) => verdict === 'rejected')!;
-      expect(reason).toMatch(/n\d\.ndjson:\d+: StrongReadReturns\(.*during-put-a/);
-    });
+    it(
+      'reports a stale read in an old recording, even if another group cannot be translated',
+      { tags: 'full' },
+      () => {
+        const withStaleRead = (line: string): string =>
+          line.includes('"StrongRead"') ? line.replace('after-put-a', 'during-put-a') : line;
+        const edit = (lines: string[]): string[] =>
+          until(3_000, lines).map(withStaleRead).map(withUnknownAction);
+        const report = reportOn(unpackRecording(savedRecordings.version1, edit));
+        expect([report.exitCode, ...verdicts(report).sort()]).toEqual([
+          1,
+          'accepted',
+          'rejected',
+          'unknown',
+        ]);
+        expect(report.notChecked).toContainEqual(
+          expect.stringMatching(/^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/),
+        );
+        const { reason } = report.groups.find(({ verdict }) => verdict === 'rejected')!;
+        expect(reason).toMatch(/n\d\.ndjson:\d+: StrongReadReturns\(.*during-put-a/);
+      },
+    );
 
-    it('names a member whose recording is missing instead of rejecting the run', () => {
-      const recording = unpackRecording(savedRecordings.version2, (lines) => until(600, lines));
-      rmSync(join(recording, 'n1.ndjson'));
-      const report = reportOn(recording);
-      expect([report.exitCode, report.verdict]).toEqual([4, 'unknown']);
-      expect(report.notChecked[0]).toContain('the recording of n1-1 is missing');
-    });
+    it(
+      'names a member whose recording is missing instead of rejecting the run',
+      { tags: 'full' },
+      () => {
+        const recording = unpackRecording(savedRecordings.version2, (lines) => until(600, lines));
+        rmSync(join(recording, 'n1.ndjson'));
+        const report = reportOn(recording);
+        expect([report.exitCode, report.verdict]).toEqual([4, 'unknown']);
+        expect(report.notChecked[0]).toContain('the recording of n1-1 is missing');
+      },
+    );
   },
 );

@@ -101,7 +101,7 @@ async function checkPartitionWithBug(seededBug: SeededBug): Promise<RecordingRes
 describe.skipIf(!hasJava)('the recording of a region of processes', () => {
   it(
     'is a behaviour of the spec, with a linearizable history, although leaders were killed and suspended',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       for (let run = 0; run < (isLong ? 10 : 1); run += 1) {
         const recorded = await startRecordedRegion({});
@@ -149,14 +149,18 @@ describe.skipIf(!hasJava)('the recording of a region of processes', () => {
     expect(trace.groups[0]?.rejection?.event?.actions).toEqual(['Commit']);
   });
 
-  it('exposes a leader that reads without its lease', { timeout: limitMs }, async () => {
-    const { history, trace } = await checkPartitionWithBug({
-      find: 'return isQuorum(grantCount, state.group.members.length);',
-      replace: 'return true;',
-    });
-    expect(history.verdict).toBe('violation');
-    const rejection = trace.groups[0]?.rejection;
-    expect(rejection?.event?.actions).toEqual(['StrongReadReturns']);
-    expect(rejection?.falseGuard?.text).toContain('Serving');
-  });
+  it(
+    'exposes a leader that reads without its lease',
+    { tags: 'full', timeout: limitMs },
+    async () => {
+      const { history, trace } = await checkPartitionWithBug({
+        find: 'return isQuorum(grantCount, state.group.members.length);',
+        replace: 'return true;',
+      });
+      expect(history.verdict).toBe('violation');
+      const rejection = trace.groups[0]?.rejection;
+      expect(rejection?.event?.actions).toEqual(['StrongReadReturns']);
+      expect(rejection?.falseGuard?.text).toContain('Serving');
+    },
+  );
 });

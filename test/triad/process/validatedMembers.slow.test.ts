@@ -73,7 +73,7 @@ async function truncateWithSuspendedMember(seededBug: SeededBug): Promise<Record
 describe.skipIf(!hasJava)('the recording of a region whose members change', () => {
   it(
     'is a behaviour of the spec, with a linearizable history, although nodes died',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       for (let run = 0; run < (isLong ? 10 : 1); run += 1) {
         const recorded = await startRecordedRegion({ replacesMembers: true });

@@ -117,7 +117,7 @@ function falsify(step: RawStep, phase: string, fault: Fault): RawStep | undefine
 
 it.skipIf(!hasJava)(
   'rejects each falsified step where it occurs',
-  { timeout: 900_000 },
+  { tags: 'full', timeout: 900_000 },
   async () => {
     const folder = unpackRecording(savedRecordings.version2);
     const groups = await readGroups(readdirSync(folder).map((name) => join(folder, name)));

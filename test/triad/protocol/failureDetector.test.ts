@@ -164,24 +164,28 @@ describe('schedules beyond the bounds of the models', () => {
     return (result as World | undefined) ?? world;
   }
 
-  it('never starts an election while the leader is up and two of four followers hear it', () => {
-    let askingCount = 0;
-    const schedules = fc.array(step, { minLength: 150, maxLength: 300 });
-    fc.assert(
-      fc.property(schedules, (schedule) => {
-        let world = failureDetector.init(constants) as World;
-        for (const scheduledStep of schedule) {
-          world = applyStep(world, scheduledStep);
-          for (const [self, state] of Object.entries(world.followers)) {
-            expect(invariants.HeardInv(state)).toBe(true);
-            expect(invariants.SilentInv(state, { ...setup, self })).toBe(true);
-            expect(state.phase).not.toBe('electing');
-            if (state.phase === 'asking') askingCount += 1;
+  it(
+    'never starts an election while the leader is up and two of four followers hear it',
+    { tags: 'slow' },
+    () => {
+      let askingCount = 0;
+      const schedules = fc.array(step, { minLength: 150, maxLength: 300 });
+      fc.assert(
+        fc.property(schedules, (schedule) => {
+          let world = failureDetector.init(constants) as World;
+          for (const scheduledStep of schedule) {
+            world = applyStep(world, scheduledStep);
+            for (const [self, state] of Object.entries(world.followers)) {
+              expect(invariants.HeardInv(state)).toBe(true);
+              expect(invariants.SilentInv(state, { ...setup, self })).toBe(true);
+              expect(state.phase).not.toBe('electing');
+              if (state.phase === 'asking') askingCount += 1;
+            }
           }
-        }
-      }),
-      isLong ? { numRuns: 60 } : { numRuns: 10, seed: 1 },
-    );
-    expect(askingCount).toBeGreaterThan(0);
-  });
+        }),
+        isLong ? { numRuns: 60 } : { numRuns: 10, seed: 1 },
+      );
+      expect(askingCount).toBeGreaterThan(0);
+    },
+  );
 });

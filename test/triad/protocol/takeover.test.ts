@@ -91,13 +91,13 @@ describe('the histories of a takeover', () => {
     expect(resultsOf('readBack', histories)).toEqual(new Set(['write']));
   });
 
-  it('expose a new leader that does not wait for the old lease', () => {
+  it('expose a new leader that does not wait for the old lease', { tags: 'slow' }, () => {
     const histories = historiesOf('MCTakeover-Reads', forgetOldLeases);
     const violations = histories.filter((history) => verdictOf(history) === 'violation');
     expect(resultsOf('readBack', violations)).toEqual(new Set([null]));
   });
 
-  it('show, among five members, the write that only one voter held', () => {
+  it('show, among five members, the write that only one voter held', { tags: 'slow' }, () => {
     expect(resultsOf('read', historiesOf('MCTakeover-Five'))).toEqual(new Set(['write']));
   });
 });

@@ -229,7 +229,7 @@ describe('schedules beyond the bounds of the models', () => {
     expect(world.log.known).toBe(lastPosition(world));
   }
 
-  it('preserve acknowledged records through crashes and damage', () => {
+  it('preserve acknowledged records through crashes and damage', { tags: 'full' }, () => {
     const modeCounts = { up: 0, quarantined: 0, down: 0 };
     fc.assert(
       fc.property(fc.array(step, { minLength: 40, maxLength: 120 }), (schedule) => {

@@ -57,25 +57,29 @@ describe('an alarm', () => {
     });
   });
 
-  it('is raised for a silent canary, and by every rule for a region that is down', async () => {
-    await withRegionFixture(async (fixture) => {
-      const monitoring = await startMonitoring(fixture);
-      await fixture.seconds(10);
-      monitoring.canaries.get('z3')!.exit(true);
-      expect(await secondsUntilAlarm('silent', monitoring, fixture)).toBeLessThan(
-        canarySilenceMaxMs / 1_000 + 10,
-      );
-      expect(alarmNames(monitoring)).toEqual(['silent z3']);
-      for (const node of storageNodes) fixture.region.powerOff(node);
-      const rules = ['service', 'table', 'canary', 'clients'];
-      await Promise.all(rules.map((rule) => secondsUntilAlarm(rule, monitoring, fixture)));
-    });
-  });
+  it(
+    'is raised for a silent canary, and by every rule for a region that is down',
+    { tags: 'full' },
+    async () => {
+      await withRegionFixture(async (fixture) => {
+        const monitoring = await startMonitoring(fixture);
+        await fixture.seconds(10);
+        monitoring.canaries.get('z3')!.exit(true);
+        expect(await secondsUntilAlarm('silent', monitoring, fixture)).toBeLessThan(
+          canarySilenceMaxMs / 1_000 + 10,
+        );
+        expect(alarmNames(monitoring)).toEqual(['silent z3']);
+        for (const node of storageNodes) fixture.region.powerOff(node);
+        const rules = ['service', 'table', 'canary', 'clients'];
+        await Promise.all(rules.map((rule) => secondsUntilAlarm(rule, monitoring, fixture)));
+      });
+    },
+  );
 
   // A simulation keeps its disks in memory, so a whole day is 24 of them.
   it.each(Array.from({ length: isLong ? 24 : 1 }, (_, i) => i + 1))(
     'is not raised by failovers, throttling or client errors, with seed %i',
-    { timeout: isLong ? 1_800_000 : 180_000 },
+    { tags: 'full', timeout: isLong ? 1_800_000 : 180_000 },
     async (seed) => {
       const outcome = await runRoutineFaults({
         seed,

@@ -26,14 +26,18 @@ async function createTables(
   return table as TableRoutingRecord;
 }
 
-it('the control plane checks each table for splits every half minute while a node is unresponsive', () =>
-  withRegionFixture(async (fixture) => {
-    await createTables(fixture, 4);
-    const loads = vi.spyOn(fixture.region.controls[0]!.startSplitting(1e10), 'measureGroups');
-    fixture.region.powerOff('n3');
-    await fixture.seconds(65);
-    expect(loads.mock.calls.filter(([{ name }]) => name === 'table3').length).toBeGreaterThan(1);
-  }));
+it(
+  'the control plane checks each table for splits every half minute while a node is unresponsive',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      await createTables(fixture, 4);
+      const loads = vi.spyOn(fixture.region.controls[0]!.startSplitting(1e10), 'measureGroups');
+      fixture.region.powerOff('n3');
+      await fixture.seconds(65);
+      expect(loads.mock.calls.filter(([{ name }]) => name === 'table3').length).toBeGreaterThan(1);
+    }),
+);
 
 it('the splitter measures the other groups of a table when one has no leader, and does not split on an outdated measurement', () =>
   withRegionFixture(async (fixture) => {

@@ -19,23 +19,27 @@ const backupId = ({ BackupArn }: { readonly BackupArn: string }): string =>
 const objectsMatching = ({ region }: RegionFixture, text: string): readonly string[] =>
   [...region.objects.all.keys()].filter((name) => name.includes(text));
 
-it('refuses to enable point-in-time recovery until a restored table is filled', () =>
-  withRegionFixture(async (fixture) => {
-    const { ask, scan } = await recoverableBank(fixture);
-    await ask('RestoreTableToPointInTime', {
-      SourceTableName: TableName,
-      TargetTableName: 'again',
-      UseLatestRestorableTime: true,
-    });
-    const enable = () =>
-      fixture.first.ask('UpdateContinuousBackups', {
-        TableName: 'again',
-        PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true },
+it(
+  'refuses to enable point-in-time recovery until a restored table is filled',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { ask, scan } = await recoverableBank(fixture);
+      await ask('RestoreTableToPointInTime', {
+        SourceTableName: TableName,
+        TargetTableName: 'again',
+        UseLatestRestorableTime: true,
       });
-    expect((await enable()).error).toBe('ContinuousBackupsUnavailable');
-    await scan('again');
-    expect((await enable()).error).toBeUndefined();
-  }));
+      const enable = () =>
+        fixture.first.ask('UpdateContinuousBackups', {
+          TableName: 'again',
+          PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true },
+        });
+      expect((await enable()).error).toBe('ContinuousBackupsUnavailable');
+      await scan('again');
+      expect((await enable()).error).toBeUndefined();
+    }),
+);
 
 it('lists and expires other backups despite a damaged one, which can still be deleted', () =>
   withRegionFixture(async (fixture) => {

@@ -21,7 +21,7 @@ const restoreCount = isLong ? 200 : 8;
 
 it(
   'restores a table to any second during which it was written, across splits',
-  { timeout: 1_800_000 },
+  { tags: 'full', timeout: 1_800_000 },
   () =>
     withRegionFixture(async (fixture) => {
       const { ask, scan } = await recoverableBank(fixture);
@@ -163,6 +163,7 @@ async function failArchiveRequests(
 
 it.each(['n1', 'n2', 1, 'n3', 0.3, 0.2])(
   'restores to the time of writes that were waiting to be archived during a failure (failed node or archive failure rate: %s)',
+  { tags: 'full' },
   (nodeOrFailureRate) =>
     withRegionFixture(async (fixture) => {
       const { ask, scan } = await recoverableBank(fixture);

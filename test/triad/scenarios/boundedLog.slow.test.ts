@@ -154,7 +154,7 @@ function withScene(
 }
 
 describe('the log in memory', () => {
-  it('is no larger after ten minutes of a cut than after two, within 20 %', () =>
+  it('is no larger after ten minutes of a cut than after two, within 20 %', { tags: 'full' }, () =>
     withScene({}, async (scene) => {
       const reconnect = scene.isolateLaggard();
       await scene.write(120, lightLoad);
@@ -165,9 +165,10 @@ describe('the log in memory', () => {
       reconnect();
       await scene.expectRecovery();
       expect(storageNodes.flatMap((node) => scene.scratchFilesOn(node))).toEqual([]);
-    }));
+    }),
+  );
 
-  it('is bounded by size before its entries are old', () => {
+  it('is bounded by size before its entries are old', { tags: 'full' }, () => {
     const evictAfterBytes = 2 << 20;
     return withScene({ evictAfterBytes }, async (scene) => {
       scene.isolateLaggard();
@@ -177,11 +178,12 @@ describe('the log in memory', () => {
     });
   });
 
-  it('is not evicted in a healthy group', () =>
+  it('is not evicted in a healthy group', { tags: 'full' }, () =>
     withScene({}, async (scene) => {
       await scene.write(45, lightLoad);
       expect(storageNodes.map((node) => scene.replicaOn(node).state.log.base)).toEqual([0, 0, 0]);
-    }));
+    }),
+  );
 
   it('stops growing on a follower whose disk hangs', () =>
     withScene(earlyEviction, async (scene) => {
@@ -195,7 +197,7 @@ describe('the log in memory', () => {
       await scene.expectRecovery();
     }));
 
-  it('stops growing on a follower whose item store alone hangs', () =>
+  it('stops growing on a follower whose item store alone hangs', { tags: 'full' }, () =>
     withScene({}, async (scene) => {
       const diskState = scene.region.machine(scene.laggard).state;
       diskState.areItemsHung = true;
@@ -205,7 +207,8 @@ describe('the log in memory', () => {
       expect(scene.bytesInMemory(scene.laggard)).toBe(bytes);
       diskState.areItemsHung = false;
       await scene.expectRecovery();
-    }));
+    }),
+  );
 
   it('stops growing on the only storage member while its item store hangs', () =>
     withScene({}, async (scene) => {
@@ -226,7 +229,7 @@ describe('the log in memory', () => {
       await pendingWrites;
     }));
 
-  it('stops growing on a future member that nobody attends to', () =>
+  it('stops growing on a future member that nobody attends to', { tags: 'full' }, () =>
     withScene({}, async (scene) => {
       await scene.buildOn('l1');
       await scene.write(unattendedCopyMs / 1_000, lightLoad);
@@ -235,50 +238,62 @@ describe('the log in memory', () => {
       expect(scene.bytesInMemory('l1')).toBe(bytes);
       await scene.buildOn('l1');
       expect(scene.bytesInMemory('l1')).toBeGreaterThan(bytes);
-    }));
-
-  it('is evicted while the archive fails, and the next leader archives all of it', () =>
-    withScene(earlyEviction, async (scene) => {
-      const { objects } = scene.region;
-      objects.isFailing = true;
-      await scene.write(10, heavyLoad);
-      const { log, commit } = scene.replicaOn(scene.follower).state;
-      expect(log.base - log.truncated).toBeGreaterThan(25);
-      scene.replicaOn(scene.follower).campaign();
-      await scene.seconds(1);
-      objects.isFailing = false;
-      await scene.seconds(30);
-      const { archive } = scene.region.machine(scene.follower).node!.archiver!;
-      expect(await archive.firstListedSlot(1)).toBe(1);
-      expect(await archive.lastSegmentSlot(1)).toBeGreaterThanOrEqual(commit);
-    }));
-});
-
-describe('a member that lacks evicted entries', () => {
-  it.each(['leader', 'follower'] as const)('recovers if it returns as the %s fails', (role) =>
-    withScene(earlyEviction, async (scene) => {
-      const reconnect = scene.isolateLaggard();
-      await scene.write(10, heavyLoad);
-      scene.expectEvictedOn(scene.leader);
-      scene.expectEvictedOn(scene.follower);
-      scene.lose(scene[role]);
-      reconnect();
-      await scene.expectRecovery();
     }),
   );
 
-  it('wins an election with the vote of a log replica that joined in its absence', () =>
-    withScene(earlyEviction, async (scene) => {
-      const reconnect = scene.isolateLaggard();
-      await scene.write(6, heavyLoad);
-      await scene.replaceFollowerByLogReplica();
-      await scene.write(10, heavyLoad);
-      scene.expectEvictedOn('l1');
-      scene.lose(scene.leader);
-      scene.lose(scene.follower);
-      reconnect();
-      await scene.expectRecovery();
-    }));
+  it(
+    'is evicted while the archive fails, and the next leader archives all of it',
+    { tags: 'full' },
+    () =>
+      withScene(earlyEviction, async (scene) => {
+        const { objects } = scene.region;
+        objects.isFailing = true;
+        await scene.write(10, heavyLoad);
+        const { log, commit } = scene.replicaOn(scene.follower).state;
+        expect(log.base - log.truncated).toBeGreaterThan(25);
+        scene.replicaOn(scene.follower).campaign();
+        await scene.seconds(1);
+        objects.isFailing = false;
+        await scene.seconds(30);
+        const { archive } = scene.region.machine(scene.follower).node!.archiver!;
+        expect(await archive.firstListedSlot(1)).toBe(1);
+        expect(await archive.lastSegmentSlot(1)).toBeGreaterThanOrEqual(commit);
+      }),
+  );
+});
+
+describe('a member that lacks evicted entries', () => {
+  it.each(['leader', 'follower'] as const)(
+    'recovers if it returns as the %s fails',
+    { tags: 'full' },
+    (role) =>
+      withScene(earlyEviction, async (scene) => {
+        const reconnect = scene.isolateLaggard();
+        await scene.write(10, heavyLoad);
+        scene.expectEvictedOn(scene.leader);
+        scene.expectEvictedOn(scene.follower);
+        scene.lose(scene[role]);
+        reconnect();
+        await scene.expectRecovery();
+      }),
+  );
+
+  it(
+    'wins an election with the vote of a log replica that joined in its absence',
+    { tags: 'full' },
+    () =>
+      withScene(earlyEviction, async (scene) => {
+        const reconnect = scene.isolateLaggard();
+        await scene.write(6, heavyLoad);
+        await scene.replaceFollowerByLogReplica();
+        await scene.write(10, heavyLoad);
+        scene.expectEvictedOn('l1');
+        scene.lose(scene.leader);
+        scene.lose(scene.follower);
+        reconnect();
+        await scene.expectRecovery();
+      }),
+  );
 
   it('does not send them back to a voter when it repeats an interrupted election', () =>
     withScene(earlyEviction, async (scene) => {
@@ -318,7 +333,7 @@ describe('a member that lacks evicted entries', () => {
       await scene.expectRecovery();
     }));
 
-  it('starts the child of a split among them', () =>
+  it('starts the child of a split among them', { tags: 'full' }, () =>
     withLimits(earlyEviction, async (fixture) => {
       const { region, endpoints, first, seconds } = fixture;
       await endpoints.askUntilDone('CreateTable', createBank);
@@ -348,5 +363,6 @@ describe('a member that lacks evicted entries', () => {
       );
       const scan = { TableName: bankTable, ConsistentRead: true, Select: 'COUNT' };
       expect(await endpoints.askUntilDone('Scan', scan)).toMatchObject({ Count: itemCount });
-    }));
+    }),
+  );
 });

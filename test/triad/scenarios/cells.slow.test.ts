@@ -5,7 +5,7 @@ import { cutBoth } from '../../simulation/recoveryFaults.ts';
 import { reproductionCommand } from '../../simulation/shrink.ts';
 import { runSimulation } from '../../simulation/simulation.ts';
 import { variantNamed } from '../../simulation/variants.ts';
-import { isLong, scaled } from '../../tier.ts';
+import { deferredIf, isLong, scaled } from '../../tier.ts';
 
 const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
 const runsPerCell = isLong ? scaled(100) : 1;
@@ -26,20 +26,22 @@ function runsInCi(index: number): boolean {
 
 const selectedCells = Object.keys(cells).filter((_, index) => isLong || runsInCi(index));
 
-it.each(selectedCells)(
-  'the cell %s loses nothing and makes progress',
-  async (cell) => {
-    let counted = 0;
-    for (let i = 0; i < seedsMax && counted < runsPerCell; i += 1) {
-      const options = { seed: firstSeed + i, ...variantNamed(cell) };
-      const { failure, crossed } = await runSimulation(options);
-      expect(failure, reproductionCommand(options)).toBeUndefined();
-      if (crossed === true) counted += 1;
-    }
-    expect(counted, 'runs in which the activity and the loss happened').toBe(runsPerCell);
-  },
-  timeoutMs,
-);
+for (const [index, cell] of selectedCells.entries()) {
+  it(
+    `the cell ${cell} loses nothing and makes progress`,
+    { ...deferredIf(index > 0), timeout: timeoutMs },
+    async () => {
+      let counted = 0;
+      for (let i = 0; i < seedsMax && counted < runsPerCell; i += 1) {
+        const options = { seed: firstSeed + i, ...variantNamed(cell) };
+        const { failure, crossed } = await runSimulation(options);
+        expect(failure, reproductionCommand(options)).toBeUndefined();
+        if (crossed === true) counted += 1;
+      }
+      expect(counted, 'runs in which the activity and the loss happened').toBe(runsPerCell);
+    },
+  );
+}
 
 describe('a run without its losses', () => {
   const options = { seed: 1, ...variantNamed('change-process-hung-3'), only: [], overtimeUs: 0 };
@@ -48,14 +50,18 @@ describe('a run without its losses', () => {
     expect(await runSimulation(options)).toMatchObject({ failure: undefined, crossed: false });
   });
 
-  it('fails if a group stops serving for a reason other than the outage', async () => {
-    const { failure } = await runSimulation({
-      ...options,
-      prepare: (region) =>
-        void region.events.schedule(1_000_000, () => {
-          for (const host of region.hosts) cutBoth(region, host, region.hosts);
-        }),
-    });
-    expect(failure).toContain('a group does not serve');
-  });
+  it(
+    'fails if a group stops serving for a reason other than the outage',
+    { tags: 'full' },
+    async () => {
+      const { failure } = await runSimulation({
+        ...options,
+        prepare: (region) =>
+          void region.events.schedule(1_000_000, () => {
+            for (const host of region.hosts) cutBoth(region, host, region.hosts);
+          }),
+      });
+      expect(failure).toContain('a group does not serve');
+    },
+  );
 });

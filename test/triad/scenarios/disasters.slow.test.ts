@@ -11,7 +11,7 @@ import {
 } from '../../simulation/disasters/disasters.ts';
 import { disasters } from '../../simulation/disasters/kinds.ts';
 import { Ledger } from '../../simulation/disasters/ledger.ts';
-import { isLong, scaled } from '../../tier.ts';
+import { deferredIf, isLong, scaled } from '../../tier.ts';
 
 /** Three pairs that include every disaster. */
 const quickSeeds = ['archiveLoss,forcedRecovery', 'fullDisks,zoneLoss', 'zoneLoss,restore'].map(
@@ -20,14 +20,17 @@ const quickSeeds = ['archiveLoss,forcedRecovery', 'fullDisks,zoneLoss', 'zoneLos
 const seeds = isLong ? Array.from({ length: scaled(1_000) }, (_, seed) => seed) : quickSeeds;
 
 describe('a region under transfers', () => {
-  it.each(seeds.map((seed) => [combinationOf(seed).join(' and '), seed] as const))(
-    'loses no acknowledged write through %s (seed %i)',
-    async (_, seed) => {
-      const { failure, history } = await runDisasterSimulation(seed);
-      expect(failure).toBeUndefined();
-      expect(history.filter(({ status }) => status === 'ok').length).toBeGreaterThan(10);
-    },
-  );
+  for (const [index, seed] of seeds.entries()) {
+    it(
+      `loses no acknowledged write through ${combinationOf(seed).join(' and ')} (seed ${seed})`,
+      deferredIf(index > 0),
+      async () => {
+        const { failure, history } = await runDisasterSimulation(seed);
+        expect(failure).toBeUndefined();
+        expect(history.filter(({ status }) => status === 'ok').length).toBeGreaterThan(10);
+      },
+    );
+  }
 
   it('covers every disaster with those seeds', () => {
     expect(new Set(seeds.flatMap(combinationOf))).toEqual(new Set(Object.keys(disasters)));

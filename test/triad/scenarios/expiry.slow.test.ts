@@ -54,7 +54,7 @@ it('keeps unexpired items when the endpoint clocks are ahead of the region', () 
     expect(await countItems(fixture)).toBe(1);
   }));
 
-it('scans a table once a minute when the clocks of two endpoints disagree', () =>
+it('scans a table once a minute when the clocks of two endpoints disagree', { tags: 'full' }, () =>
   withRegionFixture(async (fixture) => {
     fixture.first.aheadMs = 90_000;
     await createItems(fixture, []);
@@ -68,7 +68,8 @@ it('scans a table once a minute when the clocks of two endpoints disagree', () =
       await fixture.seconds(1);
     }
     expect(scanTimes.size).toBe(2);
-  }));
+  }),
+);
 
 it('deletes expired items in other partitions while one is unavailable', () =>
   withRegionFixture(async (fixture) => {

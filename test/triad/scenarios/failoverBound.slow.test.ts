@@ -15,7 +15,7 @@ const timeout = isLong ? 3_600_000 : 180_000;
 
 it(
   'a failover ends in time, at whichever point of a write the leader fails',
-  { timeout },
+  { tags: 'full', timeout },
   async () => {
     let round = 0;
     const rounds = writePoints.length * (isLong ? 100 : 1);
@@ -31,41 +31,48 @@ it(
   },
 );
 
-it('a failover that outlasts the token of its write still ends in time', { timeout }, async () => {
-  await repeatFault(
-    1,
-    async ({ context, region }) => {
-      // While the drill's client waits for the silent node, the next leader takes other writes.
-      const survivors = region.config.nodes.filter(({ id }) => id !== region.leader);
-      const { client } = region.clientOn('c9', 10_000, { ...region.config, nodes: survivors });
-      const write = (): void => {
-        for (let i = 0; i < 10; i += 1) client.put(`other ${i}`, '').catch(() => undefined);
-      };
-      region.machine(region.leader).proc!.onExit(() => region.events.schedule(750_000, write));
-      await failOver(context, 'proposed', 'powerOff');
-      expect(region.logLines.map(({ message }) => message).join()).toContain('writing again');
-    },
-    { leaseMs: 500, limits: { ...defaultLimits, tokens: 5, commitSampleMs: 20 } },
-  );
-});
-
-it('the healer loses no request to a spare node that has been without power', { timeout }, () =>
-  repeatFault(1, async ({ context, region }) => {
-    await failOver(context, 'proposed', 'kill');
-    await context.waitUntilReady();
-    await context.advance(2_000_000);
-    region.powerOff('l1');
-    region.start('l1');
-    await context.advance(2_000_000);
-    const ask = vi.spyOn(NodeControlClient.prototype, 'ask');
-    onTestFinished(() => ask.mockRestore());
-    await failOver(context, 'proposed', 'kill');
-    const build = ask.mock.calls.findIndex(([, , { kind }]) => kind === 'build');
-    expect(ask.mock.settledResults[build]?.value).toMatchObject({ status: 'ok' });
-  }),
+it(
+  'a failover that outlasts the token of its write still ends in time',
+  { tags: 'full', timeout },
+  async () => {
+    await repeatFault(
+      1,
+      async ({ context, region }) => {
+        // While the drill's client waits for the silent node, the next leader takes other writes.
+        const survivors = region.config.nodes.filter(({ id }) => id !== region.leader);
+        const { client } = region.clientOn('c9', 10_000, { ...region.config, nodes: survivors });
+        const write = (): void => {
+          for (let i = 0; i < 10; i += 1) client.put(`other ${i}`, '').catch(() => undefined);
+        };
+        region.machine(region.leader).proc!.onExit(() => region.events.schedule(750_000, write));
+        await failOver(context, 'proposed', 'powerOff');
+        expect(region.logLines.map(({ message }) => message).join()).toContain('writing again');
+      },
+      { leaseMs: 500, limits: { ...defaultLimits, tokens: 5, commitSampleMs: 20 } },
+    );
+  },
 );
 
-it('a failover that is merely slow misses its bound', { timeout }, async () => {
+it(
+  'the healer loses no request to a spare node that has been without power',
+  { tags: 'full', timeout },
+  () =>
+    repeatFault(1, async ({ context, region }) => {
+      await failOver(context, 'proposed', 'kill');
+      await context.waitUntilReady();
+      await context.advance(2_000_000);
+      region.powerOff('l1');
+      region.start('l1');
+      await context.advance(2_000_000);
+      const ask = vi.spyOn(NodeControlClient.prototype, 'ask');
+      onTestFinished(() => ask.mockRestore());
+      await failOver(context, 'proposed', 'kill');
+      const build = ask.mock.calls.findIndex(([, , { kind }]) => kind === 'build');
+      expect(ask.mock.settledResults[build]?.value).toMatchObject({ status: 'ok' });
+    }),
+);
+
+it('a failover that is merely slow misses its bound', { tags: 'full', timeout }, async () => {
   const slowFailover = repeatFault(
     1,
     ({ context, region }) => {

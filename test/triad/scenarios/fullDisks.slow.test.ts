@@ -84,7 +84,7 @@ describe('disks with only their reserve left', () => {
 });
 
 describe('disks that another program has filled', () => {
-  it('serve reads, and resume without an operator', () =>
+  it('serve reads, and resume without an operator', { tags: 'full' }, () =>
     withRegionFixture(async (fixture) => {
       const { region, first: endpoint, seconds } = fixture;
       await openAccounts(fixture);
@@ -102,5 +102,6 @@ describe('disks that another program has filled', () => {
       for (const freeSpace of freeSpaceCallbacks) freeSpace();
       await seconds(15);
       await expectWrites(fixture);
-    }));
+    }),
+  );
 });

@@ -47,59 +47,70 @@ function pauseFirstMerge({ context }: SimulatedEndpoint): readonly (() => void)[
   return resumeCallbacks;
 }
 
-it('keeps a write made after the last other replica was deleted, despite earlier writes in flight', () =>
-  inRegions(threeRegions, async (simulation, east, west, north) => {
-    await create(east);
-    await replicate(simulation, east, [west, north], strongConsistency);
-    const endpoint = east.endpoints.all[0]!;
-    const resumeCallbacks = pauseFirstMerge(endpoint);
-    const first = endpoint.ask('PutItem', itemOf('a', 'first'));
-    await simulation.until(() => resumeCallbacks.length > 0);
-    expect(await itemsOf(east)).toEqual({ a: 'first' });
-    await ask(east, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', west, north) });
-    while (!(await hasNoReplicas(east))) await simulation.seconds(0.05);
-    // Refresh the table record. With the cached one, the next write would queue behind the paused
-    // first write.
-    await endpoint.context.tables.find(TableName);
-    expect((await endpoint.ask('PutItem', itemOf('a', 'second'))).error).toBeUndefined();
-    resumeCallbacks[0]!();
-    await first;
-    await simulation.seconds(2);
-    expect(await itemsOf(east)).toEqual({ a: 'second' });
-  }));
+it(
+  'keeps a write made after the last other replica was deleted, despite earlier writes in flight',
+  { tags: 'full' },
+  () =>
+    inRegions(threeRegions, async (simulation, east, west, north) => {
+      await create(east);
+      await replicate(simulation, east, [west, north], strongConsistency);
+      const endpoint = east.endpoints.all[0]!;
+      const resumeCallbacks = pauseFirstMerge(endpoint);
+      const first = endpoint.ask('PutItem', itemOf('a', 'first'));
+      await simulation.until(() => resumeCallbacks.length > 0);
+      expect(await itemsOf(east)).toEqual({ a: 'first' });
+      await ask(east, 'UpdateTable', {
+        TableName,
+        ReplicaUpdates: updatesOf('Delete', west, north),
+      });
+      while (!(await hasNoReplicas(east))) await simulation.seconds(0.05);
+      // Refresh the table record. With the cached one, the next write would queue behind the paused
+      // first write.
+      await endpoint.context.tables.find(TableName);
+      expect((await endpoint.ask('PutItem', itemOf('a', 'second'))).error).toBeUndefined();
+      resumeCallbacks[0]!();
+      await first;
+      await simulation.seconds(2);
+      expect(await itemsOf(east)).toEqual({ a: 'second' });
+    }),
+);
 
-it('an endpoint that resumes from a pause does not rely on a table record from before the table became strongly consistent', () =>
-  inRegions(threeRegions, async (simulation, east, west, north) => {
-    await create(east);
-    await ask(east, 'PutItem', itemOf('a', 'old'));
-    await simulation.seconds(2);
-    const [otherEndpoint, pausedEndpoint] = east.endpoints.all as [
-      SimulatedEndpoint,
-      SimulatedEndpoint,
-    ];
-    const { items } = pausedEndpoint.context;
-    const get = items.get.bind(items);
-    const resumeCallbacks: (() => void)[] = [];
-    vi.spyOn(items, 'get').mockImplementation(async (key, ...rest) => {
-      const text = await get(key, ...rest);
-      if (resumeCallbacks.length === 0 && key.endsWith(TableName) && text !== null)
-        await new Promise<void>((resume) => resumeCallbacks.push(pausedEndpoint.pause(), resume));
-      return text;
-    });
-    const read = { ...keyOf('a'), ConsistentRead: true };
-    void pausedEndpoint.ask('GetItem', read);
-    await simulation.until(() => resumeCallbacks.length > 0);
-    vi.spyOn(pausedEndpoint, 'reply').mockImplementation((call) => otherEndpoint.reply(call));
-    const ReplicaUpdates = updatesOf('Create', west, north);
-    await otherEndpoint.ask('UpdateTable', { TableName, ReplicaUpdates, ...strongConsistency });
-    await untilActive(simulation, [west, north]);
-    simulation.cutOff(east);
-    await ask(west, 'PutItem', itemOf('a', 'new'));
-    for (const resume of resumeCallbacks) resume();
-    expect((await pausedEndpoint.ask('GetItem', read)).error).toBe('ServiceUnavailable');
-  }));
+it(
+  'an endpoint that resumes from a pause does not rely on a table record from before the table became strongly consistent',
+  { tags: 'full' },
+  () =>
+    inRegions(threeRegions, async (simulation, east, west, north) => {
+      await create(east);
+      await ask(east, 'PutItem', itemOf('a', 'old'));
+      await simulation.seconds(2);
+      const [otherEndpoint, pausedEndpoint] = east.endpoints.all as [
+        SimulatedEndpoint,
+        SimulatedEndpoint,
+      ];
+      const { items } = pausedEndpoint.context;
+      const get = items.get.bind(items);
+      const resumeCallbacks: (() => void)[] = [];
+      vi.spyOn(items, 'get').mockImplementation(async (key, ...rest) => {
+        const text = await get(key, ...rest);
+        if (resumeCallbacks.length === 0 && key.endsWith(TableName) && text !== null)
+          await new Promise<void>((resume) => resumeCallbacks.push(pausedEndpoint.pause(), resume));
+        return text;
+      });
+      const read = { ...keyOf('a'), ConsistentRead: true };
+      void pausedEndpoint.ask('GetItem', read);
+      await simulation.until(() => resumeCallbacks.length > 0);
+      vi.spyOn(pausedEndpoint, 'reply').mockImplementation((call) => otherEndpoint.reply(call));
+      const ReplicaUpdates = updatesOf('Create', west, north);
+      await otherEndpoint.ask('UpdateTable', { TableName, ReplicaUpdates, ...strongConsistency });
+      await untilActive(simulation, [west, north]);
+      simulation.cutOff(east);
+      await ask(west, 'PutItem', itemOf('a', 'new'));
+      for (const resume of resumeCallbacks) resume();
+      expect((await pausedEndpoint.ask('GetItem', read)).error).toBe('ServiceUnavailable');
+    }),
+);
 
-it('does not abandon a replica because a clock jumps during its creation', () =>
+it('does not abandon a replica because a clock jumps during its creation', { tags: 'full' }, () =>
   inRegions(threeRegions, async (simulation, east, west, north) => {
     await create(east);
     const isCreate = (call: string): boolean => parseCall(call).kind === 'create';
@@ -117,7 +128,8 @@ it('does not abandon a replica because a clock jumps during its creation', () =>
     await replicate(simulation, east, [west, north], strongConsistency);
     await simulation.seconds(3);
     expect(await describeSharedTable(west)).toHaveProperty('Replicas.length', 2);
-  }));
+  }),
+);
 
 const keys = Array.from({ length: 10 }, (_, i) => `k${i}`);
 
@@ -179,24 +191,29 @@ it('expires an item in every region even if it was written before the table beca
     expect(await itemsOf(west)).toEqual({});
   }));
 
-it('an endpoint does not start a write that was queued behind another write while its machine was suspended', () =>
-  inRegions(threeRegions, async (simulation, east, west, north) => {
-    await create(east);
-    await replicate(simulation, east, [west, north], strongConsistency);
-    const endpoint = east.endpoints.all[0]!;
-    const resumeCallbacks = pauseFirstMerge(endpoint);
-    void endpoint.ask('PutItem', itemOf('a', 'first'));
-    await simulation.until(() => resumeCallbacks.length > 0);
-    const queuedWrite = endpoint.ask('PutItem', itemOf('a', 'given up'));
-    await simulation.seconds(0.1);
-    endpoint.aheadMs += 60_000;
-    resumeCallbacks[0]!();
-    expect((await queuedWrite).error).toBe('ServiceUnavailable');
-    expect(await itemsOf(east)).toEqual({ a: 'first' });
-  }));
+it(
+  'an endpoint does not start a write that was queued behind another write while its machine was suspended',
+  { tags: 'full' },
+  () =>
+    inRegions(threeRegions, async (simulation, east, west, north) => {
+      await create(east);
+      await replicate(simulation, east, [west, north], strongConsistency);
+      const endpoint = east.endpoints.all[0]!;
+      const resumeCallbacks = pauseFirstMerge(endpoint);
+      void endpoint.ask('PutItem', itemOf('a', 'first'));
+      await simulation.until(() => resumeCallbacks.length > 0);
+      const queuedWrite = endpoint.ask('PutItem', itemOf('a', 'given up'));
+      await simulation.seconds(0.1);
+      endpoint.aheadMs += 60_000;
+      resumeCallbacks[0]!();
+      expect((await queuedWrite).error).toBe('ServiceUnavailable');
+      expect(await itemsOf(east)).toEqual({ a: 'first' });
+    }),
+);
 
 it.for(['succeeds', 'fails'])(
   'keeps replicating when the cached list of tables is incomplete and a fresh listing %s',
+  { tags: 'full' },
   (listingOutcome) =>
     inRegions(['east', 'west'], async (simulation, east, west) => {
       await create(east);

@@ -41,6 +41,7 @@ const threeRegions = [...twoRegions, 'north'];
 
 it(
   'converges within a minute after two regions were partitioned under load',
+  { tags: 'full', timeout: 3_600_000 },
   () =>
     inRegions(twoRegions, async (simulation, east, west) => {
       await create(east);
@@ -76,43 +77,48 @@ it(
       expect(items).toEqual(Object.fromEntries(lastValues));
       expect(seconds).toBeLessThan(60);
     }),
-  3_600_000,
 );
 
-it('backfills new replicas of a table under writes, while endpoints are killed and groups split', () =>
-  inRegions(threeRegions, async (simulation, east, west, north) => {
-    await create(east);
-    const lastValues = new Map<string, string | undefined>();
-    const write = async (site: Site, k: string, v: string | undefined): Promise<void> => {
-      await (v ? ask(site, 'PutItem', itemOf(k, v)) : ask(site, 'DeleteItem', keyOf(k)));
-      lastValues.set(k, v);
-    };
-    await Promise.all(
-      Array.from({ length: isLong ? 1_200 : 100 }, (_, i) => write(east, `k${i}`, 'old')),
-    );
-    const startWriter = (site: Site, parity: number) =>
-      repeatInBackground(simulation, 0.2, (i) =>
-        write(site, `k${2 * (i % 40) + parity}`, i % 5 ? `${i}` : undefined),
+it(
+  'backfills new replicas of a table under writes, while endpoints are killed and groups split',
+  { tags: 'full' },
+  () =>
+    inRegions(threeRegions, async (simulation, east, west, north) => {
+      await create(east);
+      const lastValues = new Map<string, string | undefined>();
+      const write = async (site: Site, k: string, v: string | undefined): Promise<void> => {
+        await (v ? ask(site, 'PutItem', itemOf(k, v)) : ask(site, 'DeleteItem', keyOf(k)));
+        lastValues.set(k, v);
+      };
+      await Promise.all(
+        Array.from({ length: isLong ? 1_200 : 100 }, (_, i) => write(east, `k${i}`, 'old')),
       );
-    const stops = [startWriter(east, 0)];
-    await replicate(simulation, east, [west]);
-    stops.push(startWriter(west, 1));
-    await ask(west, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Create', north) });
-    for (let i = 1; i <= (isLong ? 6 : 3); i += 1) {
-      const { region, endpoints } = simulation.sites[i % 3]!;
-      const endpoint = simulation.random.pick(endpoints.all);
-      endpoint.kill();
-      while (!(await region.controls[0]!.split(TableName, keyHashAtFraction(i, 7))))
-        await simulation.seconds(1);
-      await simulation.seconds(0.5);
-      endpoint.start();
-    }
-    await untilActive(simulation, simulation.sites);
-    await Promise.all(stops.map((stop) => stop()));
-    expect(await untilEqual(simulation, simulation.sites)).toEqual(Object.fromEntries(lastValues));
-  }));
+      const startWriter = (site: Site, parity: number) =>
+        repeatInBackground(simulation, 0.2, (i) =>
+          write(site, `k${2 * (i % 40) + parity}`, i % 5 ? `${i}` : undefined),
+        );
+      const stops = [startWriter(east, 0)];
+      await replicate(simulation, east, [west]);
+      stops.push(startWriter(west, 1));
+      await ask(west, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Create', north) });
+      for (let i = 1; i <= (isLong ? 6 : 3); i += 1) {
+        const { region, endpoints } = simulation.sites[i % 3]!;
+        const endpoint = simulation.random.pick(endpoints.all);
+        endpoint.kill();
+        while (!(await region.controls[0]!.split(TableName, keyHashAtFraction(i, 7))))
+          await simulation.seconds(1);
+        await simulation.seconds(0.5);
+        endpoint.start();
+      }
+      await untilActive(simulation, simulation.sites);
+      await Promise.all(stops.map((stop) => stop()));
+      expect(await untilEqual(simulation, simulation.sites)).toEqual(
+        Object.fromEntries(lastValues),
+      );
+    }),
+);
 
-it('orders a write after a write that it has seen, despite clock skew', () =>
+it('orders a write after a write that it has seen, despite clock skew', { tags: 'full' }, () =>
   inRegions(twoRegions, async (simulation, east, west) => {
     await create(east);
     await replicate(simulation, east, [west]);
@@ -121,7 +127,8 @@ it('orders a write after a write that it has seen, despite clock skew', () =>
     await simulation.until(async () => (await itemsOf(west))['a'] === 'first');
     await ask(west, 'TransactWriteItems', { TransactItems: [{ Put: itemOf('a', 'second') }] });
     await simulation.until(async () => (await itemsOf(east))['a'] === 'second');
-  }));
+  }),
+);
 
 it('reports and repairs items that changed without a new timestamp', () =>
   inRegions(twoRegions, async (simulation, east, west) => {
@@ -201,166 +208,196 @@ it('keeps one of two replicas that delete each other, with the writes of both', 
     expect(await itemsOf(east)).toEqual({ east: 'kept', west: 'kept' });
   }));
 
-it('forwards the writes that a deleted replica had received from an earlier deleted replica', () =>
-  inRegions(threeRegions, async (simulation, east, west, north) => {
-    await create(east);
-    await replicate(simulation, east, [west, north]);
-    await untilEqual(simulation, simulation.sites);
-    simulation.cuts.add('west north').add('north west');
-    await ask(west, 'PutItem', itemOf('west', 'kept'));
-    for (const [successor, deleted] of [
-      [east, west],
-      [north, east],
-    ] as const) {
-      await ask(successor, 'UpdateTable', {
+it(
+  'forwards the writes that a deleted replica had received from an earlier deleted replica',
+  { tags: 'full' },
+  () =>
+    inRegions(threeRegions, async (simulation, east, west, north) => {
+      await create(east);
+      await replicate(simulation, east, [west, north]);
+      await untilEqual(simulation, simulation.sites);
+      simulation.cuts.add('west north').add('north west');
+      await ask(west, 'PutItem', itemOf('west', 'kept'));
+      for (const [successor, deleted] of [
+        [east, west],
+        [north, east],
+      ] as const) {
+        await ask(successor, 'UpdateTable', {
+          TableName,
+          ReplicaUpdates: updatesOf('Delete', deleted),
+        });
+        await simulation.until(async () => (await describeSharedTable(deleted)) === undefined);
+      }
+      expect(await itemsOf(north)).toEqual({ west: 'kept' });
+    }),
+);
+
+it(
+  'keeps the latest change to each setting when regions changed settings during a partition',
+  { tags: 'full' },
+  () =>
+    inRegions(twoRegions, async (simulation, east, west) => {
+      await create(east);
+      await replicate(simulation, east, [west]);
+      simulation.cutOff(west);
+      const TimeToLiveSpecification = { AttributeName: 't', Enabled: true };
+      await ask(east, 'UpdateTimeToLive', { TableName, TimeToLiveSpecification });
+      const index = {
+        IndexName: 'byValue',
+        KeySchema: [{ AttributeName: 'v', KeyType: 'HASH' }],
+        Projection: { ProjectionType: 'ALL' },
+      };
+      await ask(east, 'UpdateTable', {
         TableName,
-        ReplicaUpdates: updatesOf('Delete', deleted),
+        AttributeDefinitions: [{ AttributeName: 'v', AttributeType: 'S' }],
+        GlobalSecondaryIndexUpdates: [{ Create: index }],
       });
-      await simulation.until(async () => (await describeSharedTable(deleted)) === undefined);
-    }
-    expect(await itemsOf(north)).toEqual({ west: 'kept' });
-  }));
-
-it('keeps the latest change to each setting when regions changed settings during a partition', () =>
-  inRegions(twoRegions, async (simulation, east, west) => {
-    await create(east);
-    await replicate(simulation, east, [west]);
-    simulation.cutOff(west);
-    const TimeToLiveSpecification = { AttributeName: 't', Enabled: true };
-    await ask(east, 'UpdateTimeToLive', { TableName, TimeToLiveSpecification });
-    const index = {
-      IndexName: 'byValue',
-      KeySchema: [{ AttributeName: 'v', KeyType: 'HASH' }],
-      Projection: { ProjectionType: 'ALL' },
-    };
-    await ask(east, 'UpdateTable', {
-      TableName,
-      AttributeDefinitions: [{ AttributeName: 'v', AttributeType: 'S' }],
-      GlobalSecondaryIndexUpdates: [{ Create: index }],
-    });
-    await ask(east, 'UpdateTable', { TableName, OnDemandThroughput: { MaxReadRequestUnits: 5 } });
-    await simulation.seconds(5);
-    const ProvisionedThroughput = { ReadCapacityUnits: 7, WriteCapacityUnits: 7 };
-    await ask(west, 'UpdateTable', {
-      TableName,
-      BillingMode: 'PROVISIONED',
-      ProvisionedThroughput,
-    });
-    // The earlier capacity change loses, although its region is contacted first.
-    simulation.cuts.delete('west east');
-    await simulation.seconds(15);
-    simulation.cuts.clear();
-    await simulation.seconds(20);
-    for (const site of simulation.sites) {
-      expect(await describeSharedTable(site)).toMatchObject({
+      await ask(east, 'UpdateTable', { TableName, OnDemandThroughput: { MaxReadRequestUnits: 5 } });
+      await simulation.seconds(5);
+      const ProvisionedThroughput = { ReadCapacityUnits: 7, WriteCapacityUnits: 7 };
+      await ask(west, 'UpdateTable', {
+        TableName,
+        BillingMode: 'PROVISIONED',
         ProvisionedThroughput,
-        GlobalSecondaryIndexes: [{ ...index, ProvisionedThroughput }],
       });
-      expect(await ask(site, 'DescribeTimeToLive', { TableName })).toMatchObject({
-        TimeToLiveDescription: { TimeToLiveStatus: 'ENABLED' },
+      // The earlier capacity change loses, although its region is contacted first.
+      simulation.cuts.delete('west east');
+      await simulation.seconds(15);
+      simulation.cuts.clear();
+      await simulation.seconds(20);
+      for (const site of simulation.sites) {
+        expect(await describeSharedTable(site)).toMatchObject({
+          ProvisionedThroughput,
+          GlobalSecondaryIndexes: [{ ...index, ProvisionedThroughput }],
+        });
+        expect(await ask(site, 'DescribeTimeToLive', { TableName })).toMatchObject({
+          TimeToLiveDescription: { TimeToLiveStatus: 'ENABLED' },
+        });
+      }
+    }),
+);
+
+it(
+  'can delete a vector index that was created while another region switched to provisioned capacity',
+  { tags: 'full' },
+  () =>
+    inRegions(twoRegions, async (simulation, east, west) => {
+      await create(east);
+      await replicate(simulation, east, [west]);
+      simulation.cutOff(west);
+      const change = (update: object) =>
+        ask(east, 'UpdateTable', { TableName, VectorIndexUpdates: [update] });
+      await change({ Create: vectorIndex('near') });
+      const ProvisionedThroughput = { ReadCapacityUnits: 7, WriteCapacityUnits: 7 };
+      await ask(west, 'UpdateTable', {
+        TableName,
+        BillingMode: 'PROVISIONED',
+        ProvisionedThroughput,
       });
-    }
-  }));
+      simulation.cuts.clear();
+      await simulation.seconds(20);
+      expect(await describeSharedTable(east)).toMatchObject({
+        ProvisionedThroughput,
+        VectorIndexes: [{ IndexName: 'near' }],
+      });
 
-it('can delete a vector index that was created while another region switched to provisioned capacity', () =>
-  inRegions(twoRegions, async (simulation, east, west) => {
-    await create(east);
-    await replicate(simulation, east, [west]);
-    simulation.cutOff(west);
-    const change = (update: object) =>
-      ask(east, 'UpdateTable', { TableName, VectorIndexUpdates: [update] });
-    await change({ Create: vectorIndex('near') });
-    const ProvisionedThroughput = { ReadCapacityUnits: 7, WriteCapacityUnits: 7 };
-    await ask(west, 'UpdateTable', {
-      TableName,
-      BillingMode: 'PROVISIONED',
-      ProvisionedThroughput,
-    });
-    simulation.cuts.clear();
-    await simulation.seconds(20);
-    expect(await describeSharedTable(east)).toMatchObject({
-      ProvisionedThroughput,
-      VectorIndexes: [{ IndexName: 'near' }],
-    });
+      await change({ Delete: { IndexName: 'near' } });
 
-    await change({ Delete: { IndexName: 'near' } });
+      await simulation.seconds(20);
+      for (const site of simulation.sites)
+        expect(await describeSharedTable(site)).not.toHaveProperty('VectorIndexes');
+    }),
+);
 
-    await simulation.seconds(20);
-    for (const site of simulation.sites)
-      expect(await describeSharedTable(site)).not.toHaveProperty('VectorIndexes');
-  }));
+it(
+  'does not give up at once on a replica that is announced but not yet created, even if the global table is old',
+  { tags: 'full' },
+  () =>
+    inRegions(threeRegions, async (simulation, east, west, north) => {
+      await create(east);
+      await replicate(simulation, east, [west]);
+      await simulation.seconds(61);
+      const { context } = east.endpoints.all[0]!;
+      const table = (await context.tables.get(TableName)) as Replica;
+      // Announce a replica in the north that does not exist yet, as a request in progress would.
+      const member = newPlannedMember(context, north.name, 'filling');
+      await applyGossip(context, table, { ...gossipOf(table), members: [member] });
+      await simulation.seconds(10);
+      expect(await describeSharedTable(west)).toMatchObject({
+        Replicas: [{}, { RegionName: 'north' }],
+      });
+      await untilActive(simulation, [east, west]);
+      expect(await describeSharedTable(west)).toMatchObject({ Replicas: [{ RegionName: 'east' }] });
+    }),
+);
 
-it('does not give up at once on a replica that is announced but not yet created, even if the global table is old', () =>
-  inRegions(threeRegions, async (simulation, east, west, north) => {
-    await create(east);
-    await replicate(simulation, east, [west]);
-    await simulation.seconds(61);
-    const { context } = east.endpoints.all[0]!;
-    const table = (await context.tables.get(TableName)) as Replica;
-    // Announce a replica in the north that does not exist yet, as a request in progress would.
-    const member = newPlannedMember(context, north.name, 'filling');
-    await applyGossip(context, table, { ...gossipOf(table), members: [member] });
-    await simulation.seconds(10);
-    expect(await describeSharedTable(west)).toMatchObject({
-      Replicas: [{}, { RegionName: 'north' }],
-    });
-    await untilActive(simulation, [east, west]);
-    expect(await describeSharedTable(west)).toMatchObject({ Replicas: [{ RegionName: 'east' }] });
-  }));
+it(
+  'a replica that is being deleted serves again if the region that was to take over its writes is lost first',
+  { tags: 'full' },
+  () =>
+    inRegions(twoRegions, async (simulation, east, west) => {
+      await create(east);
+      await replicate(simulation, east, [west]);
+      await ask(west, 'PutItem', itemOf('a', 'kept'));
+      cutOffAfterCalls(simulation, east, 'leave');
+      await requestError(east, 'UpdateTable', {
+        TableName,
+        ReplicaUpdates: updatesOf('Delete', west),
+      });
+      const removal = { TableName, ReplicaUpdates: updatesOf('Delete', east) };
+      expect(await requestError(west, 'UpdateTable', removal)).toMatch(/^ResourceInUse/);
+      simulation.configuredNames = ['west'];
+      expect(await west.endpoints.ask('UpdateTable', removal)).not.toHaveProperty('error');
+      await untilActive(simulation, [west]);
+      expect(await itemsOf(west)).toEqual({ a: 'kept' });
+    }),
+);
 
-it('a replica that is being deleted serves again if the region that was to take over its writes is lost first', () =>
-  inRegions(twoRegions, async (simulation, east, west) => {
-    await create(east);
-    await replicate(simulation, east, [west]);
-    await ask(west, 'PutItem', itemOf('a', 'kept'));
-    cutOffAfterCalls(simulation, east, 'leave');
-    await requestError(east, 'UpdateTable', {
-      TableName,
-      ReplicaUpdates: updatesOf('Delete', west),
-    });
-    const removal = { TableName, ReplicaUpdates: updatesOf('Delete', east) };
-    expect(await requestError(west, 'UpdateTable', removal)).toMatch(/^ResourceInUse/);
-    simulation.configuredNames = ['west'];
-    expect(await west.endpoints.ask('UpdateTable', removal)).not.toHaveProperty('error');
-    await untilActive(simulation, [west]);
-    expect(await itemsOf(west)).toEqual({ a: 'kept' });
-  }));
+it(
+  'keeps an item whose time to live was extended in one region before another region expired it',
+  { tags: 'full' },
+  () =>
+    inRegions(twoRegions, async (simulation, east, west) => {
+      await create(east);
+      const TimeToLiveSpecification = { AttributeName: 't', Enabled: true };
+      await ask(east, 'UpdateTimeToLive', { TableName, TimeToLiveSpecification });
+      await replicate(simulation, east, [west]);
+      const put = (k: string, v: string, seconds: number): Promise<unknown> => {
+        const t = {
+          N: String(Math.floor(east.endpoints.all[0]!.context.nowMs() / 1_000) + seconds),
+        };
+        return ask(east, 'PutItem', { TableName, Item: { ...itemOf(k, v).Item, t } });
+      };
+      for (const k of ['renewed', 'over']) await put(k, 'first', 30);
+      await simulation.until(async () => Object.keys(await itemsOf(west)).length === 2);
+      simulation.cutOff(west);
+      await put('renewed', 'second', 3_600);
+      for (const endpoint of west.endpoints.all) endpoint.aheadMs = 100_000;
+      await simulation.until(async () => Object.keys(await itemsOf(west)).length === 0);
+      simulation.cuts.clear();
+      expect(await untilEqual(simulation, [east, west])).toEqual({ renewed: 'second' });
+    }),
+);
 
-it('keeps an item whose time to live was extended in one region before another region expired it', () =>
-  inRegions(twoRegions, async (simulation, east, west) => {
-    await create(east);
-    const TimeToLiveSpecification = { AttributeName: 't', Enabled: true };
-    await ask(east, 'UpdateTimeToLive', { TableName, TimeToLiveSpecification });
-    await replicate(simulation, east, [west]);
-    const put = (k: string, v: string, seconds: number): Promise<unknown> => {
-      const t = { N: String(Math.floor(east.endpoints.all[0]!.context.nowMs() / 1_000) + seconds) };
-      return ask(east, 'PutItem', { TableName, Item: { ...itemOf(k, v).Item, t } });
-    };
-    for (const k of ['renewed', 'over']) await put(k, 'first', 30);
-    await simulation.until(async () => Object.keys(await itemsOf(west)).length === 2);
-    simulation.cutOff(west);
-    await put('renewed', 'second', 3_600);
-    for (const endpoint of west.endpoints.all) endpoint.aheadMs = 100_000;
-    await simulation.until(async () => Object.keys(await itemsOf(west)).length === 0);
-    simulation.cuts.clear();
-    expect(await untilEqual(simulation, [east, west])).toEqual({ renewed: 'second' });
-  }));
-
-it('creates no replica for a failed request, even if the request could not be rolled back', () =>
-  inRegions(threeRegions, async (simulation, east, west, north) => {
-    await create(east);
-    await replicate(simulation, east, [west]);
-    cutOffAfterCalls(simulation, east, 'create');
-    const request = { TableName, ReplicaUpdates: updatesOf('Create', north) };
-    expect(await requestError(east, 'UpdateTable', request)).toMatch(/^ServiceUnavailable/);
-    expect(await describeSharedTable(north)).toMatchObject({ TableStatus: 'CREATING' });
-    simulation.cuts.clear();
-    await simulation.seconds(15);
-    for (const site of [east, west])
-      expect((await describeSharedTable(site))!['Replicas']).toHaveLength(1);
-    for (const endpoint of north.endpoints.all) endpoint.aheadMs = 60_000;
-    await simulation.until(async () => (await describeSharedTable(north)) === undefined);
-  }));
+it(
+  'creates no replica for a failed request, even if the request could not be rolled back',
+  { tags: 'full' },
+  () =>
+    inRegions(threeRegions, async (simulation, east, west, north) => {
+      await create(east);
+      await replicate(simulation, east, [west]);
+      cutOffAfterCalls(simulation, east, 'create');
+      const request = { TableName, ReplicaUpdates: updatesOf('Create', north) };
+      expect(await requestError(east, 'UpdateTable', request)).toMatch(/^ServiceUnavailable/);
+      expect(await describeSharedTable(north)).toMatchObject({ TableStatus: 'CREATING' });
+      simulation.cuts.clear();
+      await simulation.seconds(15);
+      for (const site of [east, west])
+        expect((await describeSharedTable(site))!['Replicas']).toHaveLength(1);
+      for (const endpoint of north.endpoints.all) endpoint.aheadMs = 60_000;
+      await simulation.until(async () => (await describeSharedTable(north)) === undefined);
+    }),
+);
 
 it('deletes its records of the items still to be sent to a region when that lost region is removed', () =>
   inRegions(twoRegions, async (simulation, east, west) => {

@@ -71,41 +71,51 @@ it('finishes transactions before a table becomes strongly consistent, and prepar
     expect(await itemsOf(east)).toEqual({ release: 'written' });
   }));
 
-it('hands over the transactions of a deleted replica, and prepares none afterwards', () =>
-  inRegions(['east', 'west'], async (simulation, east, west) => {
-    await create(east);
-    await replicate(simulation, east, [west]);
-    const [resumeRelease, resumePrepare] = await pauseTransactionsAt(simulation, west, [
-      'release',
-      'prepare',
-    ]);
-    await ask(east, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', west) });
-    // The network partition keeps the replica in the middle of its deletion.
-    simulation.cutOff(west);
-    await simulation.seconds(3);
-    expect(await resumePrepare!()).toBe('ResourceNotFound');
-    simulation.cuts.clear();
-    await simulation.until(async () => (await describeSharedTable(west)) === undefined);
-    expect(await resumeRelease!()).toBeUndefined();
-    await untilActive(simulation, [east]);
-    expect(await itemsOf(east)).toEqual({ release: 'written' });
-  }));
+it(
+  'hands over the transactions of a deleted replica, and prepares none afterwards',
+  { tags: 'full' },
+  () =>
+    inRegions(['east', 'west'], async (simulation, east, west) => {
+      await create(east);
+      await replicate(simulation, east, [west]);
+      const [resumeRelease, resumePrepare] = await pauseTransactionsAt(simulation, west, [
+        'release',
+        'prepare',
+      ]);
+      await ask(east, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', west) });
+      // The network partition keeps the replica in the middle of its deletion.
+      simulation.cutOff(west);
+      await simulation.seconds(3);
+      expect(await resumePrepare!()).toBe('ResourceNotFound');
+      simulation.cuts.clear();
+      await simulation.until(async () => (await describeSharedTable(west)) === undefined);
+      expect(await resumeRelease!()).toBeUndefined();
+      await untilActive(simulation, [east]);
+      expect(await itemsOf(east)).toEqual({ release: 'written' });
+    }),
+);
 
-it('the puts and deletes of a transaction override earlier remote writes even if they change nothing locally, but its condition checks do not', () =>
-  inRegions(['east', 'west'], async (simulation, east, west) => {
-    await create(east);
-    await ask(east, 'PutItem', itemOf('same', 'east'));
-    await replicate(simulation, east, [west]);
-    simulation.cutOff(west);
-    for (const k of ['same', 'absent', 'checked']) await ask(west, 'PutItem', itemOf(k, 'west'));
-    await simulation.seconds(5);
-    await ask(east, 'TransactWriteItems', {
-      TransactItems: [
-        { Put: itemOf('same', 'east') },
-        { Delete: keyOf('absent') },
-        { ConditionCheck: { ...keyOf('checked'), ConditionExpression: 'attribute_not_exists(k)' } },
-      ],
-    });
-    simulation.cuts.clear();
-    expect(await untilEqual(simulation, [east, west])).toEqual({ same: 'east', checked: 'west' });
-  }));
+it(
+  'the puts and deletes of a transaction override earlier remote writes even if they change nothing locally, but its condition checks do not',
+  { tags: 'full' },
+  () =>
+    inRegions(['east', 'west'], async (simulation, east, west) => {
+      await create(east);
+      await ask(east, 'PutItem', itemOf('same', 'east'));
+      await replicate(simulation, east, [west]);
+      simulation.cutOff(west);
+      for (const k of ['same', 'absent', 'checked']) await ask(west, 'PutItem', itemOf(k, 'west'));
+      await simulation.seconds(5);
+      await ask(east, 'TransactWriteItems', {
+        TransactItems: [
+          { Put: itemOf('same', 'east') },
+          { Delete: keyOf('absent') },
+          {
+            ConditionCheck: { ...keyOf('checked'), ConditionExpression: 'attribute_not_exists(k)' },
+          },
+        ],
+      });
+      simulation.cuts.clear();
+      expect(await untilEqual(simulation, [east, west])).toEqual({ same: 'east', checked: 'west' });
+    }),
+);

@@ -4,7 +4,7 @@ import { cutCells, grayCells } from '../../simulation/grayRuns.ts';
 import { reproductionCommand } from '../../simulation/shrink.ts';
 import { runSimulation } from '../../simulation/simulation.ts';
 import { variantNamed } from '../../simulation/variants.ts';
-import { isLong } from '../../tier.ts';
+import { deferredIf, isLong } from '../../tier.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 
@@ -12,14 +12,17 @@ const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const sample = (cells: object, stride: number): readonly string[] =>
   Object.keys(cells).filter((_, index) => isLong || (index + seed) % stride === 0);
 
-it.each([...sample(grayCells, 13), ...sample(cutCells, 19)])(
-  'the cell %s serves, bounds its logs and heals as far as its nodes allow',
-  async (cell) => {
-    const options = { seed, ...variantNamed(cell) };
-    const { failure } = await runSimulation(options);
-    expect(failure, reproductionCommand(options)).toBeUndefined();
-  },
-);
+for (const [index, cell] of [...sample(grayCells, 13), ...sample(cutCells, 19)].entries()) {
+  it(
+    `the cell ${cell} serves, bounds its logs and heals as far as its nodes allow`,
+    deferredIf(index > 0),
+    async () => {
+      const options = { seed, ...variantNamed(cell) };
+      const { failure } = await runSimulation(options);
+      expect(failure, reproductionCommand(options)).toBeUndefined();
+    },
+  );
+}
 
 it('counts the healing that it excuses without a control plane', async () => {
   const { failure, excused } = await runSimulation({

@@ -58,29 +58,33 @@ function restartEndpoints({ endpoints }: RegionFixture): void {
   }
 }
 
-it('completes an export while its table is deleted and the endpoints are killed', () =>
-  withRegionFixture(async (fixture) => {
-    const { ask, until, scan } = await recoverableBank(fixture);
-    const items = await scan(TableName);
-    await fixture.region.controls[0]!.split(TableName, 'A');
-    const job = descriptionIn(await ask('ExportTableToPointInTime', exportRequest));
-    await ask('DeleteTable', { TableName });
-    await fixture.seconds(1.5);
-    expect(descriptionIn(await ask('DescribeExport', job))['ExportStatus']).toBe('IN_PROGRESS');
-    restartEndpoints(fixture);
-    await until('DescribeExport', job, 'COMPLETED');
-    await until('DescribeTable', { TableName }, 'ResourceNotFound');
-    expect(
-      exportedLines(fixture, '')
-        .map(({ Item }) => JSON.stringify(Item))
-        .sort(),
-    ).toEqual(items);
-    for (const endpoint of fixture.endpoints.all) endpoint.aheadMs = 91 * 86_400_000;
-    expect(await ask('ListExports', {})).toEqual({ ExportSummaries: [] });
-    await runRetentionPass(fixture.first.context);
-    for (const endpoint of fixture.endpoints.all) endpoint.aheadMs = 0;
-    expect((await fixture.first.ask('DescribeExport', job)).error).toBe('ExportNotFound');
-  }));
+it(
+  'completes an export while its table is deleted and the endpoints are killed',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { ask, until, scan } = await recoverableBank(fixture);
+      const items = await scan(TableName);
+      await fixture.region.controls[0]!.split(TableName, 'A');
+      const job = descriptionIn(await ask('ExportTableToPointInTime', exportRequest));
+      await ask('DeleteTable', { TableName });
+      await fixture.seconds(1.5);
+      expect(descriptionIn(await ask('DescribeExport', job))['ExportStatus']).toBe('IN_PROGRESS');
+      restartEndpoints(fixture);
+      await until('DescribeExport', job, 'COMPLETED');
+      await until('DescribeTable', { TableName }, 'ResourceNotFound');
+      expect(
+        exportedLines(fixture, '')
+          .map(({ Item }) => JSON.stringify(Item))
+          .sort(),
+      ).toEqual(items);
+      for (const endpoint of fixture.endpoints.all) endpoint.aheadMs = 91 * 86_400_000;
+      expect(await ask('ListExports', {})).toEqual({ ExportSummaries: [] });
+      await runRetentionPass(fixture.first.context);
+      for (const endpoint of fixture.endpoints.all) endpoint.aheadMs = 0;
+      expect((await fixture.first.ask('DescribeExport', job)).error).toBe('ExportNotFound');
+    }),
+);
 
 it('exports the changes of a period that includes a split', () =>
   withRegionFixture(async (fixture) => {
@@ -153,7 +157,7 @@ it('resumes an import after the endpoints are killed, and counts each item once'
     });
   }));
 
-it('stops an import and a bulk put whose tables are deleted', () =>
+it('stops an import and a bulk put whose tables are deleted', { tags: 'full' }, () =>
   withRegionFixture(async (fixture) => {
     const { ask, until } = await recoverableBank(fixture);
     putInputFile(fixture, 'a', 10);
@@ -169,9 +173,10 @@ it('stops an import and a bulk put whose tables are deleted', () =>
     await until('DescribeImport', descriptionIn(importResponse), 'CANCELLED');
     await until('DescribeBulkOperation', descriptionIn(bulkPutResponse), 'TableDeleted');
     await until('ListTables', {}, '[]');
-  }));
+  }),
+);
 
-it('runs a fifth job on another endpoint while one endpoint runs four', () =>
+it('runs a fifth job on another endpoint while one endpoint runs four', { tags: 'full' }, () =>
   withRegionFixture(async (fixture) => {
     const { ask } = await recoverableBank(fixture);
     // Each job takes six seconds.
@@ -185,9 +190,10 @@ it('runs a fifth job on another endpoint while one endpoint runs four', () =>
       expect(description['BulkOperationStatus']).toBe('IN_PROGRESS');
       expect(description['ProcessedItemCount']).toBeGreaterThan(0);
     }
-  }));
+  }),
+);
 
-it('limits a bulk put to its rate, and stops it when it is cancelled', () =>
+it('limits a bulk put to its rate, and stops it when it is cancelled', { tags: 'full' }, () =>
   withRegionFixture(async (fixture) => {
     const { ask, until } = await recoverableBank(fixture);
     for (const file of 'abcdefgh') putInputFile(fixture, file, 16, 'x'.repeat(31 << 10));
@@ -213,7 +219,8 @@ it('limits a bulk put to its rate, and stops it when it is cancelled', () =>
     const count = descriptionIn(await ask('DescribeBulkOperation', job))['ProcessedItemCount'];
     expect(count).toBeGreaterThan(0);
     expect(count).toBeLessThanOrEqual(80);
-  }));
+  }),
+);
 
 it('stops a cancelled bulk put within seconds while it waits for capacity', () =>
   withRegionFixture(async (fixture) => {

@@ -136,42 +136,50 @@ const versionOf = (k: string, version: number): object => ({
   Item: { k: { S: k }, version: { N: `${version}` } },
 });
 
-it('does not give up on undelivered records after a single failure that occurs long after the destination was disabled', () =>
-  withRegionFixture(async (fixture) => {
-    const { ask, delivered, service, waitForText } = await setUpDestination(fixture);
-    // Kinesis accepts so few records per request that delivery takes over a minute.
-    service.mode = 'busy';
-    const writeCount = 400;
-    for (let k = 1; k <= writeCount; k += 1) await ask('PutItem', versionOf('a', k));
-    await ask('DisableKinesisStreamingDestination', destination);
-    await fixture.seconds(61);
-    expect(delivered.length).toBeLessThan(writeCount);
-    service.mode = 'unavailable';
-    await waitForText('ECONNREFUSED');
-    service.mode = 'healthy';
-    await waitForText('"DISABLED"');
-    expect(new Set(delivered.map(({ eventID }) => eventID)).size).toBe(writeCount);
-  }));
+it(
+  'does not give up on undelivered records after a single failure that occurs long after the destination was disabled',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { ask, delivered, service, waitForText } = await setUpDestination(fixture);
+      // Kinesis accepts so few records per request that delivery takes over a minute.
+      service.mode = 'busy';
+      const writeCount = 400;
+      for (let k = 1; k <= writeCount; k += 1) await ask('PutItem', versionOf('a', k));
+      await ask('DisableKinesisStreamingDestination', destination);
+      await fixture.seconds(61);
+      expect(delivered.length).toBeLessThan(writeCount);
+      service.mode = 'unavailable';
+      await waitForText('ECONNREFUSED');
+      service.mode = 'healthy';
+      await waitForText('"DISABLED"');
+      expect(new Set(delivered.map(({ eventID }) => eventID)).size).toBe(writeCount);
+    }),
+);
 
-it('still delivers the records of other groups when Kinesis keeps rejecting one record', () =>
-  withRegionFixture(async (fixture) => {
-    const { ask, delivered, service, describeDestination, waitForText } =
-      await setUpDestination(fixture);
-    const { items, tables } = fixture.first.context;
-    const table = await tables.get(TableName);
-    const groupOf = (value: string): number =>
-      items.groupOf(keyOfItem(table, new Map([['k', { type: 'S', value }]])));
-    const keyInOtherGroup = [...'abcdefgh'].find((k) => groupOf(k) !== groupOf('refused'))!;
-    Object.assign(service, { mode: 'unavailable', rejectedText: 'refused' });
-    await ask('UpdateItem', booking('refused', 0, 0));
-    const writeCount = 300;
-    for (let k = 1; k <= writeCount; k += 1) await ask('PutItem', versionOf(keyInOtherGroup, k));
-    await ask('DisableKinesisStreamingDestination', destination);
-    service.mode = 'busy';
-    await waitForText('"DISABLED"');
-    expect(await describeDestination()).toContain('given up');
-    expect(new Set(delivered.map(({ eventID }) => eventID)).size).toBe(writeCount);
-  }));
+it(
+  'still delivers the records of other groups when Kinesis keeps rejecting one record',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { ask, delivered, service, describeDestination, waitForText } =
+        await setUpDestination(fixture);
+      const { items, tables } = fixture.first.context;
+      const table = await tables.get(TableName);
+      const groupOf = (value: string): number =>
+        items.groupOf(keyOfItem(table, new Map([['k', { type: 'S', value }]])));
+      const keyInOtherGroup = [...'abcdefgh'].find((k) => groupOf(k) !== groupOf('refused'))!;
+      Object.assign(service, { mode: 'unavailable', rejectedText: 'refused' });
+      await ask('UpdateItem', booking('refused', 0, 0));
+      const writeCount = 300;
+      for (let k = 1; k <= writeCount; k += 1) await ask('PutItem', versionOf(keyInOtherGroup, k));
+      await ask('DisableKinesisStreamingDestination', destination);
+      service.mode = 'busy';
+      await waitForText('"DISABLED"');
+      expect(await describeDestination()).toContain('given up');
+      expect(new Set(delivered.map(({ eventID }) => eventID)).size).toBe(writeCount);
+    }),
+);
 
 it('does not drop records as expired when the endpoint clocks are ahead of the region', () =>
   withRegionFixture(async (fixture) => {

@@ -36,6 +36,7 @@ const withTable = (work: (fixture: RegionFixture) => Promise<void>) => (): Promi
 
 it(
   'accepts a large item of zeros with a condition on the same value, and rejects a larger request immediately',
+  { tags: 'full' },
   withTable(async ({ first: endpoint }) => {
     const v = { B: Buffer.alloc(400_000).toString('base64') };
     const put = { TableName, Item: { p, s: p, v } };
@@ -73,7 +74,7 @@ it(
   }),
 );
 
-it('deletes a global index whose entries have the longest keys', () =>
+it('deletes a global index whose entries have the longest keys', { tags: 'full' }, () =>
   withRegionFixture(async ({ endpoints, seconds }) => {
     const sortKeyNames = [...'abcd'];
     await endpoints.askUntilDone('CreateTable', {
@@ -105,4 +106,5 @@ it('deletes a global index whose entries have the longest keys', () =>
     await seconds(15);
     const { Table } = await endpoints.askUntilDone('DescribeTable', { TableName });
     expect(Table).not.toHaveProperty('GlobalSecondaryIndexes');
-  }));
+  }),
+);

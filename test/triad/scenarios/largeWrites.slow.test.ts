@@ -22,17 +22,21 @@ it('a follower that missed a few large writes catches up after the next election
     expect(replicaOn(follower).stateWithoutLeases).toMatchObject({ epoch: 1, commit });
   }));
 
-it('resumes writes when a follower that missed a few large writes is needed for the quorum', () =>
-  withRegionFixture(async ({ region, seconds }) => {
-    const { client } = region.clientOn('c0', 10_000);
-    await client.put('key', 'first');
-    await seconds(1);
-    const { leader } = region;
-    const follower = leader === 'n3' ? 'n2' : 'n3';
-    region.kill(follower);
-    for (let i = 0; i < 10; i += 1) await client.put('key', largeValue);
-    region.kill(leader);
-    region.start(follower);
-    await client.put('key', 'last');
-    expect(region.machine(region.leader).node!.replicas.get(1)!.serving).toBe(true);
-  }));
+it(
+  'resumes writes when a follower that missed a few large writes is needed for the quorum',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async ({ region, seconds }) => {
+      const { client } = region.clientOn('c0', 10_000);
+      await client.put('key', 'first');
+      await seconds(1);
+      const { leader } = region;
+      const follower = leader === 'n3' ? 'n2' : 'n3';
+      region.kill(follower);
+      for (let i = 0; i < 10; i += 1) await client.put('key', largeValue);
+      region.kill(leader);
+      region.start(follower);
+      await client.put('key', 'last');
+      expect(region.machine(region.leader).node!.replicas.get(1)!.serving).toBe(true);
+    }),
+);

@@ -36,7 +36,7 @@ async function measureLongestWriteMs(
   return longestUs / 1_000;
 }
 
-it('leaders spread after a rolling restart, even with two control planes', () => {
+it('leaders spread after a rolling restart, even with two control planes', { tags: 'full' }, () => {
   const work = async (fixture: RegionFixture): Promise<void> => {
     const { region, seconds } = fixture;
     await seconds(5);

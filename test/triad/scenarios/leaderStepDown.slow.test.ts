@@ -38,31 +38,35 @@ it('elects the second follower if the first one does not campaign', async () => 
   expect(Math.max(...electionTimesMs)).toBeLessThan(500);
 });
 
-it('holds a new election for a member whose campaign went unnoticed, so that the member follows again', async () => {
-  await repeatFault(
-    2,
-    async ({ region, context }) => {
-      const { leader, network } = region;
-      const replicaOn = (node: string) => region.machine(node).replica(1)!;
-      const candidate = storageNodes.find((node) => node !== leader)!;
-      await context.advance(leaseMs * 1_000);
-      // The fault `mute` keeps the node's messages from reaching its peers.
-      const heal = context.injectFault('mute', candidate, 100_000);
-      replicaOn(candidate).campaign();
-      await context.advance(100_000);
-      network.reset(candidate);
-      heal();
-      await context.advance(leaseMs * 1_000);
-      expect(replicaOn(leader).serving).toBe(true);
-      expect(replicaOn(candidate).stateWithoutLeases.phase).toBe('candidate');
+it(
+  'holds a new election for a member whose campaign went unnoticed, so that the member follows again',
+  { tags: 'full' },
+  async () => {
+    await repeatFault(
+      2,
+      async ({ region, context }) => {
+        const { leader, network } = region;
+        const replicaOn = (node: string) => region.machine(node).replica(1)!;
+        const candidate = storageNodes.find((node) => node !== leader)!;
+        await context.advance(leaseMs * 1_000);
+        // The fault `mute` keeps the node's messages from reaching its peers.
+        const heal = context.injectFault('mute', candidate, 100_000);
+        replicaOn(candidate).campaign();
+        await context.advance(100_000);
+        network.reset(candidate);
+        heal();
+        await context.advance(leaseMs * 1_000);
+        expect(replicaOn(leader).serving).toBe(true);
+        expect(replicaOn(candidate).stateWithoutLeases.phase).toBe('candidate');
 
-      await context.advance(8 * leaseMs * 1_000);
-      const { ballot } = replicaOn(region.leader).stateWithoutLeases;
-      expect(storageNodes.map((node) => replicaOn(node).stateWithoutLeases.logBallot)).toEqual(
-        storageNodes.map(() => ballot),
-      );
-      expect(replicaOn(candidate).stateWithoutLeases.promised).toEqual(ballot);
-    },
-    { leaseMs },
-  );
-});
+        await context.advance(8 * leaseMs * 1_000);
+        const { ballot } = replicaOn(region.leader).stateWithoutLeases;
+        expect(storageNodes.map((node) => replicaOn(node).stateWithoutLeases.logBallot)).toEqual(
+          storageNodes.map(() => ballot),
+        );
+        expect(replicaOn(candidate).stateWithoutLeases.promised).toEqual(ballot);
+      },
+      { leaseMs },
+    );
+  },
+);

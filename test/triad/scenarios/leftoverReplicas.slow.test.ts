@@ -25,7 +25,7 @@ async function createTableToDelete({ region, endpoints, seconds }: RegionFixture
   return Math.max(...region.machine('n1').node!.replicas.keys());
 }
 
-it('discards a torn log tail of a group that the node never hosted', () =>
+it('discards a torn log tail of a group that the node never hosted', { tags: 'full' }, () =>
   withRegionFixture(async (fixture) => {
     const { region, endpoints, seconds } = fixture;
     await createTableToDelete(fixture);
@@ -41,26 +41,31 @@ it('discards a torn log tail of a group that the node never hosted', () =>
     expect(healthOf(machine)).toEqual(healthy);
     await endpoints.askUntilDone('Scan', { TableName: bankTable });
     expect(await region.controls[0]!.split(bankTable, 'A')).toBe(true);
-  }));
+  }),
+);
 
-it('discards a damaged replica of a table that was deleted while the node was down', () =>
-  withRegionFixture(async (fixture) => {
-    const { region, endpoints, seconds } = fixture;
-    const deletedGroup = await createTableToDelete(fixture);
-    for (let id = 0; id < 5; id += 1)
-      await endpoints.askUntilDone('UpdateItem', booking('a', id, 0));
-    region.kill('n1');
-    const machine = region.machine('n1');
-    await endpoints.askUntilDone('DeleteTable', { TableName: 'deleted' });
-    await seconds(15);
-    machine.isDiskDamaged = machine.isLogDamaged = true;
-    await tear(machine.disk, ({ group }) => group === deletedGroup, 'body');
-    region.start('n1');
-    await seconds(0.1);
-    expect(machine.node!.damagedGroups).toEqual([deletedGroup]);
-    await seconds(20);
-    expect(healthOf(machine)).toEqual(healthy);
-  }));
+it(
+  'discards a damaged replica of a table that was deleted while the node was down',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { region, endpoints, seconds } = fixture;
+      const deletedGroup = await createTableToDelete(fixture);
+      for (let id = 0; id < 5; id += 1)
+        await endpoints.askUntilDone('UpdateItem', booking('a', id, 0));
+      region.kill('n1');
+      const machine = region.machine('n1');
+      await endpoints.askUntilDone('DeleteTable', { TableName: 'deleted' });
+      await seconds(15);
+      machine.isDiskDamaged = machine.isLogDamaged = true;
+      await tear(machine.disk, ({ group }) => group === deletedGroup, 'body');
+      region.start('n1');
+      await seconds(0.1);
+      expect(machine.node!.damagedGroups).toEqual([deletedGroup]);
+      await seconds(20);
+      expect(healthOf(machine)).toEqual(healthy);
+    }),
+);
 
 /** The log replica on l1 replaces n1. Then l1 is killed, and n1 rejoins. Returns the machine l1. */
 async function replaceLogReplicaWhileDown({ region, seconds }: RegionFixture): Promise<Machine> {

@@ -79,27 +79,31 @@ it('repairs the damage while the nodes run, so that they can all restart togethe
     expect(statuses(fixture).flatMap(({ damaged }) => damaged)).toEqual([]);
   }));
 
-it('reports the damage if the archive is down, and repairs it in a rolling restart', () =>
-  inRegion(async (fixture, client) => {
-    const { region, seconds } = fixture;
-    await seconds(1);
-    region.objects.times = { ...times.objects, failureRate: 1 };
-    await writeAndCorrupt(fixture, client);
-    await seconds(logCheckSeconds);
-    const countReports = (): number =>
-      healthReasons(fixture).filter((reason) => /log is damaged on disk/.test(reason)).length;
-    for (const [repairedCount, id] of storageNodes.entries()) {
-      expect(countReports()).toBe(storageNodes.length - repairedCount);
-      expect([...region.machines.values()].every(({ ready }) => ready)).toBe(true);
-      region.close(id);
-      region.start(id);
-      await seconds(10);
-    }
-    await seconds(logCheckSeconds);
-    expect(countReports()).toBe(0);
-    losePower(fixture);
-    expect(await readAll(client)).toEqual(keys);
-  }));
+it(
+  'reports the damage if the archive is down, and repairs it in a rolling restart',
+  { tags: 'full' },
+  () =>
+    inRegion(async (fixture, client) => {
+      const { region, seconds } = fixture;
+      await seconds(1);
+      region.objects.times = { ...times.objects, failureRate: 1 };
+      await writeAndCorrupt(fixture, client);
+      await seconds(logCheckSeconds);
+      const countReports = (): number =>
+        healthReasons(fixture).filter((reason) => /log is damaged on disk/.test(reason)).length;
+      for (const [repairedCount, id] of storageNodes.entries()) {
+        expect(countReports()).toBe(storageNodes.length - repairedCount);
+        expect([...region.machines.values()].every(({ ready }) => ready)).toBe(true);
+        region.close(id);
+        region.start(id);
+        await seconds(10);
+      }
+      await seconds(logCheckSeconds);
+      expect(countReports()).toBe(0);
+      losePower(fixture);
+      expect(await readAll(client)).toEqual(keys);
+    }),
+);
 
 it.each([
   { from: 'the other nodes', part: 'body', slots: [4, 5, 6], isArchiveUp: false },
@@ -129,34 +133,38 @@ it.each([
     }),
 );
 
-it('stops the group and discards nothing if no intact copy of a record is left', () =>
-  inRegion(async (fixture, client) => {
-    const { region, seconds } = fixture;
-    await seconds(1);
-    region.objects.times = { ...times.objects, failureRate: 1 };
-    await writeAndCorrupt(fixture, client, { slots: [4, 4, 4] });
-    losePower(fixture);
-    await seconds(1);
-    const machines = storageNodes.map((id) => region.machine(id));
-    const diskState = (): unknown =>
-      machines.map(({ log, disk }) => ({ damage: log!.damage, files: [...disk.files.keys()] }));
-    const initialDiskState = diskState();
-    expect(initialDiskState).toMatchObject(
-      [4, 4, 4].map((slot) => ({ damage: [{ group: 1, slot, reason: 'corrupt' }] })),
-    );
-    const requests = [client.get('k0'), client.eventualGet('k0'), client.put('k0', 'other')];
-    const outcomes = await Promise.allSettled(requests);
-    expect(outcomes.map(({ status }) => status)).toEqual(requests.map(() => 'rejected'));
-    await seconds(20);
-    expect(diskState()).toEqual(initialDiskState);
-    const damaged = expect.stringContaining('for group 1 is damaged');
-    const allStatuses = statuses(fixture);
-    expect(allStatuses.slice(0, 3).map(({ reasons }) => reasons?.[0])).toEqual([
-      damaged,
-      damaged,
-      damaged,
-    ]);
-    expect(findGroupsToRecover(region.config, allStatuses).stuck).toEqual([
-      { group: 1, why: noReplicaReason },
-    ]);
-  }));
+it(
+  'stops the group and discards nothing if no intact copy of a record is left',
+  { tags: 'full' },
+  () =>
+    inRegion(async (fixture, client) => {
+      const { region, seconds } = fixture;
+      await seconds(1);
+      region.objects.times = { ...times.objects, failureRate: 1 };
+      await writeAndCorrupt(fixture, client, { slots: [4, 4, 4] });
+      losePower(fixture);
+      await seconds(1);
+      const machines = storageNodes.map((id) => region.machine(id));
+      const diskState = (): unknown =>
+        machines.map(({ log, disk }) => ({ damage: log!.damage, files: [...disk.files.keys()] }));
+      const initialDiskState = diskState();
+      expect(initialDiskState).toMatchObject(
+        [4, 4, 4].map((slot) => ({ damage: [{ group: 1, slot, reason: 'corrupt' }] })),
+      );
+      const requests = [client.get('k0'), client.eventualGet('k0'), client.put('k0', 'other')];
+      const outcomes = await Promise.allSettled(requests);
+      expect(outcomes.map(({ status }) => status)).toEqual(requests.map(() => 'rejected'));
+      await seconds(20);
+      expect(diskState()).toEqual(initialDiskState);
+      const damaged = expect.stringContaining('for group 1 is damaged');
+      const allStatuses = statuses(fixture);
+      expect(allStatuses.slice(0, 3).map(({ reasons }) => reasons?.[0])).toEqual([
+        damaged,
+        damaged,
+        damaged,
+      ]);
+      expect(findGroupsToRecover(region.config, allStatuses).stuck).toEqual([
+        { group: 1, why: noReplicaReason },
+      ]);
+    }),
+);

@@ -65,18 +65,21 @@ const statusOf = (region: SimulatedRegion): RegionStatus =>
   regionStatus(region.config, statusesOf(region));
 
 describe('a group whose members have lost their items', () => {
-  it.each([1, 2, 3])('serves every item again with the same members, if %i have', (count) =>
-    withTruncatedLogs(async ({ region, seconds }, client) => {
-      restartWithoutItems(region, storageNodes.slice(0, count));
-      expect(await readAll(client)).toEqual(keys);
-      await seconds(3);
-      for (const id of storageNodes) {
-        expect(region.machine(id).ready).toBe(true);
-        expect(replicaOn(region, id).state.epoch).toBe(1);
-      }
-      region.powerOff(region.leader);
-      expect(await readAll(client)).toEqual(keys);
-    }),
+  it.each([1, 2, 3])(
+    'serves every item again with the same members, if %i have',
+    { tags: 'full' },
+    (count) =>
+      withTruncatedLogs(async ({ region, seconds }, client) => {
+        restartWithoutItems(region, storageNodes.slice(0, count));
+        expect(await readAll(client)).toEqual(keys);
+        await seconds(3);
+        for (const id of storageNodes) {
+          expect(region.machine(id).ready).toBe(true);
+          expect(replicaOn(region, id).state.epoch).toBe(1);
+        }
+        region.powerOff(region.leader);
+        expect(await readAll(client)).toEqual(keys);
+      }),
   );
 
   it('commits writes with their votes, and reads none of their items, until they are rebuilt', () =>
@@ -96,19 +99,25 @@ describe('a group whose members have lost their items', () => {
       expect(followers.map((id) => replicaOn(region, id).hasItems)).toEqual([true, true]);
     }));
 
-  it('is reported as stuck while the archive cannot be read, and heals afterwards', () =>
-    withTruncatedLogs(async ({ region, seconds }, client) => {
-      const { objects } = region;
-      objects.times = { ...objects.baseTimes, failureRate: 1 };
-      restartWithoutItems(region, storageNodes);
-      await seconds(4);
-      const status = statusOf(region);
-      expect(status.stuck).toMatchObject([{ groups: [1], kind: 'itemsLost', nodes: storageNodes }]);
-      expect(statusText(status)).toContain('triad restore');
-      objects.times = objects.baseTimes;
-      expect(await readAll(client)).toEqual(keys);
-      expect(statusOf(region).stuck).toBeUndefined();
-    }));
+  it(
+    'is reported as stuck while the archive cannot be read, and heals afterwards',
+    { tags: 'full' },
+    () =>
+      withTruncatedLogs(async ({ region, seconds }, client) => {
+        const { objects } = region;
+        objects.times = { ...objects.baseTimes, failureRate: 1 };
+        restartWithoutItems(region, storageNodes);
+        await seconds(4);
+        const status = statusOf(region);
+        expect(status.stuck).toMatchObject([
+          { groups: [1], kind: 'itemsLost', nodes: storageNodes },
+        ]);
+        expect(statusText(status)).toContain('triad restore');
+        objects.times = objects.baseTimes;
+        expect(await readAll(client)).toEqual(keys);
+        expect(statusOf(region).stuck).toBeUndefined();
+      }),
+  );
 });
 
 const followerOf = (region: SimulatedRegion): string =>
@@ -143,7 +152,7 @@ describe('a rebuild', () => {
       expect(await holdsWithin(fixture, 3, () => replicaOn(region, id).hasItems)).toBe(true);
     }));
 
-  it('ends although the archive is slower than the initial limit', () =>
+  it('ends although the archive is slower than the initial limit', { tags: 'full' }, () =>
     withTruncatedLogs(async (fixture) => {
       const { region } = fixture;
       region.objects.times = { responseDelayUs: 2_000_000, failureRate: 0 };
@@ -151,7 +160,8 @@ describe('a rebuild', () => {
       await fixture.seconds(1);
       const hasItems = () => storageNodes.some((id) => replicaOn(region, id).hasItems);
       expect(await holdsWithin(fixture, 240, hasItems)).toBe(true);
-    }));
+    }),
+  );
 
   it('does not get the snapshot of the previous one', () =>
     withTruncatedLogs(async ({ region, seconds }, client) => {
@@ -216,7 +226,7 @@ async function splitDuringRebuild(fixture: RegionFixture) {
 }
 
 describe('the child of a split during a rebuild', () => {
-  it('starts on every member, with the idempotency tokens of its parent', () =>
+  it('starts on every member, with the idempotency tokens of its parent', { tags: 'full' }, () =>
     withTruncatedLogs(async (fixture) => {
       const { region } = fixture;
       const { leader, followers, children, areServed } = await splitDuringRebuild(fixture);
@@ -227,7 +237,8 @@ describe('the child of a split during a rebuild', () => {
       for (const id of followers) expect(tokensOn(id)).toEqual(tokensOn(leader));
       region.powerOff(leader);
       expect(await holdsWithin(fixture, 10, areServed)).toBe(true);
-    }));
+    }),
+  );
 
   it.each([
     { entry: 'logged', hasForgotten: true, starts: true },

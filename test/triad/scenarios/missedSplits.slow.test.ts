@@ -65,6 +65,7 @@ const fatesOfCopies: Record<string, (fixture: RegionFixture, missed: Missed) => 
 describe('a member that has missed splits', () => {
   it.each(Object.entries(fatesOfCopies))(
     'gives the children a majority, although copies on its node %s',
+    { tags: 'full' },
     (_, meetFate) =>
       withRegionFixture(async (fixture) => {
         const { region, seconds } = fixture;
@@ -100,23 +101,27 @@ describe('a member that has missed splits', () => {
     }));
 });
 
-it('never starts a member of a child again after a copy has taken its place', () =>
-  withRegionFixture(async (fixture) => {
-    const { region, seconds } = fixture;
-    await createTable(fixture);
-    region.kill('l1');
-    const child = await splitAt(fixture, 2);
-    await seconds(3);
-    const machine = region.machine('n1');
-    const member = machine.replica(child)!.state.group.id;
-    region.kill('n2');
-    await machine.node!.hosting!.retire(child, member, 1);
-    const copy = await machine.node!.hosting!.build(child, 'n2');
-    region.kill('n1');
-    region.start('n1');
-    await seconds(20);
-    expect(machine.replica(child)!.state).toMatchObject({ epoch: 0, group: { id: copy } });
-  }));
+it(
+  'never starts a member of a child again after a copy has taken its place',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { region, seconds } = fixture;
+      await createTable(fixture);
+      region.kill('l1');
+      const child = await splitAt(fixture, 2);
+      await seconds(3);
+      const machine = region.machine('n1');
+      const member = machine.replica(child)!.state.group.id;
+      region.kill('n2');
+      await machine.node!.hosting!.retire(child, member, 1);
+      const copy = await machine.node!.hosting!.build(child, 'n2');
+      region.kill('n1');
+      region.start('n1');
+      await seconds(20);
+      expect(machine.replica(child)!.state).toMatchObject({ epoch: 0, group: { id: copy } });
+    }),
+);
 
 it('refuses a split that needs a hung archive, and still splits the other partitions', () =>
   withRegionFixture(async (fixture) => {

@@ -76,30 +76,37 @@ async function exhaustBurstCapacity({ endpoints, seconds }: RegionFixture): Prom
     await seconds(0.1);
 }
 
-it('slows a table by less than 10% while another table bursts or is throttled', () =>
-  withRegionFixture(async (fixture) => {
-    const { endpoints } = fixture;
-    for (const endpoint of endpoints.all) {
-      endpoint.extraOptions = () => ({ admission: { isEnforced: true } });
-      endpoint.kill();
-      endpoint.start();
-    }
-    for (const name of ['steady', 'bursting'])
-      await endpoints.askUntilDone('CreateTable', tableDefinition(name));
-    await fixture.seconds(5);
-    const baseline = await loadBothTables(fixture, provisionedWritesPerSecond);
-    const admittedBurst = await loadBothTables(fixture, burstFactor * provisionedWritesPerSecond);
-    await exhaustBurstCapacity(fixture);
-    const throttledBurst = await loadBothTables(fixture, burstFactor * provisionedWritesPerSecond);
-    console.log(
-      `quantile ${quantile}: ${baseline.latencyUs} µs; during a burst ${admittedBurst.latencyUs}, ${throttledBurst.latencyUs}`,
-    );
-    expect(admittedBurst.throttled).toBe(0);
-    expect(throttledBurst.throttled).toBeGreaterThan(0.6);
-    expect(
-      Math.max(admittedBurst.latencyUs, throttledBurst.latencyUs) / baseline.latencyUs,
-    ).toBeLessThan(1.1);
-  }));
+it(
+  'slows a table by less than 10% while another table bursts or is throttled',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { endpoints } = fixture;
+      for (const endpoint of endpoints.all) {
+        endpoint.extraOptions = () => ({ admission: { isEnforced: true } });
+        endpoint.kill();
+        endpoint.start();
+      }
+      for (const name of ['steady', 'bursting'])
+        await endpoints.askUntilDone('CreateTable', tableDefinition(name));
+      await fixture.seconds(5);
+      const baseline = await loadBothTables(fixture, provisionedWritesPerSecond);
+      const admittedBurst = await loadBothTables(fixture, burstFactor * provisionedWritesPerSecond);
+      await exhaustBurstCapacity(fixture);
+      const throttledBurst = await loadBothTables(
+        fixture,
+        burstFactor * provisionedWritesPerSecond,
+      );
+      console.log(
+        `quantile ${quantile}: ${baseline.latencyUs} µs; during a burst ${admittedBurst.latencyUs}, ${throttledBurst.latencyUs}`,
+      );
+      expect(admittedBurst.throttled).toBe(0);
+      expect(throttledBurst.throttled).toBeGreaterThan(0.6);
+      expect(
+        Math.max(admittedBurst.latencyUs, throttledBurst.latencyUs) / baseline.latencyUs,
+      ).toBeLessThan(1.1);
+    }),
+);
 
 it('refreshes the record of a table in use before a request has to wait for it', () =>
   withRegionFixture(async ({ endpoints, first: endpoint, seconds }) => {

@@ -29,7 +29,7 @@ it('a node that is partitioned only from its leader is not ready', { timeout }, 
 
 it(
   'the other nodes stay ready, and become ready after a restart, while one node is down',
-  { timeout },
+  { tags: 'full', timeout },
   async () => {
     await repeatFault(1, async ({ region, context }) => {
       const { leader } = region;

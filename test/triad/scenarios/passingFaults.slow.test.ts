@@ -102,6 +102,7 @@ describe('a follower that fails again and again', () => {
     { part: 'disk', down: 6, up: 2, changes: [], leaders: ['n1'] },
   ] as const)(
     'is replaced at most once: $part down for $down s and up for $up s',
+    { tags: 'full' },
     ({ part, down, up, changes, leaders }) =>
       withScene(1, async (scene) => {
         await flap(scene, part, down, up);
@@ -112,6 +113,7 @@ describe('a follower that fails again and again', () => {
   // A node is trusted after one silence, and a disk without replicas does not show that it hangs.
   it.each(['whole network', 'disk'] as const)(
     'is replaced twice before long outages of its %s keep it out',
+    { tags: 'full' },
     (part) =>
       withScene(1, async (scene) => {
         await flap(scene, part, 20, 10);
@@ -125,7 +127,7 @@ describe('a node whose item store alone hangs', () => {
   it.each([
     ['n1', 'l1 n2 n3'],
     ['n2', 'n1 l1 n3'],
-  ])('stops leading and is replaced: %s', (node, members) =>
+  ])('stops leading and is replaced: %s', { tags: 'full' }, (node, members) =>
     withScene(1, async (scene) => {
       scene.region.machine(node).state.areItemsHung = true;
       await scene.seconds(45);

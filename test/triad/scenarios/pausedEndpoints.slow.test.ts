@@ -53,28 +53,32 @@ it('expires nothing once time to live is disabled', () =>
     expect((await first.ask('Scan', { TableName })).json['Items']).toEqual([Item]);
   }));
 
-it('leaves no groups behind for a table that was deleted while an endpoint waited for its creation', () =>
-  withRegionFixture(async ({ endpoints, first, second, seconds }) => {
-    await endpoints.askUntilDone('CreateTable', { ...createRequest, TableName: 'other' });
-    const groups = second.context.groups!;
-    const ensureGroups = groups.ensureGroups.bind(groups);
-    let pausedCreation: { readonly id: string; readonly resume: () => void } | undefined;
-    vi.spyOn(groups, 'ensureGroups').mockImplementationOnce(async (id, ...rest) => {
-      await new Promise<void>((resume) => (pausedCreation = { id, resume }));
-      return ensureGroups(id, ...rest);
-    });
-    const creating = second.ask('CreateTable', createRequest);
-    await seconds(3);
-    expect((await first.ask('DeleteTable', { TableName })).error).toBeUndefined();
-    await seconds(30);
-    const metadata = new Metadata(first.context.items);
-    await metadata.find();
-    expect(await metadata.placements.find(pausedCreation!.id)).toBeUndefined();
-    pausedCreation!.resume();
-    await creating;
-    await seconds(30);
-    expect(await metadata.placements.find(pausedCreation!.id)).toBeUndefined();
-  }));
+it(
+  'leaves no groups behind for a table that was deleted while an endpoint waited for its creation',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async ({ endpoints, first, second, seconds }) => {
+      await endpoints.askUntilDone('CreateTable', { ...createRequest, TableName: 'other' });
+      const groups = second.context.groups!;
+      const ensureGroups = groups.ensureGroups.bind(groups);
+      let pausedCreation: { readonly id: string; readonly resume: () => void } | undefined;
+      vi.spyOn(groups, 'ensureGroups').mockImplementationOnce(async (id, ...rest) => {
+        await new Promise<void>((resume) => (pausedCreation = { id, resume }));
+        return ensureGroups(id, ...rest);
+      });
+      const creating = second.ask('CreateTable', createRequest);
+      await seconds(3);
+      expect((await first.ask('DeleteTable', { TableName })).error).toBeUndefined();
+      await seconds(30);
+      const metadata = new Metadata(first.context.items);
+      await metadata.find();
+      expect(await metadata.placements.find(pausedCreation!.id)).toBeUndefined();
+      pausedCreation!.resume();
+      await creating;
+      await seconds(30);
+      expect(await metadata.placements.find(pausedCreation!.id)).toBeUndefined();
+    }),
+);
 
 it('includes a committed transaction in the final backup of a deleted table', () =>
   withRegionFixture(async (fixture) => {

@@ -55,6 +55,7 @@ it.each([
   { requested: 7, backupDays: 3, days: 3 },
 ])(
   'restores to the start of a window of $days days and no earlier: $requested requested, $backupDays retained',
+  { tags: 'full' },
   ({ requested, backupDays, days }) =>
     withRegionFixture(async (fixture) => {
       const { ask, scan } = await recoverableBank(fixture);
@@ -106,7 +107,7 @@ it('the recovery window does not include times before recovery was enabled, or t
 it.each([
   [undefined, 35],
   [3, 3],
-])('nodes with backupDays %s retain %i days of the archive', (backupDays, days) =>
+])('nodes with backupDays %s retain %i days of the archive', { tags: 'full' }, (backupDays, days) =>
   withRegionFixture(async (fixture) => {
     const { region, first, seconds } = fixture;
     const addSegmentSpy = vi.spyOn(Archive.prototype, 'add');

@@ -191,6 +191,7 @@ describe('a region that is lost during transfers, with clock skew', () => {
   const offsetsMs = isLong ? Array.from({ length: 60 }, (_, i) => 53 * i) : [1_730];
   it.each(offsetsMs)(
     'restores complete transactions and a matching index at %i ms into the transfers',
+    { tags: 'full' },
     async (offsetMs) => {
       const audit = await restore(objects, { atMs: transfersStartMs + offsetMs });
       expectConsistent(audit);
@@ -198,14 +199,18 @@ describe('a region that is lost during transfers, with clock skew', () => {
     },
   );
 
-  it('falls back from the time of the loss to the latest time that all groups have archived', async () => {
-    const audit = await restore(objects, { atMs: lostMs });
-    expectConsistent(audit);
-    expect(audit.table.some((item) => item.money && balanceOf(item) !== 0)).toBe(true);
-    expect(audit.restored.atMs).toBe((await planRestoreFrom(objects, latestTime)).atMs);
-    expect(audit.restored.atMs).toBeLessThan(lostMs);
-    expect(audit.restored.provenMs).toBe(audit.restored.atMs);
-  });
+  it(
+    'falls back from the time of the loss to the latest time that all groups have archived',
+    { tags: 'full' },
+    async () => {
+      const audit = await restore(objects, { atMs: lostMs });
+      expectConsistent(audit);
+      expect(audit.table.some((item) => item.money && balanceOf(item) !== 0)).toBe(true);
+      expect(audit.restored.atMs).toBe((await planRestoreFrom(objects, latestTime)).atMs);
+      expect(audit.restored.atMs).toBeLessThan(lostMs);
+      expect(audit.restored.provenMs).toBe(audit.restored.atMs);
+    },
+  );
 
   it('guarantees the writes up to a mark shortly before the restore time, and falls back to an earlier mark if that one is lost', async () => {
     const atMs = transfersStartMs + 4_000;
@@ -289,18 +294,23 @@ describe('a region that is lost during transfers, with clock skew', () => {
     await expect(planRestoreFrom(remaining, latestTime)).rejects.toThrow('its completeness marks');
   });
 
-  it('accepts an archive from a version without marks with a warning, unless its table records are missing', async () => {
-    const legacyArchive = withoutObjects(objects, (name) => !name.startsWith('group-'));
-    const audit = await restore(legacyArchive, { atMs: transfersStartMs + 1_000 });
-    expect(audit.restored.warnings).toEqual([expect.stringContaining('cannot prove')]);
-    expectConsistent({ ...audit, restored: { ...audit.restored, warnings: [] } });
-    const remaining = withoutObjects(legacyArchive, (name) => name.startsWith(groupName(1)));
-    await expect(planRestoreFrom(remaining, latestTime)).rejects.toThrow('all of group 1,');
-  });
+  it(
+    'accepts an archive from a version without marks with a warning, unless its table records are missing',
+    { tags: 'full' },
+    async () => {
+      const legacyArchive = withoutObjects(objects, (name) => !name.startsWith('group-'));
+      const audit = await restore(legacyArchive, { atMs: transfersStartMs + 1_000 });
+      expect(audit.restored.warnings).toEqual([expect.stringContaining('cannot prove')]);
+      expectConsistent({ ...audit, restored: { ...audit.restored, warnings: [] } });
+      const remaining = withoutObjects(legacyArchive, (name) => name.startsWith(groupName(1)));
+      await expect(planRestoreFrom(remaining, latestTime)).rejects.toThrow('all of group 1,');
+    },
+  );
 });
 
 it.each(['new', 'lost during a restart'])(
   'refuses an archive that is %s until its first mark, which a graceful stop publishes',
+  { tags: 'full' },
   (kind) =>
     withRegionFixture(async ({ region, endpoints, seconds }) => {
       await endpoints.askUntilDone('CreateTable', createBank);
@@ -324,36 +334,44 @@ it.each(['new', 'lost during a restart'])(
     }),
 );
 
-it('rewrites only one object while the region is idle, and can restore to any time in that period', () =>
-  withRegionFixture(async (fixture) => {
-    const { nowMs, archive } = await openBank(fixture);
-    await fixture.seconds(20);
-    const before = archive();
-    await fixture.seconds(30);
-    const changed = [...archive()].filter(([name, bytes]) => before.get(name) !== bytes);
-    expect(changed.map(([name]) => name)).toEqual(['archive-complete']);
-    const atMs = nowMs() - 10_000;
-    expect(await planRestoreFrom(archive(), { atMs })).toMatchObject({
-      atMs,
-      findings: { warnings: [] },
-    });
-  }));
+it(
+  'rewrites only one object while the region is idle, and can restore to any time in that period',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { nowMs, archive } = await openBank(fixture);
+      await fixture.seconds(20);
+      const before = archive();
+      await fixture.seconds(30);
+      const changed = [...archive()].filter(([name, bytes]) => before.get(name) !== bytes);
+      expect(changed.map(([name]) => name)).toEqual(['archive-complete']);
+      const atMs = nowMs() - 10_000;
+      expect(await planRestoreFrom(archive(), { atMs })).toMatchObject({
+        atMs,
+        findings: { warnings: [] },
+      });
+    }),
+);
 
-it('warns that an outage may have delayed the timestamps of acknowledged writes', () =>
-  withRegionFixture(async (fixture) => {
-    const { region, endpoints, seconds } = fixture;
-    const { nowMs, archive } = await openBank(fixture);
-    await seconds(12);
-    const sentMs = nowMs();
-    await endpoints.askUntilDone('UpdateItem', itemAt('last'));
-    for (const id of region.hosts) region.kill(id);
-    await seconds(10);
-    region.startAll();
-    await seconds(15);
-    const { provenMs, findings } = await planRestoreFrom(archive(), { atMs: sentMs + 2_000 });
-    expect(provenMs).toSatisfy((ms: number) => ms > sentMs - 10_000 && ms <= sentMs);
-    expect(findings.warnings).toEqual([expect.stringContaining('may mean an outage')]);
-  }));
+it(
+  'warns that an outage may have delayed the timestamps of acknowledged writes',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { region, endpoints, seconds } = fixture;
+      const { nowMs, archive } = await openBank(fixture);
+      await seconds(12);
+      const sentMs = nowMs();
+      await endpoints.askUntilDone('UpdateItem', itemAt('last'));
+      for (const id of region.hosts) region.kill(id);
+      await seconds(10);
+      region.startAll();
+      await seconds(15);
+      const { provenMs, findings } = await planRestoreFrom(archive(), { atMs: sentMs + 2_000 });
+      expect(provenMs).toSatisfy((ms: number) => ms > sentMs - 10_000 && ms <= sentMs);
+      expect(findings.warnings).toEqual([expect.stringContaining('may mean an outage')]);
+    }),
+);
 
 it('publishes no marks from a control plane that cannot list the tables, and warns about newer writes', () =>
   withRegionFixture(async (fixture) => {
@@ -380,7 +398,7 @@ it('publishes no marks from a control plane that cannot list the tables, and war
     expect(findings.warnings).toEqual([expect.stringContaining('some groups have writes up to')]);
   }));
 
-it('restores a table with the writes made just before its deletion', async () => {
+it('restores a table with the writes made just before its deletion', { tags: 'full' }, async () => {
   const { objects, atMs } = await withRegionFixture(async (fixture) => {
     const { nowMs, archive } = await openBank(fixture);
     await fixture.seconds(12);
@@ -408,23 +426,28 @@ it('restores a table with the writes made just before its deletion', async () =>
   expect(findings.warnings).toContainEqual(expect.stringContaining('before its first'));
 });
 
-it('publishes no false completeness mark when the archive loses every object except its head', () =>
-  withRegionFixture(async (fixture) => {
-    const { nowMs, archive } = await openBank(fixture);
-    await fixture.seconds(15);
-    const { all } = fixture.region.objects;
-    const owner = await new Archive(readOnlyStore(all)).owner();
-    for (const name of all.keys()) if (name !== headName) all.delete(name);
-    const lostMs = nowMs();
-    // Write a new owner record, as the first leader to notice the loss would.
-    await new Archive(writableStore(all)).setOwner({ ...owner!, sinceMs: lostMs, marked: false });
-    const throughMs = async () => (await new CompleteMarks(readOnlyStore(all)).head())!.throughMs;
-    for (let i = 0; i < 60 && (await throughMs()) <= lostMs; i += 1) await fixture.seconds(1);
-    expect((await planRestoreFrom(archive(), latestTime)).provenMs).toBeGreaterThan(lostMs);
-  }));
+it(
+  'publishes no false completeness mark when the archive loses every object except its head',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { nowMs, archive } = await openBank(fixture);
+      await fixture.seconds(15);
+      const { all } = fixture.region.objects;
+      const owner = await new Archive(readOnlyStore(all)).owner();
+      for (const name of all.keys()) if (name !== headName) all.delete(name);
+      const lostMs = nowMs();
+      // Write a new owner record, as the first leader to notice the loss would.
+      await new Archive(writableStore(all)).setOwner({ ...owner!, sinceMs: lostMs, marked: false });
+      const throughMs = async () => (await new CompleteMarks(readOnlyStore(all)).head())!.throughMs;
+      for (let i = 0; i < 60 && (await throughMs()) <= lostMs; i += 1) await fixture.seconds(1);
+      expect((await planRestoreFrom(archive(), latestTime)).provenMs).toBeGreaterThan(lostMs);
+    }),
+);
 
 it.each(['empty', 'older'])(
   'refills an archive that was replaced by an %s one, and refuses to restore to the times that were lost',
+  { tags: 'full' },
   async (kind) => {
     const times = { ...faultFreeTimes, limits: { ...defaultLimits, truncateAfterSlots: 2 } };
     const work = async (fixture: RegionFixture) => {

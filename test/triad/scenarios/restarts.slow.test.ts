@@ -60,7 +60,7 @@ const valueForEveryKey = (value: string): readonly string[] =>
 it.each([
   ['', false],
   [', though its zone has a spare node', true],
-])('a restart of 60 s without writes copies no items%s', (_, hasSpareNode) => {
+])('a restart of 60 s without writes copies no items%s', { tags: 'full' }, (_, hasSpareNode) => {
   const work = async (fixture: RegionFixture): Promise<void> => {
     expect(await restartAndCountCopies(fixture, () => fixture.seconds(50))).toBe(0);
     expect(valuesOn(fixture, 'n2')).toEqual(valueForEveryKey('before'));
@@ -76,7 +76,7 @@ it.each([
 it.each([
   ['a few writes come from the retained log', keyCount, 0],
   ['more writes than the log retains are copied as items', 10 * keyCount, 1],
-])('during a restart, %s', (_, writeCount, expectedCopyCount) => {
+])('during a restart, %s', { tags: 'full' }, (_, writeCount, expectedCopyCount) => {
   const work = async (fixture: RegionFixture): Promise<void> => {
     const runWhileDown = async (): Promise<void> => {
       await write(fixture, 'during', writeCount);
@@ -88,7 +88,7 @@ it.each([
   return withRegionFixture(work, undefined, 1, times);
 });
 
-it('a node resumes from a log that is larger than one record', () => {
+it('a node resumes from a log that is larger than one record', { tags: 'full' }, () => {
   const work = async (fixture: RegionFixture): Promise<void> => {
     const { region, seconds } = fixture;
     await seconds(1);

@@ -26,16 +26,21 @@ function expectStepsChecked(counts: StepChecker['counts']): void {
 }
 
 describe('a simulated region', () => {
-  it.each(seeds)('loses nothing, serves again and is deterministic, with seed %i', async (seed) => {
-    const { failure, digest } = await runSimulation({ seed });
-    expect(failure).toBeUndefined();
-    expect((await runSimulation({ seed })).digest).toBe(digest);
-  });
+  it.each(seeds)(
+    'loses nothing, serves again and is deterministic, with seed %i',
+    { tags: 'full' },
+    async (seed) => {
+      const { failure, digest } = await runSimulation({ seed });
+      expect(failure).toBeUndefined();
+      expect((await runSimulation({ seed })).digest).toBe(digest);
+    },
+  );
 
   // Without BISIM_LONG=1, the seed's random faults are omitted, because they take longer than the
   // targeted ones.
   it.each(isLong ? seeds.slice(0, 1_000) : [firstSeed + 1])(
     'survives targeted faults, taking only steps that the specs allow, with seed %i',
+    { tags: 'full' },
     async (seed) => {
       const reducedOptions = !isLong && { only: [], clients: 1 };
       const {
@@ -52,17 +57,22 @@ describe('a simulated region', () => {
   // 250 seeds make about a million calls.
   it.each(seeds.slice(0, 250))(
     'loses nothing while groups split and move, with seed %i',
+    { tags: 'full' },
     async (seed) => {
       const size = !isLong && { briefUs: 4_000_000, clients: 3 };
       expect((await runSimulation({ seed, splits: true, ...size })).failure).toBeUndefined();
     },
   );
 
-  it('accepts writes again after a burst that exceeded the size of the deduplication table', async () => {
-    const { failure, logLines } = await runSimulation({ seed: 204 });
-    expect(failure).toBeUndefined();
-    expect(logLines.map(({ message }) => message)).toContain('the drill lateRequests begins');
-  });
+  it(
+    'accepts writes again after a burst that exceeded the size of the deduplication table',
+    { tags: 'full' },
+    async () => {
+      const { failure, logLines } = await runSimulation({ seed: 204 });
+      expect(failure).toBeUndefined();
+      expect(logLines.map(({ message }) => message)).toContain('the drill lateRequests begins');
+    },
+  );
 
   it.each([
     [3, 'sleepingLeader', 'which pauses the leader'],
@@ -70,7 +80,7 @@ describe('a simulated region', () => {
     [30_219, 'damagedLogs', 'unaffected by an earlier random blackout'],
     [45_147, 'damagedLogs', 'after which a follower may have lost durable state'],
     [46_815, 'rollingRestart', 'before which a disk was slow'],
-  ])('with seed %i, passes the drill %s, %s', async (seed, drill) => {
+  ])('with seed %i, passes the drill %s, %s', { tags: 'full' }, async (seed, drill) => {
     const { failure, logLines } = await runSimulation({ seed });
     expect(failure).toBeUndefined();
     expect(logLines.map(({ message }) => message)).toContain(`the drill ${drill} begins`);
@@ -82,13 +92,14 @@ describe('a simulated region', () => {
       50_020,
       'a control plane with an outdated view finds a member that may have lost durable state',
     ],
-  ])('passes with seed %i, in which %s', async (seed) => {
+  ])('passes with seed %i, in which %s', { tags: 'full' }, async (seed) => {
     expect((await runSimulation({ seed })).failure).toBeUndefined();
   });
 
   // `npm run verify:all` checks the steps of such runs too.
   it.each(seeds.slice(0, 1_000))(
     'takes no step that the specs reject, with seed %i',
+    { tags: 'full' },
     async (seed) => {
       const { failure, held: stepCounts } = await runSimulation({ seed, held: true });
       expect(failure).toBeUndefined();

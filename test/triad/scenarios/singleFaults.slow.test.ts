@@ -65,6 +65,7 @@ describe(
 
     it.each([...processFaults, ...networkFaults, ...diskFaults])(
       'during and after the fault %s',
+      { tags: 'full' },
       async (kind) => {
         const runRound = (trial: FaultTrial, round: number): Promise<number> => {
           const { leader } = trial.region;
@@ -86,14 +87,18 @@ describe('a kill', { timeout }, () => {
   it.each([
     ['of the leader', ({ region }: FaultTrial) => [region.leader]],
     ['of all nodes', ({ region }: FaultTrial) => region.hosts],
-  ])('%s loses nothing, and writes resume within two seconds', async (_, victims) => {
-    const durationsMs = await repeatFault(roundCount(2_500), (trial) => {
-      for (const node of victims(trial))
-        trial.context.injectFault('kill', node, trial.random.below(leaseUs / 2));
-      return trial.measureWriteOutageMs();
-    });
-    expect(p99(durationsMs)).toBeLessThan(2_000);
-  });
+  ])(
+    '%s loses nothing, and writes resume within two seconds',
+    { tags: 'full' },
+    async (_, victims) => {
+      const durationsMs = await repeatFault(roundCount(2_500), (trial) => {
+        for (const node of victims(trial))
+          trial.context.injectFault('kill', node, trial.random.below(leaseUs / 2));
+        return trial.measureWriteOutageMs();
+      });
+      expect(p99(durationsMs)).toBeLessThan(2_000);
+    },
+  );
 });
 
 /**
@@ -137,6 +142,7 @@ describe('a partition', { timeout }, () => {
     ['that drops messages to the leader, with a long lease,', 'deafen', 5_000],
   ] as const)(
     '%s makes the other nodes serve and the old leader reject requests',
+    { tags: 'full' },
     async (_, kind, testLeaseMs) => {
       const runPartition = async (trial: FaultTrial): Promise<number> => {
         const { leader } = trial.region;
@@ -155,17 +161,21 @@ describe('a partition', { timeout }, () => {
     },
   );
 
-  it('that is too short to close connections still makes the isolated node not ready', async () => {
-    await repeatFault(1, async ({ region, context }) => {
-      // Wait until every node has responded on its connections.
-      await context.advance(leaseUs);
-      const { leader } = region;
-      context.injectFault('isolate', leader, 1.9 * leaseUs);
-      await context.advance(1.9 * leaseUs);
-      const { node, ready } = region.machine(leader);
-      expect([node?.connectedPeers.length, ready]).toEqual([3, false]);
-    });
-  });
+  it(
+    'that is too short to close connections still makes the isolated node not ready',
+    { tags: 'full' },
+    async () => {
+      await repeatFault(1, async ({ region, context }) => {
+        // Wait until every node has responded on its connections.
+        await context.advance(leaseUs);
+        const { leader } = region;
+        context.injectFault('isolate', leader, 1.9 * leaseUs);
+        await context.advance(1.9 * leaseUs);
+        const { node, ready } = region.machine(leader);
+        expect([node?.connectedPeers.length, ready]).toEqual([3, false]);
+      });
+    },
+  );
 
   it('between the leader and one follower, which both reach the third node, does not stop writes', async () => {
     const durationsMs = await repeatFault(roundCount(200), async (trial) => {
@@ -179,7 +189,7 @@ describe('a partition', { timeout }, () => {
     expect(p99(durationsMs)).toBeLessThanOrEqual(failoverMs);
   });
 
-  it('that flaps delays writes no longer than a permanent one', async () => {
+  it('that flaps delays writes no longer than a permanent one', { tags: 'full' }, async () => {
     const durationsMs = await repeatFault(roundCount(200), async (trial) => {
       const { region, random } = trial;
       const { leader } = region;
@@ -197,7 +207,7 @@ describe('a partition', { timeout }, () => {
 
 it(
   'writes resume within the lease plus one second after all disks have stalled',
-  { timeout },
+  { tags: 'full', timeout },
   async () => {
     const durationsMs = await repeatFault(roundCount(200), async (trial) => {
       const { region, context, random } = trial;
@@ -248,7 +258,7 @@ describe('a partitioned leader', { timeout }, () => {
         return { rate, wallRate: rate };
       }),
     ],
-  ])('whose %s serves no stale read', async (_, clockFault) => {
+  ])('whose %s serves no stale read', { tags: 'full' }, async (_, clockFault) => {
     await repeatFault(roundCount(100), async (trial, round) => {
       const { leader } = trial.region;
       const rate = [0.5, 2][round] ?? 2 ** (2 * trial.random.fraction() - 1);
@@ -302,7 +312,7 @@ function flipBitInRecord({ region, random }: FaultTrial, node: string, value: st
 
 it(
   'repairs logs that are all damaged at once, each in a different group',
-  { timeout },
+  { tags: 'full', timeout },
   async () => {
     const groups = storageNodes.length;
     const runRound = async (trial: FaultTrial): Promise<void> => {

@@ -36,6 +36,7 @@ const expectItemsSurvive = (
 
 it.each(nodes)(
   'splits while %s is down, and that node later forms a quorum when another fails',
+  { tags: 'full' },
   (node) =>
     expectItemsSurvive(async ({ region, seconds }, split) => {
       const splitting = split();
@@ -49,30 +50,35 @@ it.each(nodes)(
     }),
 );
 
-it('a member that missed a split is replaced in the child group before it is replaced in the parent group', () =>
-  expectItemsSurvive(async ({ region, seconds }) => {
-    const replicasOn = (node: string) => region.machine(node).node!.replicas;
-    const { size } = replicasOn('n1');
-    const hasChild = (node: string): boolean => replicasOn(node).size > size;
-    const splitting = region.controls[0]!.splitter.split(TableName);
-    while (!nodes.some(hasChild)) await seconds(0.0001);
-    const [upNode, downNode] = [nodes.find(hasChild)!, nodes.find((node) => !hasChild(node))!];
-    region.powerOff(downNode);
-    const { group: parent, child } = await splitting;
-    const isMemberOf = (group: number): boolean => {
-      const { members } = replicasOn(upNode).get(group)!.state.group;
-      return members.some((member) => member.startsWith(downNode));
-    };
-    const membershipHistory = new Set<string>();
-    for (; isMemberOf(parent) || isMemberOf(child); await seconds(0.02))
-      membershipHistory.add(`parent ${isMemberOf(parent)}, child ${isMemberOf(child)}`);
-    expect([...membershipHistory].at(-1)).toBe('parent true, child false');
-    expect(membershipHistory).not.toContain('parent false, child true');
-    region.start(downNode);
-  }));
+it(
+  'a member that missed a split is replaced in the child group before it is replaced in the parent group',
+  { tags: 'full' },
+  () =>
+    expectItemsSurvive(async ({ region, seconds }) => {
+      const replicasOn = (node: string) => region.machine(node).node!.replicas;
+      const { size } = replicasOn('n1');
+      const hasChild = (node: string): boolean => replicasOn(node).size > size;
+      const splitting = region.controls[0]!.splitter.split(TableName);
+      while (!nodes.some(hasChild)) await seconds(0.0001);
+      const [upNode, downNode] = [nodes.find(hasChild)!, nodes.find((node) => !hasChild(node))!];
+      region.powerOff(downNode);
+      const { group: parent, child } = await splitting;
+      const isMemberOf = (group: number): boolean => {
+        const { members } = replicasOn(upNode).get(group)!.state.group;
+        return members.some((member) => member.startsWith(downNode));
+      };
+      const membershipHistory = new Set<string>();
+      for (; isMemberOf(parent) || isMemberOf(child); await seconds(0.02))
+        membershipHistory.add(`parent ${isMemberOf(parent)}, child ${isMemberOf(child)}`);
+      expect([...membershipHistory].at(-1)).toBe('parent true, child false');
+      expect(membershipHistory).not.toContain('parent false, child true');
+      region.start(downNode);
+    }),
+);
 
 it.each(isLong ? [4, 8, 12, 16, 20, 24, 28] : [4, 16, 28])(
   'recovers when all nodes lose power %i ms into a split',
+  { tags: 'full' },
   (delayMs) =>
     expectItemsSurvive(async ({ region, seconds }, split) => {
       const splitting = split();
@@ -101,7 +107,7 @@ it('refuses a split while a replica is missing, without using up a group number,
     expect(await splitter.split(TableName)).toMatchObject({ child: child + 1 });
   }));
 
-it('a split delays no write by more than 100 ms', () =>
+it('a split delays no write by more than 100 ms', { tags: 'full' }, () =>
   withRegionFixture(async ({ endpoints, region, first: endpoint, seconds }) => {
     await endpoints.askUntilDone('CreateTable', createBank);
     await endpoints.askUntilDone('UpdateItem', booking('a', 0, 0));
@@ -122,9 +128,10 @@ it('a split delays no write by more than 100 ms', () =>
     isOver = true;
     await Promise.all(writers);
     expect(longestUs).toBeLessThanOrEqual(100_000);
-  }));
+  }),
+);
 
-it('leaves no group behind when a table is deleted at any point of a split', () =>
+it('leaves no group behind when a table is deleted at any point of a split', { tags: 'full' }, () =>
   withRegionFixture(async ({ endpoints, region, seconds }) => {
     const createTable = async (): Promise<void> => {
       await endpoints.askUntilDone('CreateTable', createBank);
@@ -148,4 +155,5 @@ it('leaves no group behind when a table is deleted at any point of a split', () 
       expect(region.groups).toEqual(before);
     }
     expect(splitOutcomes).toEqual(new Set([false, true]));
-  }));
+  }),
+);

@@ -57,52 +57,61 @@ function cutOffRecords(fixture: RegionFixture): () => void {
 const readOutcome = async (endpoint: SimulatedEndpoint, TableName: string): Promise<string> =>
   (await endpoint.ask('GetItem', { TableName, Key })).error ?? 'ok';
 
-it('serves a table whose own group has a quorum after two members of the records group die', () =>
-  withRegionFixture(
-    async (fixture) => {
-      const { region, first, second, seconds } = fixture;
-      const names = ['one', 'two', 'three'];
-      for (const name of names) await createTableWithItem(fixture, name);
-      await seconds(2);
-      const members = nodesOf(fixture, recordsGroup(fixture));
-      const nonMembers = await Promise.all(
-        names.map(async (name) => {
-          const tableNodes = nodesOf(
-            fixture,
-            (await first.context.tables.get(name)).parts![0]!.group,
-          );
-          return members.find((id) => !tableNodes.includes(id));
-        }),
-      );
-      const index = nonMembers.findIndex((id) => id !== undefined);
-      expect(index).not.toBe(-1);
-      const TableName = names[index]!;
-      const killedNodes = [nonMembers[index]!, members.find((id) => id !== nonMembers[index])!];
-      for (const id of killedNodes) region.kill(id);
-      await seconds(10);
+it(
+  'serves a table whose own group has a quorum after two members of the records group die',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(
+      async (fixture) => {
+        const { region, first, second, seconds } = fixture;
+        const names = ['one', 'two', 'three'];
+        for (const name of names) await createTableWithItem(fixture, name);
+        await seconds(2);
+        const members = nodesOf(fixture, recordsGroup(fixture));
+        const nonMembers = await Promise.all(
+          names.map(async (name) => {
+            const tableNodes = nodesOf(
+              fixture,
+              (await first.context.tables.get(name)).parts![0]!.group,
+            );
+            return members.find((id) => !tableNodes.includes(id));
+          }),
+        );
+        const index = nonMembers.findIndex((id) => id !== undefined);
+        expect(index).not.toBe(-1);
+        const TableName = names[index]!;
+        const killedNodes = [nonMembers[index]!, members.find((id) => id !== nonMembers[index])!];
+        for (const id of killedNodes) region.kill(id);
+        await seconds(10);
 
-      // The second endpoint has never had a request for the table.
-      for (const endpoint of [first, second]) {
-        const responses = [
-          await endpoint.ask('PutItem', { TableName, Item: Key }),
-          await endpoint.ask('GetItem', { TableName, Key }),
-          await endpoint.ask('GetItem', { TableName, Key, ConsistentRead: true }),
-          await endpoint.ask('Scan', { TableName }),
-        ];
-        expect(responses).toMatchObject([{}, { json: { Item: Key } }, { json: { Item: Key } }, {}]);
-        expect(responses.flatMap(({ error }) => error ?? [])).toEqual([]);
-        expect(endpoint.context.tables.staleCount).toBe(1);
-      }
-      expect((await first.ask('DescribeTable', { TableName })).error).toBe('ServiceUnavailable');
+        // The second endpoint has never had a request for the table.
+        for (const endpoint of [first, second]) {
+          const responses = [
+            await endpoint.ask('PutItem', { TableName, Item: Key }),
+            await endpoint.ask('GetItem', { TableName, Key }),
+            await endpoint.ask('GetItem', { TableName, Key, ConsistentRead: true }),
+            await endpoint.ask('Scan', { TableName }),
+          ];
+          expect(responses).toMatchObject([
+            {},
+            { json: { Item: Key } },
+            { json: { Item: Key } },
+            {},
+          ]);
+          expect(responses.flatMap(({ error }) => error ?? [])).toEqual([]);
+          expect(endpoint.context.tables.staleCount).toBe(1);
+        }
+        expect((await first.ask('DescribeTable', { TableName })).error).toBe('ServiceUnavailable');
 
-      for (const id of killedNodes) region.start(id);
-      await seconds(10);
-      expect([first, second].map(({ context }) => context.tables.staleCount)).toEqual([0, 0]);
-    },
-    undefined,
-    1,
-    { ...faultFreeTimes, hasSpareNode: true },
-  ));
+        for (const id of killedNodes) region.start(id);
+        await seconds(10);
+        expect([first, second].map(({ context }) => context.tables.staleCount)).toEqual([0, 0]);
+      },
+      undefined,
+      1,
+      { ...faultFreeTimes, hasSpareNode: true },
+    ),
+);
 
 it('an endpoint waits only once, for one second, for unavailable table records, and then serves items, transactions and streams without delay', () =>
   withRegionFixture(async (fixture) => {

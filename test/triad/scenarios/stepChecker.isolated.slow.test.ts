@@ -46,7 +46,7 @@ async function checkElectionStep(action: Action<typeof electionArgs>) {
   }
 }
 
-it('names the action and the guard of a step that the spec rejects', async () => {
+it('names the action and the guard of a step that the spec rejects', { tags: 'full' }, async () => {
   expect(await checkElectionStep(actions.StartElection)).toEqual({
     counts: [1, 1],
     failure: undefined,
@@ -177,33 +177,37 @@ it.each([
   }
 });
 
-it('reports a rejected step when a running node checks its own steps', async () => {
-  const rejections: string[] = [];
-  const onStopped = vi.fn();
-  const watcher = watchReplicas({
-    onRejected: (reason) => rejections.push(reason),
-    onStopped,
-  });
-  try {
-    const runnerFrom = (state: State): StateMachineRunner<State, Output> =>
-      new StateMachineRunner<State, Output>(state, ignoredOutputs, (...step) => {
-        watcher.trace(...(step as Parameters<typeof watcher.trace>));
-      });
-    // A skipped step does not stop the checks, even if it is the first step.
-    runnerFrom(oversizedState).act('StartElection', actions.StartElection, electionArgs);
-    await vi.waitFor(() => expect(watcher.counts.undecided).toBe(2));
-    // Advance the clock, so that the checker's CPU budget allows another step.
-    const clockSpy = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 3_600_000);
-    runnerFrom(initialState).act('StartElection', leadWithoutElection, electionArgs);
-    clockSpy.mockRestore();
-    await vi.waitFor(() => expect(rejections).toHaveLength(2), { timeout: 60_000 });
-    expect(rejections.sort()).toEqual([
-      expect.stringMatching(/nearest is StartElection.*GroupState\.tla:\d+.*\nmsgs: /s),
-      expect.stringMatching(/nearest is StartElection.*GroupState\.tla:\d+.*\nunsynced: /s),
-    ]);
-    expect(watcher.counts).toEqual({ seen: 2, judged: 2, refused: 2, undecided: 2 });
-    expect(onStopped).not.toHaveBeenCalled();
-  } finally {
-    await watcher.close();
-  }
-});
+it(
+  'reports a rejected step when a running node checks its own steps',
+  { tags: 'full' },
+  async () => {
+    const rejections: string[] = [];
+    const onStopped = vi.fn();
+    const watcher = watchReplicas({
+      onRejected: (reason) => rejections.push(reason),
+      onStopped,
+    });
+    try {
+      const runnerFrom = (state: State): StateMachineRunner<State, Output> =>
+        new StateMachineRunner<State, Output>(state, ignoredOutputs, (...step) => {
+          watcher.trace(...(step as Parameters<typeof watcher.trace>));
+        });
+      // A skipped step does not stop the checks, even if it is the first step.
+      runnerFrom(oversizedState).act('StartElection', actions.StartElection, electionArgs);
+      await vi.waitFor(() => expect(watcher.counts.undecided).toBe(2));
+      // Advance the clock, so that the checker's CPU budget allows another step.
+      const clockSpy = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 3_600_000);
+      runnerFrom(initialState).act('StartElection', leadWithoutElection, electionArgs);
+      clockSpy.mockRestore();
+      await vi.waitFor(() => expect(rejections).toHaveLength(2), { timeout: 60_000 });
+      expect(rejections.sort()).toEqual([
+        expect.stringMatching(/nearest is StartElection.*GroupState\.tla:\d+.*\nmsgs: /s),
+        expect.stringMatching(/nearest is StartElection.*GroupState\.tla:\d+.*\nunsynced: /s),
+      ]);
+      expect(watcher.counts).toEqual({ seen: 2, judged: 2, refused: 2, undecided: 2 });
+      expect(onStopped).not.toHaveBeenCalled();
+    } finally {
+      await watcher.close();
+    }
+  },
+);

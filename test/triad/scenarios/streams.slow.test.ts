@@ -36,48 +36,51 @@ async function createStreamedTable({ endpoints }: RegionFixture) {
   return { ask, StreamArn, setClocksAhead, readAll };
 }
 
-it('delivers every record once and in order, across splits and kills', { timeout: 1_800_000 }, () =>
-  withRegionFixture(async (fixture) => {
-    const { region, seconds } = fixture;
-    const { ask, StreamArn } = await createStreamedTable(fixture);
-    const reader = new StreamReader(ask, StreamArn);
-    let isOver = false;
-    const repeat = async (
-      work: (i: number) => Promise<unknown>,
-      pauseSeconds: number,
-    ): Promise<void> => {
-      for (let i = 0; !isOver; i += 1) await work(i).then(() => seconds(pauseSeconds));
-    };
-    const clients = [
-      repeat((i) => ask('UpdateItem', booking(`a${i % 30}`, i, 0)), 0.01),
-      repeat(() => reader.poll(5), 0.3),
-    ];
-    for (let i = 1; i <= splitCount; i += 1) {
-      while (!(await region.controls[0]!.split(TableName, keyHashAtFraction((i * 7) % 23, 23))))
-        await seconds(1);
-      const node = `n${1 + (i % 3)}`;
-      const endpoint = fixture.endpoints.all[i % 2]!;
-      const isKilled = i % splitsPerKill === 0;
-      if (isKilled) {
-        region.powerOff(node);
-        endpoint.kill();
+it(
+  'delivers every record once and in order, across splits and kills',
+  { tags: 'full', timeout: 1_800_000 },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { region, seconds } = fixture;
+      const { ask, StreamArn } = await createStreamedTable(fixture);
+      const reader = new StreamReader(ask, StreamArn);
+      let isOver = false;
+      const repeat = async (
+        work: (i: number) => Promise<unknown>,
+        pauseSeconds: number,
+      ): Promise<void> => {
+        for (let i = 0; !isOver; i += 1) await work(i).then(() => seconds(pauseSeconds));
+      };
+      const clients = [
+        repeat((i) => ask('UpdateItem', booking(`a${i % 30}`, i, 0)), 0.01),
+        repeat(() => reader.poll(5), 0.3),
+      ];
+      for (let i = 1; i <= splitCount; i += 1) {
+        while (!(await region.controls[0]!.split(TableName, keyHashAtFraction((i * 7) % 23, 23))))
+          await seconds(1);
+        const node = `n${1 + (i % 3)}`;
+        const endpoint = fixture.endpoints.all[i % 2]!;
+        const isKilled = i % splitsPerKill === 0;
+        if (isKilled) {
+          region.powerOff(node);
+          endpoint.kill();
+        }
+        await seconds(0.3);
+        region.start(node);
+        if (isKilled) endpoint.start();
       }
-      await seconds(0.3);
-      region.start(node);
-      if (isKilled) endpoint.start();
-    }
-    while (reader.records.length <= 200) await seconds(0.3);
-    isOver = true;
-    await Promise.all(clients);
-    while (await reader.poll(100));
-    const { Items } = await ask('Scan', { TableName, ConsistentRead: true });
-    expect(reader.judge(Items as unknown[])).toBeUndefined();
-    expect(reader.records.length).toBeGreaterThan(200);
-    expect(await ask('DescribeStream', { StreamArn })).toHaveProperty(
-      'StreamDescription.Shards.length',
-      2 + 2 * splitCount,
-    );
-  }),
+      while (reader.records.length <= 200) await seconds(0.3);
+      isOver = true;
+      await Promise.all(clients);
+      while (await reader.poll(100));
+      const { Items } = await ask('Scan', { TableName, ConsistentRead: true });
+      expect(reader.judge(Items as unknown[])).toBeUndefined();
+      expect(reader.records.length).toBeGreaterThan(200);
+      expect(await ask('DescribeStream', { StreamArn })).toHaveProperty(
+        'StreamDescription.Shards.length',
+        2 + 2 * splitCount,
+      );
+    }),
 );
 
 it('retains records for a day and iterators for 15 minutes, and returns an error after that', () =>
@@ -196,34 +199,38 @@ interface TimedRecord {
   readonly dynamodb: { readonly ApproximateCreationDateTime: number };
 }
 
-it('an AT_TIMESTAMP iterator starts at the first record at or after its timestamp, even if timestamps are out of order', () =>
-  withRegionFixture(async (fixture) => {
-    const { ask, StreamArn } = await createStreamedTable(fixture);
-    for (let i = 0; i < 40; i += 1) {
-      // Backdate most writes, as if they had waited for a leader.
-      fixture.first.aheadMs = i % 4 === 1 ? 0 : -5_000;
-      await fixture.first.ask('UpdateItem', booking('a0', i, 0));
-      await fixture.seconds(0.5);
-    }
-    fixture.first.aheadMs = 0;
-    const { StreamDescription } = await ask('DescribeStream', { StreamArn });
-    const { Shards } = StreamDescription as { Shards: { ShardId: string }[] };
-    const readFrom = async (position: object): Promise<readonly TimedRecord[]> => {
-      const pages = Shards.map(async ({ ShardId }) =>
-        ask('GetRecords', await ask('GetShardIterator', { StreamArn, ShardId, ...position })),
-      );
-      return (await Promise.all(pages)).flatMap(({ Records }) => Records as TimedRecord[]);
-    };
-    const allRecords = await readFrom({ ShardIteratorType: 'TRIM_HORIZON' });
-    const times = allRecords.map(({ dynamodb }) => dynamodb.ApproximateCreationDateTime);
-    expect(allRecords).toHaveLength(40);
-    for (const Timestamp of new Set(times)) {
-      const first = times.findIndex((time) => time >= Timestamp);
-      expect(await readFrom({ ShardIteratorType: 'AT_TIMESTAMP', Timestamp })).toEqual(
-        allRecords.slice(first),
-      );
-    }
-  }));
+it(
+  'an AT_TIMESTAMP iterator starts at the first record at or after its timestamp, even if timestamps are out of order',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { ask, StreamArn } = await createStreamedTable(fixture);
+      for (let i = 0; i < 40; i += 1) {
+        // Backdate most writes, as if they had waited for a leader.
+        fixture.first.aheadMs = i % 4 === 1 ? 0 : -5_000;
+        await fixture.first.ask('UpdateItem', booking('a0', i, 0));
+        await fixture.seconds(0.5);
+      }
+      fixture.first.aheadMs = 0;
+      const { StreamDescription } = await ask('DescribeStream', { StreamArn });
+      const { Shards } = StreamDescription as { Shards: { ShardId: string }[] };
+      const readFrom = async (position: object): Promise<readonly TimedRecord[]> => {
+        const pages = Shards.map(async ({ ShardId }) =>
+          ask('GetRecords', await ask('GetShardIterator', { StreamArn, ShardId, ...position })),
+        );
+        return (await Promise.all(pages)).flatMap(({ Records }) => Records as TimedRecord[]);
+      };
+      const allRecords = await readFrom({ ShardIteratorType: 'TRIM_HORIZON' });
+      const times = allRecords.map(({ dynamodb }) => dynamodb.ApproximateCreationDateTime);
+      expect(allRecords).toHaveLength(40);
+      for (const Timestamp of new Set(times)) {
+        const first = times.findIndex((time) => time >= Timestamp);
+        expect(await readFrom({ ShardIteratorType: 'AT_TIMESTAMP', Timestamp })).toEqual(
+          allRecords.slice(first),
+        );
+      }
+    }),
+);
 
 /**
  * Makes all groups of a table unreachable for the endpoints, until the returned function is called.
@@ -259,7 +266,7 @@ it('keeps the table UPDATING until all its groups know of the stream change', ()
     expect(await status()).toHaveProperty('Table.TableStatus', 'ACTIVE');
   }));
 
-it('a stream is trimmed while the groups of another table are unavailable', () =>
+it('a stream is trimmed while the groups of another table are unavailable', { tags: 'full' }, () =>
   withRegionFixture(async (fixture) => {
     const { ask, setClocksAhead, readAll } = await createStreamedTable(fixture);
     await ask('CreateTable', { ...createBank, TableName: 'aaa' });
@@ -269,4 +276,5 @@ it('a stream is trimmed while the groups of another table are unavailable', () =
     setClocksAhead(25 * hourMs);
     await fixture.seconds(61);
     expect(await readAll()).toEqual([]);
-  }));
+  }),
+);

@@ -100,6 +100,7 @@ async function injectFaults(simulation: MultiRegionSimulation, i: number): Promi
 
 it.each(Array.from({ length: isLong ? 20 : 1 }, (_, i) => i + 1))(
   'a strongly consistent table is linearizable while regions are partitioned, endpoints are killed and groups split: seed %i',
+  { tags: 'full', timeout: 600_000 },
   (seed) =>
     inRegions(
       threeRegions,
@@ -131,7 +132,6 @@ it.each(Array.from({ length: isLong ? 20 : 1 }, (_, i) => i + 1))(
       },
       seed,
     ),
-  600_000,
 );
 
 it('keeps serving with a witness when a replica is lost, and ends as a single table with every write', () =>

@@ -54,6 +54,7 @@ describe('a table in a simulated region', () => {
 
   it.each(seeds(1_000))(
     'matches what its clients wrote, as do its indexes, with seed %i',
+    { tags: 'full' },
     async (seed) => {
       const { failure, held: stepCounts } = await runner.run(seed);
       expect(failure).toBeUndefined();
@@ -63,28 +64,32 @@ describe('a table in a simulated region', () => {
     },
   );
 
-  it('is deterministic', async () => {
+  it('is deterministic', { tags: 'full' }, async () => {
     expect(await runner.isDeterministic()).toBe(true);
   });
 
-  it('fails the check if it loses an item after the last client call', async () => {
-    const finalCheckSpy = vi.spyOn(TableWorkload.prototype, 'checkConvergence');
-    onTestFinished(() => finalCheckSpy.mockRestore());
-    finalCheckSpy.mockImplementationOnce(async function (this: TableWorkload) {
-      const { Items } = await this.endpoints.askUntilDone('Scan', {
-        TableName,
-        ConsistentRead: true,
+  it(
+    'fails the check if it loses an item after the last client call',
+    { tags: 'full' },
+    async () => {
+      const finalCheckSpy = vi.spyOn(TableWorkload.prototype, 'checkConvergence');
+      onTestFinished(() => finalCheckSpy.mockRestore());
+      finalCheckSpy.mockImplementationOnce(async function (this: TableWorkload) {
+        const { Items } = await this.endpoints.askUntilDone('Scan', {
+          TableName,
+          ConsistentRead: true,
+        });
+        const [{ k, s }] = Items as [{ k: object; s: object }];
+        await this.endpoints.askUntilDone('DeleteItem', { TableName, Key: { k, s } });
+        return this.checkConvergence();
       });
-      const [{ k, s }] = Items as [{ k: object; s: object }];
-      await this.endpoints.askUntilDone('DeleteItem', { TableName, Key: { k, s } });
-      return this.checkConvergence();
-    });
 
-    const options = { seed: 2, tables: true, clients: 1, briefUs: 100_000, only: [] };
-    const { failure } = await runSimulation(options);
+      const options = { seed: 2, tables: true, clients: 1, briefUs: 100_000, only: [] };
+      const { failure } = await runSimulation(options);
 
-    expect(failure).toMatch(/the history of the table is invalid: violation.* part-\d+[^]*Query/);
-  });
+      expect(failure).toMatch(/the history of the table is invalid: violation.* part-\d+[^]*Query/);
+    },
+  );
 });
 
 describe('a bank in a simulated region', () => {
@@ -93,6 +98,7 @@ describe('a bank in a simulated region', () => {
 
   it.each(seeds(10_000))(
     'conserves money, is serializable, leaves no lock and follows the spec, with seed %i',
+    { tags: 'full' },
     async (seed) => {
       const { failure, held: stepCounts } = await runner.run(seed);
       expect(failure).toBeUndefined();
@@ -101,7 +107,7 @@ describe('a bank in a simulated region', () => {
     },
   );
 
-  it('is deterministic', async () => {
+  it('is deterministic', { tags: 'full' }, async () => {
     expect(await runner.isDeterministic()).toBe(true);
   });
 });

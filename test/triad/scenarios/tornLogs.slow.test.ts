@@ -42,18 +42,22 @@ async function tearLogs(
   }
 }
 
-it('creates tables and splits groups again soon after all machines lost power', () =>
-  withRegionFixture(async (fixture) => {
-    const { region, endpoints } = fixture;
-    await tearLogs(fixture, region.hosts, 2);
-    await fixture.seconds(60);
-    expect(countQuarantined(fixture)).toBe(0);
-    expect(await region.controls[0]!.split(bankTable, 'A')).toBe(true);
-    await endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'later' });
-    await endpoints.askUntilDone('Scan', { TableName: 'later' });
-  }));
+it(
+  'creates tables and splits groups again soon after all machines lost power',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async (fixture) => {
+      const { region, endpoints } = fixture;
+      await tearLogs(fixture, region.hosts, 2);
+      await fixture.seconds(60);
+      expect(countQuarantined(fixture)).toBe(0);
+      expect(await region.controls[0]!.split(bankTable, 'A')).toBe(true);
+      await endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'later' });
+      await endpoints.askUntilDone('Scan', { TableName: 'later' });
+    }),
+);
 
-it('does not wait for a member that was down when its group was created', () =>
+it('does not wait for a member that was down when its group was created', { tags: 'full' }, () =>
   withRegionFixture(async (fixture) => {
     const downHosts = ['n2', 'l1'];
     await fixture.seconds(5);
@@ -66,7 +70,8 @@ it('does not wait for a member that was down when its group was created', () =>
       ConsistentRead: true,
     });
     expect(error).toBeUndefined();
-  }));
+  }),
+);
 
 /** Creates and deletes one table, writes to another, and then kills n1. */
 async function killAfterDeletion({ region, endpoints, seconds }: RegionFixture): Promise<Machine> {
@@ -81,7 +86,7 @@ async function killAfterDeletion({ region, endpoints, seconds }: RegionFixture):
   return region.machine('n1');
 }
 
-it('recovers a torn log that contains records of dropped groups', () =>
+it('recovers a torn log that contains records of dropped groups', { tags: 'full' }, () =>
   withRegionFixture(async (fixture) => {
     const machine = await killAfterDeletion(fixture);
     await tearRecord(machine.disk);
@@ -90,9 +95,10 @@ it('recovers a torn log that contains records of dropped groups', () =>
     expect(machine.log!.damage).toEqual([{ position: expect.any(Number), reason: 'torn' }]);
     await fixture.seconds(60);
     expect(machine.node!.mode).toBe('up');
-  }));
+  }),
+);
 
-it('recovers after losing durable records whose group cannot be identified', () =>
+it('recovers after losing durable records whose group cannot be identified', { tags: 'full' }, () =>
   withRegionFixture(async (fixture) => {
     const machine = await killAfterDeletion(fixture);
     const diskId = machine.node!.hosting!.disk;
@@ -108,7 +114,8 @@ it('recovers after losing durable records whose group cannot be identified', () 
     expect(await readIdentity(machine.disk)).toMatchObject({ hasForgotten: true });
     await fixture.seconds(60);
     expect([machine.node!.mode, machine.ready]).toEqual(['up', true]);
-  }));
+  }),
+);
 
 /**
  * Restarts a follower immediately with a torn log. Returns a function that reports whether the
@@ -133,6 +140,7 @@ const followersOf = ({ region }: FaultTrial): readonly string[] =>
 
 it.each([2_000, 1_000])(
   'readmits a follower with a torn log under the same leader, pausing for only one election, with a lease of %i ms',
+  { tags: 'full' },
   async (leaseMs) => {
     const rounds = await repeatFault(
       4,

@@ -58,6 +58,7 @@ async function splitBothGroups({ region }: RegionFixture): Promise<void> {
 describe('while a transaction is prepared', () => {
   it(
     'conflicting requests are rejected immediately, and plain reads see the old state',
+    { tags: 'full' },
     withBankTable(async (fixture) => {
       const { second } = fixture;
       const resume = await pauseAtStep('decide', fixture);
@@ -92,6 +93,7 @@ describe('while a transaction is prepared', () => {
 
   it(
     'groups can split, and its locks move with their items',
+    { tags: 'full' },
     withBankTable(async (fixture) => {
       const resume = await pauseAtStep('decide', fixture);
       await splitBothGroups(fixture);
@@ -126,6 +128,7 @@ describe('while a transaction is prepared', () => {
 
   it(
     'one of its tables can be deleted, and the other table still gets its writes',
+    { tags: 'full' },
     withBankTableNoSpecCheck(async (fixture) => {
       await fixture.endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'other' });
       const Put = { TableName: 'other', Item: { k: { S: 'a' } } };
@@ -155,6 +158,7 @@ it(
 
 it.each(['before', 'after'])(
   'retries a transactional read if its items are written between its two rounds of reads, %s a split',
+  { tags: 'full' },
   (when) =>
     withBankTable(async (fixture) => {
       const resume = await pauseAtStep('confirm', fixture, audit);
@@ -180,6 +184,7 @@ it(
 
 it(
   'retains an idempotency token for ten minutes, despite clock skew and restarts',
+  { tags: 'full' },
   withBankTable(async ({ first, second, seconds }) => {
     second.aheadMs = hourMs;
     await first.ask('TransactWriteItems', transfer);
@@ -228,6 +233,7 @@ it(
 
 it(
   'admits a transaction that exceeds one second of partition capacity, and charges the debt afterwards',
+  { tags: 'full' },
   withBankTable(async ({ first, seconds }) => {
     first.extraOptions = () => ({ admission: { isEnforced: true } });
     first.kill();
@@ -248,6 +254,7 @@ it(
 
 it(
   'consumes no capacity of one table for transactions that another table throttles',
+  { tags: 'full' },
   withBankTable(async ({ endpoints, first }) => {
     first.extraOptions = () => ({ admission: { isEnforced: true } });
     first.kill();
@@ -297,32 +304,35 @@ it(
   }),
 );
 
-it.each([hourMs, 100])('commits on the first attempt with a clock skew of ± %i ms', (skewMs) =>
-  withBankTable(async ({ endpoints, first, second }) => {
-    [first.aheadMs, second.aheadMs] = [skewMs, -skewMs];
-    // This is the worst case for timestamps. The items are repeatedly created and deleted, and all
-    // absent items of a group share one minimum timestamp (the floor) that a transaction must
-    // exceed.
-    const [clients, rounds] = [[...'abcdefgh'], isLong ? 50 : 20];
-    const total = clients.length * rounds;
-    const runClient = async (name: string): Promise<void> => {
-      for (let i = 0; i < rounds; i += 1) {
-        const action = i % 2 === 0 ? claim : releaseClaim;
-        const TransactItems = [action(name, `${name}'`), action(`${name}'`, name)];
-        expect(await endpoints.ask('TransactWriteItems', { TransactItems })).toEqual({
-          json: {},
-        });
-      }
-    };
-    await Promise.all(clients.map(runClient));
-    // `late` counts the attempts that were retried because their timestamp was too old.
-    const retries = endpoints.all.reduce(
-      (sum, { context }) => sum + context.transactions.coordinator.counts.late,
-      0,
-    );
-    console.log(`± ${skewMs} ms: ${retries} extra attempts for ${total} transactions`);
-    expect(retries).toBeLessThanOrEqual(total / 10);
-  })(),
+it.each([hourMs, 100])(
+  'commits on the first attempt with a clock skew of ± %i ms',
+  { tags: 'full' },
+  (skewMs) =>
+    withBankTable(async ({ endpoints, first, second }) => {
+      [first.aheadMs, second.aheadMs] = [skewMs, -skewMs];
+      // This is the worst case for timestamps. The items are repeatedly created and deleted, and all
+      // absent items of a group share one minimum timestamp (the floor) that a transaction must
+      // exceed.
+      const [clients, rounds] = [[...'abcdefgh'], isLong ? 50 : 20];
+      const total = clients.length * rounds;
+      const runClient = async (name: string): Promise<void> => {
+        for (let i = 0; i < rounds; i += 1) {
+          const action = i % 2 === 0 ? claim : releaseClaim;
+          const TransactItems = [action(name, `${name}'`), action(`${name}'`, name)];
+          expect(await endpoints.ask('TransactWriteItems', { TransactItems })).toEqual({
+            json: {},
+          });
+        }
+      };
+      await Promise.all(clients.map(runClient));
+      // `late` counts the attempts that were retried because their timestamp was too old.
+      const retries = endpoints.all.reduce(
+        (sum, { context }) => sum + context.transactions.coordinator.counts.late,
+        0,
+      );
+      console.log(`± ${skewMs} ms: ${retries} extra attempts for ${total} transactions`);
+      expect(retries).toBeLessThanOrEqual(total / 10);
+    })(),
 );
 
 it(

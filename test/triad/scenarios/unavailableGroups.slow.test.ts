@@ -136,6 +136,7 @@ it('propagates index entries to available groups, and the rest once their group 
 
 it.for(['runs', 'starts'])(
   'propagates index entries from an endpoint that %s while a statically configured group is unavailable',
+  { tags: 'full' },
   (endpointState) =>
     withRegionFixture(async (fixture) => {
       await createIndexedTable(fixture);
@@ -177,15 +178,19 @@ it('deletes a table that is queued behind four other tables whose groups cannot 
     expect((await tables.readAll()).map(({ name }) => name)).toEqual(names.slice(0, -1));
   }));
 
-it('waits only once in a batch of statements for a table that is still being created', () =>
-  withRegionFixture(async ({ endpoints, first }) => {
-    vi.spyOn(TableGroups.prototype, 'ensureGroups').mockResolvedValue(undefined);
-    await endpoints.askUntilDone('CreateTable', tableDefinition('slow'));
-    const { clock } = first.context;
-    const startMs = clock.nowMs();
-    const Statements = [{ Statement: `INSERT INTO slow VALUE {'k': 'a'}` }];
-    expect((await first.ask('BatchExecuteStatement', { Statements })).json).toMatchObject({
-      Responses: [{ TableName: 'slow', Error: { Code: 'ResourceNotFound' } }],
-    });
-    expect(Math.round((clock.nowMs() - startMs) / 1_000)).toBe(30);
-  }));
+it(
+  'waits only once in a batch of statements for a table that is still being created',
+  { tags: 'full' },
+  () =>
+    withRegionFixture(async ({ endpoints, first }) => {
+      vi.spyOn(TableGroups.prototype, 'ensureGroups').mockResolvedValue(undefined);
+      await endpoints.askUntilDone('CreateTable', tableDefinition('slow'));
+      const { clock } = first.context;
+      const startMs = clock.nowMs();
+      const Statements = [{ Statement: `INSERT INTO slow VALUE {'k': 'a'}` }];
+      expect((await first.ask('BatchExecuteStatement', { Statements })).json).toMatchObject({
+        Responses: [{ TableName: 'slow', Error: { Code: 'ResourceNotFound' } }],
+      });
+      expect(Math.round((clock.nowMs() - startMs) / 1_000)).toBe(30);
+    }),
+);

@@ -105,11 +105,15 @@ it.each([
   ],
   ['b.mjs', `\uFEFF${branches}`],
   ['c.cjs', `${branches.replace('export ', '').replaceAll('\n', '\r\n')}\nexports.run = run;`],
-])('finds the unrun branches of %s, also in a reused thread', async (file, source) => {
-  project.write({ [file]: source });
-  expectMarkedLines(await measure(file), source);
-  expectMarkedLines(await measure(file), source);
-});
+])(
+  'finds the unrun branches of %s, also in a reused thread',
+  { tags: 'full' },
+  async (file, source) => {
+    project.write({ [file]: source });
+    expectMarkedLines(await measure(file), source);
+    expectMarkedLines(await measure(file), source);
+  },
+);
 
 it.each([
   [
@@ -228,19 +232,23 @@ it('follows the source map of a build, unless it is stale or missing', async () 
     });
 });
 
-it("bypasses Node's compile cache", async () => {
+it("bypasses Node's compile cache", { tags: 'full' }, async () => {
   const source = `if (process.env.NODE_COMPILE_CACHE) throw new Error('cached');\n${branches}`;
   project.write({ 'kept.mjs': source });
   vi.stubEnv('NODE_COMPILE_CACHE', join(project.root, 'compiled'));
   expectMarkedLines(await measure('kept.mjs', [0, 1], false), source);
 });
 
-it('measures under another coverage tool, and adds nothing to its data', async () => {
-  project.write({ 'other.ts': branches });
-  vi.stubEnv('NODE_V8_COVERAGE', join(project.root, 'coverage'));
-  expectMarkedLines(await measure('other.ts', [0, 1], false), branches);
-  expect(existsSync(join(project.root, 'coverage'))).toBe(false);
-});
+it(
+  'measures under another coverage tool, and adds nothing to its data',
+  { tags: 'full' },
+  async () => {
+    project.write({ 'other.ts': branches });
+    vi.stubEnv('NODE_V8_COVERAGE', join(project.root, 'coverage'));
+    expectMarkedLines(await measure('other.ts', [0, 1], false), branches);
+    expect(existsSync(join(project.root, 'coverage'))).toBe(false);
+  },
+);
 
 it('hides compiled code from another coverage tool, but not from a failure', async () => {
   project.write({ 'thrower.ts': 'export const error: Error = new Error();' });
@@ -321,7 +329,7 @@ it.each([
   expect(judge(await measure(`${name}.mjs`)).gaps).toMatchObject([{ id: 'unmeasured-code' }]);
 });
 
-it('has a gap wherever a source map stops before the last branch', async () => {
+it('has a gap wherever a source map stops before the last branch', { tags: 'full' }, async () => {
   const { code, mappings } = buildWithTsc();
   const lastBranch = code.split('\n').findIndex((line) => line.includes('return false'));
   for (let length = 0; length <= lastBranch; length += 1) {

@@ -9,6 +9,7 @@ import { expectValidLcov } from '../../report/lcovRules.ts';
 import { createEmptyCache } from '../../toyProject.ts';
 import { repositories, type Repository } from './repositories.ts';
 import { SourceTree } from './sourceTree.ts';
+import { deferredIf } from '../../../tier.ts';
 
 const toolkit = join(import.meta.dirname, '../../../..');
 // All runs share it, so a result that wrongly outlives an edit would hide the planted bug.
@@ -87,28 +88,31 @@ async function verify(cwd: string) {
   return { exitCode, output, report };
 }
 
-it.each(Object.entries(repositories))(
-  '%s runs as it is built, and passes until a bug is planted',
-  async (_, repository) => {
-    const tree = adopt(repository);
-    const app = tree.path(repository.app ?? '.');
-    await build(app);
-    expect(JSON.stringify(await tree.result())).toBe(await probeBuild(app));
+for (const [index, [name, repository]] of Object.entries(repositories).entries()) {
+  it(
+    `${name} runs as it is built, and passes until a bug is planted`,
+    deferredIf(index > 0),
+    async () => {
+      const tree = adopt(repository);
+      const app = tree.path(repository.app ?? '.');
+      await build(app);
+      expect(JSON.stringify(await tree.result())).toBe(await probeBuild(app));
 
-    const correct = await verify(app);
-    expect(correct.exitCode, correct.output).toBe(0);
-    const verdicts = correct.report.sampledMutants!.map(({ verdict }) => verdict);
-    expect(verdicts, correct.output).toEqual(['killed', 'killed', 'killed']);
-    expectValidLcov(readFileSync(join(app, 'lcov.info'), 'utf8'), app);
+      const correct = await verify(app);
+      expect(correct.exitCode, correct.output).toBe(0);
+      const verdicts = correct.report.sampledMutants!.map(({ verdict }) => verdict);
+      expect(verdicts, correct.output).toEqual(['killed', 'killed', 'killed']);
+      expectValidLcov(readFileSync(join(app, 'lcov.info'), 'utf8'), app);
 
-    const { file, find, replace } = repository.bug;
-    tree.write({ [file]: readFileSync(tree.path(file), 'utf8').replace(find, replace) });
-    await build(app);
-    const broken = await verify(app);
-    expect(broken.exitCode, broken.output).toBe(1);
-    expect(broken.report.models).toMatchObject([{ verdict: 'violation' }]);
-  },
-);
+      const { file, find, replace } = repository.bug;
+      tree.write({ [file]: readFileSync(tree.path(file), 'utf8').replace(find, replace) });
+      await build(app);
+      const broken = await verify(app);
+      expect(broken.exitCode, broken.output).toBe(1);
+      expect(broken.report.models).toMatchObject([{ verdict: 'violation' }]);
+    },
+  );
+}
 
 it('does not pass a strict project whose decorators have no tsconfig', async () => {
   const tree = adopt(repositories['TypeORM entities']!);

@@ -21,7 +21,7 @@ it('says why each gap matters', () => {
   expect(allKinds.filter(([, { why, isRetired }]) => !why && !isRetired)).toEqual([]);
 });
 
-it('retires exactly the gaps that nothing reports', () => {
+it('retires exactly the gaps that nothing reports', { tags: 'slow' }, () => {
   const sources = [...readRepository(root)]
     .filter(([path]) => path.startsWith('conformance/') && !path.startsWith(folder))
     .map(([, text]) => text)

@@ -51,11 +51,15 @@ describe('an adapter', () => {
   it.each([
     ['cat', /does not seem to speak the adapter protocol/],
     ['sleep 600', /idle for 6 s, so it does not seem to speak the adapter protocol/],
-  ])('that is another program (%s) is told so', { timeout: 60_000 }, async (exec, message) => {
-    await expect(fuzzCluster({ exec }, options)).rejects.toThrow(message);
-  });
+  ])(
+    'that is another program (%s) is told so',
+    { tags: 'full', timeout: 60_000 },
+    async (exec, message) => {
+      await expect(fuzzCluster({ exec }, options)).rejects.toThrow(message);
+    },
+  );
 
-  it('is stopped by --timeout, which is inconclusive', async () => {
+  it('is stopped by --timeout, which is inconclusive', { tags: 'full' }, async () => {
     const exec = 'node adapter.mjs none timeout.pids';
     const result = await toy.run(['fuzz', '--exec', exec, '--budget', '99', '--timeout', '1']);
     expect(result.exitCode).toBe(4);
@@ -89,11 +93,18 @@ describe('a TypeScript node', () => {
     return 'cluster.mjs';
   };
 
-  it('in an endless loop is stopped, and reported with its schedule', async () => {
-    const { failure } = await fuzzCluster({ file: write('for (;;);', 500) }, options);
-    expect(failure).toMatchObject({ kind: 'hang', summary: 'node a did not return within 500 ms' });
-    expect(failure!.schedule.events.filter(({ text }) => text === 'tick')).toHaveLength(3);
-  });
+  it(
+    'in an endless loop is stopped, and reported with its schedule',
+    { tags: 'full' },
+    async () => {
+      const { failure } = await fuzzCluster({ file: write('for (;;);', 500) }, options);
+      expect(failure).toMatchObject({
+        kind: 'hang',
+        summary: 'node a did not return within 500 ms',
+      });
+      expect(failure!.schedule.events.filter(({ text }) => text === 'tick')).toHaveLength(3);
+    },
+  );
 
   it('that ends its thread only once is not taken for correct', async () => {
     const mark = JSON.stringify(join(toy.root, 'mark'));
@@ -108,7 +119,7 @@ describe('a TypeScript node', () => {
     ['a timer', "setTimeout(() => { throw new Error('late'); }, 0);"],
     ['a promise', "void Promise.reject(new Error('late'));"],
     ['a microtask', "queueMicrotask(() => { throw new Error('late'); });"],
-  ])('fails by an uncaught error of %s', async (_, code) => {
+  ])('fails by an uncaught error of %s', { tags: 'full' }, async (_, code) => {
     const { failure } = await fuzzCluster({ file: write(code) }, options);
     expect(failure).toMatchObject({
       kind: 'crash',
@@ -134,15 +145,19 @@ describe('a TypeScript node', () => {
     expect(failure).toMatchObject({ kind: 'crash', events: 2 });
   });
 
-  it('in an endless loop is stopped by an interrupt, long before stepMs', async () => {
-    const mark = join(toy.root, 'looping');
-    const file = write(`writeFileSync(${JSON.stringify(mark)}, ''); for (;;);`, 3_600_000);
-    const interrupt = new AbortController();
-    const running = fuzzCluster({ file }, { ...options, signal: interrupt.signal });
-    await expect.poll(() => existsSync(mark), { timeout: 60_000 }).toBe(true);
-    interrupt.abort();
-    await expect(running).rejects.toThrow('interrupted');
-  });
+  it(
+    'in an endless loop is stopped by an interrupt, long before stepMs',
+    { tags: 'full' },
+    async () => {
+      const mark = join(toy.root, 'looping');
+      const file = write(`writeFileSync(${JSON.stringify(mark)}, ''); for (;;);`, 3_600_000);
+      const interrupt = new AbortController();
+      const running = fuzzCluster({ file }, { ...options, signal: interrupt.signal });
+      await expect.poll(() => existsSync(mark), { timeout: 60_000 }).toBe(true);
+      interrupt.abort();
+      await expect(running).rejects.toThrow('interrupted');
+    },
+  );
 });
 
 it.each([

@@ -72,6 +72,7 @@ describe.skipIf(!hasJava)('an election without terms or leases', { timeout: 60_0
 
 it.skipIf(!hasJava)(
   "checks the reference's extension beside the rules that it inherits",
+  { tags: 'full', timeout: 60_000 },
   async () => {
     const file = resolve('conformance/templates/cluster/typescript/cluster.ts');
     const settings = { from: toy.root, steps: 1_000, depth: 60, rules: './MyRules.tla' };
@@ -82,5 +83,4 @@ it.skipIf(!hasJava)(
       expect.objectContaining({ name: 'GoalTwoRestarts', reached: true }),
     );
   },
-  60_000,
 );

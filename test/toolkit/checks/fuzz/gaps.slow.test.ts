@@ -176,7 +176,7 @@ it('blames the adapter for a read that is answered with a promise', async () => 
   await expect(run(cluster)).rejects.toMatchObject({ name: 'UsageError' });
 });
 
-it("applies the project's policy", async () => {
+it("applies the project's policy", { tags: 'full' }, async () => {
   const cluster = withFields({ reconnect: () => undefined });
   const strict = await run(cluster, { gaps: { strict: true } });
   expect(fuzzOutcome(strict).exitCode).toBe(4);

@@ -12,25 +12,29 @@ import { leases, primaryBackup, stream, type Replica } from './toyClusters.ts';
 const small = { steps: 3_000, depth: 60, gaps: {} };
 
 describe('the judges of clients and of progress', () => {
-  it('pass a correct cluster that restarts from its disk, and say what they covered', async () => {
-    const report = await fuzzCluster({ cluster: primaryBackup() }, small);
-    expect(fuzzReportSchema.parse(report)).toMatchObject({
-      verdict: 'ok',
-      checked: ['linearizability', 'progress'],
-      notChecked: [{ name: 'rules' }, { name: 'service with a minority down' }],
-      gaps: [],
-    });
-    expect(report.events).toBeGreaterThanOrEqual(small.steps);
-    for (const kind of ['restart', 'drop', 'duplicate', 'partition'])
-      expect(report.eventCounts[kind], kind).toBeGreaterThan(0);
-  });
+  it(
+    'pass a correct cluster that restarts from its disk, and say what they covered',
+    { tags: 'full' },
+    async () => {
+      const report = await fuzzCluster({ cluster: primaryBackup() }, small);
+      expect(fuzzReportSchema.parse(report)).toMatchObject({
+        verdict: 'ok',
+        checked: ['linearizability', 'progress'],
+        notChecked: [{ name: 'rules' }, { name: 'service with a minority down' }],
+        gaps: [],
+      });
+      expect(report.events).toBeGreaterThanOrEqual(small.steps);
+      for (const kind of ['restart', 'drop', 'duplicate', 'partition'])
+        expect(report.eventCounts[kind], kind).toBeGreaterThan(0);
+    },
+  );
 
   it.each([
     ['staleRead', 'linearizability', 2],
     ['lostWrite', 'linearizability', 2],
     ['noHeartbeat', 'progress', 2],
     ['noDisk', expect.stringMatching(/linearizability|progress/) as string, 4],
-  ] as const)('find and shrink %s', async (bug, name, eventsMax) => {
+  ] as const)('find and shrink %s', { tags: 'full' }, async (bug, name, eventsMax) => {
     const { verdict, failure } = await fuzzCluster({ cluster: primaryBackup(bug) }, small);
     expect([verdict, failure?.name]).toEqual(['violation', name]);
     expect(failure!.events).toBeLessThanOrEqual(eventsMax);
@@ -42,6 +46,7 @@ describe('the judges of clients and of progress', () => {
     ['fifo', true, 'violation'],
   ] as const)(
     'judge a stream on %s links, duplication %s: %s',
+    { tags: 'full' },
     async (order, duplicates, verdict) => {
       const report = await fuzzCluster({ cluster: stream(order, duplicates) }, small);
       expect(report.verdict, fuzzText(report)).toBe(verdict);
@@ -85,19 +90,23 @@ describe('the list of what was checked', () => {
     expect(report.notChecked.map(({ name }) => name)).toContain('progress');
   });
 
-  it('counts the runs whose final state a waiver of progress leaves unchecked', async () => {
-    const cluster = primaryBackup('noHeartbeat');
-    const report = await fuzzCluster(
-      { cluster },
-      { ...small, gaps: {}, waivers: { progress: 'known' } },
-    );
-    expect(report).toMatchObject({ verdict: 'ok', checked: ['linearizability'] });
-    expect(report.gaps![0]).toMatchObject({ id: 'often-waived', name: 'progress' });
-    expect(report.notChecked).toContainEqual({
-      name: 'linearizability',
-      reason: `the final state of ${report.waivers[0]!.runs} of ${report.runs} runs, because progress is waived`,
-    });
-  });
+  it(
+    'counts the runs whose final state a waiver of progress leaves unchecked',
+    { tags: 'full' },
+    async () => {
+      const cluster = primaryBackup('noHeartbeat');
+      const report = await fuzzCluster(
+        { cluster },
+        { ...small, gaps: {}, waivers: { progress: 'known' } },
+      );
+      expect(report).toMatchObject({ verdict: 'ok', checked: ['linearizability'] });
+      expect(report.gaps![0]).toMatchObject({ id: 'often-waived', name: 'progress' });
+      expect(report.notChecked).toContainEqual({
+        name: 'linearizability',
+        reason: `the final state of ${report.waivers[0]!.runs} of ${report.runs} runs, because progress is waived`,
+      });
+    },
+  );
 });
 
 describe('convergence', () => {
@@ -137,7 +146,7 @@ it('shows each recurring event of a stall once', async () => {
 describe.skipIf(!hasJava)('the rules', () => {
   const raft = { ...small, rules: 'raft' };
 
-  it('name those that the view cannot support', async () => {
+  it('name those that the view cannot support', { tags: 'full' }, async () => {
     const report = await fuzzCluster({ cluster: primaryBackup() }, raft);
     expect(report.verdict, fuzzText(report)).toBe('ok');
     expect(report.checked).toContain('AppliedGrows');
@@ -176,7 +185,7 @@ describe.skipIf(!hasJava)('the rules', () => {
     });
   });
 
-  it('check leases against the clock', async () => {
+  it('check leases against the clock', { tags: 'full' }, async () => {
     const correct = await fuzzCluster({ cluster: leases(false) }, small);
     expect(correct.verdict, fuzzText(correct)).toBe('ok');
     expect(correct.goals).toContainEqual({ name: 'GoalLeaseChange', reached: true });
@@ -198,7 +207,7 @@ describe.skipIf(!hasJava)('the rules', () => {
     expect(gapsText(lacking)).toContain('`commit` (the commit index)');
   });
 
-  it('can be waived without hiding another failure', async () => {
+  it('can be waived without hiding another failure', { tags: 'full' }, async () => {
     const options = { ...raft, waivers: { AppliedGrows: 'known' } };
     const waived = await fuzzCluster({ cluster: primaryBackup('takesOldList') }, options);
     expect(waived.verdict, fuzzText(waived)).toBe('ok');
@@ -219,7 +228,7 @@ it('refuses to waive a check that does not exist', async () => {
   await expect(running).rejects.toThrow('there is no check called Progres');
 });
 
-it('gives each shard its own part of the work, and repeats it', async () => {
+it('gives each shard its own part of the work, and repeats it', { tags: 'full' }, async () => {
   const run = (index: number): ReturnType<typeof fuzzCluster> =>
     fuzzCluster({ cluster: primaryBackup() }, { ...small, shard: { index, count: 3 } });
   const [first, second, again] = [await run(0), await run(1), await run(1)];

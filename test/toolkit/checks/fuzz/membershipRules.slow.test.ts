@@ -223,7 +223,7 @@ Few == \A n \in Nodes : Len(AllVoters(n)) + configurations < 3`,
     expect([rules.unused, rules.mistakes!(true)]).toEqual([[], []]);
   });
 
-  it('may extend the membership rules', async () => {
+  it('may extend the membership rules', { tags: 'full' }, async () => {
     const rules = await loadOwn(
       'Extending',
       String.raw`EXTENDS RaftMembershipRules

@@ -108,7 +108,7 @@ describe('a majority', () => {
     expect(gapOf(report, 'no-outage')).toBeUndefined();
   });
 
-  it('that needs every node fails, with the node that is down', async () => {
+  it('that needs every node fails, with the node that is down', { tags: 'full' }, async () => {
     const report = await run(needsEveryNode());
     expect(report.failure?.summary).toMatch(/^with \w down, the other nodes still acknowledge no/);
     expect(takesOf(report)).toEqual([expect.stringMatching(/^take down \w$/)]);
@@ -125,11 +125,15 @@ describe('a majority', () => {
     expect(gapOf(report, 'no-outage')).toMatchObject({ name: 'tolerates' });
   });
 
-  it('must serve reads if it declares a tolerance, although it has no elections', async () => {
-    const primary = primaryBackup();
-    const cluster = { ...primary, tolerates: 1, read: () => true };
-    expect((await run(cluster, ['take down c'])).failure?.summary).toContain('serve no read');
-  });
+  it(
+    'must serve reads if it declares a tolerance, although it has no elections',
+    { tags: 'full' },
+    async () => {
+      const primary = primaryBackup();
+      const cluster = { ...primary, tolerates: 1, read: () => true };
+      expect((await run(cluster, ['take down c'])).failure?.summary).toContain('serve no read');
+    },
+  );
 
   it('has no outage in a saved schedule that names none', async () => {
     expect((await run(needsEveryNode(), ['timeout election at a'])).verdict).toBe('ok');
@@ -150,7 +154,7 @@ describe('a majority', () => {
 });
 
 describe('a follower that hears its leader', () => {
-  it('must catch up without an election', async () => {
+  it('must catch up without an election', { tags: 'full' }, async () => {
     const { failure } = await run({ ...neverResends(), tolerates: 0 });
     expect(failure?.summary).toMatch(
       /still (do not agree on applied \(behind|acknowledge no write)/,
@@ -174,7 +178,7 @@ describe('a follower that hears its leader', () => {
     expect(failure?.summary).toMatch(/^after c came back, .* applied \(behind: c\).*; [ab] leads$/);
   });
 
-  it('must answer the reads that it accepts', async () => {
+  it('must answer the reads that it accepts', { tags: 'full' }, async () => {
     const read = (node: Replica, reply: ClientReply): unknown =>
       !leads(node) || reply.ok(node.view()['applied'] as number[]);
     const { failure } = await run({ ...template, read }, []);
@@ -196,20 +200,24 @@ describe('an undeclared promise', () => {
     ['repair', neverResends()],
     ['answers', { ...template, read }, []],
     ['reads', { ...template, read: () => true }, []],
-  ])('is a gap, which a strict project refuses: %s', async (name, cluster, decisions) => {
-    const report = await runUndeclared(cluster, decisions);
-    expect(report.verdict).toBe('ok');
-    const gaps = report.gaps!.filter(({ id }) => id === 'undeclared-progress');
-    expect(gaps.map((each) => each.name)).toContain(name);
-    expect(concludeReport({ ...report, gaps }, { strict: true }).verdict).toBe('unknown');
-  });
+  ])(
+    'is a gap, which a strict project refuses: %s',
+    { tags: 'full' },
+    async (name, cluster, decisions) => {
+      const report = await runUndeclared(cluster, decisions);
+      expect(report.verdict).toBe('ok');
+      const gaps = report.gaps!.filter(({ id }) => id === 'undeclared-progress');
+      expect(gaps.map((each) => each.name)).toContain(name);
+      expect(concludeReport({ ...report, gaps }, { strict: true }).verdict).toBe('unknown');
+    },
+  );
 
   it.skipIf(!hasJava)('is declared by the rules of a log only if it has ballots', async () => {
     expect((await load('log', 'decided applied')).isConsensus).toBe(false);
     expect((await load('log', 'decided applied promised')).isConsensus).toBe(true);
   });
 
-  it('takes nothing from the budget of the search', async () => {
+  it('takes nothing from the budget of the search', { tags: 'full' }, async () => {
     const declared = await run({ ...needsEveryNode(), tolerates: 0 });
     const { runs, eventCounts } = await runUndeclared(needsEveryNode());
     expect(runs).toBeGreaterThan(declared.runs / 2);
@@ -225,10 +233,14 @@ describe('an undeclared promise', () => {
     expect(await namesIn()).toContain('reads');
   });
 
-  it('does not excuse nodes that are stuck although all are up and may time out', async () => {
-    const { failure } = await runUndeclared({ ...template, write: () => true }, ['take down c']);
-    expect(failure?.summary).toContain('still acknowledge no write');
-  });
+  it(
+    'does not excuse nodes that are stuck although all are up and may time out',
+    { tags: 'full' },
+    async () => {
+      const { failure } = await runUndeclared({ ...template, write: () => true }, ['take down c']);
+      expect(failure?.summary).toContain('still acknowledge no write');
+    },
+  );
 
   it.skipIf(!hasJava)(
     'is declared by the rules of a consensus protocol, except for answers',
@@ -268,22 +280,26 @@ describe('aimed faults', () => {
     expect(Object.keys(eventCounts).filter((kind) => /drop|duplicate/.test(kind))).toEqual([]);
   });
 
-  it('strand a leader with a follower, and read there after its successor has written', async () => {
-    const replicas = new Map<string, Replica>();
-    const start: Raft['start'] = (context) =>
-      replicas.set(context.name, template.start(context)).get(context.name)!;
-    // The leader is content with one follower, where it needs two.
-    const read = (node: Replica, reply: ClientReply): unknown => {
-      const { term, log, commit, applied } = node.view();
-      const isSettled = leads(node) && commit === (log as unknown[]).length;
-      const inTerm = [...replicas.values()].filter((each) => each.view()['term'] === term);
-      return isSettled && inTerm.length >= 2 && reply.ok(applied as number[]);
-    };
-    const nodes = new LocalNodes({ ...five, start, read } as AnyCluster);
-    const { signal } = new AbortController();
-    const { failure } = await fuzz(nodes, { steps: 20_000, signal }).finally(() => nodes.close());
-    expect(failure?.name).toBe('linearizability');
-  }, 60_000);
+  it(
+    'strand a leader with a follower, and read there after its successor has written',
+    { tags: 'full', timeout: 60_000 },
+    async () => {
+      const replicas = new Map<string, Replica>();
+      const start: Raft['start'] = (context) =>
+        replicas.set(context.name, template.start(context)).get(context.name)!;
+      // The leader is content with one follower, where it needs two.
+      const read = (node: Replica, reply: ClientReply): unknown => {
+        const { term, log, commit, applied } = node.view();
+        const isSettled = leads(node) && commit === (log as unknown[]).length;
+        const inTerm = [...replicas.values()].filter((each) => each.view()['term'] === term);
+        return isSettled && inTerm.length >= 2 && reply.ok(applied as number[]);
+      };
+      const nodes = new LocalNodes({ ...five, start, read } as AnyCluster);
+      const { signal } = new AbortController();
+      const { failure } = await fuzz(nodes, { steps: 20_000, signal }).finally(() => nodes.close());
+      expect(failure?.name).toBe('linearizability');
+    },
+  );
 });
 
 describe('members', () => {
@@ -320,7 +336,7 @@ describe('members', () => {
     expect((await run(withLearners(viewOf), ['take down a, b'])).verdict).toBe('ok');
   });
 
-  it('that are stranded in a higher term excuse only themselves', async () => {
+  it('that are stranded in a higher term excuse only themselves', { tags: 'full' }, async () => {
     const withStranded = (others: View): object =>
       withLearners((view, isLearner) => ({
         ...view,
@@ -354,6 +370,7 @@ describe('members', () => {
 
   it.skipIf(!hasJava)(
     'that may change need a configIndex that varies',
+    { tags: 'full', timeout: 60_000 },
     async () => {
       const view = (node: Replica): View => ({
         ...node.view(),
@@ -365,7 +382,6 @@ describe('members', () => {
       );
       expect(gapOf(report, 'constant-field')).toMatchObject({ name: 'configIndex' });
     },
-    60_000,
   );
 
   it('that stall with an excuse in most runs are no pass', async () => {

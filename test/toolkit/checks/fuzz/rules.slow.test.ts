@@ -53,7 +53,7 @@ describe.skipIf(!hasJava)('the raft rules', { timeout: 60_000 }, () => {
     ['VoteStays', ['b', { vote: null }, restart]],
     ['CommitGrows', ['a', { commit: 1 }]],
     ['NextAboveMatch', ['a', { match: { b: 1 } }]],
-  ])('reports only %s, and starts the next run afresh', async (rule, step) => {
+  ])('reports only %s, and starts the next run afresh', { tags: 'full' }, async (rule, step) => {
     const rules = await load('raft', raftFields);
     expect(run(rules, [...committed, step])).toEqual([rule]);
     expect(run(rules, committed)).toEqual([]);

@@ -97,7 +97,7 @@ describe('healing', () => {
     view: ({ context, count }) => ({ commit: context.name === 'a' || count >= ticks ? 1 : 0 }),
   });
 
-  it('waits for a slow repair that every timeout restarts', async () => {
+  it('waits for a slow repair that every timeout restarts', { tags: 'slow' }, async () => {
     const report = await run(slowRepair(40), { steps: 2_000, depth: 10 });
     expect(report).toMatchObject({ verdict: 'ok', checked: ['progress'] });
   });

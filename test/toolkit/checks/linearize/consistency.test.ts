@@ -66,7 +66,7 @@ describe('checkSequential', () => {
     expect(result.reason).toContain('preserves program order');
   });
 
-  it('agrees with brute force, unknown outcomes included', () => {
+  it('agrees with brute force, unknown outcomes included', { tags: 'slow' }, () => {
     const counts = { ok: 0, violation: 0, unknown: 0 };
     for (let run = 0; run < (isLong ? 50_000 : 400); run += 1) {
       const random = randomFrom(seed + run);
@@ -139,6 +139,7 @@ describe('checkCausal', () => {
 
   it.each(['causal', 'causal-convergence', 'causal-memory'] as const)(
     '%s: agrees with its definition over all causal orders',
+    { tags: 'slow' },
     (level) => {
       const counts = { ok: 0, violation: 0, unknown: 0 };
       const orders = [0, 1, 2, 3, 4, 5].map((size) => [...partialOrders(size)]);

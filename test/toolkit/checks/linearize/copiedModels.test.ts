@@ -166,7 +166,7 @@ describe.each(modelNames)('a copy of %s', (name) => {
 });
 
 describe('a shortcut', () => {
-  it('serves the built-in models of a second copy of the library', async () => {
+  it('serves the built-in models of a second copy of the library', { tags: 'slow' }, async () => {
     const second = await createJiti(import.meta.url, {
       moduleCache: false,
       fsCache: false,

@@ -61,6 +61,7 @@ const byKey = (history: Operation[]): Operation[][] =>
 describe.each(workloads)('transactions on %s', (workload) => {
   it.each([...isolationLevels, 'causal'] as const)(
     'the checker agrees with brute force at %s',
+    { tags: 'full' },
     (level) => {
       expectAgreement(
         transactionHistories(workload),
@@ -147,13 +148,17 @@ describe.each([
   });
 
   for (const guarantees of [...sessionGuarantees.map((each) => [each]), sessionGuarantees]) {
-    it(`the checker agrees with brute force at session=${guarantees.join()}`, () => {
-      expectAgreement(
-        historiesWithOrWithoutPositions,
-        (history) => checkSessions(history, guarantees),
-        (history) => byKey(history).every((keyHistory) => guaranteesHold(keyHistory, guarantees)),
-      );
-    });
+    it(
+      `the checker agrees with brute force at session=${guarantees.join()}`,
+      { tags: 'full' },
+      () => {
+        expectAgreement(
+          historiesWithOrWithoutPositions,
+          (history) => checkSessions(history, guarantees),
+          (history) => byKey(history).every((keyHistory) => guaranteesHold(keyHistory, guarantees)),
+        );
+      },
+    );
   }
 
   it.each([0, 2])('the checker agrees with brute force at staleness=%i', (staleness) => {

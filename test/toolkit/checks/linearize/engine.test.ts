@@ -29,14 +29,18 @@ function check(history: Operation[], switches: Partial<Switches>) {
 }
 
 describe('search optimizations', () => {
-  it('interval narrowing saves steps on appends of unknown outcome that a get has seen', () => {
-    const history = mixedHistory(50, 5);
+  it(
+    'interval narrowing saves steps on appends of unknown outcome that a get has seen',
+    { tags: 'slow' },
+    () => {
+      const history = mixedHistory(50, 5);
 
-    const optimized = check(history, {});
+      const optimized = check(history, {});
 
-    expect(optimized.verdict).toBe('ok');
-    expect(optimized.steps).toBeLessThan(check(history, { narrowing: false }).steps / 4);
-  });
+      expect(optimized.verdict).toBe('ok');
+      expect(optimized.steps).toBeLessThan(check(history, { narrowing: false }).steps / 4);
+    },
+  );
 
   it('saves steps by never overwriting a value that is still needed and cannot be written again in time', () => {
     const history = mixedHistory(20, 0);
@@ -58,16 +62,20 @@ describe('search optimizations', () => {
     expect(optimized.steps).toBeLessThan(check(history, { timeOrder: false }).steps / 4);
   });
 
-  it('keys with few operations need no search, however many clients append to them', () => {
-    const options = { kind: 'mixed', clients: 50, operations: 10_000, keys: 100 } as const;
-    const lines = generate({ ...options, info: 5, bug: 'none', seed: 7 });
-    const history = lines.map((line) => JSON.parse(line) as Operation);
+  it(
+    'keys with few operations need no search, however many clients append to them',
+    { tags: 'slow' },
+    () => {
+      const options = { kind: 'mixed', clients: 50, operations: 10_000, keys: 100 } as const;
+      const lines = generate({ ...options, info: 5, bug: 'none', seed: 7 });
+      const history = lines.map((line) => JSON.parse(line) as Operation);
 
-    const optimized = check(history, {});
+      const optimized = check(history, {});
 
-    expect(optimized.verdict).toBe('ok');
-    expect(optimized.steps).toBeLessThan(500);
-  });
+      expect(optimized.verdict).toBe('ok');
+      expect(optimized.steps).toBeLessThan(500);
+    },
+  );
 
   it('appends that are never read are interchangeable, whatever their values', () => {
     const append = (process: number): Operation => ({
@@ -105,32 +113,36 @@ describe('a long-running check', () => {
     }
   });
 
-  it('also yields while it explains a violation, and lists few operations in the explanation', () => {
-    const options = { kind: 'unique', operations: 5000, keys: 1, bug: 'stale', seed: 7 } as const;
-    const lines = generate({ ...options, clients: 20, info: 1 });
-    let accesses = 0;
-    const columns = toColumns(lines.map((line) => JSON.parse(line) as Operation));
-    const status = new Proxy(columns.status, {
-      get: (target, name) => {
-        accesses += 1;
-        const value: unknown = Reflect.get(target, name);
-        return typeof value === 'function' ? (value.bind(target) as unknown) : value;
-      },
-    });
-    const coroutine = checkLinearizableYielding({ ...columns, status }, kv, {});
-    const accessesPerSlice: number[] = [];
+  it(
+    'also yields while it explains a violation, and lists few operations in the explanation',
+    { tags: 'slow' },
+    () => {
+      const options = { kind: 'unique', operations: 5000, keys: 1, bug: 'stale', seed: 7 } as const;
+      const lines = generate({ ...options, clients: 20, info: 1 });
+      let accesses = 0;
+      const columns = toColumns(lines.map((line) => JSON.parse(line) as Operation));
+      const status = new Proxy(columns.status, {
+        get: (target, name) => {
+          accesses += 1;
+          const value: unknown = Reflect.get(target, name);
+          return typeof value === 'function' ? (value.bind(target) as unknown) : value;
+        },
+      });
+      const coroutine = checkLinearizableYielding({ ...columns, status }, kv, {});
+      const accessesPerSlice: number[] = [];
 
-    let step = coroutine.next();
-    for (; step.done !== true; step = coroutine.next()) {
-      accessesPerSlice.push(accesses);
-      accesses = 0;
-    }
+      let step = coroutine.next();
+      for (; step.done !== true; step = coroutine.next()) {
+        accessesPerSlice.push(accesses);
+        accesses = 0;
+      }
 
-    expect(step.value.verdict).toBe('violation');
-    expect(step.value.operationsInvolved?.length).toBeLessThan(50);
-    // Between two yields, each operation is accessed at most a few times.
-    expect(Math.max(...accessesPerSlice, accesses)).toBeLessThan(100_000);
-  });
+      expect(step.value.verdict).toBe('violation');
+      expect(step.value.operationsInvolved?.length).toBeLessThan(50);
+      // Between two yields, each operation is accessed at most a few times.
+      expect(Math.max(...accessesPerSlice, accesses)).toBeLessThan(100_000);
+    },
+  );
 
   it('lets other tasks run, which can abort it', async () => {
     const controller = new AbortController();

@@ -622,7 +622,7 @@ describe('a violation survives', () => {
 });
 
 describe('bisim linearize', () => {
-  it('is inconclusive if the search fills a small heap', () => {
+  it('is inconclusive if the search fills a small heap', { tags: 'slow' }, () => {
     // Each order of these concurrent calls is another state, and the last call refutes them all.
     const history = calls(
       ...Array.from({ length: 12 }, (_, n): Call => [

@@ -201,7 +201,7 @@ describe('the minimal set of operations that explains a violation', () => {
     });
   }
 
-  it('is contradictory regardless of what the other operations did', () => {
+  it('is contradictory regardless of what the other operations did', { tags: 'full' }, () => {
     let checkedCount = 0;
     const { difference } = fuzz(1000, seed, (history) => {
       const result = checkLinearizable(history, kv);
@@ -219,7 +219,7 @@ describe('the minimal set of operations that explains a violation', () => {
     expect(checkedCount).toBeGreaterThan(50);
   });
 
-  it('is small, and the reason names the corrupted read wherever it is', () => {
+  it('is small, and the reason names the corrupted read wherever it is', { tags: 'full' }, () => {
     const sizes: number[] = [];
     for (let run = 0; run < 200; run += 1) {
       const sample = plantWrongRead(randomFrom(seed + run));

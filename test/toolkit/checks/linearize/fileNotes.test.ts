@@ -35,8 +35,12 @@ it('notes a call time that was left at 0', async () => {
   expect(await notesOf(from(2e12, 0))).toEqual(['mixed-clocks']);
 });
 
-it('notes similar keys in a history that is too long to check twice', async () => {
-  const reads = Array<Call>(20_000).fill(['get', null, 1]);
-  const history = calls(['put', 1], ['get', null, null, { key: 'k ' }], ...reads);
-  expect(await notesOf(history)).toEqual(['mixed-types']);
-});
+it(
+  'notes similar keys in a history that is too long to check twice',
+  { tags: 'slow' },
+  async () => {
+    const reads = Array<Call>(20_000).fill(['get', null, 1]);
+    const history = calls(['put', 1], ['get', null, null, { key: 'k ' }], ...reads);
+    expect(await notesOf(history)).toEqual(['mixed-types']);
+  },
+);

@@ -140,25 +140,29 @@ describe('tiny histories', () => {
   const seed = seedOfTier;
   const runs = isLong ? 100_000 : 1000;
 
-  it('produce no false violation, and no missed violation if each read has only one possible source', () => {
-    const counts = { ok: 0, violation: 0 };
-    for (let run = 0; run < runs; run += 1) {
-      const random = randomFrom(seed + run);
-      const history = tinyHistory(random);
-      const sessions = sessionGuarantees.filter(() => random(2) === 0);
-      const sourceCountPerRead = sourceCounts(history);
-      const holds = guaranteesHold(history, sessions);
-      if (!holds && sourceCountPerRead.some((count) => count > 1)) continue;
-      counts[holds ? 'ok' : 'violation'] += 1;
-      const [expected, text] = [holds ? 'ok' : 'violation', `seed ${seed + run}`];
-      expect(checkSessions(history, sessions).verdict, text).toBe(expected);
-      if (sessions.length === 0 || sourceCountPerRead.includes(0)) continue;
-      expect(checkStaleness(history, { sessions }).verdict, text).toBe(expected);
-    }
-    expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(100);
-  });
+  it(
+    'produce no false violation, and no missed violation if each read has only one possible source',
+    { tags: 'slow' },
+    () => {
+      const counts = { ok: 0, violation: 0 };
+      for (let run = 0; run < runs; run += 1) {
+        const random = randomFrom(seed + run);
+        const history = tinyHistory(random);
+        const sessions = sessionGuarantees.filter(() => random(2) === 0);
+        const sourceCountPerRead = sourceCounts(history);
+        const holds = guaranteesHold(history, sessions);
+        if (!holds && sourceCountPerRead.some((count) => count > 1)) continue;
+        counts[holds ? 'ok' : 'violation'] += 1;
+        const [expected, text] = [holds ? 'ok' : 'violation', `seed ${seed + run}`];
+        expect(checkSessions(history, sessions).verdict, text).toBe(expected);
+        if (sessions.length === 0 || sourceCountPerRead.includes(0)) continue;
+        expect(checkStaleness(history, { sessions }).verdict, text).toBe(expected);
+      }
+      expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(100);
+    },
+  );
 
-  it('have the staleness that the definition gives', () => {
+  it('have the staleness that the definition gives', { tags: 'slow' }, () => {
     for (let run = 0; run < runs; run += 1) {
       const history = tinyHistory(randomFrom(seed + run));
       const { worst } = checkStaleness(history);
@@ -168,7 +172,7 @@ describe('tiny histories', () => {
 });
 
 describe('a history with more operations than a function call accepts arguments', () => {
-  it('is checked without a stack overflow', () => {
+  it('is checked without a stack overflow', { tags: 'slow' }, () => {
     const failedCas = { ...put(1, [1, 2], [0, 0]), op: 'cas', result: false };
     const history = new Array<Operation>(140_000).fill(failedCas);
     expect(checkSessions(history, ['monotonic-writes']).verdict).toBe('ok');

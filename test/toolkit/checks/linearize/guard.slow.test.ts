@@ -129,7 +129,7 @@ describe('a user-defined model', () => {
     return spawn(process.execPath, args, { cwd: folder, stdio: ['ignore', 'pipe', 'ignore'] });
   }
 
-  it('that never returns is stopped by the first signal', async () => {
+  it('that never returns is stopped by the first signal', { tags: 'full' }, async () => {
     const child = spawnHangingCheck();
     await once(child.stdout, 'data');
     child.kill('SIGINT');
@@ -144,21 +144,25 @@ describe('a user-defined model', () => {
     expect(await once(child, 'close')).toEqual([4, null]);
   });
 
-  it('that hangs on one history does not hide a violation in another', async () => {
-    writeFileSync(
-      join(folder, 'sometimes.ts'),
-      `export const model = { name: 's', operations: ['push', 'pop'], init: 0,
+  it(
+    'that hangs on one history does not hide a violation in another',
+    { tags: 'full' },
+    async () => {
+      writeFileSync(
+        join(folder, 'sometimes.ts'),
+        `export const model = { name: 's', operations: ['push', 'pop'], init: 0,
          step(state, { value }) { if (value === 9) for (;;); return undefined; } };`,
-    );
-    const line = (value: number): string =>
-      JSON.stringify({ history: [{ key: null, ...history[0], value, result: null }] });
-    writeFileSync(join(folder, 'two.jsonl'), `${line(1)}\n${line(9)}\n`);
-    const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
-    const args = [cli, 'linearize', 'two.jsonl', '--model', './sometimes.ts', '--limit', '1s'];
-    const child = spawn(process.execPath, args, { cwd: folder, stdio: 'ignore' });
+      );
+      const line = (value: number): string =>
+        JSON.stringify({ history: [{ key: null, ...history[0], value, result: null }] });
+      writeFileSync(join(folder, 'two.jsonl'), `${line(1)}\n${line(9)}\n`);
+      const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
+      const args = [cli, 'linearize', 'two.jsonl', '--model', './sometimes.ts', '--limit', '1s'];
+      const child = spawn(process.execPath, args, { cwd: folder, stdio: 'ignore' });
 
-    expect(await once(child, 'close')).toEqual([1, null]);
-  });
+      expect(await once(child, 'close')).toEqual([1, null]);
+    },
+  );
 
   it('that leaves no time for an explanation still shows where the search stopped', () => {
     const wrong = [...history, { ...history[2]!, invoke: 6, return: 7 }];
@@ -198,21 +202,29 @@ describe('a user-defined model', () => {
     return json(spawn(process.execPath, args, { cwd: folder }).stdout);
   }
 
-  it('that hangs during the explanation keeps the longest legal prefix, with a note', async () => {
-    expect(await explainSlowly(Infinity, '2s')).toMatchObject({
-      exitCode: 1,
-      files: [
-        {
-          longestPrefix: { placed: 2, refused: [{ operation: { op: 'pop' } }] },
-          notes: [expect.stringContaining('no further explanation')],
-        },
-      ],
-    });
-  });
+  it(
+    'that hangs during the explanation keeps the longest legal prefix, with a note',
+    { tags: 'full' },
+    async () => {
+      expect(await explainSlowly(Infinity, '2s')).toMatchObject({
+        exitCode: 1,
+        files: [
+          {
+            longestPrefix: { placed: 2, refused: [{ operation: { op: 'pop' } }] },
+            notes: [expect.stringContaining('no further explanation')],
+          },
+        ],
+      });
+    },
+  );
 
-  it('that is slow may use the rest of the time limit for the explanation', async () => {
-    expect(await explainSlowly(2500, '60s')).toMatchObject({ files: [{ minimal: true }] });
-  });
+  it(
+    'that is slow may use the rest of the time limit for the explanation',
+    { tags: 'full' },
+    async () => {
+      expect(await explainSlowly(2500, '60s')).toMatchObject({ files: [{ minimal: true }] });
+    },
+  );
 
   it('that is interrupted in one file does not hide the violation in another', async () => {
     writeFileSync(

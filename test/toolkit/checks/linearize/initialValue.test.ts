@@ -34,37 +34,41 @@ function withZeros(history: readonly Operation[]): Operation[] {
 }
 
 describe('a store that reads missing keys as 0', () => {
-  it('gets the same verdict at every level as a store that reads them as null', async () => {
-    const seed = seedOfTier;
-    const verdictCounts = { ok: 0, violation: 0 } as Record<string, number>;
-    for (let run = 0; run < 60; run += 1) {
-      const random = randomFrom(seed + run);
-      const kinds = [
-        ['get', 'put'],
-        ['get', 'get', 'put', 'delete', 'cas'],
-      ][run % 2] as string[];
-      const shape = { ...smallShape(random), operations: 9, fail: 0, unique: true, kinds };
-      const generated = generate(shape, random).map((operation) => ({
-        ...operation,
-        process: (operation.process as number) % 3,
-      }));
-      const history = run % 3 === 0 ? generated : corrupt(generated, random);
-      for (const consistency of ['linearizable', 'sequential', 'causal', 'session']) {
-        const errorName = (cause: Error): string => cause.name;
-        const expected = await verdictOf(history, { consistency }).catch(errorName);
-        const actual = await verdictOf(withZeros(history), { consistency, init: 0 }).catch(
-          errorName,
-        );
-        expect(actual, `seed ${seed + run} ${consistency} ${JSON.stringify(history)}`).toBe(
-          expected,
-        );
-        verdictCounts[expected] = (verdictCounts[expected] ?? 0) + 1;
+  it(
+    'gets the same verdict at every level as a store that reads them as null',
+    { tags: 'slow' },
+    async () => {
+      const seed = seedOfTier;
+      const verdictCounts = { ok: 0, violation: 0 } as Record<string, number>;
+      for (let run = 0; run < 60; run += 1) {
+        const random = randomFrom(seed + run);
+        const kinds = [
+          ['get', 'put'],
+          ['get', 'get', 'put', 'delete', 'cas'],
+        ][run % 2] as string[];
+        const shape = { ...smallShape(random), operations: 9, fail: 0, unique: true, kinds };
+        const generated = generate(shape, random).map((operation) => ({
+          ...operation,
+          process: (operation.process as number) % 3,
+        }));
+        const history = run % 3 === 0 ? generated : corrupt(generated, random);
+        for (const consistency of ['linearizable', 'sequential', 'causal', 'session']) {
+          const errorName = (cause: Error): string => cause.name;
+          const expected = await verdictOf(history, { consistency }).catch(errorName);
+          const actual = await verdictOf(withZeros(history), { consistency, init: 0 }).catch(
+            errorName,
+          );
+          expect(actual, `seed ${seed + run} ${consistency} ${JSON.stringify(history)}`).toBe(
+            expected,
+          );
+          verdictCounts[expected] = (verdictCounts[expected] ?? 0) + 1;
+        }
       }
-    }
-    expect(
-      Math.min(verdictCounts['ok'] as number, verdictCounts['violation'] as number),
-    ).toBeGreaterThan(10);
-  });
+      expect(
+        Math.min(verdictCounts['ok'] as number, verdictCounts['violation'] as number),
+      ).toBeGreaterThan(10);
+    },
+  );
 
   it('is checked against the initial value even if the history is a single read', async () => {
     const read = { process: 1, op: 'read', status: 'ok', result: 0, invoke: 1, return: 2 };
@@ -107,28 +111,39 @@ describe('a store whose keys start with their own values', () => {
   it.each([
     ...['linearizable', 'sequential', 'causal', 'session'].map((level) => [level, false] as const),
     ...['strict-serializable', 'snapshot-isolation'].map((level) => [level, true] as const),
-  ])('gets the same verdict at %s as an empty one', async (consistency, hasTransactions) => {
-    const verdicts = new Set<string>();
-    for (let run = 0; run < 30; run += 1) {
-      const random = randomFrom(seedOfTier + run);
-      const kinds = hasTransactions || run % 2 === 0 ? ['get', 'put'] : ['get', 'put', 'cas'];
-      const shape = { ...smallShape(random), operations: 9, keys: 2, fail: 0, unique: true, kinds };
-      const generated = generate(shape, random);
-      const history = run % 3 === 0 ? generated : corrupt(generated, random);
-      const init = initByKey(
-        Object.fromEntries(history.map(({ key }) => [String(key), start(key)])),
-      );
-      const verdict = (operations: readonly Operation[], settings: Settings): Promise<string> =>
-        verdictOf(hasTransactions ? asTransactions(operations) : operations, settings).catch(
-          (cause: Error) => cause.name,
+  ])(
+    'gets the same verdict at %s as an empty one',
+    { tags: 'slow' },
+    async (consistency, hasTransactions) => {
+      const verdicts = new Set<string>();
+      for (let run = 0; run < 30; run += 1) {
+        const random = randomFrom(seedOfTier + run);
+        const kinds = hasTransactions || run % 2 === 0 ? ['get', 'put'] : ['get', 'put', 'cas'];
+        const shape = {
+          ...smallShape(random),
+          operations: 9,
+          keys: 2,
+          fail: 0,
+          unique: true,
+          kinds,
+        };
+        const generated = generate(shape, random);
+        const history = run % 3 === 0 ? generated : corrupt(generated, random);
+        const init = initByKey(
+          Object.fromEntries(history.map(({ key }) => [String(key), start(key)])),
         );
-      const expected = await verdict(history, { consistency });
-      const actual = await verdict(prefilled(history), { consistency, init, timeline: {} });
-      expect(actual, `seed ${seedOfTier + run}`).toBe(expected);
-      verdicts.add(expected);
-    }
-    expect([...verdicts]).toEqual(expect.arrayContaining(['ok', 'violation']));
-  });
+        const verdict = (operations: readonly Operation[], settings: Settings): Promise<string> =>
+          verdictOf(hasTransactions ? asTransactions(operations) : operations, settings).catch(
+            (cause: Error) => cause.name,
+          );
+        const expected = await verdict(history, { consistency });
+        const actual = await verdict(prefilled(history), { consistency, init, timeline: {} });
+        expect(actual, `seed ${seedOfTier + run}`).toBe(expected);
+        verdicts.add(expected);
+      }
+      expect([...verdicts]).toEqual(expect.arrayContaining(['ok', 'violation']));
+    },
+  );
 
   it('may be a queue for each key', async () => {
     const history = calls(['dequeue', null, 1], ['dequeue', null, null, { key: 'other' }]);

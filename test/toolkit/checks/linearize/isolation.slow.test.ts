@@ -85,19 +85,23 @@ describe('isolation levels against brute force', () => {
   const runs = isLong ? 40_000 : 1000;
   const seed = seedOfTier;
 
-  it.each(oracles)('%s: gives the same verdict, and never unknown', (level, oracle) => {
-    const counts = { ok: 0, violation: 0, unknown: 0 };
-    const hasTooFewSamples = (): boolean => Math.min(counts.ok, counts.violation) <= runs / 200;
-    // Only about 1% of the histories violate the weakest level, so some seeds need extra runs.
-    for (let run = 0; run < runs || (hasTooFewSamples() && run < 10 * runs); run += 1) {
-      const history = randomHistory(randomFrom(seed + run));
-      const expected = oracle(history) ? 'ok' : 'violation';
-      const { verdict } = checkTransactions(history, level);
-      counts[verdict] += 1;
-      expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
-    }
-    expect(hasTooFewSamples()).toBe(false);
-  });
+  it.each(oracles)(
+    '%s: gives the same verdict, and never unknown',
+    { tags: 'full' },
+    (level, oracle) => {
+      const counts = { ok: 0, violation: 0, unknown: 0 };
+      const hasTooFewSamples = (): boolean => Math.min(counts.ok, counts.violation) <= runs / 200;
+      // Only about 1% of the histories violate the weakest level, so some seeds need extra runs.
+      for (let run = 0; run < runs || (hasTooFewSamples() && run < 10 * runs); run += 1) {
+        const history = randomHistory(randomFrom(seed + run));
+        const expected = oracle(history) ? 'ok' : 'violation';
+        const { verdict } = checkTransactions(history, level);
+        counts[verdict] += 1;
+        expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
+      }
+      expect(hasTooFewSamples()).toBe(false);
+    },
+  );
 });
 
 /**
@@ -126,6 +130,7 @@ function serialHistory(
 describe('long histories of a strictly serializable store', () => {
   it.each(oracles)(
     '%s: pass, although the reads do not determine the order of many writes',
+    { tags: 'full' },
     (level) => {
       const history = serialHistory(randomFrom(7), 3000, 150);
 
@@ -135,6 +140,7 @@ describe('long histories of a strictly serializable store', () => {
 
   it.each(oracles)(
     '%s: pass, although a read of null does not identify the delete that it saw',
+    { tags: 'full' },
     (level) => {
       const history = serialHistory(randomFrom(7), 1000, 150, true);
 
@@ -159,7 +165,7 @@ describe('long histories of a strictly serializable store', () => {
     },
   );
 
-  it('fail if a transaction is moved after others that read its write', () => {
+  it('fail if a transaction is moved after others that read its write', { tags: 'full' }, () => {
     const history = serialHistory(randomFrom(7), isLong ? 3000 : 300, 150);
     const writer = history.findIndex(({ value }, at) => {
       const write = (value as Part[]).find(([kind]) => kind === 'w');
@@ -213,7 +219,7 @@ function snapshotHistory(random: Random, size: number, keyCount: number): Operat
 describe('histories of realistic length with many blind writes', () => {
   const size = isLong ? 20_000 : 8_000;
 
-  it('serial execution in real-time order is strictly serializable', () => {
+  it('serial execution in real-time order is strictly serializable', { tags: 'full' }, () => {
     const history = serialHistory(randomFrom(3), size, 100);
 
     expect(checkTransactions(history, 'strict-serializable', longLimit).verdict).toBe('ok');

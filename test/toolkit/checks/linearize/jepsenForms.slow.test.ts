@@ -66,7 +66,7 @@ const read = (text: string, form: HistoryForm = {}): Promise<Columns> =>
   readHistory(Readable.from([Buffer.from(text)]), { form });
 
 describe.each(Object.entries(styles))('a Jepsen history with %s', (_name, style) => {
-  it('has the verdict of its operations', async () => {
+  it('has the verdict of its operations', { tags: 'full' }, async () => {
     const verdicts = new Set<string>();
     for (let seed = seedOfTier; seed < seedOfTier + 60; seed += 1) {
       const history = historyFor(style, randomFrom(seed));

@@ -17,7 +17,7 @@ it.each([
   ['EDN lists', `\n{:type :ok :f :write :value [${'(1) '.repeat(600_000)}]}`],
   ['JSON objects', `\n{"process":1,"op":"write","value":[${'{},'.repeat(430_000)}1]}`],
   ['CSV', `client,op,value,start,end\n1,write,"${list}",1,2`],
-])('refuses a record in %s', (name, text) => {
+])('refuses a record in %s', { tags: 'full' }, (name, text) => {
   writeFileSync(join(folder, name), text);
   const args = ['--max-old-space-size=48', cli, 'linearize', name];
 

@@ -80,19 +80,23 @@ describe('transactions that append to lists', () => {
   const runs = isLong ? 40_000 : 1000;
   const seed = seedOfTier;
 
-  it.each(oracles)('%s: gives the same verdict as brute force', (level, oracle) => {
-    const counts = { ok: 0, violation: 0 };
-    for (let run = 0; run < runs; run += 1) {
-      const history = (run % 4 === 0 ? singleReadHistory : randomListHistory)(
-        randomFrom(seed + run),
-      );
-      const expected = oracle(history) ? 'ok' : 'violation';
-      counts[expected] += 1;
-      const { verdict } = checkTransactions(history, level);
-      expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
-    }
-    expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(runs / 20);
-  });
+  it.each(oracles)(
+    '%s: gives the same verdict as brute force',
+    { tags: 'full' },
+    (level, oracle) => {
+      const counts = { ok: 0, violation: 0 };
+      for (let run = 0; run < runs; run += 1) {
+        const history = (run % 4 === 0 ? singleReadHistory : randomListHistory)(
+          randomFrom(seed + run),
+        );
+        const expected = oracle(history) ? 'ok' : 'violation';
+        counts[expected] += 1;
+        const { verdict } = checkTransactions(history, level);
+        expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
+      }
+      expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(runs / 20);
+    },
+  );
 
   const txn = (
     value: Part[],

@@ -248,7 +248,7 @@ describe('models against brute force', () => {
         return [['get', 'increment'][random(2)] as string, null, seen];
       },
     ],
-  ])('%s: small histories', (_name, model, randomCall) => {
+  ])('%s: small histories', { tags: 'full' }, (_name, model, randomCall) => {
     const counts = { ok: 0, violation: 0 };
     for (let run = 0; run < (isLong ? 3000 : 1000); run += 1) {
       const history = randomHistory(randomFrom(seed + run), randomCall);

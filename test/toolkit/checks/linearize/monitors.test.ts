@@ -70,47 +70,55 @@ describe(`generated histories (seed ${seedOfTier})`, () => {
     },
   );
 
-  it('agrees with the search on repeated calls and sizes', { timeout: 600_000 }, () => {
-    const random = randomFrom(seedOfTier);
-    const flag = (): boolean | null => [true, false, null][random(3)]!;
-    const setCalls: (() => Row)[] = [
-      () => ['add', random(2), flag()],
-      () => ['remove', random(2), flag()],
-      () => ['remove', 0, flag()],
-      () => ['contains', random(2), random(2) === 0],
-      () => ['read', null, [0, 1].filter(() => random(2) === 0)],
-      () => ['size', null, random(3)],
-    ];
-    const queueCalls: (() => Row)[] = [
-      () => enqueue(random(4)),
-      () => dequeue([0, 1, null][random(3)]),
-      () => (random(2) === 0 ? ['size', null, random(3)] : ['empty', null, random(2) === 0]),
-    ];
-    for (let run = 0; run < 2 * runs; run += 1) {
-      const isQueue = run % 4 === 0;
-      const [calls, model] = isQueue ? [queueCalls, queue as Model] : [setCalls, set as Model];
-      const rows = Array.from({ length: 1 + random(6) }, (_, at): Row => {
-        const [op, value, result] = calls[at === 0 ? 0 : random(calls.length)]!();
-        const invoke = at + random(3);
-        return [op, value, result, [invoke, random(6) === 0 ? null : invoke + random(5)]];
-      });
-      const history = operationsOf(rows);
-      const { verdict } = checkLinearizable(history, model, { explainMs: 0 });
-      if (verdict !== checkLinearizable(history, model, bySearch).verdict)
-        expect.fail(`${verdict}: ${JSON.stringify(rows)}`);
-    }
-  });
+  it(
+    'agrees with the search on repeated calls and sizes',
+    { tags: 'slow', timeout: 600_000 },
+    () => {
+      const random = randomFrom(seedOfTier);
+      const flag = (): boolean | null => [true, false, null][random(3)]!;
+      const setCalls: (() => Row)[] = [
+        () => ['add', random(2), flag()],
+        () => ['remove', random(2), flag()],
+        () => ['remove', 0, flag()],
+        () => ['contains', random(2), random(2) === 0],
+        () => ['read', null, [0, 1].filter(() => random(2) === 0)],
+        () => ['size', null, random(3)],
+      ];
+      const queueCalls: (() => Row)[] = [
+        () => enqueue(random(4)),
+        () => dequeue([0, 1, null][random(3)]),
+        () => (random(2) === 0 ? ['size', null, random(3)] : ['empty', null, random(2) === 0]),
+      ];
+      for (let run = 0; run < 2 * runs; run += 1) {
+        const isQueue = run % 4 === 0;
+        const [calls, model] = isQueue ? [queueCalls, queue as Model] : [setCalls, set as Model];
+        const rows = Array.from({ length: 1 + random(6) }, (_, at): Row => {
+          const [op, value, result] = calls[at === 0 ? 0 : random(calls.length)]!();
+          const invoke = at + random(3);
+          return [op, value, result, [invoke, random(6) === 0 ? null : invoke + random(5)]];
+        });
+        const history = operationsOf(rows);
+        const { verdict } = checkLinearizable(history, model, { explainMs: 0 });
+        if (verdict !== checkLinearizable(history, model, bySearch).verdict)
+          expect.fail(`${verdict}: ${JSON.stringify(rows)}`);
+      }
+    },
+  );
 
-  it('mixed: seldom needs the search, although many reads overlap removals', () => {
-    const random = randomFrom(1);
-    const shape = { operations: 200, clients: 10, durationMax: 50, unknownPercent: 2 };
-    const results = Array.from({ length: 40 }, () => {
-      const history = generateCollection({ ...shape, workload: 'mixed' }, random);
-      return checkLinearizable(history, set, { maxSteps: 1 });
-    });
-    expect(results.map(({ verdict }) => verdict)).not.toContain('violation');
-    expect(results.filter(({ steps }) => steps > 0).length).toBeLessThanOrEqual(4);
-  });
+  it(
+    'mixed: seldom needs the search, although many reads overlap removals',
+    { tags: 'slow' },
+    () => {
+      const random = randomFrom(1);
+      const shape = { operations: 200, clients: 10, durationMax: 50, unknownPercent: 2 };
+      const results = Array.from({ length: 40 }, () => {
+        const history = generateCollection({ ...shape, workload: 'mixed' }, random);
+        return checkLinearizable(history, set, { maxSteps: 1 });
+      });
+      expect(results.map(({ verdict }) => verdict)).not.toContain('violation');
+      expect(results.filter(({ steps }) => steps > 0).length).toBeLessThanOrEqual(4);
+    },
+  );
 
   it.each<Workload>(['queue', 'growing', 'elements'])(
     '%s: accepts a long history without a search',

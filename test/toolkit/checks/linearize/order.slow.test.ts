@@ -20,7 +20,7 @@ function expectRespectsRealTime(order: readonly Operation[], history: readonly O
 }
 
 describe('the order that is reported for a valid history', () => {
-  it('is legal in the model and respects real time across keys', () => {
+  it('is legal in the model and respects real time across keys', { tags: 'full' }, () => {
     const seed = seedOfTier;
     const shape = { clients: 4, operations: 12, keys: 3, values: 3, info: 15, fail: 10, ties: 20 };
     let validCount = 0;

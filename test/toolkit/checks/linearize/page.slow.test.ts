@@ -54,7 +54,7 @@ describe('the pages on histories', () => {
     expect(report).toMatchObject({ verdict: 'ok', gaps: [] });
   });
 
-  it('has an example spec that rejects a double allocation', async () => {
+  it('has an example spec that rejects a double allocation', { tags: 'full' }, async () => {
     const allocate = (process: number): string =>
       JSON.stringify({ process, op: 'allocate', result: 7, invoke: 0, return: 1, status: 'ok' });
     writeFileSync(join(folder, 'Pool.tla'), codeBlocks('tla')[0] ?? '');

@@ -158,7 +158,7 @@ describe('tables', () => {
     ['a table', `${header}\n1,put,k,`],
     ['a log', '0 :invoke :write 1\n'],
     ['a list of transactions', 'w(1,1,0,0)\n'],
-  ])('refuses an oversized line in %s', async (_name, start) => {
+  ])('refuses an oversized line in %s', { tags: 'slow' }, async (_name, start) => {
     const megabytes = Array<string>(65).fill('x'.repeat(2 ** 20));
     await expect(readHistory(chunksOf(start, ...megabytes))).rejects.toThrow(
       ':2: the line is longer than',

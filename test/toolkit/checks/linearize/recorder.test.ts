@@ -39,41 +39,49 @@ function spawnClient(to: string, name: string, count: number) {
 }
 
 describe('createHistoryRecorder', () => {
-  it('leaves a readable history when its process is killed, and can append to that file', async () => {
-    const to = join(folder, 'killed.jsonl');
-    const child = spawnClient(to, 'a', Infinity);
-    await once(child.stdout, 'data');
-    child.kill('SIGKILL');
-    await once(child, 'close');
+  it(
+    'leaves a readable history when its process is killed, and can append to that file',
+    { tags: 'slow' },
+    async () => {
+      const to = join(folder, 'killed.jsonl');
+      const child = spawnClient(to, 'a', Infinity);
+      await once(child.stdout, 'data');
+      child.kill('SIGKILL');
+      await once(child, 'close');
 
-    const historyAfterKill = await readHistoryFile(to, { model: kv, recover: true });
-    appendFileSync(to, '{"type":"invoke","process":"a","op":"g');
-    const resumed = createHistoryRecorder({ to });
-    resumed.invoke({ process: 'b', op: 'put', key: 'b', value: 1 });
-    resumed.close();
-    const historyAfterResume = await readHistoryFile(to, { model: kv });
+      const historyAfterKill = await readHistoryFile(to, { model: kv, recover: true });
+      appendFileSync(to, '{"type":"invoke","process":"a","op":"g');
+      const resumed = createHistoryRecorder({ to });
+      resumed.invoke({ process: 'b', op: 'put', key: 'b', value: 1 });
+      resumed.close();
+      const historyAfterResume = await readHistoryFile(to, { model: kv });
 
-    expect(historyAfterKill.count).toBeGreaterThan(1000);
-    expect(checkLinearizable(historyAfterKill, kv).verdict).toBe('ok');
-    expect(historyAfterResume.count).toBe(historyAfterKill.count + 1);
-    expect(historyAfterResume.invoke.at(-1)).toBeGreaterThan(
-      historyAfterKill.invoke.at(-1) as number,
-    );
-  });
+      expect(historyAfterKill.count).toBeGreaterThan(1000);
+      expect(checkLinearizable(historyAfterKill, kv).verdict).toBe('ok');
+      expect(historyAfterResume.count).toBe(historyAfterKill.count + 1);
+      expect(historyAfterResume.invoke.at(-1)).toBeGreaterThan(
+        historyAfterKill.invoke.at(-1) as number,
+      );
+    },
+  );
 
-  it('lets several processes append to one file, with a common clock', async () => {
-    const to = join(folder, 'shared.jsonl');
-    const children = ['a', 'b'].map((name) => spawnClient(to, name, 600));
-    await Promise.all(children.map((child) => once(child, 'close')));
+  it(
+    'lets several processes append to one file, with a common clock',
+    { tags: 'slow' },
+    async () => {
+      const to = join(folder, 'shared.jsonl');
+      const children = ['a', 'b'].map((name) => spawnClient(to, name, 600));
+      await Promise.all(children.map((child) => once(child, 'close')));
 
-    const columns = await readHistoryFile(to, { model: kv });
+      const columns = await readHistoryFile(to, { model: kv });
 
-    expect(columns.count).toBe(2400);
-    expect(checkLinearizable(columns, kv).verdict).toBe('ok');
-    const [first, last] = [columns.invoke[0] as number, columns.invoke.at(-1) as number];
-    // Both processes use the same clock, so all their timestamps are close together.
-    expect(last - first).toBeLessThan(600e6);
-  });
+      expect(columns.count).toBe(2400);
+      expect(checkLinearizable(columns, kv).verdict).toBe('ok');
+      const [first, last] = [columns.invoke[0] as number, columns.invoke.at(-1) as number];
+      // Both processes use the same clock, so all their timestamps are close together.
+      expect(last - first).toBeLessThan(600e6);
+    },
+  );
 
   it('records the retries of an operation, and its log position', async () => {
     const to = join(folder, 'retried.jsonl');

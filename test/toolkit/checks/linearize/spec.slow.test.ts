@@ -148,30 +148,34 @@ describe.each(['linearizable', 'sequential'] as const)('%s histories', (level) =
     await expectAgreement(createHistory, (history) => verdictOf(level, history, kv) === 'ok');
   });
 
-  it('get the same verdicts as brute force under nondeterminism and silent actions', async () => {
-    const random = randomFrom(seed);
-    const createHistory = (): Operation[] => {
-      const clocks = [0, 0, 0];
-      return Array.from({ length: 4 + random(4) }, (): Operation => {
-        const [process, op] = [random(3), ['look', 'look', 'look', 'try', 'post'][random(5)]!];
-        const status = (['info', 'fail'] as const)[random(10)] ?? 'ok';
-        const invoke = clocks[process]! + 1 + random(3);
-        clocks[process] = invoke + random(6);
-        const data = { [op === 'look' ? 'result' : 'value']: random(3) };
-        return {
-          process,
-          op,
-          status,
-          invoke,
-          return: status === 'info' ? null : clocks[process],
-          ...data,
-        };
-      });
-    };
-    const holds = (history: Operation[]): boolean =>
-      [0, 1].some((cell) => lossyRegisterAllows(level, history, cell, []));
-    await expectAgreement(createHistory, holds, { silent: ['Flush'] });
-  });
+  it(
+    'get the same verdicts as brute force under nondeterminism and silent actions',
+    { tags: 'full' },
+    async () => {
+      const random = randomFrom(seed);
+      const createHistory = (): Operation[] => {
+        const clocks = [0, 0, 0];
+        return Array.from({ length: 4 + random(4) }, (): Operation => {
+          const [process, op] = [random(3), ['look', 'look', 'look', 'try', 'post'][random(5)]!];
+          const status = (['info', 'fail'] as const)[random(10)] ?? 'ok';
+          const invoke = clocks[process]! + 1 + random(3);
+          clocks[process] = invoke + random(6);
+          const data = { [op === 'look' ? 'result' : 'value']: random(3) };
+          return {
+            process,
+            op,
+            status,
+            invoke,
+            return: status === 'info' ? null : clocks[process],
+            ...data,
+          };
+        });
+      };
+      const holds = (history: Operation[]): boolean =>
+        [0, 1].some((cell) => lossyRegisterAllows(level, history, cell, []));
+      await expectAgreement(createHistory, holds, { silent: ['Flush'] });
+    },
+  );
 });
 
 const enqueue = (value: unknown): Partial<Operation> => ({ op: 'enqueue', value });
@@ -179,28 +183,32 @@ const dequeue = (result: unknown): Partial<Operation> => ({ op: 'dequeue', resul
 const queueFlags = { action: ['dequeue=Take -> last', 'dequeue=IsEmpty -> null'] };
 
 describe('a report', () => {
-  it('names the mapping, the state, the false guard and the command that reproduces it', async () => {
-    const files = [
-      writeHistory([
-        { op: 'write', key: 1, value: 5 },
-        { op: 'read', key: 1, result: null },
-      ]),
-    ];
-    const { exitCode, text, ending } = await linearize({
-      files,
-      spec,
-      silent: ['Flush'],
-      cwd,
-      signal,
-      consistency: 'linearizable',
-      recover: false,
-    });
-    expect(exitCode).toBe(1);
-    expect(text).toContain('actions: write=Put(key, value), read=Get(key, result)');
-    expect(text).toContain('1 :> 5');
-    expect(text).toContain('Get(1, Nil) requires r = store[k] (Objects.tla:13)');
-    expect(ending?.repeat).toMatch(/ --spec \S+ --silent Flush$/);
-  });
+  it(
+    'names the mapping, the state, the false guard and the command that reproduces it',
+    { tags: 'full' },
+    async () => {
+      const files = [
+        writeHistory([
+          { op: 'write', key: 1, value: 5 },
+          { op: 'read', key: 1, result: null },
+        ]),
+      ];
+      const { exitCode, text, ending } = await linearize({
+        files,
+        spec,
+        silent: ['Flush'],
+        cwd,
+        signal,
+        consistency: 'linearizable',
+        recover: false,
+      });
+      expect(exitCode).toBe(1);
+      expect(text).toContain('actions: write=Put(key, value), read=Get(key, result)');
+      expect(text).toContain('1 :> 5');
+      expect(text).toContain('Get(1, Nil) requires r = store[k] (Objects.tla:13)');
+      expect(ending?.repeat).toMatch(/ --spec \S+ --silent Flush$/);
+    },
+  );
 
   it.each<[string, Partial<Operation>[], SpecFlags, string]>([
     [

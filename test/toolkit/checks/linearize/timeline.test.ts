@@ -62,41 +62,45 @@ const compileKv: NonNullable<typeof kv.compile> = (columns, partition) =>
   compileMachine(columns, partition, compileModel(kv));
 
 describe('timeline data', () => {
-  it('has a legal order for every key, which covers all operations exactly if the key is linearizable', () => {
-    let violations = 0;
-    for (const history of histories) {
-      const data = timelineDataOf(history);
-      expect(data.notes).toEqual([]);
-      data.keys.forEach(({ order }, key) => {
-        const keyOperations = history.filter(
-          ({ status }, row) => data.key[row] === key && status !== 'fail',
-        );
-        expect(order === undefined).toBe(keyOperations.length === 0);
-        if (order === undefined) return;
-        expect(order.isComplete).toBe(isLinearizable(keyOperations));
-        const ordered = order.operations.map((row) => history[row]!);
-        const states = [kv.init];
-        const unordered = new Set(keyOperations);
-        for (const operation of ordered) {
-          expect(unordered.delete(operation)).toBe(true);
-          const skipped = [...unordered].filter(
-            (each) => each.status === 'ok' && each.return! < operation.invoke,
+  it(
+    'has a legal order for every key, which covers all operations exactly if the key is linearizable',
+    { tags: 'slow' },
+    () => {
+      let violations = 0;
+      for (const history of histories) {
+        const data = timelineDataOf(history);
+        expect(data.notes).toEqual([]);
+        data.keys.forEach(({ order }, key) => {
+          const keyOperations = history.filter(
+            ({ status }, row) => data.key[row] === key && status !== 'fail',
           );
-          expect(skipped).toEqual([]);
-          states.push(kv.step(states.at(-1), operation));
-        }
-        expect(states).not.toContain(undefined);
-        expect(order.states).toEqual(states.map(showValue));
-        expect([...unordered].every(({ status }) => status === 'info')).toBe(order.isComplete);
-        if (order.isComplete) return;
-        violations += 1;
-        expect(kv.step(states.at(-1), history[order.refusals[0]!.operation]!)).toBeUndefined();
-      });
-    }
-    expect(violations).toBeGreaterThan(30);
-  });
+          expect(order === undefined).toBe(keyOperations.length === 0);
+          if (order === undefined) return;
+          expect(order.isComplete).toBe(isLinearizable(keyOperations));
+          const ordered = order.operations.map((row) => history[row]!);
+          const states = [kv.init];
+          const unordered = new Set(keyOperations);
+          for (const operation of ordered) {
+            expect(unordered.delete(operation)).toBe(true);
+            const skipped = [...unordered].filter(
+              (each) => each.status === 'ok' && each.return! < operation.invoke,
+            );
+            expect(skipped).toEqual([]);
+            states.push(kv.step(states.at(-1), operation));
+          }
+          expect(states).not.toContain(undefined);
+          expect(order.states).toEqual(states.map(showValue));
+          expect([...unordered].every(({ status }) => status === 'info')).toBe(order.isComplete);
+          if (order.isComplete) return;
+          violations += 1;
+          expect(kv.step(states.at(-1), history[order.refusals[0]!.operation]!)).toBeUndefined();
+        });
+      }
+      expect(violations).toBeGreaterThan(30);
+    },
+  );
 
-  it('agrees with the text report', () => {
+  it('agrees with the text report', { tags: 'slow' }, () => {
     for (const history of histories) {
       const { longestPrefix, operationsInvolved } = checkLinearizable(history, kv);
       if (longestPrefix === undefined) continue;
@@ -115,6 +119,7 @@ describe('timeline data', () => {
 
   it.each([false, true])(
     'preserves overlaps, and keeps linearization points inside their bars (to scale: %s)',
+    { tags: 'slow' },
     (isToScale) => {
       for (const history of histories) {
         const data = timelineDataOf(history);

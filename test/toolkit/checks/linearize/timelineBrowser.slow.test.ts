@@ -64,23 +64,32 @@ describe.skipIf(executablePath === undefined)(
     const labels = (): Promise<string[]> => page.locator('.tl-bar').allTextContents();
     const selectedBox = async () => (await page.locator('.tl-selected').boundingBox())!;
 
-    it('starts at the violation and labels even the shortest operation', async () => {
-      await open(pageOf(staleReadHistory));
-      expect(await page.locator('.tl-offenders li').first().innerText()).toMatch(
-        /get "k" = "a"[^]*Cannot come next: impossible while the state is "b"/,
-      );
-      expect(await page.locator('.tl-clients div').allTextContents()).toEqual(['1', '2', '3', '4']);
-      expect(await labels()).toHaveLength(4);
-      const isAnyLabelClipped = `[...document.querySelectorAll('.tl-bar')].some((bar) => bar.scrollWidth > bar.clientWidth)`;
-      expect(await page.evaluate(isAnyLabelClipped)).toBe(false);
-      expect(await page.locator('.tl-plot .tl-dot').count()).toBe(2);
-      await page.locator('.tl-bar.tl-info').click();
-      expect(await pressAndReadDetails()).toMatch(
-        /Indeterminate.*Not part of the longest legal order/,
-      );
-    });
+    it(
+      'starts at the violation and labels even the shortest operation',
+      { tags: 'full' },
+      async () => {
+        await open(pageOf(staleReadHistory));
+        expect(await page.locator('.tl-offenders li').first().innerText()).toMatch(
+          /get "k" = "a"[^]*Cannot come next: impossible while the state is "b"/,
+        );
+        expect(await page.locator('.tl-clients div').allTextContents()).toEqual([
+          '1',
+          '2',
+          '3',
+          '4',
+        ]);
+        expect(await labels()).toHaveLength(4);
+        const isAnyLabelClipped = `[...document.querySelectorAll('.tl-bar')].some((bar) => bar.scrollWidth > bar.clientWidth)`;
+        expect(await page.evaluate(isAnyLabelClipped)).toBe(false);
+        expect(await page.locator('.tl-plot .tl-dot').count()).toBe(2);
+        await page.locator('.tl-bar.tl-info').click();
+        expect(await pressAndReadDetails()).toMatch(
+          /Indeterminate.*Not part of the longest legal order/,
+        );
+      },
+    );
 
-    it('works by keyboard alone', async () => {
+    it('works by keyboard alone', { tags: 'full' }, async () => {
       await open(pageOf(staleReadHistory));
       expect(await pressAndReadDetails('Tab', 'Tab', 'Enter')).toMatch(
         /Step 1 of 2.*before: null, after: "a"/,
@@ -102,42 +111,50 @@ describe.skipIf(executablePath === undefined)(
       expect(await pressAndReadDetails('Home', 'ArrowRight')).toMatch(/client 2/);
     });
 
-    it('zooms and pans a long history, drawing only what is visible', async () => {
-      const shape = { clients: 5, keys: 300, values: 9, info: 0, fail: 0, ties: 0 };
-      await open(
-        pageOf(generate({ ...shape, operations: 5000, kinds: ['get', 'put'] }, randomFrom(1))),
-      );
-      await page.locator('.tl-chart').focus();
-      await pressAndReadDetails('ArrowRight', 'ArrowRight', 'ArrowRight');
-      const boxBeforePan = await selectedBox();
-      await page.mouse.move(600, boxBeforePan.y);
-      await page.mouse.down();
-      await page.mouse.move(590, boxBeforePan.y);
-      await page.mouse.up();
-      expect(await selectedBox()).toEqual({ ...boxBeforePan, x: boxBeforePan.x - 10 });
-      await page.keyboard.down('Control');
-      await page.mouse.wheel(0, 200);
-      await page.keyboard.up('Control');
-      await expect
-        .poll(async () => (await selectedBox()).width, { timeout: 30_000 })
-        .toBeCloseTo(boxBeforePan.width / 2, -0.5);
-      await pressAndReadDetails('0', 'Shift+ArrowRight', 'Shift+ArrowRight');
-      expect(await page.locator('.tl-selected').count()).toBe(0);
-      await page.getByText('Fit all').click();
-      expect(await page.locator('.tl-chart *').count()).toBeLessThan(100);
-      await page.getByLabel('Filter keys').fill('299');
-      expect(await page.locator('option').count()).toBe(2);
-    });
+    it(
+      'zooms and pans a long history, drawing only what is visible',
+      { tags: 'full' },
+      async () => {
+        const shape = { clients: 5, keys: 300, values: 9, info: 0, fail: 0, ties: 0 };
+        await open(
+          pageOf(generate({ ...shape, operations: 5000, kinds: ['get', 'put'] }, randomFrom(1))),
+        );
+        await page.locator('.tl-chart').focus();
+        await pressAndReadDetails('ArrowRight', 'ArrowRight', 'ArrowRight');
+        const boxBeforePan = await selectedBox();
+        await page.mouse.move(600, boxBeforePan.y);
+        await page.mouse.down();
+        await page.mouse.move(590, boxBeforePan.y);
+        await page.mouse.up();
+        expect(await selectedBox()).toEqual({ ...boxBeforePan, x: boxBeforePan.x - 10 });
+        await page.keyboard.down('Control');
+        await page.mouse.wheel(0, 200);
+        await page.keyboard.up('Control');
+        await expect
+          .poll(async () => (await selectedBox()).width, { timeout: 30_000 })
+          .toBeCloseTo(boxBeforePan.width / 2, -0.5);
+        await pressAndReadDetails('0', 'Shift+ArrowRight', 'Shift+ArrowRight');
+        expect(await page.locator('.tl-selected').count()).toBe(0);
+        await page.getByText('Fit all').click();
+        expect(await page.locator('.tl-chart *').count()).toBeLessThan(100);
+        await page.getByLabel('Filter keys').fill('299');
+        expect(await page.locator('option').count()).toBe(2);
+      },
+    );
 
     it.each([
       ['light', 1280],
       ['dark', 360],
-    ] as const)('is accessible and fits the screen: %s, %i px', async (colorScheme, width) => {
-      await page.emulateMedia({ colorScheme });
-      await open(pageOf(staleReadHistory), width);
-      expect(await seriousFindings(page)).toEqual([]);
-      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
-    });
+    ] as const)(
+      'is accessible and fits the screen: %s, %i px',
+      { tags: 'full' },
+      async (colorScheme, width) => {
+        await page.emulateMedia({ colorScheme });
+        await open(pageOf(staleReadHistory), width);
+        expect(await seriousFindings(page)).toEqual([]);
+        expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+      },
+    );
 
     it('escapes untrusted text, and keeps the timelines of a report independent', async () => {
       const text = '</script></main><img src=x><!--"&lt;';
@@ -155,7 +172,7 @@ describe.skipIf(executablePath === undefined)(
       expect(await page.locator('img').count()).toBe(0);
     });
 
-    it('explains the violation without scripts', async () => {
+    it('explains the violation without scripts', { tags: 'full' }, async () => {
       const scriptlessPage = await browser.newPage({ javaScriptEnabled: false });
       await scriptlessPage.setContent(pageOf(staleReadHistory));
       expect(await scriptlessPage.innerText('body')).toMatch(

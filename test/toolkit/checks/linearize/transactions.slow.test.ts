@@ -180,7 +180,7 @@ describe('against brute force', () => {
   it.each([
     ['serializable', false],
     ['strict-serializable', true],
-  ] as const)('%s: never gives a wrong verdict', (level, strict) => {
+  ] as const)('%s: never gives a wrong verdict', { tags: 'full' }, (level, strict) => {
     const seed = seedOfTier;
     const counts = { ok: 0, violation: 0, unknown: 0 };
     let violations = 0;

@@ -137,10 +137,14 @@ describe('sequential consistency', () => {
     expect(checkSequential(closedLoopHistory(50), kv, { maxSteps: 200_000 }).verdict).toBe('ok');
   });
 
-  it('accepts a long history with a coarse clock whose operations are grouped by process', () => {
-    const history = closedLoopHistory(200).sort((a, b) => Number(a.process) - Number(b.process));
-    expect(checkSequential(history, kv, { maxSteps: 200_000 }).verdict).toBe('ok');
-  });
+  it(
+    'accepts a long history with a coarse clock whose operations are grouped by process',
+    { tags: 'slow' },
+    () => {
+      const history = closedLoopHistory(200).sort((a, b) => Number(a.process) - Number(b.process));
+      expect(checkSequential(history, kv, { maxSteps: 200_000 }).verdict).toBe('ok');
+    },
+  );
 });
 
 describe('session guarantees with repeated values', () => {
@@ -158,7 +162,7 @@ describe('session guarantees with repeated values', () => {
     expect(result).toMatchObject({ verdict: 'unknown', spent: 'time' });
   });
 
-  it('hold in a long history of a correct store', () => {
+  it('hold in a long history of a correct store', { tags: 'slow' }, () => {
     expect(checkSessions(closedLoopHistory(2), sessionGuarantees).verdict).toBe('ok');
   });
 });

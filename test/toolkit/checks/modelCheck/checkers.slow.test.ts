@@ -72,22 +72,27 @@ function numberedGraph(result: ReportedCheck) {
 beforeAll(() => writeModule('Grid', gridSpec));
 
 describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
-  it('report the action counts that TLC would, without having it count', async () => {
-    const [both, search] = [await check(''), await check('', { checker: 'tlc' })];
-    expect(both.secondOpinion).toMatchObject({ status: 'agreed', compared: 'counts' });
-    expect(both.search.tlcProcess!.command).not.toContain('-coverage');
-    // A state counts as new for the action that reaches it first, and TLC counts the handler Look in
-    // a second search, which has another order.
-    const countsOf = (result: ReportedCheck) => ({
-      rows: actionsOf(result).map(({ distinct: _distinct, ...row }) => row),
-      distinct: actionsOf(result).reduce((sum, { distinct }) => sum + distinct, 0),
-    });
-    expect(countsOf(both)).toEqual(countsOf(search));
-    expect(search.secondOpinion?.status).toBe('off');
-  });
+  it(
+    'report the action counts that TLC would, without having it count',
+    { tags: 'full' },
+    async () => {
+      const [both, search] = [await check(''), await check('', { checker: 'tlc' })];
+      expect(both.secondOpinion).toMatchObject({ status: 'agreed', compared: 'counts' });
+      expect(both.search.tlcProcess!.command).not.toContain('-coverage');
+      // A state counts as new for the action that reaches it first, and TLC counts the handler Look in
+      // a second search, which has another order.
+      const countsOf = (result: ReportedCheck) => ({
+        rows: actionsOf(result).map(({ distinct: _distinct, ...row }) => row),
+        distinct: actionsOf(result).reduce((sum, { distinct }) => sum + distinct, 0),
+      });
+      expect(countsOf(both)).toEqual(countsOf(search));
+      expect(search.secondOpinion?.status).toBe('off');
+    },
+  );
 
   it.each(['INVARIANT Near', 'PROPERTY Still', 'CHECK_DEADLOCK TRUE'])(
     'announce a violation of %s, and report the counterexample of TLC’s own search',
+    { tags: 'full' },
     async (cfg) => {
       const announced: unknown[] = [];
       const both = await check(cfg, {
@@ -108,16 +113,20 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
     expect(dumped.graph()?.nodeCount).toBe(counted.distinct);
   });
 
-  it('compare a large graph by its counts, unless the whole graph is requested', async () => {
-    const counted = await check('', graphOptions, 60);
-    expect(counted.secondOpinion).toMatchObject({ status: 'agreed', compared: 'counts' });
-    expect(counted.search.tlcProcess!.command).not.toContain('-dump');
-    const whole = await check('', { ...graphOptions, comparesGraphs: true }, 60);
-    expect(whole.secondOpinion).toMatchObject({ status: 'agreed', compared: 'graph' });
-    expect(counted.graph()!.edgeTarget.join()).toBe(whole.graph()!.edgeTarget.join());
-  });
+  it(
+    'compare a large graph by its counts, unless the whole graph is requested',
+    { tags: 'full' },
+    async () => {
+      const counted = await check('', graphOptions, 60);
+      expect(counted.secondOpinion).toMatchObject({ status: 'agreed', compared: 'counts' });
+      expect(counted.search.tlcProcess!.command).not.toContain('-dump');
+      const whole = await check('', { ...graphOptions, comparesGraphs: true }, 60);
+      expect(whole.secondOpinion).toMatchObject({ status: 'agreed', compared: 'graph' });
+      expect(counted.graph()!.edgeTarget.join()).toBe(whole.graph()!.edgeTarget.join());
+    },
+  );
 
-  it('tell a replay if its graph was compared by counts only', async () => {
+  it('tell a replay if its graph was compared by counts only', { tags: 'full' }, async () => {
     const warningsAt = async (size: number) => {
       writeFileSync(files.cfg, `SPECIFICATION Spec CONSTANT N = ${size} CHECK_DEADLOCK FALSE`);
       const { facts } = await exploreFiles(
@@ -172,7 +181,7 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
     expect(late.findings.claims.map(({ evidence }) => evidence)).toEqual([0]);
   });
 
-  it('announce the verdict on liveness, and no pass without states', async () => {
+  it('announce the verdict on liveness, and no pass without states', { tags: 'full' }, async () => {
     const announced: unknown[] = [];
     const options: Partial<ModelCheckOptions> = {
       onEngineResult: ({ search, notes }) => announced.push([search.kind, search.property, notes]),
@@ -183,7 +192,7 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
     expect(announced).toEqual([['liveness', 'Arrives', []]]);
   });
 
-  it('do not reuse the cached result of one checker', async () => {
+  it('do not reuse the cached result of one checker', { tags: 'full' }, async () => {
     const cache = new Cache({ folder: join(folder, 'cache') });
     const cached: boolean[] = [];
     for (const checker of ['engine', 'engine', 'both', 'both'] as const)
@@ -231,15 +240,19 @@ describe.skipIf(!hasJava)('the engine alone', { timeout: 180_000 }, () => {
     'CONSTRAINT Near',
     'ACTION_CONSTRAINT Near',
     'CONSTRAINT Near ACTION_CONSTRAINT Blind',
-  ])('builds the graph that TLC dumps, with the same numbering, for %j', async (cfg) => {
-    const ours = await check(cfg, { ...graphOptions, checker });
-    const theirs = await check(cfg, { ...graphOptions, checker: 'tlc' });
-    expect(numberedGraph(ours)).toEqual(numberedGraph(theirs));
-    const graph = theirs.graph()!;
-    expect(sameGraph(ours.graph()!, graph)).toBe(true);
-    const relabelled = { ...graph, edgeLabel: graph.edgeLabel.toReversed() };
-    expect(sameGraph(ours.graph()!, relabelled)).toBe(false);
-  });
+  ])(
+    'builds the graph that TLC dumps, with the same numbering, for %j',
+    { tags: 'full' },
+    async (cfg) => {
+      const ours = await check(cfg, { ...graphOptions, checker });
+      const theirs = await check(cfg, { ...graphOptions, checker: 'tlc' });
+      expect(numberedGraph(ours)).toEqual(numberedGraph(theirs));
+      const graph = theirs.graph()!;
+      expect(sameGraph(ours.graph()!, graph)).toBe(true);
+      const relabelled = { ...graph, edgeLabel: graph.edgeLabel.toReversed() };
+      expect(sameGraph(ours.graph()!, relabelled)).toBe(false);
+    },
+  );
 
   it.each([
     [{ timeoutMs: 300 }, 'timeout'],
@@ -281,7 +294,7 @@ describe.skipIf(!hasJava)('the engine alone', { timeout: 180_000 }, () => {
     expect(await statesFor(2)).not.toEqual(first);
   });
 
-  it('stops when it is interrupted', async () => {
+  it('stops when it is interrupted', { tags: 'full' }, async () => {
     const controller = new AbortController();
     const options = { signal: controller.signal, onProgress: () => controller.abort() };
     const result = await check('', { checker, ...options, memoryMb: 2_048 }, 1_000_000);

@@ -65,6 +65,7 @@ describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
 
   it.each(['POSTCONDITION True', 'INVARIANT NewKey'])(
     'returns a graph when only the engine can check %s',
+    { tags: 'full' },
     async (cfg) => {
       const result = await check(cfg, graphOptions);
       expect([result.verdict, result.decidedBy, result.graph()?.nodeCount]).toEqual([
@@ -81,14 +82,19 @@ describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
     expect([verdict, kind]).toEqual(['unknown', 'unsupported']);
   });
 
-  it('agrees with TLC that an override within a module leaves INIT and NEXT alone', async () => {
-    const result = await check('CONSTANTS Next <- [Dial]Up Init <- [Dial]False', graphOptions);
-    const edges = (await check('', graphOptions)).graph()!.edgeCount;
-    expect([result.secondOpinion?.status, result.graph()?.edgeCount]).toEqual(['agreed', edges]);
-  });
+  it(
+    'agrees with TLC that an override within a module leaves INIT and NEXT alone',
+    { tags: 'full' },
+    async () => {
+      const result = await check('CONSTANTS Next <- [Dial]Up Init <- [Dial]False', graphOptions);
+      const edges = (await check('', graphOptions)).graph()!.edgeCount;
+      expect([result.secondOpinion?.status, result.graph()?.edgeCount]).toEqual(['agreed', edges]);
+    },
+  );
 
   it.each(['POSTCONDITION False', 'INVARIANT NotNewKey'])(
     'returns no graph when the engine refutes %s',
+    { tags: 'full' },
     async (cfg) => {
       const result = await check(cfg, graphOptions);
       expect([result.verdict, result.decidedBy, result.graph()]).toEqual([
@@ -110,7 +116,7 @@ describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
     'NoCase',
     'NoBoolean',
     'Unbounded',
-  ])('does not turn the error in %s into a verdict', async (name) => {
+  ])('does not turn the error in %s into a verdict', { tags: 'full' }, async (name) => {
     const { verdict, kind } = await check(`INVARIANT ${name}`, { explain: false });
     expect([verdict, kind]).toEqual(['error', 'evaluation']);
   });
@@ -126,7 +132,7 @@ describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
     );
   });
 
-  it('gives the same warnings with and without a graph', async () => {
+  it('gives the same warnings with and without a graph', { tags: 'full' }, async () => {
     const cfg = 'PROPERTY AtRest CONSTANT Zork = 1';
     const { warnings } = await check(cfg);
     expect(warnings.join()).toMatch(/sets Zork.*AtRest is a state predicate/);
@@ -135,6 +141,7 @@ describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
 
   it.each([{}, graphOptions])(
     'disables an action that the cfg replaces by FALSE (%j)',
+    { tags: 'full' },
     async (options) => {
       const result = await check('CONSTANTS Up <- FALSE Jump <- FALSE CHECK_DEADLOCK FALSE', {
         ...options,
@@ -158,7 +165,7 @@ describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
       'Dial.cfg:2:10: Up and its replacement Jump take different numbers of arguments',
     ],
     ['CHECK_DEADLOCK no', 'Dial.cfg:2:1: CHECK_DEADLOCK must be TRUE or FALSE, not "no"'],
-  ])('reports %s with its line everywhere', async (cfg, message) => {
+  ])('reports %s with its line everywhere', { tags: 'full' }, async (cfg, message) => {
     expect((await check(cfg)).search).toMatchObject({ kind: 'config', message });
     await expect(check(cfg, graphOptions)).rejects.toThrow(message);
     await expect(inferTypes(files)).rejects.toThrow(message);

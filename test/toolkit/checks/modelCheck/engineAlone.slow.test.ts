@@ -96,6 +96,7 @@ describe.skipIf(!hasStableTlc)('the engine', { timeout: 120_000 }, () => {
     ['LatePut', 'engine', false],
   ] as const)(
     'tells whether the EXCEPT of %s ever takes effect, after a pass of %s',
+    { tags: 'full' },
     async (next, checker, isGap) => {
       const result = await check(`CHECK_DEADLOCK FALSE NEXT ${next}`, { checker });
       expect([result.verdict, gapsOf(result).includes('ineffective-except')]).toEqual([
@@ -108,7 +109,7 @@ describe.skipIf(!hasStableTlc)('the engine', { timeout: 120_000 }, () => {
   const mode = { simulate: { num: 3, depth: 9, seed: 1 } };
   const simulate = (cfg: string) => check(cfg, { mode, output: 'traces' });
 
-  it('simulates a composition of actions, within the constraints', async () => {
+  it('simulates a composition of actions, within the constraints', { tags: 'full' }, async () => {
     const result = await simulate('NEXT Double CONSTRAINT Below INVARIANT Simulating');
     expect([result.verdict, result.decidedBy]).toEqual(['ok', 'engine']);
     expect(result.parameterNames).toEqual({ Twice: ['n'] });
@@ -125,7 +126,7 @@ describe.skipIf(!hasStableTlc)('the engine', { timeout: 120_000 }, () => {
     ['NEXT Double', 'violation', 'deadlock'],
     ['NEXT Broken', 'error', 'evaluation'],
     ['NEXT Double CONSTRAINT Unmoved', 'unknown', 'empty'],
-  ])('does not pass a simulation of %s', async (cfg, verdict, kind) => {
+  ])('does not pass a simulation of %s', { tags: 'full' }, async (cfg, verdict, kind) => {
     expect(await check(cfg, { mode })).toMatchObject({ verdict, kind, decidedBy: 'engine' });
   });
 

@@ -90,20 +90,24 @@ describe.skipIf(!hasJava)('a violated property', () => {
     expect((await check(cfg)).falseConjunct).toMatchObject(expected);
   });
 
-  it('quotes the conjunct in the text and the annotation, also if TLC found it', async () => {
-    const { outcome } = await check('INVARIANT Nested', { checker: 'tlc' });
-    expect(outcome.text).toContain(
-      [
-        'Tanks.tla:7:14: level[tank] < 2 is false for t = "b"',
-        '  7 | Low(tank) == level[tank] < 2',
-        '    |              ^^^^^^^^^^^^^^^',
-        '  level[tank] = 2',
-        '  tank = "b"',
-        '  in Nested > Low',
-      ].join('\n'),
-    );
-    expect(githubAnnotations(outcome)).toMatch(/^::error file=Tanks.tla,line=7,.*is false for t/);
-  });
+  it(
+    'quotes the conjunct in the text and the annotation, also if TLC found it',
+    { tags: 'full' },
+    async () => {
+      const { outcome } = await check('INVARIANT Nested', { checker: 'tlc' });
+      expect(outcome.text).toContain(
+        [
+          'Tanks.tla:7:14: level[tank] < 2 is false for t = "b"',
+          '  7 | Low(tank) == level[tank] < 2',
+          '    |              ^^^^^^^^^^^^^^^',
+          '  level[tank] = 2',
+          '  tank = "b"',
+          '  in Nested > Low',
+        ].join('\n'),
+      );
+      expect(githubAnnotations(outcome)).toMatch(/^::error file=Tanks.tla,line=7,.*is false for t/);
+    },
+  );
 
   it('explains each violation of --continue', async () => {
     const cfg = 'INVARIANTS Within Filled CONSTRAINT Short';
@@ -112,7 +116,7 @@ describe.skipIf(!hasJava)('a violated property', () => {
     expect(texts).toEqual(['level["a"] > 0', 'seen \\subseteq {0}']);
   });
 
-  it('explains the violation of a simulation', async () => {
+  it('explains the violation of a simulation', { tags: 'full' }, async () => {
     writeFileSync(join(folder, 'Tanks.cfg'), 'INIT Init NEXT Next INVARIANT Nested');
     const { report } = await runSimulate('Tanks.tla', { num: 1, depth: 5, seed: 1 }, context);
     expect(simulateReportSchema.parse(report).falseConjunct).toMatchObject({ line: 7 });

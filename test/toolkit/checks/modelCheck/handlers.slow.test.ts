@@ -98,7 +98,7 @@ describe.skipIf(!hasJava)('handlers', { timeout: timeoutMs }, () => {
     expect(countsOf(await check(cfgOf('Guarded', 20_000)))).toEqual(expectedCounts(20_000));
   });
 
-  it.each(shapes.slice(0, 2))('are counted by TLC: $name', async ({ name }) => {
+  it.each(shapes.slice(0, 2))('are counted by TLC: $name', { tags: 'full' }, async ({ name }) => {
     const result = await check(cfgOf(name), 'tlc');
     expect(countsOf(result)).toEqual(expectedCounts(3));
     expect(neverTaken(result)).toEqual(['OnNack']);

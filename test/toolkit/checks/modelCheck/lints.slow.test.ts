@@ -115,10 +115,13 @@ describe.skipIf(!hasJava)('a bullet', () => {
   });
 });
 
-it.skipIf(!hasJava)('a premise that holds in one of many states is not reported', async () => {
-  const check = spec(
-    'Grid',
-    String.raw`EXTENDS Naturals
+it.skipIf(!hasJava)(
+  'a premise that holds in one of many states is not reported',
+  { tags: 'full' },
+  async () => {
+    const check = spec(
+      'Grid',
+      String.raw`EXTENDS Naturals
 VARIABLES at, lap
 Init == at = [i \in 1..2 |-> 0] /\ lap = 0
 Next == \/ \E i \in 1..2 : at' = [at EXCEPT ![i] = (@ + 1) % 40] /\ UNCHANGED lap
@@ -127,11 +130,12 @@ Rare == \A k \in {17} : at[1] = k /\ at[2] = 23 /\ lap = 31 => k > 0
 Partial == at = <<39, 38>> => lap < 50
 Never == at[1] = 40 => lap = 0
 Step == [][lap' = 50 => lap = 0]_lap`,
-  );
-  const result = await check('INIT Init NEXT Next INVARIANTS Rare Partial Never PROPERTY Step');
-  expect(result).toMatchObject({ verdict: 'ok', distinct: 80_000 });
-  expect(marked(result, /this premise/)).toEqual(['at[1] = 40']);
-});
+    );
+    const result = await check('INIT Init NEXT Next INVARIANTS Rare Partial Never PROPERTY Step');
+    expect(result).toMatchObject({ verdict: 'ok', distinct: 80_000 });
+    expect(marked(result, /this premise/)).toEqual(['at[1] = 40']);
+  },
+);
 
 describe.skipIf(!hasJava)('in a model of jobs', () => {
   const check = spec(
@@ -341,7 +345,7 @@ BossLow == load[Boss] < 2`,
     expect(marked(result, /^SYMMETRY Same is false/)).toEqual([cause]);
   });
 
-  it('is never confirmed for liveness', async () => {
+  it('is never confirmed for liveness', { tags: 'full' }, async () => {
     const { symmetry } = await check(cfg('SPECIFICATION Fair PROPERTY Fills'), { checker: 'both' });
     expect(symmetry).toMatchObject({
       status: 'partial',
@@ -386,21 +390,29 @@ Doubled == [n \in Nodes |-> 2 * load[n]]`,
     expect(sampled.notes.join()).toMatch(/not fully confirmed: tested on [\d,]+ of 5,456 states/);
   });
 
-  it('keeps its gap, and still finds a false one, if time limits the sample', async () => {
-    const sampled = await check(cfg(`${usual} INVARIANT Small`, 75));
-    expect(sampled.symmetry?.detail).toMatch(/of 76,076 states, each with 3 of 6 permutations/);
-    expect(sampled.findings.gaps.map(({ id }) => id)).toContain('symmetry-assumed');
-    const refuted = await check(cfg(`${usual} INVARIANT FirstLeads`, 75));
-    expect([refuted.verdict, refuted.symmetry?.status]).toEqual(['violation', 'false']);
-  });
+  it(
+    'keeps its gap, and still finds a false one, if time limits the sample',
+    { tags: 'full' },
+    async () => {
+      const sampled = await check(cfg(`${usual} INVARIANT Small`, 75));
+      expect(sampled.symmetry?.detail).toMatch(/of 76,076 states, each with 3 of 6 permutations/);
+      expect(sampled.findings.gaps.map(({ id }) => id)).toContain('symmetry-assumed');
+      const refuted = await check(cfg(`${usual} INVARIANT FirstLeads`, 75));
+      expect([refuted.verdict, refuted.symmetry?.status]).toEqual(['violation', 'false']);
+    },
+  );
 
-  it('of a large model is tested completely if a constant names one of its values', async () => {
-    const harmless = await check(cfg(`${usual} INVARIANT Rare`, 30));
-    expect([harmless.symmetry?.status, harmless.distinct]).toEqual(['holds', 5_456]);
-    const rare = await check(cfg(`${usual} INVARIANT Needle`, 30));
-    expect([rare.verdict, rare.symmetry?.status]).toEqual(['violation', 'false']);
-    expect(marked(rare, /^SYMMETRY Same is false/)).toEqual(['Boss']);
-  });
+  it(
+    'of a large model is tested completely if a constant names one of its values',
+    { tags: 'full' },
+    async () => {
+      const harmless = await check(cfg(`${usual} INVARIANT Rare`, 30));
+      expect([harmless.symmetry?.status, harmless.distinct]).toEqual(['holds', 5_456]);
+      const rare = await check(cfg(`${usual} INVARIANT Needle`, 30));
+      expect([rare.verdict, rare.symmetry?.status]).toEqual(['violation', 'false']);
+      expect(marked(rare, /^SYMMETRY Same is false/)).toEqual(['Boss']);
+    },
+  );
 
   it('is dropped, but not called false, if such a model cannot be tested completely', async () => {
     const limited = { checker: undefined, statesMax: 50 };
@@ -408,11 +420,15 @@ Doubled == [n \in Nodes |-> 2 * load[n]]`,
     expect(symmetry?.status).toBe('dropped');
   });
 
-  it('is tested if both checkers ran, and named as an assumption if only TLC did', async () => {
-    const model = cfg(`${usual} INVARIANT FirstStarts`);
-    expect((await check(model, { checker: 'both' })).verdict).toBe('violation');
-    const { verdict, notes } = await check(model, { checker: 'tlc' });
-    expect(verdict).toBe('ok');
-    expect(notes.join()).toContain('SYMMETRY Same was assumed and not tested');
-  });
+  it(
+    'is tested if both checkers ran, and named as an assumption if only TLC did',
+    { tags: 'full' },
+    async () => {
+      const model = cfg(`${usual} INVARIANT FirstStarts`);
+      expect((await check(model, { checker: 'both' })).verdict).toBe('violation');
+      const { verdict, notes } = await check(model, { checker: 'tlc' });
+      expect(verdict).toBe('ok');
+      expect(notes.join()).toContain('SYMMETRY Same was assumed and not tested');
+    },
+  );
 });

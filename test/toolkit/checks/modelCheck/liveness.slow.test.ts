@@ -54,12 +54,16 @@ const gapIds = ({ findings }: ReportedCheck): string[] => findings.gaps.map(({ i
 describe.skipIf(!hasJava)('temporal properties', { timeout: 180_000 }, () => {
   beforeAll(() => writeModule('Lock', lockSpec));
 
-  it('that hold are confirmed by both checkers, with over 32 atoms and 500 states', async () => {
-    const liveness = ['Served', 'Released', 'Progress', 'Fair', 'Wraps', 'Leaves'];
-    const result = await check(`Busy PROPERTIES ${liveness.join(' ')}`, {}, 26);
-    expect(result).toMatchObject({ verdict: 'ok', distinct: 520 });
-    expect(result.secondOpinion).toMatchObject({ status: 'agreed', liveness, tlcOnly: [] });
-  });
+  it(
+    'that hold are confirmed by both checkers, with over 32 atoms and 500 states',
+    { tags: 'full' },
+    async () => {
+      const liveness = ['Served', 'Released', 'Progress', 'Fair', 'Wraps', 'Leaves'];
+      const result = await check(`Busy PROPERTIES ${liveness.join(' ')}`, {}, 26);
+      expect(result).toMatchObject({ verdict: 'ok', distinct: 520 });
+      expect(result.secondOpinion).toMatchObject({ status: 'agreed', liveness, tlcOnly: [] });
+    },
+  );
 
   const violations = [
     ['Weak PROPERTIES Progress Served', 'Served'],
@@ -71,6 +75,7 @@ describe.skipIf(!hasJava)('temporal properties', { timeout: 180_000 }, () => {
 
   it.each(violations)(
     'of %s have the same lasso with and without a host',
+    { tags: 'full' },
     async (cfg, property) => {
       const fast = await check(cfg, alone);
       expect(fast).toMatchObject({ verdict: 'violation', kind: 'liveness', property });
@@ -80,9 +85,13 @@ describe.skipIf(!hasJava)('temporal properties', { timeout: 180_000 }, () => {
     },
   );
 
-  it.each(violations.slice(0, 4))('of %s are named from TLC’s lasso', async (cfg, property) => {
-    expect(await check(cfg, { checker: 'tlc' })).toMatchObject({ kind: 'liveness', property });
-  });
+  it.each(violations.slice(0, 4))(
+    'of %s are named from TLC’s lasso',
+    { tags: 'full' },
+    async (cfg, property) => {
+      expect(await check(cfg, { checker: 'tlc' })).toMatchObject({ kind: 'liveness', property });
+    },
+  );
 
   it('are doubtful if they are violated only through merged states', async () => {
     const merged = await check('Busy PROPERTY Wraps VIEW Counters', alone);
@@ -91,11 +100,15 @@ describe.skipIf(!hasJava)('temporal properties', { timeout: 180_000 }, () => {
     expect(real).toMatchObject({ verdict: 'violation', search: { lasso: 'stuttering' } });
   });
 
-  it('are violated by a [] under a quantifier, whichever checker searches', async () => {
-    const violation = { verdict: 'violation', property: 'Idle' };
-    expect(await check('Weak PROPERTY Idle', alone)).toMatchObject(violation);
-    expect(await check('Weak PROPERTY Idle')).toMatchObject(violation);
-  });
+  it(
+    'are violated by a [] under a quantifier, whichever checker searches',
+    { tags: 'full' },
+    async () => {
+      const violation = { verdict: 'violation', property: 'Idle' };
+      expect(await check('Weak PROPERTY Idle', alone)).toMatchObject(violation);
+      expect(await check('Weak PROPERTY Idle')).toMatchObject(violation);
+    },
+  );
 
   it('give an evaluation error its trace', async () => {
     const { kind, trace } = await check('Weak PROPERTY Undefined', alone);

@@ -138,11 +138,14 @@ describe.skipIf(!hasJava)('the findings of a model check', { timeout: 120_000 },
   it.each([
     ['Flip PROPERTY Each', [], 'exhaustive'],
     ['Toss', ['random-choice'], 'sampled'],
-  ])('of NEXT %s have only the gaps of what it uses', async (next, gaps, scope) => {
-    const module = join(folder, 'Coin.tla');
-    writeFileSync(
-      module,
-      String.raw`---- MODULE Coin ----
+  ])(
+    'of NEXT %s have only the gaps of what it uses',
+    { tags: 'full' },
+    async (next, gaps, scope) => {
+      const module = join(folder, 'Coin.tla');
+      writeFileSync(
+        module,
+        String.raw`---- MODULE Coin ----
 EXTENDS Naturals, TLC
 CONSTANT P
 VARIABLE n
@@ -152,14 +155,15 @@ Toss == LET side == RandomElement({0, 1}) IN n' = side
 Low == n < 2
 Each == \A p \in P : []Low
 ====`,
-    );
-    const cfg = `CONSTANT P = {a, b} INIT Init NEXT ${next} INVARIANT Low`;
-    const result = await reportedCheck(
-      { module, cfg, libraryPaths: [] },
-      { checker: 'tlc', timeoutMs: 120_000, memoryMb: 1_024 },
-    );
-    expect([gapsOf(result), result.findings.claims[0]!.scope]).toEqual([gaps, scope]);
-  });
+      );
+      const cfg = `CONSTANT P = {a, b} INIT Init NEXT ${next} INVARIANT Low`;
+      const result = await reportedCheck(
+        { module, cfg, libraryPaths: [] },
+        { checker: 'tlc', timeoutMs: 120_000, memoryMb: 1_024 },
+      );
+      expect([gapsOf(result), result.findings.claims[0]!.scope]).toEqual([gaps, scope]);
+    },
+  );
 
   it('accept what a flag has switched off, and claim no evidence for it', async () => {
     const result = await check(`${usual} PROPERTY Fills`, { liveness: 'off', deadlock: false });
@@ -214,12 +218,16 @@ Each == \A p \in P : []Low
     expect([exitCode, report.gaps?.[0]]).toMatchObject([1, { id: 'undecided', subject: 'Huge' }]);
   });
 
-  it('are inconclusive if the engine refutes a liveness property that TLC passes', async () => {
-    const cfg = 'CONSTANT Max = 3 SPECIFICATION Jumping PROPERTY Returns';
-    const result = await check(cfg, { checker: 'both' });
-    expect(result).toMatchObject({ kind: 'disagreement', property: 'Returns' });
-    expect(conclude(result.findings).exitCode).toBe(4);
-  });
+  it(
+    'are inconclusive if the engine refutes a liveness property that TLC passes',
+    { tags: 'full' },
+    async () => {
+      const cfg = 'CONSTANT Max = 3 SPECIFICATION Jumping PROPERTY Returns';
+      const result = await check(cfg, { checker: 'both' });
+      expect(result).toMatchObject({ kind: 'disagreement', property: 'Returns' });
+      expect(conclude(result.findings).exitCode).toBe(4);
+    },
+  );
 
   it('leave an action to the other models of a models.json, unless none takes it', async () => {
     const sizes = { Small: 1, Larger: 2 };

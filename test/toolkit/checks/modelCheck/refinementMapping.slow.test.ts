@@ -76,11 +76,15 @@ describe.skipIf(!hasJava)('under a refinement mapping', { timeout: 180_000 }, ()
     await writeModule('Clock', clock);
   });
 
-  it('ENABLED and fairness hold in both checkers, with and without the memo', async () => {
-    const result = await check('Eager INVARIANT Facts PROPERTIES Weak Strong Nested');
-    expect(result).toMatchObject({ verdict: 'ok', distinct: 1_200 });
-    expect(result.secondOpinion).toMatchObject({ status: 'agreed', tlcOnly: [] });
-  });
+  it(
+    'ENABLED and fairness hold in both checkers, with and without the memo',
+    { tags: 'full' },
+    async () => {
+      const result = await check('Eager INVARIANT Facts PROPERTIES Weak Strong Nested');
+      expect(result).toMatchObject({ verdict: 'ok', distinct: 1_200 });
+      expect(result.secondOpinion).toMatchObject({ status: 'agreed', tlcOnly: [] });
+    },
+  );
 
   // TLC finds this ENABLED true: it evaluates a LET definition in the root module's variables.
   it('a LET definition refers to the next state of the ENABLED that uses it', async () => {

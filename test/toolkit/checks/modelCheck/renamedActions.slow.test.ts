@@ -96,23 +96,27 @@ describe.skipIf(!hasJava)('an action that only calls a helper', { timeout: 120_0
     expect(neverTaken(await check('Merged'))).toEqual(['Dead']);
   });
 
-  it('may never have been taken, as far as TLC alone can tell', async () => {
+  it('may never have been taken, as far as TLC alone can tell', { tags: 'full' }, async () => {
     const result = await check('Merged', 'tlc');
     expect(counted(result)).toEqual(['Become']);
     expect(notesOf(result)[3]).toMatch(/Dead .* cannot tell whether it was ever taken/);
   });
 
-  it('keeps its name on both checkers and in the types after the advised edit', async () => {
-    const names = ['Either2', 'Put2', 'Reset2', 'Tick2'];
-    for (const checker of ['engine', 'tlc'] as const) {
-      const result = await check('Edited', checker);
-      expect([counted(result).sort(), notesOf(result)]).toEqual([names, []]);
-    }
-    const cfg = join(folder, 'Edited.cfg');
-    writeFileSync(cfg, cfgOf('Edited'));
-    const { actions } = await inferTypes({ module: module(), cfg, libraryPaths: [] });
-    expect(actions.map(({ name }) => name).sort()).toEqual(names);
-  });
+  it(
+    'keeps its name on both checkers and in the types after the advised edit',
+    { tags: 'full' },
+    async () => {
+      const names = ['Either2', 'Put2', 'Reset2', 'Tick2'];
+      for (const checker of ['engine', 'tlc'] as const) {
+        const result = await check('Edited', checker);
+        expect([counted(result).sort(), notesOf(result)]).toEqual([names, []]);
+      }
+      const cfg = join(folder, 'Edited.cfg');
+      writeFileSync(cfg, cfgOf('Edited'));
+      const { actions } = await inferTypes({ module: module(), cfg, libraryPaths: [] });
+      expect(actions.map(({ name }) => name).sort()).toEqual(names);
+    },
+  );
 
   it('has no note if it quantifies an action, groups several, or picks from the state', async () => {
     const syntax = await loadSyntax({ module: module(), libraryPaths: [] });

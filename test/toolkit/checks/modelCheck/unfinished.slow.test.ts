@@ -65,7 +65,7 @@ describe.skipIf(!hasJava)('a search that is stopped', { timeout: 120_000 }, () =
     );
   });
 
-  it('says so if the spec makes TLC stop early', async () => {
+  it('says so if the spec makes TLC stop early', { tags: 'full' }, async () => {
     await writeModule(
       'Quit',
       String.raw`EXTENDS Naturals, TLC
@@ -81,17 +81,21 @@ Stop == TLCSet("exit", n = 2)`,
     expect(notes.join()).toContain('not every state was searched');
   });
 
-  it('is no pass if TLC stops itself at the time limit, and has either final or dated counts', async () => {
-    const { verdict, kind, generated, search } = await check('', {
-      checker: 'tlc',
-      timeoutMs: 2_000,
-    });
-    expect([verdict, kind]).toEqual(['unknown', 'timeout']);
-    expect(search.tlcProcess!.command).toContain('-Dtlc2.TLC.stopAfter=2');
-    // On a busy machine, TLC may be killed before it has stopped.
-    const wasKilled = search.tlcProcess!.exitCode === undefined;
-    const actions = search.coverage.filter(({ initial }) => !initial);
-    expect(wasKilled || (actions.length > 0 && generated > 5)).toBe(true);
-    expect(wasKilled || search.countsAgeSeconds === undefined).toBe(true);
-  });
+  it(
+    'is no pass if TLC stops itself at the time limit, and has either final or dated counts',
+    { tags: 'full' },
+    async () => {
+      const { verdict, kind, generated, search } = await check('', {
+        checker: 'tlc',
+        timeoutMs: 2_000,
+      });
+      expect([verdict, kind]).toEqual(['unknown', 'timeout']);
+      expect(search.tlcProcess!.command).toContain('-Dtlc2.TLC.stopAfter=2');
+      // On a busy machine, TLC may be killed before it has stopped.
+      const wasKilled = search.tlcProcess!.exitCode === undefined;
+      const actions = search.coverage.filter(({ initial }) => !initial);
+      expect(wasKilled || (actions.length > 0 && generated > 5)).toBe(true);
+      expect(wasKilled || search.countsAgeSeconds === undefined).toBe(true);
+    },
+  );
 });

@@ -99,11 +99,15 @@ describe.skipIf(!hasJava)('constants that no ASSUME separates', () => {
     ['NoAdmin', ['A'], tla`A \cap Admins = {}`],
     ['NotLeader', ['Leader'], 'Leader # Nil'],
     ['NoMember', ['Groups'], tla`Nil \notin (UNION Groups)`],
-  ])('refute %s by an overlap that the engine confirms', async (goal, any, assumption) => {
-    const { verdict, refutations } = await proveGoal(goal, any, { focus: goal });
-    expect(verdict).toBe('refuted');
-    expect(separatingAssumptions(refutations[0]!)).toEqual([assumption]);
-  });
+  ])(
+    'refute %s by an overlap that the engine confirms',
+    { tags: 'full' },
+    async (goal, any, assumption) => {
+      const { verdict, refutations } = await proveGoal(goal, any, { focus: goal });
+      expect(verdict).toBe('refuted');
+      expect(separatingAssumptions(refutations[0]!)).toEqual([assumption]);
+    },
+  );
 
   it('get the complete ASSUME, under which the claim is then proved', async () => {
     const { report } = await proveGoal('Both', ['A', 'B']);

@@ -61,11 +61,11 @@ it.skipIf(!hasJava)(
 
 it.skipIf(!hasJava)(
   'the model in the description of the search has nine states',
+  { tags: 'full', timeout: timeoutMs },
   async () => {
     await writeModule('Asking', codeBlocks('docs/internals/search.md', 'tla')[0]!);
     writeFileSync(join(folder, 'Asking.cfg'), 'INIT Init NEXT Next CONSTANT Procs = {a, b}');
     const { stdout } = runScript('npx bisim check Asking.tla --checker engine --no-deadlock');
     expect(stdout).toMatch(/Asking.cfg: ok\n +9 distinct states/);
   },
-  timeoutMs,
 );

@@ -72,22 +72,29 @@ describe.skipIf(!hasJava)('a proof', () => {
     writeFileSync(path, JSON.stringify({ schema: 'bisim.hints.1', proofs }));
   }
 
-  it('saves a minimal core, and then repeats the proof without searching', async () => {
-    writeHint('Other', {});
-    const sessions = vi.spyOn(solver, 'session');
-    const searched = (): boolean => sessions.mock.calls.some(([each]) => each.producesCores);
-    expect((await reportOf({}, true)).result).toBe('proved');
-    expect(searched()).toBe(true);
-    const text = readFileSync(path, 'utf8');
-    expect(JSON.parse(text)).toMatchObject({
-      proofs: { Other: { [id]: [{}] }, Inv: { [id]: [{ uses: ['StartedQueued', 'DoneQueued'] }] } },
-    });
-    sessions.mockClear();
-    await reportOf({}, true);
-    expect([searched(), readFileSync(path, 'utf8')]).toEqual([false, text]);
-    sessions.mockRestore();
-    expect((await reportOf()).notes.join()).not.toContain('hints.json');
-  });
+  it(
+    'saves a minimal core, and then repeats the proof without searching',
+    { tags: 'full' },
+    async () => {
+      writeHint('Other', {});
+      const sessions = vi.spyOn(solver, 'session');
+      const searched = (): boolean => sessions.mock.calls.some(([each]) => each.producesCores);
+      expect((await reportOf({}, true)).result).toBe('proved');
+      expect(searched()).toBe(true);
+      const text = readFileSync(path, 'utf8');
+      expect(JSON.parse(text)).toMatchObject({
+        proofs: {
+          Other: { [id]: [{}] },
+          Inv: { [id]: [{ uses: ['StartedQueued', 'DoneQueued'] }] },
+        },
+      });
+      sessions.mockClear();
+      await reportOf({}, true);
+      expect([searched(), readFileSync(path, 'utf8')]).toEqual([false, text]);
+      sessions.mockRestore();
+      expect((await reportOf()).notes.join()).not.toContain('hints.json');
+    },
+  );
 
   it('retains the hints that another proof saved while it ran', async () => {
     const saving = reportOf({ invariants: ['TypeOK'] }, true);
@@ -141,6 +148,7 @@ describe.skipIf(!hasJava)('a proof', () => {
 
   it.each([{ uses: [] }, { uses: ['Renamed'], strategy: 99 }])(
     'succeeds despite the stale hint %j',
+    { tags: 'full' },
     async (attempt) => {
       writeHint('Inv', attempt);
       const { result, notes } = await reportOf();

@@ -109,7 +109,7 @@ const obligation = ({ obligations }: ProofReport, id: string) =>
   obligations.find((each) => each.id === id)!;
 
 describe.skipIf(!hasJava)('a proof with imports', () => {
-  it('reuses every layer, and proves only what is new', async () => {
+  it('reuses every layer, and proves only what is new', { tags: 'full' }, async () => {
     await reportOf('Base');
     const report = await reportOf('Top');
     expect(report).toMatchObject({
@@ -204,7 +204,7 @@ ASSUME Limit \in Int /\ Limit >= Least
       overflow,
       { 'Base.tla': baseSpec.replace('n < Limit', 'n <= Limit - 1 \\/ n = 0') },
     ],
-  ])('is refuted by %s', async (_, id, files) => {
+  ])('is refuted by %s', { tags: 'full' }, async (_, id, files) => {
     expect((await reportOf('Layer')).result).toBe('proved');
     project.write(files);
     expect(obligation(await reportOf('Layer'), id).status).toBe('refuted');

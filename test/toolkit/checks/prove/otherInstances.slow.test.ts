@@ -49,14 +49,18 @@ describe.skipIf(!hasJava)('a constant that has to stay fixed', { timeout: 120_00
   it.each([
     ['Few', 'Node', expect.stringMatching(/^\{([^,]+,){7}[^,]+\}$/) as string],
     ['NotTwelve', 'Limit', '6'],
-  ])('does not hide that %s is false for another %s', async (lemma, constant, value) => {
-    const { exitCode, obligations } = await proveLemma(lemma);
-    expect(exitCode).toBe(1);
-    expect(obligations.find(({ status }) => status === 'refuted')).toMatchObject({
-      counterexample: { reachability: 'reachable', constants: { [constant]: value } },
-      chosenConstants: expect.arrayContaining([constant]) as string[],
-    });
-  });
+  ])(
+    'does not hide that %s is false for another %s',
+    { tags: 'full' },
+    async (lemma, constant, value) => {
+      const { exitCode, obligations } = await proveLemma(lemma);
+      expect(exitCode).toBe(1);
+      expect(obligations.find(({ status }) => status === 'refuted')).toMatchObject({
+        counterexample: { reachability: 'reachable', constants: { [constant]: value } },
+        chosenConstants: expect.arrayContaining([constant]) as string[],
+      });
+    },
+  );
 
   it('is a gap, and takes only values that the assumptions allow', async () => {
     const { exitCode, gaps, otherInstances } = await proveLemma('NotSix');

@@ -92,15 +92,19 @@ describe.skipIf(!hasJava)('suggest', () => {
       await orderRules({ ...base.source, cfgText: '' }),
     );
 
-  it('completes a proof with only the needed lemmas, under unused names', async () => {
-    const found = await suggestFor({});
-    expect(found).toMatchObject({ result: 'proved', states: 21, truncated: false });
-    expect(found.definitions.map(({ body }) => body).sort()).toEqual([
-      String.raw`TypeOK /\ Bounded /\ Lemma2 /\ Lemma3`,
-      'x <= Max',
-      'x >= y',
-    ]);
-  });
+  it(
+    'completes a proof with only the needed lemmas, under unused names',
+    { tags: 'full' },
+    async () => {
+      const found = await suggestFor({});
+      expect(found).toMatchObject({ result: 'proved', states: 21, truncated: false });
+      expect(found.definitions.map(({ body }) => body).sort()).toEqual([
+        String.raw`TypeOK /\ Bounded /\ Lemma2 /\ Lemma3`,
+        'x <= Max',
+        'x >= y',
+      ]);
+    },
+  );
 
   it('does not claim a proof for constants that violate the property', async () => {
     const found = await suggestFor({ scope: { any: ['Max'] } });
@@ -139,7 +143,7 @@ describe.skipIf(!hasJava)('suggest', () => {
     expect(texts).toContainEqual(expect.stringMatching(/^\\E \w+ \\in Token, \w+ \\in Pair : <</));
   });
 
-  it('never proposes a lemma that fails with larger constants', async () => {
+  it('never proposes a lemma that fails with larger constants', { tags: 'full' }, async () => {
     const search = await searchFor('Bounded', parseCfg('INIT Init NEXT Follow CONSTANT Max = 1'));
     await runYielding(search.prepare(), limits);
     await runYielding(search.enlarge(['Max']), limits);

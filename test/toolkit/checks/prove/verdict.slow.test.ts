@@ -54,17 +54,21 @@ const idsWith = ({ obligations }: ProveReport, wanted: string): string[] =>
   obligations.filter(({ status }) => status === wanted).map(({ id }) => id);
 
 describe.skipIf(!hasJava)('a successful proof', () => {
-  it('covers all constants, and lists the cfg entries that it ignores', async () => {
-    const text = await proveAndReport(
-      {},
-      bucketCfg({ extraEntries: 'CONSTRAINT Small PROPERTY Drains' }),
-    );
-    expect(text).toContain(
-      'ok: proved that Inv is inductive and implies Bounded for any Capacity, Clients that ASSUME allows',
-    );
-    expect(text).toMatch(/Not used +CONSTRAINT Small[^]*\[unproved-property\] .*PROPERTY Drains/);
-    expect(await proveAndReport({})).toContain('cached (exit 0)');
-  });
+  it(
+    'covers all constants, and lists the cfg entries that it ignores',
+    { tags: 'full' },
+    async () => {
+      const text = await proveAndReport(
+        {},
+        bucketCfg({ extraEntries: 'CONSTRAINT Small PROPERTY Drains' }),
+      );
+      expect(text).toContain(
+        'ok: proved that Inv is inductive and implies Bounded for any Capacity, Clients that ASSUME allows',
+      );
+      expect(text).toMatch(/Not used +CONSTRAINT Small[^]*\[unproved-property\] .*PROPERTY Drains/);
+      expect(await proveAndReport({})).toContain('cached (exit 0)');
+    },
+  );
 
   it('names a constant that had to keep its cfg value, and is inconclusive if that constant must be arbitrary', async () => {
     const invariants = ['Inv', 'FewServed'];
@@ -74,9 +78,12 @@ describe.skipIf(!hasJava)('a successful proof', () => {
     expect(await proveAndReport({ invariants, scope: { any: ['Clients'] } })).toContain('(exit 4)');
   });
 
-  it('fixes a counted set if the proof for any size is undecided, unless the set must be arbitrary', async () => {
-    project.write({
-      'Pairs.tla': String.raw`---- MODULE Pairs ----
+  it(
+    'fixes a counted set if the proof for any size is undecided, unless the set must be arbitrary',
+    { tags: 'full' },
+    async () => {
+      project.write({
+        'Pairs.tla': String.raw`---- MODULE Pairs ----
 EXTENDS Naturals, FiniteSets
 CONSTANTS Node, Limit
 ASSUME IsFiniteSet(Node) /\ Limit \in Nat
@@ -85,19 +92,20 @@ Init == links = {}
 Next == \E link \in Node \X Node : links' = links \cup {link}
 Inv == links \subseteq Node \X Node /\ Cardinality(links) <= Cardinality(Node) * Cardinality(Node)
 ====`,
-      'Pairs.cfg': 'INIT Init NEXT Next CONSTANTS Node = {a, b} Limit = 1',
-    });
-    const module = join(project.root, 'Pairs.tla');
-    const input = await loadInput({ module }, join(project.root, 'Pairs.cfg'));
-    const request = { ...input, invariants: ['Inv'], properties: [], rlimit: 200_000 };
-    const proveFor = (scope: ProofRequest['scope']) =>
-      prove({ ...request, scope, mayFixCountedSets: true }, { solver, cache });
-    const { verdict, scope, report } = await proveFor({ fixed: [] });
-    expect([verdict, scope?.open]).toEqual(['proved', ['Limit']]);
-    expect(report.constants[0]?.reason).toBe('counting it for any size is inconclusive');
-    expect(report.otherInstances).toHaveLength(7);
-    expect((await proveFor({ any: ['Node'] })).verdict).toBe('undecided');
-  });
+        'Pairs.cfg': 'INIT Init NEXT Next CONSTANTS Node = {a, b} Limit = 1',
+      });
+      const module = join(project.root, 'Pairs.tla');
+      const input = await loadInput({ module }, join(project.root, 'Pairs.cfg'));
+      const request = { ...input, invariants: ['Inv'], properties: [], rlimit: 200_000 };
+      const proveFor = (scope: ProofRequest['scope']) =>
+        prove({ ...request, scope, mayFixCountedSets: true }, { solver, cache });
+      const { verdict, scope, report } = await proveFor({ fixed: [] });
+      expect([verdict, scope?.open]).toEqual(['proved', ['Limit']]);
+      expect(report.constants[0]?.reason).toBe('counting it for any size is inconclusive');
+      expect(report.otherInstances).toHaveLength(7);
+      expect((await proveFor({ any: ['Node'] })).verdict).toBe('undecided');
+    },
+  );
 
   it('shows that two Byzantine quorums share a correct node', async () => {
     project.write({
@@ -265,10 +273,14 @@ describe.skipIf(!hasJava)('an intermediate lemma', () => {
     [['AlsoSmall', 'Small'], 'AlsoSmall'],
     [['Both'], 'Both!2'],
     [['Partial'], 'Partial'],
-  ])('among %j is refuted if it does not follow from those before it', async (lemmas, name) => {
-    const { report } = await outcomeOf({ lemmas, properties: ['Small'] });
-    expect([report.exitCode, idsWith(report, 'refuted')]).toEqual([1, [`implication//${name}`]]);
-  });
+  ])(
+    'among %j is refuted if it does not follow from those before it',
+    { tags: 'full' },
+    async (lemmas, name) => {
+      const { report } = await outcomeOf({ lemmas, properties: ['Small'] });
+      expect([report.exitCode, idsWith(report, 'refuted')]).toEqual([1, [`implication//${name}`]]);
+    },
+  );
 
   it('is a hypothesis of the steps, which then prove nothing unless it holds', async () => {
     const { report } = await outcomeOf({
@@ -351,7 +363,7 @@ describe.skipIf(!hasJava)('nothing is proved', () => {
       /not confirmed by the engine/,
     ],
     ['only some obligations tried', { focus: 'Conserved' }, {}, /skipped/],
-  ])('with %s', async (_, request, cfg, reason) => {
+  ])('with %s', { tags: 'full' }, async (_, request, cfg, reason) => {
     const text = await proveAndReport(request, bucketCfg(cfg));
     expect(text).toMatch(reason);
     expect(text).toContain('(exit 4)');

@@ -163,7 +163,7 @@ describe('a slow `start`', () => {
     expect(warnings).toEqual([expect.stringContaining('most of the time was spent in `start`')]);
   });
 
-  it('is accepted the first time, when it creates the shared store', async () => {
+  it('is accepted the first time, when it creates the shared store', { tags: 'full' }, async () => {
     const delaysMs = [1_100];
     const binding = startingIn(() => delaysMs.pop() ?? 0);
     expect((await run(model, binding)).warnings).toEqual([]);

@@ -61,21 +61,25 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
     project.remove();
   });
 
-  it('makes verify name the blocked function, whether it is a pure action or the history callback', async () => {
-    for (const [binding, name] of [
-      [blockingBindings.action, 'Apply'],
-      [blockingBindings.history, 'history'],
-    ] as const) {
-      project.write({ 'test/register.ts': binding, 'bisim.config.ts': config(8_000) });
-      const { exitCode, report } = await verifyInProcess(project);
-      expect([exitCode, report.problems.join()]).toEqual([
-        4,
-        expect.stringContaining(`(last started: ${name})`),
-      ]);
-    }
-  });
+  it(
+    'makes verify name the blocked function, whether it is a pure action or the history callback',
+    { tags: 'full' },
+    async () => {
+      for (const [binding, name] of [
+        [blockingBindings.action, 'Apply'],
+        [blockingBindings.history, 'history'],
+      ] as const) {
+        project.write({ 'test/register.ts': binding, 'bisim.config.ts': config(8_000) });
+        const { exitCode, report } = await verifyInProcess(project);
+        expect([exitCode, report.problems.join()]).toEqual([
+          4,
+          expect.stringContaining(`(last started: ${name})`),
+        ]);
+      }
+    },
+  );
 
-  it('is stopped while its module is loaded', async () => {
+  it('is stopped while its module is loaded', { tags: 'full' }, async () => {
     project.write({ 'test/register.ts': blockingBindings.load });
     const { exitCode, stderr } = await project.run([
       'replay',
@@ -112,7 +116,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
     },
   );
 
-  it('fails its Vitest suite, and lets the next suite run', async () => {
+  it('fails its Vitest suite, and lets the next suite run', { tags: 'full' }, async () => {
     mkdirSync(join(project.root, 'node_modules'));
     symlinkSync(repository, join(project.root, 'node_modules/bisim'));
     symlinkSync(join(repository, 'node_modules/vitest'), join(project.root, 'node_modules/vitest'));

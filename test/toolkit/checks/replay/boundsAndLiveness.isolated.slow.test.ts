@@ -97,7 +97,7 @@ describe.skipIf(!hasJava).each([
       }`,
   ],
 ])('%s code under a CONSTRAINT', { timeout: 120_000 }, (_, code) => {
-  it('conforms, including the step across the bound', async () => {
+  it('conforms, including the step across the bound', { tags: 'full' }, async () => {
     const report = await replay('Counter', code('s.on', 's.n + 1'));
     expect(report).toMatchObject({ verdict: 'ok', states: 7, edges: 6, replayed: 6 });
   });
@@ -134,10 +134,14 @@ describe.skipIf(!hasJava)('liveness of code that refines its spec', { timeout: 1
   const unchecked = ({ warnings = [] }: ReplayReport): string[] =>
     warnings.filter((text) => text.startsWith('not checked'));
 
-  it('holds if the code refuses only what the property does not need', async () => {
-    const report = await replay('Job', code('true', 'false'));
-    expect([report.verdict, unchecked(report)]).toEqual(['ok', []]);
-  });
+  it(
+    'holds if the code refuses only what the property does not need',
+    { tags: 'full' },
+    async () => {
+      const report = await replay('Job', code('true', 'false'));
+      expect([report.verdict, unchecked(report)]).toEqual(['ok', []]);
+    },
+  );
 
   it('is violated by a state in which the code refuses every fair action', async () => {
     const { failures } = await replay('Job', code('s.step === 0', 'false'));

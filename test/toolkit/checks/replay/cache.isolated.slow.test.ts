@@ -83,7 +83,7 @@ describe.skipIf(!hasJava)('a replay that passed before', () => {
     expect(await replayVerdict()).toEqual(freshPass);
   });
 
-  it('is not reused after a bug is introduced into the code', async () => {
+  it('is not reused after a bug is introduced into the code', { tags: 'full' }, async () => {
     project.write({
       'src/register.ts': `import './deep.ts';\n${code}`.replace(', value: c }', ' }'),
     });
@@ -94,6 +94,7 @@ describe.skipIf(!hasJava)('a replay that passed before', () => {
 
   it.runIf(hasWorkers)(
     'is not repeated or cached for an edited module that Node has kept',
+    { tags: 'full' },
     async () => {
       const withKept = code.replace('value: c }', 'value: written(c) }');
       project.write({
@@ -208,7 +209,7 @@ describe('the detection of code whose inputs can change without the cache notici
     expect(codeClosure(entry).opaque).toContain('package.json');
   });
 
-  it('flags none of the bindings of this project', () => {
+  it('flags none of the bindings of this project', { tags: 'full' }, () => {
     // Otherwise `npm run verify` would replay every graph again although nothing has changed.
     // `rooms` lists the spec directories.
     const bindings = config.rooms.flatMap(({ binding = [] }) => binding);

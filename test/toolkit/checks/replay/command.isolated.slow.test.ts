@@ -129,7 +129,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
   });
 
   for (const mode of ['tours', 'walk', 'simulate', 'simulation'] as const) {
-    it(`runs mode ${mode} on pure and on running code`, async () => {
+    it(`runs mode ${mode} on pure and on running code`, { tags: 'full' }, async () => {
       for (const binding of ['test/register.ts', 'test/running.ts']) {
         const report = await replayInProcess(binding, { mode, num: 5, steps: 300, depth: 40 });
         expect([report.verdict, report.reason]).toEqual(['ok', null]);
@@ -142,32 +142,37 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     });
   }
 
-  it('splits tours into shards and threads that together cover every edge', async () => {
-    const unsharded = (await replayWithCli('test/running.ts', '--mode', 'tours', '--parallel', '2'))
-      .report;
-    expect(unsharded).toMatchObject({ verdict: 'ok', replayed: unsharded.edges });
-    const boundFiles = await bindingFiles({ path: 'test/running.ts', from: project.root });
-    const coveredEdges = new Set<number>();
-    let paths = 0;
-    for (const index of [0, 1, 2]) {
-      const shard = { index, count: 3 };
-      const shardOutcome = await replayBinding(boundFiles, {
-        from: project.root,
-        here: true,
-        mode: 'tours',
-        shard,
+  it(
+    'splits tours into shards and threads that together cover every edge',
+    { tags: 'full' },
+    async () => {
+      const unsharded = (
+        await replayWithCli('test/running.ts', '--mode', 'tours', '--parallel', '2')
+      ).report;
+      expect(unsharded).toMatchObject({ verdict: 'ok', replayed: unsharded.edges });
+      const boundFiles = await bindingFiles({ path: 'test/running.ts', from: project.root });
+      const coveredEdges = new Set<number>();
+      let paths = 0;
+      for (const index of [0, 1, 2]) {
+        const shard = { index, count: 3 };
+        const shardOutcome = await replayBinding(boundFiles, {
+          from: project.root,
+          here: true,
+          mode: 'tours',
+          shard,
+        });
+        // The outcome has one flag per edge, which is 1 if this shard replayed the edge.
+        shardOutcome.taken!.forEach((isCovered, edge) => isCovered === 1 && coveredEdges.add(edge));
+        paths += shardOutcome.report.paths;
+      }
+      expect([paths, coveredEdges.size]).toEqual([unsharded.paths, unsharded.edges]);
+      const emptyShard = { mode: 'tours', shard: { index: 999, count: 1000 } } as const;
+      expect(await replayInProcess('test/running.ts', emptyShard)).toMatchObject({
+        verdict: 'violation',
+        failures: [{ kind: 'empty' }],
       });
-      // The outcome has one flag per edge, which is 1 if this shard replayed the edge.
-      shardOutcome.taken!.forEach((isCovered, edge) => isCovered === 1 && coveredEdges.add(edge));
-      paths += shardOutcome.report.paths;
-    }
-    expect([paths, coveredEdges.size]).toEqual([unsharded.paths, unsharded.edges]);
-    const emptyShard = { mode: 'tours', shard: { index: 999, count: 1000 } } as const;
-    expect(await replayInProcess('test/running.ts', emptyShard)).toMatchObject({
-      verdict: 'violation',
-      failures: [{ kind: 'empty' }],
-    });
-  });
+    },
+  );
 
   for (const [name, binding, kind] of [
     ['a lost update', 'test/lossy.ts', 'missing'],
@@ -175,31 +180,36 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     ['a missing guard in running code', 'test/laxRunning.ts', 'forbidden'],
     ['a bug that appears only after two answers', 'test/failsAfterTwoAnswers.ts', 'missing'],
   ] as const) {
-    it(`finds ${name}, and saves a trace that reproduces the failure`, async () => {
-      const report = await replayInProcess(binding, { save: `kept/${kind} 'of' ${name}` });
-      expect(report.verdict).toBe('violation');
-      const failure = report.failures.find((each) => each.kind === kind)!;
-      expect(failure.saved).toMatch(/register-[0-9a-f]{12}\.itf\.json$/);
-      // `saved` is the path of the trace file, and `repeat` is the command that replays it.
-      expect(failure.repeat).toContain('--trace');
-      expect(failure.enabled?.length).toBeGreaterThan(0);
-      // A forbidden step may leave the state unchanged, so only a missing step must have
-      // differences.
-      if (kind === 'missing') expect(failure.differences.length).toBeGreaterThan(0);
-      if (failure.kind === 'forbidden' && binding === 'test/lax.ts') {
-        expect(failure.falseGuards).toEqual(['call[c] = "applied"']);
-      }
-      const { '#meta': meta } = JSON.parse(readFileSync(failure.saved!, 'utf8')) as {
-        '#meta': { format: string };
-      };
-      expect(meta.format).toBe('ITF');
-      const rerun = await replayInProcess(binding, { traces: [failure.saved!] });
-      expect(rerun).toMatchObject({ verdict: 'violation', mode: 'trace', paths: 1 });
-      expect(rerun.failures[0]).toMatchObject({ kind, action: failure.action });
-      const correctBinding = report.subject === 'running' ? 'test/running.ts' : 'test/register.ts';
-      const onCorrectCode = await replayInProcess(correctBinding, { traces: [failure.saved!] });
-      expect([onCorrectCode.verdict, onCorrectCode.failures]).toEqual(['ok', []]);
-    });
+    it(
+      `finds ${name}, and saves a trace that reproduces the failure`,
+      { tags: 'full' },
+      async () => {
+        const report = await replayInProcess(binding, { save: `kept/${kind} 'of' ${name}` });
+        expect(report.verdict).toBe('violation');
+        const failure = report.failures.find((each) => each.kind === kind)!;
+        expect(failure.saved).toMatch(/register-[0-9a-f]{12}\.itf\.json$/);
+        // `saved` is the path of the trace file, and `repeat` is the command that replays it.
+        expect(failure.repeat).toContain('--trace');
+        expect(failure.enabled?.length).toBeGreaterThan(0);
+        // A forbidden step may leave the state unchanged, so only a missing step must have
+        // differences.
+        if (kind === 'missing') expect(failure.differences.length).toBeGreaterThan(0);
+        if (failure.kind === 'forbidden' && binding === 'test/lax.ts') {
+          expect(failure.falseGuards).toEqual(['call[c] = "applied"']);
+        }
+        const { '#meta': meta } = JSON.parse(readFileSync(failure.saved!, 'utf8')) as {
+          '#meta': { format: string };
+        };
+        expect(meta.format).toBe('ITF');
+        const rerun = await replayInProcess(binding, { traces: [failure.saved!] });
+        expect(rerun).toMatchObject({ verdict: 'violation', mode: 'trace', paths: 1 });
+        expect(rerun.failures[0]).toMatchObject({ kind, action: failure.action });
+        const correctBinding =
+          report.subject === 'running' ? 'test/running.ts' : 'test/register.ts';
+        const onCorrectCode = await replayInProcess(correctBinding, { traces: [failure.saved!] });
+        expect([onCorrectCode.verdict, onCorrectCode.failures]).toEqual(['ok', []]);
+      },
+    );
   }
 
   it.each(['test/register.ts', 'test/running.ts'])(
@@ -247,29 +257,36 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     expect(failure!.path!.length).toBe(7);
   });
 
-  it('stops code whose promise never settles or that loops forever, and reports uncaught errors', async () => {
-    const hang = 'if (name === answer) return new Promise(() => {});';
-    project.write({
-      'test/hang.ts': runningBindingSource.replace('const next =', `${hang} const next =`),
-      'test/loop.ts': runningBindingSource.replace('const next =', `${blockForever} const next =`),
-      'test/stray.ts': runningBindingSource.replace(
-        'const next =',
-        "void Promise.reject(new Error('stray')); const next =",
-      ),
-    });
-    const hangResult = await replayWithCli('test/hang.ts');
-    expect([hangResult.exitCode, hangResult.report.failures[0]!.kind]).toEqual([1, 'no-answer']);
-    const loopResult = await replayWithCli('test/loop.ts', '--timeout', '5');
-    expect([loopResult.exitCode, loopResult.report.verdict]).toEqual([4, 'unknown']);
-    expect(loopResult.report.reason).toMatch(
-      /was still blocking its thread .*\(last started: \w+\)$/,
-    );
-    const uncaught = await replayWithCli('test/stray.ts', '--steps', '200');
-    expect(uncaught.exitCode).toBe(1);
-    expect(uncaught.report.failures.at(-1)!.summary).toContain(
-      'uncaught exception in the code under test: stray',
-    );
-  });
+  it(
+    'stops code whose promise never settles or that loops forever, and reports uncaught errors',
+    { tags: 'full' },
+    async () => {
+      const hang = 'if (name === answer) return new Promise(() => {});';
+      project.write({
+        'test/hang.ts': runningBindingSource.replace('const next =', `${hang} const next =`),
+        'test/loop.ts': runningBindingSource.replace(
+          'const next =',
+          `${blockForever} const next =`,
+        ),
+        'test/stray.ts': runningBindingSource.replace(
+          'const next =',
+          "void Promise.reject(new Error('stray')); const next =",
+        ),
+      });
+      const hangResult = await replayWithCli('test/hang.ts');
+      expect([hangResult.exitCode, hangResult.report.failures[0]!.kind]).toEqual([1, 'no-answer']);
+      const loopResult = await replayWithCli('test/loop.ts', '--timeout', '5');
+      expect([loopResult.exitCode, loopResult.report.verdict]).toEqual([4, 'unknown']);
+      expect(loopResult.report.reason).toMatch(
+        /was still blocking its thread .*\(last started: \w+\)$/,
+      );
+      const uncaught = await replayWithCli('test/stray.ts', '--steps', '200');
+      expect(uncaught.exitCode).toBe(1);
+      expect(uncaught.report.failures.at(-1)!.summary).toContain(
+        'uncaught exception in the code under test: stray',
+      );
+    },
+  );
 
   it('leaves no files behind except the saved failures', () => {
     expect(readdirSync(project.temporary)).toEqual([]);

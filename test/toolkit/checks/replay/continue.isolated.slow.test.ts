@@ -78,7 +78,7 @@ describe('with a spec', () => {
     ['running', 'guided'],
     ['running', 'simulate'],
     ['running', 'overlap'],
-  ] as const)('finds the five bugs of %s code in mode %s', async (kind, mode) => {
+  ] as const)('finds the five bugs of %s code in mode %s', { tags: 'full' }, async (kind, mode) => {
     const report = await check({ pure, running }[kind], {
       mode,
       steps: 2_000,
@@ -103,23 +103,27 @@ describe('with a spec', () => {
     await expectEachRepeatsAlone(binding, report);
   });
 
-  it('draws a call that returns before its callbacks as open, and shows only what was observed', async () => {
-    const Toggle = (subject: Subject): void => {
-      const { open } = subject.state;
-      void Promise.resolve().then(() => (subject.state = { ...subject.state, open: !open }));
-    };
-    const report = await check({
-      ...running,
-      actions: { Toggle },
-      ignored: ['Light', 'Restock', 'Sell'],
-      hidden: ['stock', 'sold', 'lit'],
-      observe: ({ state }: Subject) => ({ open: state.open }),
-    });
-    const { steps, modelSteps, schedule } = failureView(report.failures[0] as ReplayFailure);
-    expect(columnCount(scheduleLayout(schedule!.events).spans)).toBe(2);
-    for (const { action, state } of [steps.at(-1)!, modelSteps!.at(-1)!])
-      expect([action, state]).toEqual(['Toggle || Toggle', { open: 'TRUE' }]);
-  });
+  it(
+    'draws a call that returns before its callbacks as open, and shows only what was observed',
+    { tags: 'full' },
+    async () => {
+      const Toggle = (subject: Subject): void => {
+        const { open } = subject.state;
+        void Promise.resolve().then(() => (subject.state = { ...subject.state, open: !open }));
+      };
+      const report = await check({
+        ...running,
+        actions: { Toggle },
+        ignored: ['Light', 'Restock', 'Sell'],
+        hidden: ['stock', 'sold', 'lit'],
+        observe: ({ state }: Subject) => ({ open: state.open }),
+      });
+      const { steps, modelSteps, schedule } = failureView(report.failures[0] as ReplayFailure);
+      expect(columnCount(scheduleLayout(schedule!.events).spans)).toBe(2);
+      for (const { action, state } of [steps.at(-1)!, modelSteps!.at(-1)!])
+        expect([action, state]).toEqual(['Toggle || Toggle', { open: 'TRUE' }]);
+    },
+  );
 
   it('saves what it has found when it is interrupted', async () => {
     const controller = new AbortController();
@@ -162,17 +166,21 @@ describe('without a spec', () => {
     await db.set('views', views + 1);
   }
 
-  it('counts a race once, whatever the rival, the step and the caller of its helper', async () => {
-    const Browse = async (subject: Subject): Promise<void> => {
-      await subject.db.get('balance');
-      await View(subject);
-    };
-    const report = await check(bind({ View, Browse, Boost: ({ db }) => db.add('views', 5) }));
-    expect(bugsOf(report)).toHaveLength(1);
-    expect(report.failures[0]!.occurrences).toBeGreaterThan(10);
-  });
+  it(
+    'counts a race once, whatever the rival, the step and the caller of its helper',
+    { tags: 'full' },
+    async () => {
+      const Browse = async (subject: Subject): Promise<void> => {
+        await subject.db.get('balance');
+        await View(subject);
+      };
+      const report = await check(bind({ View, Browse, Boost: ({ db }) => db.add('views', 5) }));
+      expect(bugsOf(report)).toHaveLength(1);
+      expect(report.failures[0]!.occurrences).toBeGreaterThan(10);
+    },
+  );
 
-  it('tells apart two races of one action on one value', async () => {
+  it('tells apart two races of one action on one value', { tags: 'full' }, async () => {
     const Twice = async (subject: Subject): Promise<void> => {
       await View(subject);
       const views = await subject.db.get('views');
@@ -181,7 +189,7 @@ describe('without a spec', () => {
     expect(bugsOf(await check(bind({ Twice })))).toEqual(['Twice: views', 'Twice: views']);
   });
 
-  it('finds a race that lies within the window of another', async () => {
+  it('finds a race that lies within the window of another', { tags: 'full' }, async () => {
     const Pay = async ({ db }: Subject): Promise<void> => {
       const views = await db.get('views');
       const balance = await db.get('balance');
@@ -211,7 +219,7 @@ describe('without a spec', () => {
     await expectEachRepeatsAlone(binding, report);
   });
 
-  it('changes nothing for correct code', async () => {
+  it('changes nothing for correct code', { tags: 'full' }, async () => {
     const binding = bind({ Add: ({ db }) => db.add('views', 1) });
     const { seconds: _, ...plain } = await check(binding, { continue: false });
     expect(await check(binding)).toMatchObject({ ...plain, verdict: 'ok' });

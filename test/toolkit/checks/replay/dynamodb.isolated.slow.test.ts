@@ -54,6 +54,7 @@ describe('the choices of DynamoDB', () => {
     ['one-page', ['Buy', 'CountOrders'], 'a page that ends', 'short-pages'],
   ])(
     'expose %s without a fault, at a line of the code',
+    { tags: 'full' },
     async (bug, actions, choice, behaviour) => {
       const { failures } = await replay(shop(actions, bug, { faults: 0 }));
       const chosen = failures[0]!.schedule!.events.filter(({ result }) => result?.includes(choice));
@@ -70,19 +71,23 @@ describe('the choices of DynamoDB', () => {
     expect(failure!.differences[0]!.parts[0]!.at).toMatch(/^shop\[<</);
   });
 
-  it('let a rival run between a lost reply and its retry, among the short races', async () => {
-    const [TableName, Key] = ['users', { name: 'ann' }];
-    const Delete = { TableName, Key, ConditionExpression: 'attribute_exists(isHired)' };
-    const actions = {
-      Hire: (db: DynamoDBDocument) => db.put({ TableName, Item: { ...Key, isHired: true } }),
-      Fire: (db: DynamoDBDocument) => db.transactWrite({ TransactItems: [{ Delete }] }),
-    };
-    const start = startOn((client) => DynamoDBDocument.from(client));
-    const { verdict } = await replay({ start, actions, overlap: { faults: 0 } }, { steps: 40 });
-    expect(verdict).toBe('violation');
-  });
+  it(
+    'let a rival run between a lost reply and its retry, among the short races',
+    { tags: 'full' },
+    async () => {
+      const [TableName, Key] = ['users', { name: 'ann' }];
+      const Delete = { TableName, Key, ConditionExpression: 'attribute_exists(isHired)' };
+      const actions = {
+        Hire: (db: DynamoDBDocument) => db.put({ TableName, Item: { ...Key, isHired: true } }),
+        Fire: (db: DynamoDBDocument) => db.transactWrite({ TransactItems: [{ Delete }] }),
+      };
+      const start = startOn((client) => DynamoDBDocument.from(client));
+      const { verdict } = await replay({ start, actions, overlap: { faults: 0 } }, { steps: 40 });
+      expect(verdict).toBe('violation');
+    },
+  );
 
-  it('let correct code pass, and the result lists what was excused', async () => {
+  it('let correct code pass, and the result lists what was excused', { tags: 'full' }, async () => {
     const binding = shop(Object.keys(races.actions), undefined, { stale: ['Staff'] });
     const report = await replay(binding, { steps: 1_500 });
     expect(report).toMatchObject({
@@ -95,7 +100,7 @@ describe('the choices of DynamoDB', () => {
   it.each<[string, Bug | undefined, OverlapOptions]>([
     ['the writes of an action that may be stale', 'no-condition', { stale: ['Like'] }],
     ['a conflict with an effect in strict mode', undefined, { strict: true }],
-  ])('do not excuse %s', async (_, bug, overlap) => {
+  ])('do not excuse %s', { tags: 'full' }, async (_, bug, overlap) => {
     expect((await replay(shop(['Like'], bug, overlap))).verdict).toBe('violation');
   });
 
@@ -109,21 +114,28 @@ describe('the choices of DynamoDB', () => {
   it.each([
     [[], 'violation'],
     [['missing'], 'ok'],
-  ])('excuse only the errors %j after an unprocessed key', async (errors, verdict) => {
-    const Keys = [{ name: 'ann' }, { name: 'bob' }];
-    const on = scratchTables({ tables: [usersTable, shopTable], items: { users: Keys } });
-    const Pair = async (db: DynamoDBDocument): Promise<void> => {
-      const { Responses } = await db.batchGet({ RequestItems: { users: { Keys } } });
-      if (Responses!['users']!.length < 2) throw new Error('missing');
-      await db.put({ TableName: 'shop', Item: { pk: 'ann', sk: 'bob' } });
-    };
-    const start = startOn((client) => DynamoDBDocument.from(client), on);
-    const report = await replay({ start, actions: { Pair }, overlap: { errors } }, { steps: 100 });
-    expect(report.verdict).toBe(verdict);
-    for (const { text } of report.failures) expect(text).toContain('`overlap.errors`');
-  });
+  ])(
+    'excuse only the errors %j after an unprocessed key',
+    { tags: 'full' },
+    async (errors, verdict) => {
+      const Keys = [{ name: 'ann' }, { name: 'bob' }];
+      const on = scratchTables({ tables: [usersTable, shopTable], items: { users: Keys } });
+      const Pair = async (db: DynamoDBDocument): Promise<void> => {
+        const { Responses } = await db.batchGet({ RequestItems: { users: { Keys } } });
+        if (Responses!['users']!.length < 2) throw new Error('missing');
+        await db.put({ TableName: 'shop', Item: { pk: 'ann', sk: 'bob' } });
+      };
+      const start = startOn((client) => DynamoDBDocument.from(client), on);
+      const report = await replay(
+        { start, actions: { Pair }, overlap: { errors } },
+        { steps: 100 },
+      );
+      expect(report.verdict).toBe(verdict);
+      for (const { text } of report.failures) expect(text).toContain('`overlap.errors`');
+    },
+  );
 
-  it('can be left out, which the result says', async () => {
+  it('can be left out, which the result says', { tags: 'full' }, async () => {
     const on = scratchTables({ tables: [usersTable], without: ['stale-reads'] });
     const report = await replay(shop(['Register', 'MayLogIn'], 'eventual-read', {}, on), {
       steps: 100,
@@ -233,17 +245,21 @@ describe("the code's own client", async () => {
   it.each([
     [{}, 'violation'],
     [{ maxAttempts: 1 }, 'ok'],
-  ])('is redirected with %j, and reads no credentials', async (options, verdict) => {
-    const service = new Shop(ownClient(options), 'plain-add');
-    const readFile = vi.spyOn(fs, 'readFile');
-    onTestFinished(() => readFile.mockRestore());
-    const report = await replay(
-      { ...shop(['Restock']), start: startOn(() => service) },
-      { steps: 50 },
-    );
-    expect([report.verdict, connections, credentials.mock.calls]).toEqual([verdict, 0, []]);
-    expect(JSON.stringify(readFile.mock.calls)).not.toContain('.aws');
-  });
+  ])(
+    'is redirected with %j, and reads no credentials',
+    { tags: 'full' },
+    async (options, verdict) => {
+      const service = new Shop(ownClient(options), 'plain-add');
+      const readFile = vi.spyOn(fs, 'readFile');
+      onTestFinished(() => readFile.mockRestore());
+      const report = await replay(
+        { ...shop(['Restock']), start: startOn(() => service) },
+        { steps: 50 },
+      );
+      expect([report.verdict, connections, credentials.mock.calls]).toEqual([verdict, 0, []]);
+      expect(JSON.stringify(readFile.mock.calls)).not.toContain('.aws');
+    },
+  );
 
   const headers = { 'X-Amz-Target': 'DynamoDB_20120810.PutItem' };
   it.each<[string, () => Promise<unknown>]>([

@@ -119,7 +119,7 @@ describe('unprocessed items in several rounds', () => {
     ['throws', 'ok but unprocessed-rounds', throws, {}],
     ['throws as declared', 'ok', throws, { overlap: { errors: ['throttled'] } }],
     ['returns what is left', 'ok but unprocessed-rounds', (db) => clear(db, 3), {}],
-  ])('a writer that %s: %s', async (_, expected, Clear, options) => {
+  ])('a writer that %s: %s', { tags: 'full' }, async (_, expected, Clear, options) => {
     expect(await outcome({ Clear }, options)).toBe(expected);
   });
 
@@ -144,7 +144,7 @@ describe('unprocessed items in several rounds', () => {
 it.each([
   ['position', 'violation'],
   ['key', 'ok'],
-])('finding an item of a batch by its %s: %s', async (mode, expected) => {
+])('finding an item of a batch by its %s: %s', { tags: 'full' }, async (mode, expected) => {
   const Load: Action = async (db) => {
     const { Responses } = await db.batchGet({ RequestItems: { users: { Keys: keys } } });
     return Responses![TableName]!.find(({ name }, i) => (mode === 'key' ? name === 'cy' : i === 2));
@@ -160,36 +160,49 @@ describe('a short page under Limit', () => {
     ['cursor', { mustSurvive }, 'ok'],
     ['length', {}, 'ok but short-pages-under-limit'],
     ['length', { without: ['short-pages'] }, 'ok'],
-  ])('a loop that ends by the %s, with %j: %s', async (mode, options, expected) => {
-    const count = async (db: Db, ExclusiveStartKey?: Item): Promise<number> => {
-      const page = await db.scan({ TableName, Limit: 10, ConsistentRead: true, ExclusiveStartKey });
-      const isLast = mode === 'length' ? page.Count! < 10 : page.LastEvaluatedKey === undefined;
-      return page.Count! + (isLast ? 0 : await count(db, page.LastEvaluatedKey));
-    };
-    expect(await outcome({ Count: (db) => count(db), Touch }, options)).toBe(expected);
-  });
+  ])(
+    'a loop that ends by the %s, with %j: %s',
+    { tags: 'full' },
+    async (mode, options, expected) => {
+      const count = async (db: Db, ExclusiveStartKey?: Item): Promise<number> => {
+        const page = await db.scan({
+          TableName,
+          Limit: 10,
+          ConsistentRead: true,
+          ExclusiveStartKey,
+        });
+        const isLast = mode === 'length' ? page.Count! < 10 : page.LastEvaluatedKey === undefined;
+        return page.Count! + (isLast ? 0 : await count(db, page.LastEvaluatedKey));
+      };
+      expect(await outcome({ Count: (db) => count(db), Touch }, options)).toBe(expected);
+    },
+  );
 });
 
 it.each([
   ['TransactionCanceledException', 'violation'],
   ['TransactionConflictException', 'violation'],
   ['no error', 'ok'],
-])('a plain write and a transaction that swallow %s: %s', async (swallowed, expected) => {
-  const finish = async (write: Promise<unknown>): Promise<void> => {
-    await write.catch((error: Error) => {
-      if (error.name !== swallowed) throw error;
-    });
-  };
-  // Transactions wait for each other, so that only a plain write can cancel one.
-  const queues = new WeakMap<Db, Promise<void>>();
-  const Transact: Action = (db) => {
-    const send = () => finish(db.transactWrite({ TransactItems: [{ Update: increment() }] }));
-    queues.set(db, queues.get(db)?.then(send, send) ?? send());
-    return queues.get(db)!;
-  };
-  const Write: Action = (db) => finish(db.update(increment()));
-  expect(await outcome({ Transact, Write }, { without: ['lost-replies'] })).toBe(expected);
-});
+])(
+  'a plain write and a transaction that swallow %s: %s',
+  { tags: 'full' },
+  async (swallowed, expected) => {
+    const finish = async (write: Promise<unknown>): Promise<void> => {
+      await write.catch((error: Error) => {
+        if (error.name !== swallowed) throw error;
+      });
+    };
+    // Transactions wait for each other, so that only a plain write can cancel one.
+    const queues = new WeakMap<Db, Promise<void>>();
+    const Transact: Action = (db) => {
+      const send = () => finish(db.transactWrite({ TransactItems: [{ Update: increment() }] }));
+      queues.set(db, queues.get(db)?.then(send, send) ?? send());
+      return queues.get(db)!;
+    };
+    const Write: Action = (db) => finish(db.update(increment()));
+    expect(await outcome({ Transact, Write }, { without: ['lost-replies'] })).toBe(expected);
+  },
+);
 
 describe('a request that lands after its retry', () => {
   const blindly = async (db: Db, stamp: number): Promise<void> => {
@@ -217,7 +230,7 @@ describe('a request that lands after its retry', () => {
     ['another call', {}, 'ok but late-requests', twoCalls(blindly)],
     ['another call', { mustSurvive }, 'violation', twoCalls(blindly)],
     ['nothing', { mustSurvive }, 'ok', { ...oneCall(ifNewer), ...twoCalls(ifNewer) }],
-  ])('and can undo %s, with %j: %s', async (_, options, expected, actions) => {
+  ])('and can undo %s, with %j: %s', { tags: 'full' }, async (_, options, expected, actions) => {
     expect(await outcome(actions, options)).toBe(expected);
   });
 });
@@ -235,19 +248,23 @@ describe('the time of requests', () => {
     return (await write.catch(falseIfConditionFails)) ? 'added' : Add(db);
   };
 
-  it('makes a timestamp a version, except in a schedule that was saved without it', async () => {
-    const run = { steps: 200 };
-    const [failure] = (await replay({ Add }, { without, run, requestMs: 0 })).failures;
-    expect(await outcome({ Add }, { without, run })).toBe('ok');
-    const folder = mkdtempSync(join(tmpdir(), 'bisim-dynamodb-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const file = join(folder, 'add.schedule.json');
-    writeFileSync(file, serializeSchedule('users', failure!));
-    const { failures } = await replay({ Add }, { without, run: { traces: [file] } });
-    expect(failures[0]!.text).toContain('`requestMs: 1`');
-  });
+  it(
+    'makes a timestamp a version, except in a schedule that was saved without it',
+    { tags: 'full' },
+    async () => {
+      const run = { steps: 200 };
+      const [failure] = (await replay({ Add }, { without, run, requestMs: 0 })).failures;
+      expect(await outcome({ Add }, { without, run })).toBe('ok');
+      const folder = mkdtempSync(join(tmpdir(), 'bisim-dynamodb-'));
+      onTestFinished(() => rmSync(folder, { recursive: true }));
+      const file = join(folder, 'add.schedule.json');
+      writeFileSync(file, serializeSchedule('users', failure!));
+      const { failures } = await replay({ Add }, { without, run: { traces: [file] } });
+      expect(failures[0]!.text).toContain('`requestMs: 1`');
+    },
+  );
 
-  it('does not make one race several failures', async () => {
+  it('does not make one race several failures', { tags: 'full' }, async () => {
     const Lose: Action = async (db) => {
       const score = Number((await read(db))['score']) + 1;
       await db.put({ TableName, Item: { ...Key, score, stamp: Date.now() } });
@@ -269,7 +286,7 @@ describe('the time of requests', () => {
   it.each<[Options, string]>([
     [{}, 'ok but request-time'],
     [{ requestMs: 1 }, 'violation'],
-  ])('shows in a returned duration, with %j: %s', async (options, expected) => {
+  ])('shows in a returned duration, with %j: %s', { tags: 'full' }, async (options, expected) => {
     const Measure: Action = async (db) => {
       const startMs = Date.now();
       await read(db);

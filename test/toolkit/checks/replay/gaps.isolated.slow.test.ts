@@ -289,7 +289,7 @@ describe('overlapping calls', () => {
       ['identity', (stored: Owner) => stored === owner],
       ['private fields', (stored: Owner) => owner.equals(stored)],
       ['clone', (stored: Owner) => typeof structuredClone(stored) === 'object'],
-    ])('pass with a gap if the code needs their %s', async (_, isOwner) => {
+    ])('pass with a gap if the code needs their %s', { tags: 'full' }, async (_, isOwner) => {
       const { verdict, gaps } = await searchAs(isOwner, atomically);
       expect([verdict, gaps]).toEqual(['ok', ['unwrapped-handle:owner', 'no-schedule-bound']]);
     });

@@ -159,7 +159,7 @@ describe('a network', () => {
     expect(report).toEqual(reportOf(undeclared(bindingOf(code))));
   };
 
-  it('covers every edge of correct code, with and without decoding', () => {
+  it('covers every edge of correct code, with and without decoding', { tags: 'full' }, () => {
     const binding = bindingOf({});
     const report = reportOf(binding);
     expect(report).toMatchObject({ verdict: 'ok', replayed: graph.edgeCount });
@@ -169,34 +169,34 @@ describe('a network', () => {
     expect(reportOf({ ...binding, key }, true)).toEqual(report);
   });
 
-  it('reports a step that the code refuses', () => {
+  it('reports a step that the code refuses', { tags: 'full' }, () => {
     expectSameReport({ tick: (node) => (isLate(node) ? undefined : tick(node)) }, 'missing');
   });
 
-  it('reports a step that the model forbids', () => {
+  it('reports a step that the model forbids', { tags: 'full' }, () => {
     expectSameReport(
       { receive: (node, m) => (isLate(node) ? node : receive(node, m)) },
       'forbidden',
     );
   });
 
-  it('reports a wrong result', () => {
+  it('reports a wrong result', { tags: 'full' }, () => {
     const wrong = (node: Node) => tick(isLate(node) ? { ...node, seen: 0 } : node);
     expectSameReport({ tick: wrong }, 'forbidden');
   });
 
-  it('reports code that mutates its input', () => {
+  it('reports code that mutates its input', { tags: 'full' }, () => {
     const mutating = (node: Node) => tick(isLate(node) ? Object.assign(node, { seen: 3 }) : node);
     expectSameReport({ tick: mutating }, 'mutated');
   });
 
-  it('reports code that depends on another node', () => {
+  it('reports code that depends on another node', { tags: 'full' }, () => {
     const peeking = (node: Node, { nodes }: System) =>
       Object.values(nodes).every(({ seen }) => seen === 2) ? undefined : tick(node);
     expectSameReport({ tick: peeking }, 'missing');
   });
 
-  it('tells apart nodes that have the same view and differ inside', () => {
+  it('tells apart nodes that have the same view and differ inside', { tags: 'full' }, () => {
     // The marked nodes occur in a single state, and are otherwise equal to nodes seen long before.
     const target = graph.edgeOffset.findLastIndex(
       (offset, n) => graph.edgeOffset[n + 1]! > offset + 2,
@@ -236,7 +236,7 @@ describe('a network', () => {
     expect(kindsOf({ tick: flaky })).toHaveLength(1);
   });
 
-  it('reports code that goes wrong only when an input recurs', () => {
+  it('reports code that goes wrong only when an input recurs', { tags: 'full' }, () => {
     const counts = new Map<string, number>();
     const tiring = (node: Node): Node | undefined => {
       const key = `${node.count} ${node.seen}`;
@@ -246,16 +246,20 @@ describe('a network', () => {
     expect(kindsOf({ tick: tiring })).toContain('missing');
   });
 
-  it('reports code in which one action leaves state in a closure for another', () => {
-    let previous: Node | undefined;
-    const kinds = kindsOf({
-      tick: (node) => tick((previous = node)),
-      receive: (node, m) => (previous && isLate(previous) ? undefined : receive(node, m)),
-    });
-    expect(kinds).not.toEqual([]);
-  });
+  it(
+    'reports code in which one action leaves state in a closure for another',
+    { tags: 'full' },
+    () => {
+      let previous: Node | undefined;
+      const kinds = kindsOf({
+        tick: (node) => tick((previous = node)),
+        receive: (node, m) => (previous && isLate(previous) ? undefined : receive(node, m)),
+      });
+      expect(kinds).not.toEqual([]);
+    },
+  );
 
-  it('reports a refused step that changes a private field', () => {
+  it('reports a refused step that changes a private field', { tags: 'full' }, () => {
     class Cell {
       #value: number;
       constructor(value: number) {
@@ -357,7 +361,7 @@ describe.each([
     return replayGraph(counters, binding, { ...options, parameterNames: { Tick: ['n'] } });
   };
 
-  it('take every step, even with memoizeSteps', () => {
+  it('take every step, even with memoizeSteps', { tags: 'full' }, () => {
     let callCount = 0;
     const result = replayCounters((count) => {
       callCount += 1;

@@ -50,11 +50,15 @@ async function verdictOf(flip: (redis: Redis) => Promise<number>, options?: Inte
   return verdict;
 }
 
-it('passes code that relies on the order of replies, unless the store has several connections', async () => {
-  expect(await verdictOf((redis) => redis.flip())).toBe('ok');
-  expect(await verdictOf((redis) => redis.multi().exec())).toBe('ok');
-  expect(await verdictOf((redis) => redis.flip(), { ordered: false })).toBe('violation');
-});
+it(
+  'passes code that relies on the order of replies, unless the store has several connections',
+  { tags: 'full' },
+  async () => {
+    expect(await verdictOf((redis) => redis.flip())).toBe('ok');
+    expect(await verdictOf((redis) => redis.multi().exec())).toBe('ok');
+    expect(await verdictOf((redis) => redis.flip(), { ordered: false })).toBe('violation');
+  },
+);
 
 it('still finds a race between two commands', async () => {
   expect(await verdictOf(async (redis) => redis.set(1 - (await redis.get())))).toBe('violation');

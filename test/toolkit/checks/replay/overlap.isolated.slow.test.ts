@@ -129,23 +129,27 @@ describe('a lock', () => {
     expect((await failureOf(lockModel, overSockets({ overlap: true }))).kind).toBe('forbidden');
   });
 
-  it('passes if it checks and acts atomically', async () => {
+  it('passes if it checks and acts atomically', { tags: 'full' }, async () => {
     const atomic = lockBinding((s, c) => turn().then(() => s.holder === '' && (s.holder = c)));
     for (const seed of seeds) expect(await failureOf(lockModel, atomic, seed)).toBeUndefined();
   });
 
-  it('fails if both callers back off, unless the code refines the spec', async () => {
-    const backOff = async (s: Lock, c: string): Promise<unknown> => {
-      s.contenders += 1;
-      await turn();
-      const isAlone = s.contenders === 1;
-      await turn();
-      s.contenders -= 1;
-      return isAlone && s.holder === '' && (s.holder = c);
-    };
-    expect((await failureOf(lockModel, lockBinding(backOff))).kind).toBe('forbidden');
-    expect(await failureOf(lockModel, lockBinding(backOff, { refines: true }))).toBeUndefined();
-  });
+  it(
+    'fails if both callers back off, unless the code refines the spec',
+    { tags: 'full' },
+    async () => {
+      const backOff = async (s: Lock, c: string): Promise<unknown> => {
+        s.contenders += 1;
+        await turn();
+        const isAlone = s.contenders === 1;
+        await turn();
+        s.contenders -= 1;
+        return isAlone && s.holder === '' && (s.holder = c);
+      };
+      expect((await failureOf(lockModel, lockBinding(backOff))).kind).toBe('forbidden');
+      expect(await failureOf(lockModel, lockBinding(backOff, { refines: true }))).toBeUndefined();
+    },
+  );
 
   it.each([
     ['blocks', () => new Promise(() => undefined)],
@@ -167,7 +171,7 @@ describe('a lock', () => {
   it.each([
     ['no-answer', () => new Promise(() => undefined)],
     ['threw', () => Promise.reject(new Error('already locked'))],
-  ])('fails with %s if every caller loses the race', async (kind, loseRace) => {
+  ])('fails with %s if every caller loses the race', { tags: 'full' }, async (kind, loseRace) => {
     const acquire = async (s: Lock, c: string): Promise<unknown> => {
       if (s.holder !== '') return false;
       s.contenders += 1;
@@ -196,7 +200,7 @@ describe('a lock', () => {
     expect(verdict).toBe('ok');
   });
 
-  it('trusts a synchronous result only in strict mode', async () => {
+  it('trusts a synchronous result only in strict mode', { tags: 'full' }, async () => {
     const lazy = (s: Lock, c: string): boolean => {
       if (s.holder !== '') return false;
       queueMicrotask(() => (s.holder ||= c));
@@ -251,19 +255,23 @@ async function readThenWrite(s: Counter): Promise<void> {
 describe('a counter', () => {
   const model = counterModel('Increment');
 
-  it('is not pushed past a bound that the binding checks', async () => {
+  it('is not pushed past a bound that the binding checks', { tags: 'full' }, async () => {
     const atomic = counterBinding((s) => turn().then(() => (s.n += 1)));
     for (const seed of seeds) expect(await failureOf(model, atomic, seed)).toBeUndefined();
   });
 
-  it('fails with two calls in the first state where it loses an update', async () => {
-    const binding = counterBinding((s) => (s.n < 2 ? (s.n += 1) : readThenWrite(s)));
-    for (const seed of seeds) {
-      const { path, overlap, differences } = await failureOf(model, binding, seed);
-      expect(path!.length + overlap!.calls.length).toBe(4);
-      expect(differences).toMatchObject([{ variable: 'n', code: '3', model: '4' }]);
-    }
-  });
+  it(
+    'fails with two calls in the first state where it loses an update',
+    { tags: 'full' },
+    async () => {
+      const binding = counterBinding((s) => (s.n < 2 ? (s.n += 1) : readThenWrite(s)));
+      for (const seed of seeds) {
+        const { path, overlap, differences } = await failureOf(model, binding, seed);
+        expect(path!.length + overlap!.calls.length).toBe(4);
+        expect(differences).toMatchObject([{ variable: 'n', code: '3', model: '4' }]);
+      }
+    },
+  );
 
   it("gets no overlapping calls if the action's name suggests that it waits, as ClockTick does", async () => {
     const binding = counterBinding(readThenWrite, {}, 'ClockTick');
@@ -273,7 +281,7 @@ describe('a counter', () => {
     expect(result).toMatchObject({ verdict: 'ok', paths: 0 });
   });
 
-  it('reproduces a race that depends on the schedule from its seed', async () => {
+  it('reproduces a race that depends on the schedule from its seed', { tags: 'full' }, async () => {
     const binding = counterBinding(
       async (s) => {
         const store = s.runtime.interleave({
@@ -291,7 +299,7 @@ describe('a counter', () => {
     }
   });
 
-  it('finds a race that needs the second call to start late', async () => {
+  it('finds a race that needs the second call to start late', { tags: 'full' }, async () => {
     const binding = counterBinding(async (s) => {
       if (s.busy > 0) return (s.n += 1);
       await turn();

@@ -43,7 +43,7 @@ it('finds the race in memory, and passes its fix', async () => {
   expect(fixed.stdout).toContain(pass);
 });
 
-it('finds the race on DynamoDB, and passes its fix', async () => {
+it('finds the race on DynamoDB, and passes its fix', { tags: 'full' }, async () => {
   const racy = await replay('dynamoRaces.ts', 60);
   expect(racy.exitCode, racy.stdout + racy.stderr).toBe(1);
   const fixed = await replay('dynamoRaces.ts', 60, withFunction('dynamoShop.ts', dynamoFix));

@@ -254,7 +254,7 @@ describe('replay of code with a seeded bug', () => {
     ).toBe(true);
   });
 
-  it('catches the removal or redirection of any single edge of the graph', () => {
+  it('catches the removal or redirection of any single edge of the graph', { tags: 'slow' }, () => {
     const graph = votingGraph();
     for (let edge = 0; edge < graph.edgeCount; edge += 1) {
       const label = graph.labels[graph.edgeLabel[edge]!]!.action;

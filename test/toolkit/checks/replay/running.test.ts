@@ -328,18 +328,22 @@ describe('random walks of the model and the code in lockstep', () => {
   const walk = (binding: VotingBinding, overrides: object = {}) =>
     walkRunning(graph, binding, { ...baseOptions, seed: 1, steps: 2_000, depth: 60, ...overrides });
 
-  it('cover nearly every edge of correct code, deterministically for a seed', async () => {
-    const [first, sameSeed, otherSeed] = [
-      await walk(runningVoting()),
-      await walk(runningVoting()),
-      await walk(runningVoting(), { seed: 2 }),
-    ];
-    expect(first).toMatchObject({ verdict: 'ok', failed: [] });
-    expect(first.coverage.replayed).toBeGreaterThan(graph.edgeCount * 0.9);
-    expect(sameSeed.coverage.taken).toEqual(first.coverage.taken);
-    expect([sameSeed.steps, sameSeed.paths]).toEqual([first.steps, first.paths]);
-    expect(otherSeed.verdict).toBe('ok');
-  });
+  it(
+    'cover nearly every edge of correct code, deterministically for a seed',
+    { tags: 'slow' },
+    async () => {
+      const [first, sameSeed, otherSeed] = [
+        await walk(runningVoting()),
+        await walk(runningVoting()),
+        await walk(runningVoting(), { seed: 2 }),
+      ];
+      expect(first).toMatchObject({ verdict: 'ok', failed: [] });
+      expect(first.coverage.replayed).toBeGreaterThan(graph.edgeCount * 0.9);
+      expect(sameSeed.coverage.taken).toEqual(first.coverage.taken);
+      expect([sameSeed.steps, sameSeed.paths]).toEqual([first.steps, first.paths]);
+      expect(otherSeed.verdict).toBe('ok');
+    },
+  );
 
   it('find a forbidden choice that tours of the model never make', async () => {
     const unsentProposal: Proposal = { type: 'propose', bal: 2 };

@@ -115,6 +115,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     [3, 3],
   ])(
     'with subjects set to %s has %i alive at once, and is closed once',
+    { tags: 'full' },
     async (subjects, expected) => {
       let [alive, maxAlive, closeCount] = [0, 0, 0];
       const report = await replay({
@@ -151,51 +152,63 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     await expect(replay({}, { mode: 'simulate' })).rejects.toThrow('refines its spec');
   });
 
-  it('reproduces a failure with the seed of its runtime, and with its trace', async () => {
-    const deterministicBuggyBinding = {
-      ...withSeat(({ taken }) => void taken.add(9)),
-      deterministic: true,
-    };
-    const [firstFailure] = (
-      await replay(deterministicBuggyBinding, { seed: 7, save: 'saved', from: project.root })
-    ).failures;
-    const [reproduced] = (
-      await replay(deterministicBuggyBinding, { seed: 7, traces: [firstFailure!.saved!] })
-    ).failures;
-    for (const { repeat } of [firstFailure!, reproduced!])
-      expect(repeat).toMatch(/--trace \S+\.itf\.json --seed 7$/);
-  });
+  it(
+    'reproduces a failure with the seed of its runtime, and with its trace',
+    { tags: 'full' },
+    async () => {
+      const deterministicBuggyBinding = {
+        ...withSeat(({ taken }) => void taken.add(9)),
+        deterministic: true,
+      };
+      const [firstFailure] = (
+        await replay(deterministicBuggyBinding, { seed: 7, save: 'saved', from: project.root })
+      ).failures;
+      const [reproduced] = (
+        await replay(deterministicBuggyBinding, { seed: 7, traces: [firstFailure!.saved!] })
+      ).failures;
+      for (const { repeat } of [firstFailure!, reproduced!])
+        expect(repeat).toMatch(/--trace \S+\.itf\.json --seed 7$/);
+    },
+  );
 
-  it('gets random walks after its tours, which find a bug that appears only after five resets', async () => {
-    const lateBugBinding = await bindingFiles({ path: 'test/late.ts', from: project.root });
-    const tours = await replayBinding(lateBugBinding, { here: true, mode: 'tours' });
-    const { report } = await replayBinding(lateBugBinding, { here: true });
-    expect([tours.report.verdict, report.verdict]).toEqual(['ok', 'violation']);
-    // Whichever strategy finds a sequential bug, it is reported as a path.
-    expect(report.failures[0]).toMatchObject({ steps: 10 });
-    expect(report.failures[0]).not.toHaveProperty('schedule');
-    const walks = await replayBinding(lateBugBinding, { here: true, mode: 'walk' });
-    expect(walks.report.verdict).toBe('violation');
-  });
+  it(
+    'gets random walks after its tours, which find a bug that appears only after five resets',
+    { tags: 'full' },
+    async () => {
+      const lateBugBinding = await bindingFiles({ path: 'test/late.ts', from: project.root });
+      const tours = await replayBinding(lateBugBinding, { here: true, mode: 'tours' });
+      const { report } = await replayBinding(lateBugBinding, { here: true });
+      expect([tours.report.verdict, report.verdict]).toEqual(['ok', 'violation']);
+      // Whichever strategy finds a sequential bug, it is reported as a path.
+      expect(report.failures[0]).toMatchObject({ steps: 10 });
+      expect(report.failures[0]).not.toHaveProperty('schedule');
+      const walks = await replayBinding(lateBugBinding, { here: true, mode: 'walk' });
+      expect(walks.report.verdict).toBe('violation');
+    },
+  );
 
-  it('is replayed by verify, which also kills its mutants', async () => {
+  it('is replayed by verify, which also kills its mutants', { tags: 'full' }, async () => {
     const { exitCode, report } = await verifyInProcess(project);
     expect(report).toMatchObject({ problems: [], edges: 6, mutants: { killed: 1, total: 1 } });
     expect(exitCode).toBe(0);
   });
 
-  it('gets random walks from verify for the number of steps in models.json', async () => {
-    const row = { model: 'Seats', cfg: 'Seats.cfg', mode: 'check', replay: true };
-    const exitCodes = [];
-    const failsAfter300Seats = 'if ((seated += 1) > 300) s.taken.add(9);';
-    project.write({ 'test/seats.ts': `let seated = 0;\n${bindingSource(failsAfter300Seats)}` });
-    for (const steps of [5, 2_000]) {
-      project.write({ 'specs/models.json': { models: [{ ...row, steps }] } });
-      exitCodes.push((await verifyInProcess(project)).exitCode);
-    }
-    project.write({ 'test/seats.ts': bindingSource() });
-    expect(exitCodes).toEqual([0, 1]);
-  });
+  it(
+    'gets random walks from verify for the number of steps in models.json',
+    { tags: 'full' },
+    async () => {
+      const row = { model: 'Seats', cfg: 'Seats.cfg', mode: 'check', replay: true };
+      const exitCodes = [];
+      const failsAfter300Seats = 'if ((seated += 1) > 300) s.taken.add(9);';
+      project.write({ 'test/seats.ts': `let seated = 0;\n${bindingSource(failsAfter300Seats)}` });
+      for (const steps of [5, 2_000]) {
+        project.write({ 'specs/models.json': { models: [{ ...row, steps }] } });
+        exitCodes.push((await verifyInProcess(project)).exitCode);
+      }
+      project.write({ 'test/seats.ts': bindingSource() });
+      expect(exitCodes).toEqual([0, 1]);
+    },
+  );
 
   it('has its logs sent to stderr, and a late background error traced to the steps that caused it', async () => {
     const fault = "if (s.taken.size === 2) setTimeout(() => { throw new Error('late'); }, 1);";
@@ -205,7 +218,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     expect(failures[0]?.path?.map(({ label }) => label)).toEqual(['Seat', 'Seat']);
   });
 
-  it('fails at the step that calls process.exit', async () => {
+  it('fails at the step that calls process.exit', { tags: 'full' }, async () => {
     const { failures } = await replayWithFault('if (s.taken.size === 2) process.exit(0);');
     expect(failures[0]).toMatchObject({ kind: 'threw', action: 'Seat', path: [{ label: 'Seat' }] });
   });

@@ -47,28 +47,37 @@ describe.skipIf(!hasJava)('a failing schedule', () => {
   beforeEach(() => project.write({ 'job.ts': racyBinding }));
   afterAll(() => project.remove());
 
-  it('reaches every reporter of verify, as does the completed bound after the fix', async () => {
-    const verify = async (): Promise<string[]> => {
-      const github = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: join(project.root, 'out.md') };
-      project.write({ 'out.md': '' });
-      const { stdout } = await runInProcess(project, ['verify', ...reporters], {
-        ...environment,
-        ...github,
-      });
-      return [stdout, read('out.html'), read('out.xml'), read('out.md')];
-    };
-    const json = (): unknown => verifyReportSchema.parse(JSON.parse(read('out.json')));
-    for (const text of await verify()) expect(text).toContain('schedule, with a lane per call');
-    expect(read('out.html')).toContain('class="lane-event"');
-    const { lanes } = report.failures[0]!.schedule!;
-    expect(json()).toMatchObject({ explore: [{ schedule: { lanes } }] });
+  it(
+    'reaches every reporter of verify, as does the completed bound after the fix',
+    { tags: 'full' },
+    async () => {
+      const verify = async (): Promise<string[]> => {
+        const github = {
+          GITHUB_ACTIONS: 'true',
+          GITHUB_STEP_SUMMARY: join(project.root, 'out.md'),
+        };
+        project.write({ 'out.md': '' });
+        const { stdout } = await runInProcess(project, ['verify', ...reporters], {
+          ...environment,
+          ...github,
+        });
+        return [stdout, read('out.html'), read('out.xml'), read('out.md')];
+      };
+      const json = (): unknown => verifyReportSchema.parse(JSON.parse(read('out.json')));
+      for (const text of await verify()) expect(text).toContain('schedule, with a lane per call');
+      expect(read('out.html')).toContain('class="lane-event"');
+      const { lanes } = report.failures[0]!.schedule!;
+      expect(json()).toMatchObject({ explore: [{ schedule: { lanes } }] });
 
-    fix();
-    for (const text of await verify())
-      expect(text).toMatch(/all tried(:|&#58;) up to .* from \d+ starting states/);
-    const completed = expect.arrayContaining([{ calls: 2, preemptions: 1, faults: 0 }]) as unknown;
-    expect(json()).toMatchObject({ verdict: 'ok', models: [{ schedules: { completed } }] });
-  });
+      fix();
+      for (const text of await verify())
+        expect(text).toMatch(/all tried(:|&#58;) up to .* from \d+ starting states/);
+      const completed = expect.arrayContaining([
+        { calls: 2, preemptions: 1, faults: 0 },
+      ]) as unknown;
+      expect(json()).toMatchObject({ verdict: 'ok', models: [{ schedules: { completed } }] });
+    },
+  );
 
   it('passes in the explorer after the fix, with the warnings of its replay', async () => {
     project.write({ 'job.ts': fixedBinding.replace('deterministic: true,', '$& refine: true,') });
@@ -81,37 +90,41 @@ describe.skipIf(!hasJava)('a failing schedule', () => {
     expect(note).toContain('refine');
   });
 
-  it.skipIf(!executablePath)('is drawn in each page, and rerun by the explorer', async () => {
-    const browser = await launchChromium();
-    onTestFinished(() => browser.close());
-    const page = await browser.newPage();
-    const problems = watchProblems(page);
-    const expectLanes = async (url: string, status?: string): Promise<void> => {
-      await page.goto(url);
-      if (status) await page.getByText(status, { exact: true }).waitFor({ timeout: 120_000 });
-      const text = await page.getByRole('list', { name: 'Events of the schedule' }).textContent();
-      expect(text).toMatch(/Complete.*select\(\).*job\.ts:\d+.*Requeue.*Claim.*update\(.*done/);
-      expect(await page.locator('body').innerText()).not.toMatch(/Not reproduced|does not run/);
-      expect(await seriousFindings(page)).toEqual([]);
-    };
-    const fileUrl = (file: string): string => pathToFileURL(join(project.root, file)).href;
-    await expectLanes(fileUrl('race.html'));
-    await run('explore', 'job.ts', 'race.json', '--out', 'offline.html');
-    await expectLanes(fileUrl('offline.html'), 'recording');
+  it.skipIf(!executablePath)(
+    'is drawn in each page, and rerun by the explorer',
+    { tags: 'full' },
+    async () => {
+      const browser = await launchChromium();
+      onTestFinished(() => browser.close());
+      const page = await browser.newPage();
+      const problems = watchProblems(page);
+      const expectLanes = async (url: string, status?: string): Promise<void> => {
+        await page.goto(url);
+        if (status) await page.getByText(status, { exact: true }).waitFor({ timeout: 120_000 });
+        const text = await page.getByRole('list', { name: 'Events of the schedule' }).textContent();
+        expect(text).toMatch(/Complete.*select\(\).*job\.ts:\d+.*Requeue.*Claim.*update\(.*done/);
+        expect(await page.locator('body').innerText()).not.toMatch(/Not reproduced|does not run/);
+        expect(await seriousFindings(page)).toEqual([]);
+      };
+      const fileUrl = (file: string): string => pathToFileURL(join(project.root, file)).href;
+      await expectLanes(fileUrl('race.html'));
+      await run('explore', 'job.ts', 'race.json', '--out', 'offline.html');
+      await expectLanes(fileUrl('offline.html'), 'recording');
 
-    const server = project.start(['explore', 'job.ts', 'race.json'], environment);
-    const exited = waitForExit(server);
-    onTestFinished(async () => {
-      server.kill('SIGINT');
-      await exited;
-    });
-    const url = await new Promise<string>((resolve) =>
-      server.stdout!.once('data', (text) => resolve(/http\S+/.exec(String(text))![0])),
-    );
-    await expectLanes(url, 'still fails');
-    expect(problems).toEqual([]);
-    fix();
-    await page.getByText('no longer fails', { exact: true }).waitFor({ timeout: 120_000 });
-    await expect(httpClient(url).rerun({ index: 1 })).rejects.toThrow('is not open');
-  });
+      const server = project.start(['explore', 'job.ts', 'race.json'], environment);
+      const exited = waitForExit(server);
+      onTestFinished(async () => {
+        server.kill('SIGINT');
+        await exited;
+      });
+      const url = await new Promise<string>((resolve) =>
+        server.stdout!.once('data', (text) => resolve(/http\S+/.exec(String(text))![0])),
+      );
+      await expectLanes(url, 'still fails');
+      expect(problems).toEqual([]);
+      fix();
+      await page.getByText('no longer fails', { exact: true }).waitFor({ timeout: 120_000 });
+      await expect(httpClient(url).rerun({ index: 1 })).rejects.toThrow('is not open');
+    },
+  );
 });

@@ -170,15 +170,19 @@ describe('a job with an owner', () => {
     });
   });
 
-  it('passes with the owner in the condition, and states the bound that it completed', async () => {
-    const { verdict, schedules } = await search(model, jobActions(true), {
-      steps: isLong ? 4_000 : 1_500,
-    });
-    expect(verdict).toBe('ok');
-    expect(schedules).toMatchObject({ states: 5, hasPauses: true, neverOverlapped: [] });
-    expect(schedules!.completed).toContainEqual({ calls: 1, preemptions: 0, faults: 1 });
-    expect(schedules!.keptApart).toContain('Claim || Complete');
-  });
+  it(
+    'passes with the owner in the condition, and states the bound that it completed',
+    { tags: 'full' },
+    async () => {
+      const { verdict, schedules } = await search(model, jobActions(true), {
+        steps: isLong ? 4_000 : 1_500,
+      });
+      expect(verdict).toBe('ok');
+      expect(schedules).toMatchObject({ states: 5, hasPauses: true, neverOverlapped: [] });
+      expect(schedules!.completed).toContainEqual({ calls: 1, preemptions: 0, faults: 1 });
+      expect(schedules!.keptApart).toContain('Claim || Complete');
+    },
+  );
 
   it('claims no bound if the budget ends first', async () => {
     const { schedules } = await search(model, jobActions(true), { steps: 40 });
@@ -196,17 +200,21 @@ describe('a job with an owner', () => {
     expect(results.map(({ verdict }) => verdict)).toContain('violation');
   });
 
-  it('fails again on the saved schedule, even if a change has renamed the store calls', async () => {
-    const schedules = [(await failureOf(model, jobActions(false)))!.schedule!];
-    expect((await search(model, jobActions(false), { schedules })).verdict).toBe('violation');
-    expect((await search(model, jobActions(true), { schedules })).verdict).toBe('ok');
-    const renamed = JSON.parse(
-      JSON.stringify(schedules).replaceAll(/(read|write)#/g, 'old#'),
-    ) as typeof schedules;
-    expect((await search(model, jobActions(false), { schedules: renamed })).verdict).toBe(
-      'violation',
-    );
-  });
+  it(
+    'fails again on the saved schedule, even if a change has renamed the store calls',
+    { tags: 'full' },
+    async () => {
+      const schedules = [(await failureOf(model, jobActions(false)))!.schedule!];
+      expect((await search(model, jobActions(false), { schedules })).verdict).toBe('violation');
+      expect((await search(model, jobActions(true), { schedules })).verdict).toBe('ok');
+      const renamed = JSON.parse(
+        JSON.stringify(schedules).replaceAll(/(read|write)#/g, 'old#'),
+      ) as typeof schedules;
+      expect((await search(model, jobActions(false), { schedules: renamed })).verdict).toBe(
+        'violation',
+      );
+    },
+  );
 
   it('is reported as nondeterministic if state survives from one instance to the next', async () => {
     let calls = 0;
@@ -342,7 +350,7 @@ describe('a counter', () => {
     );
   });
 
-  it('may back off and retry, but not retry with a stale value', async () => {
+  it('may back off and retry, but not retry with a stale value', { tags: 'full' }, async () => {
     const Add: Actions[string] = async (s) => {
       for (;;) {
         const result = await tryAdd(s);
@@ -394,18 +402,22 @@ describe('a counter', () => {
     );
   });
 
-  it('passes behind a spin lock, whose holder is paused or fails while others spin', async () => {
-    const Add: Actions[string] = async (s) => {
-      s.table.row.locked ??= false;
-      while (!(await s.db.write({ locked: true }, { locked: false })));
-      const result = await tryAdd(s);
-      await s.db.write({ locked: false });
-      return result === true;
-    };
-    expect((await search(model, { Add })).verdict).toBe('ok');
-  });
+  it(
+    'passes behind a spin lock, whose holder is paused or fails while others spin',
+    { tags: 'full' },
+    async () => {
+      const Add: Actions[string] = async (s) => {
+        s.table.row.locked ??= false;
+        while (!(await s.db.write({ locked: true }, { locked: false })));
+        const result = await tryAdd(s);
+        await s.db.write({ locked: false });
+        return result === true;
+      };
+      expect((await search(model, { Add })).verdict).toBe('ok');
+    },
+  );
 
-  it('names the calls that spin forever on two locks', async () => {
+  it('names the calls that spin forever on two locks', { tags: 'full' }, async () => {
     const Add: Actions[string] = async (s, c) => {
       Object.assign(s.table.row, { a: false, b: false }, { ...s.table.row });
       for (const lock of c === 'a' ? ['a', 'b'] : ['b', 'a'])

@@ -74,11 +74,15 @@ describe('the short races', { timeout: 120_000 }, () => {
     ['at the end of a workflow', workflow('Page', 3), merged(4, (i) => workflow(`Post${i}`))],
     ['among reads', workflow('Page', 3), merged(8, (i) => ({ ...counter(i), ...reader(i) }))],
     ['at a limit', limited(5), merged(16, counter)],
-  ])('find a race %s beside 16 unrelated calls in six times its steps', async (_, own, others) => {
-    const [alone, beside] = [await check(own), await check({ ...others, ...own })];
-    expect([alone.verdict, beside.verdict]).toEqual(['violation', 'violation']);
-    expect(beside.steps).toBeLessThanOrEqual(6 * alone.steps);
-  });
+  ])(
+    'find a race %s beside 16 unrelated calls in six times its steps',
+    { tags: 'full' },
+    async (_, own, others) => {
+      const [alone, beside] = [await check(own), await check({ ...others, ...own })];
+      expect([alone.verdict, beside.verdict]).toEqual(['violation', 'violation']);
+      expect(beside.steps).toBeLessThanOrEqual(6 * alone.steps);
+    },
+  );
 
   it('begin a rival between the parallel requests of a call', async () => {
     const actions: Actions = {
@@ -89,7 +93,7 @@ describe('the short races', { timeout: 120_000 }, () => {
     expect(verdict).toBe('violation');
   });
 
-  it('join the features whose rows a call only reads', async () => {
+  it('join the features whose rows a call only reads', { tags: 'full' }, async () => {
     const Award = async ({ db }: Subject) =>
       (await db.get('Page')) === 4 &&
       (await db.get('counter0')) > 0 &&
@@ -99,24 +103,32 @@ describe('the short races', { timeout: 120_000 }, () => {
     expect(verdict).toBe('violation');
   });
 
-  it('visit the sum of the states of unrelated features, not their product', async () => {
-    const { schedules } = await check({ ...workflow('Page'), ...workflow('Post') }, 2_000);
-    expect(schedules!.shortRaces).toMatchObject({ isComplete: true, states: 9 });
-    expect(schedules!.shortRaces!.unvisited).toBeUndefined();
-  });
+  it(
+    'visit the sum of the states of unrelated features, not their product',
+    { tags: 'full' },
+    async () => {
+      const { schedules } = await check({ ...workflow('Page'), ...workflow('Post') }, 2_000);
+      expect(schedules!.shortRaces).toMatchObject({ isComplete: true, states: 9 });
+      expect(schedules!.shortRaces!.unvisited).toBeUndefined();
+    },
+  );
 
-  it('name the nearest state that they left out', async () => {
+  it('name the nearest state that they left out', { tags: 'full' }, async () => {
     const { verdict, gaps, schedules } = await check(limited(100), 600, '0.4');
     expect(verdict).toBe('ok');
     expect(gaps).toContain('unvisited-states');
     expect(schedules!.shortRaces!.unvisited).toEqual(Array.from({ length: 16 }, () => 'Pin'));
   });
 
-  it('fail only the strictness of 0.4 if the budget ends beyond the initial state', async () => {
-    const actions = { ...workflow('Page'), ...counter(0) };
-    expect((await check(actions, 250, true)).verdict).toBe('ok');
-    expect((await check(actions, 250, '0.4')).verdict).toBe('unknown');
-  });
+  it(
+    'fail only the strictness of 0.4 if the budget ends beyond the initial state',
+    { tags: 'full' },
+    async () => {
+      const actions = { ...workflow('Page'), ...counter(0) };
+      expect((await check(actions, 250, true)).verdict).toBe('ok');
+      expect((await check(actions, 250, '0.4')).verdict).toBe('unknown');
+    },
+  );
 
   it('run a race even if learning the groups spends the budget', async () => {
     const { verdict, gaps } = await check(merged(8, counter), 1);
@@ -153,7 +165,7 @@ describe('the search of each group', { timeout: 120_000 }, () => {
     ['through a field in memory', { ...load('counter0'), ...load('counter1') }, 2],
     ['with a request that two calls share', sharedRead, 3],
     ['between a reader and the writers of two groups', tornRead, 3],
-  ])('finds a race %s beside unrelated calls', async (_, own, calls) => {
+  ])('finds a race %s beside unrelated calls', { tags: 'full' }, async (_, own, calls) => {
     const { verdict, failures } = await check({ ...merged(6, counter), ...own }, 2_000);
     expect(verdict).toBe('violation');
     expect(failures[0]!.schedule!.lanes.length).toBeGreaterThanOrEqual(calls);
@@ -199,16 +211,20 @@ describe('the search of each group', { timeout: 120_000 }, () => {
     expect(mergeScheduleCoverage(skipped, searched).groups).toMatchObject([{ isFinished: false }]);
   });
 
-  it('names an unfinished group, which fails only the strictness of 0.5', async () => {
-    const actions = { ...workflow('Page'), ...reader(0) };
-    const { verdict, schedules } = await check(actions, 800, '0.4');
-    expect(verdict).toBe('ok');
-    expect(schedules!.groups).toMatchObject([
-      { calls: Object.keys(workflow('Page')), isFinished: false },
-      { calls: ['Read0'], isFinished: true },
-    ]);
-    expect((await check(actions, 800, '0.5')).verdict).toBe('unknown');
-  });
+  it(
+    'names an unfinished group, which fails only the strictness of 0.5',
+    { tags: 'full' },
+    async () => {
+      const actions = { ...workflow('Page'), ...reader(0) };
+      const { verdict, schedules } = await check(actions, 800, '0.4');
+      expect(verdict).toBe('ok');
+      expect(schedules!.groups).toMatchObject([
+        { calls: Object.keys(workflow('Page')), isFinished: false },
+        { calls: ['Read0'], isFinished: true },
+      ]);
+      expect((await check(actions, 800, '0.5')).verdict).toBe('unknown');
+    },
+  );
 });
 
 it('does not miss a pair that `overlap.caller` forbids', async () => {
@@ -224,44 +240,48 @@ it('does not miss a pair that `overlap.caller` forbids', async () => {
   expect(report.gaps!.map(({ id }) => id)).not.toContain('pair-not-overlapped');
 });
 
-it('a bound in each group of calls does not close the gap of the first bound', async () => {
-  const keys = ['a', 'b', 'c', 'd', 'e', 'f'];
-  type Flags = Record<string, boolean>;
-  const byKey = <T>(valueOf: (key: string) => T): Record<string, T> =>
-    Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
-  const initial: Flags = byKey(() => false);
-  const start = (_constants: unknown, _initial: unknown, runtime: Runtime) => {
-    const flags = { ...initial };
-    const set = async (key: string) => void (flags[key] = true);
-    return { flags, store: runtime.interleave({ set }) };
-  };
-  type Subject = ReturnType<typeof start>;
-  const binding: object = {
-    name: 'flags',
-    spec: 'Flags.tla',
-    deterministic: true,
-    overlap: { caller: [], faults: 0 },
-    start,
-    observe: ({ flags }: Subject) => flags,
-    actions: byKey((key) => (subject: Subject) => subject.store.set(key)),
-  };
-  const graph = graphOf({
-    initial: [initial],
-    labels: keys.map((action) => ({ action, args: [] })),
-    next: (state, { action }) => [{ ...state, [action]: true }],
-  });
-  const facts = { constants: {}, parameterNames: byKey(() => []), boundedLeaves: false };
-  const { schedules, findings } = await replay(
-    { graph, facts },
-    {
-      binding: binding as CodeBinding,
-      settings: replaySettings({ mode: 'overlap', steps: 800 }),
-      signal: new AbortController().signal,
-      timeoutMs: 120_000,
-      isSupervised: true,
-    },
-  );
-  expect(schedules!.groups!.filter(({ completed }) => completed.length > 0)).toHaveLength(6);
-  const open = findings.gaps.filter(({ isNote }) => !isNote).map(({ id }) => id);
-  expect(open).toContain('no-schedule-bound');
-});
+it(
+  'a bound in each group of calls does not close the gap of the first bound',
+  { tags: 'full' },
+  async () => {
+    const keys = ['a', 'b', 'c', 'd', 'e', 'f'];
+    type Flags = Record<string, boolean>;
+    const byKey = <T>(valueOf: (key: string) => T): Record<string, T> =>
+      Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
+    const initial: Flags = byKey(() => false);
+    const start = (_constants: unknown, _initial: unknown, runtime: Runtime) => {
+      const flags = { ...initial };
+      const set = async (key: string) => void (flags[key] = true);
+      return { flags, store: runtime.interleave({ set }) };
+    };
+    type Subject = ReturnType<typeof start>;
+    const binding: object = {
+      name: 'flags',
+      spec: 'Flags.tla',
+      deterministic: true,
+      overlap: { caller: [], faults: 0 },
+      start,
+      observe: ({ flags }: Subject) => flags,
+      actions: byKey((key) => (subject: Subject) => subject.store.set(key)),
+    };
+    const graph = graphOf({
+      initial: [initial],
+      labels: keys.map((action) => ({ action, args: [] })),
+      next: (state, { action }) => [{ ...state, [action]: true }],
+    });
+    const facts = { constants: {}, parameterNames: byKey(() => []), boundedLeaves: false };
+    const { schedules, findings } = await replay(
+      { graph, facts },
+      {
+        binding: binding as CodeBinding,
+        settings: replaySettings({ mode: 'overlap', steps: 800 }),
+        signal: new AbortController().signal,
+        timeoutMs: 120_000,
+        isSupervised: true,
+      },
+    );
+    expect(schedules!.groups!.filter(({ completed }) => completed.length > 0)).toHaveLength(6);
+    const open = findings.gaps.filter(({ isNote }) => !isNote).map(({ id }) => id);
+    expect(open).toContain('no-schedule-bound');
+  },
+);

@@ -57,16 +57,20 @@ function describeRecipe<Db, S extends { db: Db }>(
   });
 
   describe.skipIf(!hasJava)(title, () => {
-    it('finds a check that is separate from its write, and shows both reads', async () => {
-      const { lanes, events } = failureOf(await replay(withBook(bugs.racyBook)));
-      expect(lanes.map(({ result }) => result)).toEqual(['taken', 'taken']);
-      const reads = events.filter(({ text, code }) => code && text.includes(statements.read));
-      expect(reads.map(({ lane }) => lane).sort((a, b) => Number(a) - Number(b))).toEqual([0, 1]);
-      for (const { code } of reads) expect(code).toContain(statements.read);
-      expect(events.filter(({ kind }) => ['fault', 'crash'].includes(kind))).toEqual([]);
-    });
+    it(
+      'finds a check that is separate from its write, and shows both reads',
+      { tags: 'full' },
+      async () => {
+        const { lanes, events } = failureOf(await replay(withBook(bugs.racyBook)));
+        expect(lanes.map(({ result }) => result)).toEqual(['taken', 'taken']);
+        const reads = events.filter(({ text, code }) => code && text.includes(statements.read));
+        expect(reads.map(({ lane }) => lane).sort((a, b) => Number(a) - Number(b))).toEqual([0, 1]);
+        for (const { code } of reads) expect(code).toContain(statements.read);
+        expect(events.filter(({ kind }) => ['fault', 'crash'].includes(kind))).toEqual([]);
+      },
+    );
 
-    it('finds a write outside its transaction by injecting a fault', async () => {
+    it('finds a write outside its transaction by injecting a fault', { tags: 'full' }, async () => {
       const { lanes, events } = failureOf(await replay(withBook(bugs.tornBook)));
       expect(lanes).toHaveLength(1);
       expect(events.filter(({ kind }) => ['fault', 'crash'].includes(kind))).toHaveLength(1);
@@ -75,11 +79,19 @@ function describeRecipe<Db, S extends { db: Db }>(
       expect(executed.filter(({ text }) => text.includes(statements.ticket))).toEqual([]);
     });
 
-    it('accepts the correct code, and checks the end of every schedule', async () => {
-      const report = await replay(binding);
-      expect(report).toMatchObject({ verdict: 'ok', warnings: [], schedules: { hasPauses: true } });
-      expect(report.schedules!.notExhaustive).toBeUndefined();
-    });
+    it(
+      'accepts the correct code, and checks the end of every schedule',
+      { tags: 'full' },
+      async () => {
+        const report = await replay(binding);
+        expect(report).toMatchObject({
+          verdict: 'ok',
+          warnings: [],
+          schedules: { hasPauses: true },
+        });
+        expect(report.schedules!.notExhaustive).toBeUndefined();
+      },
+    );
   });
 }
 
@@ -146,16 +158,20 @@ describe.skipIf(!hasJava)('an external store', () => {
     }),
   });
 
-  it('may block one call on the lock of another that is paused or asleep', async () => {
-    const sleep = (): Promise<void> => new Promise((done) => setTimeout(done, 5));
-    let contentions = 0;
-    const report = await replay(
-      lockedSeat(sleep, () => (contentions += 1)),
-      { steps: 60 },
-    );
-    expect(report).toMatchObject({ verdict: 'ok', warnings: [] });
-    expect(contentions).toBeGreaterThan(0);
-  });
+  it(
+    'may block one call on the lock of another that is paused or asleep',
+    { tags: 'full' },
+    async () => {
+      const sleep = (): Promise<void> => new Promise((done) => setTimeout(done, 5));
+      let contentions = 0;
+      const report = await replay(
+        lockedSeat(sleep, () => (contentions += 1)),
+        { steps: 60 },
+      );
+      expect(report).toMatchObject({ verdict: 'ok', warnings: [] });
+      expect(contentions).toBeGreaterThan(0);
+    },
+  );
 
   const silent = (onCall: () => void, stepMs: number): RunningBinding<{ call(): unknown }> => ({
     name: 'silent',

@@ -47,6 +47,7 @@ const bounds = [0, 1, 2, 3].map((preemptions) => ({ ...noCost, preemptions }));
 describe('the systematic search', () => {
   it.each(['bound', 'novelty'] as const)(
     'in order of %s, runs each schedule once, and never claims a bound early',
+    { tags: 'slow' },
     (order) => {
       const search = new SystematicSearch({ bounds });
       const seen = new Set<string>();
@@ -130,7 +131,7 @@ describe('the systematic search', () => {
 });
 
 describe('PCT', () => {
-  it('often stalls a thread at one step for all 20 steps of another', () => {
+  it('often stalls a thread at one step for all 20 steps of another', { tags: 'slow' }, () => {
     const random = new Random(1);
     const orders = Array.from({ length: 2_000 }, () =>
       runThreads(new PctScheduler(random, 0), { a: 2, b: 20 }),

@@ -79,6 +79,7 @@ describe('code that blocks the calling thread', () => {
     ['walkRunning(graph, running, options)', afterAwait, 'unknown'],
   ])(
     'is stopped by %s, which names the blocked action, and the next call works',
+    { tags: 'full' },
     async (call, off, result) => {
       const args = ['--input-type=module', '--eval', switchScript(call, off)];
       const child = spawn(process.execPath, args, { timeout: 60_000, killSignal: 'SIGKILL' });
@@ -138,28 +139,40 @@ describe('a script whose binding loops in the callback of a timer', () => {
     expect(exitCode).toBe(0);
   });
 
-  it.concurrent("needs no process.binding, and calls none of the script's handlers", async () => {
-    const prelude = `delete process.binding;
+  it.concurrent(
+    "needs no process.binding, and calls none of the script's handlers",
+    { tags: 'full' },
+    async () => {
+      const prelude = `delete process.binding;
       for (const event of ['uncaughtException', 'uncaughtExceptionMonitor'])
         process.on(event, () => console.log(event));
       process.on('exit', () => console.log('exit'));`;
-    const { stdout, exitCode } = await runScript('setTimeout(block, 5)', prelude);
-    expect([exitCode, stdout.split('\n').slice(1)]).toEqual([0, ['finished', 'exit', '']]);
-  });
+      const { stdout, exitCode } = await runScript('setTimeout(block, 5)', prelude);
+      expect([exitCode, stdout.split('\n').slice(1)]).toEqual([0, ['finished', 'exit', '']]);
+    },
+  );
 
-  it.concurrent('is killed with an explanation if Node lacks the handler that repairs it', async () => {
-    const prelude = 'delete process._fatalException;';
-    const { stdout, stderr, exitCode } = await runScript('setTimeout(block, 5)', prelude);
-    expect(stderr).toMatch(/last started: Inc.*\n.*cannot continue after the interruption/);
-    expect([exitCode, stdout]).toEqual([null, '']);
-  });
+  it.concurrent(
+    'is killed with an explanation if Node lacks the handler that repairs it',
+    { tags: 'full' },
+    async () => {
+      const prelude = 'delete process._fatalException;';
+      const { stdout, stderr, exitCode } = await runScript('setTimeout(block, 5)', prelude);
+      expect(stderr).toMatch(/last started: Inc.*\n.*cannot continue after the interruption/);
+      expect([exitCode, stdout]).toEqual([null, '']);
+    },
+  );
 
-  it.concurrent('fails if the timer cannot be closed, because later timers are lost', async () => {
-    const prelude = 'Object.getPrototypeOf(setTimeout(() => {})).close = () => {};';
-    const { stderr, exitCode } = await runScript('setTimeout(block, 5)', prelude);
-    expect(stderr).toContain('an interruption broke its timers');
-    expect(exitCode).toBe(1);
-  });
+  it.concurrent(
+    'fails if the timer cannot be closed, because later timers are lost',
+    { tags: 'full' },
+    async () => {
+      const prelude = 'Object.getPrototypeOf(setTimeout(() => {})).close = () => {};';
+      const { stderr, exitCode } = await runScript('setTimeout(block, 5)', prelude);
+      expect(stderr).toContain('an interruption broke its timers');
+      expect(exitCode).toBe(1);
+    },
+  );
 });
 
 describe('code that is merely slow', () => {

@@ -71,7 +71,7 @@ const inTransaction = (body: Body) => (db: { transaction(body: Body): unknown })
 const overlap = { faults: 0 };
 
 describe("a store's callback", () => {
-  it('loses an update unless the store isolates it', async () => {
+  it('loses an update unless the store isolates it', { tags: 'full' }, async () => {
     expect((await check(unisolated, inTransaction(increment))).failure!.kind).toBe('forbidden');
     expect((await check(serializing, inTransaction(increment))).outcome).toEqual(['ok']);
     const shared = await check(serializing, (db) => () => db.transaction(increment));
@@ -93,7 +93,7 @@ describe("a store's callback", () => {
     expect((await check(unisolated, twice)).failure!.text).toContain('{ callbacks: false }');
   });
 
-  it('is a gap inside options, as is a cursor', async () => {
+  it('is a gap inside options, as is a cursor', { tags: 'full' }, async () => {
     const connect = (row: Row) => ({
       run: async ({ body }: { body: Body }) => body(table(row)),
       scan: async () => ({
@@ -112,6 +112,7 @@ describe("a store's callback", () => {
 
   it.each<Body>([(tx) => void tx.add(), async (tx) => void tx.add()])(
     'commits a statement that it does not await (%#)',
+    { tags: 'full' },
     async (body) => {
       const rows: Row[] = [];
       const connect = (row: Row) => (rows.push(row), serializing(row));
@@ -125,12 +126,12 @@ describe("a store's callback", () => {
     [{ handles: false }, 'unscheduled-callback'],
     [{ external: true }, 'unscheduled-callback'],
     [{ external: true, callbacks: true }, 'violation'],
-  ])('with %j gives %s', async (wrap, expected) => {
+  ])('with %j gives %s', { tags: 'full' }, async (wrap, expected) => {
     const { outcome } = await check(unisolated, inTransaction(increment), { wrap });
     expect(outcome).toContain(expected);
   });
 
-  it('leaves the other steps of a saved schedule their names', async () => {
+  it('leaves the other steps of a saved schedule their names', { tags: 'full' }, async () => {
     const serve = (db: ReturnType<typeof unisolated>) => async () => (
       await db.transaction(async (tx) => tx.get()),
       increment(db)
@@ -166,31 +167,35 @@ describe('after a fault', () => {
   };
   const declared = { overlap: { refusals: [500], recovers: true } };
 
-  it('a result that reports it must be declared', async () => {
+  it('a result that reports it must be declared', { tags: 'full' }, async () => {
     expect((await check(table, answering(0))).failure!.text).toContain('overlap: { refusals: [');
     expect((await check(table, answering(0), declared)).outcome).toEqual(['ok']);
   });
 
-  it('that result may persist for a while, but not for ever', async () => {
+  it('that result may persist for a while, but not for ever', { tags: 'full' }, async () => {
     const { outcome } = await check(table, answering(30_000), declared);
     expect(new Set(outcome)).toEqual(new Set(['ok', 'excused-after-fault']));
     const { failure } = await check(table, answering(Infinity), declared);
     expect(failure!.summary).toContain('Add no longer reaches the store');
   });
 
-  it('a result can be declared for faults alone, and a lock left in the store is a gap', async () => {
-    const connect = (row: Row) => {
-      let isLocked = false;
-      return { ...table(row), lock: async (on: boolean) => isLocked !== (isLocked = on) };
-    };
-    const serve = (db: ReturnType<typeof connect>) => async () =>
-      (await db.lock(true)) ? (await db.add(), db.lock(false)) : 500;
-    expect((await check(connect, serve, declared)).outcome).toContain('excused-after-fault');
-    const refusals = [(result: unknown, afterFault: boolean) => afterFault && result === 500];
-    expect((await check(table, answering(0), { overlap: { refusals } })).outcome).toEqual(['ok']);
-    const { failure } = await check(connect, serve, { overlap: { refusals } });
-    expect(failure!.summary).toContain('overlapped, and Add returned 500');
-  });
+  it(
+    'a result can be declared for faults alone, and a lock left in the store is a gap',
+    { tags: 'full' },
+    async () => {
+      const connect = (row: Row) => {
+        let isLocked = false;
+        return { ...table(row), lock: async (on: boolean) => isLocked !== (isLocked = on) };
+      };
+      const serve = (db: ReturnType<typeof connect>) => async () =>
+        (await db.lock(true)) ? (await db.add(), db.lock(false)) : 500;
+      expect((await check(connect, serve, declared)).outcome).toContain('excused-after-fault');
+      const refusals = [(result: unknown, afterFault: boolean) => afterFault && result === 500];
+      expect((await check(table, answering(0), { overlap: { refusals } })).outcome).toEqual(['ok']);
+      const { failure } = await check(connect, serve, { overlap: { refusals } });
+      expect(failure!.summary).toContain('overlapped, and Add returned 500');
+    },
+  );
 
   it('a lock in memory must be free', async () => {
     const serve = (db: Table) => {

@@ -50,15 +50,19 @@ const Add = ({ db }: Subject) => db.add('a', 1);
 const racyAdd = async ({ db }: Subject) => db.set('a', (await db.get('a'))! + 1);
 
 describe('a race', () => {
-  it('is absent from atomic calls, which pass with a control and the gap of a missing spec', async () => {
-    const { verdict, gaps, report } = await check({ Add });
-    expect([verdict, gaps]).toEqual(['ok', ['unvisited-states', 'no-spec']]);
-    expect(report).toMatchObject({ specFree: true, knownBad: [{ rejected: true }] });
-    expect(report.schedules!.shortRaces).toMatchObject({ pairs: 1, isComplete: true });
-    expect(report.schedules!.groups).toMatchObject([{ isFinished: true }]);
-  });
+  it(
+    'is absent from atomic calls, which pass with a control and the gap of a missing spec',
+    { tags: 'full' },
+    async () => {
+      const { verdict, gaps, report } = await check({ Add });
+      expect([verdict, gaps]).toEqual(['ok', ['unvisited-states', 'no-spec']]);
+      expect(report).toMatchObject({ specFree: true, knownBad: [{ rejected: true }] });
+      expect(report.schedules!.shortRaces).toMatchObject({ pairs: 1, isComplete: true });
+      expect(report.schedules!.groups).toMatchObject([{ isFinished: true }]);
+    },
+  );
 
-  it('shows in the state, is saved, and passes once it is fixed', async () => {
+  it('shows in the state, is saved, and passes once it is fixed', { tags: 'full' }, async () => {
     const save = mkdtempSync(join(tmpdir(), 'bisim-saved-'));
     onTestFinished(() => rmSync(save, { recursive: true }));
     const { failure } = await check({ Add: racyAdd }, {}, { save });
@@ -85,7 +89,7 @@ describe('a race', () => {
     expect(failure!.path).toHaveLength(2);
   });
 
-  it('leaves a stale value in a cache that nothing observes', async () => {
+  it('leaves a stale value in a cache that nothing observes', { tags: 'full' }, async () => {
     const Get = async ({ db, other }: Subject) => {
       const value = (await other.get('cached')) ?? (await db.get('a'))!;
       await other.swap('cached', undefined, value);
@@ -116,10 +120,14 @@ describe('a call that gives up under contention', () => {
       { refusals: [false] },
       'forbidden',
     ],
-  ])('must be declared, and have no effect (%#)', async (action, overlap, kind) => {
-    const { verdict, failure } = await check({ action }, { overlap }, { steps: 60 });
-    expect([verdict, failure?.kind]).toEqual([kind ? 'violation' : 'ok', kind]);
-  });
+  ])(
+    'must be declared, and have no effect (%#)',
+    { tags: 'full' },
+    async (action, overlap, kind) => {
+      const { verdict, failure } = await check({ action }, { overlap }, { steps: 60 });
+      expect([verdict, failure?.kind]).toEqual([kind ? 'violation' : 'ok', kind]);
+    },
+  );
 });
 
 describe('a crash', () => {
@@ -159,18 +167,25 @@ describe('a crash', () => {
   it.each([
     [['a'], 'ok'],
     [['a', 'b'], 'unknown'],
-  ])('is judged without its retry if a lock in memory guards %j', async (keys, expected) => {
-    const queues = new WeakMap<Subject, Promise<unknown>>();
-    const Locked = (s: Subject) => {
-      const write = async () => {
-        for (const key of keys) await s.db.set(key, 7);
+  ])(
+    'is judged without its retry if a lock in memory guards %j',
+    { tags: 'full' },
+    async (keys, expected) => {
+      const queues = new WeakMap<Subject, Promise<unknown>>();
+      const Locked = (s: Subject) => {
+        const write = async () => {
+          for (const key of keys) await s.db.set(key, 7);
+        };
+        return queues.set(s, (queues.get(s) ?? Promise.resolve()).then(write, write)).get(s);
       };
-      return queues.set(s, (queues.get(s) ?? Promise.resolve()).then(write, write)).get(s);
-    };
-    const accept = { 'calls-not-overlapped': 'one process', 'completed-by-retry': 'callers retry' };
-    const { verdict } = await check({ Locked }, {}, { gaps: { strict: '0.4', accept } });
-    expect(verdict).toBe(expected);
-  });
+      const accept = {
+        'calls-not-overlapped': 'one process',
+        'completed-by-retry': 'callers retry',
+      };
+      const { verdict } = await check({ Locked }, {}, { gaps: { strict: '0.4', accept } });
+      expect(verdict).toBe(expected);
+    },
+  );
 
   it('is left unchecked if the retry is told to wait for its lock', async () => {
     const Locked = async (s: Subject) => {
@@ -193,7 +208,7 @@ describe('a crash', () => {
   });
 });
 
-it('tolerates generated ids, tokens and times, and says so', async () => {
+it('tolerates generated ids, tokens and times, and says so', { tags: 'full' }, async () => {
   const Order = async ({ db }: Subject, { by }: { by: string }) => {
     const token = randomBytes(8).toString('hex');
     const id = await db.insert({ by, token, key: randomUUID(), at: new Date() });
@@ -284,7 +299,7 @@ it('reads again through an action whose name only suggests a wait', async () => 
   expect((await check({ Put, GetTicket }, noFaults, { steps: 1 })).verdict).toBe('violation');
 });
 
-it('preempts a long call at its last steps too', { timeout: 600_000 }, async () => {
+it('preempts a long call at its last steps too', { tags: 'full', timeout: 600_000 }, async () => {
   const Long = async (s: Subject) => {
     for (let i = 0; i < 65; i += 1) await s.db.get(`key ${i}`);
     await racyAdd(s);

@@ -156,10 +156,13 @@ export const voting = defineBinding<number, VotingBinding<number>>({
     expect(errorsByPath.get(wrongArguments)).not.toBe('');
   }, 180_000);
 
-  it("lets a binding omit PlusCal's Terminating action, but no other", async () => {
-    writeFileSync(
-      join(folder, 'Once.tla'),
-      `---- MODULE Once ----
+  it(
+    "lets a binding omit PlusCal's Terminating action, but no other",
+    { tags: 'full', timeout: 60_000 },
+    async () => {
+      writeFileSync(
+        join(folder, 'Once.tla'),
+        `---- MODULE Once ----
 VARIABLE pc
 vars == << pc >>
 Init == pc = "A"
@@ -167,30 +170,31 @@ A == pc = "A" /\\ pc' = "Done"
 Terminating == pc = "Done" /\\ UNCHANGED vars
 Next == A \\/ Terminating
 ====\n`,
-    );
-    writeFileSync(join(folder, 'Once.cfg'), 'INIT Init\nNEXT Next\n');
-    const out = join(folder, 'once.types.ts');
-    const files = await specFiles({ spec: 'Once.tla', from: folder });
-    writeFileSync(out, (await typesOf(files, { out, from: entry })).text);
-    const binding = (name: string, actions: string): string => {
-      const path = join(folder, `${name}.ts`);
-      const text = `import type { Bound } from './once.types.ts';
+      );
+      writeFileSync(join(folder, 'Once.cfg'), 'INIT Init\nNEXT Next\n');
+      const out = join(folder, 'once.types.ts');
+      const files = await specFiles({ spec: 'Once.tla', from: folder });
+      writeFileSync(out, (await typesOf(files, { out, from: entry })).text);
+      const binding = (name: string, actions: string): string => {
+        const path = join(folder, `${name}.ts`);
+        const text = `import type { Bound } from './once.types.ts';
 export const actions: Bound<string> = { ${actions} };\n`;
-      writeFileSync(path, text);
-      return path;
-    };
-    const withoutTerminating = binding('short', "A: () => 'Done'");
-    const withTerminating = binding(
-      'long',
-      "A: () => 'Done', Terminating: (pc, args) => Object.keys(args)[0] ?? pc",
-    );
-    const withoutA = binding('none', 'Terminating: (pc) => pc');
-    const errorsByPath = compileErrors([out, withoutTerminating, withTerminating, withoutA]);
-    expect(
-      [out, withoutTerminating, withTerminating].map((path) => errorsByPath.get(path)),
-    ).toEqual(['', '', '']);
-    expect(errorsByPath.get(withoutA)).toMatch(/Property 'A' is missing/);
-  }, 60_000);
+        writeFileSync(path, text);
+        return path;
+      };
+      const withoutTerminating = binding('short', "A: () => 'Done'");
+      const withTerminating = binding(
+        'long',
+        "A: () => 'Done', Terminating: (pc, args) => Object.keys(args)[0] ?? pc",
+      );
+      const withoutA = binding('none', 'Terminating: (pc) => pc');
+      const errorsByPath = compileErrors([out, withoutTerminating, withTerminating, withoutA]);
+      expect(
+        [out, withoutTerminating, withTerminating].map((path) => errorsByPath.get(path)),
+      ).toEqual(['', '', '']);
+      expect(errorsByPath.get(withoutA)).toMatch(/Property 'A' is missing/);
+    },
+  );
 
   it('is formatted as Prettier would format it', async () => {
     const options = { singleQuote: true, printWidth: 100 };
@@ -201,19 +205,23 @@ export const actions: Bound<string> = { ${actions} };\n`;
 });
 
 describe.each(testModels)('the schemas of %s', (name, spec, cfg, corruptedVariable) => {
-  it('accept every state of the model, and reject a mistyped, extra or missing variable', async () => {
-    const module = await loadModule(generatedFiles.get(name)!.path);
-    const stateSchema = module['state'] as z.ZodType<State>;
-    const states = await statesOf(spec, cfg);
-    expect(states.length).toBeGreaterThan(20);
-    const rejected = states.filter((each) => !stateSchema.safeParse(each).success);
-    expect(rejected).toEqual([]);
-    const [first] = states;
-    expect(stateSchema.safeParse({ ...first, [corruptedVariable]: 'nonsense' }).success).toBe(
-      false,
-    );
-    expect(stateSchema.safeParse({ ...first, more: 1 }).success).toBe(false);
-    const { [corruptedVariable]: _omitted, ...incomplete } = first!;
-    expect(stateSchema.safeParse(incomplete).success).toBe(false);
-  });
+  it(
+    'accept every state of the model, and reject a mistyped, extra or missing variable',
+    { tags: 'full' },
+    async () => {
+      const module = await loadModule(generatedFiles.get(name)!.path);
+      const stateSchema = module['state'] as z.ZodType<State>;
+      const states = await statesOf(spec, cfg);
+      expect(states.length).toBeGreaterThan(20);
+      const rejected = states.filter((each) => !stateSchema.safeParse(each).success);
+      expect(rejected).toEqual([]);
+      const [first] = states;
+      expect(stateSchema.safeParse({ ...first, [corruptedVariable]: 'nonsense' }).success).toBe(
+        false,
+      );
+      expect(stateSchema.safeParse({ ...first, more: 1 }).success).toBe(false);
+      const { [corruptedVariable]: _omitted, ...incomplete } = first!;
+      expect(stateSchema.safeParse(incomplete).success).toBe(false);
+    },
+  );
 });

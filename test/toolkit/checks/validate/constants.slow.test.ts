@@ -27,7 +27,7 @@ function recordRun(name: string, constants?: RecordedValues): string {
 }
 
 describe.skipIf(!hasJava)('validate', () => {
-  it('takes the constants of each run from its own recording', async () => {
+  it('takes the constants of each run from its own recording', { tags: 'full' }, async () => {
     const servers = { Servers: new Set([s1!]), Ballots: new Set([7]) };
     const files = [
       recordRun('own', servers),

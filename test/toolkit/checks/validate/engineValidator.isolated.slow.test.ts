@@ -61,6 +61,7 @@ const hardRun = [1, 2, 3, 4, 5, 6, 7, 8, 9, 99];
 
 it.skipIf(!hasJava)(
   'divides its time among runs, so that a hard run does not starve the others',
+  { tags: 'full' },
   async () => {
     const countDecided = await createDecisionCounter();
     // A fake clock that advances 1 ms per read. The engine gets half of the timeout, so 100 reads use

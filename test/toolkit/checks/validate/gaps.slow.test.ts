@@ -330,14 +330,18 @@ Next == Add
     expect([exitCode, cases.map(({ verdict }) => verdict)]).toEqual([130, ['failed', 'skipped']]);
   });
 
-  it.each(['events', 'states'])('whose %s do not fit in the heap is inconclusive', (format) => {
-    const events = Array.from({ length: 60_000 }, (_, i) => (i % 2 === 0 ? take : release));
-    const log = recordings.write('large', [header, ...events]);
-    const states = [...events, ...events, ...events].map(({ changed }) => changed);
-    if (format === 'states') writeFileSync(log, JSON.stringify({ vars: ['holder'], states }));
-    const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
-    const args = ['--max-old-space-size=48', cli, 'validate', 'Held.tla', log];
-    const { status, stderr } = spawnSync(process.execPath, args, { cwd: from, encoding: 'utf8' });
-    expect([status, stderr]).toEqual([4, expect.stringContaining('memory limit reached')]);
-  });
+  it.each(['events', 'states'])(
+    'whose %s do not fit in the heap is inconclusive',
+    { tags: 'full' },
+    (format) => {
+      const events = Array.from({ length: 60_000 }, (_, i) => (i % 2 === 0 ? take : release));
+      const log = recordings.write('large', [header, ...events]);
+      const states = [...events, ...events, ...events].map(({ changed }) => changed);
+      if (format === 'states') writeFileSync(log, JSON.stringify({ vars: ['holder'], states }));
+      const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
+      const args = ['--max-old-space-size=48', cli, 'validate', 'Held.tla', log];
+      const { status, stderr } = spawnSync(process.execPath, args, { cwd: from, encoding: 'utf8' });
+      expect([status, stderr]).toEqual([4, expect.stringContaining('memory limit reached')]);
+    },
+  );
 });

@@ -188,7 +188,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
     );
   });
 
-  it('gets the same verdicts from TLC in one JVM, and a reason', async () => {
+  it('gets the same verdicts from TLC in one JVM, and a reason', { tags: 'full' }, async () => {
     let batchCount = 0;
     const options = {
       from: folder,
@@ -353,22 +353,26 @@ describe.skipIf(!hasJava)('a spec with model values, conditions and assertions',
   it.each([
     ['engine', ''],
     ['tlc', tlcOnlyAssumption],
-  ])('short-circuits conditions and matches keys by model value: %s', async (judgedBy, line) => {
-    const runsByName = {
-      idle: [step('Idle'), step('Idle')],
-      right: [add({ load: partialValue({ n1: 1 }) })],
-      wrong: [add({ load: partialValue({ n2: 1 }) })],
-    };
-    const options = { from: folder, explain: false };
-    const { traces } = await validateTraces(
-      await writeWorkerRuns(runsByName, line),
-      Object.keys(runsByName),
-      options,
-    );
-    expect(traces).toMatchObject(
-      ['accepted', 'accepted', 'rejected'].map((verdict) => ({ verdict, judgedBy })),
-    );
-  });
+  ])(
+    'short-circuits conditions and matches keys by model value: %s',
+    { tags: 'full' },
+    async (judgedBy, line) => {
+      const runsByName = {
+        idle: [step('Idle'), step('Idle')],
+        right: [add({ load: partialValue({ n1: 1 }) })],
+        wrong: [add({ load: partialValue({ n2: 1 }) })],
+      };
+      const options = { from: folder, explain: false };
+      const { traces } = await validateTraces(
+        await writeWorkerRuns(runsByName, line),
+        Object.keys(runsByName),
+        options,
+      );
+      expect(traces).toMatchObject(
+        ['accepted', 'accepted', 'rejected'].map((verdict) => ({ verdict, judgedBy })),
+      );
+    },
+  );
 
   it('refuses unknown arguments in ITF, but only notes unknown Quint picks', async () => {
     const target = await writeWorkerRuns({});

@@ -172,7 +172,7 @@ describe.skipIf(!hasJava)('the analysis of a run’s orders', () => {
     expect(runSync(findUnsupplied(runSync(search.analyse())!))).toEqual({ lane: 1, position: 1 });
   });
 
-  it('names the likeliest line if TLC cannot decide either', async () => {
+  it('names the likeliest line if TLC cannot decide either', { tags: 'full' }, async () => {
     // Two nodes end while they hold the lock, which neither log shows by itself.
     const logs = [1, 2, 3, 4, 5].map((n) => turns(n).slice(0, n <= 2 ? -1 : undefined));
     const { verdict, problems } = await validate('Mutex', logs, 5_000);

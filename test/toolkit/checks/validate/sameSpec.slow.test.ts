@@ -65,6 +65,7 @@ describe.skipIf(!hasJava)('validate', () => {
     ['tlc', tlcOnlyAssumption],
   ])(
     'checks safety conjuncts, invariants and action properties (%s)',
+    { tags: 'full' },
     async (evaluator, extraSpecLine) => {
       const cfg = 'SPECIFICATION Spec INVARIANT Small PROPERTIES Slow Stable';
       const runs = [
@@ -164,22 +165,26 @@ ${extraSpecLine}`;
     ['keys of a recorded function', '{"west", "east"}', 'west', 'east'],
     ['words of the generated modules', '{"zone", "path"}', 'zone', 'path'],
     ['computed strings', '{"n" \\o ToString(i) : i \\in 1..2}', 'n1', 'n2'],
-  ])('makes the same choice as check for a CHOOSE among %s', async (_, zones, first, second) => {
-    const body = String.raw`EXTENDS Naturals, Sequences, TLC
+  ])(
+    'makes the same choice as check for a CHOOSE among %s',
+    { tags: 'full' },
+    async (_, zones, first, second) => {
+      const body = String.raw`EXTENDS Naturals, Sequences, TLC
 VARIABLE load
 Zones == ${zones}
 Init == load = [z \in Zones |-> 0]
 Send == load' = [load EXCEPT ![CHOOSE z \in Zones : TRUE] = 1]
 Next == Send
 ${tlcOnlyAssumption}`;
-    const runs = [1, 0].map((load) => [
-      step('Send', { load: { [second]: load, [first]: 1 - load } }),
-    ]);
-    expect(verdicts(await validateRuns('Route', [body, plainCfg], runs))).toEqual([
-      'rejected',
-      'accepted',
-    ]);
-  });
+      const runs = [1, 0].map((load) => [
+        step('Send', { load: { [second]: load, [first]: 1 - load } }),
+      ]);
+      expect(verdicts(await validateRuns('Route', [body, plainCfg], runs))).toEqual([
+        'rejected',
+        'accepted',
+      ]);
+    },
+  );
 
   it('explains a rejection if a model value overrides a definition and the action prints', async () => {
     const body = String.raw`EXTENDS TLC

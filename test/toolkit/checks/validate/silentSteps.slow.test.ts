@@ -67,53 +67,57 @@ const eventOf = ({ actions, parity }: Observed): TraceEvent<number> => ({
   changes: [parity === undefined ? undefined : (_, next) => (next as number) % 2 === parity],
 });
 
-it('agrees with brute force on random systems, in one order, in any order and event by event', () => {
-  const counts = { accepted: 0, rejected: 0, needsThree: 0 };
-  for (let seed = 1; seed <= 1500; seed++) {
-    const below = randomFrom(seed);
-    const some = <T>(n: number, make: (i: number) => T): T[] =>
-      Array.from({ length: n }, (_, i) => make(i));
-    const size = 3 + below(6);
-    const edges = some(3, (action) =>
-      some(size, (from) => [
-        ...(action === 0 && below(6) > 0 ? [(from + 1) % size] : []),
-        ...(below(4) === 0 ? some(1 + below(2), () => below(size)) : []),
-      ]),
-    );
-    const lanes = some(1 + below(2), () =>
-      some(1 + below(3), () => ({
-        actions: some(below(4) === 0 ? 2 : 1, () => 1 + below(2)),
-        parity: below(2) === 0 ? below(2) : undefined,
-      })),
-    );
-    const silentMax = below(3) === 0 ? 1 + below(3) : Infinity;
-    const expected = bruteForce(edges, lanes, 0, silentMax);
-    const successors = ([from]: State, action?: number): State[] =>
-      edges[action!]![from as number]!.map((to) => [to]);
-    const [system, rules] = [
-      { variables: ['x'], successors },
-      { silent: [0], silentMax },
-    ];
-    const events = lanes.flat().map(eventOf);
-    const interleaving = {
-      lanes: lanes.map((lane, i) => lane.map((_, k) => i * lanes[0]!.length + k)),
-      causes: lanes.map((lane) => lane.map(() => [])),
-    };
-    const { verdict } = runSync(
-      matchTrace(system, events, { ...rules, starts: [[0]], interleaving }),
-    );
-    expect(verdict, `seed ${seed}`).toBe(expected ? 'accepted' : 'rejected');
-    const stepper = new Stepper(system, rules);
-    const last = events.reduce<readonly State[]>(
-      (states, event) => stepper.matchEvent(event, states).map(({ state }) => state),
-      [[0]],
-    );
-    expect(last.length > 0, `seed ${seed}`).toBe(bruteForce(edges, [lanes.flat()], 0, silentMax));
-    counts[expected ? 'accepted' : 'rejected'] += 1;
-    counts.needsThree += Number(expected && !bruteForce(edges, lanes, 0, 2));
-  }
-  expect(Math.min(...Object.values(counts))).toBeGreaterThan(100);
-});
+it(
+  'agrees with brute force on random systems, in one order, in any order and event by event',
+  { tags: 'full' },
+  () => {
+    const counts = { accepted: 0, rejected: 0, needsThree: 0 };
+    for (let seed = 1; seed <= 1500; seed++) {
+      const below = randomFrom(seed);
+      const some = <T>(n: number, make: (i: number) => T): T[] =>
+        Array.from({ length: n }, (_, i) => make(i));
+      const size = 3 + below(6);
+      const edges = some(3, (action) =>
+        some(size, (from) => [
+          ...(action === 0 && below(6) > 0 ? [(from + 1) % size] : []),
+          ...(below(4) === 0 ? some(1 + below(2), () => below(size)) : []),
+        ]),
+      );
+      const lanes = some(1 + below(2), () =>
+        some(1 + below(3), () => ({
+          actions: some(below(4) === 0 ? 2 : 1, () => 1 + below(2)),
+          parity: below(2) === 0 ? below(2) : undefined,
+        })),
+      );
+      const silentMax = below(3) === 0 ? 1 + below(3) : Infinity;
+      const expected = bruteForce(edges, lanes, 0, silentMax);
+      const successors = ([from]: State, action?: number): State[] =>
+        edges[action!]![from as number]!.map((to) => [to]);
+      const [system, rules] = [
+        { variables: ['x'], successors },
+        { silent: [0], silentMax },
+      ];
+      const events = lanes.flat().map(eventOf);
+      const interleaving = {
+        lanes: lanes.map((lane, i) => lane.map((_, k) => i * lanes[0]!.length + k)),
+        causes: lanes.map((lane) => lane.map(() => [])),
+      };
+      const { verdict } = runSync(
+        matchTrace(system, events, { ...rules, starts: [[0]], interleaving }),
+      );
+      expect(verdict, `seed ${seed}`).toBe(expected ? 'accepted' : 'rejected');
+      const stepper = new Stepper(system, rules);
+      const last = events.reduce<readonly State[]>(
+        (states, event) => stepper.matchEvent(event, states).map(({ state }) => state),
+        [[0]],
+      );
+      expect(last.length > 0, `seed ${seed}`).toBe(bruteForce(edges, [lanes.flat()], 0, silentMax));
+      counts[expected ? 'accepted' : 'rejected'] += 1;
+      counts.needsThree += Number(expected && !bruteForce(edges, lanes, 0, 2));
+    }
+    expect(Math.min(...Object.values(counts))).toBeGreaterThan(100);
+  },
+);
 
 describe('with silent steps that never end', () => {
   // The state is a clock and the time of the last `mark`.
@@ -141,7 +145,7 @@ describe('with silent steps that never end', () => {
     expect(verdictOf([event('mark'), ...reads, event('read', undefined, 7)])).toBe('accepted');
   });
 
-  it('accepts a long run that needs many before each event', () => {
+  it('accepts a long run that needs many before each event', { tags: 'full' }, () => {
     const events = Array.from({ length: 5000 }, (_, i) => event('read', 12 * i));
     expect(verdictOf(events)).toBe('accepted');
   });
@@ -202,15 +206,19 @@ const validators: Readonly<Record<string, Validate>> = {
 describe.skipIf(!hasJava).each(Object.entries(validators))('%s', (name, validate) => {
   const judgedBy = name === 'tlc' ? 'tlc' : 'engine';
 
-  it('takes silent steps to a fixpoint, and lets a partial update add a key', async () => {
-    const outcomes = await validate(await kettle({ silent: ['Warm'] }));
-    expect(outcomes.flatMap(({ traces }) => traces)).toMatchObject([
-      { verdict: 'accepted', notes: [], judgedBy },
-      { verdict: 'rejected', matched: 1, judgedBy },
-    ]);
-    for (const { knownBad } of outcomes)
-      expect(knownBad.rejected).toBe(Math.max(1, knownBad.total));
-  });
+  it(
+    'takes silent steps to a fixpoint, and lets a partial update add a key',
+    { tags: 'full' },
+    async () => {
+      const outcomes = await validate(await kettle({ silent: ['Warm'] }));
+      expect(outcomes.flatMap(({ traces }) => traces)).toMatchObject([
+        { verdict: 'accepted', notes: [], judgedBy },
+        { verdict: 'rejected', matched: 1, judgedBy },
+      ]);
+      for (const { knownBad } of outcomes)
+        expect(knownBad.rejected).toBe(Math.max(1, knownBad.total));
+    },
+  );
 
   it('does not blame a guard that silent steps make true', async () => {
     // TLC's diagnosis tries every action, and would stop at the assertion.
@@ -221,7 +229,7 @@ describe.skipIf(!hasJava).each(Object.entries(validators))('%s', (name, validate
     expect(differences).toHaveLength(1);
   });
 
-  it('is inconclusive about a wrong run if silent steps never end', async () => {
+  it('is inconclusive about a wrong run if silent steps never end', { tags: 'full' }, async () => {
     const outcomes = await validate(await kettle({ silent: ['Warm', 'Tick'] }), { stepsMax: 2000 });
     const traces = outcomes.flatMap((each) => each.traces);
     expect(traces).toMatchObject([

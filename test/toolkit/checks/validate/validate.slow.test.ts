@@ -259,7 +259,7 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(explainedOutcome.traces[1]!.rejection!.falseGuard).toMatchObject(outOfRangeGuard);
   });
 
-  it('finds the only invalid trace among fifty', async () => {
+  it('finds the only invalid trace among fifty', { tags: 'full' }, async () => {
     const files = Array.from({ length: 50 }, (_, i) => recordings.run(`many-${i}`));
     const lines = correctLines();
     (lines[6]!.changed as Line)['chosen'] = 1;
@@ -292,7 +292,7 @@ describe.skipIf(!hasJava)('validate', () => {
     });
   });
 
-  it('does not cache the verdict for a spec that uses randomness', async () => {
+  it('does not cache the verdict for a spec that uses randomness', { tags: 'full' }, async () => {
     const spec = recordings.path('Dice.tla');
     const text =
       "EXTENDS TLC\nVARIABLE x\nInit == x = 0\nRoll == x' = RandomElement({1})\nNext == Roll";

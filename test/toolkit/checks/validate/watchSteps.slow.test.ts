@@ -22,7 +22,7 @@ const committedWithoutVotes: System = {
 
 const waitOptions = { timeout: 60_000, interval: 20 };
 
-it('installs no signal handlers when the toolkit is imported', () => {
+it('installs no signal handlers when the toolkit is imported', { tags: 'full' }, () => {
   const program = `await import('bisim'); console.log(process.eventNames().join())`;
   const args = ['--input-type=module', '--eval', program];
   const output = execFileSync(process.execPath, args, {

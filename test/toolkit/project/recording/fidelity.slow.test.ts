@@ -71,7 +71,7 @@ describe('changing a recorded value changes the events, or is refused', () => {
     },
   ];
 
-  it.each(formats)('in $name', async ({ line, write, map }) => {
+  it.each(formats)('in $name', { tags: 'full' }, async ({ line, write, map }) => {
     const eventsOf = (f: Fields): Promise<MergedTrace['events'] | undefined> =>
       read(write(f), map).then(
         ({ events }) => events,
@@ -104,20 +104,24 @@ it.each([
   ['01.5Z', '01.55Z', true],
   ['01.500Z', '01.500999Z', false],
   ['01.500000001Z', '01.500000002+00:00', true],
-])('logs and histories agree whether second %s precedes %s: %s', async (a, b, isOrdered) => {
-  const dates = [a, b].map((second) => `2026-02-03T09:00:${second}`);
-  const { events } = await read(dates.join('\n'), '{ process: text, begin: text, end: text }');
-  const [first, second] = events.toSorted((x, y) => x.line - y.line);
-  expect(endsBefore(first!.span!, second!.span!)).toBe(isOrdered);
-  const reader = new LineReader({});
-  for (const [process, date] of dates.entries())
-    reader.line(JSON.stringify({ process, op: 'get', status: 'ok', invoke: date, return: date }));
-  const { invoke, end, tickNs } = reader.columns();
-  expect(end[0]! < invoke[1]!).toBe(isOrdered);
-  if (!isOrdered) expect(tickNs).toBeGreaterThan(0);
-});
+])(
+  'logs and histories agree whether second %s precedes %s: %s',
+  { tags: 'full' },
+  async (a, b, isOrdered) => {
+    const dates = [a, b].map((second) => `2026-02-03T09:00:${second}`);
+    const { events } = await read(dates.join('\n'), '{ process: text, begin: text, end: text }');
+    const [first, second] = events.toSorted((x, y) => x.line - y.line);
+    expect(endsBefore(first!.span!, second!.span!)).toBe(isOrdered);
+    const reader = new LineReader({});
+    for (const [process, date] of dates.entries())
+      reader.line(JSON.stringify({ process, op: 'get', status: 'ok', invoke: date, return: date }));
+    const { invoke, end, tickNs } = reader.columns();
+    expect(end[0]! < invoke[1]!).toBe(isOrdered);
+    if (!isOrdered) expect(tickNs).toBeGreaterThan(0);
+  },
+);
 
-it('reports a gap if whole seconds excuse a stale read', () => {
+it('reports a gap if whole seconds excuse a stale read', { tags: 'full' }, () => {
   const operations = [
     { process: 0, op: 'put', value: 1, return: '2026-02-03T09:00:01Z' },
     { process: 1, op: 'get', result: null, return: '2026-02-03T09:00:01.5Z' },
@@ -153,13 +157,17 @@ describe.skipIf(process.platform === 'win32')('a file that cannot grow', () => {
     }).stderr;
   }
 
-  it.each([0, 1e6])('makes a recording with batches of %i bytes inconclusive', async (bytes) => {
-    const stderr = stderrOf(`import { createRecorder } from ${built('recorder')};
+  it.each([0, 1e6])(
+    'makes a recording with batches of %i bytes inconclusive',
+    { tags: 'full' },
+    async (bytes) => {
+      const stderr = stderrOf(`import { createRecorder } from ${built('recorder')};
       const recorder = createRecorder({ file: 'log', process: 'p', batchBytes: ${bytes} });
       for (let i = 0; i < 100; i++) recorder.record('A');`);
-    expect(stderr).toContain('log is incomplete: EFBIG');
-    expect((await readTraces(['log'], options)).traces[0]!.doubts).toHaveLength(1);
-  });
+      expect(stderr).toContain('log is incomplete: EFBIG');
+      expect((await readTraces(['log'], options)).traces[0]!.doubts).toHaveLength(1);
+    },
+  );
 
   it('leaves a history that only recovery reads', async () => {
     const stderr =
@@ -177,11 +185,15 @@ it.each([
   ['many small values', `${header}\n{"args":{"n":[`, '{},', 4e6, '1]}}\n'],
   ['a batch of many spans', '\n{"resourceSpans":[{"spans":[', '{},', 3e5, '{}]}]}'],
   ['a batch of many lines', '\n{"resourceSpans":[', '{},\n', 8e6, '{}]}'],
-])('refuses %s with its line, under a small heap', (_, start, piece, count, end) => {
-  writeFileSync(log, start + piece.repeat(count) + end);
-  const program = `import { readRecording } from ${built('project/recording/readRecording')};
+])(
+  'refuses %s with its line, under a small heap',
+  { tags: 'full' },
+  (_, start, piece, count, end) => {
+    writeFileSync(log, start + piece.repeat(count) + end);
+    const program = `import { readRecording } from ${built('project/recording/readRecording')};
     await readRecording('log', { name: 'log', modelValues: new Set() });`;
-  const args = ['--max-old-space-size=256', '--input-type=module', '-e', program];
-  const { stderr } = spawnSync(process.execPath, args, { cwd: project.root, encoding: 'utf8' });
-  expect(stderr).toMatch(/log:2: .* is longer than/);
-});
+    const args = ['--max-old-space-size=256', '--input-type=module', '-e', program];
+    const { stderr } = spawnSync(process.execPath, args, { cwd: project.root, encoding: 'utf8' });
+    expect(stderr).toMatch(/log:2: .* is longer than/);
+  },
+);

@@ -166,7 +166,7 @@ it.each([
   expect((await read(oneLine, mapping)).notes.join()).not.toContain(note);
 });
 
-it('reads a string with millions of escapes', async () => {
+it('reads a string with millions of escapes', { tags: 'full' }, async () => {
   const traceState = `${'\n'.repeat(7e6)}"{\\`;
   expect(numbers(await read(JSON.stringify(batch({ traceState, ...span(1) }))))).toEqual([1]);
 });

@@ -161,17 +161,21 @@ describe.skipIf(!hasJava)('a check with a limit on states', () => {
 });
 
 describe.skipIf(!hasJava)('generated models', () => {
-  it('do not count a listed model that omits a property, adds a constraint or is expected to fail', async () => {
-    const failing = listedModel('All', { expect: { verdict: 'violation' } });
-    const report = await check({}, [
-      ...pairwiseModels,
-      listedModel('Unchecked'),
-      listedModel('Bounded'),
-      failing,
-    ]);
-    expect(report.listed).toEqual(['Payment-OneServer', 'Payment-Reliable', 'Payment-NoRetry']);
-    expect(report.verdict).toBe('violation');
-  });
+  it(
+    'do not count a listed model that omits a property, adds a constraint or is expected to fail',
+    { tags: 'full' },
+    async () => {
+      const failing = listedModel('All', { expect: { verdict: 'violation' } });
+      const report = await check({}, [
+        ...pairwiseModels,
+        listedModel('Unchecked'),
+        listedModel('Bounded'),
+        failing,
+      ]);
+      expect(report.listed).toEqual(['Payment-OneServer', 'Payment-Reliable', 'Payment-NoRetry']);
+      expect(report.verdict).toBe('violation');
+    },
+  );
 
   it('are not needed if the listed models have every combination', async () => {
     const entry = { cfg: 'Payment-OneServer.cfg', vary: { Retries: [0, 1] } };
@@ -231,13 +235,13 @@ describe.skipIf(!hasJava)('generated models', () => {
     ]);
   });
 
-  it('have their deadlocks confirmed by TLC', async () => {
+  it('have their deadlocks confirmed by TLC', { tags: 'full' }, async () => {
     const { verdict, problems } = await check({ cfg: 'Deadlock.cfg' });
     expect(verdict).toBe('violation');
     expect(problems[0]).toMatch(/^in the narrowest model: .*Deadlock/);
   });
 
-  it('stop on Ctrl-C, and leave no file behind', async () => {
+  it('stop on Ctrl-C, and leave no file behind', { tags: 'full' }, async () => {
     writeManifest({ vary: { Ticks: [0, 1e9] }, states: { fast: 1e12 } });
     const child = toy.start(['verify', '--json']);
     // The known-bad cases run concurrently with the endless search, and report first.
@@ -247,7 +251,7 @@ describe.skipIf(!hasJava)('generated models', () => {
     expect(readdirSync(toy.temporary)).toEqual([]);
   });
 
-  it('test their SYMMETRY, and are searched without a false one', async () => {
+  it('test their SYMMETRY, and are searched without a false one', { tags: 'full' }, async () => {
     const entry = { vary: { Ticks: [0, 1] } };
     const symmetric = await check({ ...entry, cfg: 'Alike.cfg' });
     expect(symmetric.generated.map(({ symmetry }) => symmetry?.status)).toEqual(['holds', 'holds']);

@@ -45,31 +45,35 @@ function allowedByBruteForce({ sizes, exclusions }: Space): Assignment[] {
 }
 
 describe('covering models', () => {
-  it('are allowed, and with the listed model contain every triple that some allowed model has', () => {
-    fc.assert(
-      fc.property(spaces, (space) => {
-        const allowed = allowedByBruteForce(space);
-        const triples = [...tuplesOf(space.sizes, 3)];
-        const coverableTriples = triples.filter((triple) =>
-          allowed.some((candidate) => hasTuple(candidate, triple)),
-        );
-        const listed = allowed.slice(-1);
-        const matches = listed.map((model) => model.map((alternative) => [alternative]));
-        const { total, uncovered } = coverageOf(space, matches, 3);
-        const models = coveringModels(space, uncovered);
-        const all = [...listed, ...models];
-        expect(tupleCount(space.sizes, 3)).toBe(triples.length);
-        expect(total).toBe(coverableTriples.length);
-        expect(allowed).toEqual(expect.arrayContaining(models));
-        expect(
-          coverableTriples.filter(
-            (triple) => !all.some((candidate) => hasTuple(candidate, triple)),
-          ),
-        ).toEqual([]);
-      }),
-      { seed: 1, numRuns: 100 },
-    );
-  });
+  it(
+    'are allowed, and with the listed model contain every triple that some allowed model has',
+    { tags: 'slow' },
+    () => {
+      fc.assert(
+        fc.property(spaces, (space) => {
+          const allowed = allowedByBruteForce(space);
+          const triples = [...tuplesOf(space.sizes, 3)];
+          const coverableTriples = triples.filter((triple) =>
+            allowed.some((candidate) => hasTuple(candidate, triple)),
+          );
+          const listed = allowed.slice(-1);
+          const matches = listed.map((model) => model.map((alternative) => [alternative]));
+          const { total, uncovered } = coverageOf(space, matches, 3);
+          const models = coveringModels(space, uncovered);
+          const all = [...listed, ...models];
+          expect(tupleCount(space.sizes, 3)).toBe(triples.length);
+          expect(total).toBe(coverableTriples.length);
+          expect(allowed).toEqual(expect.arrayContaining(models));
+          expect(
+            coverableTriples.filter(
+              (triple) => !all.some((candidate) => hasTuple(candidate, triple)),
+            ),
+          ).toEqual([]);
+        }),
+        { seed: 1, numRuns: 100 },
+      );
+    },
+  );
 
   it('widen another dimension only as far as an exclusion requires', () => {
     // Forbids alternative 1 in dimension 0 together with alternative 0 in dimension 1.

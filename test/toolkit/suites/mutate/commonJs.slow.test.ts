@@ -69,19 +69,23 @@ function targetOf(binding: string): ReturnType<typeof createCodeTarget> {
   });
 }
 
-it('judges the mutants of a required file, including those that the binding hides', async () => {
-  const target = targetOf('app/light.ts');
-  const verdictOf = async (before: string, after: string): Promise<string> => {
-    const [mutated, probed] = [press.replace(before, after), press.replace('!on', 'on.a.b')];
-    const mutant = { file: pathOf('app/lib/press.js'), mutated, probed };
-    return (await judge.judge({ target, mutant }, signal)).verdict;
-  };
+it(
+  'judges the mutants of a required file, including those that the binding hides',
+  { tags: 'full', timeout: 120_000 },
+  async () => {
+    const target = targetOf('app/light.ts');
+    const verdictOf = async (before: string, after: string): Promise<string> => {
+      const [mutated, probed] = [press.replace(before, after), press.replace('!on', 'on.a.b')];
+      const mutant = { file: pathOf('app/lib/press.js'), mutated, probed };
+      return (await judge.judge({ target, mutant }, signal)).verdict;
+    };
 
-  await judge.assertCopyPasses({ target }, signal);
-  expect(await verdictOf('!on', 'on')).toBe('killed');
-  expect(await verdictOf('clicks: 1', 'clicks: 2')).toBe('hole');
-  expect(await verdictOf('!on', '!!!on')).toBe('equivalent');
-}, 120_000);
+    await judge.assertCopyPasses({ target }, signal);
+    expect(await verdictOf('!on', 'on')).toBe('killed');
+    expect(await verdictOf('clicks: 1', 'clicks: 2')).toBe('hole');
+    expect(await verdictOf('!on', '!!!on')).toBe('equivalent');
+  },
+);
 
 it('does not call a mutant equivalent if it omits a hidden change to its argument', async () => {
   const replaced = (text: string): string => inPlace.replace('light.isUsed = true;', text);

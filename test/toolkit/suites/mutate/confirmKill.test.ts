@@ -74,7 +74,7 @@ describe.skipIf(!hasJava)('a mutant that both the engine and TLC check', () => {
   it.each([
     ['no violation', { verdict: 'ok' }],
     ['another violation', { kind: 'deadlock', property: 'Deadlock' }],
-  ] as const)('is an error if TLC finds %s', async (_, found) => {
+  ] as const)('is an error if TLC finds %s', { tags: 'slow' }, async (_, found) => {
     await expect(
       confirmKill(mutant, { reason, length: 6, source }, { ...tlcResult, ...found }),
     ).rejects.toMatchObject({ code: 'engines-differ' });

@@ -103,7 +103,7 @@ it('stops a mutant that never returns when the run is interrupted', async () => 
   await expect(interrupted).rejects.toThrow(/abort/);
 }, 120_000);
 
-it('finds a package above the nearest node_modules', async () => {
+it('finds a package above the nearest node_modules', { tags: 'full' }, async () => {
   const nested = join(root, 'nested');
   mkdirSync(join(nested, 'node_modules'), { recursive: true });
   mkdirSync(join(nested, 'app', 'node_modules'), { recursive: true });

@@ -67,7 +67,7 @@ describe('a code mutant', () => {
   const run = async (path: string): Promise<number> =>
     ((await loadModule(path))['run'] as () => number)();
 
-  it('runs alongside the original, which is unchanged', async () => {
+  it('runs alongside the original, which is unchanged', { tags: 'slow' }, async () => {
     const mutated = await withMutant(guardPatch, run);
     const original = await run(join(root, 'test/binding.ts'));
     expect([mutated, original]).toEqual([7, 1]);

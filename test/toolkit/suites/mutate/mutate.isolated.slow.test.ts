@@ -188,76 +188,104 @@ describe('mutants with a running (stateful) binding', () => {
     return mutants.map(({ after, verdict, by }) => [after, verdict, by]);
   };
 
-  it('are killed by replaying paths of the mutated model if no property detects them', async () => {
-    expect(await runMutants('spec', ['drop-conjunct@Lock.tla:49'])).toEqual([
-      ['/\\ TRUE', 'killed', 'replay'],
-    ]);
-  }, 180_000);
+  it(
+    'are killed by replaying paths of the mutated model if no property detects them',
+    { tags: 'full', timeout: 180_000 },
+    async () => {
+      expect(await runMutants('spec', ['drop-conjunct@Lock.tla:49'])).toEqual([
+        ['/\\ TRUE', 'killed', 'replay'],
+      ]);
+    },
+  );
 
-  it('are killed by replaying paths of the model on the mutated code', async () => {
-    const { report } = await mutate(
-      { code: true, only: ['comparison'] },
-      undefined,
-      'test/server.ts',
-    );
-    expect(operatorVerdictAndKiller(report, 'this.n > this.max')).toEqual([
-      'comparison',
-      'killed',
-      'replay',
-    ]);
-    expect(report.holes).toBe(0);
-  }, 180_000);
+  it(
+    'are killed by replaying paths of the model on the mutated code',
+    { tags: 'full', timeout: 180_000 },
+    async () => {
+      const { report } = await mutate(
+        { code: true, only: ['comparison'] },
+        undefined,
+        'test/server.ts',
+      );
+      expect(operatorVerdictAndKiller(report, 'this.n > this.max')).toEqual([
+        'comparison',
+        'killed',
+        'replay',
+      ]);
+      expect(report.holes).toBe(0);
+    },
+  );
 });
 
 describe('mutants of code', () => {
   // Each copy of the code has its own classes, whose instances are never strictly equal.
-  it('are killed by replay, or are classified as survivors', async () => {
-    const only = codeOperators.filter((operator) => operator !== 'drop-statement');
-    const { report } = await mutate({ code: true, only });
-    expect(operatorVerdictAndKiller(report, 's.n <= max')).toEqual([
-      'comparison',
-      'killed',
-      'replay',
-    ]);
-    expect(operatorVerdictAndKiller(report, 'return { state: { ...s, ...{} }')).toEqual([
-      'drop-property',
-      'killed',
-      'replay',
-    ]);
-    expect(operatorVerdictAndKiller(report, 's.n > 0')).toEqual(['comparison', 'killed', 'replay']);
-    expect(operatorVerdictAndKiller(report, '{ ...s, n: 3 }')).toEqual([
-      'off-by-one',
-      'outside',
-      '',
-    ]);
-    // Instances of the code's own classes are compared by content.
-    expect(operatorVerdictAndKiller(report, 'i >= 9')).toEqual(['comparison', 'equivalent', '']);
-    // Initial states form a set, so their order and duplicates do not matter.
-    expect(operatorVerdictAndKiller(report, 'length: 3')).toEqual(['off-by-one', 'equivalent', '']);
-    // Sent messages never reach the view, because the binding drops them.
-    expect(operatorVerdictAndKiller(report, 'sent: []')).toEqual(['empty-array', 'hole', '']);
-  }, 240_000);
+  it(
+    'are killed by replay, or are classified as survivors',
+    { tags: 'full', timeout: 240_000 },
+    async () => {
+      const only = codeOperators.filter((operator) => operator !== 'drop-statement');
+      const { report } = await mutate({ code: true, only });
+      expect(operatorVerdictAndKiller(report, 's.n <= max')).toEqual([
+        'comparison',
+        'killed',
+        'replay',
+      ]);
+      expect(operatorVerdictAndKiller(report, 'return { state: { ...s, ...{} }')).toEqual([
+        'drop-property',
+        'killed',
+        'replay',
+      ]);
+      expect(operatorVerdictAndKiller(report, 's.n > 0')).toEqual([
+        'comparison',
+        'killed',
+        'replay',
+      ]);
+      expect(operatorVerdictAndKiller(report, '{ ...s, n: 3 }')).toEqual([
+        'off-by-one',
+        'outside',
+        '',
+      ]);
+      // Instances of the code's own classes are compared by content.
+      expect(operatorVerdictAndKiller(report, 'i >= 9')).toEqual(['comparison', 'equivalent', '']);
+      // Initial states form a set, so their order and duplicates do not matter.
+      expect(operatorVerdictAndKiller(report, 'length: 3')).toEqual([
+        'off-by-one',
+        'equivalent',
+        '',
+      ]);
+      // Sent messages never reach the view, because the binding drops them.
+      expect(operatorVerdictAndKiller(report, 'sent: []')).toEqual(['empty-array', 'hole', '']);
+    },
+  );
 
-  it('that never terminate are stopped and count as killed', async () => {
-    // Without `i += 1` the loop never ends.
-    const { report, lines } = await mutate({
-      code: true,
-      only: ['drop-statement'],
-      timeout: 2,
-      verbose: true,
-    });
-    const endless = report.mutants.filter(({ before }) => before === 'i += 1;');
-    expect(endless.map(({ verdict, by }) => [verdict, by])).toEqual([['killed', 'limit']]);
-    expect(lines.some((line) => line.includes('killed by limit'))).toBe(true);
-  }, 180_000);
+  it(
+    'that never terminate are stopped and count as killed',
+    { tags: 'full', timeout: 180_000 },
+    async () => {
+      // Without `i += 1` the loop never ends.
+      const { report, lines } = await mutate({
+        code: true,
+        only: ['drop-statement'],
+        timeout: 2,
+        verbose: true,
+      });
+      const endless = report.mutants.filter(({ before }) => before === 'i += 1;');
+      expect(endless.map(({ verdict, by }) => [verdict, by])).toEqual([['killed', 'limit']]);
+      expect(lines.some((line) => line.includes('killed by limit'))).toBe(true);
+    },
+  );
 
-  it('whose state grows without bound are stopped by the state limit, not by the time limit', async () => {
-    const { signal } = new AbortController();
-    const only = ['skip-guard@src/log.ts'];
-    const { report } = await mutate({ code: true, only, timeout: 3_600 }, signal, 'test/log.ts');
-    expect(report.mutants.map(({ verdict, by }) => [verdict, by])).toEqual([['killed', 'limit']]);
-    expect(report.mutants[0]?.reason).toMatch(/pairs of a model state and a code state/);
-  }, 180_000);
+  it(
+    'whose state grows without bound are stopped by the state limit, not by the time limit',
+    { tags: 'full', timeout: 180_000 },
+    async () => {
+      const { signal } = new AbortController();
+      const only = ['skip-guard@src/log.ts'];
+      const { report } = await mutate({ code: true, only, timeout: 3_600 }, signal, 'test/log.ts');
+      expect(report.mutants.map(({ verdict, by }) => [verdict, by])).toEqual([['killed', 'limit']]);
+      expect(report.mutants[0]?.reason).toMatch(/pairs of a model state and a code state/);
+    },
+  );
 
   it('are generated by every operator, and always parse', () => {
     const text = `import { z } from './z.ts';
@@ -311,29 +339,42 @@ describe('a mutation run', () => {
   }, 180_000);
 });
 
-it('does not cache a verdict for code that was edited while its mutants were checked', async () => {
-  // Only results need a new cache. Fetching TLC and archiving its classes take longer than the test.
-  const cache = join(workspace, 'cache');
-  createEmptyCache(cache);
-  vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
-  vi.stubEnv('BISIM_CACHE', cache);
-  const bindingSources = await bindingFiles({ path: 'test/gate.ts', from: root });
-  const { signal } = new AbortController();
-  const sharedFile = join(root, '../shared/step.ts');
-  const runMutants = async (onStart?: () => void): Promise<boolean[]> => {
-    const limits = { seed: 1, parallel: 1, timeoutMs: 60_000, memoryMb: 512 };
-    const request = { spec: false, code: true, only: ['src/gate.ts'], max: 1, cache: true, signal };
-    const report = await mutateBinding(bindingSources, {
-      ...limits,
-      ...request,
-      ...(onStart && { onStart }),
-    });
-    return report.mutants.map(({ cached }) => cached);
-  };
-  const text = readFileSync(sharedFile, 'utf8');
-  expect(await runMutants(() => writeFileSync(sharedFile, `${text}// edited\n`))).toEqual([false]);
-  writeFileSync(sharedFile, text);
-  expect(await runMutants()).toEqual([false]);
-  expect(await runMutants()).toEqual([true]);
-  vi.unstubAllEnvs();
-});
+it(
+  'does not cache a verdict for code that was edited while its mutants were checked',
+  { tags: 'full' },
+  async () => {
+    // Only results need a new cache. Fetching TLC and archiving its classes take longer than the test.
+    const cache = join(workspace, 'cache');
+    createEmptyCache(cache);
+    vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
+    vi.stubEnv('BISIM_CACHE', cache);
+    const bindingSources = await bindingFiles({ path: 'test/gate.ts', from: root });
+    const { signal } = new AbortController();
+    const sharedFile = join(root, '../shared/step.ts');
+    const runMutants = async (onStart?: () => void): Promise<boolean[]> => {
+      const limits = { seed: 1, parallel: 1, timeoutMs: 60_000, memoryMb: 512 };
+      const request = {
+        spec: false,
+        code: true,
+        only: ['src/gate.ts'],
+        max: 1,
+        cache: true,
+        signal,
+      };
+      const report = await mutateBinding(bindingSources, {
+        ...limits,
+        ...request,
+        ...(onStart && { onStart }),
+      });
+      return report.mutants.map(({ cached }) => cached);
+    };
+    const text = readFileSync(sharedFile, 'utf8');
+    expect(await runMutants(() => writeFileSync(sharedFile, `${text}// edited\n`))).toEqual([
+      false,
+    ]);
+    writeFileSync(sharedFile, text);
+    expect(await runMutants()).toEqual([false]);
+    expect(await runMutants()).toEqual([true]);
+    vi.unstubAllEnvs();
+  },
+);

@@ -48,16 +48,20 @@ describe('bad input', () => {
     expect(stderr).toMatch(/at .*register\.ts/);
   });
 
-  it('prints one JSON object with --json even if nothing could be run', async () => {
-    const { report, exitCode } = await createProject({
-      'bisim.config.ts': 'export default 1;',
-    }).verify();
-    expect([exitCode, report.verdict, report.problems.length]).toEqual([2, 'error', 1]);
-  });
+  it(
+    'prints one JSON object with --json even if nothing could be run',
+    { tags: 'full' },
+    async () => {
+      const { report, exitCode } = await createProject({
+        'bisim.config.ts': 'export default 1;',
+      }).verify();
+      expect([exitCode, report.verdict, report.problems.length]).toEqual([2, 'error', 1]);
+    },
+  );
 });
 
 describe('verify on a machine', () => {
-  it('with a full disk exits with 3', async ({ skip }) => {
+  it('with a full disk exits with 3', { tags: 'full' }, async ({ skip }) => {
     const project = createProject(noMutants);
     const disk = join(project.root, 'disk');
     mkdirSync(disk);
@@ -93,7 +97,7 @@ const endlessModelFiles = {
 };
 
 describe('a run that is stopped', () => {
-  it('by its time limit is inconclusive and exits with 4', async () => {
+  it('by its time limit is inconclusive and exits with 4', { tags: 'full' }, async () => {
     const config = toyFiles['bisim.config.ts'].replace('libraries', 'timeoutMs: 1000, libraries');
     const project = createProject({ ...endlessModelFiles, 'bisim.config.ts': config });
     const { report, exitCode } = await verifyInProcess(project, [], { TLA2TOOLS_JAR: jar });
@@ -102,24 +106,28 @@ describe('a run that is stopped', () => {
     expect(readdirSync(project.temporary)).toEqual([]);
   });
 
-  it('by Ctrl-C kills its JVMs, removes its folders, and exits with 130', async () => {
-    const project = createProject(endlessModelFiles);
-    // Otherwise the engine would search for seconds before the first JVM starts.
-    const child = project.start(['verify', '--json', '--checker', 'tlc'], { TLA2TOOLS_JAR: jar });
-    const result = waitForExit(child);
-    const tlcFolders = (): string[] =>
-      readdirSync(project.temporary).filter((name) => name.startsWith('bisim-tlc-'));
-    await vi.waitFor(() => expect(tlcFolders().length).toBeGreaterThan(0), {
-      timeout: 60_000,
-      interval: 20,
-    });
-    child.kill('SIGINT');
-    const { exitCode, stdout } = await result;
-    expect(exitCode).toBe(130);
-    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'interrupted' });
-    expect(readdirSync(project.temporary)).toEqual([]);
-    expect(jvmsOf(project.temporary)).toEqual([]);
-  });
+  it(
+    'by Ctrl-C kills its JVMs, removes its folders, and exits with 130',
+    { tags: 'full' },
+    async () => {
+      const project = createProject(endlessModelFiles);
+      // Otherwise the engine would search for seconds before the first JVM starts.
+      const child = project.start(['verify', '--json', '--checker', 'tlc'], { TLA2TOOLS_JAR: jar });
+      const result = waitForExit(child);
+      const tlcFolders = (): string[] =>
+        readdirSync(project.temporary).filter((name) => name.startsWith('bisim-tlc-'));
+      await vi.waitFor(() => expect(tlcFolders().length).toBeGreaterThan(0), {
+        timeout: 60_000,
+        interval: 20,
+      });
+      child.kill('SIGINT');
+      const { exitCode, stdout } = await result;
+      expect(exitCode).toBe(130);
+      expect(JSON.parse(stdout)).toMatchObject({ verdict: 'interrupted' });
+      expect(readdirSync(project.temporary)).toEqual([]);
+      expect(jvmsOf(project.temporary)).toEqual([]);
+    },
+  );
 });
 
 describe('Ctrl-C during the first download of TLC', () => {
@@ -129,7 +137,7 @@ describe('Ctrl-C during the first download of TLC', () => {
     ['verify', []],
     ['replay', ['test/register.ts', ...model]],
     ['types', ['specs/Register.tla', ...model]],
-  ])('stops %s', async (command, args) => {
+  ])('stops %s', { tags: 'full' }, async (command, args) => {
     const project = new ToyProject();
     projects.push(project);
     const unresponsiveServer = createServer().listen(0, '127.0.0.1');

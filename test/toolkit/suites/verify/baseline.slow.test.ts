@@ -91,38 +91,47 @@ describe.skipIf(!hasJava)('a baseline', { timeout: 180_000 }, () => {
   }, 180_000);
   beforeEach(restore);
 
-  it('carries unrun branches and survivors, and is the same when it is written again', async () => {
-    const ids = first.gaps!.filter(({ isCarried }) => isCarried).map(({ id }) => id);
-    expect([first.exitCode, new Set(ids)]).toEqual([
-      0,
-      new Set(['unrun-code', 'surviving-mutant']),
-    ]);
-    expect((await verify('--baseline')).isUnchanged()).toBe(true);
-    expect((await bisim('replay', 'binding.ts')).exitCode).toBe(0);
-  });
+  it(
+    'carries unrun branches and survivors, and is the same when it is written again',
+    { tags: 'full' },
+    async () => {
+      const ids = first.gaps!.filter(({ isCarried }) => isCarried).map(({ id }) => id);
+      expect([first.exitCode, new Set(ids)]).toEqual([
+        0,
+        new Set(['unrun-code', 'surviving-mutant']),
+      ]);
+      expect((await verify('--baseline')).isUnchanged()).toBe(true);
+      expect((await bisim('replay', 'binding.ts')).exitCode).toBe(0);
+    },
+  );
 
-  it('survives edits that move its lines and free places in the sample, as each reporter says', async () => {
-    edit('src/gate.ts', /^/, '// A comment.\n\n');
-    edit(
-      'src/gate.ts',
-      /export function leave[^]*/,
-      'export const leave = (n: number) => [undefined, 0, 1][n];',
-    );
-    const kinds = ['text', 'junit', 'html'];
-    const { exitCode, baseline } = await verify(
-      ...kinds.map((kind) => `--reporter=${kind}=out.${kind}`),
-    );
-    expect([exitCode, baseline]).toEqual([
-      0,
-      {
-        file: baselineFile,
-        entries: first.baseline!.update!.added,
-        carried: first.baseline!.carried,
-        stale: [],
-      },
-    ]);
-    for (const kind of kinds) expect(read(`out.${kind}`)).toContain(`accepts ${baseline!.carried}`);
-  });
+  it(
+    'survives edits that move its lines and free places in the sample, as each reporter says',
+    { tags: 'full' },
+    async () => {
+      edit('src/gate.ts', /^/, '// A comment.\n\n');
+      edit(
+        'src/gate.ts',
+        /export function leave[^]*/,
+        'export const leave = (n: number) => [undefined, 0, 1][n];',
+      );
+      const kinds = ['text', 'junit', 'html'];
+      const { exitCode, baseline } = await verify(
+        ...kinds.map((kind) => `--reporter=${kind}=out.${kind}`),
+      );
+      expect([exitCode, baseline]).toEqual([
+        0,
+        {
+          file: baselineFile,
+          entries: first.baseline!.update!.added,
+          carried: first.baseline!.carried,
+          stale: [],
+        },
+      ]);
+      for (const kind of kinds)
+        expect(read(`out.${kind}`)).toContain(`accepts ${baseline!.carried}`);
+    },
+  );
 
   it('fails on a copy of a carried branch and on a new survivor, which pruning does not add', async () => {
     edit('src/gate.ts', unrunBranch, unrunBranch.repeat(2));
@@ -135,18 +144,22 @@ describe.skipIf(!hasJava)('a baseline', { timeout: 180_000 }, () => {
     ]);
   });
 
-  it('loses a stale entry only to a whole run that was asked to prune', async () => {
-    edit('src/gate.ts', unrunBranch, '');
-    const partial = await verify('--baseline', '--only=Gate');
-    expect(partial.baseline).not.toHaveProperty('stale');
-    const whole = await verify();
-    expect(whole).toMatchObject({ exitCode: 0, baseline: { stale: [{ id: 'unrun-code' }] } });
-    expect(read(baselineFile)).toContain('unrun-code');
-    await verify('--prune-baseline');
-    expect(read(baselineFile)).not.toContain('unrun-code');
-  });
+  it(
+    'loses a stale entry only to a whole run that was asked to prune',
+    { tags: 'full' },
+    async () => {
+      edit('src/gate.ts', unrunBranch, '');
+      const partial = await verify('--baseline', '--only=Gate');
+      expect(partial.baseline).not.toHaveProperty('stale');
+      const whole = await verify();
+      expect(whole).toMatchObject({ exitCode: 0, baseline: { stale: [{ id: 'unrun-code' }] } });
+      expect(read(baselineFile)).toContain('unrun-code');
+      await verify('--prune-baseline');
+      expect(read(baselineFile)).not.toContain('unrun-code');
+    },
+  );
 
-  it('is left alone by a run with a violation', async () => {
+  it('is left alone by a run with a violation', { tags: 'full' }, async () => {
     edit('src/gate.ts', '>= 2', '>= 3');
     const { exitCode, baseline, isUnchanged } = await verify('--baseline');
     expect([exitCode, baseline!.stale, isUnchanged()]).toEqual([1, undefined, true]);

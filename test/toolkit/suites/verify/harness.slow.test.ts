@@ -53,44 +53,52 @@ describe.skipIf(!hasJava)('a harness', () => {
   const verify = async (changes?: string, args: string[] = [], config?: string) =>
     verifyInProcess(project, args, await writeHarness(changes, config));
 
-  it("follows tours and mutants' counterexamples, and reports each deviation with its step", async () => {
-    const { report } = await verify('', ['--reporter', 'html=report.html'], 'parallel: 2');
-    expect(report.exitCode).toBe(0);
-    expect(report.harnesses).toMatchObject([
-      {
-        name: 'whole',
-        verdict: 'ok',
-        tours: { run: 1, followed: 1 },
-        counterexamples: { run: 1, followed: 0 },
-        seeds: 3,
-        deviations: [{ behaviour: 'counterexample of T1', step: 2, action: 'Apply("c1")' }],
-        counts: { restarts: 3, clients: 2 },
-      },
-    ]);
-    const page = readFileSync(join(project.root, 'report.html'), 'utf8');
-    expect(page).toContain('Whole system');
-    expect(page).toContain('the value is &#60;c1');
-  });
+  it(
+    "follows tours and mutants' counterexamples, and reports each deviation with its step",
+    { tags: 'full' },
+    async () => {
+      const { report } = await verify('', ['--reporter', 'html=report.html'], 'parallel: 2');
+      expect(report.exitCode).toBe(0);
+      expect(report.harnesses).toMatchObject([
+        {
+          name: 'whole',
+          verdict: 'ok',
+          tours: { run: 1, followed: 1 },
+          counterexamples: { run: 1, followed: 0 },
+          seeds: 3,
+          deviations: [{ behaviour: 'counterexample of T1', step: 2, action: 'Apply("c1")' }],
+          counts: { restarts: 3, clients: 2 },
+        },
+      ]);
+      const page = readFileSync(join(project.root, 'report.html'), 'utf8');
+      expect(page).toContain('Whole system');
+      expect(page).toContain('the value is &#60;c1');
+    },
+  );
 
-  it('divides its runs between the first tier and the rest, each with its own requirements', async () => {
-    const models = { models: [{ ...toyModel, tier: 'first' }], mutants: 'mutants.json' };
-    project.write({ 'specs/models.json': models });
-    onTestFinished(() => project.write({ 'specs/models.json': toyFiles['specs/models.json'] }));
-    const changes = "first: { tours: 1, seeds: 1, required: ['restarts'] }, required: ['steps'],";
-    const { report: first } = await verify(changes, ['--tier', 'first']);
-    expect(first).toMatchObject({
-      verdict: 'ok',
-      mutants: { killed: 1 },
-      harnesses: [{ tier: 'first', tours: { run: 1 }, counterexamples: { run: 0 }, seeds: 1 }],
-    });
-    // Only the tour counts steps, and the first tier has taken it.
-    const { report: rest } = await verify(changes, ['--tier', 'rest']);
-    expect(rest).toMatchObject({
-      models: [],
-      harnesses: [{ tours: { run: 0 }, counterexamples: { run: 1 }, seeds: 2 }],
-      problems: ['whole: no run covered steps, which is required'],
-    });
-  });
+  it(
+    'divides its runs between the first tier and the rest, each with its own requirements',
+    { tags: 'full' },
+    async () => {
+      const models = { models: [{ ...toyModel, tier: 'first' }], mutants: 'mutants.json' };
+      project.write({ 'specs/models.json': models });
+      onTestFinished(() => project.write({ 'specs/models.json': toyFiles['specs/models.json'] }));
+      const changes = "first: { tours: 1, seeds: 1, required: ['restarts'] }, required: ['steps'],";
+      const { report: first } = await verify(changes, ['--tier', 'first']);
+      expect(first).toMatchObject({
+        verdict: 'ok',
+        mutants: { killed: 1 },
+        harnesses: [{ tier: 'first', tours: { run: 1 }, counterexamples: { run: 0 }, seeds: 1 }],
+      });
+      // Only the tour counts steps, and the first tier has taken it.
+      const { report: rest } = await verify(changes, ['--tier', 'rest']);
+      expect(rest).toMatchObject({
+        models: [],
+        harnesses: [{ tours: { run: 0 }, counterexamples: { run: 1 }, seeds: 2 }],
+        problems: ['whole: no run covered steps, which is required'],
+      });
+    },
+  );
 
   it('checks the histories that runs return, and draws one', async () => {
     const runReading = (result: string, op = 'get'): string => `
@@ -138,37 +146,45 @@ describe.skipIf(!hasJava)('a harness', () => {
     expect((await verify(runUnder('spec'), ['--only', 'whole'])).exitCode).toBe(2);
   });
 
-  it("gets the same counterexample from TLC when Bisim's own evaluator is not used", async () => {
-    const uncachedProject = new ToyProject({ 'specs/mutants.json': [specMutant] });
-    uncachedProject.write({ 'bisim.config.ts': configWith(), 'test/whole.ts': harnessWith() });
-    const args = ['--only', 'whole', '--no-second-opinion', '--tier', 'long'];
-    const { report } = await verifyInProcess(uncachedProject, args, await writeHarness()).finally(
-      () => uncachedProject.remove(),
-    );
-    expect(report.problems).toEqual([]);
-    expect(report.harnesses).toMatchObject([
-      { seeds: 5, deviations: [{ step: 2, action: 'Apply("c1")' }] },
-    ]);
-  });
+  it(
+    "gets the same counterexample from TLC when Bisim's own evaluator is not used",
+    { tags: 'full' },
+    async () => {
+      const uncachedProject = new ToyProject({ 'specs/mutants.json': [specMutant] });
+      uncachedProject.write({ 'bisim.config.ts': configWith(), 'test/whole.ts': harnessWith() });
+      const args = ['--only', 'whole', '--no-second-opinion', '--tier', 'long'];
+      const { report } = await verifyInProcess(uncachedProject, args, await writeHarness()).finally(
+        () => uncachedProject.remove(),
+      );
+      expect(report.problems).toEqual([]);
+      expect(report.harnesses).toMatchObject([
+        { seeds: 5, deviations: [{ step: 2, action: 'Apply("c1")' }] },
+      ]);
+    },
+  );
 
   const onlyHarness = (threads: number) => ['--only', 'whole', '--parallel', String(threads)];
 
-  it('gives the same report on any number of threads, also if runs fail out of order', async () => {
-    const changes = `concurrent: true, fast: { tours: 1, seeds: 8 },
+  it(
+    'gives the same report on any number of threads, also if runs fail out of order',
+    { tags: 'full' },
+    async () => {
+      const changes = `concurrent: true, fast: { tours: 1, seeds: 8 },
       async run(seed) {
         await new Promise((resolve) => setTimeout(resolve, seed % 10 === 2 ? 500 : 0));
         if (seed % 10 === 7) throw new Error('it comes after the third failure');
         return { counts: { [seed]: 1 }, failure: seed % 2 === 0 ? 'lost' : undefined };
       },`;
-    const reportOn = async (threads: number) => {
-      const { report } = await verify(changes, ['--no-cache', '--parallel', String(threads)]);
-      expect(report.harnesses).toMatchObject([{ verdict: 'violation', seeds: 6 }]);
-      return JSON.stringify(report, (key, value) => (/seconds$|Ms$/i.test(key) ? 0 : value), 1);
-    };
-    expect(await reportOn(8)).toBe(await reportOn(1));
-  });
+      const reportOn = async (threads: number) => {
+        const { report } = await verify(changes, ['--no-cache', '--parallel', String(threads)]);
+        expect(report.harnesses).toMatchObject([{ verdict: 'violation', seeds: 6 }]);
+        return JSON.stringify(report, (key, value) => (/seconds$|Ms$/i.test(key) ? 0 : value), 1);
+      };
+      expect(await reportOn(8)).toBe(await reportOn(1));
+    },
+  );
 
-  it('makes its runs at the same time if it is concurrent', async () => {
+  it('makes its runs at the same time if it is concurrent', { tags: 'full' }, async () => {
     const waitForAllSeeds = `concurrent: true,
       async run(seed) {
         const { mkdirSync, readdirSync } = process.getBuiltinModule('node:fs');
@@ -181,7 +197,7 @@ describe.skipIf(!hasJava)('a harness', () => {
     expect(report.harnesses).toMatchObject([{ verdict: 'ok', seeds: 3 }]);
   });
 
-  it('otherwise makes them one after another, in one thread', async () => {
+  it('otherwise makes them one after another, in one thread', { tags: 'full' }, async () => {
     const inOrder = `
       async run(seed) {
         const isNext = seed % 10 === (globalThis.ended ?? 0) + 1;
@@ -193,33 +209,41 @@ describe.skipIf(!hasJava)('a harness', () => {
     expect(report.harnesses).toMatchObject([{ verdict: 'ok', seeds: 3 }]);
   });
 
-  it('counts every seed of a concurrent harness with more seeds than it starts ahead', async () => {
-    const { report } = await verify(
-      'concurrent: true, fast: { tours: 1, seeds: 600 },',
-      onlyHarness(2),
-    );
-    expect(report.harnesses).toMatchObject([{ verdict: 'ok', counts: { restarts: 600 } }]);
-  });
+  it(
+    'counts every seed of a concurrent harness with more seeds than it starts ahead',
+    { tags: 'full' },
+    async () => {
+      const { report } = await verify(
+        'concurrent: true, fast: { tours: 1, seeds: 600 },',
+        onlyHarness(2),
+      );
+      expect(report.harnesses).toMatchObject([{ verdict: 'ok', counts: { restarts: 600 } }]);
+    },
+  );
 
-  it('has ended before another harness is loaded, if there is one thread', async () => {
-    const log = join(project.root, 'order.log');
-    const note = (text: string) =>
-      `process.getBuiltinModule('node:fs').appendFileSync(${JSON.stringify(log)}, '${text} ')`;
-    const environment = await writeHarness(
-      `controls: { last: async () => (${note('ended')}, { failure: 'lost', counts: {} }) },`,
-    );
-    project.write({
-      'bisim.config.ts': configWith()
-        .replace('}], ', "}, { specs: 'other', harness: 'test/other.ts' }], ")
-        .replace('libraries: []', "libraries: ['specs']"),
-      'other/Other.tla': '---- MODULE Other ----\nEXTENDS Register\n====\n',
-      'other/Other.cfg': toyFiles['specs/MCRegister.cfg'],
-      'other/models.json': { models: [{ model: 'Other', cfg: 'Other.cfg', mode: 'check' }] },
-      'test/other.ts': `${harnessWith()}\n${note('loaded')};`,
-    });
-    await verifyInProcess(project, ['--checker', 'engine'], environment);
-    expect(readFileSync(log, 'utf8')).toBe('ended loaded ');
-  });
+  it(
+    'has ended before another harness is loaded, if there is one thread',
+    { tags: 'full' },
+    async () => {
+      const log = join(project.root, 'order.log');
+      const note = (text: string) =>
+        `process.getBuiltinModule('node:fs').appendFileSync(${JSON.stringify(log)}, '${text} ')`;
+      const environment = await writeHarness(
+        `controls: { last: async () => (${note('ended')}, { failure: 'lost', counts: {} }) },`,
+      );
+      project.write({
+        'bisim.config.ts': configWith()
+          .replace('}], ', "}, { specs: 'other', harness: 'test/other.ts' }], ")
+          .replace('libraries: []', "libraries: ['specs']"),
+        'other/Other.tla': '---- MODULE Other ----\nEXTENDS Register\n====\n',
+        'other/Other.cfg': toyFiles['specs/MCRegister.cfg'],
+        'other/models.json': { models: [{ model: 'Other', cfg: 'Other.cfg', mode: 'check' }] },
+        'test/other.ts': `${harnessWith()}\n${note('loaded')};`,
+      });
+      await verifyInProcess(project, ['--checker', 'engine'], environment);
+      expect(readFileSync(log, 'utf8')).toBe('ended loaded ');
+    },
+  );
 
   it.each(['throw new Error("late")', 'process.exit(1)'])(
     'is inconclusive if a timer that a run left behind does %s',
@@ -242,13 +266,13 @@ describe.skipIf(!hasJava)('a harness', () => {
 
   const endlessRun = `run() { process.stderr.write('blocking'); ${blockForever} },`;
 
-  it('is inconclusive if a run exceeds the time limit', async () => {
+  it('is inconclusive if a run exceeds the time limit', { tags: 'full' }, async () => {
     const { report } = await verify(endlessRun, ['--only', 'whole'], 'timeoutMs: 8000');
     expect(report.verdict).toBe('unknown');
     expect(report.problems.join('\n')).toContain('did not end within timeoutMs');
   });
 
-  it('is stopped by Ctrl-C', async () => {
+  it('is stopped by Ctrl-C', { tags: 'full' }, async () => {
     const environment = await writeHarness(`concurrent: true, ${endlessRun}`);
     const child = project.start(['verify', ...onlyHarness(3)], environment);
     child.stderr!.on('data', (text: Buffer) => {

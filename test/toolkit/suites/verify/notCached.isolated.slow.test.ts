@@ -55,7 +55,7 @@ describe.skipIf(!hasJava)('a spec that is edited after the cache lookup', () => 
       async () =>
         expect((await runInProcess(project, ['graph', modelOptions().module])).exitCode).toBe(0),
     ],
-  ])('does not cache its %s under the key of its old text', async (_, read) => {
+  ])('does not cache its %s under the key of its old text', { tags: 'full' }, async (_, read) => {
     project.write(specWithNote('before'));
     const put = vi.spyOn(Cache.prototype, 'put');
     const get = vi.spyOn(Cache.prototype, 'get').mockImplementationOnce(() => {

@@ -30,7 +30,7 @@ async function verify(config: object, models: object[], files = {}, flags: strin
 }
 
 describe.skipIf(!hasJava)('verify', () => {
-  it('is inconclusive if no model runs a binding', async () => {
+  it('is inconclusive if no model runs a binding', { tags: 'full' }, async () => {
     for (const flags of [[], ['--only', 'specs']])
       expect(await verify({ rooms: [room] }, [checkedOnly], {}, flags)).toMatchObject({
         exitCode: 4,
@@ -38,22 +38,30 @@ describe.skipIf(!hasJava)('verify', () => {
       });
   });
 
-  it('lists code that nothing binds, and fails for that only in a strict project', async () => {
-    const rooms = [{ specs: 'specs', code: ['src'] }];
-    const ids = ['code-without-binding', 'unlisted-mutants'];
-    expect(await verify({ rooms }, [checkedOnly])).toMatchObject({ exitCode: 0, ids });
-    const gaps = { strict: true };
-    expect(await verify({ rooms, gaps }, [checkedOnly])).toMatchObject({ exitCode: 4, ids });
-  });
+  it(
+    'lists code that nothing binds, and fails for that only in a strict project',
+    { tags: 'full' },
+    async () => {
+      const rooms = [{ specs: 'specs', code: ['src'] }];
+      const ids = ['code-without-binding', 'unlisted-mutants'];
+      expect(await verify({ rooms }, [checkedOnly])).toMatchObject({ exitCode: 0, ids });
+      const gaps = { strict: true };
+      expect(await verify({ rooms, gaps }, [checkedOnly])).toMatchObject({ exitCode: 4, ids });
+    },
+  );
 
-  it('passes with accepted gaps, and reports those that did not occur', async () => {
-    const accept = { 'unlisted-mutants': 'they are slow', 'unlisted-cfg:Old.cfg': 'it is old' };
-    const config = { rooms: [{ specs: 'specs' }], gaps: { strict: true, accept } };
-    expect(await verify(config, [checkedOnly])).toMatchObject({
-      exitCode: 0,
-      report: { unusedAcceptances: ['unlisted-cfg:Old.cfg'] },
-    });
-  });
+  it(
+    'passes with accepted gaps, and reports those that did not occur',
+    { tags: 'full' },
+    async () => {
+      const accept = { 'unlisted-mutants': 'they are slow', 'unlisted-cfg:Old.cfg': 'it is old' };
+      const config = { rooms: [{ specs: 'specs' }], gaps: { strict: true, accept } };
+      expect(await verify(config, [checkedOnly])).toMatchObject({
+        exitCode: 0,
+        report: { unusedAcceptances: ['unlisted-cfg:Old.cfg'] },
+      });
+    },
+  );
 
   it('lists a binding that only the long tier runs, and a cfg that no model uses', async () => {
     const cfg = toyFiles['specs/MCRegister.cfg'];
@@ -65,7 +73,7 @@ describe.skipIf(!hasJava)('verify', () => {
     });
   });
 
-  it("lists a binding's own cfg if only another one is replayed", async () => {
+  it("lists a binding's own cfg if only another one is replayed", { tags: 'full' }, async () => {
     const models = [checkedOnly, { ...toyModel, cfg: 'Large.cfg' }];
     const fields = "model: 'specs/MCRegister.cfg', spec:";
     const files = {
@@ -76,7 +84,7 @@ describe.skipIf(!hasJava)('verify', () => {
     expect(ids).toContain('binding-model-not-replayed');
   });
 
-  it('lists an unused binding, and a spec that only has to fail', async () => {
+  it('lists an unused binding, and a spec that only has to fail', { tags: 'full' }, async () => {
     const failing = {
       model: 'Bad',
       cfg: 'Bad.cfg',

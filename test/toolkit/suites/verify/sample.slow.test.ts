@@ -88,54 +88,70 @@ async function mutate(...flags: string[]) {
 describe.skipIf(!hasJava)('generated mutants', { timeout: 240_000 }, () => {
   const name = 'drop-clause@src/jar.ts:3#2';
 
-  it('are killed by any model of the binding, and cached until a model changes', async () => {
-    expect(await verify()).toMatchObject({ exitCode: 0, gaps: [], cached: false });
-    expect(await verify()).toMatchObject({ exitCode: 0, cached: true });
-    project.write({ 'jar/Large.cfg': cfg('1') });
-    expect(await verify()).toMatchObject({ exitCode: 4, survivors: [{ name }] });
-  });
+  it(
+    'are killed by any model of the binding, and cached until a model changes',
+    { tags: 'full' },
+    async () => {
+      expect(await verify()).toMatchObject({ exitCode: 0, gaps: [], cached: false });
+      expect(await verify()).toMatchObject({ exitCode: 0, cached: true });
+      project.write({ 'jar/Large.cfg': cfg('1') });
+      expect(await verify()).toMatchObject({ exitCode: 4, survivors: [{ name }] });
+    },
+  );
 
-  it('are killed by guided walks, or left to a model that the run omits', async () => {
-    project.write({
-      'jar/models.json': models({ mode: 'guided', replay: false, guided: { steps: 100 } }),
-    });
-    expect((await verify()).survivors).toEqual([]);
-    expect((await verify('--only', 'Small')).survivors).toMatchObject([
-      { name, accepted: expect.stringContaining('Large') },
-    ]);
-  });
+  it(
+    'are killed by guided walks, or left to a model that the run omits',
+    { tags: 'full' },
+    async () => {
+      project.write({
+        'jar/models.json': models({ mode: 'guided', replay: false, guided: { steps: 100 } }),
+      });
+      expect((await verify()).survivors).toEqual([]);
+      expect((await verify('--only', 'Small')).survivors).toMatchObject([
+        { name, accepted: expect.stringContaining('Large') },
+      ]);
+    },
+  );
 
-  it('expose a guard that the binding repeats, until a comment accepts the survivor', async () => {
-    project.write({ 'test/jar.ts': repeatedGuard });
-    const text = expect.stringContaining('\n+ if (n + k > 3 || false)');
-    expect(await verify('--reporter', 'html=report.html')).toMatchObject({
-      exitCode: 4,
-      gaps: [{ name, text }],
-    });
-    expect(readFileSync(join(project.root, 'report.html'), 'utf8')).toContain('3 || false)');
-    project.write({ 'src/jar.ts': code('// bisim-accept-mutant: callers check it') });
-    expect(await verify()).toMatchObject({
-      exitCode: 0,
-      survivors: [{ name, accepted: 'callers check it' }],
-    });
-  });
+  it(
+    'expose a guard that the binding repeats, until a comment accepts the survivor',
+    { tags: 'full' },
+    async () => {
+      project.write({ 'test/jar.ts': repeatedGuard });
+      const text = expect.stringContaining('\n+ if (n + k > 3 || false)');
+      expect(await verify('--reporter', 'html=report.html')).toMatchObject({
+        exitCode: 4,
+        gaps: [{ name, text }],
+      });
+      expect(readFileSync(join(project.root, 'report.html'), 'utf8')).toContain('3 || false)');
+      project.write({ 'src/jar.ts': code('// bisim-accept-mutant: callers check it') });
+      expect(await verify()).toMatchObject({
+        exitCode: 0,
+        survivors: [{ name, accepted: 'callers check it' }],
+      });
+    },
+  );
 
-  it('of a workspace package do not fail a strictness that ran none of them', async () => {
-    project.write({
-      'notes/package.json': { exports: './index.ts' },
-      'notes/index.ts':
-        'export function add(n: number) { String(n); Number(n); Boolean(n); Object(n); }',
-      'src/jar.ts': `export * from 'notes';`,
-      'test/jar.ts': binding('add(n) ?? (n + k > 3 || k === 2 ? undefined : n + k)'),
-    });
-    symlinkSync(join(project.root, 'notes'), join(project.root, 'node_modules/notes'));
-    expect(await verify()).toMatchObject({
-      exitCode: 0,
-      survivors: Array(4).fill({ strictSince: '0.5' }),
-    });
-  });
+  it(
+    'of a workspace package do not fail a strictness that ran none of them',
+    { tags: 'full' },
+    async () => {
+      project.write({
+        'notes/package.json': { exports: './index.ts' },
+        'notes/index.ts':
+          'export function add(n: number) { String(n); Number(n); Boolean(n); Object(n); }',
+        'src/jar.ts': `export * from 'notes';`,
+        'test/jar.ts': binding('add(n) ?? (n + k > 3 || k === 2 ? undefined : n + k)'),
+      });
+      symlinkSync(join(project.root, 'notes'), join(project.root, 'node_modules/notes'));
+      expect(await verify()).toMatchObject({
+        exitCode: 0,
+        survivors: Array(4).fill({ strictSince: '0.5' }),
+      });
+    },
+  );
 
-  it('leave an open gap if there are none', async () => {
+  it('leave an open gap if there are none', { tags: 'full' }, async () => {
     project.write({
       'src/jar.ts': 'export function add() {}',
       'test/jar.ts': binding('add() ?? (n + k > 3 || k === 2 ? undefined : n + k)'),
@@ -147,18 +163,22 @@ describe.skipIf(!hasJava)('generated mutants', { timeout: 240_000 }, () => {
     );
   });
 
-  it('are holes in mutate if the binding swallows exceptions, and can be accepted there', async () => {
-    project.write({
-      'src/jar.ts': `export const add = (n) => n - 1; // bisim-accept-mutant: only logged`,
-      'test/jar.ts': binding('{ try { add(n); } catch {} return n < 3 ? n + k : undefined; }'),
-    });
-    const report = await mutate('--code', '--only', 'arithmetic');
-    expect(report).toMatchObject({
-      holes: 0,
-      claims: [],
-      mutants: [{ verdict: 'hole', accepted: 'only logged' }],
-    });
-  });
+  it(
+    'are holes in mutate if the binding swallows exceptions, and can be accepted there',
+    { tags: 'full' },
+    async () => {
+      project.write({
+        'src/jar.ts': `export const add = (n) => n - 1; // bisim-accept-mutant: only logged`,
+        'test/jar.ts': binding('{ try { add(n); } catch {} return n < 3 ? n + k : undefined; }'),
+      });
+      const report = await mutate('--code', '--only', 'arithmetic');
+      expect(report).toMatchObject({
+        holes: 0,
+        claims: [],
+        mutants: [{ verdict: 'hole', accepted: 'only logged' }],
+      });
+    },
+  );
 
   it('of a spec end at a bound on their states', async () => {
     const { mutants, gaps } = await mutate(

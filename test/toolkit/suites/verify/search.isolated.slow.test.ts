@@ -47,42 +47,46 @@ async function verify(property: string, goal: string, depth?: number) {
   return { ...verifyReportSchema.parse(JSON.parse(stdout)), exitCode };
 }
 
-it.skipIf(!hasJava)('scores a search by the listed mutants that it kills', async () => {
-  const search = { steps: 300, seeds: 2, mutantSteps: 1_000 };
-  const mutant = {
-    title: 'edited',
-    file: 'specs/Stairs.tla',
-    find: 'down < up',
-    property: 'AboveGround',
-    killedBy: 'Stairs-Low',
-    control: 'Stairs-Low',
-  };
-  const cfg = 'SPECIFICATION Spec\nINVARIANT AboveGround\n';
-  project.write({
-    'specs/Stairs-Low.cfg': `${cfg}CONSTRAINT Low\n`,
-    'specs/Stairs-High.cfg': cfg,
-    'specs/listed.json': [
-      { ...mutant, id: 'wrong', replace: 'down <= up' },
-      { ...mutant, id: 'harmless', replace: 'up > down' },
-    ],
-    'specs/models.json': {
-      mutants: 'listed.json',
-      models: [
-        { model: 'Stairs-Low', cfg: 'Stairs-Low.cfg', mode: 'check' },
-        { model: 'Stairs-High', cfg: 'Stairs-High.cfg', mode: 'search', tier: 'long', search },
+it.skipIf(!hasJava)(
+  'scores a search by the listed mutants that it kills',
+  { tags: 'full' },
+  async () => {
+    const search = { steps: 300, seeds: 2, mutantSteps: 1_000 };
+    const mutant = {
+      title: 'edited',
+      file: 'specs/Stairs.tla',
+      find: 'down < up',
+      property: 'AboveGround',
+      killedBy: 'Stairs-Low',
+      control: 'Stairs-Low',
+    };
+    const cfg = 'SPECIFICATION Spec\nINVARIANT AboveGround\n';
+    project.write({
+      'specs/Stairs-Low.cfg': `${cfg}CONSTRAINT Low\n`,
+      'specs/Stairs-High.cfg': cfg,
+      'specs/listed.json': [
+        { ...mutant, id: 'wrong', replace: 'down <= up' },
+        { ...mutant, id: 'harmless', replace: 'up > down' },
       ],
-    },
-  });
-  const { exitCode, report } = await verifyInProcess(project, ['--only', 'High']);
-  expect(exitCode).toBe(0);
-  expect(report.models[0]!.search).toMatchObject({
-    steps: 600,
-    mutants: [
-      { id: 'wrong', kills: 2 },
-      { id: 'harmless', kills: 0 },
-    ],
-  });
-});
+      'specs/models.json': {
+        mutants: 'listed.json',
+        models: [
+          { model: 'Stairs-Low', cfg: 'Stairs-Low.cfg', mode: 'check' },
+          { model: 'Stairs-High', cfg: 'Stairs-High.cfg', mode: 'search', tier: 'long', search },
+        ],
+      },
+    });
+    const { exitCode, report } = await verifyInProcess(project, ['--only', 'High']);
+    expect(exitCode).toBe(0);
+    expect(report.models[0]!.search).toMatchObject({
+      steps: 600,
+      mutants: [
+        { id: 'wrong', kills: 2 },
+        { id: 'harmless', kills: 0 },
+      ],
+    });
+  },
+);
 
 describe.skipIf(!hasJava)('models with specOnly', () => {
   it('check their properties without a binding, and claim nothing about code', async () => {
@@ -108,7 +112,7 @@ describe.skipIf(!hasJava)('models with specOnly', () => {
     expect(problems).toEqual([expect.stringContaining('FewDescents')]);
   });
 
-  it('are inconclusive if a goal lies beyond their depth', async () => {
+  it('are inconclusive if a goal lies beyond their depth', { tags: 'full' }, async () => {
     const { exitCode, models } = await verify('FewDescents', 'Returns', 5);
     expect(exitCode).toBe(4);
     expect(models).toMatchObject([{ verdict: 'unknown', goals: [{ reached: false }] }]);

@@ -71,18 +71,22 @@ describe('a project that conforms', () => {
     });
   });
 
-  it('is reported from the cache if nothing changed, and marked as cached', async () => {
-    const { report, exitCode } = await verify(project);
-    expect([exitCode, report.cached, report.models[0]?.cached]).toEqual([0, true, true]);
-    expect(report.models[0]?.modelCheckCached).toBe(true);
-  });
+  it(
+    'is reported from the cache if nothing changed, and marked as cached',
+    { tags: 'full' },
+    async () => {
+      const { report, exitCode } = await verify(project);
+      expect([exitCode, report.cached, report.models[0]?.cached]).toEqual([0, true, true]);
+      expect(report.models[0]?.modelCheckCached).toBe(true);
+    },
+  );
 
-  it('is checked again with --no-cache', async () => {
+  it('is checked again with --no-cache', { tags: 'full' }, async () => {
     const { report } = await verify(project, ['--no-cache']);
     expect([report.cached, report.verdict]).toEqual([false, 'ok']);
   });
 
-  it('is checked again with a warning if the cache is corrupt', async () => {
+  it('is checked again with a warning if the cache is corrupt', { tags: 'full' }, async () => {
     for (const path of listFilesUnder(join(project.cache, 'results'), () => true)) {
       const bytes = readFileSync(path);
       bytes[bytes.length - 1] = (bytes[bytes.length - 1] ?? 0) ^ 1;
@@ -95,7 +99,7 @@ describe('a project that conforms', () => {
   });
 });
 
-it('judges mutants with the engine alone, and says so', async () => {
+it('judges mutants with the engine alone, and says so', { tags: 'full' }, async () => {
   const [killed] = toyFiles['specs/mutants.json'];
   const harmless = { ...killed, id: 'Harmless', replace: `(${killed.find})` };
   const project = resetProject({ 'specs/mutants.json': [killed, harmless] });
@@ -107,10 +111,13 @@ it('judges mutants with the engine alone, and says so', async () => {
   ]);
 });
 
-it('has TLC decide if the engine alone misses an expected name or number of steps', async () => {
-  const row = { module: 'Ways', mode: 'check' };
-  const project = resetProject({
-    'specs/Ways.tla': String.raw`---- MODULE Ways ----
+it(
+  'has TLC decide if the engine alone misses an expected name or number of steps',
+  { tags: 'full' },
+  async () => {
+    const row = { module: 'Ways', mode: 'check' };
+    const project = resetProject({
+      'specs/Ways.tla': String.raw`---- MODULE Ways ----
 EXTENDS Naturals
 VARIABLE n
 Init == n = 0
@@ -119,27 +126,28 @@ Natural == n >= 0
 Low == n < 2
 Both == []Natural /\ []Low
 ====`,
-    'specs/Steps.cfg': 'INIT Init NEXT Next',
-    'specs/Named.cfg': 'INIT Init NEXT Next PROPERTY Both',
-    'specs/models.json': {
-      models: [
-        { ...row, model: 'Steps', cfg: 'Steps.cfg', expect: { verdict: 'ok', generated: 7 } },
-        {
-          ...row,
-          model: 'Named',
-          cfg: 'Named.cfg',
-          expect: { verdict: 'violation', property: 'Low' },
-        },
-      ],
-    },
-  });
-  const { report } = await verify(project, ['--checker', 'engine']);
-  expect(report.problems).toEqual([]);
-  expect(report.models.map(({ verdict, decidedBy }) => [verdict, decidedBy])).toEqual([
-    ['ok', 'tlc'],
-    ['ok', 'tlc'],
-  ]);
-});
+      'specs/Steps.cfg': 'INIT Init NEXT Next',
+      'specs/Named.cfg': 'INIT Init NEXT Next PROPERTY Both',
+      'specs/models.json': {
+        models: [
+          { ...row, model: 'Steps', cfg: 'Steps.cfg', expect: { verdict: 'ok', generated: 7 } },
+          {
+            ...row,
+            model: 'Named',
+            cfg: 'Named.cfg',
+            expect: { verdict: 'violation', property: 'Low' },
+          },
+        ],
+      },
+    });
+    const { report } = await verify(project, ['--checker', 'engine']);
+    expect(report.problems).toEqual([]);
+    expect(report.models.map(({ verdict, decidedBy }) => [verdict, decidedBy])).toEqual([
+      ['ok', 'tlc'],
+      ['ok', 'tlc'],
+    ]);
+  },
+);
 
 describe('changed code', () => {
   it('never passes from the cache', async () => {

@@ -24,7 +24,7 @@ describe.skipIf(!hasJava)('verify, after a failure,', () => {
     expect(output).toMatch(/warning: .*the cfg names no property/);
   });
 
-  it('shows what the generated models leave unchecked', async () => {
+  it('shows what the generated models leave unchecked', { tags: 'full' }, async () => {
     const vary = { Clients: ['{"c1"}', '{"c1", "c2"}'] };
     const entry = { name: 'Mixed', module: 'MCRegister', cfg: 'MCRegister.cfg', vary };
     const output = await outputOfFailure({

@@ -114,7 +114,7 @@ Inv == /\ T!PrintT(<<form, from, x, y>>)
 Accumulating == Step(1) /\ All(9, x' = 0 /\ y' = 0)`;
 
 describe.skipIf(!hasJava)('the engine', () => {
-  it('finds the steps that TLC finds, with and without the memo', async () => {
+  it('finds the steps that TLC finds, with and without the memo', { tags: 'full' }, async () => {
     const module = await writeModule('Forms', spec);
     const cfg = 'INIT Init NEXT Next INVARIANT Inv CHECK_DEADLOCK FALSE';
     const tlc = await runTlc({ module, cfg, timeoutMs: 150_000, memoryMb: 512, tiny: true });

@@ -119,31 +119,35 @@ Next ==
     expect(await argumentValues(source, disjuncts, 1_000)).toBeUndefined();
   });
 
-  it('are confirmed by the search, which does not pass if one is missing', async () => {
-    const module = await writeSpec(
-      'Confirmed',
-      'ASSUME PrintT("own")\nNext == \\E c \\in Colour : Act(c, 0)',
-    );
-    const options = {
-      module,
-      cfg: cfgText,
-      timeoutMs: 120_000,
-      memoryMb: 256,
-      tiny: true,
-      ...engine,
-    };
-    const correct = await prepareModel(options, 'replay');
-    const { tlc } = await graphOfModel(correct.model!, options);
-    expect(tlc).toMatchObject({ verdict: 'ok', prints: ['"own"'] });
-    const argumentsBy: ArgumentEvaluator = async (...args) =>
-      (await argumentValues(...args))?.map((combinations) => combinations.slice(1));
-    const faulty = await prepareModel({ ...options, argumentsBy }, 'replay');
-    for (const search of [graphOfModel, checkWithoutGraph]) {
-      const result = await search(faulty.model!, options);
-      expect(result.tlc).toMatchObject({ verdict: 'unknown', kind: 'disagreement' });
-      expect(result.graph).toBeUndefined();
-    }
-  });
+  it(
+    'are confirmed by the search, which does not pass if one is missing',
+    { tags: 'full' },
+    async () => {
+      const module = await writeSpec(
+        'Confirmed',
+        'ASSUME PrintT("own")\nNext == \\E c \\in Colour : Act(c, 0)',
+      );
+      const options = {
+        module,
+        cfg: cfgText,
+        timeoutMs: 120_000,
+        memoryMb: 256,
+        tiny: true,
+        ...engine,
+      };
+      const correct = await prepareModel(options, 'replay');
+      const { tlc } = await graphOfModel(correct.model!, options);
+      expect(tlc).toMatchObject({ verdict: 'ok', prints: ['"own"'] });
+      const argumentsBy: ArgumentEvaluator = async (...args) =>
+        (await argumentValues(...args))?.map((combinations) => combinations.slice(1));
+      const faulty = await prepareModel({ ...options, argumentsBy }, 'replay');
+      for (const search of [graphOfModel, checkWithoutGraph]) {
+        const result = await search(faulty.model!, options);
+        expect(result.tlc).toMatchObject({ verdict: 'unknown', kind: 'disagreement' });
+        expect(result.graph).toBeUndefined();
+      }
+    },
+  );
 
   it('raise no alarm if TLC cannot name their set in another module', async () => {
     const module = await writeSpec(
@@ -155,29 +159,33 @@ Next ==
     expect(result).toMatchObject({ verdict: 'ok', secondOpinion: { compared: 'counts' } });
   });
 
-  it('are those of TLC in the models of the first tier', async () => {
-    const specs = fileURLToPath(new URL('../../../../specs', import.meta.url));
-    const manifests = listFilesUnder(specs, (path) => path.endsWith('models.json'));
-    const libraryPaths = [join(specs, 'library'), ...manifests.map((path) => dirname(path))];
-    const comparedMax = isLong ? Infinity : 1;
-    let comparedCount = 0;
-    for (const path of manifests) {
-      const { models } = JSON.parse(readFileSync(path, 'utf8')) as {
-        models: Record<string, string>[];
-      };
-      for (const model of models.filter(({ tier }) => tier === 'first')) {
-        if (comparedCount >= comparedMax) break;
-        const source = {
-          module: join(dirname(path), `${model['module'] ?? model['model']!.split('-')[0]}.tla`),
-          libraryPaths,
+  it(
+    'are those of TLC in the models of the first tier',
+    { tags: 'full', timeout: 600_000 },
+    async () => {
+      const specs = fileURLToPath(new URL('../../../../specs', import.meta.url));
+      const manifests = listFilesUnder(specs, (path) => path.endsWith('models.json'));
+      const libraryPaths = [join(specs, 'library'), ...manifests.map((path) => dirname(path))];
+      const comparedMax = isLong ? Infinity : 1;
+      let comparedCount = 0;
+      for (const path of manifests) {
+        const { models } = JSON.parse(readFileSync(path, 'utf8')) as {
+          models: Record<string, string>[];
         };
-        const cfg = readEffectiveCfg({
-          ...source,
-          cfg: join(dirname(path), model['cfg'] ?? `${model['model']}.cfg`),
-        });
-        if (await compareWithTlc({ ...source, cfg })) comparedCount += 1;
+        for (const model of models.filter(({ tier }) => tier === 'first')) {
+          if (comparedCount >= comparedMax) break;
+          const source = {
+            module: join(dirname(path), `${model['module'] ?? model['model']!.split('-')[0]}.tla`),
+            libraryPaths,
+          };
+          const cfg = readEffectiveCfg({
+            ...source,
+            cfg: join(dirname(path), model['cfg'] ?? `${model['model']}.cfg`),
+          });
+          if (await compareWithTlc({ ...source, cfg })) comparedCount += 1;
+        }
       }
-    }
-    expect(comparedCount).toBeGreaterThan(0);
-  }, 600_000);
+      expect(comparedCount).toBeGreaterThan(0);
+    },
+  );
 });

@@ -77,20 +77,24 @@ const cases: readonly (readonly [title: string, expression: string, message: Reg
 ];
 
 describe.skipIf(!hasJava)('the engine', () => {
-  it.each(cases)('reports the location of %s', async (_, expression, messagePattern) => {
-    const name = `Bound${cases.findIndex(([, candidate]) => candidate === expression)}`;
-    const module = await writeModule(name, specWith(expression).trimStart());
-    const program = await loadProgram({ module, cfgText: 'SPECIFICATION Spec\n' });
-    const timeoutMs = messagePattern.source.includes('more') ? shortTimeoutMs : longTimeoutMs;
-    const search = exploreYielding(program, { ...limits, timeoutMs, checkDeadlock: false });
-    const error: unknown = await search.catch((thrown: unknown) => thrown);
-    expect(error).toBeInstanceOf(Error);
-    expect((error as Error).message).toMatch(messagePattern);
-    expect((error as Error).message).toMatch(new RegExp(`^${name}\\.tla:[567]:\\d+: `));
-    expect((error as Error).message.length).toBeLessThan(500);
-  });
+  it.each(cases)(
+    'reports the location of %s',
+    { tags: 'full' },
+    async (_, expression, messagePattern) => {
+      const name = `Bound${cases.findIndex(([, candidate]) => candidate === expression)}`;
+      const module = await writeModule(name, specWith(expression).trimStart());
+      const program = await loadProgram({ module, cfgText: 'SPECIFICATION Spec\n' });
+      const timeoutMs = messagePattern.source.includes('more') ? shortTimeoutMs : longTimeoutMs;
+      const search = exploreYielding(program, { ...limits, timeoutMs, checkDeadlock: false });
+      const error: unknown = await search.catch((thrown: unknown) => thrown);
+      expect(error).toBeInstanceOf(Error);
+      expect((error as Error).message).toMatch(messagePattern);
+      expect((error as Error).message).toMatch(new RegExp(`^${name}\\.tla:[567]:\\d+: `));
+      expect((error as Error).message.length).toBeLessThan(500);
+    },
+  );
 
-  it('stops a search before V8 runs out of memory', async () => {
+  it('stops a search before V8 runs out of memory', { tags: 'full' }, async () => {
     const module = await writeModule(
       'Growing',
       specWith(String.raw`Len([i \in 1..100000 |-> [j \in 1..100000 |-> i]])`).trimStart(),

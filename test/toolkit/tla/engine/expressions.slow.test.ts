@@ -37,29 +37,33 @@ later == "three"
 `;
 
 describe.skipIf(!hasJava)('the engine', () => {
-  it('enumerates sets in the same order as TLC, which CHOOSE makes visible', async () => {
-    const sets = [
-      '{"zeta", "mid", "alpha", "beta", "at", "value", "zz", "aa", "CHOOSE", "later", "Naturals"}',
-      '{"b", "a", "c", "seq", "s", "n", "m", "Len"}',
-      'S \\cup {"next2", "kk"}',
-      'M',
-      '{<<1, 2>>, <<1>>, <<2>>, <<0, 5, 6>>}',
-      '{{1, 2}, {3}, {}, {0, 9}, {0, 5, 6}}',
-      '{[a |-> 1, b |-> 2], [a |-> 2, b |-> 1], [b |-> 0, c |-> 0], [a |-> 9], [z |-> 1]}',
-      '{(3 :> 9 @@ 4 :> 0), (3 :> 0 @@ 5 :> 0), (4 :> 0 @@ 5 :> 0), (3 :> 5 @@ 4 :> 1), (7 :> 1)}',
-      '[{1, 2} -> {1, 2}]',
-      'SUBSET {1, 2, 3}',
-      '[u : {1, 2}, t : {"three", "two"}]',
-      '{TRUE, FALSE}',
-      '{-3, 5, 0}',
-    ];
-    await expectAgreement(
-      'Orders',
-      sets.map((expression) => `Order(${expression})`),
-      `CONSTANTS S, M\n${orderDefinitions}`,
-      'CONSTANTS S = {"s3", "s1", "s2"} M = {m3, m1, m2}',
-    );
-  });
+  it(
+    'enumerates sets in the same order as TLC, which CHOOSE makes visible',
+    { tags: 'full' },
+    async () => {
+      const sets = [
+        '{"zeta", "mid", "alpha", "beta", "at", "value", "zz", "aa", "CHOOSE", "later", "Naturals"}',
+        '{"b", "a", "c", "seq", "s", "n", "m", "Len"}',
+        'S \\cup {"next2", "kk"}',
+        'M',
+        '{<<1, 2>>, <<1>>, <<2>>, <<0, 5, 6>>}',
+        '{{1, 2}, {3}, {}, {0, 9}, {0, 5, 6}}',
+        '{[a |-> 1, b |-> 2], [a |-> 2, b |-> 1], [b |-> 0, c |-> 0], [a |-> 9], [z |-> 1]}',
+        '{(3 :> 9 @@ 4 :> 0), (3 :> 0 @@ 5 :> 0), (4 :> 0 @@ 5 :> 0), (3 :> 5 @@ 4 :> 1), (7 :> 1)}',
+        '[{1, 2} -> {1, 2}]',
+        'SUBSET {1, 2, 3}',
+        '[u : {1, 2}, t : {"three", "two"}]',
+        '{TRUE, FALSE}',
+        '{-3, 5, 0}',
+      ];
+      await expectAgreement(
+        'Orders',
+        sets.map((expression) => `Order(${expression})`),
+        `CONSTANTS S, M\n${orderDefinitions}`,
+        'CONSTANTS S = {"s3", "s1", "s2"} M = {m3, m1, m2}',
+      );
+    },
+  );
 
   it('evaluates every operator as TLC does', async () => {
     await expectAgreement(
@@ -214,7 +218,7 @@ Above(k) == INSTANCE Claims WITH K <- k
     );
   });
 
-  it('on recursive operators that take operators', { timeout: 120_000 }, async () => {
+  it('on recursive operators that take operators', { tags: 'full', timeout: 120_000 }, async () => {
     await expectAgreement(
       'HigherOrder',
       [

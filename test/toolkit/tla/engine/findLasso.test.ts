@@ -105,25 +105,29 @@ function searchOf(graph: Steps, assumed: readonly Formula[], memory = new TableM
 const numRuns = isLong ? 20_000 : 400;
 const never: Formula = { kind: 'or', parts: [] };
 
-it('finds only fair lassos that violate the property, and misses no short one', () => {
-  let violatedCount = 0;
-  const property = fc.property(
-    fc.tuple(steps, steps, steps),
-    fc.array(fc.oneof(formula, fairness), { maxLength: 3 }),
-    formula,
-    (graph, assumed, part) => {
-      const violation: Formula = { kind: 'and', parts: [...assumed, { kind: 'not', part }] };
-      const lasso = finish(searchOf(graph, assumed).counterexample(part));
-      if (lasso === undefined) return !hasShortLasso(graph, violation);
-      violatedCount++;
-      const { prefix, cycle } = lasso;
-      return satisfies(graph, [...prefix, ...cycle], prefix.length, violation);
-    },
-  );
-  fc.assert(property, { seed: 1, numRuns });
-  expect(violatedCount / numRuns).toBeGreaterThan(0.2);
-  expect(violatedCount / numRuns).toBeLessThan(0.8);
-});
+it(
+  'finds only fair lassos that violate the property, and misses no short one',
+  { tags: 'slow' },
+  () => {
+    let violatedCount = 0;
+    const property = fc.property(
+      fc.tuple(steps, steps, steps),
+      fc.array(fc.oneof(formula, fairness), { maxLength: 3 }),
+      formula,
+      (graph, assumed, part) => {
+        const violation: Formula = { kind: 'and', parts: [...assumed, { kind: 'not', part }] };
+        const lasso = finish(searchOf(graph, assumed).counterexample(part));
+        if (lasso === undefined) return !hasShortLasso(graph, violation);
+        violatedCount++;
+        const { prefix, cycle } = lasso;
+        return satisfies(graph, [...prefix, ...cycle], prefix.length, violation);
+      },
+    );
+    fc.assert(property, { seed: 1, numRuns });
+    expect(violatedCount / numRuns).toBeGreaterThan(0.2);
+    expect(violatedCount / numRuns).toBeLessThan(0.8);
+  },
+);
 
 const [a, b, c] = atoms as [number, number, number];
 
@@ -160,13 +164,17 @@ const always = (part: Formula): Formula => ({ kind: 'always', part });
 const eventually = (part: Formula): Formula => ({ kind: 'eventually', part });
 const isLast: Formula = { kind: 'atom', atom: c };
 
-it('follows a cycle that is longer than a slice of work and a chunk of memory', () => {
-  const size = 20_000;
-  const search = searchOf(ring(size), [moves]);
-  expect(finish(search.counterexample(always(eventually(isLast))))).toBeUndefined();
-  const lasso = finish(search.counterexample(eventually(always({ kind: 'not', part: isLast }))));
-  expect(new Set(lasso?.cycle).size).toBe(size);
-});
+it(
+  'follows a cycle that is longer than a slice of work and a chunk of memory',
+  { tags: 'slow' },
+  () => {
+    const size = 20_000;
+    const search = searchOf(ring(size), [moves]);
+    expect(finish(search.counterexample(always(eventually(isLast))))).toBeUndefined();
+    const lasso = finish(search.counterexample(eventually(always({ kind: 'not', part: isLast }))));
+    expect(new Set(lasso?.cycle).size).toBe(size);
+  },
+);
 
 it('stops at the memory limit', () => {
   expect(() => searchOf(ring(10), [moves], new TableMemory(0.1))).toThrow(LimitReached);

@@ -21,7 +21,7 @@ const tryConvert = (value: TlaValue): ReturnType<typeof fromTla> | undefined => 
   }
 };
 
-it('converts a value in the same way whatever the previous value was', () => {
+it('converts a value in the same way whatever the previous value was', { tags: 'slow' }, () => {
   const pairs = fc.tuple(anyValue, anyValue);
   fc.assert(
     fc.property(pairs, ([value, before]) => {

@@ -116,37 +116,41 @@ Quiet == []<>(post = EmptyBag)
 `;
 
 describe.skipIf(!hasJava)('the memo', () => {
-  it.each(seeds)('changes no result of a search, with BISIM_SEED=%i', async (seed) => {
-    const protocols = [
-      ...fc.sample(anyTotalProtocol, { seed, numRuns: 12 }),
-      ...fc.sample(anyPartialProtocol, { seed: -seed, numRuns: 12 }),
-    ];
-    const { programOf } = await loadModule(`Protocols${seed}`, moduleOfProtocols(protocols));
-    const verdicts = new Set<string>();
-    let restarts = 0;
-    for (const [i, protocol] of protocols.entries()) {
-      const ownEnding = cfgEndings[i % cfgEndings.length]!;
-      for (const ending of new Set(isLong ? [cfgEndings[0]!, ownEnding] : [ownEnding])) {
-        const cfgText = `INIT Init§ NEXT Next§ ${protocolConstants} ${ending}`.replaceAll(
-          '§',
-          `${i}`,
-        );
-        const program = await programOf(cfgText);
-        const { outcome } = search(program, off);
-        verdicts.add(outcome.verdict);
-        for (const policy of [alwaysOn, divided, unsteady]) {
-          const memoized = search(program, policy);
-          expect(memoized.outcome, `${cfgText}\n${protocol}`).toEqual(outcome);
-          restarts += memoized.restarts;
-          // Otherwise the plain program would have been compared with itself.
-          if (outcome.verdict === 'ok') expect(memoized.failures, protocol).toBe(0);
-          if (outcome.verdict === 'ok') expect(memoized.states, protocol).toBeGreaterThan(0);
+  it.each(seeds)(
+    'changes no result of a search, with BISIM_SEED=%i',
+    { tags: 'full' },
+    async (seed) => {
+      const protocols = [
+        ...fc.sample(anyTotalProtocol, { seed, numRuns: 12 }),
+        ...fc.sample(anyPartialProtocol, { seed: -seed, numRuns: 12 }),
+      ];
+      const { programOf } = await loadModule(`Protocols${seed}`, moduleOfProtocols(protocols));
+      const verdicts = new Set<string>();
+      let restarts = 0;
+      for (const [i, protocol] of protocols.entries()) {
+        const ownEnding = cfgEndings[i % cfgEndings.length]!;
+        for (const ending of new Set(isLong ? [cfgEndings[0]!, ownEnding] : [ownEnding])) {
+          const cfgText = `INIT Init§ NEXT Next§ ${protocolConstants} ${ending}`.replaceAll(
+            '§',
+            `${i}`,
+          );
+          const program = await programOf(cfgText);
+          const { outcome } = search(program, off);
+          verdicts.add(outcome.verdict);
+          for (const policy of [alwaysOn, divided, unsteady]) {
+            const memoized = search(program, policy);
+            expect(memoized.outcome, `${cfgText}\n${protocol}`).toEqual(outcome);
+            restarts += memoized.restarts;
+            // Otherwise the plain program would have been compared with itself.
+            if (outcome.verdict === 'ok') expect(memoized.failures, protocol).toBe(0);
+            if (outcome.verdict === 'ok') expect(memoized.states, protocol).toBeGreaterThan(0);
+          }
         }
       }
-    }
-    expect([...verdicts].sort()).toEqual(['error', 'ok', 'violated']);
-    expect(restarts).toBeGreaterThan(0);
-  });
+      expect([...verdicts].sort()).toEqual(['error', 'ok', 'violated']);
+      expect(restarts).toBeGreaterThan(0);
+    },
+  );
 
   it.each(seeds)('counts the same states as TLC, with BISIM_SEED=%i', async (seed) => {
     const protocols = fc.sample(anyTotalProtocol, { seed: seed + 1_000, numRuns: isLong ? 8 : 3 });
@@ -279,10 +283,13 @@ Next == \E i \in 1..2 : b' = (b + i) % 4 /\ \E j \in 1..2 : a' = (a + j) % 5 /\ 
       });
   });
 
-  it('starts again when a set has more elements than there are bits', async () => {
-    const { programOf } = await loadModule(
-      'Window',
-      String.raw`
+  it(
+    'starts again when a set has more elements than there are bits',
+    { tags: 'full' },
+    async () => {
+      const { programOf } = await loadModule(
+        'Window',
+        String.raw`
 EXTENDS Integers
 VARIABLES n, msgs
 Init == n = 0 /\ msgs = {}
@@ -290,12 +297,13 @@ Next == \/ n < 4500 /\ n' = n + 1 /\ msgs' = (msgs \ {<<n - 5>>}) \cup {<<n>>}
         \/ \E m \in msgs : m[1] % 3 = 0 /\ UNCHANGED <<n, msgs>>
 Inv == \A m \in msgs : m[1] # 4499 \/ n < 0
 `,
-    );
-    const program = await programOf('INIT Init NEXT Next INVARIANT Inv');
-    const { outcome } = search(program, off);
-    expect(outcome).toMatchObject({ verdict: 'violated', distinct: 4_501 });
-    expect(search(program, alwaysOn)).toMatchObject({ outcome, failures: 0, misfits: 1 });
-  });
+      );
+      const program = await programOf('INIT Init NEXT Next INVARIANT Inv');
+      const { outcome } = search(program, off);
+      expect(outcome).toMatchObject({ verdict: 'violated', distinct: 4_501 });
+      expect(search(program, alwaysOn)).toMatchObject({ outcome, failures: 0, misfits: 1 });
+    },
+  );
 
   it('starts again when a variable changes its shape late', async () => {
     const { programOf } = await loadModule(
@@ -320,7 +328,7 @@ NoSet == Count /\ IF n < 300 THEN Turn ELSE v' = [v EXCEPT !.b = <<n>>]
     }
   });
 
-  it('changes no result under a VIEW, a SYMMETRY or fairness', async () => {
+  it('changes no result under a VIEW, a SYMMETRY or fairness', { tags: 'full' }, async () => {
     const { module, programOf } = await loadModule('Courier', courierSpec);
     for (const [sections, verdict] of [
       ['SYMMETRY Alike', 'ok'],

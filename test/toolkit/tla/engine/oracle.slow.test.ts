@@ -69,6 +69,7 @@ describe.skipIf(!hasJava)('the oracle', () => {
 
   it.each(['Next', 'Apart'])(
     'distinguishes functions that change at one argument from those that change at several, in %s',
+    { tags: 'full' },
     async (next) => {
       const module = await writeModule(
         'Places',

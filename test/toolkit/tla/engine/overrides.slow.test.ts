@@ -40,7 +40,7 @@ describe.skipIf(!hasJava)('an override', () => {
     expect(new SymbolicSpec(spec.syntax, cfg).holds('IsExpected')).toBe(TRUE);
   });
 
-  it('within a module leaves the invariant of that name as it is', async () => {
+  it('within a module leaves the invariant of that name as it is', { tags: 'full' }, async () => {
     const cfg = cfgOf('Never <- [Inner] Always', 'NEXT Next INVARIANT Never');
     expect((await tlc(cfg)).verdict).not.toBe('ok');
     expect(await engineVerdict(spec, cfg)).toBe('violated');
@@ -52,7 +52,7 @@ describe.skipIf(!hasJava)('an override', () => {
     expect(resolveOverride(spec.syntax, spec.syntax.named('Next')!, cfg).name).toBe('Flagged');
   });
 
-  it('is refused if its substitute is overridden in turn', async () => {
+  it('is refused if its substitute is overridden in turn', { tags: 'full' }, async () => {
     const cfg = cfgOf('Offset <- Two Two <- Three');
     expect((await tlc(cfg)).verdict).toBe('error');
     await expect(programOf(spec, cfg)).rejects.toThrow(UnsupportedError);
@@ -63,17 +63,21 @@ describe.skipIf(!hasJava)('an override', () => {
     await expect(programOf(spec, cfg)).rejects.toThrow(UnsupportedError);
   });
 
-  it('of a predicate by a number is an error', async () => {
+  it('of a predicate by a number is an error', { tags: 'full' }, async () => {
     const cfg = cfgOf('Flag = 3', 'NEXT Flagged');
     expect((await tlc(cfg)).verdict).toBe('error');
     expect(await engineVerdict(spec, cfg)).toBe('error');
   });
 
-  it('of a constant by a disjunction generates a step for each way in which it holds', async () => {
-    const cfg = cfgOf('', 'NEXT Guarded');
-    expect(await tlc(cfg)).toMatchObject({ generated: 13 });
-    expect(explore(await programOf(spec, cfg), { checkDeadlock: false }).generated).toBe(13);
-  });
+  it(
+    'of a constant by a disjunction generates a step for each way in which it holds',
+    { tags: 'full' },
+    async () => {
+      const cfg = cfgOf('', 'NEXT Guarded');
+      expect(await tlc(cfg)).toMatchObject({ generated: 13 });
+      expect(explore(await programOf(spec, cfg), { checkDeadlock: false }).generated).toBe(13);
+    },
+  );
 
   it('of an action keeps its name in a proof and in a given step, but not in the counts', async () => {
     const cfgText = cfgOf('Up <- Jump Reset = FALSE', 'NEXT Next INVARIANT TypeOK');

@@ -164,7 +164,7 @@ describe.skipIf(!hasJava)('the sampling search, with seed 1', () => {
     await expect(search(`Zero ${next}`)).rejects.toThrow(UnsupportedError);
   });
 
-  it('depends on the seed and the stream, but not on the slices', async () => {
+  it('depends on the seed and the stream, but not on the slices', { tags: 'full' }, async () => {
     const outcome = async (slices: number[], options = {}) => {
       const result = await search('Locked Dial', slices, options);
       return [result.statistics(), result.rarePaths(9).map(texts)];

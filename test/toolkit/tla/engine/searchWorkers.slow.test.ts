@@ -138,52 +138,60 @@ describe.skipIf(!hasJava)(`a search with several threads, with BISIM_SEED=${seed
       { finishesLevel: true },
       { verdict: 'violated' },
     ],
-  ])('gives the counterexample of one thread for %s', async (_, sections, options, expected) => {
-    const program = await load(`NEXT Next ${sections}`);
-    const { outcome } = await outcomeOf(program, options);
-    const threaded = await outcomeOf(program, { ...options, ...inThreads });
-    expect(outcome).toMatchObject(expected);
-    expect(threaded.outcome).toEqual(outcome);
-    expect(threaded.workers.count).toBe(3);
-  });
+  ])(
+    'gives the counterexample of one thread for %s',
+    { tags: 'full' },
+    async (_, sections, options, expected) => {
+      const program = await load(`NEXT Next ${sections}`);
+      const { outcome } = await outcomeOf(program, options);
+      const threaded = await outcomeOf(program, { ...options, ...inThreads });
+      expect(outcome).toMatchObject(expected);
+      expect(threaded.outcome).toEqual(outcome);
+      expect(threaded.workers.count).toBe(3);
+    },
+  );
 
-  it('gives the result of one thread once a worker uses its memo', async () => {
+  it('gives the result of one thread once a worker uses its memo', { tags: 'full' }, async () => {
     const program = await load('NEXT Next INVARIANT Bounded PROPERTY Monotonic', 3);
     const threaded = await outcomeOf(program, { workers: 2, fixedBatchSize: 50 });
     expect(threaded.outcome).toEqual((await outcomeOf(program, {})).outcome);
     expect(threaded.workers.delegated).toBeGreaterThan(3 * defaultMemoPolicy.warmUpStates);
   });
 
-  it('locates an evaluation error', async () => {
+  it('locates an evaluation error', { tags: 'full' }, async () => {
     const program = await load('NEXT Failing');
     expect(() => explore(program, { checkDeadlock: false, ...inThreads })).toThrow(
       /^Mail\.tla:14:\d+: Tail of the empty sequence/,
     );
   });
 
-  it('gives the result of one thread when it takes batches back unfinished', async () => {
-    const program = await load('NEXT Next INVARIANT Bounded', 3);
-    const { outcome } = await outcomeOf(program, {});
-    // This thread dawdles until the head of the queue jumps, which shows that the worker has started.
-    const pause = new Int32Array(new SharedArrayBuffer(4));
-    let lastHead = 0;
-    let hasJumped = false;
-    const onProgress: ExploreOptions['onProgress'] = (distinct, _, counts) => {
-      const head = distinct - counts().queue;
-      hasJumped ||= head - lastHead > 32;
-      lastHead = head;
-      if (!hasJumped) Atomics.wait(pause, 0, 0, head < 1_000 ? 10 : 40);
-    };
-    const threaded = await outcomeOf(program, {
-      workers: 2,
-      onProgress,
-      memoPolicy: withoutWarmUp,
-    });
-    expect(threaded.outcome).toEqual(outcome);
-    expect(threaded.workers).toMatchObject({ count: 2 });
-  });
+  it(
+    'gives the result of one thread when it takes batches back unfinished',
+    { tags: 'full' },
+    async () => {
+      const program = await load('NEXT Next INVARIANT Bounded', 3);
+      const { outcome } = await outcomeOf(program, {});
+      // This thread dawdles until the head of the queue jumps, which shows that the worker has started.
+      const pause = new Int32Array(new SharedArrayBuffer(4));
+      let lastHead = 0;
+      let hasJumped = false;
+      const onProgress: ExploreOptions['onProgress'] = (distinct, _, counts) => {
+        const head = distinct - counts().queue;
+        hasJumped ||= head - lastHead > 32;
+        lastHead = head;
+        if (!hasJumped) Atomics.wait(pause, 0, 0, head < 1_000 ? 10 : 40);
+      };
+      const threaded = await outcomeOf(program, {
+        workers: 2,
+        onProgress,
+        memoPolicy: withoutWarmUp,
+      });
+      expect(threaded.outcome).toEqual(outcome);
+      expect(threaded.workers).toMatchObject({ count: 2 });
+    },
+  );
 
-  it('continues without a worker that dies, and says so', async () => {
+  it('continues without a worker that dies, and says so', { tags: 'full' }, async () => {
     const program = await load('NEXT Next');
     const { outcome } = await outcomeOf(program, {});
     const threads = watchThreads();
@@ -199,7 +207,7 @@ describe.skipIf(!hasJava)(`a search with several threads, with BISIM_SEED=${seed
     expect(threaded.workers.note).toMatch(/a worker thread ended/);
   });
 
-  it('ends its threads when it is aborted', async () => {
+  it('ends its threads when it is aborted', { tags: 'full' }, async () => {
     const program = await load('NEXT Next', endlessRounds);
     const threads = watchThreads();
     const abort = new AbortController();
@@ -211,7 +219,7 @@ describe.skipIf(!hasJava)(`a search with several threads, with BISIM_SEED=${seed
     await expectEnded(threads);
   });
 
-  it('ends its threads at the time limit, with the counts reached', async () => {
+  it('ends its threads at the time limit, with the counts reached', { tags: 'full' }, async () => {
     const program = await load('NEXT Next', endlessRounds);
     const threads = watchThreads();
     const result = search(program, { ...inThreads, timeoutMs: 1_000 });
@@ -241,7 +249,7 @@ describe.skipIf(!hasJava)(`a search with several threads, with BISIM_SEED=${seed
 });
 
 describe.skipIf(!hasJava)('a search whose states do not fit in memory', () => {
-  it('ends with the counts reached', async () => {
+  it('ends with the counts reached', { tags: 'full' }, async () => {
     const module = await writeModule(
       'Growing',
       String.raw`EXTENDS Sequences

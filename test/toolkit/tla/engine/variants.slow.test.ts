@@ -85,20 +85,24 @@ describe.skipIf(!hasJava)('variants of a spec', () => {
       originalTexts.set(name, await readFile(join(dirname(module), `${name}.tla`), 'utf8'));
   });
 
-  it('have the same state space as the edited files loaded on their own', async () => {
-    const edited = edits.map(([, ...edit]) => variantOf(...edit));
-    const variants = new Variants({ module }, edited);
-    const original = stateSpaceOf(await loadProgram({ module, cfgText }));
-    for (const [i, [title]] of edits.entries()) {
-      const { file, after } = edited[i]!;
-      const modules = [{ name: file.endsWith('Gate.tla') ? 'Gate' : 'Counter', text: after }];
-      const loadedSeparately = await loadProgram({ module, modules, cfgText });
-      const expected = stateSpaceOf(loadedSeparately);
-      const actual = stateSpaceOf(await variants.program(i, cfgText));
-      expect([title, actual]).toEqual([title, expected]);
-      expect([title, actual]).not.toEqual([title, original]);
-    }
-  });
+  it(
+    'have the same state space as the edited files loaded on their own',
+    { tags: 'full' },
+    async () => {
+      const edited = edits.map(([, ...edit]) => variantOf(...edit));
+      const variants = new Variants({ module }, edited);
+      const original = stateSpaceOf(await loadProgram({ module, cfgText }));
+      for (const [i, [title]] of edits.entries()) {
+        const { file, after } = edited[i]!;
+        const modules = [{ name: file.endsWith('Gate.tla') ? 'Gate' : 'Counter', text: after }];
+        const loadedSeparately = await loadProgram({ module, modules, cfgText });
+        const expected = stateSpaceOf(loadedSeparately);
+        const actual = stateSpaceOf(await variants.program(i, cfgText));
+        expect([title, actual]).toEqual([title, expected]);
+        expect([title, actual]).not.toEqual([title, original]);
+      }
+    },
+  );
 
   it('are refused individually if SANY rejects them or they change more than a definition', async () => {
     const variants = new Variants({ module }, [

@@ -95,7 +95,7 @@ describe('readDot', () => {
     expect(await errorCodeOf(() => readDump(sampleDump, { label }))).toBe('bad-label');
   });
 
-  it('rejects a dump that is truncated at any position', async () => {
+  it('rejects a dump that is truncated at any position', { tags: 'full' }, async () => {
     for (let length = 0; length < sampleDump.length; length++) {
       expect(await errorCodeOf(() => readDump(sampleDump.slice(0, length), {}, 100))).not.toBe(
         'no error',
@@ -171,22 +171,26 @@ describe('readDot', () => {
     expect(graph.nodeCount).toBe(1);
   });
 
-  it('numbers 20,000 states in order of first appearance and never confuses fingerprints', async () => {
-    const ids = Array.from(
-      { length: 20_000 },
-      (_, i) => `${i % 2 ? '-' : ''}${BigInt(i + 1) ** 4n}`,
-    );
-    const lines = ids.map((id, i) => nodeLine(id, `x = ${i}`, i === 0));
-    const edges = ids.map((id, i) =>
-      edgeLine(id, ids[(i * 7919 + 1) % ids.length]!, i % 3 ? 'A' : 'B'),
-    );
-    const graph = await readDump(`${dumpHeader}${lines.join('')}${edges.join('')}}\n}`);
-    expect(graph.nodeCount).toBe(20_000);
-    for (let i = 0; i < 20_000; i += 97) {
-      expect(stateOf(graph, i)).toEqual({ x: i });
-      expect(graph.edgeTarget[i]).toBe((i * 7919 + 1) % ids.length);
-    }
-  });
+  it(
+    'numbers 20,000 states in order of first appearance and never confuses fingerprints',
+    { tags: 'full' },
+    async () => {
+      const ids = Array.from(
+        { length: 20_000 },
+        (_, i) => `${i % 2 ? '-' : ''}${BigInt(i + 1) ** 4n}`,
+      );
+      const lines = ids.map((id, i) => nodeLine(id, `x = ${i}`, i === 0));
+      const edges = ids.map((id, i) =>
+        edgeLine(id, ids[(i * 7919 + 1) % ids.length]!, i % 3 ? 'A' : 'B'),
+      );
+      const graph = await readDump(`${dumpHeader}${lines.join('')}${edges.join('')}}\n}`);
+      expect(graph.nodeCount).toBe(20_000);
+      for (let i = 0; i < 20_000; i += 97) {
+        expect(stateOf(graph, i)).toEqual({ x: i });
+        expect(graph.edgeTarget[i]).toBe((i * 7919 + 1) % ids.length);
+      }
+    },
+  );
 
   it('throws only GraphError on arbitrary corruption, and never hangs', async () => {
     const bytes = Buffer.from(sampleDump);

@@ -66,7 +66,7 @@ function messageGraph(processes: number): StateGraph {
 }
 
 describe('encodeGraph and decodeGraph', () => {
-  it('round-trip a graph, including its numbering and order', () => {
+  it('round-trip a graph, including its numbering and order', { tags: 'full' }, () => {
     fc.assert(
       fc.property(anyGraph, fc.constantFrom('small' as const, 'fast' as const), (graph, effort) => {
         const decoded = decodeGraph(encodeGraph(graph, { effort }));
@@ -106,7 +106,7 @@ describe('encodeGraph and decodeGraph', () => {
     },
   );
 
-  it('round-trip arbitrary values and arbitrary changes between them', () => {
+  it('round-trip arbitrary values and arbitrary changes between them', { tags: 'full' }, () => {
     fc.assert(
       fc.property(
         fc.array(fc.tuple(anyValue, anyValue), { minLength: 2, maxLength: 8 }),
@@ -170,7 +170,7 @@ describe('encodeGraph and decodeGraph', () => {
     expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
   });
 
-  it('use at most six bytes per state', () => {
+  it('use at most six bytes per state', { tags: 'full' }, () => {
     const graph = messageGraph(7);
     expect(graph.nodeCount).toBe(3 ** 7);
     for (const effort of ['small', 'fast'] as const) {

@@ -99,26 +99,30 @@ describe('SimulationReader', () => {
     expect(await errorCodeOf(() => read(text, { actionVariable: 'act' }))).toBe(code);
   });
 
-  it('throws only GraphError on arbitrary corruption, and rejects every truncation', async () => {
-    // The last 50 characters are the line that closes the module.
-    for (let length = 0; length < sampleTrace.length - 50; length++) {
-      expect(
-        await errorCodeOf(() => read(sampleTrace.slice(0, length), { actionVariable: 'act' })),
-      ).not.toBe('no error');
-    }
-    await fc.assert(
-      fc.asyncProperty(
-        fc.nat({ max: sampleTrace.length }),
-        fc.string({ maxLength: 3 }),
-        async (at, text) => {
-          await errorCodeOf(() =>
-            read(sampleTrace.slice(0, at) + text + sampleTrace.slice(at + text.length), {
-              actionVariable: 'act',
-            }),
-          );
-        },
-      ),
-      { numRuns: 1000 },
-    );
-  });
+  it(
+    'throws only GraphError on arbitrary corruption, and rejects every truncation',
+    { tags: 'slow' },
+    async () => {
+      // The last 50 characters are the line that closes the module.
+      for (let length = 0; length < sampleTrace.length - 50; length++) {
+        expect(
+          await errorCodeOf(() => read(sampleTrace.slice(0, length), { actionVariable: 'act' })),
+        ).not.toBe('no error');
+      }
+      await fc.assert(
+        fc.asyncProperty(
+          fc.nat({ max: sampleTrace.length }),
+          fc.string({ maxLength: 3 }),
+          async (at, text) => {
+            await errorCodeOf(() =>
+              read(sampleTrace.slice(0, at) + text + sampleTrace.slice(at + text.length), {
+                actionVariable: 'act',
+              }),
+            );
+          },
+        ),
+        { numRuns: 1000 },
+      );
+    },
+  );
 });

@@ -26,25 +26,29 @@ function walk(graph: StateGraph, path: Path): number {
 }
 
 describe('edgeTours', () => {
-  it('cover every edge of a graph, start at initial states and respect the maximum length', () => {
-    fc.assert(
-      fc.property(anyGraph, fc.integer({ min: 0, max: 30 }), fc.nat(), (graph, slack, seed) => {
-        const depth = Math.max(...pathTree(graph).depth);
-        const maxLength = depth + 1 + slack;
-        const coveredEdges = new Set<number>();
-        for (const tour of edgeTours(graph, { maxLength, seed })) {
-          expect(tour.edges.length).toBeLessThanOrEqual(maxLength);
-          expect(tour.edges.length).toBeGreaterThan(0);
-          const coveredBefore = coveredEdges.size;
-          walk(graph, tour);
-          for (const edge of tour.edges) coveredEdges.add(edge);
-          expect(coveredEdges.size).toBeGreaterThan(coveredBefore);
-        }
-        expect(coveredEdges.size).toBe(graph.edgeCount);
-      }),
-      { numRuns: isLong ? 300 : 100 },
-    );
-  });
+  it(
+    'cover every edge of a graph, start at initial states and respect the maximum length',
+    { tags: 'slow' },
+    () => {
+      fc.assert(
+        fc.property(anyGraph, fc.integer({ min: 0, max: 30 }), fc.nat(), (graph, slack, seed) => {
+          const depth = Math.max(...pathTree(graph).depth);
+          const maxLength = depth + 1 + slack;
+          const coveredEdges = new Set<number>();
+          for (const tour of edgeTours(graph, { maxLength, seed })) {
+            expect(tour.edges.length).toBeLessThanOrEqual(maxLength);
+            expect(tour.edges.length).toBeGreaterThan(0);
+            const coveredBefore = coveredEdges.size;
+            walk(graph, tour);
+            for (const edge of tour.edges) coveredEdges.add(edge);
+            expect(coveredEdges.size).toBeGreaterThan(coveredBefore);
+          }
+          expect(coveredEdges.size).toBe(graph.edgeCount);
+        }),
+        { numRuns: isLong ? 300 : 100 },
+      );
+    },
+  );
 
   it('are deterministic for a seed, and differ between seeds', () => {
     const [graph] = fc.sample(anyGraph, { numRuns: 1, seed: 5 });
@@ -86,21 +90,25 @@ describe('edgeTours', () => {
 });
 
 describe('shortestPath', () => {
-  it('reaches a node in as many edges as its depth, and no shorter path exists', () => {
-    fc.assert(
-      fc.property(anyGraph, (graph) => {
-        const { depth } = pathTree(graph);
-        for (let node = 0; node < graph.nodeCount; node++) {
-          const path = shortestPath(graph, node);
-          expect(walk(graph, path)).toBe(node);
-          expect(path.edges.length).toBe(depth[node]);
-          for (let e = graph.edgeOffset[node]!; e < graph.edgeOffset[node + 1]!; e++) {
-            expect(depth[graph.edgeTarget[e]!]!).toBeLessThanOrEqual(depth[node]! + 1);
+  it(
+    'reaches a node in as many edges as its depth, and no shorter path exists',
+    { tags: 'slow' },
+    () => {
+      fc.assert(
+        fc.property(anyGraph, (graph) => {
+          const { depth } = pathTree(graph);
+          for (let node = 0; node < graph.nodeCount; node++) {
+            const path = shortestPath(graph, node);
+            expect(walk(graph, path)).toBe(node);
+            expect(path.edges.length).toBe(depth[node]);
+            for (let e = graph.edgeOffset[node]!; e < graph.edgeOffset[node + 1]!; e++) {
+              expect(depth[graph.edgeTarget[e]!]!).toBeLessThanOrEqual(depth[node]! + 1);
+            }
           }
-        }
-      }),
-    );
-  });
+        }),
+      );
+    },
+  );
 
   it('rejects an unreachable node', async () => {
     const dump = `${dumpHeader}${nodeLine('0', 'x = 0', true)}${nodeLine('1', 'x = 1')}${edgeLine('1', '0', 'A')}}\n}`;

@@ -60,7 +60,7 @@ const formats: Record<
 
 for (const [format, { write, read }] of Object.entries(formats)) {
   describe(`a trace as ${format}`, () => {
-    it('round-trips with arbitrary values, into a different value table', () => {
+    it('round-trips with arbitrary values, into a different value table', { tags: 'full' }, () => {
       fc.assert(
         fc.property(anyTrace, ({ trace, parameterNames, loop }) => {
           // The `facts` of a trace are free-form text metadata.

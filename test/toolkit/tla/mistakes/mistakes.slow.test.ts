@@ -204,36 +204,48 @@ describe.skipIf(!hasJava)('a model that cannot be checked', () => {
     expect(lints).toMatchObject([{ line: 28, fix: expect.stringContaining("total' = 0") }]);
   });
 
-  it("explains TLC's error in the text, the report and the annotation", async () => {
-    const cwd = seed(emptyHead);
-    const result = await check(cwd, { checker: 'tlc' });
-    const completed = toCompletedCheck(result, options, { cwd, mode: 'check', expressions: false });
-    const outcome = buildCheckOutcome('Shop.tla', [completed]);
-    expect(outcome.text).toContain(
-      [
-        'Shop.tla:22:26: error: queue is empty, so it has no Head',
-        '  22 |          /\\ LET order == Head(queue)',
-        '     |                          ^^^^^^^^^^^',
-        '  queue = <<>>',
-      ].join('\n'),
-    );
-    expect(checkReportSchema.parse(outcome.report)).toMatchObject({
-      message: 'Attempted to apply Head to the empty sequence.',
-      diagnostics: [{ line: 22, values: [{ name: 'queue', value: '<<>>' }] }],
-    });
-    expect(githubAnnotations(outcome)).toMatch(
-      /^::error file=Shop\.tla,line=22,col=26,endColumn=36,.*queue = <<>>.*next: Add a guard.*\n$/,
-    );
-  });
+  it(
+    "explains TLC's error in the text, the report and the annotation",
+    { tags: 'full' },
+    async () => {
+      const cwd = seed(emptyHead);
+      const result = await check(cwd, { checker: 'tlc' });
+      const completed = toCompletedCheck(result, options, {
+        cwd,
+        mode: 'check',
+        expressions: false,
+      });
+      const outcome = buildCheckOutcome('Shop.tla', [completed]);
+      expect(outcome.text).toContain(
+        [
+          'Shop.tla:22:26: error: queue is empty, so it has no Head',
+          '  22 |          /\\ LET order == Head(queue)',
+          '     |                          ^^^^^^^^^^^',
+          '  queue = <<>>',
+        ].join('\n'),
+      );
+      expect(checkReportSchema.parse(outcome.report)).toMatchObject({
+        message: 'Attempted to apply Head to the empty sequence.',
+        diagnostics: [{ line: 22, values: [{ name: 'queue', value: '<<>>' }] }],
+      });
+      expect(githubAnnotations(outcome)).toMatch(
+        /^::error file=Shop\.tla,line=22,col=26,endColumn=36,.*queue = <<>>.*next: Add a guard.*\n$/,
+      );
+    },
+  );
 
-  it('explains a value that TLC fails to store, for which it prints no trace', async () => {
-    const cwd = seed(
-      ['{order.client}', '{[client : order.client]}'],
-      ['INVARIANTS TypeOK Bounded', ''],
-    );
-    const { diagnostic } = (await check(cwd, { checker: 'tlc' })).search;
-    expect(diagnostic).toMatchObject({ line: 24, fix: expect.stringContaining('write |->') });
-  });
+  it(
+    'explains a value that TLC fails to store, for which it prints no trace',
+    { tags: 'full' },
+    async () => {
+      const cwd = seed(
+        ['{order.client}', '{[client : order.client]}'],
+        ['INVARIANTS TypeOK Bounded', ''],
+      );
+      const { diagnostic } = (await check(cwd, { checker: 'tlc' })).search;
+      expect(diagnostic).toMatchObject({ line: 24, fix: expect.stringContaining('write |->') });
+    },
+  );
 
   it('locates a malformed value in the cfg, although TLC gets it as a definition', async () => {
     const { diagnostic } = (await check(seed(noEdit, ['{a, b}', '{c-1, c-2}']), { checker: 'tlc' }))

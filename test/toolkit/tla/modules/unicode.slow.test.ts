@@ -78,34 +78,38 @@ function nodesOf(syntax: SpecSyntax, element: XmlElement): XmlElement[] {
 }
 
 describe.skipIf(!hasJava)('a spec in Unicode', () => {
-  it('has the syntax tree of the same lists laid out in ASCII, at its own places', async () => {
-    const seeds = Array.from({ length: isLong ? 1_000 : 100 }, (_, seed) => seed);
-    const replaced = (text: string): string =>
-      text.replace(/./g, (each) => asciiBySymbol.get(each) ?? each);
-    const define = (name: string, spell: (text: string) => string): string[] =>
-      seeds.flatMap((seed) =>
-        beside([spell(`${name}${seed}(p) ≜ `)], formula(new Random(seed), spell, 4)),
-      );
-    writeModule('Plain', define('A', replaced).join('\n'));
-    const module = writeModule('Lists', ['INSTANCE Plain', ...define('U', String)].join('\n'));
-    const lines = readFileSync(module, 'utf8').split('\n');
-    const syntax = await loadSyntax({ module });
-    const shape = (node: XmlElement): string =>
-      `${syntax.operator(node)?.name}/${syntax.operands(node).length}`;
-    for (const seed of seeds) {
-      const nodes = nodesOf(syntax, syntax.named(`U${seed}`)!.body!);
-      const expected = nodesOf(syntax, syntax.named(`A${seed}`)!.body!);
-      expect(nodes.map(shape), `seed ${seed}`).toEqual(expected.map(shape));
-      const written = nodes
-        .filter((node) => shape(node) === 'p/0')
-        .map((node) => spanLocation(spanOf(node)))
-        .map(({ line, column }) => lines[line - 1]?.[column - 1]);
-      expect(
-        written.filter((each) => each !== 'p'),
-        `seed ${seed}`,
-      ).toEqual([]);
-    }
-  });
+  it(
+    'has the syntax tree of the same lists laid out in ASCII, at its own places',
+    { tags: 'full' },
+    async () => {
+      const seeds = Array.from({ length: isLong ? 1_000 : 100 }, (_, seed) => seed);
+      const replaced = (text: string): string =>
+        text.replace(/./g, (each) => asciiBySymbol.get(each) ?? each);
+      const define = (name: string, spell: (text: string) => string): string[] =>
+        seeds.flatMap((seed) =>
+          beside([spell(`${name}${seed}(p) ≜ `)], formula(new Random(seed), spell, 4)),
+        );
+      writeModule('Plain', define('A', replaced).join('\n'));
+      const module = writeModule('Lists', ['INSTANCE Plain', ...define('U', String)].join('\n'));
+      const lines = readFileSync(module, 'utf8').split('\n');
+      const syntax = await loadSyntax({ module });
+      const shape = (node: XmlElement): string =>
+        `${syntax.operator(node)?.name}/${syntax.operands(node).length}`;
+      for (const seed of seeds) {
+        const nodes = nodesOf(syntax, syntax.named(`U${seed}`)!.body!);
+        const expected = nodesOf(syntax, syntax.named(`A${seed}`)!.body!);
+        expect(nodes.map(shape), `seed ${seed}`).toEqual(expected.map(shape));
+        const written = nodes
+          .filter((node) => shape(node) === 'p/0')
+          .map((node) => spanLocation(spanOf(node)))
+          .map(({ line, column }) => lines[line - 1]?.[column - 1]);
+        expect(
+          written.filter((each) => each !== 'p'),
+          `seed ${seed}`,
+        ).toEqual([]);
+      }
+    },
+  );
 
   it('keeps its notation when a translation is written, which counts as current until an edit', async () => {
     const algorithm =

@@ -158,7 +158,7 @@ describe.skipIf(!hasJava)('counting', () => {
 
   for (const [expression, message] of refused) {
     const cfg = declare(`${expression} >= 0`);
-    it(`refuses ${expression}`, () => {
+    it(`refuses ${expression}`, { tags: 'full' }, () => {
       const error = catchUntranslatable(() => translated(cfg));
       expect(error).toBeInstanceOf(Untranslatable);
       expect(error).toMatchObject({

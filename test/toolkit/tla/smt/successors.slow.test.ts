@@ -68,6 +68,7 @@ const modelsWithRecordedGraphs = [
 describe.skipIf(!hasJava)('translated actions', { timeout: 900_000 }, () => {
   it.each(isLong ? modelsWithRecordedGraphs : modelsWithRecordedGraphs.slice(0, 1))(
     'have the recorded edges of %s',
+    { tags: 'full' },
     async (model) => {
       const cfgPath = join(specs, `${model}.cfg`);
       const module = join(specs, `${model.replace(/-.*/, '')}.tla`);

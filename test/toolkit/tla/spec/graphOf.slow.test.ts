@@ -44,7 +44,7 @@ function edgeTexts(graph: StateGraph): string[] {
 }
 
 describe.skipIf(!hasJava)('stateGraph', () => {
-  it('labels every edge with its action and arguments', async () => {
+  it('labels every edge with its action and arguments', { tags: 'full' }, async () => {
     const { graph, tlc, ...facts } = await stateGraph({
       ...limits,
       module: votingModule,
@@ -69,7 +69,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     }
   });
 
-  it('decomposes nested and dependent quantifiers', async () => {
+  it('decomposes nested and dependent quantifiers', { tags: 'full' }, async () => {
     const { graph } = await stateGraph({
       ...limits,
       module: shapesModule,
@@ -104,40 +104,53 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     ['InlineNext', ['Drop() -> None', 'InlineNext() -> 1']],
     ['WholeNext', ['WholeNext() -> 1', 'WholeNext() -> None']],
     ['BesideNext', ['Lend(s1) -> s1', 'Lend(s2) -> s2', 'Return() -> None']],
-  ])('names the steps of %s', async (name, expected) => {
+  ])('names the steps of %s', { tags: 'full' }, async (name, expected) => {
     const { graph } = await stateGraph({ ...limits, module: shapesModule, cfg: cfgWithNext(name) });
     expect(edgeTexts(graph!)).toEqual(expected);
   });
 
-  it('runs an overriding action under the name of the action that it replaces', async () => {
-    const cfg = cfgWithNext('FlatNext', 'CONSTANT Drop <- Empty\n');
-    const { graph } = await stateGraph({ ...limits, module: shapesModule, cfg });
-    expect(edgeTexts(graph!)).toEqual(['Drop() -> gone', 'Take(s1) -> s1', 'Take(s2) -> s2']);
-  });
+  it(
+    'runs an overriding action under the name of the action that it replaces',
+    { tags: 'full' },
+    async () => {
+      const cfg = cfgWithNext('FlatNext', 'CONSTANT Drop <- Empty\n');
+      const { graph } = await stateGraph({ ...limits, module: shapesModule, cfg });
+      expect(edgeTexts(graph!)).toEqual(['Drop() -> gone', 'Take(s1) -> s1', 'Take(s2) -> s2']);
+    },
+  );
 
-  it('checks liveness under the fairness conditions of the specification', async () => {
-    const cfg = (spec: string): string => `SPECIFICATION ${spec}\n${constants}PROPERTY Released\n`;
-    const unfair = await stateGraph({ ...limits, module: shapesModule, cfg: cfg('FlatSpec') });
-    expect(unfair.tlc).toMatchObject({ verdict: 'violation', kind: 'liveness' });
-    expect(unfair.graph).toBeUndefined();
-    const names = (unfair.tlc.trace ?? []).map(({ action }) => action);
-    expect(names).toContain('Take');
-  });
+  it(
+    'checks liveness under the fairness conditions of the specification',
+    { tags: 'full' },
+    async () => {
+      const cfg = (spec: string): string =>
+        `SPECIFICATION ${spec}\n${constants}PROPERTY Released\n`;
+      const unfair = await stateGraph({ ...limits, module: shapesModule, cfg: cfg('FlatSpec') });
+      expect(unfair.tlc).toMatchObject({ verdict: 'violation', kind: 'liveness' });
+      expect(unfair.graph).toBeUndefined();
+      const names = (unfair.tlc.trace ?? []).map(({ action }) => action);
+      expect(names).toContain('Take');
+    },
+  );
 
-  it('returns a violation with actions and arguments in its trace, and no graph', async () => {
-    const body =
-      "EXTENDS Naturals\nCONSTANT N\nVARIABLE x\nInit == x = 0\nAdd(n) == x + n <= 5 /\\ x' = x + n\nNext == \\E n \\in 1 .. N : Add(n)\nInv == x < 4";
-    const module = await writeModule('Adds', body);
-    const cfg = 'INIT Init\nNEXT Next\nCONSTANT N = 2\nINVARIANT Inv\n';
-    const { graph, tlc } = await stateGraph({ ...limits, module, cfg });
-    expect(graph).toBeUndefined();
-    expect(tlc).toMatchObject({ verdict: 'violation', kind: 'invariant', property: 'Inv' });
-    const last = tlc.trace?.at(-1);
-    expect(last).toMatchObject({ action: 'Add', args: [expect.stringMatching(/^[12]$/)] });
-    expect(last?.location?.file).toBe('Adds.tla');
-  });
+  it(
+    'returns a violation with actions and arguments in its trace, and no graph',
+    { tags: 'full' },
+    async () => {
+      const body =
+        "EXTENDS Naturals\nCONSTANT N\nVARIABLE x\nInit == x = 0\nAdd(n) == x + n <= 5 /\\ x' = x + n\nNext == \\E n \\in 1 .. N : Add(n)\nInv == x < 4";
+      const module = await writeModule('Adds', body);
+      const cfg = 'INIT Init\nNEXT Next\nCONSTANT N = 2\nINVARIANT Inv\n';
+      const { graph, tlc } = await stateGraph({ ...limits, module, cfg });
+      expect(graph).toBeUndefined();
+      expect(tlc).toMatchObject({ verdict: 'violation', kind: 'invariant', property: 'Inv' });
+      const last = tlc.trace?.at(-1);
+      expect(last).toMatchObject({ action: 'Add', args: [expect.stringMatching(/^[12]$/)] });
+      expect(last?.location?.file).toBe('Adds.tla');
+    },
+  );
 
-  it('returns a violation and no graph if an ASSUME is false', async () => {
+  it('returns a violation and no graph if an ASSUME is false', { tags: 'full' }, async () => {
     const module = await writeModule(
       'Assumes',
       'EXTENDS Naturals\nVARIABLE x\nASSUME 1 > 2\nInit == x = 0\nStep == UNCHANGED x\nNext == Step',
@@ -156,18 +169,22 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     ['Stutters', "x < 2 /\\ x' \\in {x, x + 1}", 'ok'],
     ['Stops', "x' = 1", 'violation'],
     ['Cycles', "x < 2 /\\ x' \\in {1 - x, 2}", 'violation'],
-  ])('keeps the meaning of weak fairness of Next: %s', async (name, step, verdict) => {
-    const module = await writeModule(
-      name,
-      String.raw`EXTENDS Naturals
+  ])(
+    'keeps the meaning of weak fairness of Next: %s',
+    { tags: 'full' },
+    async (name, step, verdict) => {
+      const module = await writeModule(
+        name,
+        String.raw`EXTENDS Naturals
 VARIABLE x
 Next == ${step}
 Spec == x = 0 /\ [][Next]_x /\ WF_x(Next)
 Arrives == <>(x = 2)`,
-    );
-    const cfg = 'SPECIFICATION Spec\nPROPERTY Arrives\nCHECK_DEADLOCK FALSE\n';
-    expect((await stateGraph({ ...limits, module, cfg })).tlc.verdict).toBe(verdict);
-  });
+      );
+      const cfg = 'SPECIFICATION Spec\nPROPERTY Arrives\nCHECK_DEADLOCK FALSE\n';
+      expect((await stateGraph({ ...limits, module, cfg })).tlc.verdict).toBe(verdict);
+    },
+  );
 
   it('rejects a model that has no actions', async () => {
     const run = stateGraph({ ...limits, module: shapesModule, cfg: cfgWithNext('EmptyNext') });
@@ -178,14 +195,18 @@ Arrives == <>(x = 2)`,
     [votingModule, votingCfg],
     [example('lock/Lock.tla'), example('lock/Lock.cfg')],
     [example('twoPhase/TwoPhase.tla'), example('twoPhase/TwoPhase.cfg')],
-  ])('derives the same arguments from the cfg as TLC reports: %s', async (module, file) => {
-    const cfg = parseCfg(readFileSync(file, 'utf8'));
-    const spec = await readSpecBehaviour({ module, cfg });
-    const { evaluatedArguments: run } = await evaluateArgumentsWithTlc(spec, { module, cfg });
-    const derivedArguments = evaluateArgumentsWithoutTlc(spec, cfg, 100);
-    expect({ ...derivedArguments, warnings: [] }).toEqual(run);
-    expect(derivedArguments!.instances.length).toBeGreaterThan(3);
-  });
+  ])(
+    'derives the same arguments from the cfg as TLC reports: %s',
+    { tags: 'full' },
+    async (module, file) => {
+      const cfg = parseCfg(readFileSync(file, 'utf8'));
+      const spec = await readSpecBehaviour({ module, cfg });
+      const { evaluatedArguments: run } = await evaluateArgumentsWithTlc(spec, { module, cfg });
+      const derivedArguments = evaluateArgumentsWithoutTlc(spec, cfg, 100);
+      expect({ ...derivedArguments, warnings: [] }).toEqual(run);
+      expect(derivedArguments!.instances.length).toBeGreaterThan(3);
+    },
+  );
 
   it('returns the same prepared model from the cache', async () => {
     const cache = new Cache({ folder: join(folder, 'cache') });
@@ -198,7 +219,7 @@ Arrives == <>(x = 2)`,
 });
 
 describe.skipIf(!hasJava)('simulate', () => {
-  it('returns behaviours whose steps have actions and arguments', async () => {
+  it('returns behaviours whose steps have actions and arguments', { tags: 'full' }, async () => {
     const result = await simulate({
       ...limits,
       module: votingModule,
@@ -295,17 +316,21 @@ describe.skipIf(!hasJava)('readSpecBehaviour', () => {
     expect(await errorCode(constants)).toBe('config');
   });
 
-  it('accepts an initial predicate and a next-state relation that are inlined in the specification', async () => {
-    const body = "VARIABLE x\nOne == x = TRUE\nSpec == One /\\ x \\in BOOLEAN /\\ [][x' = ~x]_x";
-    const module = await writeModule('Inline', body);
-    const cfg = 'SPECIFICATION Spec\n';
-    expect(await readSpecBehaviour({ module, cfg: parseCfg(cfg) })).toMatchObject({
-      init: 'One /\\ (x \\in BOOLEAN)',
-      actions: [{ name: 'Next', params: [] }],
-    });
-    const { graph } = await stateGraph({ ...limits, module, cfg });
-    expect([graph?.nodeCount, graph?.labels.map(({ action }) => action)]).toEqual([2, ['Next']]);
-  });
+  it(
+    'accepts an initial predicate and a next-state relation that are inlined in the specification',
+    { tags: 'full' },
+    async () => {
+      const body = "VARIABLE x\nOne == x = TRUE\nSpec == One /\\ x \\in BOOLEAN /\\ [][x' = ~x]_x";
+      const module = await writeModule('Inline', body);
+      const cfg = 'SPECIFICATION Spec\n';
+      expect(await readSpecBehaviour({ module, cfg: parseCfg(cfg) })).toMatchObject({
+        init: 'One /\\ (x \\in BOOLEAN)',
+        actions: [{ name: 'Next', params: [] }],
+      });
+      const { graph } = await stateGraph({ ...limits, module, cfg });
+      expect([graph?.nodeCount, graph?.labels.map(({ action }) => action)]).toEqual([2, ['Next']]);
+    },
+  );
 
   it('recognizes the termination step of PlusCal, which older translations leave unnamed', async () => {
     const body = `EXTENDS Naturals
@@ -328,7 +353,7 @@ Next == (\\E self \\in 1..2: p(self))
     expect(bound.actions.map(({ name }) => name)).toEqual(['A']);
   });
 
-  it('accepts the specification of a named instance', async () => {
+  it('accepts the specification of a named instance', { tags: 'full' }, async () => {
     await writeModule(
       'Counter',
       `EXTENDS Naturals
@@ -359,7 +384,7 @@ ComesBack == []<>(floor = 0)`,
     expect(unsplit.graph?.labels.map(({ action }) => action)).toEqual(['Next']);
   });
 
-  it('counts a state only once if Init generates it twice', async () => {
+  it('counts a state only once if Init generates it twice', { tags: 'full' }, async () => {
     const module = await writeModule(
       'Twice',
       "EXTENDS Naturals\nVARIABLE x\nInit == x = 0 \\/ x \\in {0, 1}\nNext == x' = 1 - x",

@@ -26,7 +26,7 @@ const violationWith = (trace: readonly TlcTraceStep[]): TlcResult =>
     further: [],
   }) as unknown as TlcResult;
 
-it('draws arrows to steps that read a message without removing it', async () => {
+it('draws arrows to steps that read a message without removing it', { tags: 'full' }, async () => {
   const module = fileURLToPath(new URL('../../examples/twoPhase/TwoPhase.tla', import.meta.url));
   const [preparedRm1, preparedRm2] = [
     '[rm |-> "rm1", type |-> "prepared"]',
@@ -106,7 +106,7 @@ it('draws arrows to steps that read a message without removing it', async () => 
   ]);
 });
 
-it('finds the arguments of steps in a spec that extends no module', async () => {
+it('finds the arguments of steps in a spec that extends no module', { tags: 'full' }, async () => {
   const module = join(folder, 'Ping.tla');
   const text = `---- MODULE Ping ----
 CONSTANT P

@@ -57,7 +57,7 @@ describe.skipIf(!hasJava)('readSpec', () => {
     expect(variables).toHaveLength(1);
   });
 
-  it('reports a missing module and a missing spec file', async () => {
+  it('reports a missing module and a missing spec file', { tags: 'full' }, async () => {
     await expect(readSpec({ module: await writeModule('Lacks', 'EXTENDS Nope') })).rejects.toThrow(
       /Nope/,
     );

@@ -112,7 +112,7 @@ describe('a cfg with an unusual encoding or whitespace', () => {
   const cfgWithViolatedInvariant =
     '\ufeffCONSTANT Limit = 3\nSPECIFICATION\u00a0Spec\nINVARIANT BelowInv\u00a0\n';
 
-  it.skipIf(!hasJava)('is read completely by check and by graph', async () => {
+  it.skipIf(!hasJava)('is read completely by check and by graph', { tags: 'full' }, async () => {
     const files = {
       ...model,
       cfg: writeCfg('Kinds.cfg', cfgWithViolatedInvariant),

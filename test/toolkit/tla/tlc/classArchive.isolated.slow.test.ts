@@ -38,7 +38,7 @@ describe.skipIf(!hasJava)('the class archive, with an empty cache', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('is tried only once with a Java that cannot write it', async () => {
+  it('is tried only once with a Java that cannot write it', { tags: 'full' }, async () => {
     const script = `#!/bin/sh
 case "$*" in *ArchiveClassesAtExit*) echo refused >> '${folder}/log'; exit 1;; esac
 exec '${(await findJava()).path}' "$@"`;
@@ -62,7 +62,7 @@ exec '${(await findJava()).path}' "$@"`;
     expect(await runTlc(model)).toMatchObject({ verdict: 'ok', distinct: 7 });
   });
 
-  it('does not break a run that allows Java overrides', async () => {
+  it('does not break a run that allows Java overrides', { tags: 'full' }, async () => {
     expect(await runTlc({ ...model, allowOverrides: true })).toMatchObject({ verdict: 'ok' });
   });
 

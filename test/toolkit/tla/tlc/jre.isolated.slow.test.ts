@@ -54,6 +54,7 @@ function get(variables: NodeJS.ProcessEnv, signal?: AbortSignal): Promise<Java> 
 describe('getJava', () => {
   it.each(['jre', 'jre/Contents/Home'])(
     'downloads a JRE in %s once for all callers',
+    { tags: 'full' },
     async (home) => {
       const { environment, requests } = await serveJre(fakeJre({ home }));
       const found = await Promise.all([get(environment), get(environment), get(environment)]);

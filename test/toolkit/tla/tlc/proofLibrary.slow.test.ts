@@ -83,7 +83,7 @@ describe.skipIf(!hasJava)('the substitute proof modules in TLC', () => {
   const folder = mkdtempSync(join(tmpdir(), 'bisim-proofs-'));
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it('all parse, and their operators have the right values', async () => {
+  it('all parse, and their operators have the right values', { tags: 'full' }, async () => {
     const module = join(folder, 'Root.tla');
     writeFileSync(join(folder, 'FiniteSetsExt.tla'), '---- MODULE FiniteSetsExt ----\n====\n');
     writeFileSync(

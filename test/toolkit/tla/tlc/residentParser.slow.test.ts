@@ -84,14 +84,21 @@ THEOREM ASSUME NEW x PROVE x = x`;
     spec('(* (* (* never closed'),
   ];
 
-  it('exports what a new JVM exports, whichever modules of the same names it has read', async () => {
-    await expectSameExport(valid);
-    await expectSameExport({ ...valid, libraryPaths: [folderWith({ Library: 'CONSTANT Limit' })] });
-    await expectSameExport(spec(body, { Library: 'Limit == 2', Sequences: 'Len(s) == 7' }));
-    writeFileSync(valid.module, readFileSync(valid.module, 'utf8').replace('b, a', 'a, b'));
-    await expectSameExport(valid);
-    expect(readdirSync(temporary)).toEqual([]);
-  });
+  it(
+    'exports what a new JVM exports, whichever modules of the same names it has read',
+    { tags: 'full' },
+    async () => {
+      await expectSameExport(valid);
+      await expectSameExport({
+        ...valid,
+        libraryPaths: [folderWith({ Library: 'CONSTANT Limit' })],
+      });
+      await expectSameExport(spec(body, { Library: 'Limit == 2', Sequences: 'Len(s) == 7' }));
+      writeFileSync(valid.module, readFileSync(valid.module, 'utf8').replace('b, a', 'a, b'));
+      await expectSameExport(valid);
+      expect(readdirSync(temporary)).toEqual([]);
+    },
+  );
 
   it('is not affected by specs that it has rejected', async () => {
     const { xml } = (await parse(valid)) as { xml: string };
@@ -104,7 +111,7 @@ THEOREM ASSUME NEW x PROVE x = x`;
     }
   });
 
-  it('reports the errors that a new JVM reports', async () => {
+  it('reports the errors that a new JVM reports', { tags: 'full' }, async () => {
     for (const source of invalid) {
       const { stdout } = await staged(source, (stage) =>
         runJavaTool(stage, ['tla2sany.SANY', 'Main.tla'], {}),
@@ -114,19 +121,23 @@ THEOREM ASSUME NEW x PROVE x = x`;
     }
   });
 
-  it('exports the specs of the repository as a new JVM does', async () => {
-    const modules = readdirSync(join(repository, 'specs'), { recursive: true, encoding: 'utf8' })
-      .filter((path) => path.endsWith('.tla'))
-      .map((path) => join(repository, 'specs', path));
-    const libraryPaths = [...new Set(modules.map((module) => dirname(module)))];
-    const plusCal = join(repository, 'conformance/templates/lock/pluscal/specs/Lock.tla');
-    const proof = join(repository, 'specs/replication/PaxosProof.tla');
-    const sample = isLong ? modules : [proof, modules[0]!];
-    for (const [index, module] of [plusCal, ...sample, plusCal].entries()) {
-      await parse(invalid[index % invalid.length]!);
-      await expectSameExport({ module, libraryPaths });
-    }
-  }, 1_800_000);
+  it(
+    'exports the specs of the repository as a new JVM does',
+    { tags: 'full', timeout: 1_800_000 },
+    async () => {
+      const modules = readdirSync(join(repository, 'specs'), { recursive: true, encoding: 'utf8' })
+        .filter((path) => path.endsWith('.tla'))
+        .map((path) => join(repository, 'specs', path));
+      const libraryPaths = [...new Set(modules.map((module) => dirname(module)))];
+      const plusCal = join(repository, 'conformance/templates/lock/pluscal/specs/Lock.tla');
+      const proof = join(repository, 'specs/replication/PaxosProof.tla');
+      const sample = isLong ? modules : [proof, modules[0]!];
+      for (const [index, module] of [plusCal, ...sample, plusCal].entries()) {
+        await parse(invalid[index % invalid.length]!);
+        await expectSameExport({ module, libraryPaths });
+      }
+    },
+  );
 });
 
 describe.skipIf(!canRun)('a process that keeps a parser', () => {
@@ -189,7 +200,7 @@ ${script}`;
     return [...(String(states).match(/^\s*[^Z\s]/gm) ?? []), ...readdirSync(temporary)];
   }
 
-  it('shares it with its threads, and exits without waiting for it', async () => {
+  it('shares it with its threads, and exits without waiting for it', { tags: 'full' }, async () => {
     const keeper = await start(`
       for (let i = 0; i < 3; i++) await parse();
       if (isMainThread) await once(new Worker(new URL(import.meta.url)), 'exit');`);
@@ -199,7 +210,7 @@ ${script}`;
     await expect.poll(() => leftBy(keeper), ending).toEqual([]);
   });
 
-  it('parses once for concurrent requests with the same key', async () => {
+  it('parses once for concurrent requests with the same key', { tags: 'full' }, async () => {
     // The modules differ, so that each answer shows which of them was parsed.
     const sources = JSON.stringify([spec('A == 1'), spec('A == 2'), spec('A == 3')]);
     const keeper = await start(`
@@ -209,19 +220,23 @@ ${script}`;
     expect(await text(keeper.child.stdout!)).toBe('true false\n');
   });
 
-  it('replaces it when it dies, and has stopped it once it is released', async () => {
-    const keeper = await start(`
+  it(
+    'replaces it when it dies, and has stopped it once it is released',
+    { tags: 'full' },
+    async () => {
+      const keeper = await start(`
       await parse();
       process.kill(Number.parseInt(readFileSync(log, 'utf8')), 'SIGKILL');
       await parse();
       await parse();
       await release();`);
-    expect(await text(keeper.child.stdout!)).toBe('true\n'.repeat(3));
-    expect(keeper.started('BisimParser').length).toBeGreaterThan(1);
-    expect(leftBy(keeper)).toEqual([]);
-  });
+      expect(await text(keeper.child.stdout!)).toBe('true\n'.repeat(3));
+      expect(keeper.started('BisimParser').length).toBeGreaterThan(1);
+      expect(leftBy(keeper)).toEqual([]);
+    },
+  );
 
-  it('starts a JVM for each parse if it cannot start', async () => {
+  it('starts a JVM for each parse if it cannot start', { tags: 'full' }, async () => {
     const keeper = await start('await parse(); await parse();', 'exit 1');
     expect(await text(keeper.child.stdout!)).toBe('true\n'.repeat(2));
     expect(keeper.started('BisimParser')).toHaveLength(1);
@@ -229,7 +244,7 @@ ${script}`;
 
   const neverAnswers = 'exec sleep 600';
 
-  it('can abort a parse that does not end', async () => {
+  it('can abort a parse that does not end', { tags: 'full' }, async () => {
     const script = `
       const controller = new AbortController();
       process.stdin.on('end', () => controller.abort()).resume();
@@ -241,7 +256,7 @@ ${script}`;
     await expect.poll(() => leftBy(keeper), ending).toEqual([]);
   });
 
-  it('leaves nothing behind after SIGKILL while it is idle', async () => {
+  it('leaves nothing behind after SIGKILL while it is idle', { tags: 'full' }, async () => {
     const keeper = await start('await parse(); process.stdin.resume();');
     await once(keeper.child.stdout!, 'data');
     keeper.child.kill('SIGKILL');

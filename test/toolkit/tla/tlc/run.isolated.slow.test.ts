@@ -67,33 +67,37 @@ async function countBytes(stream: AsyncIterable<Uint8Array>): Promise<number> {
 describe.skipIf(!hasJava)('runTlc', () => {
   beforeAll(testJar);
 
-  it('checks a model, streams its graph, and leaves no files or processes', async () => {
-    let bytes = 0;
-    const dump = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
-      bytes = await countBytes(stream);
-    };
-    const result = await runKinds('SPECIFICATION Spec\nCHECK_DEADLOCK FALSE', {
-      coverage: true,
-      dump,
-    });
-    expect(result).toMatchObject({
-      verdict: 'ok',
-      distinct: 7,
-      generated: 8,
-      initial: 1,
-      queue: 0,
-    });
-    expect(result.coverage.map(({ action }) => action)).toContain('Increase');
-    expect(bytes).toBeGreaterThan(500);
-    const commandLine = result.command.join(' ');
-    expect(commandLine).toMatch(/ -Xmx256m /);
-    // Each run needs its own folders, or concurrent runs would unpack TLC's modules over each
-    // other.
-    for (const flag of ['-Djava.io.tmpdir=', '-metadir ']) {
-      expect(commandLine.split(flag)[1]?.startsWith(join(folder, 'bisim-tlc-'))).toBe(true);
-    }
-    await expectNothingLeft();
-  });
+  it(
+    'checks a model, streams its graph, and leaves no files or processes',
+    { tags: 'full' },
+    async () => {
+      let bytes = 0;
+      const dump = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
+        bytes = await countBytes(stream);
+      };
+      const result = await runKinds('SPECIFICATION Spec\nCHECK_DEADLOCK FALSE', {
+        coverage: true,
+        dump,
+      });
+      expect(result).toMatchObject({
+        verdict: 'ok',
+        distinct: 7,
+        generated: 8,
+        initial: 1,
+        queue: 0,
+      });
+      expect(result.coverage.map(({ action }) => action)).toContain('Increase');
+      expect(bytes).toBeGreaterThan(500);
+      const commandLine = result.command.join(' ');
+      expect(commandLine).toMatch(/ -Xmx256m /);
+      // Each run needs its own folders, or concurrent runs would unpack TLC's modules over each
+      // other.
+      for (const flag of ['-Djava.io.tmpdir=', '-metadir ']) {
+        expect(commandLine.split(flag)[1]?.startsWith(join(folder, 'bisim-tlc-'))).toBe(true);
+      }
+      await expectNothingLeft();
+    },
+  );
 
   it.each([
     [
@@ -128,60 +132,72 @@ describe.skipIf(!hasJava)('runTlc', () => {
     ],
     ['deadlock', 'SPECIFICATION StopSpec', { kind: 'deadlock' }, 3],
     ['a failed Assert', 'INIT Init\nNEXT Boom', { kind: 'assert' }, 3],
-  ])('finds %s', async (_what, cfg, expected, steps) => {
+  ])('finds %s', { tags: 'full' }, async (_what, cfg, expected, steps) => {
     const result = await runKinds(cfg);
     expect(result).toMatchObject({ verdict: 'violation', ...expected });
     expect(result.trace).toHaveLength(steps);
     expect(result.trace?.[0]?.state['x']).toBe('0');
   });
 
-  it('finds a false ASSUME, and an expression that cannot be evaluated', async () => {
-    const cfg = 'CONSTANT Limit = 12\nSPECIFICATION Spec\n';
-    const assume = await runKinds('', { cfg });
-    expect(assume).toMatchObject({
-      verdict: 'violation',
-      kind: 'assume',
-      location: { file: 'Kinds.tla', line: 10 },
-    });
-    const evaluation = await runKinds('INIT Init\nNEXT Evaluate');
-    expect(evaluation).toMatchObject({
-      verdict: 'error',
-      kind: 'evaluation',
-      location: { file: 'Kinds.tla', line: 27 },
-    });
-  });
+  it(
+    'finds a false ASSUME, and an expression that cannot be evaluated',
+    { tags: 'full' },
+    async () => {
+      const cfg = 'CONSTANT Limit = 12\nSPECIFICATION Spec\n';
+      const assume = await runKinds('', { cfg });
+      expect(assume).toMatchObject({
+        verdict: 'violation',
+        kind: 'assume',
+        location: { file: 'Kinds.tla', line: 10 },
+      });
+      const evaluation = await runKinds('INIT Init\nNEXT Evaluate');
+      expect(evaluation).toMatchObject({
+        verdict: 'error',
+        kind: 'evaluation',
+        location: { file: 'Kinds.tla', line: 27 },
+      });
+    },
+  );
 
-  it('reports what is wrong with a cfg, even if TLC cannot parse it', async () => {
-    expect(await runKinds('', { cfg: 'SPECIFICATION Spec\n' })).toMatchObject({
-      verdict: 'error',
-      kind: 'config',
-      message: expect.stringContaining('Limit'),
-    });
-    const unparsable = await runKinds('ZORK 3 = =');
-    expect(unparsable).toMatchObject({
-      verdict: 'error',
-      kind: 'config',
-      message: expect.stringContaining('configuration file at line 2'),
-    });
-  });
+  it(
+    'reports what is wrong with a cfg, even if TLC cannot parse it',
+    { tags: 'full' },
+    async () => {
+      expect(await runKinds('', { cfg: 'SPECIFICATION Spec\n' })).toMatchObject({
+        verdict: 'error',
+        kind: 'config',
+        message: expect.stringContaining('Limit'),
+      });
+      const unparsable = await runKinds('ZORK 3 = =');
+      expect(unparsable).toMatchObject({
+        verdict: 'error',
+        kind: 'config',
+        message: expect.stringContaining('configuration file at line 2'),
+      });
+    },
+  );
 
-  it('returns what the spec prints', async () => {
+  it('returns what the spec prints', { tags: 'full' }, async () => {
     const result = await runKinds('INIT Init\nNEXT Shout\nCHECK_DEADLOCK FALSE');
     expect(result.prints).toEqual(['<<"shout", 0>>', '<<"shout", 1>>']);
   });
 
-  it("finds and removes TLC's files in a temporary folder with special characters in its name", async () => {
-    const temporary = join(folder, `a,b; c:d=e%f#g'é`);
-    await mkdir(temporary);
-    process.env['TMPDIR'] = temporary;
-    const mode = { simulate: { num: 2, depth: 3, seed: 1, traces: true } };
-    const result = await runKinds('SPECIFICATION Spec', { mode });
-    expect(result).toMatchObject({ verdict: 'ok', traceFiles: { length: 2 } });
-    expect(await readdir(temporary)).toEqual([]);
-    expect(await readdir(folder)).toHaveLength(1);
-  });
+  it(
+    "finds and removes TLC's files in a temporary folder with special characters in its name",
+    { tags: 'full' },
+    async () => {
+      const temporary = join(folder, `a,b; c:d=e%f#g'é`);
+      await mkdir(temporary);
+      process.env['TMPDIR'] = temporary;
+      const mode = { simulate: { num: 2, depth: 3, seed: 1, traces: true } };
+      const result = await runKinds('SPECIFICATION Spec', { mode });
+      expect(result).toMatchObject({ verdict: 'ok', traceFiles: { length: 2 } });
+      expect(await readdir(temporary)).toEqual([]);
+      expect(await readdir(folder)).toHaveLength(1);
+    },
+  );
 
-  it('parses counts correctly when Java has a different locale', async () => {
+  it('parses counts correctly when Java has a different locale', { tags: 'full' }, async () => {
     const { path } = await findJava();
     const home = join(folder, 'home', 'bin');
     await mkdir(home, { recursive: true });
@@ -209,21 +225,25 @@ describe.skipIf(!hasJava)('runTlc', () => {
     }
   });
 
-  it('has the count of a simulation that is interrupted in its first minute', async () => {
-    const interrupt = new AbortController();
-    const result = await runKinds('SPECIFICATION Spec', {
-      mode: { simulate: { num: 2_000_000_000, depth: 4, seed: 1 } },
-      timeoutMs: 59_000,
-      signal: interrupt.signal,
-      onProgress: ({ generated }) => {
-        if (generated > 100) interrupt.abort();
-      },
-    });
-    expect(result.verdict).toBe('unknown');
-    expect(result.generated).toBeGreaterThan(100);
-  });
+  it(
+    'has the count of a simulation that is interrupted in its first minute',
+    { tags: 'full' },
+    async () => {
+      const interrupt = new AbortController();
+      const result = await runKinds('SPECIFICATION Spec', {
+        mode: { simulate: { num: 2_000_000_000, depth: 4, seed: 1 } },
+        timeoutMs: 59_000,
+        signal: interrupt.signal,
+        onProgress: ({ generated }) => {
+          if (generated > 100) interrupt.abort();
+        },
+      });
+      expect(result.verdict).toBe('unknown');
+      expect(result.generated).toBeGreaterThan(100);
+    },
+  );
 
-  it('returns each behaviour of a simulation', async () => {
+  it('returns each behaviour of a simulation', { tags: 'full' }, async () => {
     const mode = { simulate: { num: 3, depth: 4, seed: 1, traces: true } };
     const result = await runKinds('SPECIFICATION Spec', { mode });
     expect(result.verdict).toBe('ok');

@@ -45,25 +45,30 @@ describe('negative numbers and ranges in a cfg', () => {
     ]);
   });
 
-  it.skipIf(!hasJava)('mean the same to TLC and the engine', { timeout: 120_000 }, async () => {
-    const expressions = [
-      ...['N', 'Span', 'Empty', 'Mixed = {-1, None}', 'Nested', 'Defined', 'Twice'],
-      ...['CHOOSE s \\in {"a", "z"} : TRUE', 'Words'],
-    ];
-    const definitions = 'CONSTANTS N, Span, Empty, Mixed, None, Nested, Twice, Words\nDefined == 5';
-    const cfg = `CONSTANTS N=-1, Span = -2..1 Empty = 3..2 Mixed = {None, -1} None = None
+  it.skipIf(!hasJava)(
+    'mean the same to TLC and the engine',
+    { tags: 'full', timeout: 120_000 },
+    async () => {
+      const expressions = [
+        ...['N', 'Span', 'Empty', 'Mixed = {-1, None}', 'Nested', 'Defined', 'Twice'],
+        ...['CHOOSE s \\in {"a", "z"} : TRUE', 'Words'],
+      ];
+      const definitions =
+        'CONSTANTS N, Span, Empty, Mixed, None, Nested, Twice, Words\nDefined == 5';
+      const cfg = `CONSTANTS N=-1, Span = -2..1 Empty = 3..2 Mixed = {None, -1} None = None
       Nested = {1..2, {-3}} Defined = -5 Twice = -1 Twice = 2 Words = {"z", "a"}`;
-    const module = await writeModule('Numbers', moduleOf(expressions, definitions));
-    const model = { module, cfg, count: expressions.length };
-    const values = (await valuesByTlc(model)).map(textOf);
-    expect(values.slice(0, 4)).toEqual(['-1', '{-2, -1, 0, 1}', '{}', 'TRUE']);
-    expect(values.slice(5, 8)).toEqual(['-5', '2', '"z"']);
-    expect((await valuesByEngine(model)).map(textOf)).toEqual(values);
-  });
+      const module = await writeModule('Numbers', moduleOf(expressions, definitions));
+      const model = { module, cfg, count: expressions.length };
+      const values = (await valuesByTlc(model)).map(textOf);
+      expect(values.slice(0, 4)).toEqual(['-1', '{-2, -1, 0, 1}', '{}', 'TRUE']);
+      expect(values.slice(5, 8)).toEqual(['-5', '2', '"z"']);
+      expect((await valuesByEngine(model)).map(textOf)).toEqual(values);
+    },
+  );
 
   it.skipIf(!hasJava)(
     'label the steps of a spec that does not extend Integers',
-    { timeout: 120_000 },
+    { tags: 'full', timeout: 120_000 },
     async () => {
       const body =
         "CONSTANT S\nVARIABLE x\nInit == x = 0\nSet(v) == x' = v\nNext == \\E v \\in S : Set(v)";
@@ -87,7 +92,7 @@ Next == x' = x + 1
 LOCAL Small == x < 1`;
   const cfg = 'INIT Init NEXT Next CONSTANT Low = -1';
 
-  it('do not hide a LOCAL definition from the cfg', async () => {
+  it('do not hide a LOCAL definition from the cfg', { tags: 'full' }, async () => {
     const result = await runTlc({
       ...limits,
       module: await writeModule('Private', body),
@@ -97,14 +102,18 @@ LOCAL Small == x < 1`;
     expect(result).toMatchObject({ verdict: 'violation', property: 'Small' });
   });
 
-  it('may hold negative numbers in a query of a spec without Integers', async () => {
-    const definitions = ['BisimInit == x = -1', 'BisimNext == UNCHANGED x'];
-    const options = { module: await writeModule('Queried', body), cfg: parseCfg(cfg) };
-    expect(await queryTlc({ definitions }, queryInitAndNext, options)).toMatchObject({
-      verdict: 'ok',
-      distinct: 1,
-    });
-  });
+  it(
+    'may hold negative numbers in a query of a spec without Integers',
+    { tags: 'full' },
+    async () => {
+      const definitions = ['BisimInit == x = -1', 'BisimNext == UNCHANGED x'];
+      const options = { module: await writeModule('Queried', body), cfg: parseCfg(cfg) };
+      expect(await queryTlc({ definitions }, queryInitAndNext, options)).toMatchObject({
+        verdict: 'ok',
+        distinct: 1,
+      });
+    },
+  );
 });
 
 describe.skipIf(!hasJava)('a simulation', () => {
@@ -124,7 +133,7 @@ Goes == TRUE`;
     ['Unwrapped', 'bisimStep'],
   ])(
     'has the values of lazily evaluated functions: %s',
-    { timeout: 120_000 },
+    { tags: 'full', timeout: 120_000 },
     async (name, counter) => {
       const module = await writeModule(name, body(counter));
       const { traces = [] } = await searchWithOutput({

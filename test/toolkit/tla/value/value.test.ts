@@ -170,22 +170,26 @@ describe('parse', () => {
 });
 
 describe('intern', () => {
-  it('gives equal values the same ID and text, regardless of their representation', () => {
-    fc.assert(
-      fc.property(anyValue, (value) => {
-        const table = new ValueTable();
-        const id = table.intern(value);
-        expect(table.intern(otherForm(value))).toBe(id);
-        const text = table.format(id);
-        expect(table.parse(text)).toBe(id);
-        expect(table.intern(table.value(id))).toBe(id);
-        expect(table.value(id)).toBe(table.value(id));
-        const other = new ValueTable();
-        expect(other.format(other.intern(otherForm(table.value(id))))).toBe(text);
-      }),
-      { numRuns: 1000 },
-    );
-  });
+  it(
+    'gives equal values the same ID and text, regardless of their representation',
+    { tags: 'slow' },
+    () => {
+      fc.assert(
+        fc.property(anyValue, (value) => {
+          const table = new ValueTable();
+          const id = table.intern(value);
+          expect(table.intern(otherForm(value))).toBe(id);
+          const text = table.format(id);
+          expect(table.parse(text)).toBe(id);
+          expect(table.intern(table.value(id))).toBe(id);
+          expect(table.value(id)).toBe(table.value(id));
+          const other = new ValueTable();
+          expect(other.format(other.intern(otherForm(table.value(id))))).toBe(text);
+        }),
+        { numRuns: 1000 },
+      );
+    },
+  );
 
   it('gives different values different IDs', () => {
     fc.assert(

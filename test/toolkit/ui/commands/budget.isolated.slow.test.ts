@@ -67,24 +67,28 @@ function checkWith(
 }
 
 describe.skipIf(!hasJava)('check within a budget', { timeout: 120_000 }, () => {
-  it('claims only the properties that it evaluated, and repeats a pass exactly', async () => {
-    const cfg = 'NEXT Next INVARIANT Inside PROPERTIES Rises KeyIsKept Arrives';
-    const report = await check(cfg, '--steps 501 --workers 2 --reach AtTop');
-    expect(report).toMatchObject({
-      exitCode: 0,
-      exhaustive: false,
-      neverTaken: [],
-      search: { steps: 501, depth: 9 },
-    });
-    expect(new Set(report.claims!.map(({ scope }) => scope))).toEqual(new Set(['sampled']));
-    expect(report.search!.skipped).toBeGreaterThan(0);
-    const unchecked = report.gaps!.filter(({ id }) => id === 'unchecked-property');
-    expect(unchecked.map(({ name }) => name)).toEqual(['Arrives', 'KeyIsKept']);
-    expect(await run(report.search!.repeat!)).toMatchObject({
-      cached: false,
-      search: report.search,
-    });
-  });
+  it(
+    'claims only the properties that it evaluated, and repeats a pass exactly',
+    { tags: 'full' },
+    async () => {
+      const cfg = 'NEXT Next INVARIANT Inside PROPERTIES Rises KeyIsKept Arrives';
+      const report = await check(cfg, '--steps 501 --workers 2 --reach AtTop');
+      expect(report).toMatchObject({
+        exitCode: 0,
+        exhaustive: false,
+        neverTaken: [],
+        search: { steps: 501, depth: 9 },
+      });
+      expect(new Set(report.claims!.map(({ scope }) => scope))).toEqual(new Set(['sampled']));
+      expect(report.search!.skipped).toBeGreaterThan(0);
+      const unchecked = report.gaps!.filter(({ id }) => id === 'unchecked-property');
+      expect(unchecked.map(({ name }) => name)).toEqual(['Arrives', 'KeyIsKept']);
+      expect(await run(report.search!.repeat!)).toMatchObject({
+        cached: false,
+        search: report.search,
+      });
+    },
+  );
 
   it('has TLC confirm a counterexample, which one worker finds again', async () => {
     const report = await check('NEXT Next INVARIANT Low', '--budget 100 --workers 2');
@@ -134,7 +138,7 @@ describe.skipIf(!hasJava)('check within a budget', { timeout: 120_000 }, () => {
     expect(report).toMatchObject({ verdict: 'unknown', sample: { seed: 1 } });
   });
 
-  it('reports what it had reached when it is interrupted', async () => {
+  it('reports what it had reached when it is interrupted', { tags: 'full' }, async () => {
     const controller = new AbortController();
     const { kind, sample } = await checkWith('NEXT Next', {
       signal: controller.signal,

@@ -70,33 +70,47 @@ async function expectNothingLeft(): Promise<void> {
 }
 
 describe.skipIf(!hasJava)('bisim check', () => {
-  it('prints one JSON object for several cfgs, with the worst result at the top level and every run listed', async () => {
-    const { exitCode, stdout } = await runProcess(
-      ...['check', model, '--config', passingCfg, '--config', 'specs/Bad.cfg', '--json'],
-      ...['--save', 'kept'],
-    );
-    const report = checkReportSchema.parse(JSON.parse(stdout));
-    expect(exitCode).toBe(1);
-    expect(report).toMatchObject({ verdict: 'violation', kind: 'invariant', property: 'NeverInv' });
-    expect(report.trace.map(({ action }) => action)).toEqual(['Init', 'Invoke', 'Apply']);
-    expect(report.trace[2]).toMatchObject({ args: ['"c1"'], state: { value: '"c1"' } });
-    expect(report.runs?.map((entry) => [entry.verdict, entry.distinct])).toEqual([
-      ['ok', 22],
-      ['violation', expect.any(Number)],
-    ]);
-    expect(existsSync(report.jar)).toBe(true);
-    await expectNothingLeft();
-    expect(report.saved).toEqual(['kept/Bad-NeverInv.itf.json', 'kept/Bad-NeverInv.ndjson']);
-    expect(report.runs?.[0]?.saved).toEqual([]);
-    const [itf, lines] = report.saved!.map((path) => readFileSync(join(toy.root, path), 'utf8'));
-    expect(writeItf(readNdjsonTrace(lines!))).toBe(writeItf(readItf(itf!)));
-    // The code can follow the counterexample, so the fault lies in the model.
-    const replay = await run('replay', 'test/register.ts', '--trace', report.saved![0]!, '--json');
-    expect([replay.exitCode, replay.stderr]).toEqual([0, '']);
-    expect(JSON.parse(replay.stdout)).toMatchObject({ verdict: 'ok' });
-  });
+  it(
+    'prints one JSON object for several cfgs, with the worst result at the top level and every run listed',
+    { tags: 'full' },
+    async () => {
+      const { exitCode, stdout } = await runProcess(
+        ...['check', model, '--config', passingCfg, '--config', 'specs/Bad.cfg', '--json'],
+        ...['--save', 'kept'],
+      );
+      const report = checkReportSchema.parse(JSON.parse(stdout));
+      expect(exitCode).toBe(1);
+      expect(report).toMatchObject({
+        verdict: 'violation',
+        kind: 'invariant',
+        property: 'NeverInv',
+      });
+      expect(report.trace.map(({ action }) => action)).toEqual(['Init', 'Invoke', 'Apply']);
+      expect(report.trace[2]).toMatchObject({ args: ['"c1"'], state: { value: '"c1"' } });
+      expect(report.runs?.map((entry) => [entry.verdict, entry.distinct])).toEqual([
+        ['ok', 22],
+        ['violation', expect.any(Number)],
+      ]);
+      expect(existsSync(report.jar)).toBe(true);
+      await expectNothingLeft();
+      expect(report.saved).toEqual(['kept/Bad-NeverInv.itf.json', 'kept/Bad-NeverInv.ndjson']);
+      expect(report.runs?.[0]?.saved).toEqual([]);
+      const [itf, lines] = report.saved!.map((path) => readFileSync(join(toy.root, path), 'utf8'));
+      expect(writeItf(readNdjsonTrace(lines!))).toBe(writeItf(readItf(itf!)));
+      // The code can follow the counterexample, so the fault lies in the model.
+      const replay = await run(
+        'replay',
+        'test/register.ts',
+        '--trace',
+        report.saved![0]!,
+        '--json',
+      );
+      expect([replay.exitCode, replay.stderr]).toEqual([0, '']);
+      expect(JSON.parse(replay.stdout)).toMatchObject({ verdict: 'ok' });
+    },
+  );
 
-  it('takes a verdict from the cache, unless --no-cache is given', async () => {
+  it('takes a verdict from the cache, unless --no-cache is given', { tags: 'full' }, async () => {
     const cached = async (...extraFlags: string[]): Promise<boolean> => {
       const { stdout } = await run('check', model, '--config', passingCfg, '--json', ...extraFlags);
       return (JSON.parse(stdout) as CheckReport).cached;
@@ -108,7 +122,7 @@ describe.skipIf(!hasJava)('bisim check', () => {
     ]);
   });
 
-  it('leaves no JVM running after a SIGKILL', async () => {
+  it('leaves no JVM running after a SIGKILL', { tags: 'full' }, async () => {
     const child = toy.start(['check', 'specs/Endless.tla', '--no-cache'], jarEnvironment);
     const exited = waitForExit(child);
     // The first progress report comes seconds into the search, so the JVM is running by then.
@@ -119,11 +133,15 @@ describe.skipIf(!hasJava)('bisim check', () => {
     await expectNothingLeft();
   });
 
-  it('accepts a cfg whose name begins with a dash, and stops at the timeout', async () => {
-    const args = ['check', 'specs/Endless.tla', '--config', './-x.cfg', '--timeout', '1'];
-    expect((await runProcess(...args)).exitCode).toBe(4);
-    await expectNothingLeft();
-  });
+  it(
+    'accepts a cfg whose name begins with a dash, and stops at the timeout',
+    { tags: 'full' },
+    async () => {
+      const args = ['check', 'specs/Endless.tla', '--config', './-x.cfg', '--timeout', '1'];
+      expect((await runProcess(...args)).exitCode).toBe(4);
+      await expectNothingLeft();
+    },
+  );
 });
 
 describe.skipIf(!hasJava)('bisim graph', () => {
@@ -149,24 +167,28 @@ describe.skipIf(!hasJava)('bisim graph', () => {
 });
 
 describe.skipIf(!hasJava)('bisim simulate', () => {
-  it('gives the same behaviours for the same seed, as files and as lines', async () => {
-    const flags = ['--num', '3', '--depth', '5', '--seed', '7'];
-    const files = await run(
-      ...['simulate', model, '--config', passingCfg, ...flags, '--out', 'one', '--json'],
-    );
-    const report = simulateReportSchema.parse(JSON.parse(files.stdout));
-    expect([files.exitCode, report.behaviours, report.files.length]).toEqual([0, 3, 3]);
-    const savedTraces = report.files.map((path) =>
-      readItf(readFileSync(join(toy.root, path), 'utf8')),
-    );
-    const { stdout } = await run('simulate', model, '--config', passingCfg, ...flags);
-    expect(readNdjsonTraces(stdout).map((trace) => writeItf(trace))).toEqual(
-      savedTraces.map((trace) => writeItf(trace)),
-    );
-    for (const { length, named } of savedTraces) {
-      expect([length, named.every((step) => step !== undefined)]).toEqual([5, true]);
-    }
-  });
+  it(
+    'gives the same behaviours for the same seed, as files and as lines',
+    { tags: 'full' },
+    async () => {
+      const flags = ['--num', '3', '--depth', '5', '--seed', '7'];
+      const files = await run(
+        ...['simulate', model, '--config', passingCfg, ...flags, '--out', 'one', '--json'],
+      );
+      const report = simulateReportSchema.parse(JSON.parse(files.stdout));
+      expect([files.exitCode, report.behaviours, report.files.length]).toEqual([0, 3, 3]);
+      const savedTraces = report.files.map((path) =>
+        readItf(readFileSync(join(toy.root, path), 'utf8')),
+      );
+      const { stdout } = await run('simulate', model, '--config', passingCfg, ...flags);
+      expect(readNdjsonTraces(stdout).map((trace) => writeItf(trace))).toEqual(
+        savedTraces.map((trace) => writeItf(trace)),
+      );
+      for (const { length, named } of savedTraces) {
+        expect([length, named.every((step) => step !== undefined)]).toEqual([5, true]);
+      }
+    },
+  );
 });
 
 describe('bisim fetch', () => {

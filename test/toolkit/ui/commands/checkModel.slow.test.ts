@@ -65,6 +65,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     ['ZORK', 'error', 'config', null, 2],
   ] as const)(
     'for the cfg %j, gives the verdict %s of kind %s',
+    { tags: 'full' },
     async (cfg, verdict, kind, property, exitCode) => {
       const options = { files: kindsModel(cfg), ...limits };
       const result = await reportedCheck(options.files, options);
@@ -92,54 +93,70 @@ describe.skipIf(!hasJava)('checkModel', () => {
     expect(conclude(result.findings).exitCode).toBe(1);
   });
 
-  it('names the steps of a counterexample with their arguments, and the actions never taken', async () => {
-    const options = {
-      files: writeSpec('Grid', gridSpec, `${gridCfg}INVARIANT First\n`),
-      ...limits,
-    };
-    const result = await reportedCheck(options.files, options);
-    expect(result.trace.map(({ action, args }) => [action, args])).toEqual([
-      ['Init', undefined],
-      ['Go', ['"a"']],
-      ['Go', ['"a"']],
-    ]);
-    const run = toCheckRun(result, options, { cwd: folder, mode: 'check', expressions: false });
-    expect([run.neverTaken, run.expressions]).toEqual([['Reset'], []]);
-    const counted = await check(options.files, { coverage: true });
-    expect(counted.search.expressions.length).toBeGreaterThan(3);
-  });
+  it(
+    'names the steps of a counterexample with their arguments, and the actions never taken',
+    { tags: 'full' },
+    async () => {
+      const options = {
+        files: writeSpec('Grid', gridSpec, `${gridCfg}INVARIANT First\n`),
+        ...limits,
+      };
+      const result = await reportedCheck(options.files, options);
+      expect(result.trace.map(({ action, args }) => [action, args])).toEqual([
+        ['Init', undefined],
+        ['Go', ['"a"']],
+        ['Go', ['"a"']],
+      ]);
+      const run = toCheckRun(result, options, { cwd: folder, mode: 'check', expressions: false });
+      expect([run.neverTaken, run.expressions]).toEqual([['Reset'], []]);
+      const counted = await check(options.files, { coverage: true });
+      expect(counted.search.expressions.length).toBeGreaterThan(3);
+    },
+  );
 
-  it('continues after a violation, and gives a counterexample for each violated invariant', async () => {
-    const files = writeSpec('Grid', gridSpec, `${gridCfg}INVARIANTS First Second\n`);
-    const { search, property, distinct, trace } = await check(files, { continueAfter: true });
-    expect([property, distinct, trace.length]).toEqual(['First', 16, 3]);
-    expect(search.further.map((violation) => [violation.property, violation.trace.length])).toEqual(
-      [['Second', 3]],
-    );
-    expect(search.violations).toBeGreaterThan(3);
-  });
+  it(
+    'continues after a violation, and gives a counterexample for each violated invariant',
+    { tags: 'full' },
+    async () => {
+      const files = writeSpec('Grid', gridSpec, `${gridCfg}INVARIANTS First Second\n`);
+      const { search, property, distinct, trace } = await check(files, { continueAfter: true });
+      expect([property, distinct, trace.length]).toEqual(['First', 16, 3]);
+      expect(
+        search.further.map((violation) => [violation.property, violation.trace.length]),
+      ).toEqual([['Second', 3]]);
+      expect(search.violations).toBeGreaterThan(3);
+    },
+  );
 
-  it('searches with SYMMETRY, VIEW and CONSTRAINT, using several workers', async () => {
-    const quotientCfg = `${gridCfg.replaceAll('"', '')}SYMMETRY Symmetry\nVIEW Seen\nCONSTRAINT Bound\n`;
-    const result = await check(writeSpec('Grid', gridSpec, quotientCfg), { workers: 2 });
-    expect([result.verdict, result.distinct]).toEqual(['ok', 6]);
-    expect(result.search.tlcProcess!.command).toContain('-XX:+UseParallelGC');
-  });
+  it(
+    'searches with SYMMETRY, VIEW and CONSTRAINT, using several workers',
+    { tags: 'full' },
+    async () => {
+      const quotientCfg = `${gridCfg.replaceAll('"', '')}SYMMETRY Symmetry\nVIEW Seen\nCONSTRAINT Bound\n`;
+      const result = await check(writeSpec('Grid', gridSpec, quotientCfg), { workers: 2 });
+      expect([result.verdict, result.distinct]).toEqual(['ok', 6]);
+      expect(result.search.tlcProcess!.command).toContain('-XX:+UseParallelGC');
+    },
+  );
 
-  it('searches depth first and at random, and notes that this is not exhaustive', async () => {
-    const files = writeSpec('Grid', gridSpec, `${gridCfg}INVARIANT First\n`);
-    const depthFirst = await check(files, { mode: { dfid: 5 } });
-    expect([depthFirst.verdict, depthFirst.property]).toEqual(['violation', 'First']);
-    expect(depthFirst.trace.at(-1)?.action).toBe('Go');
-    const random = { simulate: { num: 5, depth: 3, seed: 1 } };
-    const walk = await check(writeSpec('Grid', gridSpec, gridCfg), { mode: random });
-    expect([walk.verdict, walk.notes.join()]).toEqual([
-      'ok',
-      expect.stringContaining('not every state'),
-    ]);
-  });
+  it(
+    'searches depth first and at random, and notes that this is not exhaustive',
+    { tags: 'full' },
+    async () => {
+      const files = writeSpec('Grid', gridSpec, `${gridCfg}INVARIANT First\n`);
+      const depthFirst = await check(files, { mode: { dfid: 5 } });
+      expect([depthFirst.verdict, depthFirst.property]).toEqual(['violation', 'First']);
+      expect(depthFirst.trace.at(-1)?.action).toBe('Go');
+      const random = { simulate: { num: 5, depth: 3, seed: 1 } };
+      const walk = await check(writeSpec('Grid', gridSpec, gridCfg), { mode: random });
+      expect([walk.verdict, walk.notes.join()]).toEqual([
+        'ok',
+        expect.stringContaining('not every state'),
+      ]);
+    },
+  );
 
-  it('lets the deadlock and liveness options override the cfg', async () => {
+  it('lets the deadlock and liveness options override the cfg', { tags: 'full' }, async () => {
     const stoppingModel = kindsModel('SPECIFICATION StopSpec\nPROPERTY ReachProp');
     const unchecked = await check(stoppingModel, { deadlock: false, liveness: 'off' });
     expect(unchecked.verdict).toBe('ok');
@@ -160,7 +177,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     expect((await check(files, { cache, deadlock: false })).cached).toBe(false);
   });
 
-  it('never caches a search that hit a limit', async () => {
+  it('never caches a search that hit a limit', { tags: 'full' }, async () => {
     const cache = new Cache({ folder: join(folder, 'limits') });
     const files = filesOf(join(specs, 'Endless.tla'), 'INIT Init\nNEXT Next\n');
     for (const _time of [1, 2]) {
@@ -196,37 +213,49 @@ describe.skipIf(!hasJava)('checkModel', () => {
     expect([nothing.verdict, nothing.kind]).toEqual(['violation', 'empty']);
   });
 
-  it('accepts model values that only the cfg uses, and locates an error that involves them', async () => {
-    const text =
-      'CONSTANT Server\nVARIABLE voted\nInit == voted = {}\n' +
-      "Vote(s) == voted' = voted \\union {s}\nNext == \\E s \\in Server : Vote(s)\n" +
-      'Wrong == voted = {} \\/ voted.of = 1';
-    const cfg = 'CONSTANTS n1 = n1\nn2 = n2\nServer = {n1, n2}\nINIT Init\nNEXT Next\n';
-    const votes = writeSpec('Votes', text, cfg);
-    expect(await check(votes)).toMatchObject({ verdict: 'ok', distinct: 4 });
-    const { verdict, search } = await check(writeSpec('Votes', text, `${cfg}INVARIANT Wrong`));
-    expect([verdict, search.location?.line]).toEqual(['error', 7]);
-  });
+  it(
+    'accepts model values that only the cfg uses, and locates an error that involves them',
+    { tags: 'full' },
+    async () => {
+      const text =
+        'CONSTANT Server\nVARIABLE voted\nInit == voted = {}\n' +
+        "Vote(s) == voted' = voted \\union {s}\nNext == \\E s \\in Server : Vote(s)\n" +
+        'Wrong == voted = {} \\/ voted.of = 1';
+      const cfg = 'CONSTANTS n1 = n1\nn2 = n2\nServer = {n1, n2}\nINIT Init\nNEXT Next\n';
+      const votes = writeSpec('Votes', text, cfg);
+      expect(await check(votes)).toMatchObject({ verdict: 'ok', distinct: 4 });
+      const { verdict, search } = await check(writeSpec('Votes', text, `${cfg}INVARIANT Wrong`));
+      expect([verdict, search.location?.line]).toEqual(['error', 7]);
+    },
+  );
 
-  it('warns about cfg constants that the spec lacks, which TLC ignores', async () => {
-    const text = "CONSTANT N\nVARIABLE x\nInit == x = N\nNext == x' = N";
-    const cfg = 'CONSTANTS N = 1\nZork = 4\nINIT Init\nNEXT Next\n';
-    expect(await check(writeSpec('Zorkless', text, cfg))).toMatchObject({
-      verdict: 'ok',
-      warnings: expect.arrayContaining([
-        expect.stringMatching(/sets Zork, which Zorkless.tla never mentions/),
-      ]),
-    });
-  });
+  it(
+    'warns about cfg constants that the spec lacks, which TLC ignores',
+    { tags: 'full' },
+    async () => {
+      const text = "CONSTANT N\nVARIABLE x\nInit == x = N\nNext == x' = N";
+      const cfg = 'CONSTANTS N = 1\nZork = 4\nINIT Init\nNEXT Next\n';
+      expect(await check(writeSpec('Zorkless', text, cfg))).toMatchObject({
+        verdict: 'ok',
+        warnings: expect.arrayContaining([
+          expect.stringMatching(/sets Zork, which Zorkless.tla never mentions/),
+        ]),
+      });
+    },
+  );
 
-  it('names the violated property when TLC reports only the location of one conjunct', async () => {
-    const text =
-      "EXTENDS Naturals\nVARIABLE x\nInit == x = 0\nNext == x' = 1 - x\n" +
-      "Grows == x = 0 /\\ [][x' > x]_x";
-    const grows = writeSpec('Grows', text, 'INIT Init\nNEXT Next\nPROPERTY Grows\n');
-    const { kind, property } = await check(grows);
-    expect([kind, property]).toEqual(['action-property', 'Grows']);
-  });
+  it(
+    'names the violated property when TLC reports only the location of one conjunct',
+    { tags: 'full' },
+    async () => {
+      const text =
+        "EXTENDS Naturals\nVARIABLE x\nInit == x = 0\nNext == x' = 1 - x\n" +
+        "Grows == x = 0 /\\ [][x' > x]_x";
+      const grows = writeSpec('Grows', text, 'INIT Init\nNEXT Next\nPROPERTY Grows\n');
+      const { kind, property } = await check(grows);
+      expect([kind, property]).toEqual(['action-property', 'Grows']);
+    },
+  );
 
   it('accepts an infix operator as a constant', async () => {
     const text =

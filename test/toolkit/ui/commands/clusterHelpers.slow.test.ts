@@ -184,7 +184,7 @@ describe.runIf(hasToolchain('go'))('a Go cluster with goroutines', { timeout }, 
   });
 
   // The overlay makes Go compile its standard library again.
-  it('makes the same choices for a seed, in any run of any process', () => {
+  it('makes the same choices for a seed, in any run of any process', { tags: 'full' }, () => {
     const choices = (seeds: number[]) =>
       exchange(root, launcher, [hello, ...seeds.flatMap((s) => [...begin(s), timer('choose')])])
         .map(({ view }) => view?.['choices'])

@@ -104,7 +104,7 @@ describe('a failure of the server', () => {
 });
 
 describe.skipIf(!hasJava)('a distributed search', { timeout: 240_000 }, () => {
-  it('finds every state although one of two workers is killed', async () => {
+  it('finds every state although one of two workers is killed', { tags: 'full' }, async () => {
     let killedPid = 0;
     const messages: string[] = [];
     const result = await search('CONSTANT N = 24\nCHECK_DEADLOCK FALSE', (text) => {
@@ -123,7 +123,7 @@ describe.skipIf(!hasJava)('a distributed search', { timeout: 240_000 }, () => {
     ]);
   });
 
-  it('searches again if the server fails after a worker was killed', async () => {
+  it('searches again if the server fails after a worker was killed', { tags: 'full' }, async () => {
     const killed: string[] = [];
     const kill = (javaClass: 'TLCServer' | 'TLCWorker'): void => {
       if (killed.includes(javaClass)) return;

@@ -11,18 +11,22 @@ afterAll(() => project.remove());
 const cwd = project.root;
 const unwrapped = (text: string): string => text.replaceAll(/\s+/g, ' ');
 
-it('prints all that a kind says, and offers only an acceptance that a config takes', async () => {
-  for (const [id, kind] of Object.entries<GapKind>(gapKinds)) {
-    const { text, report } = await runExplain(`[${id}]`, { cwd });
-    const parsed = explainReportSchema.parse(report);
-    expect(parsed).toEqual(report);
-    const steps = kind.isRetired ? [] : [kind.next, kind.nextIn?.verify, kind.nextIn?.vitest];
-    for (const part of [kind.meaning, kind.why, kind.details, ...steps])
-      expect(unwrapped(text)).toContain(unwrapped(part ?? ''));
-    const isAcceptable = gapPolicySchema.safeParse({ accept: { [id]: 'a reason' } }).success;
-    expect(parsed.gap?.acceptanceKey).toBe(isAcceptable ? id : null);
-  }
-});
+it(
+  'prints all that a kind says, and offers only an acceptance that a config takes',
+  { tags: 'slow' },
+  async () => {
+    for (const [id, kind] of Object.entries<GapKind>(gapKinds)) {
+      const { text, report } = await runExplain(`[${id}]`, { cwd });
+      const parsed = explainReportSchema.parse(report);
+      expect(parsed).toEqual(report);
+      const steps = kind.isRetired ? [] : [kind.next, kind.nextIn?.verify, kind.nextIn?.vitest];
+      for (const part of [kind.meaning, kind.why, kind.details, ...steps])
+        expect(unwrapped(text)).toContain(unwrapped(part ?? ''));
+      const isAcceptable = gapPolicySchema.safeParse({ accept: { [id]: 'a reason' } }).success;
+      expect(parsed.gap?.acceptanceKey).toBe(isAcceptable ? id : null);
+    }
+  },
+);
 
 it.each([
   ['unrun-code', 'unrun-code'],

@@ -60,7 +60,7 @@ describe.skipIf(!hasJava)('a model from flags', () => {
     ['[n ∈ {p, q} ↦ ⟨n⟩]', '(p :> <<p>> @@ q :> <<q>>)'],
     ['"INVARIANT Expected"', '"INVARIANT Expected"'],
     ['1 \\* INVARIANT Expected', '1'],
-  ])('reads A=%s', async (expression, value) => {
+  ])('reads A=%s', { tags: 'full' }, async (expression, value) => {
     const files = await modelOf(['A=0', `A=${expression}`, 'B=2 + 2']);
     expect(await valueOf('A', files)).toBe(value);
     expect(readCfg(files.cfg)).toMatchObject({ init: 'Init', next: 'Next', invariants: [] });

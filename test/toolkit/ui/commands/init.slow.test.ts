@@ -76,53 +76,61 @@ function createProject(name: string): string {
 }
 
 describe('init', () => {
-  it('writes a complete project with a package.json into a new folder, and prints the next steps', () => {
-    const { exit, out } = bisim(createFolder('a'), ['init', 'my protocol', '--json']);
-    const report = JSON.parse(out) as { written: string[]; next: string[] };
-    expect(exit).toBe(0);
-    const supportingPaths = toolConfigFiles.map(({ path }) => path);
-    expect(report.written).toEqual([
-      'package.json',
-      ...Object.keys(exampleFiles),
-      workflow,
-      tarball,
-      ...supportingPaths,
-    ]);
-    expect(report.next).toEqual([
-      'cd "my protocol"',
-      'npm install',
-      'npm test',
-      'npx bisim verify',
-    ]);
-    for (const path of report.written)
-      expect(existsSync(join(folder, 'a/my protocol', path))).toBe(true);
-    const manifest: unknown = JSON.parse(
-      readFileSync(join(folder, 'a/my protocol/package.json'), 'utf8'),
-    );
-    expect(manifest).toMatchObject({
-      name: 'my-protocol',
-      private: true,
-      type: 'module',
-      devDependencies: { bisim: `file:${tarball}` },
-    });
-  });
+  it(
+    'writes a complete project with a package.json into a new folder, and prints the next steps',
+    { tags: 'full' },
+    () => {
+      const { exit, out } = bisim(createFolder('a'), ['init', 'my protocol', '--json']);
+      const report = JSON.parse(out) as { written: string[]; next: string[] };
+      expect(exit).toBe(0);
+      const supportingPaths = toolConfigFiles.map(({ path }) => path);
+      expect(report.written).toEqual([
+        'package.json',
+        ...Object.keys(exampleFiles),
+        workflow,
+        tarball,
+        ...supportingPaths,
+      ]);
+      expect(report.next).toEqual([
+        'cd "my protocol"',
+        'npm install',
+        'npm test',
+        'npx bisim verify',
+      ]);
+      for (const path of report.written)
+        expect(existsSync(join(folder, 'a/my protocol', path))).toBe(true);
+      const manifest: unknown = JSON.parse(
+        readFileSync(join(folder, 'a/my protocol/package.json'), 'utf8'),
+      );
+      expect(manifest).toMatchObject({
+        name: 'my-protocol',
+        private: true,
+        type: 'module',
+        devDependencies: { bisim: `file:${tarball}` },
+      });
+    },
+  );
 
   it.each([
     [undefined, true],
     ['file:../bisim.tgz', true],
     ['file:bisim.tgz', false],
-  ])('given the bisim dependency %s, adds its own tarball: %s', async (source, isAdded) => {
-    const directory = mkdtempSync(join(folder, 'existing-'));
-    writeFileSync(
-      join(directory, 'package.json'),
-      JSON.stringify({ devDependencies: { bisim: source } }),
-    );
-    const { out } = await bisimInProcess(directory, ['init']);
-    expect(out).toContain(`npm install --save-dev ${isAdded ? `file:${tarball} ` : ''}vitest`);
-    expect(existsSync(join(directory, tarball))).toBe(isAdded);
-  });
+  ])(
+    'given the bisim dependency %s, adds its own tarball: %s',
+    { tags: 'full' },
+    async (source, isAdded) => {
+      const directory = mkdtempSync(join(folder, 'existing-'));
+      writeFileSync(
+        join(directory, 'package.json'),
+        JSON.stringify({ devDependencies: { bisim: source } }),
+      );
+      const { out } = await bisimInProcess(directory, ['init']);
+      expect(out).toContain(`npm install --save-dev ${isAdded ? `file:${tarball} ` : ''}vitest`);
+      expect(existsSync(join(directory, tarball))).toBe(isAdded);
+    },
+  );
 
-  it('writes commands and a workflow for pnpm when run by pnpm', async () => {
+  it('writes commands and a workflow for pnpm when run by pnpm', { tags: 'full' }, async () => {
     const directory = createFolder('pnpm');
     const { out } = await bisimInProcess(directory, ['init'], {
       npm_config_user_agent: 'pnpm/12.1.0 npm/? node/?',
@@ -135,6 +143,7 @@ describe('init', () => {
 
   it.skipIf(!hasJava)(
     'with --async, writes code that conforms until the printed edit',
+    { tags: 'full' },
     async () => {
       const directory = createProject('async');
       const { out } = await bisimInProcess(directory, ['init', '--async']);
@@ -168,6 +177,7 @@ describe('doctor', () => {
 
   it.skipIf(!hasJava)(
     'finds all prerequisites on this machine, and no config in an empty folder',
+    { tags: 'full' },
     () => {
       const { exit, out } = bisim(createFolder('e'), ['doctor', '--json']);
       expect([exit, report(out).verdict]).toEqual([0, 'ok']);
@@ -198,7 +208,7 @@ describe('doctor', () => {
 });
 
 describe('completion', () => {
-  it('completes commands, flags and values in a real bash', () => {
+  it('completes commands, flags and values in a real bash', { tags: 'full' }, () => {
     const directory = createFolder('i');
     writeFileSync(
       join(directory, 'bisim'),

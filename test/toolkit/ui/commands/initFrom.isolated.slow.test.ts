@@ -60,36 +60,40 @@ write('elsewhere/Steps.tla', '---- MODULE Steps ----\nEXTENDS Naturals\nSizes ==
 write('elsewhere/Counter.cfg', 'INIT Init NEXT Next CONSTANT Limit = 3\n');
 
 describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
-  it('writes a skeleton that compiles and fails, and passes once it is filled in', async () => {
-    createProject('fresh');
-    write(
-      'fresh/src/counter.ts',
-      'export const add = (count: number, step: number) => count + step;',
-    );
-    expect(await bisim('fresh', 'init', '--from', '../elsewhere/Counter.tla')).toEqual({
-      status: 0,
-      output: expect.stringContaining('run init again with --async'),
-    });
-    expect(read('fresh/specs/Counter.tla')).toBe(counter);
-    expect((await bisim('fresh', 'types', 'specs/Counter.tla', '--check')).status).toBe(0);
-    expect(compile('fresh')).toEqual({
-      status: 0,
-      output: '',
-    });
-    const unfinished = await bisim('fresh', 'replay', 'test/counterBinding.ts');
-    expect(unfinished.status).not.toBe(0);
-    expect(unfinished.output).toContain('init is not connected to the code yet');
-    const filled = read('fresh/test/counterBinding.ts')
-      .replace("todo('init')", '{ count: 0 }')
-      .replace("todo('Reset')", '(code.count === 3 ? { count: 0 } : undefined)')
-      .replace(
-        "todo('Add')",
-        '(code.count + args.new > 3 ? undefined : { count: add(code.count, args.new) })',
+  it(
+    'writes a skeleton that compiles and fails, and passes once it is filled in',
+    { tags: 'full' },
+    async () => {
+      createProject('fresh');
+      write(
+        'fresh/src/counter.ts',
+        'export const add = (count: number, step: number) => count + step;',
       );
-    write('fresh/test/counterBinding.ts', `import { add } from '../src/counter.ts';\n${filled}`);
-    expect(read('fresh/bisim.config.ts')).toMatch(/code: \['src'\][^]*sampleMutants: true/);
-    expect(await bisim('fresh', 'verify')).toMatchObject({ status: 0 });
-  });
+      expect(await bisim('fresh', 'init', '--from', '../elsewhere/Counter.tla')).toEqual({
+        status: 0,
+        output: expect.stringContaining('run init again with --async'),
+      });
+      expect(read('fresh/specs/Counter.tla')).toBe(counter);
+      expect((await bisim('fresh', 'types', 'specs/Counter.tla', '--check')).status).toBe(0);
+      expect(compile('fresh')).toEqual({
+        status: 0,
+        output: '',
+      });
+      const unfinished = await bisim('fresh', 'replay', 'test/counterBinding.ts');
+      expect(unfinished.status).not.toBe(0);
+      expect(unfinished.output).toContain('init is not connected to the code yet');
+      const filled = read('fresh/test/counterBinding.ts')
+        .replace("todo('init')", '{ count: 0 }')
+        .replace("todo('Reset')", '(code.count === 3 ? { count: 0 } : undefined)')
+        .replace(
+          "todo('Add')",
+          '(code.count + args.new > 3 ? undefined : { count: add(code.count, args.new) })',
+        );
+      write('fresh/test/counterBinding.ts', `import { add } from '../src/counter.ts';\n${filled}`);
+      expect(read('fresh/bisim.config.ts')).toMatch(/code: \['src'\][^]*sampleMutants: true/);
+      expect(await bisim('fresh', 'verify')).toMatchObject({ status: 0 });
+    },
+  );
 
   it('with --async, writes such a skeleton of a running binding, and notes a renamed action', async () => {
     createProject('running');

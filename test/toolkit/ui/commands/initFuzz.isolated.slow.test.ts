@@ -12,11 +12,14 @@ import { hasToolchain, noOptimizationEnvironment } from '../../toolchains.ts';
 import { emptyProject, otherLanguages, testClusterExamples } from './languageExamples.ts';
 
 describe('init --fuzz', () => {
-  testClusterExamples([undefined, ...otherLanguages(clusterExamples)]);
+  testClusterExamples([undefined]);
+  describe('in other languages', { tags: 'full' }, () => {
+    testClusterExamples(otherLanguages(clusterExamples));
+  });
 
   it.skipIf(!hasToolchain('go'))(
     'writes a Go helper that reports a panic, and continues to serve',
-    { timeout: 600_000 },
+    { tags: 'full', timeout: 600_000 },
     async () => {
       const project = emptyProject();
       await runInProcess(project, ['init', '--fuzz', '--language', 'go']);

@@ -19,6 +19,7 @@ describe('init --language', () => {
 
   it.skipIf(!hasSynctest)(
     'gives Go code a clock that only the adapter advances',
+    { tags: 'full', timeout: 600_000 },
     async () => {
       const project = emptyProject();
       await runInProcess(project, ['init', '--language', 'go']);
@@ -54,7 +55,6 @@ func main() {
       const states = [...output.matchAll(/^@bisim {"state":(.*)}$/gm)].map(([, state]) => state);
       expect(states).toEqual(['[0,false]', '[1,false]', '[2,true]']);
     },
-    600_000,
   );
 
   it('keeps an existing go.mod, and refuses to run twice', async () => {

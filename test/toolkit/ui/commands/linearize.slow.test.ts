@@ -105,6 +105,7 @@ describe('histories with a known verdict', () => {
 
   it.each(names)(
     'give the verdict in the name of %s, with each optimization disabled in turn and with another seed',
+    { tags: 'full' },
     async (name) => {
       const expected = name.split('-')[0];
       const columns = await readHistoryFile(join(histories, name), { model: kv });
@@ -139,7 +140,7 @@ describe('the asynchronous checker', () => {
     };
   });
 
-  it('splits the work on a large key into bounded steps', () => {
+  it('splits the work on a large key into bounded steps', { tags: 'full' }, () => {
     let steps = 0;
     const work = checkLinearizableYielding(longHistory, kv, {});
     for (let step = work.next(); step.done !== true; step = work.next()) steps += 1;

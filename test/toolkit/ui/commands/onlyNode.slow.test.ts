@@ -27,20 +27,24 @@ describe.skipIf(!hasJava)('a machine with only Node', () => {
   });
   afterEach(() => toy.remove());
 
-  it.skipIf(!hasToolchain('java'))('runs TLC in two processes after one download', async () => {
-    const modules =
-      'java.logging,java.management,java.naming,java.rmi,java.xml,jdk.jfr,jdk.unsupported';
-    execFileSync('jlink', ['--add-modules', modules, '--output', 'jre'], { cwd: toy.root });
-    const { environment, requests } = await serveJre(tarGz(toy.root, 'jre'));
-    const [verify, doctor] = await Promise.all([
-      waitForExit(toy.start(['verify', '--json'], { ...jar, ...environment })),
-      waitForExit(toy.start(['doctor'], { ...jar, ...environment })),
-    ]);
-    expect([verify, doctor]).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
-    expect(JSON.parse(verify.stdout)).toMatchObject({ models: [{ source: 'tlc' }] });
-    expect(verify.stderr + doctor.stderr).toContain('Temurin');
-    expect(requests).toHaveLength(1);
-  });
+  it.skipIf(!hasToolchain('java'))(
+    'runs TLC in two processes after one download',
+    { tags: 'full' },
+    async () => {
+      const modules =
+        'java.logging,java.management,java.naming,java.rmi,java.xml,jdk.jfr,jdk.unsupported';
+      execFileSync('jlink', ['--add-modules', modules, '--output', 'jre'], { cwd: toy.root });
+      const { environment, requests } = await serveJre(tarGz(toy.root, 'jre'));
+      const [verify, doctor] = await Promise.all([
+        waitForExit(toy.start(['verify', '--json'], { ...jar, ...environment })),
+        waitForExit(toy.start(['doctor'], { ...jar, ...environment })),
+      ]);
+      expect([verify, doctor]).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
+      expect(JSON.parse(verify.stdout)).toMatchObject({ models: [{ source: 'tlc' }] });
+      expect(verify.stderr + doctor.stderr).toContain('Temurin');
+      expect(requests).toHaveLength(1);
+    },
+  );
 
   it.each([
     ['check specs/MCRegister.tla', 3],
@@ -61,7 +65,7 @@ describe.skipIf(!hasJava)('a machine with only Node', () => {
     expect(jresInCache()).toEqual([]);
   });
 
-  it('downloads nothing for commands that run without Java', async () => {
+  it('downloads nothing for commands that run without Java', { tags: 'full' }, async () => {
     await runInProcess(toy, ['verify', '--record'], jar);
     const { environment, requests } = await serveJre(Buffer.of());
     // An empty cache has no parsed spec that could hide a need for Java.
@@ -80,7 +84,7 @@ describe.skipIf(!hasJava)('a machine with only Node', () => {
     expect(requests).toEqual([]);
   });
 
-  it('leaves nothing in the cache after Ctrl-C', async () => {
+  it('leaves nothing in the cache after Ctrl-C', { tags: 'full' }, async () => {
     const { environment, server } = await serveJre(Buffer.of(), (_, response) =>
       response.write('x'),
     );

@@ -79,6 +79,7 @@ ${' '.repeat(indent)}/\ y = "${text}"
 describe.skipIf(!hasJava)('the manual’s section on PlusCal', () => {
   it(
     'works from an empty folder, with each command as written',
+    { tags: 'full', timeout: longTimeoutMs },
     () => {
       // The config of `init` is strict about gaps, which the specs of the other tests have.
       onTestFinished(() => rmSync(join(folder, 'bisim.config.ts'), { force: true }));
@@ -98,7 +99,6 @@ describe.skipIf(!hasJava)('the manual’s section on PlusCal', () => {
       expect(out).toContain('the bug is found');
       expect(out).not.toContain('checksum');
     },
-    longTimeoutMs,
   );
 });
 
@@ -129,34 +129,38 @@ describe.skipIf(!hasJava)('check --translate', () => {
     }
   }, 120_000);
 
-  it('checks an edited algorithm as it is now, even of an extended module and with a warm cache', async () => {
-    const inner = join(folder, 'Inner.tla');
-    writeFileSync(inner, countingSpec(3).replace('Count', 'Inner'));
-    writeFileSync(
-      join(folder, 'Outer.tla'),
-      '---- MODULE Outer ----\nEXTENDS Inner\nLow == x < 4\n====',
-    );
-    writeFileSync(join(folder, 'Outer.cfg'), 'SPECIFICATION Spec INVARIANT Low');
-    const check = ['check', 'Outer.tla', ...engineAlone];
-    expect((await bisim(...check, '--write-translation')).exit).toBe(0);
-    expect((await bisim('types', 'Outer.tla')).exit).toBe(0);
-    const edited = readFileSync(inner, 'utf8').replace('x < 3 do', 'x < 5 do');
-    writeFileSync(inner, edited);
-    // Another process has translated nothing yet, and finds the caches as this one leaves them.
-    const exitOfProcess = (...args: string[]) => run(process.execPath, [cli, ...args]).exit;
-    expect((await bisim(...check)).exit).toBe(1);
-    expect((await bisim('simulate', 'Outer.tla')).exit).toBe(1);
+  it(
+    'checks an edited algorithm as it is now, even of an extended module and with a warm cache',
+    { tags: 'full', timeout: 120_000 },
+    async () => {
+      const inner = join(folder, 'Inner.tla');
+      writeFileSync(inner, countingSpec(3).replace('Count', 'Inner'));
+      writeFileSync(
+        join(folder, 'Outer.tla'),
+        '---- MODULE Outer ----\nEXTENDS Inner\nLow == x < 4\n====',
+      );
+      writeFileSync(join(folder, 'Outer.cfg'), 'SPECIFICATION Spec INVARIANT Low');
+      const check = ['check', 'Outer.tla', ...engineAlone];
+      expect((await bisim(...check, '--write-translation')).exit).toBe(0);
+      expect((await bisim('types', 'Outer.tla')).exit).toBe(0);
+      const edited = readFileSync(inner, 'utf8').replace('x < 3 do', 'x < 5 do');
+      writeFileSync(inner, edited);
+      // Another process has translated nothing yet, and finds the caches as this one leaves them.
+      const exitOfProcess = (...args: string[]) => run(process.execPath, [cli, ...args]).exit;
+      expect((await bisim(...check)).exit).toBe(1);
+      expect((await bisim('simulate', 'Outer.tla')).exit).toBe(1);
 
-    writeFileSync(join(folder, 'Inner.cfg'), 'SPECIFICATION Spec');
-    const header = '{"bisim":"trace","version":1,"process":"p"}';
-    const steps = [1, 2, 3, 4].map((x) => `{"action":"Up","changed":{"x":${x}}}`);
-    writeFileSync(join(folder, 'four.ndjson'), `${[header, ...steps].join('\n')}\n`);
-    const validate = ['validate', 'Inner.tla', 'four.ndjson'];
-    expect([(await bisim(...validate)).exit, exitOfProcess(...validate)]).toEqual([0, 0]);
-    expect(readFileSync(inner, 'utf8')).toBe(edited);
+      writeFileSync(join(folder, 'Inner.cfg'), 'SPECIFICATION Spec');
+      const header = '{"bisim":"trace","version":1,"process":"p"}';
+      const steps = [1, 2, 3, 4].map((x) => `{"action":"Up","changed":{"x":${x}}}`);
+      writeFileSync(join(folder, 'four.ndjson'), `${[header, ...steps].join('\n')}\n`);
+      const validate = ['validate', 'Inner.tla', 'four.ndjson'];
+      expect([(await bisim(...validate)).exit, exitOfProcess(...validate)]).toEqual([0, 0]);
+      expect(readFileSync(inner, 'utf8')).toBe(edited);
 
-    expect((await bisim('types', 'Outer.tla', '--check')).exit).toBe(0);
-    writeFileSync(inner, edited.replace('variable x = 0;', 'variables x = 0, y = 0;'));
-    expect((await bisim('types', 'Outer.tla', '--check')).exit).toBe(1);
-  }, 120_000);
+      expect((await bisim('types', 'Outer.tla', '--check')).exit).toBe(0);
+      writeFileSync(inner, edited.replace('variable x = 0;', 'variables x = 0, y = 0;'));
+      expect((await bisim('types', 'Outer.tla', '--check')).exit).toBe(1);
+    },
+  );
 });

@@ -165,7 +165,7 @@ describe.skipIf(!hasJava)(
       'variables stack = <<0>>; { A: stack[1] := 1 }',
       'process (w \\in 1..2) variables stack = <<>>; { A: stack := <<1>> }',
       'process (w \\in 1..2) variables stack \\in {<<>>, <<0>>}; { A: stack := <<1>> }',
-    ])('is accepted where the translation is right: %s', async (body) => {
+    ])('is accepted where the translation is right: %s', { tags: 'full' }, async (body) => {
       expect(await translate(body)).toContain("stack' = [stack EXCEPT");
     });
   },
@@ -291,6 +291,7 @@ describe.skipIf(!hasJava)('a mistake in an algorithm', () => {
 
   it(
     "is located in its macro with a stored translation, and so are TLC's own locations",
+    { tags: 'full', timeout: timeoutMs },
     async () => {
       const report = await run(await translated(noAwait), 'check', '--checker', 'tlc');
       expectMarked(report, { marked: [9, 'Head(q)'], fix: /`await jobs # <<>>;`/ });
@@ -298,7 +299,6 @@ describe.skipIf(!hasJava)('a mistake in an algorithm', () => {
       expect(report.location?.line).toBe(9);
       expect(report.actions.find(({ action }) => action === 'Put')?.location.line).toBe(17);
     },
-    timeoutMs,
   );
 
   it(
@@ -328,6 +328,7 @@ describe.skipIf(!hasJava)('a mistake in an algorithm', () => {
 
   it(
     'has the lines of the file in types and the explorer if the translation is stale',
+    { tags: 'full', timeout: timeoutMs },
     async () => {
       const stale = (await translated(queue)).replace('done + n;', 'dne + n;');
       expectMarked(await run(stale, 'types'), { marked: [12, 'dne'], fix: /done/ });
@@ -340,7 +341,6 @@ describe.skipIf(!hasJava)('a mistake in an algorithm', () => {
       const awaits = model.data.conjuncts.filter(({ line, column }) => line === 22 && column > 3);
       expect(awaits).toMatchObject([{ column: 14, endLine: 22, endColumn: 24 }]);
     },
-    timeoutMs,
   );
 });
 

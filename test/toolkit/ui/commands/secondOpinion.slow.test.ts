@@ -80,12 +80,12 @@ const checkBoth = (
 ) => reportedCheck({ module, cfg, libraryPaths: [] }, { ...limits, ...options });
 
 describe.skipIf(!hasJava)('check', () => {
-  it('reports that both evaluators agree', async () => {
+  it('reports that both evaluators agree', { tags: 'full' }, async () => {
     const report = await check('INIT Init NEXT Count INVARIANT Sorted');
     expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'agreed', distinct: 7 } });
   });
 
-  it('agrees on an override in one module, and on a subexpression', async () => {
+  it('agrees on an override in one module, and on a subexpression', { tags: 'full' }, async () => {
     await writeModule(
       'Bounded',
       "EXTENDS Naturals\nVARIABLE m\nMax == 9\nUp == m < Max /\\ m' = m + 1",
@@ -104,56 +104,77 @@ describe.skipIf(!hasJava)('check', () => {
     expect(opinion).toMatchObject({ status: 'agreed', distinct: 3 });
   });
 
-  it('names the unsupported operator that prevents a second opinion', async () => {
-    const { secondOpinion: opinion, findings } = await checkBoth(
-      await modelOptions('INIT Init NEXT Count INVARIANT Random'),
-    );
-    expect(findings.gaps.find(({ id }) => id === 'tlc-only')?.next).toMatch(/^Rewrite/);
-    expect(opinion).toMatchObject({
-      status: 'unavailable',
-      reason: expect.stringContaining('RandomElement of module TLC (Model.tla:10)'),
-    });
-  });
+  it(
+    'names the unsupported operator that prevents a second opinion',
+    { tags: 'full' },
+    async () => {
+      const { secondOpinion: opinion, findings } = await checkBoth(
+        await modelOptions('INIT Init NEXT Count INVARIANT Random'),
+      );
+      expect(findings.gaps.find(({ id }) => id === 'tlc-only')?.next).toMatch(/^Rewrite/);
+      expect(opinion).toMatchObject({
+        status: 'unavailable',
+        reason: expect.stringContaining('RandomElement of module TLC (Model.tla:10)'),
+      });
+    },
+  );
 
-  it('leaves a nested ENABLED to TLC where an INSTANCE merges two variables', async () => {
-    await writeModule(
-      'Pair',
-      "VARIABLES a, b\nCan == (ENABLED (a' = 0 /\\ ENABLED (b' = 1))) \\in BOOLEAN",
-    );
-    const module = await writeModule(
-      'Merged',
-      "VARIABLE n\nINSTANCE Pair WITH a <- n, b <- n\nInit == n = 0\nNext == n' = n",
-    );
-    const { secondOpinion: opinion } = await checkBoth({
-      ...(await modelOptions('INIT Init NEXT Next INVARIANT Can')),
-      module,
-    });
-    expect(opinion).toMatchObject({
-      status: 'unavailable',
-      reason: expect.stringMatching(/ENABLED.*Pair.tla:3/),
-    });
-  });
+  it(
+    'leaves a nested ENABLED to TLC where an INSTANCE merges two variables',
+    { tags: 'full' },
+    async () => {
+      await writeModule(
+        'Pair',
+        "VARIABLES a, b\nCan == (ENABLED (a' = 0 /\\ ENABLED (b' = 1))) \\in BOOLEAN",
+      );
+      const module = await writeModule(
+        'Merged',
+        "VARIABLE n\nINSTANCE Pair WITH a <- n, b <- n\nInit == n = 0\nNext == n' = n",
+      );
+      const { secondOpinion: opinion } = await checkBoth({
+        ...(await modelOptions('INIT Init NEXT Next INVARIANT Can')),
+        module,
+      });
+      expect(opinion).toMatchObject({
+        status: 'unavailable',
+        reason: expect.stringMatching(/ENABLED.*Pair.tla:3/),
+      });
+    },
+  );
 
-  it('reports a violation that TLC first missed and then confirms, as after a fingerprint collision', async () => {
-    const disagreement = await checkBoth(await modelOptions('INIT Init NEXT Count INVARIANT Low'), {
-      run: (options) => runTlc({ ...options, cfg: 'INIT Init NEXT Count' }),
-    });
-    expect(disagreement).toMatchObject({
-      verdict: 'violation',
-      kind: 'invariant',
-      property: 'Low',
-      secondOpinion: { status: 'disagreed' },
-    });
-    expect(disagreement.trace).toHaveLength(6);
-  });
+  it(
+    'reports a violation that TLC first missed and then confirms, as after a fingerprint collision',
+    { tags: 'full' },
+    async () => {
+      const disagreement = await checkBoth(
+        await modelOptions('INIT Init NEXT Count INVARIANT Low'),
+        {
+          run: (options) => runTlc({ ...options, cfg: 'INIT Init NEXT Count' }),
+        },
+      );
+      expect(disagreement).toMatchObject({
+        verdict: 'violation',
+        kind: 'invariant',
+        property: 'Low',
+        secondOpinion: { status: 'disagreed' },
+      });
+      expect(disagreement.trace).toHaveLength(6);
+    },
+  );
 
-  it('never evaluates the placeholder definition of an operator that is implemented in Java', async () => {
-    expect(await runTlc(await modelOptions('INIT Init NEXT Count INVARIANT Alike'))).toMatchObject({
-      verdict: 'unknown',
-      kind: 'unsupported',
-      message: expect.stringContaining('CSVRead of module CSV'),
-    });
-  });
+  it(
+    'never evaluates the placeholder definition of an operator that is implemented in Java',
+    { tags: 'full' },
+    async () => {
+      expect(
+        await runTlc(await modelOptions('INIT Init NEXT Count INVARIANT Alike')),
+      ).toMatchObject({
+        verdict: 'unknown',
+        kind: 'unsupported',
+        message: expect.stringContaining('CSVRead of module CSV'),
+      });
+    },
+  );
 
   it('keeps a real liveness violation', async () => {
     expect(await check('SPECIFICATION Spec PROPERTY Starved')).toMatchObject({
@@ -175,118 +196,147 @@ describe.skipIf(!hasKnownBugs)('a bug in TLC', () => {
     expect(report.text).toContain(miscomputedNine);
   });
 
-  it('goes unnoticed with --no-second-opinion, and the result records that it was off', async () => {
-    const report = await check('INIT Init NEXT Jump INVARIANT Low', { secondOpinion: false });
-    expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'off' } });
-  });
+  it(
+    'goes unnoticed with --no-second-opinion, and the result records that it was off',
+    { tags: 'full' },
+    async () => {
+      const report = await check('INIT Init NEXT Jump INVARIANT Low', { secondOpinion: false });
+      expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'off' } });
+    },
+  );
 
   it.each(['', 'INVARIANT Asserted'])(
     'is detected through the state count or an Assert: %s',
+    { tags: 'full' },
     async (line) => {
       const result = await checkBoth(await modelOptions(`INIT Init NEXT Jump ${line}`));
       expect([result.verdict, result.secondOpinion?.status]).toEqual(['unknown', 'disagreed']);
     },
   );
 
-  it('is detected when TLC applies a substitution to an operator from outside the INSTANCE', async () => {
-    await writeModule(
-      'Lib',
-      'EXTENDS Naturals\nCONSTANT K, Op(_)\nAdd(a) == a + K\nAt(F(_)) == F(0)\nOwn == Op(0)',
-    );
-    const module = await writeModule(
-      'Twice',
-      `EXTENDS Lib
+  it(
+    'is detected when TLC applies a substitution to an operator from outside the INSTANCE',
+    { tags: 'full' },
+    async () => {
+      await writeModule(
+        'Lib',
+        'EXTENDS Naturals\nCONSTANT K, Op(_)\nAdd(a) == a + K\nAt(F(_)) == F(0)\nOwn == Op(0)',
+      );
+      const module = await writeModule(
+        'Twice',
+        `EXTENDS Lib
 VARIABLE n
 Same(a) == a
 I == INSTANCE Lib WITH K <- 5, Op <- Add
 Init == n = <<I!At(Add), I!Own>>
 Next == UNCHANGED n
 Wrong == n[1] = 5 \\/ n[2] = 5`,
-    );
-    const model = {
-      ...(await modelOptions('INIT Init NEXT Next CONSTANTS K = 1 Op <- Same INVARIANT Wrong')),
-      module,
-    };
-    expect((await runTlc(model)).verdict).toBe('ok');
-    expect(await checkBoth(model)).toMatchObject({ kind: 'disagreement', property: 'Wrong' });
-  });
+      );
+      const model = {
+        ...(await modelOptions('INIT Init NEXT Next CONSTANTS K = 1 Op <- Same INVARIANT Wrong')),
+        module,
+      };
+      expect((await runTlc(model)).verdict).toBe('ok');
+      expect(await checkBoth(model)).toMatchObject({ kind: 'disagreement', property: 'Wrong' });
+    },
+  );
 
-  it('is named in a warning if only TLC finds a violation', async () => {
+  it('is named in a warning if only TLC finds a violation', { tags: 'full' }, async () => {
     const { exitCode, warnings } = await check('INIT Init NEXT Count INVARIANT Moves');
     expect([exitCode, warnings]).toEqual([1, [expect.stringContaining('TLC finds Moves false')]]);
   });
 
-  it('is not reported as a liveness violation', async () => {
+  it('is not reported as a liveness violation', { tags: 'full' }, async () => {
     expect(await check('SPECIFICATION Spec PROPERTY Vacuous')).toMatchObject({
       exitCode: 4,
       kind: 'disagreement',
     });
   });
 
-  it('is detected in a graph that has the right number of states but wrong values', async () => {
-    const module = await writeModule(
-      'Shifted',
-      `EXTENDS Naturals, Sequences\nVARIABLE n\nInit == n = 1\nNext == n' = ${miscomputedNine}`,
-    );
-    const model = { ...(await modelOptions('INIT Init NEXT Next')), module };
-    const { secondOpinion } = await checkBoth(model, { output: 'graph' });
-    expect(secondOpinion).toMatchObject({
-      status: 'disagreed',
-      reason: 'their state graphs differ',
-    });
-  });
+  it(
+    'is detected in a graph that has the right number of states but wrong values',
+    { tags: 'full' },
+    async () => {
+      const module = await writeModule(
+        'Shifted',
+        `EXTENDS Naturals, Sequences\nVARIABLE n\nInit == n = 1\nNext == n' = ${miscomputedNine}`,
+      );
+      const model = { ...(await modelOptions('INIT Init NEXT Next')), module };
+      const { secondOpinion } = await checkBoth(model, { output: 'graph' });
+      expect(secondOpinion).toMatchObject({
+        status: 'disagreed',
+        reason: 'their state graphs differ',
+      });
+    },
+  );
 
-  it('does not count as the detection of a seeded bug if it is a false liveness violation', async () => {
-    const model = await modelOptions('SPECIFICATION Spec PROPERTY Starved');
-    const text = (await readFile(model.module, 'utf8')).replace('Leads(3, 9)', 'FALSE ~> n = 9');
-    const tlc = await checkWithTlc({ ...model, modules: asModule(model.module, text) });
-    const verdict = seededVerdict(tlc, 'Starved');
-    expect(verdict).toMatchObject({
-      verdict: 'error',
-      reason: expect.stringContaining('disagreement'),
-    });
-  });
+  it(
+    'does not count as the detection of a seeded bug if it is a false liveness violation',
+    { tags: 'full' },
+    async () => {
+      const model = await modelOptions('SPECIFICATION Spec PROPERTY Starved');
+      const text = (await readFile(model.module, 'utf8')).replace('Leads(3, 9)', 'FALSE ~> n = 9');
+      const tlc = await checkWithTlc({ ...model, modules: asModule(model.module, text) });
+      const verdict = seededVerdict(tlc, 'Starved');
+      expect(verdict).toMatchObject({
+        verdict: 'error',
+        reason: expect.stringContaining('disagreement'),
+      });
+    },
+  );
 
   it.each([
     ["[][n' = n]_n", 'Inner'],
     ['n = 0', '[]Inner'],
-  ])('is not assumed if TLC names the inner definition %s of a property', async (inner, outer) => {
-    const text = `VARIABLE n\nInit == n = 0\nNext == n' = 1\nInner == ${inner}\nOuter == ${outer}`;
-    const module = await writeModule('Aliased', text);
-    const model = { ...(await modelOptions('INIT Init NEXT Next PROPERTY Outer')), module };
-    const modules = asModule(module, await readFile(module, 'utf8'));
-    const tlc = await checkWithTlc({ ...model, modules });
-    expect(tlc.property).toBe('Inner');
-    expect(seededVerdict(tlc, 'Outer').verdict).toBe('killed');
-  });
+  ])(
+    'is not assumed if TLC names the inner definition %s of a property',
+    { tags: 'full' },
+    async (inner, outer) => {
+      const text = `VARIABLE n\nInit == n = 0\nNext == n' = 1\nInner == ${inner}\nOuter == ${outer}`;
+      const module = await writeModule('Aliased', text);
+      const model = { ...(await modelOptions('INIT Init NEXT Next PROPERTY Outer')), module };
+      const modules = asModule(module, await readFile(module, 'utf8'));
+      const tlc = await checkWithTlc({ ...model, modules });
+      expect(tlc.property).toBe('Inner');
+      expect(seededVerdict(tlc, 'Outer').verdict).toBe('killed');
+    },
+  );
 
   it.each([
     ['the invariant', "n' = 1", 'Assert(n = 0, "changed")', 'killed'],
     ['an action', 'Assert(n = 1, "unchanged") /\\ n\' = 1', 'n \\in {0, 1}', 'survived'],
-  ])('is not assumed if an Assert fails in %s', async (_, next, invariant, verdict) => {
-    const text = `VARIABLE n\nLOCAL INSTANCE TLC\nInit == n = 0\nNext == ${next}\nInv == ${invariant}`;
-    const module = await writeModule('Asserting', text);
-    const model = { ...(await modelOptions('INIT Init NEXT Next INVARIANT Inv')), module };
-    const modules = asModule(module, await readFile(module, 'utf8'));
-    const tlc = await checkWithTlc({ ...model, modules });
-    expect(tlc.kind).toBe('assert');
-    expect(seededVerdict(tlc, 'Inv').verdict).toBe(verdict);
-  });
+  ])(
+    'is not assumed if an Assert fails in %s',
+    { tags: 'full' },
+    async (_, next, invariant, verdict) => {
+      const text = `VARIABLE n\nLOCAL INSTANCE TLC\nInit == n = 0\nNext == ${next}\nInv == ${invariant}`;
+      const module = await writeModule('Asserting', text);
+      const model = { ...(await modelOptions('INIT Init NEXT Next INVARIANT Inv')), module };
+      const modules = asModule(module, await readFile(module, 'utf8'));
+      const tlc = await checkWithTlc({ ...model, modules });
+      expect(tlc.kind).toBe('assert');
+      expect(seededVerdict(tlc, 'Inv').verdict).toBe(verdict);
+    },
+  );
 
-  it('fails verify, and stops the engine from deciding the seeded bugs (mutants) of that model', async () => {
-    const [mutant] = toyFiles['specs/mutants.json'];
-    const toy = new ToyProject({
-      ...oneThread,
-      'specs/Register.tla': toyFiles['specs/Register.tla']
-        .replace('Naturals', 'Naturals, Sequences')
-        .replace('TypeOK ==', `TypeOK == ${miscomputedNine} = 0 /\\`),
-      'specs/mutants.json': [{ ...mutant, replace: "value' \\in {c}", property: 'TypeOK' }],
-    });
-    onTestFinished(() => toy.remove());
-    const { report } = await verifyInProcess(toy, [], { TLA2TOOLS_JAR: (await testJar()).path });
-    expect(report.models).toMatchObject([
-      { verdict: 'unknown', secondOpinion: { status: 'disagreed' } },
-    ]);
-    expect(report.mutants.list).toMatchObject([{ verdict: 'survived', judgedBy: 'tlc' }]);
-  });
+  it(
+    'fails verify, and stops the engine from deciding the seeded bugs (mutants) of that model',
+    { tags: 'full' },
+    async () => {
+      const [mutant] = toyFiles['specs/mutants.json'];
+      const toy = new ToyProject({
+        ...oneThread,
+        'specs/Register.tla': toyFiles['specs/Register.tla']
+          .replace('Naturals', 'Naturals, Sequences')
+          .replace('TypeOK ==', `TypeOK == ${miscomputedNine} = 0 /\\`),
+        'specs/mutants.json': [{ ...mutant, replace: "value' \\in {c}", property: 'TypeOK' }],
+      });
+      onTestFinished(() => toy.remove());
+      const { report } = await verifyInProcess(toy, [], { TLA2TOOLS_JAR: (await testJar()).path });
+      expect(report.models).toMatchObject([
+        { verdict: 'unknown', secondOpinion: { status: 'disagreed' } },
+      ]);
+      expect(report.mutants.list).toMatchObject([{ verdict: 'survived', judgedBy: 'tlc' }]);
+    },
+  );
 });

@@ -140,13 +140,17 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     await writeModule('Follow', followSpec);
   });
 
-  it('accepts a log that repeats a state, and reports which evaluator decided', async () => {
-    const report = await check(
-      `${followLogCfg} PROPERTY Refines POSTCONDITION Accepted`,
-      logOf(1, 1, 2, 0),
-    );
-    expect(report).toMatchObject({ exitCode: 0, decidedBy: 'engine', distinct: 5, depth: 5 });
-  });
+  it(
+    'accepts a log that repeats a state, and reports which evaluator decided',
+    { tags: 'full' },
+    async () => {
+      const report = await check(
+        `${followLogCfg} PROPERTY Refines POSTCONDITION Accepted`,
+        logOf(1, 1, 2, 0),
+      );
+      expect(report).toMatchObject({ exitCode: 0, decidedBy: 'engine', distinct: 5, depth: 5 });
+    },
+  );
 
   it('shows the part of a log that matched, through the ALIAS', async () => {
     expect(
@@ -211,7 +215,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     expect(report.rejection).toBeUndefined();
   });
 
-  it('does not take a table of data for a log', async () => {
+  it('does not take a table of data for a log', { tags: 'full' }, async () => {
     const report = await check('SPECIFICATION Lookup', logOf(2, 7, 1));
     expect([report.kind, report.trace?.length, report.rejection]).toEqual([
       'deadlock',
@@ -236,13 +240,17 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['INVARIANT NotDone Small', [1, 2], 1, 2],
     ['POSTCONDITION True', [1, 9], 1, 1],
     ['ACTION_CONSTRAINT Short', [1, 2, 0], 1, 2],
-  ])('passes with %s only if all of %j matches', async (cfg, log, exitCode, matched) => {
-    expect(await check(`${followLogCfg} ${cfg}`, logOf(...log))).toMatchObject({
-      exitCode,
-      log: { matched, lines: log.length },
-      warnings: [],
-    });
-  });
+  ])(
+    'passes with %s only if all of %j matches',
+    { tags: 'full' },
+    async (cfg, log, exitCode, matched) => {
+      expect(await check(`${followLogCfg} ${cfg}`, logOf(...log))).toMatchObject({
+        exitCode,
+        log: { matched, lines: log.length },
+        warnings: [],
+      });
+    },
+  );
 
   it('searches depth-first, and takes the deadlock after the last line for a match', async () => {
     const report = await check('SPECIFICATION Guess', logOf(...Array<number>(25).fill(1)));
@@ -265,7 +273,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     expect([report.kind, report.rejection]).toEqual([kind, undefined]);
   });
 
-  it('is a design if it copies the entries', async () => {
+  it('is a design if it copies the entries', { tags: 'full' }, async () => {
     const report = await check('SPECIFICATION Copying CHECK_DEADLOCK FALSE', logOf(1, 9));
     expect([report.exitCode, report.log, report.warnings]).toEqual([0, undefined, []]);
     expect(report.specKind).toEqual({ kind: 'design', isDeclared: false });
@@ -387,7 +395,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['INVARIANT Runs', [1], 4, 'unsupported'],
     ['POSTCONDITION Small', [1], 2, 'config'],
     ['POSTCONDITION Misspelt', [1], 2, 'config'],
-  ])('checks %s on the logged values %j', async (cfg, log, exitCode, kind) => {
+  ])('checks %s on the logged values %j', { tags: 'full' }, async (cfg, log, exitCode, kind) => {
     expect(await check(`${followLogCfg} ${cfg} POSTCONDITION True`, logOf(...log))).toMatchObject({
       exitCode,
       kind,
@@ -459,13 +467,17 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     });
   });
 
-  it('is checked by TLC if it needs only the environment, the configuration and ALIAS', async () => {
-    expect(await check('INVARIANT Bounded ALIAS Shown', '')).toMatchObject({
-      decidedBy: 'tlc',
-      kind: 'invariant',
-      trace: [{ state: { double: '0' } }, { state: { double: '2' } }],
-    });
-  });
+  it(
+    'is checked by TLC if it needs only the environment, the configuration and ALIAS',
+    { tags: 'full' },
+    async () => {
+      expect(await check('INVARIANT Bounded ALIAS Shown', '')).toMatchObject({
+        decidedBy: 'tlc',
+        kind: 'invariant',
+        trace: [{ state: { double: '0' } }, { state: { double: '2' } }],
+      });
+    },
+  );
 });
 
 it('finds the CommunityModules on the class path of a TLC 1.7 jar', () => {

@@ -41,17 +41,21 @@ Switches == [][lit' # lit]_lit`;
 describe.skipIf(!hasJava)('a search by several workers', () => {
   beforeAll(testJar);
 
-  it('checks temporal properties with one worker on TLC 2.18, which otherwise misses violations', async () => {
-    const isAffected = (await testJar()).version === '2.18';
-    const cfg = 'SPECIFICATION Spec\nPROPERTY AtMostOnce\n';
-    const result = await check('Lamp', { text: lampSpec, cfg }, { workers: 2 });
-    expect([result.verdict, result.property, result.search.workers]).toEqual([
-      'violation',
-      'AtMostOnce',
-      isAffected ? 1 : 2,
-    ]);
-    expect(result.notes.join().includes('one worker searched')).toBe(isAffected);
-  });
+  it(
+    'checks temporal properties with one worker on TLC 2.18, which otherwise misses violations',
+    { tags: 'full' },
+    async () => {
+      const isAffected = (await testJar()).version === '2.18';
+      const cfg = 'SPECIFICATION Spec\nPROPERTY AtMostOnce\n';
+      const result = await check('Lamp', { text: lampSpec, cfg }, { workers: 2 });
+      expect([result.verdict, result.property, result.search.workers]).toEqual([
+        'violation',
+        'AtMostOnce',
+        isAffected ? 1 : 2,
+      ]);
+      expect(result.notes.join().includes('one worker searched')).toBe(isAffected);
+    },
+  );
 
   it('keeps several workers if the property only constrains single steps', async () => {
     const cfg = 'SPECIFICATION Spec\nPROPERTY Switches\n';
@@ -63,19 +67,23 @@ describe.skipIf(!hasJava)('a search by several workers', () => {
 describe.skipIf(!hasJava)('a spec that uses RandomElement', () => {
   beforeAll(testJar);
 
-  it('is never cached, and the report notes that another run may differ', async () => {
-    const text = `EXTENDS Naturals, TLC
+  it(
+    'is never cached, and the report notes that another run may differ',
+    { tags: 'full' },
+    async () => {
+      const text = `EXTENDS Naturals, TLC
 VARIABLE n
 Init == n = RandomElement(1..1000)
 Next == UNCHANGED n`;
-    const cfg = 'INIT Init\nNEXT Next\n';
-    const cache = new Cache({ folder: join(folder, 'cache') });
-    for (const _time of [1, 2]) {
-      const result = await check('Dice', { text, cfg }, { cache });
-      expect([result.verdict, result.cached]).toEqual(['ok', false]);
-      expect(result.notes.join()).toContain('the spec has RandomElement');
-    }
-  });
+      const cfg = 'INIT Init\nNEXT Next\n';
+      const cache = new Cache({ folder: join(folder, 'cache') });
+      for (const _time of [1, 2]) {
+        const result = await check('Dice', { text, cfg }, { cache });
+        expect([result.verdict, result.cached]).toEqual(['ok', false]);
+        expect(result.notes.join()).toContain('the spec has RandomElement');
+      }
+    },
+  );
 });
 
 describe.skipIf(!hasJava)('a counterexample that TLC may have got wrong', () => {
@@ -99,29 +107,37 @@ Empties == <>[](water = 0)`;
     expect(result.warnings.join()).toContain('all properties hold when it rechecks');
   });
 
-  it('does not make a simulation discard the behaviours that it was asked to produce', async () => {
-    const module = join(folder, 'Bath.tla');
-    writeFileSync(module, `---- MODULE Bath ----\n${bathSpec}\n====\n`);
-    const cfg = 'SPECIFICATION Fair\nPROPERTY Empties\n';
-    const { tlc, traces } = await simulate({
-      module,
-      cfg,
-      ...limits,
-      ...simulationOptions.mode.simulate,
-    });
-    expect([tlc.verdict, traces.length]).toEqual(['ok', 3]);
-  });
+  it(
+    'does not make a simulation discard the behaviours that it was asked to produce',
+    { tags: 'full' },
+    async () => {
+      const module = join(folder, 'Bath.tla');
+      writeFileSync(module, `---- MODULE Bath ----\n${bathSpec}\n====\n`);
+      const cfg = 'SPECIFICATION Fair\nPROPERTY Empties\n';
+      const { tlc, traces } = await simulate({
+        module,
+        cfg,
+        ...limits,
+        ...simulationOptions.mode.simulate,
+      });
+      expect([tlc.verdict, traces.length]).toEqual(['ok', 3]);
+    },
+  );
 
-  it('is distinguished from a real one: without fairness, the bath stays full', async () => {
-    const cfg = 'SPECIFICATION Lazy\nPROPERTY Empties\n';
-    const result = await check('Bath', { text: bathSpec, cfg }, simulationOptions);
-    expect([result.verdict, result.kind, result.property]).toEqual([
-      'violation',
-      'liveness',
-      'Empties',
-    ]);
-    expect(result.trace.at(-1)?.state).not.toEqual({ water: '0' });
-  });
+  it(
+    'is distinguished from a real one: without fairness, the bath stays full',
+    { tags: 'full' },
+    async () => {
+      const cfg = 'SPECIFICATION Lazy\nPROPERTY Empties\n';
+      const result = await check('Bath', { text: bathSpec, cfg }, simulationOptions);
+      expect([result.verdict, result.kind, result.property]).toEqual([
+        'violation',
+        'liveness',
+        'Empties',
+      ]);
+      expect(result.trace.at(-1)?.state).not.toEqual({ water: '0' });
+    },
+  );
 
   const gossipSpec = `EXTENDS FiniteSets, TLC
 CONSTANTS Node, Word
@@ -144,21 +160,25 @@ PROPERTY Arrives\nSYMMETRY Same\nCHECK_DEADLOCK FALSE\n`;
     expect(conclude(result.findings).exitCode).toBe(4);
   });
 
-  it('is completed with the state that violates the invariant if TLC omits it', async () => {
-    const text = `EXTENDS Integers
+  it(
+    'is completed with the state that violates the invariant if TLC omits it',
+    { tags: 'full' },
+    async () => {
+      const text = `EXTENDS Integers
 VARIABLES seat, since
 Init == seat = "free" /\\ since = 0
 Sit == seat = "free" /\\ since < 2 /\\ since' = since + 1 /\\ UNCHANGED seat
 Take == since = 2 /\\ since' = since /\\ (seat' = "taken" \\/ seat' = seat + 1)
 Next == Sit \\/ Take
 Free == seat = "free"`;
-    const result = await check('Seat', { text, cfg: 'INIT Init\nNEXT Next\nINVARIANT Free\n' });
-    expect([result.verdict, result.property]).toEqual(['violation', 'Free']);
-    expect(result.trace.map(({ state }) => [state['seat'], state['since']])).toEqual([
-      ['"free"', '0'],
-      ['"free"', '1'],
-      ['"free"', '2'],
-      ['"taken"', '2'],
-    ]);
-  });
+      const result = await check('Seat', { text, cfg: 'INIT Init\nNEXT Next\nINVARIANT Free\n' });
+      expect([result.verdict, result.property]).toEqual(['violation', 'Free']);
+      expect(result.trace.map(({ state }) => [state['seat'], state['since']])).toEqual([
+        ['"free"', '0'],
+        ['"free"', '1'],
+        ['"free"', '2'],
+        ['"taken"', '2'],
+      ]);
+    },
+  );
 });

@@ -51,37 +51,41 @@ class OutputCollector {
 }
 
 describe.skipIf(!hasJava)('check --watch', () => {
-  it('reports the result of the engine and then of TLC, and does so again after a change', async () => {
-    const module = await writeModule('Counter', counterSpec);
-    const cfg = 'SPECIFICATION Spec\nINVARIANT SmallInv\nCHECK_DEADLOCK FALSE\n';
-    await writeFile(join(folder, 'Counter.cfg'), cfg);
-    const controller = new AbortController();
-    const { signal } = controller;
-    const output = new OutputCollector();
-    const progress = { write: () => true };
-    const context = { signal, cwd: folder, environment: {}, progress, print: output.print };
-    const watching = runWatch('Counter.tla', { ...flags, verbose: true }, context);
-    const first = await output.waitFor(/watching for changes/);
-    expect(first).toMatch(
-      /no violation in 6 distinct[^]*new states[^]*\nResult:\nCounter.cfg: ok[^]*Established/,
-    );
-    await writeFile(module, (await readFile(module, 'utf8')).replace('n < 7', 'n < 5'));
-    const second = await output.waitFor(/watching for changes/);
-    expect(second).toMatch(
-      /engine finds SmallInv violated[^]*Step\(\w+ = 2\)[^]*Result:\n.*failed \(invariant SmallInv\)/,
-    );
-    expect([first.match(/new states|Established/g), second.match(/initial state/g)]).toEqual([
-      ['new states', 'Established'],
-      ['initial state'],
-    ]);
-    expect(second).toContain('\nFAILED: Counter.cfg: SmallInv does not hold\nwatching');
-    expect(first + second).not.toContain('disagree');
-    controller.abort();
-    expect(await watching).toMatchObject({
-      exitCode: 130,
-      ending: { summary: expect.stringMatching(/^stopped watching/) },
-    });
-  });
+  it(
+    'reports the result of the engine and then of TLC, and does so again after a change',
+    { tags: 'full' },
+    async () => {
+      const module = await writeModule('Counter', counterSpec);
+      const cfg = 'SPECIFICATION Spec\nINVARIANT SmallInv\nCHECK_DEADLOCK FALSE\n';
+      await writeFile(join(folder, 'Counter.cfg'), cfg);
+      const controller = new AbortController();
+      const { signal } = controller;
+      const output = new OutputCollector();
+      const progress = { write: () => true };
+      const context = { signal, cwd: folder, environment: {}, progress, print: output.print };
+      const watching = runWatch('Counter.tla', { ...flags, verbose: true }, context);
+      const first = await output.waitFor(/watching for changes/);
+      expect(first).toMatch(
+        /no violation in 6 distinct[^]*new states[^]*\nResult:\nCounter.cfg: ok[^]*Established/,
+      );
+      await writeFile(module, (await readFile(module, 'utf8')).replace('n < 7', 'n < 5'));
+      const second = await output.waitFor(/watching for changes/);
+      expect(second).toMatch(
+        /engine finds SmallInv violated[^]*Step\(\w+ = 2\)[^]*Result:\n.*failed \(invariant SmallInv\)/,
+      );
+      expect([first.match(/new states|Established/g), second.match(/initial state/g)]).toEqual([
+        ['new states', 'Established'],
+        ['initial state'],
+      ]);
+      expect(second).toContain('\nFAILED: Counter.cfg: SmallInv does not hold\nwatching');
+      expect(first + second).not.toContain('disagree');
+      controller.abort();
+      expect(await watching).toMatchObject({
+        exitCode: 130,
+        ending: { summary: expect.stringMatching(/^stopped watching/) },
+      });
+    },
+  );
 
   it('counts repeated steps as TLC does, and reports no disagreement over skipped properties', async () => {
     const doubleCountedAction = String.raw`Twice == (\A i \in {1, 2} : i > 0 \/ n >= 0) /\ n' = 1 - n`;

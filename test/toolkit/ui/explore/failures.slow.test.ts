@@ -105,35 +105,39 @@ describe.skipIf(!hasJava || executablePath === undefined)(
       return words;
     }
 
-    it.each(cases)('$command', async ({ command, levels, panelTexts, codeLevel, report }) => {
-      const { positionals, values } = parseArgs({
-        args: await printedExploreArgs(command),
-        options: { exec: { type: 'string' } },
-        allowPositionals: true,
-      });
-      if (report) expect(readFileSync(join(project.root, 'out.html'), 'utf8')).toMatch(report);
-      const { url, api, close } = await startExplorer(positionals, {
-        ...values,
-        cwd: project.root,
-      });
-      const page = await browser.newPage();
-      onTestFinished(() => page.close().then(close));
-      const problems = watchProblems(page);
-      await page.goto(url);
-      for (const [name, text] of Object.entries(panelTexts))
-        expect(await page.getByRole('region', { name, exact: true }).innerText()).toContain(text);
-      if (codeLevel !== undefined) {
-        const text = await page.locator('body').innerText();
-        expect(text.split(panelTexts['State']!).length - 1, text).toBe(1);
-      }
-      expect(problems).toEqual([]);
+    it.each(cases)(
+      '$command',
+      { tags: 'full' },
+      async ({ command, levels, panelTexts, codeLevel, report }) => {
+        const { positionals, values } = parseArgs({
+          args: await printedExploreArgs(command),
+          options: { exec: { type: 'string' } },
+          allowPositionals: true,
+        });
+        if (report) expect(readFileSync(join(project.root, 'out.html'), 'utf8')).toMatch(report);
+        const { url, api, close } = await startExplorer(positionals, {
+          ...values,
+          cwd: project.root,
+        });
+        const page = await browser.newPage();
+        onTestFinished(() => page.close().then(close));
+        const problems = watchProblems(page);
+        await page.goto(url);
+        for (const [name, text] of Object.entries(panelTexts))
+          expect(await page.getByRole('region', { name, exact: true }).innerText()).toContain(text);
+        if (codeLevel !== undefined) {
+          const text = await page.locator('body').innerText();
+          expect(text.split(panelTexts['State']!).length - 1, text).toBe(1);
+        }
+        expect(problems).toEqual([]);
 
-      const { steps } = await api.scenario({ index: 0 });
-      const views = await Promise.all(steps.map(({ node }) => api.view({ node })));
-      expect(views.map(({ step }) => Number(step!.state['level']))).toEqual(levels);
-      expect(steps.findIndex(({ problem }) => problem)).toBe(levels.length - 1);
-      expect(views.at(-1)!.code?.state?.['level']).toBe(codeLevel);
-    });
+        const { steps } = await api.scenario({ index: 0 });
+        const views = await Promise.all(steps.map(({ node }) => api.view({ node })));
+        expect(views.map(({ step }) => Number(step!.state['level']))).toEqual(levels);
+        expect(steps.findIndex(({ problem }) => problem)).toBe(levels.length - 1);
+        expect(views.at(-1)!.code?.state?.['level']).toBe(codeLevel);
+      },
+    );
 
     it('keeps the end of a long recording, including the silent (unrecorded) steps', async () => {
       const fill = (level: number): string => `{"action":"Fill","changed":{"level":${level}}}\n`;

@@ -288,7 +288,7 @@ describe.skipIf(!hasJava)('search', () => {
     );
   });
 
-  it('resumes after other requests have used the model', async () => {
+  it('resumes after other requests have used the model', { tags: 'full' }, async () => {
     const explorer = await openExplorer(cfg('Count', { max: 50_000 }));
     let result = await explorer.search({ from: 0, goal: 'Never' });
     while (result.status === 'running') {
@@ -375,7 +375,7 @@ describe.skipIf(!hasJava)('imported paths', () => {
     );
   });
 
-  it('imports, follows and exports 10,000 steps', async () => {
+  it('imports, follows and exports 10,000 steps', { tags: 'full' }, async () => {
     const model = cfg('Count', { max: 10_000 });
     const path = await (
       await openExplorer(model)

@@ -81,34 +81,38 @@ describe.skipIf(!hasJava || executablePath === undefined)('an offline page', () 
     }
   }
 
-  it('runs Replication with its code in under 1.5 MB, and keeps the path in its URL', async () => {
-    const loaded = await loadExplorerModel({
-      module: resolve('specs/replication/MCReplication.tla'),
-      cfg: resolve('specs/replication/MCReplication-Election.cfg'),
-      libraryPaths: [resolve('specs/library')],
-    });
-    const html = await offlinePage({
-      loaded,
-      title: 'Replication',
-      binding: resolve('test/triad/bindings/replication.ts'),
-    });
-    expect(Buffer.byteLength(html)).toBeLessThan(1_500_000);
-    expect(html.includes(resolve('.'))).toBe(false);
-    await openPage('replication.html', html);
-    await clickActions('StartElection', 'Promise');
-    const link = page.url();
-    await page.goto('about:blank');
-    await page.goto(link);
-    await waitForText('StartElection');
-    // The page has restored the path from the link: the initial state and two steps, which are
-    // nodes 1 to 3.
-    const { step, code } = await page.evaluate<NodeView>('bisimExplorer.view({ node: 3 })');
-    expect(step?.action).toBe('Promise');
-    expect(code?.error).toBeUndefined();
-    expect(code?.state?.['promised']).toBe(step!.state['promised']);
-    // `apart` lists where the states of the code and the model differ.
-    expect([step?.apart, page.url(), pageErrors]).toEqual([undefined, link, []]);
-  });
+  it(
+    'runs Replication with its code in under 1.5 MB, and keeps the path in its URL',
+    { tags: 'full' },
+    async () => {
+      const loaded = await loadExplorerModel({
+        module: resolve('specs/replication/MCReplication.tla'),
+        cfg: resolve('specs/replication/MCReplication-Election.cfg'),
+        libraryPaths: [resolve('specs/library')],
+      });
+      const html = await offlinePage({
+        loaded,
+        title: 'Replication',
+        binding: resolve('test/triad/bindings/replication.ts'),
+      });
+      expect(Buffer.byteLength(html)).toBeLessThan(1_500_000);
+      expect(html.includes(resolve('.'))).toBe(false);
+      await openPage('replication.html', html);
+      await clickActions('StartElection', 'Promise');
+      const link = page.url();
+      await page.goto('about:blank');
+      await page.goto(link);
+      await waitForText('StartElection');
+      // The page has restored the path from the link: the initial state and two steps, which are
+      // nodes 1 to 3.
+      const { step, code } = await page.evaluate<NodeView>('bisimExplorer.view({ node: 3 })');
+      expect(step?.action).toBe('Promise');
+      expect(code?.error).toBeUndefined();
+      expect(code?.state?.['promised']).toBe(step!.state['promised']);
+      // `apart` lists where the states of the code and the model differ.
+      expect([step?.apart, page.url(), pageErrors]).toEqual([undefined, link, []]);
+    },
+  );
 
   it('shows markup in a spec as text, evaluates watches and allows only its own scripts', async () => {
     const html = await offlinePage({
@@ -123,7 +127,7 @@ describe.skipIf(!hasJava || executablePath === undefined)('an offline page', () 
     expect([await page.locator('img').count(), pageErrors]).toEqual([0, []]);
   });
 
-  it('shows where a binding differs from the model', async () => {
+  it('shows where a binding differs from the model', { tags: 'full' }, async () => {
     await openPage(
       'code.html',
       await offlinePage({
@@ -137,7 +141,7 @@ describe.skipIf(!hasJava || executablePath === undefined)('an offline page', () 
     expect(pageErrors).toEqual([]);
   });
 
-  it('reports that the binding needs a Node global', async () => {
+  it('reports that the binding needs a Node global', { tags: 'full' }, async () => {
     const binding = counterBinding('global.ts', 'process.cwd();');
     await openPage(
       'global.html',

@@ -107,71 +107,87 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     await expectStep(step, count);
   }
 
-  it('opens a failure with model and code side by side, and shows markup as text', async () => {
-    await open('', 3);
-    await expectTexts('.variables thead th', 'Variable', 'Model', 'Code');
-    await expectTexts('.differs mark', '"read"', '"lost"');
-    await expectTexts('.message', /receives.*<img src=x onerror=alert\(2\)>/);
-    await expectTexts('#source .comment', /<\/script><img src=x/);
-    await expectTexts('.banner', '<img src=x> Lost');
-    expect(await page.locator('img').count()).toBe(0);
-  });
+  it(
+    'opens a failure with model and code side by side, and shows markup as text',
+    { tags: 'full' },
+    async () => {
+      await open('', 3);
+      await expectTexts('.variables thead th', 'Variable', 'Model', 'Code');
+      await expectTexts('.differs mark', '"read"', '"lost"');
+      await expectTexts('.message', /receives.*<img src=x onerror=alert\(2\)>/);
+      await expectTexts('#source .comment', /<\/script><img src=x/);
+      await expectTexts('.banner', '<img src=x> Lost');
+      expect(await page.locator('img').count()).toBe(0);
+    },
+  );
 
-  it('has no serious accessibility finding in a wide window with the light theme or a narrow one with the dark theme', async () => {
-    await open('', 3);
-    await press('d');
-    expect(await seriousFindings(page)).toEqual([]);
-    await page.emulateMedia({ colorScheme: 'dark' });
-    await page.setViewportSize({ width: 360, height: 720 });
-    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
-    expect(await seriousFindings(page)).toEqual([]);
-    await page.setViewportSize({ width: 1_280, height: 720 });
-    await press('?');
-    await expectTexts('dialog', /Keyboard shortcuts.*Next branch/);
-    expect(await seriousFindings(page)).toEqual([]);
-  });
+  it(
+    'has no serious accessibility finding in a wide window with the light theme or a narrow one with the dark theme',
+    { tags: 'full' },
+    async () => {
+      await open('', 3);
+      await press('d');
+      expect(await seriousFindings(page)).toEqual([]);
+      await page.emulateMedia({ colorScheme: 'dark' });
+      await page.setViewportSize({ width: 360, height: 720 });
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
+      expect(await seriousFindings(page)).toEqual([]);
+      await page.setViewportSize({ width: 1_280, height: 720 });
+      await press('?');
+      await expectTexts('dialog', /Keyboard shortcuts.*Next branch/);
+      expect(await seriousFindings(page)).toEqual([]);
+    },
+  );
 
-  it('lets the user see false guards, take steps, switch branches and share the path with the keyboard alone', async () => {
-    await open('#at=1', 1);
-    await press('d');
-    await expectTexts('#source mark', 'msgs # {}');
-    await press('a', 'Enter');
-    await expectStep(2);
-    await expectTexts('.variables td:nth-child(2) ins', '"sent"', /from \|-> "a"/);
-    await expectTexts('[aria-label=Receive] .choice:focus', /p = "b"/);
-    await press('Enter');
-    await expectStep(3);
-    await expectTexts('.lanes span', 'a', 'b');
-    await expectTexts('.lane-arrow:not(.undelivered)', /from \|-> "a"/);
-    await expectTexts('[aria-label="Only in the code"] .choice', /Send p = "b"/);
+  it(
+    'lets the user see false guards, take steps, switch branches and share the path with the keyboard alone',
+    { tags: 'full' },
+    async () => {
+      await open('#at=1', 1);
+      await press('d');
+      await expectTexts('#source mark', 'msgs # {}');
+      await press('a', 'Enter');
+      await expectStep(2);
+      await expectTexts('.variables td:nth-child(2) ins', '"sent"', /from \|-> "a"/);
+      await expectTexts('[aria-label=Receive] .choice:focus', /p = "b"/);
+      await press('Enter');
+      await expectStep(3);
+      await expectTexts('.lanes span', 'a', 'b');
+      await expectTexts('.lane-arrow:not(.undelivered)', /from \|-> "a"/);
+      await expectTexts('[aria-label="Only in the code"] .choice', /Send p = "b"/);
 
-    await press('ArrowLeft', 'ArrowLeft');
-    await expectStep(1, 3);
-    await press('ArrowDown', 'Enter');
-    await expectStep(2);
-    await expectTexts('.step-title', /Send\(p = "b"\)/);
-    await press('b');
-    await expectStep(3);
-    await press('Home', 'ArrowRight');
-    await expectStep(2, 3);
-    await page.evaluate('new Promise((resolve) => setTimeout(resolve, 100))');
-    await open(await page.evaluate('location.hash'), 2, 3);
-    await expectTexts('.step-title', /Send\(p = "a"\)/);
-  });
+      await press('ArrowLeft', 'ArrowLeft');
+      await expectStep(1, 3);
+      await press('ArrowDown', 'Enter');
+      await expectStep(2);
+      await expectTexts('.step-title', /Send\(p = "b"\)/);
+      await press('b');
+      await expectStep(3);
+      await press('Home', 'ArrowRight');
+      await expectStep(2, 3);
+      await page.evaluate('new Promise((resolve) => setTimeout(resolve, 100))');
+      await open(await page.evaluate('location.hash'), 2, 3);
+      await expectTexts('.step-title', /Send\(p = "a"\)/);
+    },
+  );
 
-  it('keeps the variable filter and the expressions across steps and page loads', async () => {
-    await open('', 3);
-    await typeAfterShortcut('/', '-msg');
-    await typeAfterShortcut('e', 'phase["b"]');
-    await open('#scenario=0&at=2', 2, 3);
-    await expectTexts('.variables tbody th', 'phase', 'clock');
-    await expectTexts('.rows .cell', '"idle"', '"sent"', '"sent"');
-    await page.getByLabel('Changed only').check();
-    await expectTexts('.variables tbody th', 'phase');
-    await page.getByLabel('Remove phase').click();
-    await expectTexts('.cell');
-    await page.evaluate('localStorage.clear()');
-  });
+  it(
+    'keeps the variable filter and the expressions across steps and page loads',
+    { tags: 'full' },
+    async () => {
+      await open('', 3);
+      await typeAfterShortcut('/', '-msg');
+      await typeAfterShortcut('e', 'phase["b"]');
+      await open('#scenario=0&at=2', 2, 3);
+      await expectTexts('.variables tbody th', 'phase', 'clock');
+      await expectTexts('.rows .cell', '"idle"', '"sent"', '"sent"');
+      await page.getByLabel('Changed only').check();
+      await expectTexts('.variables tbody th', 'phase');
+      await page.getByLabel('Remove phase').click();
+      await expectTexts('.cell');
+      await page.evaluate('localStorage.clear()');
+    },
+  );
 
   it('finds a violation, saves its path, and cancels an endless search', async () => {
     await open('#at=1', 1);
@@ -191,26 +207,30 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     await expectTexts('#search [role=status]', /Cancelled/);
   });
 
-  it('renders only the visible part of a long trace, and paginates a million successors', async () => {
-    await open('', 3);
-    await page.getByLabel('Scenario').selectOption('Long');
-    await expectStep(2_000);
-    await expectTexts('#steps [aria-selected=true] .number', '2000');
-    expect(await page.locator('#steps [role=option]').count()).toBeLessThan(50);
-    await page.getByText('Show more').press('Enter');
-    await page.getByText('Next page').press('Enter');
-    await expectTexts('[aria-label=Jump] h3', 'Jump 26–50+');
-    await page.evaluate('document.getElementById("steps").scrollTop = 26_000');
-    await page.locator('#steps-1004').click();
-    await expectStep(1_005, 2_000);
-  });
+  it(
+    'renders only the visible part of a long trace, and paginates a million successors',
+    { tags: 'full' },
+    async () => {
+      await open('', 3);
+      await page.getByLabel('Scenario').selectOption('Long');
+      await expectStep(2_000);
+      await expectTexts('#steps [aria-selected=true] .number', '2000');
+      expect(await page.locator('#steps [role=option]').count()).toBeLessThan(50);
+      await page.getByText('Show more').press('Enter');
+      await page.getByText('Next page').press('Enter');
+      await expectTexts('[aria-label=Jump] h3', 'Jump 26–50+');
+      await page.evaluate('document.getElementById("steps").scrollTop = 26_000');
+      await page.locator('#steps-1004').click();
+      await expectStep(1_005, 2_000);
+    },
+  );
 
-  it('says where the path of an outdated link ends', async () => {
+  it('says where the path of an outdated link ends', { tags: 'full' }, async () => {
     await open('#scenario=0&from=2&path=gone', 2);
     await expectTexts('#trace .note', /path ends/);
   });
 
-  it('keeps the path through a syntax error and an edit', async () => {
+  it('keeps the path through a syntax error and an edit', { tags: 'full' }, async () => {
     await open('#at=1', 1);
     await takeAction('Tick', 2);
     const file = join(folder, 'Post.tla');
@@ -224,10 +244,14 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     await expectStep(3);
   });
 
-  it('shows an alert instead of switching back when another tab loads a different model', async () => {
-    await open('', 3);
-    await server.api.scenario({ index: 2 });
-    await expectTexts('[role=alert]', /Another tab/);
-    expect(await server.api.overview({})).toMatchObject({ scenario: 2 });
-  });
+  it(
+    'shows an alert instead of switching back when another tab loads a different model',
+    { tags: 'full' },
+    async () => {
+      await open('', 3);
+      await server.api.scenario({ index: 2 });
+      await expectTexts('[role=alert]', /Another tab/);
+      expect(await server.api.overview({})).toMatchObject({ scenario: 2 });
+    },
+  );
 });

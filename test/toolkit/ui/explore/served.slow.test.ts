@@ -52,6 +52,7 @@ const readProjectFile = ({ root }: ToyProject, file: string): string =>
 describe('running the code alongside the model', suiteOptions, () => {
   it.each(attachments)(
     '%s: follows several branches, and shows state differences, refused steps and crashes',
+    { tags: 'full' },
     async (_, kind) => {
       const onSend = 'if (n === 3) return s.sent.size === 0 ? undefined : process.exit(7);';
       const api = await openExplorer(newProject({ stores: '1', onSend }), kind);
@@ -69,20 +70,24 @@ describe('running the code alongside the model', suiteOptions, () => {
     },
   );
 
-  it('survives an endless loop, a promise that never settles and an uncaught error', async () => {
-    const onSend = `if (s.sent.has(n)) for (;;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+  it(
+    'survives an endless loop, a promise that never settles and an uncaught error',
+    { tags: 'full' },
+    async () => {
+      const onSend = `if (s.sent.has(n)) for (;;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
       if (n === 2) return new Promise(() => {});
       if (n === 3) Promise.reject(new Error('lost'));`;
-    const api = await openExplorer(newProject({ onSend }), mailKinds.running);
-    const { node } = await walk(api, 'Send 1');
-    const keys = (await api.view({ node })).codeOnly.map(({ key }) => key);
-    expect((await api.follow({ from: node, keys })).steps).toMatchObject([
-      { action: 'Send', problem: expect.stringContaining('did not return within 1000 ms') },
-    ]);
-    expect((await walk(api, 'Send 2')).problem).toContain('timed out after 1000 ms');
-    expect((await walk(api, 'Send 3')).problem).toMatch(/uncaught error.*lost/);
-    expect((await walk(api, 'Send 1', 'Receive 1')).problem).toBeUndefined();
-  });
+      const api = await openExplorer(newProject({ onSend }), mailKinds.running);
+      const { node } = await walk(api, 'Send 1');
+      const keys = (await api.view({ node })).codeOnly.map(({ key }) => key);
+      expect((await api.follow({ from: node, keys })).steps).toMatchObject([
+        { action: 'Send', problem: expect.stringContaining('did not return within 1000 ms') },
+      ]);
+      expect((await walk(api, 'Send 2')).problem).toContain('timed out after 1000 ms');
+      expect((await walk(api, 'Send 3')).problem).toMatch(/uncaught error.*lost/);
+      expect((await walk(api, 'Send 1', 'Receive 1')).problem).toBeUndefined();
+    },
+  );
 
   it('does not blame the code after an ignored action', async () => {
     const project = newProject();
@@ -107,15 +112,19 @@ describe('running the code alongside the model', suiteOptions, () => {
     expect(code).toEqual({ state: { sent: '{1}', last: '7' } });
   });
 
-  it('restarts running code only when the path branches from an earlier step', async () => {
-    const project = newProject();
-    const api = await openExplorer(project, mailKinds.running);
-    await api.view(await walk(api, 'Send 1', 'Receive 1'));
-    await walk(api, 'Send 1', 'Receive 1', 'Send 2');
-    expect(readProjectFile(project, 'tmp/log')).toBe('start\n');
-    await walk(api, 'Send 1', 'Send 2');
-    expect(readProjectFile(project, 'tmp/log')).toBe('start\nstop\nstart\n');
-  });
+  it(
+    'restarts running code only when the path branches from an earlier step',
+    { tags: 'full' },
+    async () => {
+      const project = newProject();
+      const api = await openExplorer(project, mailKinds.running);
+      await api.view(await walk(api, 'Send 1', 'Receive 1'));
+      await walk(api, 'Send 1', 'Receive 1', 'Send 2');
+      expect(readProjectFile(project, 'tmp/log')).toBe('start\n');
+      await walk(api, 'Send 1', 'Send 2');
+      expect(readProjectFile(project, 'tmp/log')).toBe('start\nstop\nstart\n');
+    },
+  );
 
   it('like replay, accepts running code whose hidden variables have other values', async () => {
     const project = newProject();
@@ -237,63 +246,67 @@ async function runVitest({ root }: ToyProject): Promise<string[]> {
 }
 
 describe('saving', suiteOptions, () => {
-  it('writes traces and tests that fail with the bug and pass without it', async () => {
-    const project = newProject(acceptsOldMessagesBug);
-    const replayCommands: string[][] = [];
-    for (const [name, { file, exec }] of attachments) {
-      const { api, close } = await startExplorer(join(project.root, file), { exec });
-      onTestFinished(close);
-      // Receive is still enabled here, but only for another message.
-      const before = await walk(api, ...outOfOrderSteps, 'Send 3');
-      const keys = (await api.view(before)).codeOnly.map(({ key }) => key);
-      expect(keys, name).toHaveLength(1);
-      const { node } = (await api.follow({ from: before.node, keys })).steps[0]!;
-      await api.save({ node, format: 'vitest', file: `saved/${name}.test.ts` });
-      const saved = await api.save({ node, format: 'itf', file: `${name}.itf.json` });
-      replayCommands.push([
-        'replay',
-        file,
-        '--mode=trace',
-        '--trace',
-        saved.file,
-        ...(exec ? ['--exec', exec] : []),
+  it(
+    'writes traces and tests that fail with the bug and pass without it',
+    { tags: 'full' },
+    async () => {
+      const project = newProject(acceptsOldMessagesBug);
+      const replayCommands: string[][] = [];
+      for (const [name, { file, exec }] of attachments) {
+        const { api, close } = await startExplorer(join(project.root, file), { exec });
+        onTestFinished(close);
+        // Receive is still enabled here, but only for another message.
+        const before = await walk(api, ...outOfOrderSteps, 'Send 3');
+        const keys = (await api.view(before)).codeOnly.map(({ key }) => key);
+        expect(keys, name).toHaveLength(1);
+        const { node } = (await api.follow({ from: before.node, keys })).steps[0]!;
+        await api.save({ node, format: 'vitest', file: `saved/${name}.test.ts` });
+        const saved = await api.save({ node, format: 'itf', file: `${name}.itf.json` });
+        replayCommands.push([
+          'replay',
+          file,
+          '--mode=trace',
+          '--trace',
+          saved.file,
+          ...(exec ? ['--exec', exec] : []),
+        ]);
+        await close();
+      }
+      const api = await openExplorer(project, specOnly);
+      await api.save({
+        ...(await walk(api, 'Send 1')),
+        format: 'vitest',
+        file: 'saved/valid.test.ts',
+      });
+      await api.save({
+        ...(await walk(api, 'Send 3', 'Receive')),
+        format: 'vitest',
+        file: 'saved/violation.test.ts',
+      });
+
+      const forbidden = expect.stringMatching(/forbidden.*Receive/);
+      // In file name order: the three tests of the buggy code fail, valid.test.ts passes, and
+      // violation.test.ts fails.
+      expect(await runVitest(project)).toEqual([
+        forbidden,
+        forbidden,
+        forbidden,
+        '',
+        expect.stringContaining('Small'),
       ]);
-      await close();
-    }
-    const api = await openExplorer(project, specOnly);
-    await api.save({
-      ...(await walk(api, 'Send 1')),
-      format: 'vitest',
-      file: 'saved/valid.test.ts',
-    });
-    await api.save({
-      ...(await walk(api, 'Send 3', 'Receive')),
-      format: 'vitest',
-      file: 'saved/violation.test.ts',
-    });
+      for (const args of replayCommands) {
+        const { exitCode, stdout, stderr } = await runInProcess(project, args);
+        expect([exitCode, stdout], stderr).toEqual([1, forbidden]);
+        expect(stderr).not.toContain('.itf.json');
+      }
 
-    const forbidden = expect.stringMatching(/forbidden.*Receive/);
-    // In file name order: the three tests of the buggy code fail, valid.test.ts passes, and
-    // violation.test.ts fails.
-    expect(await runVitest(project)).toEqual([
-      forbidden,
-      forbidden,
-      forbidden,
-      '',
-      expect.stringContaining('Small'),
-    ]);
-    for (const args of replayCommands) {
-      const { exitCode, stdout, stderr } = await runInProcess(project, args);
-      expect([exitCode, stdout], stderr).toEqual([1, forbidden]);
-      expect(stderr).not.toContain('.itf.json');
-    }
-
-    project.write({
-      'mail.mjs': mailCode(),
-      'Mail.tla': mailSpec.replace('m > last', 'm > last /\\ m < 3'),
-    });
-    expect(await runVitest(project)).toEqual(['', '', '', '', '']);
-  });
+      project.write({
+        'mail.mjs': mailCode(),
+        'Mail.tla': mailSpec.replace('m > last', 'm > last /\\ m < 3'),
+      });
+      expect(await runVitest(project)).toEqual(['', '', '', '', '']);
+    },
+  );
 
   it('writes only new files inside the project', async () => {
     const [project, outside] = [newProject(), newProject().temporary];
@@ -319,38 +332,46 @@ describe('saving', suiteOptions, () => {
 });
 
 describe('bisim explore', suiteOptions, () => {
-  it('prints its address, and on Ctrl-C stops the code and the programs that it started', async () => {
-    const project = newProject();
-    // The child program inherits stderr, so the output of `bisim explore` ends only after that
-    // child has exited.
-    const codeThatStartsProgram = `import { spawn } from 'node:child_process';
+  it(
+    'prints its address, and on Ctrl-C stops the code and the programs that it started',
+    { tags: 'full' },
+    async () => {
+      const project = newProject();
+      // The child program inherits stderr, so the output of `bisim explore` ends only after that
+      // child has exited.
+      const codeThatStartsProgram = `import { spawn } from 'node:child_process';
       spawn('sleep', ['200'], { stdio: 'inherit' });
       console.log('from the code');`;
-    project.write({ 'mail.mjs': codeThatStartsProgram + mailCode() });
-    const child = project.start(['explore', 'running.mjs', '--json', '--watch', 'last + 1']);
-    onTestFinished(() => void child.kill());
-    const result = waitForExit(child);
-    const line = String(await once(child.stdout!, 'data'));
-    const api = httpClient(exploreReportSchema.parse(JSON.parse(line)).url!);
-    expect(await api.overview({})).toMatchObject({ hasCode: true, watches: ['last + 1'] });
-    await walk(api, 'Send 1');
-    child.kill('SIGINT');
-    expect(await result).toEqual({
-      exitCode: 130,
-      stdout: line,
-      stderr: expect.stringContaining('from the code'),
-    });
-    expect(readProjectFile(project, 'tmp/log')).toBe('start\nstop\nclose\n');
-  });
+      project.write({ 'mail.mjs': codeThatStartsProgram + mailCode() });
+      const child = project.start(['explore', 'running.mjs', '--json', '--watch', 'last + 1']);
+      onTestFinished(() => void child.kill());
+      const result = waitForExit(child);
+      const line = String(await once(child.stdout!, 'data'));
+      const api = httpClient(exploreReportSchema.parse(JSON.parse(line)).url!);
+      expect(await api.overview({})).toMatchObject({ hasCode: true, watches: ['last + 1'] });
+      await walk(api, 'Send 1');
+      child.kill('SIGINT');
+      expect(await result).toEqual({
+        exitCode: 130,
+        stdout: line,
+        stderr: expect.stringContaining('from the code'),
+      });
+      expect(readProjectFile(project, 'tmp/log')).toBe('start\nstop\nclose\n');
+    },
+  );
 
-  it('does not mix what a binding prints into the JSON report of --out', async () => {
-    const project = newProject();
-    project.write({ 'mail.mjs': `console.log('from the code');${mailCode()}` });
-    const { stdout } = await waitForExit(
-      project.start(['explore', 'pure.mjs', '--json', '--out=a.html']),
-    );
-    expect(exploreReportSchema.safeParse(JSON.parse(stdout)).success).toBe(true);
-  });
+  it(
+    'does not mix what a binding prints into the JSON report of --out',
+    { tags: 'full' },
+    async () => {
+      const project = newProject();
+      project.write({ 'mail.mjs': `console.log('from the code');${mailCode()}` });
+      const { stdout } = await waitForExit(
+        project.start(['explore', 'pure.mjs', '--json', '--out=a.html']),
+      );
+      expect(exploreReportSchema.safeParse(JSON.parse(stdout)).success).toBe(true);
+    },
+  );
 
   it('names the environment variables whose values --out writes into the page', async () => {
     const project = newProject();

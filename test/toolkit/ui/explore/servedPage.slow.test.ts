@@ -50,28 +50,35 @@ describe('the served page', { skip: !hasJava || !executablePath, timeout: 180_00
     }
   }
 
-  it('keeps its path through a parse error and edits of the spec and the running code', async () => {
-    const project = mailProject({ stores: '1' });
-    onTestFinished(() => project.remove());
-    const pageErrors = await open(project, 'running');
-    await clickLastChoices('Send', 'Receive');
-    await waitForText('The code differs from the model at last');
+  it(
+    'keeps its path through a parse error and edits of the spec and the running code',
+    { tags: 'full' },
+    async () => {
+      const project = mailProject({ stores: '1' });
+      onTestFinished(() => project.remove());
+      const pageErrors = await open(project, 'running');
+      await clickLastChoices('Send', 'Receive');
+      await waitForText('The code differs from the model at last');
 
-    project.write({ 'Mail.tla': mailSpec.replace('Small ==', 'Small == (') });
-    expect(await page.getByRole('alert').textContent()).toMatch(/Reload failed[^]*Mail/);
-    await clickLastChoices('Send');
-    await waitForText('the code left this path');
-    await waitForText('Small is FALSE');
+      project.write({ 'Mail.tla': mailSpec.replace('Small ==', 'Small == (') });
+      expect(await page.getByRole('alert').textContent()).toMatch(/Reload failed[^]*Mail/);
+      await clickLastChoices('Send');
+      await waitForText('the code left this path');
+      await waitForText('Small is FALSE');
 
-    project.write({ 'Mail.tla': mailSpec.replace('last < 3', 'last < 4'), 'mail.mjs': mailCode() });
-    await waitForText('✓ Small');
-    expect(await page.getByText(/Reload failed|code differs|code left/).count()).toBe(0);
-    await page.keyboard.press('s');
-    await waitForText('Save up to step 4');
-    expect(pageErrors).toEqual([]);
-  });
+      project.write({
+        'Mail.tla': mailSpec.replace('last < 3', 'last < 4'),
+        'mail.mjs': mailCode(),
+      });
+      await waitForText('✓ Small');
+      expect(await page.getByText(/Reload failed|code differs|code left/).count()).toBe(0);
+      await page.keyboard.press('s');
+      await waitForText('Save up to step 4');
+      expect(pageErrors).toEqual([]);
+    },
+  );
 
-  it('hides a search result after the user moves to another branch', async () => {
+  it('hides a search result after the user moves to another branch', { tags: 'full' }, async () => {
     const project = mailProject();
     onTestFinished(() => project.remove());
     await open(project, 'pure');

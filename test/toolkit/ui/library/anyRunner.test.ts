@@ -11,14 +11,18 @@ import { voting } from '../../checks/replay/voting.ts';
 
 const small = { steps: 1_000, depth: 60, gaps: {} };
 
-it('assertOk returns a pass, and throws for a violation or an inconclusive result', async () => {
-  const pass = await fuzzCluster(primaryBackup(), small);
-  expect(assertOk(pass)).toBe(pass);
-  const violation = await fuzzCluster(primaryBackup('staleRead'), small);
-  expect(violation.verdict).toBe('violation');
-  for (const report of [violation, { ...pass, verdict: 'unknown' as const }])
-    expect(() => assertOk(report)).toThrow(expect.objectContaining({ name: 'ConformanceError' }));
-});
+it(
+  'assertOk returns a pass, and throws for a violation or an inconclusive result',
+  { tags: 'slow' },
+  async () => {
+    const pass = await fuzzCluster(primaryBackup(), small);
+    expect(assertOk(pass)).toBe(pass);
+    const violation = await fuzzCluster(primaryBackup('staleRead'), small);
+    expect(violation.verdict).toBe('violation');
+    for (const report of [violation, { ...pass, verdict: 'unknown' as const }])
+      expect(() => assertOk(report)).toThrow(expect.objectContaining({ name: 'ConformanceError' }));
+  },
+);
 
 it.each([Promise.resolve(), undefined, null, {}, { verdict: 'ok' }])(
   'assertOk refuses %o',
@@ -49,13 +53,17 @@ it.each(Object.entries(checks))('%s refuses bad arguments', async (name, check) 
     await expect(call('absent.ts', options)).rejects.toMatchObject({ code: 'invalid-option' });
 });
 
-it('fuzzCluster reports a misspelt option beside a ClusterSource as a gap', async () => {
-  const { gaps } = await fuzzCluster({ cluster: primaryBackup() }, {
-    ...small,
-    rule: 'raft',
-  } as object);
-  expect(gaps).toContainEqual(expect.objectContaining({ id: 'unknown-setting', name: 'rule' }));
-});
+it(
+  'fuzzCluster reports a misspelt option beside a ClusterSource as a gap',
+  { tags: 'slow' },
+  async () => {
+    const { gaps } = await fuzzCluster({ cluster: primaryBackup() }, {
+      ...small,
+      rule: 'raft',
+    } as object);
+    expect(gaps).toContainEqual(expect.objectContaining({ id: 'unknown-setting', name: 'rule' }));
+  },
+);
 
 it('mutateBinding needs a file to mutate code', async () => {
   const binding = {

@@ -23,7 +23,7 @@ it.each([
   ["from: '.', progress: process.stderr, isolated: true", 'undefined'],
 ])(
   'with { %s }, finds that a global of the caller is %s',
-  { timeout: 60_000 },
+  { tags: 'full', timeout: 60_000 },
   async (options, type) => {
     const { root } = new SourceTree({
       'bisim.config.ts': 'throw new Error(`isSetUp: ${typeof isSetUp}`);',

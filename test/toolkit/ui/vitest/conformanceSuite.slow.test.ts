@@ -139,20 +139,24 @@ describe.skipIf(!hasJava)('in watch mode', () => {
 });
 
 describe.skipIf(!hasJava)('if the code does not start', () => {
-  it('skips the tests of the actions instead of passing them', async () => {
-    const test = `import { conformanceSuite } from 'bisim/vitest';
+  it(
+    'skips the tests of the actions instead of passing them',
+    { tags: 'full', timeout: 180_000 },
+    async () => {
+      const test = `import { conformanceSuite } from 'bisim/vitest';
 import { lock } from './lockBinding.ts';
 conformanceSuite({ ...lock, init: () => { throw new Error('unwritten'); } });
 `;
-    write('test/unstarted.test.ts', test);
-    try {
-      const { stdout } = await waitForExit(startVitest(['run', 'unstarted']));
-      expect(stdout).toMatch(/↓ .* Ask\(c\): 27 transitions.*only 0 transitions were reached/);
-      expect(stdout).not.toMatch(/✓ .*: \d+ transitions/);
-    } finally {
-      rmSync(path('test/unstarted.test.ts'));
-    }
-  }, 180_000);
+      write('test/unstarted.test.ts', test);
+      try {
+        const { stdout } = await waitForExit(startVitest(['run', 'unstarted']));
+        expect(stdout).toMatch(/↓ .* Ask\(c\): 27 transitions.*only 0 transitions were reached/);
+        expect(stdout).not.toMatch(/✓ .*: \d+ transitions/);
+      } finally {
+        rmSync(path('test/unstarted.test.ts'));
+      }
+    },
+  );
 });
 
 describe.skipIf(!hasJava)('in guided mode', () => {
@@ -181,17 +185,22 @@ conformanceSuite({ ...lock, name: 'more' }, { ...options, histories: 'kv', trace
 describe('without Java', () => {
   const noJava = { PATH: '/nowhere', JAVA_HOME: '', CI: '1' };
 
-  it('skips the suite with a reason if no graph is recorded', async () => {
-    const { exitCode, stdout } = await waitForExit(startVitest(['run'], noJava));
-    expect(stdout).toContain(
-      '↓ test/lock.test.ts > lock conforms to specs/Lock.tla > Lock (no Java, and no recorded graph)',
-    );
-    expect(stdout).toMatch(/Tests +1 skipped \(1\)/);
-    expect(exitCode).toBe(0);
-  }, 180_000);
+  it(
+    'skips the suite with a reason if no graph is recorded',
+    { tags: 'full', timeout: 180_000 },
+    async () => {
+      const { exitCode, stdout } = await waitForExit(startVitest(['run'], noJava));
+      expect(stdout).toContain(
+        '↓ test/lock.test.ts > lock conforms to specs/Lock.tla > Lock (no Java, and no recorded graph)',
+      );
+      expect(stdout).toMatch(/Tests +1 skipped \(1\)/);
+      expect(exitCode).toBe(0);
+    },
+  );
 
   it.skipIf(!hasJava)(
     'uses the recorded graph, finds a bug with it, and refuses a graph of an older spec',
+    { tags: 'full', timeout: 600_000 },
     async () => {
       const project = { root, temporary: tmpdir(), cache: cacheFolder(process.env) };
       expect((await runInProcess(project, ['verify', '--record'])).exitCode).toBe(0);
@@ -208,7 +217,6 @@ describe('without Java', () => {
       expect(outdatedGraphRun.stderr).toContain('the recorded graph is of an older spec or cfg');
       expect(outdatedGraphRun.exitCode).toBe(1);
     },
-    600_000,
   );
 });
 

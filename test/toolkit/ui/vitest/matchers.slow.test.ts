@@ -36,24 +36,32 @@ async function failureMessageOf(failing: Promise<unknown>): Promise<string> {
 }
 
 describe.skipIf(!hasJava)('toConform', () => {
-  it('accepts conforming code, both edge by edge and along tours (paths that cover every edge)', async () => {
-    await expect(twoPhaseBinding).toConform({ model });
-    await expect(twoPhaseBinding).toConform({ model, mode: 'tours' });
-  });
+  it(
+    'accepts conforming code, both edge by edge and along tours (paths that cover every edge)',
+    { tags: 'full' },
+    async () => {
+      await expect(twoPhaseBinding).toConform({ model });
+      await expect(twoPhaseBinding).toConform({ model, mode: 'tours' });
+    },
+  );
 
-  it('reports the failing step, the shortest path to it and the steps that the model allows', async () => {
-    const commitsTooEarly = withActions({
-      Commit: (s) =>
-        decide({ ...s, managers: new Map() }, 'commit') && {
-          ...s,
-          coordinator: { ...s.coordinator, decision: 'commit' },
-        },
-    });
-    const message = await failureMessageOf(expect(commitsTooEarly).toConform({ model }));
-    expect(message).toMatch(/^forbidden: the code can do Commit here, the model cannot/);
-    expect(message).toContain('the model allows there: ');
-    expect(message).not.toContain('replayGraph');
-  });
+  it(
+    'reports the failing step, the shortest path to it and the steps that the model allows',
+    { tags: 'full' },
+    async () => {
+      const commitsTooEarly = withActions({
+        Commit: (s) =>
+          decide({ ...s, managers: new Map() }, 'commit') && {
+            ...s,
+            coordinator: { ...s.coordinator, decision: 'commit' },
+          },
+      });
+      const message = await failureMessageOf(expect(commitsTooEarly).toConform({ model }));
+      expect(message).toMatch(/^forbidden: the code can do Commit here, the model cannot/);
+      expect(message).toContain('the model allows there: ');
+      expect(message).not.toContain('replayGraph');
+    },
+  );
 
   it('fails on an unsafe model, even if it is negated', async () => {
     const spec = await writeModule(
@@ -74,32 +82,36 @@ describe.skipIf(!hasJava)('toConform', () => {
     expect(message).toMatch(/OffInv[^]*Flip/);
   });
 
-  it('explores the model again for a copy of a binding with other libraries', async () => {
-    const spec = await writeModule(
-      'Ring',
-      "EXTENDS Naturals, RingSize\nVARIABLE n\nInit == n = 0\nTick == n' = (n + 1) % Size\nNext == Tick",
-    );
-    writeFileSync(spec.replace(/tla$/, 'cfg'), 'INIT Init\nNEXT Next\n');
-    const librariesFor = (size: number): string[] => {
-      const folder = join(dirname(spec), `size${size}`);
-      mkdirSync(folder);
-      writeFileSync(
-        join(folder, 'RingSize.tla'),
-        `---- MODULE RingSize ----\nSize == ${size}\n====\n`,
+  it(
+    'explores the model again for a copy of a binding with other libraries',
+    { tags: 'full' },
+    async () => {
+      const spec = await writeModule(
+        'Ring',
+        "EXTENDS Naturals, RingSize\nVARIABLE n\nInit == n = 0\nTick == n' = (n + 1) % Size\nNext == Tick",
       );
-      return [folder];
-    };
-    const ring = defineBinding<number>({
-      name: 'ring',
-      spec,
-      libraries: librariesFor(2),
-      init: () => 0,
-      view: (n) => ({ n }),
-      actions: { Tick: (n) => (n + 1) % 2 },
-    });
-    await expect(ring).toConform();
-    await expect({ ...ring, libraries: librariesFor(3) }).not.toConform();
-  });
+      writeFileSync(spec.replace(/tla$/, 'cfg'), 'INIT Init\nNEXT Next\n');
+      const librariesFor = (size: number): string[] => {
+        const folder = join(dirname(spec), `size${size}`);
+        mkdirSync(folder);
+        writeFileSync(
+          join(folder, 'RingSize.tla'),
+          `---- MODULE RingSize ----\nSize == ${size}\n====\n`,
+        );
+        return [folder];
+      };
+      const ring = defineBinding<number>({
+        name: 'ring',
+        spec,
+        libraries: librariesFor(2),
+        init: () => 0,
+        view: (n) => ({ n }),
+        actions: { Tick: (n) => (n + 1) % 2 },
+      });
+      await expect(ring).toConform();
+      await expect({ ...ring, libraries: librariesFor(3) }).not.toConform();
+    },
+  );
 
   it('finds a step that the code refuses in tours mode', async () => {
     const missingStep = withActions({
@@ -286,7 +298,7 @@ describe.skipIf(!hasJava)('trace files', () => {
     expect(message).toContain('decision: trace "commit", model "abort"');
   });
 
-  it('are each replayed on the code as a separate check', async () => {
+  it('are each replayed on the code as a separate check', { tags: 'full' }, async () => {
     write(start, abort);
     const from = fileURLToPath(import.meta.url);
     const { files } = await boundModel(twoPhaseBinding, {

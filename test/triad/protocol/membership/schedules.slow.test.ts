@@ -32,28 +32,34 @@ const bounds: fc.Arbitrary<Bounds> = fc.record({
 const seed = Number(process.env['SEED'] ?? (isLong ? Math.floor(Math.random() * 2 ** 31) : 1));
 
 describe('random schedules', () => {
-  it('preserve every invariant while all members are replaced', { timeout: 1_800_000 }, () => {
-    const actionCounts = new Map<string, number>();
-    const finalEpochCounts = new Map<number, number>();
-    fc.assert(
-      fc.property(bounds, fc.integer(), (scheduleBounds, scheduleSeed) => {
-        const {
-          world,
-          steps,
-          violatedInvariant: violation,
-        } = runSchedule(scheduleBounds, scheduleSeed, 1_500);
-        for (const step of steps) actionCounts.set(step, (actionCounts.get(step) ?? 0) + 1);
-        const finalEpoch = Math.max(...world.model.replicas.map((r) => replicaOf(world, r).epoch));
-        finalEpochCounts.set(finalEpoch, (finalEpochCounts.get(finalEpoch) ?? 0) + 1);
-        expect(violation).toBeUndefined();
-      }),
-      { numRuns: isLong ? 20_000 : 80, seed },
-    );
-    // The schedules must not be vacuous: all 23 actions ran often, and some runs reached epoch 4.
-    expect(actionCounts.size).toBe(23);
-    expect(Math.min(...actionCounts.values())).toBeGreaterThan(20);
-    expect(finalEpochCounts.get(4) ?? 0).toBeGreaterThan(5);
-  });
+  it(
+    'preserve every invariant while all members are replaced',
+    { tags: 'full', timeout: 1_800_000 },
+    () => {
+      const actionCounts = new Map<string, number>();
+      const finalEpochCounts = new Map<number, number>();
+      fc.assert(
+        fc.property(bounds, fc.integer(), (scheduleBounds, scheduleSeed) => {
+          const {
+            world,
+            steps,
+            violatedInvariant: violation,
+          } = runSchedule(scheduleBounds, scheduleSeed, 1_500);
+          for (const step of steps) actionCounts.set(step, (actionCounts.get(step) ?? 0) + 1);
+          const finalEpoch = Math.max(
+            ...world.model.replicas.map((r) => replicaOf(world, r).epoch),
+          );
+          finalEpochCounts.set(finalEpoch, (finalEpochCounts.get(finalEpoch) ?? 0) + 1);
+          expect(violation).toBeUndefined();
+        }),
+        { numRuns: isLong ? 20_000 : 80, seed },
+      );
+      // The schedules must not be vacuous: all 23 actions ran often, and some runs reached epoch 4.
+      expect(actionCounts.size).toBe(23);
+      expect(Math.min(...actionCounts.values())).toBeGreaterThan(20);
+      expect(finalEpochCounts.get(4) ?? 0).toBeGreaterThan(5);
+    },
+  );
 });
 
 const simpleBounds = { atomicFsync: true, logReplicaEvery: 99 };

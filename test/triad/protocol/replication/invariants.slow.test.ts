@@ -44,7 +44,7 @@ const longRunBounds: Bounds = {
 };
 
 describe('random schedules', () => {
-  it(`keep every invariant in ${numRuns} schedules`, { timeout: 240_000 }, () => {
+  it(`keep every invariant in ${numRuns} schedules`, { tags: 'full', timeout: 240_000 }, () => {
     const actionCounts = new Map<string, number>();
     let successfulCalls = 0;
     fc.assert(
@@ -64,7 +64,7 @@ describe('random schedules', () => {
     expect(successfulCalls).toBeGreaterThan(1_000);
   });
 
-  it('keep every invariant over more than 50 slots', { timeout: 120_000 }, () => {
+  it('keep every invariant over more than 50 slots', { tags: 'full', timeout: 120_000 }, () => {
     let mostSlotsChosen = 0;
     for (let i = 0; i < 40 && (i < (isLong ? 4 : 1) || mostSlotsChosen < 50); i += 1) {
       const outcome = runSchedule(longRunBounds, seed + i, 36_000);

@@ -84,40 +84,48 @@ async function runScenario(scenario: Scenario): Promise<{ admitted: number[]; th
   return counts;
 }
 
-it('keeps a table within the bound of the spec if its server is repeatedly unresponsive', async () => {
-  const isPrimaryUnresponsive = (nowMs: number): boolean => nowMs % 10_000 >= 9_700;
-  const { admitted } = await runScenario({
-    requestsPerSecond: () => 80,
-    seconds: 600,
-    isPrimaryUnresponsive,
-  });
-  const { rate, bucketCap, lifetime } = setupOf(payer);
-  // Find the largest excess over the table's rate in any window of whole steps.
-  let [excess, highestExcess] = [0, 0];
-  for (const units of admitted) {
-    excess = Math.max(0, excess + units - (rate * stepMs) / tokensPerUnit);
-    highestExcess = Math.max(highestExcess, excess);
-  }
-  // The bound allows for one restart.
-  expect(highestExcess).toBeLessThanOrEqual(
-    (2 * bucketCap + rate * (lifetime - 1)) / tokensPerUnit,
-  );
-  expect(highestExcess).toBeGreaterThan((0.9 * bucketCap) / tokensPerUnit);
-});
+it(
+  'keeps a table within the bound of the spec if its server is repeatedly unresponsive',
+  { tags: 'full' },
+  async () => {
+    const isPrimaryUnresponsive = (nowMs: number): boolean => nowMs % 10_000 >= 9_700;
+    const { admitted } = await runScenario({
+      requestsPerSecond: () => 80,
+      seconds: 600,
+      isPrimaryUnresponsive,
+    });
+    const { rate, bucketCap, lifetime } = setupOf(payer);
+    // Find the largest excess over the table's rate in any window of whole steps.
+    let [excess, highestExcess] = [0, 0];
+    for (const units of admitted) {
+      excess = Math.max(0, excess + units - (rate * stepMs) / tokensPerUnit);
+      highestExcess = Math.max(highestExcess, excess);
+    }
+    // The bound allows for one restart.
+    expect(highestExcess).toBeLessThanOrEqual(
+      (2 * bucketCap + rate * (lifetime - 1)) / tokensPerUnit,
+    );
+    expect(highestExcess).toBeGreaterThan((0.9 * bucketCap) / tokensPerUnit);
+  },
+);
 
-it('admits the bound once for each server among which a partition divides the routers', async () => {
-  const seconds = 60;
-  const { admitted } = await runScenario({
-    requestsPerSecond: () => 1_200,
-    seconds,
-    isPrimaryUnresponsive: () => false,
-    reaches: (router, server) => server === servers[router % servers.length],
-  });
-  const { rate, bucketCap, lifetime } = setupOf(payer);
-  const bound = (bucketCap + rate * (seconds * 1_000 + lifetime - 1)) / tokensPerUnit;
-  const total = admitted.reduce((sum, units) => sum + units);
-  expect(Math.ceil(total / bound)).toBe(servers.length);
-});
+it(
+  'admits the bound once for each server among which a partition divides the routers',
+  { tags: 'full' },
+  async () => {
+    const seconds = 60;
+    const { admitted } = await runScenario({
+      requestsPerSecond: () => 1_200,
+      seconds,
+      isPrimaryUnresponsive: () => false,
+      reaches: (router, server) => server === servers[router % servers.length],
+    });
+    const { rate, bucketCap, lifetime } = setupOf(payer);
+    const bound = (bucketCap + rate * (seconds * 1_000 + lifetime - 1)) / tokensPerUnit;
+    const total = admitted.reduce((sum, units) => sum + units);
+    expect(Math.ceil(total / bound)).toBe(servers.length);
+  },
+);
 
 it('does not throttle a burst, however often the server is killed and restarted', async () => {
   const { throttled } = await runScenario({

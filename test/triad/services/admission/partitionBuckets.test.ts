@@ -27,66 +27,72 @@ function bucketsAt(time: { nowMs: number }): PartitionBuckets {
   return new PartitionBuckets({ node: 'n1', nowMs: () => time.nowMs, startedMs: 0 });
 }
 
-it('makes the same admission decisions as one combined state, however long each partition was idle', () => {
-  const random = new SeededRandom(7);
-  const time = { nowMs: 0 };
-  const buckets = bucketsAt(time);
-  const common = { term: 1, followers, share } as const;
-  for (const partition of partitions)
-    for (const kind of ['read', 'write'] as const)
-      buckets.admit({ ...common, partition, kind, cost: 1 });
-  const limits = partitionLimits({ read: share, write: share });
-  const { cap, rate } = nodeLimits({ read: 3 * share, write: 3 * share });
-  const led = Object.fromEntries(partitions.map((name) => [name, { limits, followers, term: 1 }]));
-  const setup: Setup = {
-    ...{ self: 'n1', nodeCap: cap, nodeRate: rate, lagMax: 10, firstReport: 0, led },
-  };
-  let combinedState: State = init(setup);
-  const decideWithCombinedState = (partition: string, kind: Kind, cost: number): string => {
-    const request = { partition, kind, cost };
-    const [allocated, burst] = [
-      admitAllocated(combinedState, request, setup),
-      admitBurst(combinedState, request, setup),
-    ];
-    const step: Step | undefined = allocated ?? burst;
-    if (step === undefined) return 'throttled';
-    combinedState = step.state;
-    return allocated === undefined ? 'burst' : 'allocated';
-  };
-  for (const partition of partitions)
-    for (const kind of ['read', 'write'] as const) decideWithCombinedState(partition, kind, 1);
-  const outcomes = new Set<string>();
-  for (let i = 0; i < 4_000; i += 1) {
-    const partition = partitions[random.below(partitions.length)]!;
-    if (random.below(10) === 0) {
-      const elapsed = 1 + random.below(5);
-      time.nowMs += elapsed * tickMs;
-      combinedState = refill(advance(combinedState, { elapsed }, setup)!.state, setup)!.state;
-    } else if (random.below(20) === 0) {
-      const report = {
-        type: 'Report',
-        partition,
-        term: 1,
-        total: combinedState.written[partition]!.total,
-      } as const;
-      const message = {
-        ...report,
-        from: followers[random.below(2)]!,
-        number: i + 1,
-        tokens: 900_000,
-      };
-      buckets.handleReport(message);
-      combinedState = collect(combinedState, message)?.state ?? combinedState;
-    } else {
-      const kind = random.below(2) === 0 ? 'read' : 'write';
-      const cost = 1 + random.below(20_000);
-      const outcome = buckets.admit({ ...common, partition, kind, cost });
-      expect(outcome, `request ${i}`).toBe(decideWithCombinedState(partition, kind, cost));
-      outcomes.add(outcome);
+it(
+  'makes the same admission decisions as one combined state, however long each partition was idle',
+  { tags: 'slow' },
+  () => {
+    const random = new SeededRandom(7);
+    const time = { nowMs: 0 };
+    const buckets = bucketsAt(time);
+    const common = { term: 1, followers, share } as const;
+    for (const partition of partitions)
+      for (const kind of ['read', 'write'] as const)
+        buckets.admit({ ...common, partition, kind, cost: 1 });
+    const limits = partitionLimits({ read: share, write: share });
+    const { cap, rate } = nodeLimits({ read: 3 * share, write: 3 * share });
+    const led = Object.fromEntries(
+      partitions.map((name) => [name, { limits, followers, term: 1 }]),
+    );
+    const setup: Setup = {
+      ...{ self: 'n1', nodeCap: cap, nodeRate: rate, lagMax: 10, firstReport: 0, led },
+    };
+    let combinedState: State = init(setup);
+    const decideWithCombinedState = (partition: string, kind: Kind, cost: number): string => {
+      const request = { partition, kind, cost };
+      const [allocated, burst] = [
+        admitAllocated(combinedState, request, setup),
+        admitBurst(combinedState, request, setup),
+      ];
+      const step: Step | undefined = allocated ?? burst;
+      if (step === undefined) return 'throttled';
+      combinedState = step.state;
+      return allocated === undefined ? 'burst' : 'allocated';
+    };
+    for (const partition of partitions)
+      for (const kind of ['read', 'write'] as const) decideWithCombinedState(partition, kind, 1);
+    const outcomes = new Set<string>();
+    for (let i = 0; i < 4_000; i += 1) {
+      const partition = partitions[random.below(partitions.length)]!;
+      if (random.below(10) === 0) {
+        const elapsed = 1 + random.below(5);
+        time.nowMs += elapsed * tickMs;
+        combinedState = refill(advance(combinedState, { elapsed }, setup)!.state, setup)!.state;
+      } else if (random.below(20) === 0) {
+        const report = {
+          type: 'Report',
+          partition,
+          term: 1,
+          total: combinedState.written[partition]!.total,
+        } as const;
+        const message = {
+          ...report,
+          from: followers[random.below(2)]!,
+          number: i + 1,
+          tokens: 900_000,
+        };
+        buckets.handleReport(message);
+        combinedState = collect(combinedState, message)?.state ?? combinedState;
+      } else {
+        const kind = random.below(2) === 0 ? 'read' : 'write';
+        const cost = 1 + random.below(20_000);
+        const outcome = buckets.admit({ ...common, partition, kind, cost });
+        expect(outcome, `request ${i}`).toBe(decideWithCombinedState(partition, kind, cost));
+        outcomes.add(outcome);
+      }
     }
-  }
-  expect(outcomes).toEqual(new Set(['allocated', 'burst', 'throttled']));
-});
+    expect(outcomes).toEqual(new Set(['allocated', 'burst', 'throttled']));
+  },
+);
 
 it('admits a request that costs more than a full bucket, and further ones once the debt is repaid', () => {
   const time = { nowMs: 0 };

@@ -52,50 +52,54 @@ class Cluster {
 
 const provisioned = { units: 100, isOnDemand: false };
 
-it('keeps 8 routers with a skewed load within the bound of the spec in every window', async () => {
-  // The burst capacity lasts for 150 seconds.
-  const seconds = isLong ? 600 : 200;
-  const cluster = new Cluster(provisioned, 8);
-  const { clock, routers } = cluster;
-  const random = new SeededRandom(3);
-  const stepMs = 50;
-  const admitted: number[] = [];
-  const counts: Record<AdmissionResult, number> = {
-    admitted: 0,
-    throttled: 0,
-    serverUnreachable: 0,
-  };
-  for (let atMs = 0; atMs < seconds * 1_000; atMs += stepMs) {
-    admitted.push(0);
-    // The load is three times the rate, and one router sends half of it.
-    for (let i = 0; i < 15; i += 1) {
-      const router = routers[random.chance(0.5) ? 0 : random.below(routers.length)]!;
-      void Promise.resolve(router.take(tokensPerUnit)).then((result) => {
-        counts[result] += 1;
-        // Count the request in the step that admits it, which may be later than the step that sent
-        // it.
-        if (result === 'admitted') admitted[admitted.length - 1]! += 1;
-      });
+it(
+  'keeps 8 routers with a skewed load within the bound of the spec in every window',
+  { tags: 'full' },
+  async () => {
+    // The burst capacity lasts for 150 seconds.
+    const seconds = isLong ? 600 : 200;
+    const cluster = new Cluster(provisioned, 8);
+    const { clock, routers } = cluster;
+    const random = new SeededRandom(3);
+    const stepMs = 50;
+    const admitted: number[] = [];
+    const counts: Record<AdmissionResult, number> = {
+      admitted: 0,
+      throttled: 0,
+      serverUnreachable: 0,
+    };
+    for (let atMs = 0; atMs < seconds * 1_000; atMs += stepMs) {
+      admitted.push(0);
+      // The load is three times the rate, and one router sends half of it.
+      for (let i = 0; i < 15; i += 1) {
+        const router = routers[random.chance(0.5) ? 0 : random.below(routers.length)]!;
+        void Promise.resolve(router.take(tokensPerUnit)).then((result) => {
+          counts[result] += 1;
+          // Count the request in the step that admits it, which may be later than the step that sent
+          // it.
+          if (result === 'admitted') admitted[admitted.length - 1]! += 1;
+        });
+      }
+      await clock.advance(stepMs);
     }
-    await clock.advance(stepMs);
-  }
-  expect(admitted.reduce((total, units) => total + units, 0)).toBe(counts.admitted);
-  const { rate, bucketCap, lifetime } = setupOf(provisioned);
-  const boundUnits = (bucketCap + rate * (lifetime - 1)) / tokensPerUnit;
-  // Find the largest excess over the rate in any window of whole steps.
-  let excess = 0;
-  let highestExcess = 0;
-  for (const units of admitted) {
-    excess = Math.max(0, excess + units - (rate * stepMs) / tokensPerUnit);
-    highestExcess = Math.max(highestExcess, excess);
-  }
-  expect(highestExcess).toBeLessThanOrEqual(boundUnits);
-  expect(counts.serverUnreachable).toBe(0);
-  // The table's whole capacity is served: its burst, plus its rate for the entire run.
-  const capacity = bucketCap / tokensPerUnit + seconds * rate;
-  expect(counts.admitted).toBeGreaterThan(0.97 * capacity);
-  expect(counts.admitted).toBeLessThanOrEqual(capacity + 1);
-});
+    expect(admitted.reduce((total, units) => total + units, 0)).toBe(counts.admitted);
+    const { rate, bucketCap, lifetime } = setupOf(provisioned);
+    const boundUnits = (bucketCap + rate * (lifetime - 1)) / tokensPerUnit;
+    // Find the largest excess over the rate in any window of whole steps.
+    let excess = 0;
+    let highestExcess = 0;
+    for (const units of admitted) {
+      excess = Math.max(0, excess + units - (rate * stepMs) / tokensPerUnit);
+      highestExcess = Math.max(highestExcess, excess);
+    }
+    expect(highestExcess).toBeLessThanOrEqual(boundUnits);
+    expect(counts.serverUnreachable).toBe(0);
+    // The table's whole capacity is served: its burst, plus its rate for the entire run.
+    const capacity = bucketCap / tokensPerUnit + seconds * rate;
+    expect(counts.admitted).toBeGreaterThan(0.97 * capacity);
+    expect(counts.admitted).toBeLessThanOrEqual(capacity + 1);
+  },
+);
 
 it('throttles no request below the limit, whether the server stops, restarts or stays down', async () => {
   const cluster = new Cluster(provisioned, 3);
@@ -125,24 +129,28 @@ it('throttles no request below the limit, whether the server stops, restarts or 
   expect(counts.admitted + counts.serverUnreachable).toBe(20 * 80);
 });
 
-it('grants no burst after too many server restarts, if routers do not report the bucket level', async () => {
-  const cluster = new Cluster({ units: 10, isOnDemand: false }, 1);
-  cluster.hasOldRouters = true;
-  const countAdmittedOfBurst = async (count: number): Promise<number> => {
-    const take = async (): Promise<AdmissionResult> => cluster.routers[0]!.take(tokensPerUnit);
-    const result = Array.from({ length: count }, take);
-    await cluster.clock.advance(200);
-    return (await Promise.all(result)).filter((outcome) => outcome === 'admitted').length;
-  };
-  // One extra request may be waiting for the next unit.
-  expect([3_000, 3_001]).toContain(await countAdmittedOfBurst(5_000));
-  cluster.server = cluster.newServer('second');
-  await cluster.clock.advance(5_000);
-  expect(await countAdmittedOfBurst(5_000)).toBeGreaterThanOrEqual(3_000);
-  cluster.server = cluster.newServer('third');
-  await cluster.clock.advance(5_000);
-  expect(await countAdmittedOfBurst(5_000)).toBeLessThan(100);
-});
+it(
+  'grants no burst after too many server restarts, if routers do not report the bucket level',
+  { tags: 'full' },
+  async () => {
+    const cluster = new Cluster({ units: 10, isOnDemand: false }, 1);
+    cluster.hasOldRouters = true;
+    const countAdmittedOfBurst = async (count: number): Promise<number> => {
+      const take = async (): Promise<AdmissionResult> => cluster.routers[0]!.take(tokensPerUnit);
+      const result = Array.from({ length: count }, take);
+      await cluster.clock.advance(200);
+      return (await Promise.all(result)).filter((outcome) => outcome === 'admitted').length;
+    };
+    // One extra request may be waiting for the next unit.
+    expect([3_000, 3_001]).toContain(await countAdmittedOfBurst(5_000));
+    cluster.server = cluster.newServer('second');
+    await cluster.clock.advance(5_000);
+    expect(await countAdmittedOfBurst(5_000)).toBeGreaterThanOrEqual(3_000);
+    cluster.server = cluster.newServer('third');
+    await cluster.clock.advance(5_000);
+    expect(await countAdmittedOfBurst(5_000)).toBeLessThan(100);
+  },
+);
 
 it('throttles no request below the limit even if servers repeatedly restart with no state', async () => {
   const cluster = new Cluster({ units: 50, isOnDemand: false }, 1);

@@ -170,17 +170,21 @@ describe('an alarm', () => {
     expect(alarmChanges).toEqual(expectedAlarms);
   });
 
-  it('is not raised during a day in which all requests fail for 2.5 s every five minutes', async () => {
-    const { availability, alarmChanges, clock, advance, newReporter } = setUp();
-    const reporter = newReporter();
-    clock.every(500, () => {
-      const isFailover = clock.nowMs() % (windowMs + 7_000) > windowMs + 4_000;
-      countWrites(reporter, isFailover ? { failed: 2 } : { good: 2 });
-    });
-    await advance(86_400_000);
-    expect(alarmChanges).toEqual([]);
-    expect(availability.status().service.served!.mean.write).toBeCloseTo(1 - 2.5 / 307, 4);
-  });
+  it(
+    'is not raised during a day in which all requests fail for 2.5 s every five minutes',
+    { tags: 'full' },
+    async () => {
+      const { availability, alarmChanges, clock, advance, newReporter } = setUp();
+      const reporter = newReporter();
+      clock.every(500, () => {
+        const isFailover = clock.nowMs() % (windowMs + 7_000) > windowMs + 4_000;
+        countWrites(reporter, isFailover ? { failed: 2 } : { good: 2 });
+      });
+      await advance(86_400_000);
+      expect(alarmChanges).toEqual([]);
+      expect(availability.status().service.served!.mean.write).toBeCloseTo(1 - 2.5 / 307, 4);
+    },
+  );
 
   it('is raised for a small table next to a large one, is displayed, and clears once', async () => {
     const { availability, alarmChanges, advance, newReporter } = setUp();

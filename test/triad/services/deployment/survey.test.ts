@@ -24,7 +24,7 @@ import { ids, threeNodes } from '../region/threeNodes.ts';
 
 const baseConfig = threeNodes({ leaseMs: 1_000, driftMs: 50 });
 
-it('considers a node stopped only if nothing listens on its port', async () => {
+it('considers a node stopped only if nothing listens on its port', { tags: 'slow' }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'triad-survey-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const id of ids) mkdirSync(join(folder, id));

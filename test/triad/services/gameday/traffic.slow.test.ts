@@ -154,6 +154,7 @@ it.each([
   ['visit', 'that was done twice', appliedTwice, ['books']],
 ] as const)(
   'reports the expected failures for a %s %s',
+  { tags: 'full' },
   async (action, faultDescription, fault, expectedChecks) => {
     const TableName = `${action} ${faultDescription}`.replaceAll(' ', '-');
     const faults: Call[] = [];

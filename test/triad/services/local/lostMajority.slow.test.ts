@@ -137,7 +137,7 @@ it('recovers from the surviving replica', { timeout: testTimeoutMs }, async () =
 
 it(
   'recovers the archived writes that the surviving replica lacks, and heals fully',
-  { timeout: testTimeoutMs },
+  { tags: 'full', timeout: testTimeoutMs },
   async () => {
     const { folder, region, running, start, stop } = await startTestRegion();
     await start('l1', true);

@@ -47,13 +47,17 @@ it('a prefix tree agrees with a sorted list on exact, floor, ceiling and range l
   );
 });
 
-it('a prefix tree uses less than 80 bytes per partition, however often its values were replaced', () => {
-  const tree = new PrefixTree();
-  const partitions = 20_000;
-  const keyOf = (i: number): Buffer =>
-    Buffer.from(`${(i >> 3).toString(16).padStart(16, '0')}${'-AIQYgow'[i % 8]}A`);
-  for (const value of ['a short value', 'one that is longer', 'a short value'])
-    for (let i = 0; i < partitions; i += 1) tree.set(keyOf(i), Buffer.from(value));
-  expect(tree.size).toBe(partitions);
-  expect(tree.bytes / partitions).toBeLessThan(80);
-});
+it(
+  'a prefix tree uses less than 80 bytes per partition, however often its values were replaced',
+  { tags: 'slow' },
+  () => {
+    const tree = new PrefixTree();
+    const partitions = 20_000;
+    const keyOf = (i: number): Buffer =>
+      Buffer.from(`${(i >> 3).toString(16).padStart(16, '0')}${'-AIQYgow'[i % 8]}A`);
+    for (const value of ['a short value', 'one that is longer', 'a short value'])
+      for (let i = 0; i < partitions; i += 1) tree.set(keyOf(i), Buffer.from(value));
+    expect(tree.size).toBe(partitions);
+    expect(tree.bytes / partitions).toBeLessThan(80);
+  },
+);

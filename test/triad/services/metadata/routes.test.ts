@@ -53,35 +53,39 @@ const updatesArbitrary = fc
     fc.tuple(fc.constant(updates.flat()), fc.shuffledSubarray(updates.flat(), { minLength: 0 })),
   );
 
-it('the route table agrees with the spec on the owner of each key hash, and has a digest independent of order', () => {
-  fc.assert(
-    fc.property(updatesArbitrary, ([allUpdates, shuffledSubset]) => {
-      const [outOfOrder, inOrder] = [new Routes(), new Routes()];
-      const model = new Map<string, Owners>(tables.map((table) => [table, []]));
-      for (const update of shuffledSubset) {
-        outOfOrder.applyUpdate(update);
-        model.set(update.table, hear(model.get(update.table)!, update.route));
-      }
-      for (const table of tables) {
-        const knownRoutes = [...outOfOrder.all()].filter((each) => each.table === table);
-        for (const keyHash of keyHashes) {
-          const owner = ownerOf(
-            knownRoutes.map(({ route }) => route),
-            keyHash,
-          );
-          const expected = ownerOf(model.get(table)!, keyHash);
-          expect([owner?.group, owner?.generation]).toEqual([
-            expected?.group,
-            expected?.generation,
-          ]);
+it(
+  'the route table agrees with the spec on the owner of each key hash, and has a digest independent of order',
+  { tags: 'slow' },
+  () => {
+    fc.assert(
+      fc.property(updatesArbitrary, ([allUpdates, shuffledSubset]) => {
+        const [outOfOrder, inOrder] = [new Routes(), new Routes()];
+        const model = new Map<string, Owners>(tables.map((table) => [table, []]));
+        for (const update of shuffledSubset) {
+          outOfOrder.applyUpdate(update);
+          model.set(update.table, hear(model.get(update.table)!, update.route));
         }
-      }
-      for (const update of allUpdates) inOrder.applyUpdate(update);
-      for (const update of allUpdates.toReversed()) outOfOrder.applyUpdate(update);
-      expect(outOfOrder.digest).toBe(inOrder.digest);
-    }),
-  );
-});
+        for (const table of tables) {
+          const knownRoutes = [...outOfOrder.all()].filter((each) => each.table === table);
+          for (const keyHash of keyHashes) {
+            const owner = ownerOf(
+              knownRoutes.map(({ route }) => route),
+              keyHash,
+            );
+            const expected = ownerOf(model.get(table)!, keyHash);
+            expect([owner?.group, owner?.generation]).toEqual([
+              expected?.group,
+              expected?.generation,
+            ]);
+          }
+        }
+        for (const update of allUpdates) inOrder.applyUpdate(update);
+        for (const update of allUpdates.toReversed()) outOfOrder.applyUpdate(update);
+        expect(outOfOrder.digest).toBe(inOrder.digest);
+      }),
+    );
+  },
+);
 
 it('keeps the leader of the newest ballot, and has none once that node leaves', () => {
   const routes = new Routes();

@@ -382,6 +382,7 @@ describe('a group that splits', () => {
 
   it.each([1, 2, 3])(
     'creates its child after the logs of %i nodes have lost their tails',
+    { tags: 'full' },
     async (tornCount) => {
       const durable = await newDurableStates();
       await withCluster(durable, (cluster) => cluster.createParent());
@@ -494,7 +495,7 @@ describe('a child whose node has lost its items', () => {
     });
   }
 
-  it('does not wait for a parent that has stopped applying its log', async () => {
+  it('does not wait for a parent that has stopped applying its log', { tags: 'full' }, async () => {
     const durable = await newDurableStates();
     const index = await withCluster(durable, async (cluster) => {
       await cluster.createAndSplitParent();
@@ -529,20 +530,28 @@ describe('a child whose node has lost its items', () => {
     });
   });
 
-  it('copies them if its parent is retired, and so does its own child', async () => {
-    await withWaitingChildren(async (cluster, node) => {
-      expect(await node.hosting.retire(parent, 'n3-a', 1)).toBe(true);
-      cluster.unreachableNode = undefined;
-      await expectRebuilt(node, child, 'm');
-      await expectRebuilt(node, grandchild, 't');
-    });
-  });
+  it(
+    'copies them if its parent is retired, and so does its own child',
+    { tags: 'full' },
+    async () => {
+      await withWaitingChildren(async (cluster, node) => {
+        expect(await node.hosting.retire(parent, 'n3-a', 1)).toBe(true);
+        cluster.unreachableNode = undefined;
+        await expectRebuilt(node, child, 'm');
+        await expectRebuilt(node, grandchild, 't');
+      });
+    },
+  );
 
-  it('copies them if it still has outdated items when its parent applies the split', async () => {
-    await withWaitingChildren(async (cluster, node) => {
-      node.storage.itemsOf(child).copy(1, [{ kind: 'noop' }]);
-      cluster.unreachableNode = undefined;
-      await expectRebuilt(node, child, 'm');
-    });
-  });
+  it(
+    'copies them if it still has outdated items when its parent applies the split',
+    { tags: 'full' },
+    async () => {
+      await withWaitingChildren(async (cluster, node) => {
+        node.storage.itemsOf(child).copy(1, [{ kind: 'noop' }]);
+        cluster.unreachableNode = undefined;
+        await expectRebuilt(node, child, 'm');
+      });
+    },
+  );
 });

@@ -121,6 +121,7 @@ describe('a group whose logs have torn tails', () => {
     ['late', 20_000, 0],
   ])(
     'takes back a member in doubt that returns %s to a group with a leader',
+    { tags: 'full' },
     async (_, downMs, expectedInDoubt) => {
       await region.restartAll(leaseMs, (disk, node) => (node === 'n3' ? tear(disk) : resolved));
       region.cut('n3');

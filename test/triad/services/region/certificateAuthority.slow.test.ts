@@ -50,17 +50,23 @@ it('`triad keys` changes nothing if the CA file is missing, or an outdated copy 
   }
 });
 
-it('`triad keys` repeats an interrupted step of a CA rotation, whether or not a rotation is requested', async () => {
-  await runKeys();
-  const rename: Disk['rename'] = (from, to) =>
-    to === 'n1.node.pem' ? Promise.reject(new Error('cut short')) : disk.rename(from, to);
-  const steps = [];
-  for (const retryOptions of [rotation, {}, rotation]) {
-    await expect(runKeys({ ...rotation, disk: { ...disk, rename } })).rejects.toThrow('cut short');
-    steps.push((await runKeys(retryOptions)).step);
-  }
-  expect([...steps, (await runKeys()).step]).toEqual(['believed', 'signs', 'alone', undefined]);
-});
+it(
+  '`triad keys` repeats an interrupted step of a CA rotation, whether or not a rotation is requested',
+  { tags: 'full' },
+  async () => {
+    await runKeys();
+    const rename: Disk['rename'] = (from, to) =>
+      to === 'n1.node.pem' ? Promise.reject(new Error('cut short')) : disk.rename(from, to);
+    const steps = [];
+    for (const retryOptions of [rotation, {}, rotation]) {
+      await expect(runKeys({ ...rotation, disk: { ...disk, rename } })).rejects.toThrow(
+        'cut short',
+      );
+      steps.push((await runKeys(retryOptions)).step);
+    }
+    expect([...steps, (await runKeys()).step]).toEqual(['believed', 'signs', 'alone', undefined]);
+  },
+);
 
 it('only one of two concurrent runs of `triad keys` writes', async () => {
   const results = await Promise.allSettled([runKeys(), runKeys()]);

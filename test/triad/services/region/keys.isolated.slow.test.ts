@@ -70,20 +70,24 @@ async function requestName(keys: KeyFile | undefined): Promise<string | undefine
 }
 
 describe('a node with keys', () => {
-  it('accepts the processes of its region, identified by the names in their certificates', async () => {
-    const { files } = await generateKeys();
-    expect(files).toEqual([
-      ...region.nodes.map(({ id }) => `${id}.node.pem`),
-      'control.pem',
-      'client.pem',
-    ]);
-    for (const name of files) expect(statSync(join(folder, 'region', name)).mode & 0o077).toBe(0);
-    await listen(new KeyFile(keyPath('n1.node')));
-    expect(await requestName(new KeyFile(keyPath('n2.node')))).toBe('n2');
-    expect(await requestName(new KeyFile(keyPath('client')))).toBe('client');
-  });
+  it(
+    'accepts the processes of its region, identified by the names in their certificates',
+    { tags: 'full' },
+    async () => {
+      const { files } = await generateKeys();
+      expect(files).toEqual([
+        ...region.nodes.map(({ id }) => `${id}.node.pem`),
+        'control.pem',
+        'client.pem',
+      ]);
+      for (const name of files) expect(statSync(join(folder, 'region', name)).mode & 0o077).toBe(0);
+      await listen(new KeyFile(keyPath('n1.node')));
+      expect(await requestName(new KeyFile(keyPath('n2.node')))).toBe('n2');
+      expect(await requestName(new KeyFile(keyPath('client')))).toBe('client');
+    },
+  );
 
-  it('rejects a peer without keys, or with keys from another CA', async () => {
+  it('rejects a peer without keys, or with keys from another CA', { tags: 'full' }, async () => {
     await generateKeys();
     await generateKeys('other');
     await listen(new KeyFile(keyPath('n1.node')));
@@ -153,26 +157,30 @@ describe('the key file of another process', () => {
 });
 
 describe('a new CA', () => {
-  it('replaces the old one in three steps, and processes one step apart can communicate', async () => {
-    await generateKeys();
-    const startedMs = performance.now();
-    let aheadMs = 0;
-    const nowSpy = vi.spyOn(performance, 'now').mockImplementation(() => startedMs + aheadMs);
-    const runningKeys = new KeyFile(keyPath('n1.node'));
-    for (const step of ['believed', 'signs', 'alone']) {
-      expect((await generateKeys('region', true)).step).toBe(step);
-      await listen(runningKeys);
-      const reloadedKeys = new KeyFile(keyPath('n1.node'));
-      expect(runningKeys.secure.cert).not.toBe(reloadedKeys.secure.cert);
-      expect(await requestName(new KeyFile(keyPath('n2.node'))), step).toBe('n2');
-      await listener!.close();
-      // The new file applies to later connections, without a restart.
-      aheadMs += 10_000;
-      expect(runningKeys.secure.cert).toBe(reloadedKeys.secure.cert);
-    }
-    nowSpy.mockRestore();
-    listener = undefined;
-  });
+  it(
+    'replaces the old one in three steps, and processes one step apart can communicate',
+    { tags: 'full' },
+    async () => {
+      await generateKeys();
+      const startedMs = performance.now();
+      let aheadMs = 0;
+      const nowSpy = vi.spyOn(performance, 'now').mockImplementation(() => startedMs + aheadMs);
+      const runningKeys = new KeyFile(keyPath('n1.node'));
+      for (const step of ['believed', 'signs', 'alone']) {
+        expect((await generateKeys('region', true)).step).toBe(step);
+        await listen(runningKeys);
+        const reloadedKeys = new KeyFile(keyPath('n1.node'));
+        expect(runningKeys.secure.cert).not.toBe(reloadedKeys.secure.cert);
+        expect(await requestName(new KeyFile(keyPath('n2.node'))), step).toBe('n2');
+        await listener!.close();
+        // The new file applies to later connections, without a restart.
+        aheadMs += 10_000;
+        expect(runningKeys.secure.cert).toBe(reloadedKeys.secure.cert);
+      }
+      nowSpy.mockRestore();
+      listener = undefined;
+    },
+  );
 });
 
 describe('the HTTP pages of a process with keys', () => {

@@ -83,38 +83,46 @@ async function openLink(from: KeyRing, to: KeyRing): Promise<() => Promise<boole
     });
 }
 
-it('a link that uses the old CA at either end is closed once that CA is no longer trusted', async () => {
-  await generateKeys();
-  const [reloadingKeys, frozenKeys] = [new KeyFile(keyPath('n1.node')), frozenKeysOf('n2.node')];
-  const links = [
-    await openLink(frozenKeys, reloadingKeys),
-    await openLink(reloadingKeys, frozenKeys),
-  ];
-  const areOpen = (): Promise<boolean[]> => Promise.all(links.map((isOpen) => isOpen()));
-  for (let steps = 0; steps < 2; steps += 1) {
-    await areOpen();
+it(
+  'a link that uses the old CA at either end is closed once that CA is no longer trusted',
+  { tags: 'full' },
+  async () => {
+    await generateKeys();
+    const [reloadingKeys, frozenKeys] = [new KeyFile(keyPath('n1.node')), frozenKeysOf('n2.node')];
+    const links = [
+      await openLink(frozenKeys, reloadingKeys),
+      await openLink(reloadingKeys, frozenKeys),
+    ];
+    const areOpen = (): Promise<boolean[]> => Promise.all(links.map((isOpen) => isOpen()));
+    for (let steps = 0; steps < 2; steps += 1) {
+      await areOpen();
+      await rotateOneStep();
+    }
+    links.push(await openLink(frozenKeysOf('n2.node'), reloadingKeys));
+    expect(await areOpen()).toEqual([true, true, true]);
     await rotateOneStep();
-  }
-  links.push(await openLink(frozenKeysOf('n2.node'), reloadingKeys));
-  expect(await areOpen()).toEqual([true, true, true]);
-  await rotateOneStep();
-  expect(await areOpen()).toEqual([false, false, true]);
-});
+    expect(await areOpen()).toEqual([false, false, true]);
+  },
+);
 
-it('a server serves no more pages over a keep-alive connection from the old CA', async () => {
-  await generateKeys();
-  const [address, agents] = [await freeAddress(), createKeepAliveAgents()];
-  const pages = { '/status': () => jsonPage('secret') };
-  const httpServer = await startHttpServer(address, pages, new KeyFile(keyPath('n1.node')));
-  onTestFinished(() => httpServer.close());
-  const keys = frozenKeysOf('client');
-  const page = (): Promise<unknown> => fetchPage(address, '/status', { keys, agents });
-  for (let steps = 0; steps < 3; steps += 1) {
-    expect(await page()).toBe('secret');
-    await rotateOneStep();
-  }
-  await expect(page()).rejects.toThrow();
-});
+it(
+  'a server serves no more pages over a keep-alive connection from the old CA',
+  { tags: 'full' },
+  async () => {
+    await generateKeys();
+    const [address, agents] = [await freeAddress(), createKeepAliveAgents()];
+    const pages = { '/status': () => jsonPage('secret') };
+    const httpServer = await startHttpServer(address, pages, new KeyFile(keyPath('n1.node')));
+    onTestFinished(() => httpServer.close());
+    const keys = frozenKeysOf('client');
+    const page = (): Promise<unknown> => fetchPage(address, '/status', { keys, agents });
+    for (let steps = 0; steps < 3; steps += 1) {
+      expect(await page()).toBe('secret');
+      await rotateOneStep();
+    }
+    await expect(page()).rejects.toThrow();
+  },
+);
 
 it('a node accepts a client that was given the path of its key file before the CA was rotated', async () => {
   await generateKeys();

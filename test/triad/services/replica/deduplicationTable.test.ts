@@ -22,7 +22,7 @@ const { tokens: tokensMax } = defaultLimits;
 const commands = Array.from({ length: tokensMax + 10 }, (_, i) => write(`t${i + 1}`));
 
 describe('the deduplication table of a log with more writes than it can hold', () => {
-  it('reports the same last evicted slot, however the tokens were added', () => {
+  it('reports the same last evicted slot, however the tokens were added', { tags: 'slow' }, () => {
     const addedAtOnce = new DeduplicationTable();
     addedAtOnce.trackLog(CommandLog.of(commands), 0);
     const incremental = new DeduplicationTable();

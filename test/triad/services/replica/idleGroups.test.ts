@@ -67,27 +67,31 @@ describe('idle groups', () => {
     expect(positions).toEqual([1, 2, 3].map(() => [commit, commit + 1]));
   });
 
-  it('elect new leaders within a lease plus a second after their leader is cut off', async () => {
-    const isolatedNode = 'n1';
-    const affectedGroups = groupNumbers.filter((group) =>
-      region.serving(group).includes(isolatedNode),
-    );
-    region.cut(isolatedNode);
-    await region.advance(leaseMs + 1_000);
-    const leadersByGroup = affectedGroups.map((group) => region.serving(group));
-    expect(affectedGroups.length).toBeGreaterThan(0);
-    expect(
-      leadersByGroup.map((leaders) => [leaders.length, leaders.includes(isolatedNode)]),
-    ).toEqual(affectedGroups.map(() => [1, false]));
-    await region.advance(2 * leaseMs);
-    region.healNetwork();
-    await region.advance(10_000);
-    const commits = affectedGroups.map((group) =>
-      region.replicasOf(group).map(({ state }) => state.commit),
-    );
-    expect(commits.every(([a, b, c]) => a === b && b === c)).toBe(true);
-    expect(groupNumbers.map((group) => region.serving(group).length)).toEqual(
-      groupNumbers.map(() => 1),
-    );
-  });
+  it(
+    'elect new leaders within a lease plus a second after their leader is cut off',
+    { tags: 'slow' },
+    async () => {
+      const isolatedNode = 'n1';
+      const affectedGroups = groupNumbers.filter((group) =>
+        region.serving(group).includes(isolatedNode),
+      );
+      region.cut(isolatedNode);
+      await region.advance(leaseMs + 1_000);
+      const leadersByGroup = affectedGroups.map((group) => region.serving(group));
+      expect(affectedGroups.length).toBeGreaterThan(0);
+      expect(
+        leadersByGroup.map((leaders) => [leaders.length, leaders.includes(isolatedNode)]),
+      ).toEqual(affectedGroups.map(() => [1, false]));
+      await region.advance(2 * leaseMs);
+      region.healNetwork();
+      await region.advance(10_000);
+      const commits = affectedGroups.map((group) =>
+        region.replicasOf(group).map(({ state }) => state.commit),
+      );
+      expect(commits.every(([a, b, c]) => a === b && b === c)).toBe(true);
+      expect(groupNumbers.map((group) => region.serving(group).length)).toEqual(
+        groupNumbers.map(() => 1),
+      );
+    },
+  );
 });

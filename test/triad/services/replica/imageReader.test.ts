@@ -253,27 +253,31 @@ describe('the records of a group after truncation', () => {
     expect(() => stored.read()).toThrow(Malformed);
   });
 
-  it('store a large change in several records, which take effect together or not at all', () => {
-    const value = 'x'.repeat(1 << 20);
-    const command = (call: string): Command => ({ kind: 'write', call, key: 'k', value });
-    const stored = new StoredReplica();
-    stored.apply({ kind: 'append', command: command('a') });
-    const commands = Array.from({ length: 9 }, () => command('b'));
-    const ballot = { epoch: 1, round: 2, replica: 'a' };
-    stored.apply({ kind: 'join', ballot, keep: 1, commands });
-    expect(stored.records.length).toBeGreaterThan(4);
-    const allRecords = stored.records;
-    for (let survivingCount = 1; survivingCount < allRecords.length; survivingCount += 1) {
-      stored.records = allRecords.slice(0, survivingCount);
-      expect([stored.read().log.length, stored.read().logBallot.round]).toEqual([1, 0]);
-    }
-    stored.records = allRecords;
-    expect([stored.read().log.length, stored.read().logBallot.round]).toEqual([10, 2]);
-    stored.apply({ kind: 'commit', fraction: 1 });
-    stored.apply({ kind: 'truncate', fraction: 1 });
-    for (let removedCount = 0; removedCount < allRecords.length; removedCount += 1) {
-      stored.apply({ kind: 'checkpoint', fraction: 1 / (allRecords.length - removedCount) });
+  it(
+    'store a large change in several records, which take effect together or not at all',
+    { tags: 'slow' },
+    () => {
+      const value = 'x'.repeat(1 << 20);
+      const command = (call: string): Command => ({ kind: 'write', call, key: 'k', value });
+      const stored = new StoredReplica();
+      stored.apply({ kind: 'append', command: command('a') });
+      const commands = Array.from({ length: 9 }, () => command('b'));
+      const ballot = { epoch: 1, round: 2, replica: 'a' };
+      stored.apply({ kind: 'join', ballot, keep: 1, commands });
+      expect(stored.records.length).toBeGreaterThan(4);
+      const allRecords = stored.records;
+      for (let survivingCount = 1; survivingCount < allRecords.length; survivingCount += 1) {
+        stored.records = allRecords.slice(0, survivingCount);
+        expect([stored.read().log.length, stored.read().logBallot.round]).toEqual([1, 0]);
+      }
+      stored.records = allRecords;
       expect([stored.read().log.length, stored.read().logBallot.round]).toEqual([10, 2]);
-    }
-  });
+      stored.apply({ kind: 'commit', fraction: 1 });
+      stored.apply({ kind: 'truncate', fraction: 1 });
+      for (let removedCount = 0; removedCount < allRecords.length; removedCount += 1) {
+        stored.apply({ kind: 'checkpoint', fraction: 1 / (allRecords.length - removedCount) });
+        expect([stored.read().log.length, stored.read().logBallot.round]).toEqual([10, 2]);
+      }
+    },
+  );
 });

@@ -158,7 +158,7 @@ async function fillWithUnchosen(group: Group): Promise<string> {
 }
 
 describe('members with a large suffix that none of them knows to be chosen', () => {
-  it('still elect a leader, and lose none of it', { timeout: 300_000 }, async () => {
+  it('still elect a leader, and lose none of it', { tags: 'full', timeout: 300_000 }, async () => {
     const group = await Group.open();
     const oldLeader = await fillWithUnchosen(group);
     const { length } = group.replicaOn(oldLeader).state.log;

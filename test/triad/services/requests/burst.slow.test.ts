@@ -36,7 +36,7 @@ async function countOutcomes(
 }
 
 describe('a burst of writes', () => {
-  it('from one client is queued, and every write is applied', async () => {
+  it('from one client is queued, and every write is applied', { tags: 'full' }, async () => {
     const client = region.client('one', 60_000);
     const keys = Array.from({ length: 1_500 }, (_, i) => `k${i}`);
     expect(await countOutcomes(keys.map((key) => client.put(key, key)))).toEqual(
@@ -45,24 +45,28 @@ describe('a burst of writes', () => {
     client.close();
   });
 
-  it("from many clients is admitted up to the leader's limit, and the rest succeeds later", async () => {
-    const clients = Array.from({ length: 6 }, (_, i) => region.client(`c${i}`, 60_000));
-    const writes = clients.flatMap((client, i) =>
-      Array.from({ length: 300 }, (_, j) => client.put(`${i} ${j}`, 'v')),
-    );
-    const [leader] = region.serving(1);
-    const { replicas } = region.nodes.get(leader!)!;
-    let peakWaiting = 0;
-    const sampler = setInterval(() => {
-      peakWaiting = Math.max(peakWaiting, replicas.get(1)!.state.waiting.length);
-    }, 0);
-    expect(await countOutcomes(writes)).toEqual(new Map([['ok', writes.length]]));
-    clearInterval(sampler);
-    expect(peakWaiting).toBeLessThanOrEqual(writesInFlightMax);
-    for (const client of clients) client.close();
-  });
+  it(
+    "from many clients is admitted up to the leader's limit, and the rest succeeds later",
+    { tags: 'full' },
+    async () => {
+      const clients = Array.from({ length: 6 }, (_, i) => region.client(`c${i}`, 60_000));
+      const writes = clients.flatMap((client, i) =>
+        Array.from({ length: 300 }, (_, j) => client.put(`${i} ${j}`, 'v')),
+      );
+      const [leader] = region.serving(1);
+      const { replicas } = region.nodes.get(leader!)!;
+      let peakWaiting = 0;
+      const sampler = setInterval(() => {
+        peakWaiting = Math.max(peakWaiting, replicas.get(1)!.state.waiting.length);
+      }, 0);
+      expect(await countOutcomes(writes)).toEqual(new Map([['ok', writes.length]]));
+      clearInterval(sampler);
+      expect(peakWaiting).toBeLessThanOrEqual(writesInFlightMax);
+      for (const client of clients) client.close();
+    },
+  );
 
-  it('to a group without a leader does not delay other groups', async () => {
+  it('to a group without a leader does not delay other groups', { tags: 'full' }, async () => {
     await region.close();
     region = await SteppedRegion.start(3, leaseMs);
     await region.advance(5_000);

@@ -213,38 +213,46 @@ describe('a client', () => {
     client.close();
   });
 
-  it('lists every address that refuses connections, within its timeout', async () => {
-    const client = connect([nodeAt(deadPort), nodeAt(deadPort, 'n2')], 1, { timeoutMs: 1_000 });
-    const error = await errorOf(client.put('k', 'v'));
-    expect(error).toBeInstanceOf(Unavailable);
-    for (const id of ['n1', 'n2']) {
-      expect(error.message).toContain(`${id} at ${host}:${deadPort}: connect ECONNREFUSED`);
-    }
-    expect(error.message).toContain('in 1000 ms');
-    expect(error.message).toContain('check that the region is up');
-    client.close();
-  });
+  it(
+    'lists every address that refuses connections, within its timeout',
+    { tags: 'full' },
+    async () => {
+      const client = connect([nodeAt(deadPort), nodeAt(deadPort, 'n2')], 1, { timeoutMs: 1_000 });
+      const error = await errorOf(client.put('k', 'v'));
+      expect(error).toBeInstanceOf(Unavailable);
+      for (const id of ['n1', 'n2']) {
+        expect(error.message).toContain(`${id} at ${host}:${deadPort}: connect ECONNREFUSED`);
+      }
+      expect(error.message).toContain('in 1000 ms');
+      expect(error.message).toContain('check that the region is up');
+      client.close();
+    },
+  );
 
   // The operating system alone would wait two minutes for a connection whose packets are dropped.
-  it('reports a server that is not a node, and times out if that server is silent', async () => {
-    const silentServer = createServer();
-    const http = createHttpServer();
-    const ports = [await listen(silentServer), await listen(http)];
-    for (const port of ports) {
-      const client = connect([nodeAt(port)], 1, { timeoutMs: 1_000 });
-      const startedMs = realClock.nowMs();
-      const errors = [await errorOf(client.get('k')), await errorOf(client.put('k', 'v'))];
-      expect(realClock.nowMs() - startedMs).toBeLessThan(longTimeoutMs);
-      // The outcome of the write is unknown, because the client cannot tell what received it.
-      expect(errors.map(({ name }) => name)).toEqual([Unavailable.name, OutcomeUnknown.name]);
-      for (const { message } of errors) expect(message).toContain(`n1 at ${host}:${port}: `);
-      for (const { message } of errors) expect(message).toContain('not `http`');
-      client.close();
-    }
-    silentServer.close();
-    http.close();
-    http.closeAllConnections();
-  });
+  it(
+    'reports a server that is not a node, and times out if that server is silent',
+    { tags: 'full' },
+    async () => {
+      const silentServer = createServer();
+      const http = createHttpServer();
+      const ports = [await listen(silentServer), await listen(http)];
+      for (const port of ports) {
+        const client = connect([nodeAt(port)], 1, { timeoutMs: 1_000 });
+        const startedMs = realClock.nowMs();
+        const errors = [await errorOf(client.get('k')), await errorOf(client.put('k', 'v'))];
+        expect(realClock.nowMs() - startedMs).toBeLessThan(longTimeoutMs);
+        // The outcome of the write is unknown, because the client cannot tell what received it.
+        expect(errors.map(({ name }) => name)).toEqual([Unavailable.name, OutcomeUnknown.name]);
+        for (const { message } of errors) expect(message).toContain(`n1 at ${host}:${port}: `);
+        for (const { message } of errors) expect(message).toContain('not `http`');
+        client.close();
+      }
+      silentServer.close();
+      http.close();
+      http.closeAllConnections();
+    },
+  );
 
   it('throws if it is given no storage nodes or an invalid group count', () => {
     expect(() => connect([], 1)).toThrow('no storage node');

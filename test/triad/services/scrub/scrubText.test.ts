@@ -68,8 +68,12 @@ describe('the report of a scrub', () => {
   });
 });
 
-it('the report lists more lost segments than a function call can take as arguments', () => {
-  const archive = Array.from({ length: 200_000 }, () => differingGroup.archive[0]!);
-  const text = formatScrubReport({ region: 'local', groups: [{ ...differingGroup, archive }] });
-  expect(text).toContain('0 groups equal, 1 differ');
-});
+it(
+  'the report lists more lost segments than a function call can take as arguments',
+  { tags: 'slow' },
+  () => {
+    const archive = Array.from({ length: 200_000 }, () => differingGroup.archive[0]!);
+    const text = formatScrubReport({ region: 'local', groups: [{ ...differingGroup, archive }] });
+    expect(text).toContain('0 groups equal, 1 differ');
+  },
+);

@@ -115,24 +115,28 @@ describe('the archive', () => {
     expect(await new Archive(store).add(group, entriesOf(1, 3))).toBe(3);
   });
 
-  it('detects every flipped bit, and never returns anything but the chosen entries', async () => {
-    const { disk } = await createArchive();
-    let flipCount = 0;
-    for (const [name, { cached }] of disk.files) {
-      for (let at = 0; at < cached.length; at += 1) {
-        const copy = disk.afterCrash(() => true);
-        const content = copy.files.get(name)?.cached;
-        if (content === undefined) throw new Error('the object is there');
-        content[at] = (content[at] ?? 0) ^ (1 << (at % 8));
-        const archive = new Archive(diskStore(copy));
-        expect((await archive.verify(group)).length).toBeGreaterThan(0);
-        const found = await readSlots(archive, 1, 12).catch(() => expectedEntries);
-        expect(found).toEqual(expectedEntries);
-        flipCount += 1;
+  it(
+    'detects every flipped bit, and never returns anything but the chosen entries',
+    { tags: 'full' },
+    async () => {
+      const { disk } = await createArchive();
+      let flipCount = 0;
+      for (const [name, { cached }] of disk.files) {
+        for (let at = 0; at < cached.length; at += 1) {
+          const copy = disk.afterCrash(() => true);
+          const content = copy.files.get(name)?.cached;
+          if (content === undefined) throw new Error('the object is there');
+          content[at] = (content[at] ?? 0) ^ (1 << (at % 8));
+          const archive = new Archive(diskStore(copy));
+          expect((await archive.verify(group)).length).toBeGreaterThan(0);
+          const found = await readSlots(archive, 1, 12).catch(() => expectedEntries);
+          expect(found).toEqual(expectedEntries);
+          flipCount += 1;
+        }
       }
-    }
-    expect(flipCount).toBeGreaterThan(500);
-  });
+      expect(flipCount).toBeGreaterThan(500);
+    },
+  );
 
   it('detects every lost segment, and repairs it from a live replica', async () => {
     for (const [first, last] of [
@@ -260,44 +264,51 @@ describe('the archive', () => {
     }
   });
 
-  it('keeps its manifest bounded in size, and reads only the pages that a request needs', async () => {
-    const disk = new SimulatedDisk();
-    const fetchedNames: string[] = [];
-    const store = diskStore(disk);
-    const archive = new Archive({
-      ...store,
-      get: (name) => (fetchedNames.push(name), store.get(name)),
-    });
-    const segments = 1_500;
-    let largestManifestBytes = 0;
-    for (let slot = 1; slot <= segments; slot += 1) {
-      expect(
-        await archive.add(group, entriesOf(slot, slot), { marks: [{ slot, atMs: 10 * slot }] }),
-      ).toBe(slot);
-      largestManifestBytes = Math.max(
-        largestManifestBytes,
-        disk.files.get(manifestName(group))!.cached.length,
-      );
-    }
-    expect(largestManifestBytes).toBeLessThan(32_000);
-    expect(await archive.verify(group)).toEqual([]);
-    for (const slot of [1, 127, 128, 129, 700, 1_499]) {
-      expect(await archive.slotAt(group, 10 * slot + 9)).toBe(slot);
-      fetchedNames.length = 0;
-      expect(await readSlots(archive, slot, slot)).toEqual([
-        `${slot}:key-${slot % 7}=value of ${slot}`,
+  it(
+    'keeps its manifest bounded in size, and reads only the pages that a request needs',
+    { tags: 'full' },
+    async () => {
+      const disk = new SimulatedDisk();
+      const fetchedNames: string[] = [];
+      const store = diskStore(disk);
+      const archive = new Archive({
+        ...store,
+        get: (name) => (fetchedNames.push(name), store.get(name)),
+      });
+      const segments = 1_500;
+      let largestManifestBytes = 0;
+      for (let slot = 1; slot <= segments; slot += 1) {
+        expect(
+          await archive.add(group, entriesOf(slot, slot), { marks: [{ slot, atMs: 10 * slot }] }),
+        ).toBe(slot);
+        largestManifestBytes = Math.max(
+          largestManifestBytes,
+          disk.files.get(manifestName(group))!.cached.length,
+        );
+      }
+      expect(largestManifestBytes).toBeLessThan(32_000);
+      expect(await archive.verify(group)).toEqual([]);
+      for (const slot of [1, 127, 128, 129, 700, 1_499]) {
+        expect(await archive.slotAt(group, 10 * slot + 9)).toBe(slot);
+        fetchedNames.length = 0;
+        expect(await readSlots(archive, slot, slot)).toEqual([
+          `${slot}:key-${slot % 7}=value of ${slot}`,
+        ]);
+        expect(fetchedNames.length).toBeLessThanOrEqual(4);
+      }
+      expect(await archive.slotAt(group, 9)).toBe(0);
+      const [page = ''] = (await disk.list()).filter((name) => name.endsWith('.page1'));
+      await disk.remove(page);
+      expect(await archive.verify(group)).toEqual([{ kind: 'manifest', first: 1, last: 128 }]);
+      expect([await archive.rebuildManifest(group), await archive.verify(group)]).toEqual([
+        true,
+        [],
       ]);
-      expect(fetchedNames.length).toBeLessThanOrEqual(4);
-    }
-    expect(await archive.slotAt(group, 9)).toBe(0);
-    const [page = ''] = (await disk.list()).filter((name) => name.endsWith('.page1'));
-    await disk.remove(page);
-    expect(await archive.verify(group)).toEqual([{ kind: 'manifest', first: 1, last: 128 }]);
-    expect([await archive.rebuildManifest(group), await archive.verify(group)]).toEqual([true, []]);
-    await disk.remove(archiveSegmentName(group, 3, 3));
-    await disk.remove((await disk.list()).find((name) => name.endsWith('.page1'))!);
-    expect(await archive.rebuildManifest(group)).toBe(false);
-  });
+      await disk.remove(archiveSegmentName(group, 3, 3));
+      await disk.remove((await disk.list()).find((name) => name.endsWith('.page1'))!);
+      expect(await archive.rebuildManifest(group)).toBe(false);
+    },
+  );
 
   it('does not know the times of slots that were archived before times were recorded', async () => {
     const { archive } = await createArchive();

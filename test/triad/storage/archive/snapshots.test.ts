@@ -86,20 +86,24 @@ describe('a snapshot', () => {
     expect(await snapshots.slots()).toEqual([]);
   });
 
-  it('is copied to another archive as it is read, and is listed there only once complete', async () => {
-    const [{ archive }, other] = [await createArchive(10), await createArchive(10)];
-    const [from, to] = [archive.snapshots(group), other.archive.snapshots(group)];
-    async function* parts(): AsyncGenerator<{ key: Buffer; value: Buffer }> {
-      for (const key of 'abc') yield { key: Buffer.from(key), value: Buffer.alloc(4 << 20, key) };
-    }
-    await from.add({ slot: 10, sum: '', items: 3, bytes: 3 }, parts());
-    for await (const _ of from.items(10, to)) break;
-    expect(await to.slots()).toEqual([]);
-    const keys: string[] = [];
-    for await (const { key } of from.items(10, to)) keys.push(key.toString());
-    expect([keys.join(''), await to.isIntact(10)]).toEqual(['abc', true]);
-    expect(await to.readDescriptor(10)).toEqual(await from.readDescriptor(10));
-  });
+  it(
+    'is copied to another archive as it is read, and is listed there only once complete',
+    { tags: 'slow' },
+    async () => {
+      const [{ archive }, other] = [await createArchive(10), await createArchive(10)];
+      const [from, to] = [archive.snapshots(group), other.archive.snapshots(group)];
+      async function* parts(): AsyncGenerator<{ key: Buffer; value: Buffer }> {
+        for (const key of 'abc') yield { key: Buffer.from(key), value: Buffer.alloc(4 << 20, key) };
+      }
+      await from.add({ slot: 10, sum: '', items: 3, bytes: 3 }, parts());
+      for await (const _ of from.items(10, to)) break;
+      expect(await to.slots()).toEqual([]);
+      const keys: string[] = [];
+      for await (const { key } of from.items(10, to)) keys.push(key.toString());
+      expect([keys.join(''), await to.isIntact(10)]).toEqual(['abc', true]);
+      expect(await to.readDescriptor(10)).toEqual(await from.readDescriptor(10));
+    },
+  );
 
   it('rejects an intact part that belongs to another snapshot of the same slot', async () => {
     const [original, other] = [await createArchive(10, [10]), await createArchive(10)];

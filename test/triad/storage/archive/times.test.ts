@@ -50,22 +50,26 @@ it('a lookup does not report a group as empty when its manifest and first segmen
   expect(await slotsAt(archive, [3])).toEqual([undefined]);
 });
 
-it('a lookup fails for times in a rebuilt manifest page, and finds other times without listing old objects', async () => {
-  const store = diskStore(memoryDisk());
-  const archive = await addSlots(store, 1, 390);
-  const pages = (await store.list('group-')).filter((name) => name.endsWith('.page1'));
-  await store.delete(pages[1]!);
-  expect(await archive.rebuildManifest(group)).toBe(true);
+it(
+  'a lookup fails for times in a rebuilt manifest page, and finds other times without listing old objects',
+  { tags: 'slow' },
+  async () => {
+    const store = diskStore(memoryDisk());
+    const archive = await addSlots(store, 1, 390);
+    const pages = (await store.list('group-')).filter((name) => name.endsWith('.page1'));
+    await store.delete(pages[1]!);
+    expect(await archive.rebuildManifest(group)).toBe(true);
 
-  let longestListing = 0;
-  const list: ObjectStore['list'] = async (...args) => {
-    const names = await store.list(...args);
-    longestListing = Math.max(longestListing, names.length);
-    return names;
-  };
-  const slots = await slotsAt(new Archive({ ...store, list }), [127, 129, 256, 257]);
-  expect([slots, longestListing]).toEqual([[127, undefined, undefined, 257], 128]);
-});
+    let longestListing = 0;
+    const list: ObjectStore['list'] = async (...args) => {
+      const names = await store.list(...args);
+      longestListing = Math.max(longestListing, names.length);
+      return names;
+    };
+    const slots = await slotsAt(new Archive({ ...store, list }), [127, 129, 256, 257]);
+    expect([slots, longestListing]).toEqual([[127, undefined, undefined, 257], 128]);
+  },
+);
 
 it('a lookup succeeds when one segment is not listed yet, but not when the manifest is outdated', async () => {
   const store = diskStore(memoryDisk());

@@ -57,7 +57,7 @@ describe.each([
   const sizeOf = (engine: Engine, extent?: Extent): Promise<GroupSize> =>
     groupSize(engine, 7, { extent, splittableBytesMin: 1, scanBytesMax });
 
-  it('is known, and the median key hash divides it in half', async () => {
+  it('is known, and the median key hash divides it in half', { tags: 'full' }, async () => {
     const count = 8_000;
     const engine = await createEngine();
     const store = await createStore(engine, count, false);

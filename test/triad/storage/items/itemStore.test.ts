@@ -268,42 +268,46 @@ describe('the item store on a disk', () => {
     }
   });
 
-  it('never serves a corrupted value, and its checksum reveals the corruption', async () => {
-    const folder = newFolder();
-    const store = await ItemStore.open(await onDisk(folder), options);
-    const keys = Array.from({ length: 300 }, (_, i) => `key-${i}`);
-    store.apply(1, {
-      first: 1,
-      last: 1,
-      writes: keys.map((key) => write(key, `value of ${key}`.repeat(9))),
-    });
-    await store.commit();
-    const { sum } = await store.checksum(1);
-    await store.close();
-    // Reopening moves the contents of LevelDB's journal into tables.
-    await (await ItemStore.open(await onDisk(folder), options)).close();
-    const files = readdirSync(join(folder, 'items')).filter((file) => file.endsWith('.ldb'));
-    expect(files.length).toBeGreaterThan(0);
-    let detectedCount = 0;
-    let flipCount = 0;
-    for (const file of files) {
-      const bytes = readFileSync(join(folder, 'items', file));
-      for (let at = 0; at < bytes.length; at += Math.ceil(bytes.length / 40)) {
-        const copy = newFolder();
-        cpSync(folder, copy, { recursive: true });
-        const flipped = Buffer.from(bytes);
-        flipped[at] = (flipped[at] ?? 0) ^ 0x10;
-        writeFileSync(join(copy, 'items', file), flipped);
-        flipCount += 1;
-        const outcome = await readAndChecksum(copy, keys);
-        expect(outcome.wrongReads).toBe(0);
-        if (outcome.sum !== sum) detectedCount += 1;
-        rmSync(copy, { recursive: true });
+  it(
+    'never serves a corrupted value, and its checksum reveals the corruption',
+    { tags: 'slow' },
+    async () => {
+      const folder = newFolder();
+      const store = await ItemStore.open(await onDisk(folder), options);
+      const keys = Array.from({ length: 300 }, (_, i) => `key-${i}`);
+      store.apply(1, {
+        first: 1,
+        last: 1,
+        writes: keys.map((key) => write(key, `value of ${key}`.repeat(9))),
+      });
+      await store.commit();
+      const { sum } = await store.checksum(1);
+      await store.close();
+      // Reopening moves the contents of LevelDB's journal into tables.
+      await (await ItemStore.open(await onDisk(folder), options)).close();
+      const files = readdirSync(join(folder, 'items')).filter((file) => file.endsWith('.ldb'));
+      expect(files.length).toBeGreaterThan(0);
+      let detectedCount = 0;
+      let flipCount = 0;
+      for (const file of files) {
+        const bytes = readFileSync(join(folder, 'items', file));
+        for (let at = 0; at < bytes.length; at += Math.ceil(bytes.length / 40)) {
+          const copy = newFolder();
+          cpSync(folder, copy, { recursive: true });
+          const flipped = Buffer.from(bytes);
+          flipped[at] = (flipped[at] ?? 0) ^ 0x10;
+          writeFileSync(join(copy, 'items', file), flipped);
+          flipCount += 1;
+          const outcome = await readAndChecksum(copy, keys);
+          expect(outcome.wrongReads).toBe(0);
+          if (outcome.sum !== sum) detectedCount += 1;
+          rmSync(copy, { recursive: true });
+        }
       }
-    }
-    // A flip in bytes that are never read, such as an unused filter block, changes no content.
-    expect(detectedCount / flipCount).toBeGreaterThan(0.8);
-  });
+      // A flip in bytes that are never read, such as an unused filter block, changes no content.
+      expect(detectedCount / flipCount).toBeGreaterThan(0.8);
+    },
+  );
 
   async function readAndChecksum(
     folder: string,

@@ -43,7 +43,7 @@ class LyingDisk extends SimulatedDisk {
 describe('a machine crash', () => {
   it(
     'preserves every acknowledged entry of a group, unless the group is quarantined as torn',
-    { timeout },
+    { tags: 'full', timeout },
     async () => {
       const { up, quarantined, faults } = await enumerateStates(statesMin, { workloads });
       expect(faults).toEqual([]);

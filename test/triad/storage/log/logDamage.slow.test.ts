@@ -90,7 +90,7 @@ const segmentsOf = (disk: SimulatedDisk): string[] =>
 describe('damage at rest', () => {
   it(
     'to any bit of any file is detected, and no corrupted entry is delivered',
-    { timeout },
+    { tags: 'full', timeout },
     async () => {
       const { disk, submitted } = await writeFixedLog();
       const outcomes = new Map<string, number>();
@@ -146,28 +146,32 @@ describe('damage at rest', () => {
     }
   });
 
-  it('that zeroes a sector or overwrites it with another is detected', async () => {
-    const { disk, submitted } = await runWorkload(new SimulatedDisk(), longWorkload, -1);
-    const files = [...disk.files].map(([name, { durable }]) => ({ name, bytes: durable }));
-    const sectors = files.flatMap(({ name, bytes }) =>
-      Array.from({ length: Math.ceil(bytes.length / sectorBytes) }, (_, index) => {
-        const offset = index * sectorBytes;
-        return { name, at: offset, bytes: bytes.subarray(offset, offset + sectorBytes) };
-      }),
-    );
-    const zeros = Buffer.alloc(sectorBytes);
-    let damageCount = 0;
-    for (const { name, at: offset, bytes } of sectors) {
-      for (const other of [zeros, ...sectors.map((sector) => sector.bytes)]) {
-        const replacement = Buffer.concat([other, zeros]).subarray(0, bytes.length);
-        if (replacement.equals(bytes)) continue;
-        damageCount += 1;
-        const copy = copyWithDamage(disk, name, (content) => content.set(replacement, offset));
-        expect(await detectionOutcome(copy, submitted)).toBe('detected');
+  it(
+    'that zeroes a sector or overwrites it with another is detected',
+    { tags: 'full' },
+    async () => {
+      const { disk, submitted } = await runWorkload(new SimulatedDisk(), longWorkload, -1);
+      const files = [...disk.files].map(([name, { durable }]) => ({ name, bytes: durable }));
+      const sectors = files.flatMap(({ name, bytes }) =>
+        Array.from({ length: Math.ceil(bytes.length / sectorBytes) }, (_, index) => {
+          const offset = index * sectorBytes;
+          return { name, at: offset, bytes: bytes.subarray(offset, offset + sectorBytes) };
+        }),
+      );
+      const zeros = Buffer.alloc(sectorBytes);
+      let damageCount = 0;
+      for (const { name, at: offset, bytes } of sectors) {
+        for (const other of [zeros, ...sectors.map((sector) => sector.bytes)]) {
+          const replacement = Buffer.concat([other, zeros]).subarray(0, bytes.length);
+          if (replacement.equals(bytes)) continue;
+          damageCount += 1;
+          const copy = copyWithDamage(disk, name, (content) => content.set(replacement, offset));
+          expect(await detectionOutcome(copy, submitted)).toBe('detected');
+        }
       }
-    }
-    expect(damageCount).toBeGreaterThan(100);
-  });
+      expect(damageCount).toBeGreaterThan(100);
+    },
+  );
 
   it('to both copies of the manifest makes opening fail without touching any file', async () => {
     const { disk } = await writeFixedLog();

@@ -58,33 +58,38 @@ async function repairLog(log: LogFile): Promise<void> {
 }
 
 describe('a scrub of an open log', () => {
-  it('finds a flip in any byte of any file, and after repair the log reopens clean', async () => {
-    const intactDisk = new SimulatedDisk();
-    await openSmallLog(intactDisk);
-    expect(intactDisk.files.size).toBe(5);
-    const problems: string[] = [];
-    for (const [name, { cached }] of intactDisk.files) {
-      for (let offset = 0; offset < cached.length; offset += 1) {
-        const disk = new SimulatedDisk();
-        const log = await openSmallLog(disk);
-        flipBit(disk, name, offset);
-        await runScrub(log);
-        if (log.scrub.corruptFiles.join() !== name) problems.push(`${name} ${offset} is not found`);
-        await repairLog(log);
-        const recovered = new RecoveredEntries();
-        const { onRecord } = recovered;
-        const { mode, repaired } = await LogFile.open(disk.copy(), {
-          ...smallOptions,
-          onRecord,
-        });
-        const isIntact =
-          mode === 'up' && repaired.length === 0 && recovered.lastSlotOf(0) === lastSlot;
-        if (!isIntact || log.scrub.corruptFiles.length > 0)
-          problems.push(`${name} ${offset} is not repaired`);
+  it(
+    'finds a flip in any byte of any file, and after repair the log reopens clean',
+    { tags: 'full' },
+    async () => {
+      const intactDisk = new SimulatedDisk();
+      await openSmallLog(intactDisk);
+      expect(intactDisk.files.size).toBe(5);
+      const problems: string[] = [];
+      for (const [name, { cached }] of intactDisk.files) {
+        for (let offset = 0; offset < cached.length; offset += 1) {
+          const disk = new SimulatedDisk();
+          const log = await openSmallLog(disk);
+          flipBit(disk, name, offset);
+          await runScrub(log);
+          if (log.scrub.corruptFiles.join() !== name)
+            problems.push(`${name} ${offset} is not found`);
+          await repairLog(log);
+          const recovered = new RecoveredEntries();
+          const { onRecord } = recovered;
+          const { mode, repaired } = await LogFile.open(disk.copy(), {
+            ...smallOptions,
+            onRecord,
+          });
+          const isIntact =
+            mode === 'up' && repaired.length === 0 && recovered.lastSlotOf(0) === lastSlot;
+          if (!isIntact || log.scrub.corruptFiles.length > 0)
+            problems.push(`${name} ${offset} is not repaired`);
+        }
       }
-    }
-    expect(problems).toEqual([]);
-  });
+      expect(problems).toEqual([]);
+    },
+  );
 
   it.each<[string, (disk: SimulatedDisk, name: string) => unknown]>([
     ['is gone', (disk, name) => disk.remove(name)],

@@ -34,7 +34,7 @@ describe.skipIf(!hasJava)('an audit', () => {
     ['StartsFull', plain, deskCfg(2, 'PROPERTY StartsFull')],
     ['Bounded', plain, deskCfg(2, 'INVARIANT Bounded')],
     ['OftenFalseStep', deskCfg(4), deskCfg(4, 'PROPERTY OftenFalseStep')],
-  ])('finds a difference: %s', async (cause, searched, audited) => {
+  ])('finds a difference: %s', { tags: 'full' }, async (cause, searched, audited) => {
     const { status, reason } = await auditDesk(await searchDesk(searched), audited);
     expect([status, reason]).toEqual(['differed', expect.stringContaining(cause)]);
   });
@@ -44,11 +44,15 @@ describe.skipIf(!hasJava)('an audit', () => {
     expect(audit.status).toBe('failed');
   });
 
-  it.each(faults.filter(({ isQuick }) => isQuick))('exposes $name', async (fault) => {
-    const cfg = deskCfg(5, fault.sections);
-    const search = await searchDesk(cfg, fault.options, await faultyEngine(fault.mutation));
-    expect((await auditDesk(search, cfg)).status).toBe('differed');
-  });
+  it.each(faults.filter(({ isQuick }) => isQuick))(
+    'exposes $name',
+    { tags: 'full' },
+    async (fault) => {
+      const cfg = deskCfg(5, fault.sections);
+      const search = await searchDesk(cfg, fault.options, await faultyEngine(fault.mutation));
+      expect((await auditDesk(search, cfg)).status).toBe('differed');
+    },
+  );
 });
 
 it('can still seed every fault', () => {

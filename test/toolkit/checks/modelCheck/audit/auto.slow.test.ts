@@ -39,7 +39,7 @@ function ring(sections = '', size = 100_000): ModelFiles {
 }
 
 describe.skipIf(!hasJava)('the checker auto', () => {
-  it('does not let a cached audit stand for a search', async () => {
+  it('does not let a cached audit stand for a search', { tags: 'full' }, async () => {
     const cached = { ...options, cache: new Cache({ folder: join(folder, 'cache') }) };
     const { secondOpinion } = await checkModel(ring(), cached);
     expect(secondOpinion).toMatchObject({ status: 'agreed', audit: { status: 'confirmed' } });
@@ -55,13 +55,21 @@ describe.skipIf(!hasJava)('the checker auto', () => {
     expect(foundBy).toBeUndefined();
   });
 
-  it('does not say that the checkers agree if TLC passes the model after a difference', async () => {
-    const check = await faultyCheckModel(['search/successorLookup.js', 'this.#store.find()', '-1']);
-    const { search, secondOpinion, findings } = await check(ring(), options);
-    expect(search).toMatchObject({ verdict: 'ok', checker: 'tlc' });
-    expect(secondOpinion).toMatchObject({ status: 'unavailable', audit: { status: 'differed' } });
-    expect(findings.gaps.map(({ id }) => id)).toContain('tlc-only');
-  });
+  it(
+    'does not say that the checkers agree if TLC passes the model after a difference',
+    { tags: 'full' },
+    async () => {
+      const check = await faultyCheckModel([
+        'search/successorLookup.js',
+        'this.#store.find()',
+        '-1',
+      ]);
+      const { search, secondOpinion, findings } = await check(ring(), options);
+      expect(search).toMatchObject({ verdict: 'ok', checker: 'tlc' });
+      expect(secondOpinion).toMatchObject({ status: 'unavailable', audit: { status: 'differed' } });
+      expect(findings.gaps.map(({ id }) => id)).toContain('tlc-only');
+    },
+  );
 
   it('lets TLC decide beside an engine that is slower in the trial', async () => {
     const idle = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5)';

@@ -28,7 +28,7 @@ afterEach(() =>
 afterAll(() => mail.toy.remove());
 
 describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
-  it('does not prevent the command from exiting after the report', async () => {
+  it('does not prevent the command from exiting after the report', { tags: 'full' }, async () => {
     assertBuildIsFresh();
     const args = ['replay', 'mail/Mail.tla', '--exec', adapter('crashes')];
     const bisim = mail.toy.start(args, { TLA2TOOLS_JAR: (await testJar()).path });
@@ -36,13 +36,13 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
     expect((await waitForExit(bisim)).exitCode).toBe(1);
   });
 
-  it('is killed if it hangs', async () => {
+  it('is killed if it hangs', { tags: 'full' }, async () => {
     const { failure } = await mail.replay(adapter('hangs', 'impatient'));
     expect(failure).toMatchObject({ kind: 'no-answer', action: 'Read' });
     expect(failure!.text).toMatch(/was killed\nits last output:\n {2}\| waiting for a lock/);
   });
 
-  it('is advised to flush stdout if its replies never arrive', async () => {
+  it('is advised to flush stdout if its replies never arrive', { tags: 'full' }, async () => {
     const { failure } = await mail.replay(adapter('no-flush', 'greets', 'impatient'));
     expect(failure!.summary).toContain('flush stdout after each request');
   });
@@ -58,6 +58,7 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
     ['SIGKILL', null],
   ] as const)(
     'is killed with its child processes when Bisim receives %s',
+    { tags: 'full' },
     async (signal, exitCode) => {
       assertBuildIsFresh();
       mail.clearLogs();
@@ -82,7 +83,7 @@ describe('an adapter that does not complete the handshake', () => {
     expect(sendRequestSpy).not.toHaveBeenCalled();
   });
 
-  it('is a usage error if it does not flush', async () => {
+  it('is a usage error if it does not flush', { tags: 'full' }, async () => {
     const command = adapter('no-flush', 'impatient');
     const { exitCode, stderr } = await mail.run(['replay', 'mail/Mail.tla', '--exec', command]);
     expect(stderr).toContain('flush stdout after each request');

@@ -13,18 +13,22 @@ afterEach(() => expect(mail.runningProcessIds()).toEqual([]));
 afterAll(() => mail.toy.remove());
 
 describe.skipIf(!hasJava)('replay through an adapter', () => {
-  it('replays every edge in one process, with one request for all steps of a path', async () => {
-    const { exitCode, report } = await mail.replay(adapter(), '--steps', '300');
-    expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges, cached: false });
-    expect(exitCode).toBe(0);
-    // Known-bad cases are deliberately corrupted models that replay must reject.
-    expect(report.knownBad.length).toBeGreaterThanOrEqual(2);
-    const requests = mail.readLines('requests');
-    const countRequests = (prefix: string): number =>
-      requests.filter((r) => r.startsWith(prefix)).length;
-    expect(countRequests('{"start"')).toBeLessThanOrEqual(report.paths + 10);
-    expect(countRequests('{"steps"')).toBeLessThanOrEqual(countRequests('{"start"') + 10);
-  });
+  it(
+    'replays every edge in one process, with one request for all steps of a path',
+    { tags: 'full' },
+    async () => {
+      const { exitCode, report } = await mail.replay(adapter(), '--steps', '300');
+      expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges, cached: false });
+      expect(exitCode).toBe(0);
+      // Known-bad cases are deliberately corrupted models that replay must reject.
+      expect(report.knownBad.length).toBeGreaterThanOrEqual(2);
+      const requests = mail.readLines('requests');
+      const countRequests = (prefix: string): number =>
+        requests.filter((r) => r.startsWith(prefix)).length;
+      expect(countRequests('{"start"')).toBeLessThanOrEqual(report.paths + 10);
+      expect(countRequests('{"steps"')).toBeLessThanOrEqual(countRequests('{"start"') + 10);
+    },
+  );
 
   it('sends the adapter the values that an action picks from the state, such as the message to receive', async () => {
     await mail.replay(adapter(), ...toursMode);
@@ -43,7 +47,7 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
     expect(mail.readLines('pids').length).toBeGreaterThan(1);
   });
 
-  it('sends the picked values in simulated behaviours too', async () => {
+  it('sends the picked values in simulated behaviours too', { tags: 'full' }, async () => {
     const { report } = await mail.replay(adapter(), '--mode', 'simulation', '--num', '20');
     expect(report).toMatchObject({ verdict: 'ok', paths: 20 });
   });

@@ -11,12 +11,16 @@ afterAll(() => mail.toy.remove());
 
 describe.skipIf(!hasJava)('guided walks through an adapter', () => {
   // The adapter throws if it is asked to receive a message that was never sent.
-  it.each(['', 'hides', 'chooses'])('pass correct code with the option "%s"', async (option) => {
-    const { report } = await mail.replay(adapter(option), ...guided);
-    expect(report).toMatchObject({ verdict: 'ok', steps: 300 });
-    expect(report.guided!.actions.filter(({ taken }) => taken === 0)).toEqual([]);
-    expect(report.knownBad.map(({ rejected }) => rejected)).toEqual([true, true]);
-  });
+  it.each(['', 'hides', 'chooses'])(
+    'pass correct code with the option "%s"',
+    { tags: 'full' },
+    async (option) => {
+      const { report } = await mail.replay(adapter(option), ...guided);
+      expect(report).toMatchObject({ verdict: 'ok', steps: 300 });
+      expect(report.guided!.actions.filter(({ taken }) => taken === 0)).toEqual([]);
+      expect(report.knownBad.map(({ rejected }) => rejected)).toEqual([true, true]);
+    },
+  );
 
   it.each([
     ['lax', 'forbidden', 'Receive', 3],
@@ -31,7 +35,7 @@ describe.skipIf(!hasJava)('guided walks through an adapter', () => {
     expect(again.failure).toMatchObject({ kind, action });
   });
 
-  it('run from models.json, and never from the cache', async () => {
+  it('run from models.json, and never from the cache', { tags: 'full' }, async () => {
     const row = { model: 'Mail', cfg: 'Mail.cfg', mode: 'guided', guided: { steps: 100 } };
     const config = { parallel: 1, rooms: [{ specs: 'mail', exec: adapter() }] };
     mail.toy.write({
@@ -53,7 +57,7 @@ describe.skipIf(!hasJava)('simulation through an adapter', () => {
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Receive', steps: 3 });
   });
 
-  it('accepts correct code with hidden variables', async () => {
+  it('accepts correct code with hidden variables', { tags: 'full' }, async () => {
     const { report } = await mail.replay(adapter('hides'), ...simulation);
     expect(report.verdict).toBe('ok');
     expect(report.refusalsSkipped).toBeUndefined();

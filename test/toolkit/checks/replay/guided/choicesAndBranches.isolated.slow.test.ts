@@ -98,26 +98,34 @@ async function run(binding: object, options: ReplayBindingOptions): Promise<Repl
 const guided = { mode: 'guided', steps: 300, depth: 20, save: 'saved' } as const;
 
 describe.skipIf(!hasJava)('guided walks', () => {
-  it('save a failure with their choices, of which there are more than restarts', async () => {
-    const faulty = dial((state) => state.turns >= 5 && state.dial > 120);
-    const [failure] = (await run(faulty, guided)).failures;
-    expect(failure).toMatchObject({ kind: 'forbidden', action: 'Turn', steps: 5 });
-    const traces = [failure!.saved!];
-    const again = await run(faulty, { traces });
-    expect(again.failures).toMatchObject([{ kind: 'forbidden', action: 'Turn' }]);
-    expect(replayText(again, true)).toMatch(/^ +Reset +0 +of 0 +never taken$/m);
-  });
+  it(
+    'save a failure with their choices, of which there are more than restarts',
+    { tags: 'full' },
+    async () => {
+      const faulty = dial((state) => state.turns >= 5 && state.dial > 120);
+      const [failure] = (await run(faulty, guided)).failures;
+      expect(failure).toMatchObject({ kind: 'forbidden', action: 'Turn', steps: 5 });
+      const traces = [failure!.saved!];
+      const again = await run(faulty, { traces });
+      expect(again.failures).toMatchObject([{ kind: 'forbidden', action: 'Turn' }]);
+      expect(replayText(again, true)).toMatch(/^ +Reset +0 +of 0 +never taken$/m);
+    },
+  );
 
-  it('do not blame timing for a failure that earlier refusals cause', async () => {
-    const [failure] = (
-      await run(
-        dial(({ refusals }) => refusals > 3),
-        guided,
-      )
-    ).failures;
-    expect(failure!.text).toContain('together with the calls that the code refused');
-    expect(failure!.path).toHaveLength(3);
-  });
+  it(
+    'do not blame timing for a failure that earlier refusals cause',
+    { tags: 'full' },
+    async () => {
+      const [failure] = (
+        await run(
+          dial(({ refusals }) => refusals > 3),
+          guided,
+        )
+      ).failures;
+      expect(failure!.text).toContain('together with the calls that the code refused');
+      expect(failure!.path).toHaveLength(3);
+    },
+  );
 
   it('name the branches that no step of the code passed through', async () => {
     const report = await run(dial(), guided);

@@ -65,24 +65,28 @@ describe.skipIf(!hasJava).each([
   ['pure', pureMail],
   ['running', runningMail],
 ] as const)('guided walks of %s code', (_kind, mailWith) => {
-  it('pass correct code, report their coverage, and reject a corrupted model', async () => {
-    const report = await walk(mailWith());
-    expect(report).toMatchObject({ verdict: 'ok', mode: 'guided', steps: 250, cached: false });
-    expect(report.guided).toMatchObject({
-      exhaustive: false,
-      endedBy: 'steps',
-      checked: ['Ordered', 'Grows'],
-      unchecked: ['Drains'],
-    });
-    expect(report.guided!.guards.map(({ line }) => line)).toEqual([9, 15, 16]);
-    // Known-bad cases are deliberately corrupted models that the walk must reject.
-    expect(report.knownBad.map(({ rejected }) => rejected)).toEqual([true, true]);
-    const text = replayText(report);
-    expect(text).toMatch(
-      /not exhaustive: [\d,]+ states visited, 3 of 3 actions taken, 3 of 3 guards/,
-    );
-    expect(replayEnding(report).summary).toMatch(/^mail on Mail: ran a sample of /);
-  });
+  it(
+    'pass correct code, report their coverage, and reject a corrupted model',
+    { tags: 'full' },
+    async () => {
+      const report = await walk(mailWith());
+      expect(report).toMatchObject({ verdict: 'ok', mode: 'guided', steps: 250, cached: false });
+      expect(report.guided).toMatchObject({
+        exhaustive: false,
+        endedBy: 'steps',
+        checked: ['Ordered', 'Grows'],
+        unchecked: ['Drains'],
+      });
+      expect(report.guided!.guards.map(({ line }) => line)).toEqual([9, 15, 16]);
+      // Known-bad cases are deliberately corrupted models that the walk must reject.
+      expect(report.knownBad.map(({ rejected }) => rejected)).toEqual([true, true]);
+      const text = replayText(report);
+      expect(text).toMatch(
+        /not exhaustive: [\d,]+ states visited, 3 of 3 actions taken, 3 of 3 guards/,
+      );
+      expect(replayEnding(report).summary).toMatch(/^mail on Mail: ran a sample of /);
+    },
+  );
 
   // Each case has a seeded bug, the kind of failure and the length of the shrunk path. The bugs
   // need six sent messages, and only three fit in flight, so the path has six sends and three or
@@ -92,7 +96,7 @@ describe.skipIf(!hasJava).each([
     ['stalls', 'missing', 10],
     ['miscounts', 'forbidden', 10],
     ['throws', 'threw', 9],
-  ])('find code that %s, and shrink the failure', async (bug, kind, length) => {
+  ])('find code that %s, and shrink the failure', { tags: 'full' }, async (bug, kind, length) => {
     const { verdict, failures } = await walk(mailWith(bug), { steps: 20_000 });
     expect(verdict).toBe('violation');
     expect(failures).toMatchObject([{ kind, action: 'Send' }]);
@@ -109,11 +113,15 @@ describe.skipIf(!hasJava).each([
     expect(failures[0]!.path).toHaveLength(length);
   });
 
-  it.each(['Constrained', 'Bounded'])('stay within the bounds of %s.cfg', async (cfg) => {
-    expect(await walk(mailWith('throws'), { cfg })).toMatchObject({ verdict: 'ok', steps: 250 });
-  });
+  it.each(['Constrained', 'Bounded'])(
+    'stay within the bounds of %s.cfg',
+    { tags: 'full' },
+    async (cfg) => {
+      expect(await walk(mailWith('throws'), { cfg })).toMatchObject({ verdict: 'ok', steps: 250 });
+    },
+  );
 
-  it('are reproducible from their seed', async () => {
+  it('are reproducible from their seed', { tags: 'full' }, async () => {
     const sendCallStates = async (seed: number): Promise<unknown[]> => {
       const binding = mailWith();
       const Send = vi.fn(binding.actions['Send'] as (...args: unknown[]) => unknown);
@@ -154,14 +162,18 @@ describe.skipIf(!hasJava)('guided walks', () => {
     expect(stopped).toMatchObject({ verdict: 'unknown', guided: { endedBy: 'interruption' } });
   });
 
-  it('find a bug that uniform walks would reach once in 4 ** 30 attempts', async () => {
-    const actions = {
-      Climb: (state: Mail) => ({ ...state, sent: state.sent + (state.sent === 30 ? 2 : 1) }),
-      Fall: (state: Mail) => ({ ...state, sent: 0 }),
-    };
-    const { failures } = await walk({ ...pureMail(), actions, choices: {} }, { cfg: 'Ladder' });
-    expect(failures).toMatchObject([{ kind: 'forbidden', action: 'Climb', steps: 30 }]);
-  });
+  it(
+    'find a bug that uniform walks would reach once in 4 ** 30 attempts',
+    { tags: 'full' },
+    async () => {
+      const actions = {
+        Climb: (state: Mail) => ({ ...state, sent: state.sent + (state.sent === 30 ? 2 : 1) }),
+        Fall: (state: Mail) => ({ ...state, sent: 0 }),
+      };
+      const { failures } = await walk({ ...pureMail(), actions, choices: {} }, { cfg: 'Ladder' });
+      expect(failures).toMatchObject([{ kind: 'forbidden', action: 'Climb', steps: 30 }]);
+    },
+  );
 
   it('let code that refines the spec refuse a step, but not add one', async () => {
     expect((await walk({ ...runningMail('stalls'), refines: true })).verdict).toBe('ok');
@@ -179,28 +191,32 @@ describe.skipIf(!hasJava)('guided walks', () => {
     await expect(walk(pureMail(), { cfg: 'Nobody' })).rejects.toThrow('ASSUME at Mail.tla:4');
   });
 
-  it('save a failure that can be replayed on its own, and show it in every reporter', async () => {
-    project.write({ 'test/overflows.ts': bindingFile("pureMail('overflows')") });
-    const reporters = ['junit=out.xml', 'html=out.html'].flatMap((each) => ['--reporter', each]);
-    const args = ['replay', 'test/overflows.ts', '--json'];
-    const failedRun = await runInProcess(project, [
-      ...args,
-      '--mode',
-      'guided',
-      '--save',
-      'saved',
-      ...reporters,
-    ]);
-    expect(failedRun.exitCode).toBe(1);
-    const [failure] = replayReportSchema.parse(JSON.parse(failedRun.stdout)).failures;
-    expect(failure!.falseGuards).toEqual(['Cardinality(msgs) < 3']);
-    for (const file of ['out.xml', 'out.html'])
-      expect(readFileSync(join(project.root, file), 'utf8')).toContain('the code can do Send');
-    const rerun = await runInProcess(project, [...args, '--trace', failure!.saved!]);
-    expect(JSON.parse(rerun.stdout)).toMatchObject({ failures: [{ kind: 'forbidden' }] });
-  });
+  it(
+    'save a failure that can be replayed on its own, and show it in every reporter',
+    { tags: 'full' },
+    async () => {
+      project.write({ 'test/overflows.ts': bindingFile("pureMail('overflows')") });
+      const reporters = ['junit=out.xml', 'html=out.html'].flatMap((each) => ['--reporter', each]);
+      const args = ['replay', 'test/overflows.ts', '--json'];
+      const failedRun = await runInProcess(project, [
+        ...args,
+        '--mode',
+        'guided',
+        '--save',
+        'saved',
+        ...reporters,
+      ]);
+      expect(failedRun.exitCode).toBe(1);
+      const [failure] = replayReportSchema.parse(JSON.parse(failedRun.stdout)).failures;
+      expect(failure!.falseGuards).toEqual(['Cardinality(msgs) < 3']);
+      for (const file of ['out.xml', 'out.html'])
+        expect(readFileSync(join(project.root, file), 'utf8')).toContain('the code can do Send');
+      const rerun = await runInProcess(project, [...args, '--trace', failure!.saved!]);
+      expect(JSON.parse(rerun.stdout)).toMatchObject({ failures: [{ kind: 'forbidden' }] });
+    },
+  );
 
-  it('run in verify, without counting the model as model-checked', async () => {
+  it('run in verify, without counting the model as model-checked', { tags: 'full' }, async () => {
     project.write({
       'test/mail.ts': bindingFile("runningMail('stalls')"),
       'specs/models.json': { models: [modelRow] },

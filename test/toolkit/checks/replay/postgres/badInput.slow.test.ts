@@ -89,33 +89,37 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
     await expectNoLeftovers();
   });
 
-  it('keeps the database of the URL as it is, for two runs at once of a user who is no superuser', async () => {
-    await server().query(`CREATE ROLE owner LOGIN CREATEDB PASSWORD '${password}'`);
-    await server().query('CREATE DATABASE shop OWNER owner');
-    const url = urlOf('owner', password, 'shop?database=shop&dbname=shop');
-    const shop = new pg.Client(url);
-    await shop.connect();
-    await shop.query("CREATE TABLE cells AS SELECT 'precious' AS name");
-    const contents = async (): Promise<unknown> =>
-      (
-        await shop.query(
-          'SELECT name, (SELECT count(*) FROM pg_class) a, (SELECT count(*) FROM pg_proc) b FROM cells',
-        )
-      ).rows;
-    const before = await contents();
-    const run = (): Promise<unknown> =>
-      inInstance(scratchDatabase({ url, schema }), async (pool) => {
-        expect(inspect(pool, { showHidden: true, depth: null })).not.toContain(password);
-        expect((await pool.query('DELETE FROM cells')).rowCount).toBe(2);
-        return (await pool.query<{ name: string }>('SELECT current_database() AS name')).rows[0]!
-          .name;
-      });
-    expect(new Set(['shop', ...(await Promise.all([run(), run()]))]).size).toBe(3);
-    await closeSharedStores();
-    expect(await contents()).toEqual(before);
-    await shop.end();
-    await expectNoLeftovers();
-  });
+  it(
+    'keeps the database of the URL as it is, for two runs at once of a user who is no superuser',
+    { tags: 'full' },
+    async () => {
+      await server().query(`CREATE ROLE owner LOGIN CREATEDB PASSWORD '${password}'`);
+      await server().query('CREATE DATABASE shop OWNER owner');
+      const url = urlOf('owner', password, 'shop?database=shop&dbname=shop');
+      const shop = new pg.Client(url);
+      await shop.connect();
+      await shop.query("CREATE TABLE cells AS SELECT 'precious' AS name");
+      const contents = async (): Promise<unknown> =>
+        (
+          await shop.query(
+            'SELECT name, (SELECT count(*) FROM pg_class) a, (SELECT count(*) FROM pg_proc) b FROM cells',
+          )
+        ).rows;
+      const before = await contents();
+      const run = (): Promise<unknown> =>
+        inInstance(scratchDatabase({ url, schema }), async (pool) => {
+          expect(inspect(pool, { showHidden: true, depth: null })).not.toContain(password);
+          expect((await pool.query('DELETE FROM cells')).rowCount).toBe(2);
+          return (await pool.query<{ name: string }>('SELECT current_database() AS name')).rows[0]!
+            .name;
+        });
+      expect(new Set(['shop', ...(await Promise.all([run(), run()]))]).size).toBe(3);
+      await closeSharedStores();
+      expect(await contents()).toEqual(before);
+      await shop.end();
+      await expectNoLeftovers();
+    },
+  );
 
   it('that ends a session causes an error of the environment, which the code cannot swallow', async () => {
     const run = inInstance(scratchDatabase({ url: server().url, schema }), (pool) =>
@@ -126,8 +130,11 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
     );
   });
 
-  it('loses the scratch database although its user is killed in a transaction', async () => {
-    const script = `
+  it(
+    'loses the scratch database although its user is killed in a transaction',
+    { tags: 'full' },
+    async () => {
+      const script = `
       import { scratchDatabase } from 'bisim/postgres';
       import { SubjectRuntime } from './dist/conformance/base/runtime/subjectRuntime.js';
       const runtime = new SubjectRuntime({ below: () => 0 });
@@ -135,16 +142,17 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
       await runtime.run(async () => (await (await database.pool(runtime.api)).connect()).query('BEGIN; LOCK t'));
       console.log('ready');
       setInterval(() => {}, 1000);`;
-    const env = { ...process.env, POSTGRES_URL: server().url };
-    const child = spawn(process.execPath, ['--input-type=module', '-e', script], {
-      cwd: root,
-      env,
-    });
-    await once(child.stdout, 'data');
-    expect(await leftovers()).not.toEqual([]);
-    child.kill('SIGKILL');
-    await expectNoLeftovers();
-  });
+      const env = { ...process.env, POSTGRES_URL: server().url };
+      const child = spawn(process.execPath, ['--input-type=module', '-e', script], {
+        cwd: root,
+        env,
+      });
+      await once(child.stdout, 'data');
+      expect(await leftovers()).not.toEqual([]);
+      child.kill('SIGKILL');
+      await expectNoLeftovers();
+    },
+  );
 
   describe.skipIf(!hasJava)('under bisim replay', () => {
     const replayFile = (file: string, url: string, ...flags: string[]) =>
@@ -157,7 +165,7 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
     const replay = (url: string, ...flags: string[]) =>
       replayFile('postgres/binding.ts', url, ...flags);
 
-    it('keeps nothing after two shards that pass at once', async () => {
+    it('keeps nothing after two shards that pass at once', { tags: 'full' }, async () => {
       const runs = ['1/2', '2/2'].map((shard) =>
         replay(server().url, '--steps', isLong ? '60' : '20', '--shard', shard),
       );
@@ -165,7 +173,7 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
       await expectNoLeftovers();
     });
 
-    it('gives the first verdict of the guide without a spec', async () => {
+    it('gives the first verdict of the guide without a spec', { tags: 'full' }, async () => {
       const { exitCode, all } = await replayFile(
         'postgres/races.ts',
         server().url,
@@ -176,7 +184,7 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
       await expectNoLeftovers();
     });
 
-    it('keeps nothing after Ctrl-C', async () => {
+    it('keeps nothing after Ctrl-C', { tags: 'full' }, async () => {
       const run = replay(server().url, '--steps', '100000000');
       const isInUse =
         "SELECT FROM pg_stat_activity WHERE datname LIKE 'bisim%' AND query LIKE '%seat%'";
@@ -186,15 +194,19 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
       await expectNoLeftovers();
     });
 
-    it('that cannot be reached is no violation, and its password is not printed', async () => {
-      const { url } = server();
-      await server().stop();
-      const { exitCode, all } = await replay(url, '--debug');
-      expect([exitCode, all]).toEqual([
-        3,
-        expect.stringMatching(/cannot connect[^]*next: Start the server/),
-      ]);
-      expect(all).not.toContain(password);
-    });
+    it(
+      'that cannot be reached is no violation, and its password is not printed',
+      { tags: 'full' },
+      async () => {
+        const { url } = server();
+        await server().stop();
+        const { exitCode, all } = await replay(url, '--debug');
+        expect([exitCode, all]).toEqual([
+          3,
+          expect.stringMatching(/cannot connect[^]*next: Start the server/),
+        ]);
+        expect(all).not.toContain(password);
+      },
+    );
   });
 });

@@ -151,15 +151,19 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
     expect(await refusalOf(run)).toMatch(here);
   });
 
-  it('lets a schema replace its own powerful role, until somebody else gives it a power', async () => {
-    const schema = 'DROP ROLE IF EXISTS own; CREATE USER own IN ROLE pg_read_all_data';
-    const run = (): Promise<unknown> =>
-      inInstance(scratchDatabase({ url, schema }), (p) => p.dump());
-    await run();
-    await run();
-    await server().query('ALTER ROLE own REPLICATION');
-    expect(await refusalOf(run())).toMatch(/DROP ROLE/);
-  });
+  it(
+    'lets a schema replace its own powerful role, until somebody else gives it a power',
+    { tags: 'full' },
+    async () => {
+      const schema = 'DROP ROLE IF EXISTS own; CREATE USER own IN ROLE pg_read_all_data';
+      const run = (): Promise<unknown> =>
+        inInstance(scratchDatabase({ url, schema }), (p) => p.dump());
+      await run();
+      await run();
+      await server().query('ALTER ROLE own REPLICATION');
+      expect(await refusalOf(run())).toMatch(/DROP ROLE/);
+    },
+  );
 
   it.each([
     [
@@ -193,13 +197,17 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
   it.each([
     ['reports', 'pg_read_all_data'],
     ['standby', 'replication'],
-  ])('neither keeps nor replaces %s, to which the schema does not give %s', async (name, power) => {
-    const text = `DROP ROLE IF EXISTS ${name}; CREATE USER ${name}`;
-    for (const schema of [text, (pool: pg.Pool) => pool.query(text)])
-      expect(
-        await refusalOf(inInstance(scratchDatabase({ url, schema }), (p) => p.dump())),
-      ).toContain(power);
-  });
+  ])(
+    'neither keeps nor replaces %s, to which the schema does not give %s',
+    { tags: 'full' },
+    async (name, power) => {
+      const text = `DROP ROLE IF EXISTS ${name}; CREATE USER ${name}`;
+      for (const schema of [text, (pool: pg.Pool) => pool.query(text)])
+        expect(
+          await refusalOf(inInstance(scratchDatabase({ url, schema }), (p) => p.dump())),
+        ).toContain(power);
+    },
+  );
 
   it('names the line of a schema', async () => {
     const schema = `${cellsSchema};\nALTER DATABASE shop RESET ALL`;
@@ -208,19 +216,25 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
     );
   });
 
-  it('lets a migration connect only to the scratch database, and checks its statements', async () => {
-    const migrate = (schema: (pool: pg.Pool) => unknown): Promise<string> =>
-      refusalOf(inInstance(scratchDatabase({ url, schema }), (pool) => pool.dump()));
-    expect(await migrate(() => shopPool.query(wipe).catch(swallow))).toMatch(/connection to shop/);
-    const byName = migrate(async (pool) => {
-      const { rows } = await pool.query<{ name: string }>('SELECT current_database() AS name');
-      const client = new pg.Client(url.replace(/shop$/, rows[0]!.name)).on('error', swallow);
-      await client.connect();
-      await client.query(cellsSchema);
-      await client.query('DROP DATABASE shop');
-    });
-    expect(await byName).toMatch(/DROP DATABASE shop/);
-  });
+  it(
+    'lets a migration connect only to the scratch database, and checks its statements',
+    { tags: 'full' },
+    async () => {
+      const migrate = (schema: (pool: pg.Pool) => unknown): Promise<string> =>
+        refusalOf(inInstance(scratchDatabase({ url, schema }), (pool) => pool.dump()));
+      expect(await migrate(() => shopPool.query(wipe).catch(swallow))).toMatch(
+        /connection to shop/,
+      );
+      const byName = migrate(async (pool) => {
+        const { rows } = await pool.query<{ name: string }>('SELECT current_database() AS name');
+        const client = new pg.Client(url.replace(/shop$/, rows[0]!.name)).on('error', swallow);
+        await client.connect();
+        await client.query(cellsSchema);
+        await client.query('DROP DATABASE shop');
+      });
+      expect(await byName).toMatch(/DROP DATABASE shop/);
+    },
+  );
 
   it.each<[string, () => Promise<unknown>]>([
     ['a new client', () => new pg.Client(url).connect()],
@@ -308,7 +322,7 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
   it.each([
     ['the beginning of start', 'await wipe()', ''],
     ["a module's background work", '', 'wake()'],
-  ])('stops %s under bisim replay', async (_name, inStart, inAction) => {
+  ])('stops %s under bisim replay', { tags: 'full' }, async (_name, inStart, inAction) => {
     const cwd = join(folder, 'app');
     writeFileSync(
       join(cwd, 'binding.ts'),

@@ -42,7 +42,7 @@ async function race(sql: string, faults = 0): Promise<ReplayReport> {
 
 describe.skipIf(!hasPostgres)(`two calls of one query ${needsPostgres}`, () => {
   // `npm run bench -- statementRaces` confirms these verdicts without Bisim.
-  it.each(statements)('$name: safe is $isSafe', async ({ sql, isSafe }) => {
+  it.each(statements)('$name: safe is $isSafe', { tags: 'full' }, async ({ sql, isSafe }) => {
     const { verdict, failures, gaps } = await race(sql);
     expect(failures.map(({ kind }) => kind)).toEqual(isSafe ? [] : ['forbidden']);
     expect(verdict === 'ok').toBe(isSafe);
@@ -54,28 +54,32 @@ describe.skipIf(!hasPostgres)(`two calls of one query ${needsPostgres}`, () => {
     'BEGIN; SELECT bump(); COMMIT',
     'DO $$ BEGIN PERFORM bump(); END $$',
     'INSERT INTO seats VALUES (1)',
-  ])('race in %s', async (sql) => {
+  ])('race in %s', { tags: 'full' }, async (sql) => {
     expect((await race(sql)).failures.map(({ kind }) => kind)).toEqual(['forbidden']);
   });
 
-  it('let no time pass before a commit, so the loser of a lock sees the write after a delay', async () => {
-    const database = scratchDatabase({ url: server().url, schema: cellsSchema });
-    const lockSql = "SELECT name FROM cells WHERE name = 'x' FOR UPDATE NOWAIT";
-    const sql = `UPDATE cells SET n = 1 WHERE name = (${lockSql})`;
-    let losses = 0;
-    const set = async (pool: Pool): Promise<void> => {
-      await pool.query(sql).catch(async () => {
-        losses += 1;
-        await new Promise((resolve) => setTimeout(resolve, 100));
-        expect(await read(pool, 'x')).toBe(1);
-      });
-    };
-    const { verdict } = await search(database, { Set: [() => ({ x: 1 }), set] }, 60);
-    expect(verdict).toBe('ok');
-    expect(losses).toBeGreaterThan(0);
-  });
+  it(
+    'let no time pass before a commit, so the loser of a lock sees the write after a delay',
+    { tags: 'full' },
+    async () => {
+      const database = scratchDatabase({ url: server().url, schema: cellsSchema });
+      const lockSql = "SELECT name FROM cells WHERE name = 'x' FOR UPDATE NOWAIT";
+      const sql = `UPDATE cells SET n = 1 WHERE name = (${lockSql})`;
+      let losses = 0;
+      const set = async (pool: Pool): Promise<void> => {
+        await pool.query(sql).catch(async () => {
+          losses += 1;
+          await new Promise((resolve) => setTimeout(resolve, 100));
+          expect(await read(pool, 'x')).toBe(1);
+        });
+      };
+      const { verdict } = await search(database, { Set: [() => ({ x: 1 }), set] }, 60);
+      expect(verdict).toBe('ok');
+      expect(losses).toBeGreaterThan(0);
+    },
+  );
 
-  it('keep SKIP LOCKED correct beside a reader', async () => {
+  it('keep SKIP LOCKED correct beside a reader', { tags: 'full' }, async () => {
     const database = scratchDatabase({ url: server().url, schema: cellsSchema });
     const take = `UPDATE cells SET n = 1
       WHERE name = (SELECT name FROM cells WHERE name = 'x' AND n = 0 FOR UPDATE SKIP LOCKED)`;
@@ -89,16 +93,24 @@ describe.skipIf(!hasPostgres)(`two calls of one query ${needsPostgres}`, () => {
     expect((await search(database, actions, 300)).verdict).toBe('ok');
   });
 
-  it('complete the first bound with a budget that just sufficed in 0.4.0', async () => {
-    const database = scratchDatabase({ url: server().url, schema: cellsSchema });
-    const actions: Actions = { Set: [() => ({ x: 1 }), (pool) => write(pool, 'x', 1)] };
-    const { schedules } = await search(database, actions, 50);
-    expect(schedules!.completed).toContainEqual({ calls: 2, preemptions: 1, faults: 0 });
-  });
+  it(
+    'complete the first bound with a budget that just sufficed in 0.4.0',
+    { tags: 'full' },
+    async () => {
+      const database = scratchDatabase({ url: server().url, schema: cellsSchema });
+      const actions: Actions = { Set: [() => ({ x: 1 }), (pool) => write(pool, 'x', 1)] };
+      const { schedules } = await search(database, actions, 50);
+      expect(schedules!.completed).toContainEqual({ calls: 2, preemptions: 1, faults: 0 });
+    },
+  );
 
-  it('keep a deferred unique constraint, also with lost replies and crashes', async () => {
-    expect((await race('INSERT INTO notes VALUES (1)', 1)).verdict).toBe('ok');
-  });
+  it(
+    'keep a deferred unique constraint, also with lost replies and crashes',
+    { tags: 'full' },
+    async () => {
+      expect((await race('INSERT INTO notes VALUES (1)', 1)).verdict).toBe('ok');
+    },
+  );
 });
 
 describe.skipIf(!hasPostgres)(`a query that stops at its commit ${needsPostgres}`, () => {

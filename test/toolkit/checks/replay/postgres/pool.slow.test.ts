@@ -100,19 +100,22 @@ function describePool(isPglite: boolean): () => ScratchDatabase {
     database = scratchDatabase({ url, schema: migrate, ignore: ['items.secret', 'notes'] });
   });
 
-  it.each(Object.entries(builders))('serves %s, with transactions and savepoints', (_, change) =>
-    inInstance(database, async (pool) => {
-      const values = async () =>
-        (await pool.dump())['cells']!.map(({ n }) => n).sort((a, b) => Number(a) - Number(b));
-      const abort = (): never => {
-        throw undo;
-      };
-      await expect(change(pool, abort)).rejects.toBe(undo);
-      expect(await values()).toEqual([0, 0]);
-      expect(await change(pool, () => undefined)).toBe(1);
-      expect(await values()).toEqual([0, 1]);
-      expect(pool.idleCount).toBe(pool.totalCount);
-    }),
+  it.each(Object.entries(builders))(
+    'serves %s, with transactions and savepoints',
+    { tags: 'full' },
+    (_, change) =>
+      inInstance(database, async (pool) => {
+        const values = async () =>
+          (await pool.dump())['cells']!.map(({ n }) => n).sort((a, b) => Number(a) - Number(b));
+        const abort = (): never => {
+          throw undo;
+        };
+        await expect(change(pool, abort)).rejects.toBe(undo);
+        expect(await values()).toEqual([0, 0]);
+        expect(await change(pool, () => undefined)).toBe(1);
+        expect(await values()).toEqual([0, 1]);
+        expect(pool.idleCount).toBe(pool.totalCount);
+      }),
   );
 
   it('is a pg.Pool, with each form of query and its errors', () =>
@@ -255,7 +258,7 @@ describe.skipIf(!hasPostgres)(`a pool on a server ${needsPostgres}`, () => {
 describe('a pool on PGlite', () => {
   const database = describePool(true);
 
-  it('produces no lost update, and says so', async () => {
+  it('produces no lost update, and says so', { tags: 'full' }, async () => {
     const set = (pool: pg.Pool) =>
       transaction(pool, 'READ COMMITTED', async (db) => {
         const { rowCount } = await db.query("SELECT FROM cells WHERE name = 'x' AND n = 0");

@@ -53,7 +53,7 @@ describe.skipIf(!hasPostgres)(`locks ${needsPostgres}`, () => {
     expect(result.failures[0]!.error!.message).toBe('deadlock detected');
   });
 
-  it('pass code that retries after a deadlock', async () => {
+  it('pass code that retries after a deadlock', { tags: 'full' }, async () => {
     expect((await search(database, crossed(['40P01']), isLong ? 5_000 : 200)).verdict).toBe('ok');
   });
 
@@ -70,16 +70,20 @@ describe.skipIf(!hasPostgres)(`locks ${needsPostgres}`, () => {
       }
     }));
 
-  it('keep FOR UPDATE correct, also when connections are lost and calls crash', async () => {
-    const actions = { Set: setsOnce('READ COMMITTED', 'FOR UPDATE') };
-    const { verdict, schedules, gaps } = await search(database, actions, 300, {
-      strict: true,
-      faults: 1,
-    });
-    expect(verdict).toBe('ok');
-    expect(schedules!.completed).toContainEqual({ calls: 1, preemptions: 0, faults: 1 });
-    expect(gaps.map(({ id }) => id)).not.toContain('unchecked-final-state');
-  });
+  it(
+    'keep FOR UPDATE correct, also when connections are lost and calls crash',
+    { tags: 'full' },
+    async () => {
+      const actions = { Set: setsOnce('READ COMMITTED', 'FOR UPDATE') };
+      const { verdict, schedules, gaps } = await search(database, actions, 300, {
+        strict: true,
+        faults: 1,
+      });
+      expect(verdict).toBe('ok');
+      expect(schedules!.completed).toContainEqual({ calls: 1, preemptions: 0, faults: 1 });
+      expect(gaps.map(({ id }) => id)).not.toContain('unchecked-final-state');
+    },
+  );
 
   it('show a write outside the transaction by a fault', async () => {
     const claim = "UPDATE cells SET n = 1 WHERE name = 'x' AND n = 0";

@@ -70,17 +70,21 @@ function describeSchema(database: () => ScratchDatabase): void {
     await inInstance(database(), body);
   };
 
-  it('applies policies to each session by its own settings, and dumps every row', () =>
-    twice(async (pool) => {
-      const [one, two] = [await pool.connect(), await pool.connect()];
-      await one.query('SET app.tenant = 1');
-      await two.query('SELECT set_config($1, $2, false)', ['app.tenant', '2']);
-      await two.query('INSERT INTO notes VALUES (2)');
-      expect((await pool.dump())['notes']).toHaveLength(4);
-      expect(await valuesOf(one, 'SELECT tenant FROM notes')).toEqual([1]);
-      expect(await valuesOf(two, 'SELECT tenant FROM notes')).toEqual([2, 2]);
-      await expect(one.query('INSERT INTO notes VALUES (1, true)')).rejects.toMatchObject(denied);
-    }));
+  it(
+    'applies policies to each session by its own settings, and dumps every row',
+    { tags: 'full' },
+    () =>
+      twice(async (pool) => {
+        const [one, two] = [await pool.connect(), await pool.connect()];
+        await one.query('SET app.tenant = 1');
+        await two.query('SELECT set_config($1, $2, false)', ['app.tenant', '2']);
+        await two.query('INSERT INTO notes VALUES (2)');
+        expect((await pool.dump())['notes']).toHaveLength(4);
+        expect(await valuesOf(one, 'SELECT tenant FROM notes')).toEqual([1]);
+        expect(await valuesOf(two, 'SELECT tenant FROM notes')).toEqual([2, 2]);
+        await expect(one.query('INSERT INTO notes VALUES (1, true)')).rejects.toMatchObject(denied);
+      }),
+  );
 
   it('keeps rules and revoked rights', () =>
     twice(async (pool) => {
@@ -151,7 +155,7 @@ describe.skipIf(!hasPostgres)(`a schema on a server, without a superuser ${needs
     expect(JSON.stringify(report.failures)).toContain('could not serialize');
   });
 
-  it('recognizes serial columns in results, and no other numbers', async () => {
+  it('recognizes serial columns in results, and no other numbers', { tags: 'full' }, async () => {
     const verdictOf = async (count: string): Promise<string> => {
       const binding: SpecFreeBinding<{ pool: pg.Pool }> = {
         name: 'sales',

@@ -65,66 +65,83 @@ describe.skipIf(executablePath === undefined)(
     }
     const texts = (query: string): Promise<string[]> => page.locator(query).allTextContents();
 
-    it('shows an empty region as healthy and without tables', async () => {
+    it('shows an empty region as healthy and without tables', { tags: 'full' }, async () => {
       await open(overviewOf({ tables: 0 }));
       expect(await texts('h1, .empty b')).toEqual(['Healthy', 'No tables yet']);
       expect(await texts('.zone li b')).toEqual(['n1', 'n2', 'n3', 'l1']);
     });
 
-    it('shows disk use, table sizes and archive lag, and warns of a late archive', async () => {
-      const healthyOverview = overviewOf({ tables: 2 });
-      await open(healthyOverview);
-      expect((await texts('.tile dd')).slice(-4)).toEqual([
-        ...['30 %', '348 GB free on n3'],
-        ...['7 s', 'complete through 14:33 UTC'],
-      ]);
-      expect((await texts('.disk'))[0]).toBe('disk 27 % used, 362 GB free');
-      expect((await texts('[data-label="on disk"]')).sort()).toEqual(['24 GB', '99 GB']);
-      await open({ ...healthyOverview, archive: { lagSeconds: 180 } });
-      expect(await texts('#summary .notices.warn li')).toEqual([
-        'The archive is behind: not confirmed complete since the control plane started 3 min ago',
-      ]);
-    });
+    it(
+      'shows disk use, table sizes and archive lag, and warns of a late archive',
+      { tags: 'full' },
+      async () => {
+        const healthyOverview = overviewOf({ tables: 2 });
+        await open(healthyOverview);
+        expect((await texts('.tile dd')).slice(-4)).toEqual([
+          ...['30 %', '348 GB free on n3'],
+          ...['7 s', 'complete through 14:33 UTC'],
+        ]);
+        expect((await texts('.disk'))[0]).toBe('disk 27 % used, 362 GB free');
+        expect((await texts('[data-label="on disk"]')).sort()).toEqual(['24 GB', '99 GB']);
+        await open({ ...healthyOverview, archive: { lagSeconds: 180 } });
+        expect(await texts('#summary .notices.warn li')).toEqual([
+          'The archive is behind: not confirmed complete since the control plane started 3 min ago',
+        ]);
+      },
+    );
 
-    it('lists problems first among 100 tables, and fits every screen in light and dark mode', async () => {
-      await open(overviewOf({ tables: 100, hasOutage: true }));
-      expect(await page.title()).toBe('4 alarms · shop-eu · triad');
-      expect(await texts('#summary .notices b')).toEqual(['service', 'table', 'clients', 'canary']);
-      expect(await texts('#summary .notices.warn li')).toContain('n2 does not answer');
-      const names = await texts('.table .name');
-      expect([names.length, ...names.slice(0, 2)]).toEqual([
-        100,
-        'ordersalarm',
-        'carts1 splitting',
-      ]);
-      expect(await page.locator('.heat-map .bad').getAttribute('x')).toBe('687.5');
-      expect(await page.locator('.heat-map .warn').count()).toBe(1);
-      await page.locator('.table summary').first().click();
-      for (const width of [1_280, 800, 360]) {
-        await page.setViewportSize({ width, height: 900 });
-        const findOverflowing = `[document.documentElement, ...document.querySelectorAll('.card, .tile')]
+    it(
+      'lists problems first among 100 tables, and fits every screen in light and dark mode',
+      { tags: 'full' },
+      async () => {
+        await open(overviewOf({ tables: 100, hasOutage: true }));
+        expect(await page.title()).toBe('4 alarms · shop-eu · triad');
+        expect(await texts('#summary .notices b')).toEqual([
+          'service',
+          'table',
+          'clients',
+          'canary',
+        ]);
+        expect(await texts('#summary .notices.warn li')).toContain('n2 does not answer');
+        const names = await texts('.table .name');
+        expect([names.length, ...names.slice(0, 2)]).toEqual([
+          100,
+          'ordersalarm',
+          'carts1 splitting',
+        ]);
+        expect(await page.locator('.heat-map .bad').getAttribute('x')).toBe('687.5');
+        expect(await page.locator('.heat-map .warn').count()).toBe(1);
+        await page.locator('.table summary').first().click();
+        for (const width of [1_280, 800, 360]) {
+          await page.setViewportSize({ width, height: 900 });
+          const findOverflowing = `[document.documentElement, ...document.querySelectorAll('.card, .tile')]
         .filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.className)`;
-        expect(await page.evaluate(findOverflowing), `${width}`).toEqual([]);
-      }
-      const readBackground = 'getComputedStyle(document.body).backgroundColor';
-      const lightBackground: unknown = await page.evaluate(readBackground);
-      await page.emulateMedia({ colorScheme: 'dark' });
-      expect(await page.evaluate(readBackground)).not.toBe(lightBackground);
-    });
+          expect(await page.evaluate(findOverflowing), `${width}`).toEqual([]);
+        }
+        const readBackground = 'getComputedStyle(document.body).backgroundColor';
+        const lightBackground: unknown = await page.evaluate(readBackground);
+        await page.emulateMedia({ colorScheme: 'dark' });
+        expect(await page.evaluate(readBackground)).not.toBe(lightBackground);
+      },
+    );
 
-    it('refreshes, preserves open sections and typed text, and reports a lost connection', async () => {
-      await open(overviewOf({ tables: 7 }));
-      await page.getByText('orders', { exact: true }).click();
-      await page.getByLabel('Find a table').fill('RS');
-      currentOverview = undefined;
-      await page.locator('.connection-lost').waitFor();
-      currentOverview = overviewOf({ tables: 7, hasOutage: true });
-      await expect.poll(() => texts('h1'), waitOptions).toEqual(['4 alarms']);
-      expect(await page.locator('.connection-lost').isVisible()).toBe(false);
-      expect(await texts('.table:visible .name b')).toEqual(['orders', 'customers']);
-      expect(await texts('.table[open] .name b')).toEqual(['orders']);
-      expect(await page.locator('input:focus').inputValue()).toBe('RS');
-    });
+    it(
+      'refreshes, preserves open sections and typed text, and reports a lost connection',
+      { tags: 'full' },
+      async () => {
+        await open(overviewOf({ tables: 7 }));
+        await page.getByText('orders', { exact: true }).click();
+        await page.getByLabel('Find a table').fill('RS');
+        currentOverview = undefined;
+        await page.locator('.connection-lost').waitFor();
+        currentOverview = overviewOf({ tables: 7, hasOutage: true });
+        await expect.poll(() => texts('h1'), waitOptions).toEqual(['4 alarms']);
+        expect(await page.locator('.connection-lost').isVisible()).toBe(false);
+        expect(await texts('.table:visible .name b')).toEqual(['orders', 'customers']);
+        expect(await texts('.table[open] .name b')).toEqual(['orders']);
+        expect(await page.locator('input:focus').inputValue()).toBe('RS');
+      },
+    );
 
     it('escapes all text', async () => {
       const markup = `"'><img src=x></title><script>console.log(1)</script>&amp;`;

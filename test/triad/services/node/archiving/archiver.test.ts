@@ -157,14 +157,18 @@ describe('the archiver', () => {
     expect(archiver.lastArchivedSlotOf(1)).toBe(5);
   });
 
-  it('archives a large backlog at once, in several segments if it is very large', async () => {
-    const replica = leaderWith(logOf(100, segmentBytesTarget / 20));
-    const disk = memoryDisk();
-    const { archive, advanceAndSettle } = setUpArchiver(new Map([[1, replica]]), diskStore(disk));
-    await advanceAndSettle(500);
-    expect(await archive.lastSegmentSlot(1)).toBe(100);
-    expect((await disk.list()).length).toBe(1 + 3);
-  });
+  it(
+    'archives a large backlog at once, in several segments if it is very large',
+    { tags: 'slow' },
+    async () => {
+      const replica = leaderWith(logOf(100, segmentBytesTarget / 20));
+      const disk = memoryDisk();
+      const { archive, advanceAndSettle } = setUpArchiver(new Map([[1, replica]]), diskStore(disk));
+      await advanceAndSettle(500);
+      expect(await archive.lastSegmentSlot(1)).toBe(100);
+      expect((await disk.list()).length).toBe(1 + 3);
+    },
+  );
 
   it('continues where another replica left off, and skips groups that it does not serve', async () => {
     const store = diskStore(memoryDisk());
@@ -346,16 +350,20 @@ describe('the archiver', () => {
     expect(clock.nowMs() - dueMs).toBeGreaterThan(0.75 * backlogClearMs);
   });
 
-  it('keeps its pace for the remaining backlog after some segments have been written', async () => {
-    const replica = leaderWith(logOf(700, 64 << 10));
-    const { archiver, clock, advanceAndSettle } = setUpArchiver(
-      new Map([[1, replica]]),
-      diskStore(memoryDisk()),
-    );
-    await advanceAndSettle(segmentAgeMs);
-    expect([archiver.lastArchivedSlotOf(1), archiver.lag]).toEqual([700, 0]);
-    expect(clock.nowMs()).toBeLessThan(segmentAgeMs + 4 * backlogClearMs);
-  });
+  it(
+    'keeps its pace for the remaining backlog after some segments have been written',
+    { tags: 'slow' },
+    async () => {
+      const replica = leaderWith(logOf(700, 64 << 10));
+      const { archiver, clock, advanceAndSettle } = setUpArchiver(
+        new Map([[1, replica]]),
+        diskStore(memoryDisk()),
+      );
+      await advanceAndSettle(segmentAgeMs);
+      expect([archiver.lastArchivedSlotOf(1), archiver.lag]).toEqual([700, 0]);
+      expect(clock.nowMs()).toBeLessThan(segmentAgeMs + 4 * backlogClearMs);
+    },
+  );
 
   it('counts evicted entries in the size of the backlog, and in its pace', async () => {
     const log = logOf(200, 64 << 10);

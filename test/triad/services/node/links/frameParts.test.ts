@@ -14,7 +14,7 @@ const reassemble = (assembler: FrameAssembler, frames: readonly Buffer[]): (Buff
   frames.map((frame) => assembler.add(frame));
 
 describe('frame parts', () => {
-  it('reassemble split messages, and pass unsplit ones through', () => {
+  it('reassemble split messages, and pass unsplit ones through', { tags: 'slow' }, () => {
     const assembler = new FrameAssembler();
     for (const size of [1, 4 << 20, (4 << 20) + 1, (9 << 20) + 7, 12 << 20]) {
       const content = filledBuffer(size, size % 251);

@@ -20,24 +20,28 @@ describe('a node that was cut off by a network partition', () => {
 
   const countLinks = (node: string): number => region.nodes.get(node)!.connectedPeers.length;
 
-  it('knows that it is isolated, and reconnects within a second after the partition heals', async () => {
-    region.cut(isolatedNode);
-    region.blackholeLinks(isolatedNode);
-    await region.advance(leaseMs + 2_000);
-    const linksWhileCut = nodeIds.map(countLinks);
-    await region.advance(partitionMs);
-    region.healNetwork();
-    await region.advance(1_000);
-    expect([linksWhileCut, nodeIds.map(countLinks)]).toEqual([
-      [0, 1, 1],
-      [2, 2, 2],
-    ]);
-    await region.advance(leaseMs);
-    const commits = [1, 2, 3].map((group) => {
-      return region.replicasOf(group).map(({ state, leader }) => [state.commit, leader]);
-    });
-    for (const [first, ...others] of commits) expect(others).toEqual([first, first]);
-  });
+  it(
+    'knows that it is isolated, and reconnects within a second after the partition heals',
+    { tags: 'slow' },
+    async () => {
+      region.cut(isolatedNode);
+      region.blackholeLinks(isolatedNode);
+      await region.advance(leaseMs + 2_000);
+      const linksWhileCut = nodeIds.map(countLinks);
+      await region.advance(partitionMs);
+      region.healNetwork();
+      await region.advance(1_000);
+      expect([linksWhileCut, nodeIds.map(countLinks)]).toEqual([
+        [0, 1, 1],
+        [2, 2, 2],
+      ]);
+      await region.advance(leaseMs);
+      const commits = [1, 2, 3].map((group) => {
+        return region.replicasOf(group).map(({ state, leader }) => [state.commit, leader]);
+      });
+      for (const [first, ...others] of commits) expect(others).toEqual([first, first]);
+    },
+  );
 
   it('is reached over a new connection by a client whose old one stays silent', async () => {
     const client = region.client('user', 30_000);

@@ -155,31 +155,38 @@ class TransferPair {
 }
 
 describe('snapshot transfers', () => {
-  it('respect the concurrency limit of each node, and complete for every group', async () => {
-    const [source, target] = [await openStorage(), await openStorage()];
-    for (let group = 1; group <= groups; group += 1) {
-      const items = new Items(source.store, group, () => 0);
-      const keys = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
-      items.apply(
-        1,
-        keys.map((key) => ({ kind: 'write', call: key, key, value }) as const),
-      );
-    }
-    const pair = new TransferPair(source, target);
-    for (let group = 1; group <= groups; group += 1) pair.startTransfer(group);
-    while (pair.resultsByGroup.size < groups) await pair.step();
-    expect(
-      [...pair.resultsByGroup.values()].filter(
-        (receivedSnapshot) => receivedSnapshot === undefined,
-      ),
-    ).toEqual([]);
-    expect([pair.peakOpenSnapshots, pair.peakRequestingGroups]).toEqual([sendersMax, receiversMax]);
-    for (let group = 1; group <= groups; group += 1) {
-      expect(new Items(target.store, group, () => 0).get('g')).toBe(value);
-    }
-    pair.close();
-    await Promise.all([source.store.close(), target.store.close()]);
-  });
+  it(
+    'respect the concurrency limit of each node, and complete for every group',
+    { tags: 'slow' },
+    async () => {
+      const [source, target] = [await openStorage(), await openStorage()];
+      for (let group = 1; group <= groups; group += 1) {
+        const items = new Items(source.store, group, () => 0);
+        const keys = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
+        items.apply(
+          1,
+          keys.map((key) => ({ kind: 'write', call: key, key, value }) as const),
+        );
+      }
+      const pair = new TransferPair(source, target);
+      for (let group = 1; group <= groups; group += 1) pair.startTransfer(group);
+      while (pair.resultsByGroup.size < groups) await pair.step();
+      expect(
+        [...pair.resultsByGroup.values()].filter(
+          (receivedSnapshot) => receivedSnapshot === undefined,
+        ),
+      ).toEqual([]);
+      expect([pair.peakOpenSnapshots, pair.peakRequestingGroups]).toEqual([
+        sendersMax,
+        receiversMax,
+      ]);
+      for (let group = 1; group <= groups; group += 1) {
+        expect(new Items(target.store, group, () => 0).get('g')).toBe(value);
+      }
+      pair.close();
+      await Promise.all([source.store.close(), target.store.close()]);
+    },
+  );
 
   it('abort at a corrupt item, and report it to the sending node', async () => {
     const [source, target] = [await openStorage(), await openStorage()];
