@@ -6,7 +6,6 @@ import { parseCLI, type Reporter } from 'vitest/node';
 import { cacheFolder } from './conformance/base/cache/cacheFolder.ts';
 import { machine } from './conformance/base/limits/machine.ts';
 import { CostSequencer } from './.ci/costSequencer.ts';
-import { usesInstallation } from './test/repository/installPackage.ts';
 
 const root = import.meta.dirname;
 const compiled = /^(src|conformance|test\/simulation)\//;
@@ -131,6 +130,8 @@ function projectsFor(selected: readonly string[], settings: object): TestProject
   });
 }
 
+const usesInstallation = (path: string): boolean =>
+  /^test\/repository\/(package|installedPackage)\./.test(path);
 const isSlow = (path: string): boolean => path.endsWith('.slow.test.ts');
 
 /**

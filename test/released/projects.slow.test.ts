@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Gap } from '../../conformance/base/verdict/findings.ts';
-import { isLong } from '../tier.ts';
+import { deferredIf, isLong } from '../tier.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 import { hasToolchain } from '../toolkit/toolchains.ts';
 import { installation, repository, unpack } from './unpack.ts';
@@ -66,7 +66,7 @@ describe.each(Object.entries(resultsByRelease))('a project of %s', (release, res
 
   it.skipIf(!hasJava).for(results)(
     'keeps its result: %s, %s',
-    { tags: 'full' },
+    deferredIf(release === 'e0f6f556'),
     async ([project, command, expectedCode, ...gapIds], { skip }) => {
       skip(isPython(project) && !hasToolchain('python'));
       const adapter = isPython(project) ? ['--exec', 'python3 adapter/main.py'] : [];

@@ -23,7 +23,7 @@ const eventually = <T>(check: () => Promise<T>): Promise<T> =>
 
 it.skipIf(!isAvailable(release))(
   'heals children that an empty and a filled copy have stranded',
-  { timeout: 300_000 },
+  { tags: 'full', timeout: 300_000 },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'triad-stranded-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -13,7 +13,7 @@ declare module 'vitest' {
   }
 }
 
-export const usesInstallation = (path: string): boolean =>
+const usesInstallation = (path: string): boolean =>
   /test\/repository\/(package|installedPackage)\.slow\.test\.ts$/.test(path);
 
 let folder: string | undefined;
@@ -21,7 +21,7 @@ let folder: string | undefined;
 export function setup(root: TestProject): void {
   const { state, config } = root.vitest;
   if (!state.getPaths().some(usesInstallation)) return;
-  // Only cases of the full run read the API reference.
+  // Only cases of the full run read the API reference, so only that run is sure to count its size.
   if (!config.tagsFilter?.includes('!full')) {
     const typedoc = join(repository, 'node_modules/.bin/typedoc');
     execFileSync(typedoc, ['--options', 'scripts/typedoc.config.js'], { cwd: repository });

@@ -13,7 +13,7 @@
  * three on five nodes, beside a configured group of five. While the archive is unavailable, no
  * fault takes the last copy of a group's items.
  *
- * `test/triad/scenarios/cells.slow.test.ts` runs one seed of twelve cells in CI, which pair each
+ * `test/triad/scenarios/cells.slow.test.ts` runs one seed of twelve cells in the full run, which pair each
  * activity, loss and state of the archive with each other, and 100 seeds of every cell with
  * `BISIM_LONG=1`.
  */

@@ -17,12 +17,12 @@
  *   goes, a hung item store, a storage node lost for good, and a leader lost amid a membership
  *   change. `npm run verify:all` runs all of them.
  * - 80 cells, such as `gray-diskHung-splitting-0`: a gray fault; a split, rebuild, wiped disk,
- *   handover, promoted log host or replacement; zero to two log hosts; and a second failure. CI
+ *   handover, promoted log host or replacement; zero to two log hosts; and a second failure. The full run
  *   runs one in 13.
  * - Five cells, such as `gray-linkCut-idle-1`: each kind of cut in a group without writes, and a
- *   hung item store whose member cannot be replaced. CI samples them with the 80.
+ *   hung item store whose member cannot be replaced. It samples them with the 80.
  * - 256 cells, such as `cuts-000101-managed-1`: each of the 64 patterns of one-way cuts among three
- *   members, with and without the control plane and a free log host. CI runs one in 19.
+ *   members, with and without the control plane and a free log host. It takes one in 19.
  *
  * `test/triad/scenarios/grayCells.slow.test.ts` runs all of these cells with `BISIM_LONG=1`. Their
  * groups have three members.

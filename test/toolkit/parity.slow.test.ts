@@ -39,7 +39,7 @@ const rows: readonly Row[] = [
     appliesTo: replayingEntries,
   },
   { ...running.conforms, appliesTo: ['replay', 'vitest', 'explore', 'libraryValue'] },
-  { ...running.forbiddenStep, isDeferred: true },
+  running.forbiddenStep,
   { ...running.noAnswer, isDeferred: true },
   adapter.conforms,
   { ...adapter.wrongState, isDeferred: true },
@@ -63,7 +63,6 @@ const rows: readonly Row[] = [
   },
   {
     title: 'a goal that the model does not reach',
-    isDeferred: true,
     reach: ['AtTop', 'Never'],
     verdict: 'inconclusive',
     expectedOutput: ['did not reach the goal Never'],

@@ -234,8 +234,8 @@ export function testParity(rows: readonly Row[]): void {
     vi.stubEnv('BISIM_CACHE', cache);
     for (const [index, row] of rows.entries()) {
       const root = join(folder, `row${index}`);
-      // Earlier rows have cached this row's graph, so the short limit applies only to running the
-      // code.
+      // The first row, which is never deferred, has cached this row's graph, so the short limit applies
+      // only to running the code.
       const timeout = row.verdict === 'inconclusive' && !row.reach && !row.specEdit ? 5 : 120;
       const exec =
         row.code === 'adapter' ? `${shellWord(process.execPath)} adapter.mjs` : undefined;

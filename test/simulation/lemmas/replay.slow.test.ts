@@ -91,7 +91,7 @@ const files = isLong
   ? readdirSync(folder).filter((name) => name.startsWith('MCPaxosGroup-'))
   : ['MCPaxosGroup-Copy.graph', 'MCPaxosGroup-Reentry.graph'];
 
-it.each(files)('the lemmas hold on every edge of %s', { tags: 'full', timeout }, (file) => {
+it.each(files)('the lemmas hold on every edge of %s', { timeout }, (file) => {
   const { failures, replayed } = replay(file, binding.actions);
   expect(failures).toEqual([]);
   expect(replayed).toBeGreaterThan(0);

@@ -86,34 +86,30 @@ describe.skipIf(executablePath === undefined)(
       },
     );
 
-    it(
-      'steps through a counterexample by button, key and row, and draws its messages',
-      { tags: 'full' },
-      async () => {
-        const page = await openReport(fullOutcome());
-        const viewer = page.locator('.behaviour').first();
-        const stepLabel = (): Promise<string> => viewer.locator('output').innerText();
-        const detail = (): Promise<string> => viewer.locator('.detail').innerText();
-        expect(await viewer.locator('.lane-arrow:not(.undelivered)').count()).toBe(3);
-        expect(await viewer.locator('.lanes span').allInnerTexts()).toEqual(['rm1', 'rm2', 'TM']);
-        expect(await stepLabel()).toBe('Step 5 of 5');
-        await viewer.getByLabel('Previous step').click();
-        expect(await stepLabel()).toBe('Step 4 of 5');
-        expect(await detail()).toMatch(/TMCommit[^]*by TM[^]*receives[^]*sends/);
-        expect(await viewer.locator('.lane-arrow.now').count()).toBe(3);
-        await page.keyboard.press('Home');
-        expect(await stepLabel()).toBe('Step 1 of 5');
-        await page.keyboard.press('ArrowRight');
-        expect(await viewer.locator('.detail ins').first().innerText()).toBe('"prepared"');
-        await viewer.getByRole('option').nth(2).click();
-        expect(await stepLabel()).toBe('Step 3 of 5');
-        expect(await viewer.locator('.detail:visible').count()).toBe(1);
-        expect(await page.locator('.behaviour .lasso').count()).toBe(1);
-        expect(await seriousFindings(page)).toEqual([]);
-        expect(pageMessages).toEqual([]);
-        await page.close();
-      },
-    );
+    it('steps through a counterexample by button, key and row, and draws its messages', async () => {
+      const page = await openReport(fullOutcome());
+      const viewer = page.locator('.behaviour').first();
+      const stepLabel = (): Promise<string> => viewer.locator('output').innerText();
+      const detail = (): Promise<string> => viewer.locator('.detail').innerText();
+      expect(await viewer.locator('.lane-arrow:not(.undelivered)').count()).toBe(3);
+      expect(await viewer.locator('.lanes span').allInnerTexts()).toEqual(['rm1', 'rm2', 'TM']);
+      expect(await stepLabel()).toBe('Step 5 of 5');
+      await viewer.getByLabel('Previous step').click();
+      expect(await stepLabel()).toBe('Step 4 of 5');
+      expect(await detail()).toMatch(/TMCommit[^]*by TM[^]*receives[^]*sends/);
+      expect(await viewer.locator('.lane-arrow.now').count()).toBe(3);
+      await page.keyboard.press('Home');
+      expect(await stepLabel()).toBe('Step 1 of 5');
+      await page.keyboard.press('ArrowRight');
+      expect(await viewer.locator('.detail ins').first().innerText()).toBe('"prepared"');
+      await viewer.getByRole('option').nth(2).click();
+      expect(await stepLabel()).toBe('Step 3 of 5');
+      expect(await viewer.locator('.detail:visible').count()).toBe(1);
+      expect(await page.locator('.behaviour .lasso').count()).toBe(1);
+      expect(await seriousFindings(page)).toEqual([]);
+      expect(pageMessages).toEqual([]);
+      await page.close();
+    });
 
     it(
       'draws a small graph, opens its states, and highlights an action',
@@ -225,7 +221,7 @@ describe.skipIf(executablePath === undefined)(
       },
     );
 
-    it('does not turn user-supplied text into elements', { tags: 'full' }, async () => {
+    it('does not turn user-supplied text into elements', async () => {
       const elementNamesQuery = `[...new Set([...document.querySelectorAll('*')].map((one) => one.localName))].sort()`;
       const riskyAttributeCountQuery = `[...document.querySelectorAll('*')].flatMap((one) => [...one.attributes].map(({ name }) => name)).filter((name) => /^(on|src$|href$)/.test(name) ).length`;
       const baseline = await openReport(fullOutcome());

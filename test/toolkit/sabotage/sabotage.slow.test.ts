@@ -47,7 +47,7 @@ function sabotage(
   sabotages: readonly Sabotage[],
   filesOf: (sabotage?: Sabotage) => Files,
 ): void {
-  it('finds the bug', { tags: 'full' }, async () => {
+  it('finds the bug', async () => {
     expect(await resultOf(command, filesOf())).toBe('violation');
   });
   it.each(sabotages.map((each) => [titleOf(each), each] as const))('%s', async (_, each) => {

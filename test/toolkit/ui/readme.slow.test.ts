@@ -27,7 +27,7 @@ async function replayWith(name: string, correct: string, wrong: string): Promise
 }
 
 describe.skipIf(!hasJava)('a failure of replay (needs Java)', () => {
-  it('is quoted in the tutorial', { tags: 'full' }, async () => {
+  it('is quoted in the tutorial', async () => {
     const stdout = await replayWith('tutorial', 'line: rest', 'line: lock.line');
     const text = readFileSync(join(repository, 'docs/bisim/ten-minutes.md'), 'utf8');
     const [, quoted] = /^```text test=\S*readme.*\n([^]*?)^```/m.exec(text)!;

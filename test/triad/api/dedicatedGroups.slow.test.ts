@@ -144,68 +144,78 @@ async function reuseGroupNumber({ items }: RunningRegion, number: number): Promi
   await expect.poll(tableState, { timeout: 30_000 }).toBe('active');
 }
 
-it('preserves items and group numbers across restarts, deletions and restores from the archive', async () => {
-  await withRegion(undefined, (region) => createAndFill(region, 'older'));
-  const initialGroups = await withRegion(3, async (region) => {
-    await createAndFill(region, 'music');
-    expect(await countOf(region, 'older')).toBe(itemCount);
-    return region.dedicatedGroups();
-  });
-  // One of these groups stores the metadata.
-  expect(initialGroups).toHaveLength(4);
-  await withRegion(3, async (region) => {
-    expect(await region.dedicatedGroups()).toEqual(initialGroups);
-    expect(await countOf(region, 'music')).toBe(itemCount);
-    expect((await region.send('ListTables', {}))['TableNames']).toEqual(['music', 'older']);
-    expect(await region.meteredGroups()).toEqual(initialGroups.slice(1));
-    await region.send('DeleteTable', { TableName: 'music' });
-    await expect
-      .poll(() => region.send('ListTables', {}), { timeout: 20_000 })
-      .toEqual({ TableNames: ['older'] });
-    expect(await region.dedicatedGroups()).toEqual(initialGroups.slice(0, 1));
-    expect(await region.meteredGroups()).toEqual([]);
-    await createAndFill(region, 'music');
-    const [, ...recreatedGroups] = await region.dedicatedGroups();
-    expect(recreatedGroups).toEqual(initialGroups.slice(1).map((number) => number + 3));
-    expect(await countOf(region, 'music')).toBe(itemCount);
-    // Entries that elections have added to a log are archived only with the group's next write, so
-    // write to the shared groups too.
-    await putAllItems(region, 'older');
-    await region.waitUntilArchived();
-  });
-  const [from, data] = [join(folder, 'region'), join(folder, 'restored')];
-  const atMs = wallMs();
-  await restoreTo({ from, data, atMs, assignAddresses: withFreePorts });
-  await withRegion(
-    3,
-    async (region) => {
-      expect(await countOf(region, 'music')).toBe(itemCount);
+it(
+  'preserves items and group numbers across restarts, deletions and restores from the archive',
+  { tags: 'full', timeout: 240_000 },
+  async () => {
+    await withRegion(undefined, (region) => createAndFill(region, 'older'));
+    const initialGroups = await withRegion(3, async (region) => {
+      await createAndFill(region, 'music');
       expect(await countOf(region, 'older')).toBe(itemCount);
-    },
-    'restored',
-  );
-  // Restores one group of the table. That brings back all placement records, but not the group
-  // number counter.
-  const group = initialGroups.at(-1)! + 3;
-  await restoreTo({ from, data: join(folder, 'one'), atMs, assignAddresses: withFreePorts, group });
-  await withRegion(
-    3,
-    async (region) => {
-      const [restoredGroups, restoredCount] = [
-        await region.dedicatedGroups(),
-        await countOf(region, 'music'),
-      ];
-      expect(restoredCount).toBeGreaterThan(0);
-      await createAndFill(region, 'next');
-      // The new table's groups have higher numbers than all earlier groups.
-      expect((await region.dedicatedGroups()).slice(0, restoredGroups.length)).toEqual(
-        restoredGroups,
-      );
-      expect(await countOf(region, 'music')).toBe(restoredCount);
-      expect(await countOf(region, 'next')).toBe(itemCount);
-      await reuseGroupNumber(region, group);
-      expect(await countOf(region, 'music')).toBe(restoredCount);
-    },
-    'one',
-  );
-}, 240_000);
+      return region.dedicatedGroups();
+    });
+    // One of these groups stores the metadata.
+    expect(initialGroups).toHaveLength(4);
+    await withRegion(3, async (region) => {
+      expect(await region.dedicatedGroups()).toEqual(initialGroups);
+      expect(await countOf(region, 'music')).toBe(itemCount);
+      expect((await region.send('ListTables', {}))['TableNames']).toEqual(['music', 'older']);
+      expect(await region.meteredGroups()).toEqual(initialGroups.slice(1));
+      await region.send('DeleteTable', { TableName: 'music' });
+      await expect
+        .poll(() => region.send('ListTables', {}), { timeout: 20_000 })
+        .toEqual({ TableNames: ['older'] });
+      expect(await region.dedicatedGroups()).toEqual(initialGroups.slice(0, 1));
+      expect(await region.meteredGroups()).toEqual([]);
+      await createAndFill(region, 'music');
+      const [, ...recreatedGroups] = await region.dedicatedGroups();
+      expect(recreatedGroups).toEqual(initialGroups.slice(1).map((number) => number + 3));
+      expect(await countOf(region, 'music')).toBe(itemCount);
+      // Entries that elections have added to a log are archived only with the group's next write, so
+      // write to the shared groups too.
+      await putAllItems(region, 'older');
+      await region.waitUntilArchived();
+    });
+    const [from, data] = [join(folder, 'region'), join(folder, 'restored')];
+    const atMs = wallMs();
+    await restoreTo({ from, data, atMs, assignAddresses: withFreePorts });
+    await withRegion(
+      3,
+      async (region) => {
+        expect(await countOf(region, 'music')).toBe(itemCount);
+        expect(await countOf(region, 'older')).toBe(itemCount);
+      },
+      'restored',
+    );
+    // Restores one group of the table. That brings back all placement records, but not the group
+    // number counter.
+    const group = initialGroups.at(-1)! + 3;
+    await restoreTo({
+      from,
+      data: join(folder, 'one'),
+      atMs,
+      assignAddresses: withFreePorts,
+      group,
+    });
+    await withRegion(
+      3,
+      async (region) => {
+        const [restoredGroups, restoredCount] = [
+          await region.dedicatedGroups(),
+          await countOf(region, 'music'),
+        ];
+        expect(restoredCount).toBeGreaterThan(0);
+        await createAndFill(region, 'next');
+        // The new table's groups have higher numbers than all earlier groups.
+        expect((await region.dedicatedGroups()).slice(0, restoredGroups.length)).toEqual(
+          restoredGroups,
+        );
+        expect(await countOf(region, 'music')).toBe(restoredCount);
+        expect(await countOf(region, 'next')).toBe(itemCount);
+        await reuseGroupNumber(region, group);
+        expect(await countOf(region, 'music')).toBe(restoredCount);
+      },
+      'one',
+    );
+  },
+);

@@ -49,31 +49,35 @@ async function scanCounters(): Promise<readonly (string | undefined)[]> {
   return found;
 }
 
-it('completes a commit that its coordinator left half done', { timeout: 300_000 }, async () => {
-  // `release` sends the decision to one item. Fail it for half of the items, so that recovery must
-  // complete the commit.
-  const { release } = Object.getOwnPropertyDescriptors(Coordinator.prototype);
-  let commitMessages = 0;
-  vi.spyOn(Coordinator.prototype, 'release').mockImplementation(function (
-    this: Coordinator,
-    holder,
-    part,
-    decision,
-  ) {
-    const isLost = decision === 'commit' && (commitMessages += 1) <= itemCount / 2;
-    return isLost
-      ? Promise.reject(new Unavailable('lost'))
-      : release.value!.call(this, holder, part, decision);
-  });
-  const add = { UpdateExpression: 'ADD n :n', ExpressionAttributeValues: { ':n': { N: '1' } } };
-  const TransactItems = keys.map((Key) => ({ Update: { TableName, Key, ...add } }));
-  // On a slow machine, recovery may cancel an attempt before it is decided.
-  await vi.waitUntil(async () => {
-    await sendRequest(endpoint.url, 'TransactWriteItems', JSON.stringify({ TransactItems }));
-    return commitMessages > 0;
-  }, polling);
-  await vi.waitUntil(() => commitMessages > itemCount, polling);
-  await expect.poll(scanCounters, polling).toEqual(keys.map(() => '1'));
-  // The deletes succeed only if no lock remains.
-  for (const Key of keys) await client.deleteItem({ TableName, Key });
-});
+it(
+  'completes a commit that its coordinator left half done',
+  { tags: 'full', timeout: 300_000 },
+  async () => {
+    // `release` sends the decision to one item. Fail it for half of the items, so that recovery must
+    // complete the commit.
+    const { release } = Object.getOwnPropertyDescriptors(Coordinator.prototype);
+    let commitMessages = 0;
+    vi.spyOn(Coordinator.prototype, 'release').mockImplementation(function (
+      this: Coordinator,
+      holder,
+      part,
+      decision,
+    ) {
+      const isLost = decision === 'commit' && (commitMessages += 1) <= itemCount / 2;
+      return isLost
+        ? Promise.reject(new Unavailable('lost'))
+        : release.value!.call(this, holder, part, decision);
+    });
+    const add = { UpdateExpression: 'ADD n :n', ExpressionAttributeValues: { ':n': { N: '1' } } };
+    const TransactItems = keys.map((Key) => ({ Update: { TableName, Key, ...add } }));
+    // On a slow machine, recovery may cancel an attempt before it is decided.
+    await vi.waitUntil(async () => {
+      await sendRequest(endpoint.url, 'TransactWriteItems', JSON.stringify({ TransactItems }));
+      return commitMessages > 0;
+    }, polling);
+    await vi.waitUntil(() => commitMessages > itemCount, polling);
+    await expect.poll(scanCounters, polling).toEqual(keys.map(() => '1'));
+    // The deletes succeed only if no lock remains.
+    for (const Key of keys) await client.deleteItem({ TableName, Key });
+  },
+);

@@ -36,46 +36,50 @@ async function withRegion<T>(
   return work(region).finally(() => region.close());
 }
 
-it('restores a table that has split, and lets it split again', async () => {
-  const counts = await withRegion(folder, async (region) => {
-    await region.send('CreateTable', table);
-    const workload = region.startCounters('music', 20);
-    for (let i = 0; i < 2; i += 1) {
+it(
+  'restores a table that has split, and lets it split again',
+  { tags: 'full', timeout: 120_000 },
+  async () => {
+    const counts = await withRegion(folder, async (region) => {
+      await region.send('CreateTable', table);
+      const workload = region.startCounters('music', 20);
+      for (let i = 0; i < 2; i += 1) {
+        await region.waitForIncrements(workload, writesPerSplit);
+        await region.split('music');
+      }
       await region.waitForIncrements(workload, writesPerSplit);
+      const finalCounts = (await workload.stop()).counts;
+      // The group that this split creates receives no writes, so the archive has only its initial
+      // snapshot.
       await region.split('music');
-    }
-    await region.waitForIncrements(workload, writesPerSplit);
-    const finalCounts = (await workload.stop()).counts;
-    // The group that this split creates receives no writes, so the archive has only its initial
-    // snapshot.
-    await region.split('music');
-    await region.waitUntilArchived();
-    return finalCounts;
-  });
-  const restoredFolder = join(folder, 'other');
-  const [from, data] = [join(folder, 'region'), join(restoredFolder, 'region')];
-  const atMs = wallMs();
-  const firstRestore = await restoreTo({ from, data, atMs, assignAddresses: withFreePorts });
-  // The restored region's own archive gives the same result, even before that region has run.
-  const secondRestore = await restoreTo({
-    from: data,
-    data: join(folder, 'again'),
-    atMs,
-    assignAddresses: withFreePorts,
-  });
-  expect([secondRestore.atMs, secondRestore.groups]).toEqual([
-    firstRestore.atMs,
-    firstRestore.groups,
-  ]);
-  await withRegion(restoredFolder, async (region) => {
-    expect(await region.scan('music')).toEqual(counts);
-    const workload = region.startCounters('music', 20);
-    await region.split('music', 'w');
-    await region.waitForIncrements(workload, writesPerSplit);
-    const { counts: laterCounts } = await workload.stop();
-    const totalCounts = Object.fromEntries(
-      Object.keys(counts).map((k) => [k, counts[k]! + laterCounts[k]!]),
-    );
-    expect(await region.scan('music')).toEqual(totalCounts);
-  });
-}, 120_000);
+      await region.waitUntilArchived();
+      return finalCounts;
+    });
+    const restoredFolder = join(folder, 'other');
+    const [from, data] = [join(folder, 'region'), join(restoredFolder, 'region')];
+    const atMs = wallMs();
+    const firstRestore = await restoreTo({ from, data, atMs, assignAddresses: withFreePorts });
+    // The restored region's own archive gives the same result, even before that region has run.
+    const secondRestore = await restoreTo({
+      from: data,
+      data: join(folder, 'again'),
+      atMs,
+      assignAddresses: withFreePorts,
+    });
+    expect([secondRestore.atMs, secondRestore.groups]).toEqual([
+      firstRestore.atMs,
+      firstRestore.groups,
+    ]);
+    await withRegion(restoredFolder, async (region) => {
+      expect(await region.scan('music')).toEqual(counts);
+      const workload = region.startCounters('music', 20);
+      await region.split('music', 'w');
+      await region.waitForIncrements(workload, writesPerSplit);
+      const { counts: laterCounts } = await workload.stop();
+      const totalCounts = Object.fromEntries(
+        Object.keys(counts).map((k) => [k, counts[k]! + laterCounts[k]!]),
+      );
+      expect(await region.scan('music')).toEqual(totalCounts);
+    });
+  },
+);

@@ -93,17 +93,21 @@ it(
   },
 );
 
-it('deletes a table and all its groups during a split', { timeout: timeoutMs }, async () => {
-  const before = await region.dedicatedGroups();
-  await region.send('CreateTable', { ...table, TableName: 'gone' });
-  await region.send('PutItem', { TableName: 'gone', Item: { k: { S: 'a' } } });
-  const splitting = region.split('gone').catch((error: Error) => error.name);
-  await region.send('DeleteTable', { TableName: 'gone' });
-  await splitting;
-  await expect.poll(() => region.dedicatedGroups(), { timeout: 60_000 }).toEqual(before);
-  const names = async () => (await region.send('ListTables', {}))['TableNames'];
-  await expect.poll(names, { timeout: 60_000 }).toEqual(['counts', 'songs']);
-});
+it(
+  'deletes a table and all its groups during a split',
+  { tags: 'full', timeout: timeoutMs },
+  async () => {
+    const before = await region.dedicatedGroups();
+    await region.send('CreateTable', { ...table, TableName: 'gone' });
+    await region.send('PutItem', { TableName: 'gone', Item: { k: { S: 'a' } } });
+    const splitting = region.split('gone').catch((error: Error) => error.name);
+    await region.send('DeleteTable', { TableName: 'gone' });
+    await splitting;
+    await expect.poll(() => region.dedicatedGroups(), { timeout: 60_000 }).toEqual(before);
+    const names = async () => (await region.send('ListTables', {}))['TableNames'];
+    await expect.poll(names, { timeout: 60_000 }).toEqual(['counts', 'songs']);
+  },
+);
 
 it(
   'splits a group automatically when it grows too large',

@@ -199,19 +199,15 @@ it.concurrent(
   },
 );
 
-it.concurrent(
-  'leaves no table behind if there is nothing to import',
-  { tags: 'full', timeout },
-  async () => {
-    expect(await runImport(importRequest('void', 'none/'))).toMatchObject({
-      FailureCode: 'S3NoSuchKey',
-    });
-    await vi.waitUntil(
-      async () => !(await client.listTables({})).TableNames!.includes('void'),
-      pollOptions,
-    );
-  },
-);
+it.concurrent('leaves no table behind if there is nothing to import', { timeout }, async () => {
+  expect(await runImport(importRequest('void', 'none/'))).toMatchObject({
+    FailureCode: 'S3NoSuchKey',
+  });
+  await vi.waitUntil(
+    async () => !(await client.listTables({})).TableNames!.includes('void'),
+    pollOptions,
+  );
+});
 
 it.concurrent(
   'puts items into a table in bulk, and reports those that it did not put',
@@ -307,7 +303,7 @@ it(
 
 it(
   'imports, updates and restores an item with 32 nested maps, which earlier releases accepted',
-  { tags: 'full', timeout },
+  { timeout },
   async () => {
     const nestedMaps = (n: number): AttributeValue =>
       n === 0 ? { N: '0' } : { M: { a: nestedMaps(n - 1) } };

@@ -24,32 +24,28 @@ const itemKey = { k: { S: 'one' } };
 const send = async (url: string, operation: string, request: object) =>
   (await sendRequest(url, operation, JSON.stringify(request))).json;
 
-it(
-  'keeps a write to a table that another endpoint deleted and recreated',
-  { tags: 'full' },
-  async () => {
-    await send(endpoint.url, 'CreateTable', table);
-    // This request makes the other endpoint cache the table's metadata.
-    await send(otherUrl, 'PutItem', { TableName, Item: itemKey });
-    await send(endpoint.url, 'DeleteTable', { TableName });
-    let createResponse: object = {};
-    while (!('TableDescription' in createResponse))
-      createResponse = await send(endpoint.url, 'CreateTable', table);
-    expect(
-      await send(otherUrl, 'PutItem', { TableName, Item: { ...itemKey, n: { N: '2' } } }),
-    ).toEqual({});
-    const found = await send(endpoint.url, 'GetItem', {
-      TableName,
-      Key: itemKey,
-      ConsistentRead: true,
-    });
-    expect(found).toEqual({ Item: { ...itemKey, n: { N: '2' } } });
-  },
-);
+it('keeps a write to a table that another endpoint deleted and recreated', async () => {
+  await send(endpoint.url, 'CreateTable', table);
+  // This request makes the other endpoint cache the table's metadata.
+  await send(otherUrl, 'PutItem', { TableName, Item: itemKey });
+  await send(endpoint.url, 'DeleteTable', { TableName });
+  let createResponse: object = {};
+  while (!('TableDescription' in createResponse))
+    createResponse = await send(endpoint.url, 'CreateTable', table);
+  expect(
+    await send(otherUrl, 'PutItem', { TableName, Item: { ...itemKey, n: { N: '2' } } }),
+  ).toEqual({});
+  const found = await send(endpoint.url, 'GetItem', {
+    TableName,
+    Key: itemKey,
+    ConsistentRead: true,
+  });
+  expect(found).toEqual({ Item: { ...itemKey, n: { N: '2' } } });
+});
 
 it(
   'leaves no items in a table that is deleted while both endpoints write to it',
-  { tags: 'full', timeout: 30_000 },
+  { timeout: 30_000 },
   async () => {
     let written = 0;
     const writeUntilRejected = async (url: string): Promise<unknown> => {

@@ -54,7 +54,7 @@ const getAll = (client: Client): Promise<unknown[]> =>
 describe('a backup', () => {
   it(
     'is refused while the region runs, and succeeds once it is stopped',
-    { tags: 'full', timeout: limitMs },
+    { timeout: limitMs },
     async () => {
       await withRegion(data, async (client) => {
         await putAll(client, 'before');
@@ -72,7 +72,7 @@ describe('a backup', () => {
 
   it(
     'restores the data from the time of the backup, without later writes',
-    { tags: 'full', timeout: limitMs },
+    { timeout: limitMs },
     async () => {
       const restored = join(root, 'restored');
       await restore({ data: restored, backup });

@@ -36,7 +36,7 @@ describe.skipIf(!canIsolate)('from another container (skipped without root)', ()
 
   it(
     'a second start of the nodes is refused, and no byte changes',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       const keys = Array.from({ length: 200 }, (_, i) => `key ${i}`);
       await Promise.all(keys.map((key) => region.client.put(key, key)));

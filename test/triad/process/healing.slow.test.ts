@@ -98,7 +98,7 @@ describe('a group under load', () => {
 
   it(
     'keeps accepting writes while a whole zone is down, and recovers afterwards',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       const workload = startWorkload({ client: region.client, name: 'zone' });
       for (let round = 0; round < rounds; round += 1) {

@@ -74,13 +74,17 @@ it(
   },
 );
 
-it('a first start that was killed is redone by the next start', { timeout: limitMs }, async () => {
-  const firstStart = spawnDev(2);
-  await waitForFirstNode();
-  firstStart.kill('SIGKILL');
-  await once(firstStart, 'exit');
-  // This file marks a first start that has not finished.
-  expect(readdirSync(folder)).toContain('region.begins');
-  await expectRegionServes(2);
-  expect(readdirSync(folder)).not.toContain('region.begins');
-});
+it(
+  'a first start that was killed is redone by the next start',
+  { tags: 'full', timeout: limitMs },
+  async () => {
+    const firstStart = spawnDev(2);
+    await waitForFirstNode();
+    firstStart.kill('SIGKILL');
+    await once(firstStart, 'exit');
+    // This file marks a first start that has not finished.
+    expect(readdirSync(folder)).toContain('region.begins');
+    await expectRegionServes(2);
+    expect(readdirSync(folder)).not.toContain('region.begins');
+  },
+);

@@ -34,24 +34,19 @@ describe('a region under load', { timeout: limitMs }, () => {
     expect(operations).toBeGreaterThan(10 * rounds);
   });
 
-  it.each(slices(50))(
-    'loses nothing when all its processes are killed at once (%i)',
-    { tags: 'full' },
-    async (i) => {
-      const workload = startWorkload({ client: region.client, name: `all-${i}-`, restMs: 0 });
-      for (let round = 0; round < rounds; round += 1) {
-        await workload.nextWrite();
-        for (const node of nodes) region.kill(node, 'SIGKILL');
-      }
+  it.each(slices(50))('loses nothing when all its processes are killed at once (%i)', async (i) => {
+    const workload = startWorkload({ client: region.client, name: `all-${i}-`, restMs: 0 });
+    for (let round = 0; round < rounds; round += 1) {
       await workload.nextWrite();
-      const { verdict, reason } = await workload.end();
-      expect([verdict, reason]).toEqual(['ok', undefined]);
-    },
-  );
+      for (const node of nodes) region.kill(node, 'SIGKILL');
+    }
+    await workload.nextWrite();
+    const { verdict, reason } = await workload.end();
+    expect([verdict, reason]).toEqual(['ok', undefined]);
+  });
 
   it.each(slices(10))(
     'serves no stale read from a leader that was paused beyond its lease (%i)',
-    { tags: 'full' },
     async (i) => {
       const workload = startWorkload({ client: region.client, name: `slept-${i}-`, restMs: 0 });
       for (let round = 0; round < rounds; round += 1) {

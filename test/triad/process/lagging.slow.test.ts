@@ -45,7 +45,7 @@ afterAll(async () => {
 describe('a member that is far behind', () => {
   it.each(['follows', 'leads'])(
     'catches up after being partitioned while it %s',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async (role) => {
       const workload = startWorkload({
         client: region.client,

@@ -100,24 +100,28 @@ describe('a lasting cut', { timeout: limitMs }, () => {
     },
   );
 
-  it('of a follower from all peers replaces it, so that the group survives another failure', async () => {
-    const { leader, follower, third } = await currentRoles();
-    const workload = startWorkload({ client: region.client, name: 'follower' });
-    // A stalled member is listed only until it is replaced, so the log host is out of reach at first.
-    for (const node of storageNodes) network.cutBothWays('l1', node);
-    for (const node of [leader, third]) network.cutBothWays(follower, node);
+  it(
+    'of a follower from all peers replaces it, so that the group survives another failure',
+    { tags: 'full' },
+    async () => {
+      const { leader, follower, third } = await currentRoles();
+      const workload = startWorkload({ client: region.client, name: 'follower' });
+      // A stalled member is listed only until it is replaced, so the log host is out of reach at first.
+      for (const node of storageNodes) network.cutBothWays('l1', node);
+      for (const node of [leader, third]) network.cutBothWays(follower, node);
 
-    await expect
-      .poll(fetchStatus, pollOptions)
-      .toMatchObject({ stalled: [{ node: follower, cause: 'link', groups: [1] }] });
-    const stallLine = `${follower} makes no progress in group 1: its link to the leader on`;
-    await expect.poll(runStatusCommand, pollOptions).toContain(stallLine);
+      await expect
+        .poll(fetchStatus, pollOptions)
+        .toMatchObject({ stalled: [{ node: follower, cause: 'link', groups: [1] }] });
+      const stallLine = `${follower} makes no progress in group 1: its link to the leader on`;
+      await expect.poll(runStatusCommand, pollOptions).toContain(stallLine);
 
-    for (const node of [leader, third]) network.healBothWays('l1', node);
-    await waitForCopiesOn([leader, third, 'l1']);
-    await region.dev.halt(leader);
-    await expectNothingLost(workload);
-  });
+      for (const node of [leader, third]) network.healBothWays('l1', node);
+      await waitForCopiesOn([leader, third, 'l1']);
+      await region.dev.halt(leader);
+      await expectNothingLost(workload);
+    },
+  );
 
   it(
     'of only the messages from the leader elects another, and replaces the old one',

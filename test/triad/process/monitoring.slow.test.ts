@@ -47,7 +47,7 @@ afterAll(async () => {
   expect(codes).toEqual(running.map(() => 0));
 });
 
-it("shows the canaries' results and their table", { tags: 'full' }, async () => {
+it("shows the canaries' results and their table", async () => {
   const devOutput = await start(
     'dev',
     '--in-process',

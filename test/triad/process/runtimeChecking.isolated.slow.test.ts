@@ -21,6 +21,7 @@ interface LogLine {
 
 it.skipIf(!hasJava)(
   'a node with runtime spec checking reports on SIGTERM that it checked steps and rejected none',
+  { tags: 'full' },
   async () => {
     const logLines: LogLine[] = [];
     let stderrClosed: Promise<unknown> | undefined;

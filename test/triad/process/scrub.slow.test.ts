@@ -76,7 +76,7 @@ const segmentsOf = (folder: string): string[] =>
     .sort();
 
 describe('a scrub', { timeout: limitMs }, () => {
-  it('finds no difference while clients write, and locates damage', async () => {
+  it('finds no difference while clients write, and locates damage', { tags: 'full' }, async () => {
     const region = await startProcessRegion({ groups: 2 });
     try {
       const workload = startWorkload({ client: region.client, name: 'scrub' });

@@ -101,7 +101,7 @@ async function checkPartitionWithBug(seededBug: SeededBug): Promise<RecordingRes
 describe.skipIf(!hasJava)('the recording of a region of processes', () => {
   it(
     'is a behaviour of the spec, with a linearizable history, although leaders were killed and suspended',
-    { tags: 'full', timeout: limitMs },
+    { timeout: limitMs },
     async () => {
       for (let run = 0; run < (isLong ? 10 : 1); run += 1) {
         const recorded = await startRecordedRegion({});

@@ -103,7 +103,7 @@ describe.skipIf(!hasJava)('the recording of a region whose members change', () =
 
   it(
     'exposes a leader that truncates entries that only a quorum has persisted',
-    { timeout: limitMs },
+    { tags: 'full', timeout: limitMs },
     async () => {
       const { trace } = await truncateWithSuspendedMember({
         find: 'for (const member of peersOf(state)) {',

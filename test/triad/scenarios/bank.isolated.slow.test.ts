@@ -115,6 +115,7 @@ it.each([
   ],
 ] as const)(
   'gives the right verdict for %ss %s',
+  { tags: 'full' },
   async (kind, _how, workloadFault, finalFault, expected) => {
     expect(await findFailures(kind, workloadFault, finalFault)).toMatch(expected);
   },

@@ -13,8 +13,8 @@ const runsPerCell = isLong ? scaled(100) : 1;
 const seedsMax = 2 * runsPerCell + 3;
 const timeoutMs = 60_000 * seedsMax;
 
-/** CI pairs each activity, loss and state of the archive with each other, at alternating group sizes. */
-function runsInCi(index: number): boolean {
+/** The full run pairs each activity, loss and state of the archive with each other, at alternating group sizes. */
+function isSampled(index: number): boolean {
   const size = index % 2;
   const archive = Math.floor(index / 2) % 3;
   const loss = Math.floor(index / 6) % 3;
@@ -24,7 +24,7 @@ function runsInCi(index: number): boolean {
   );
 }
 
-const selectedCells = Object.keys(cells).filter((_, index) => isLong || runsInCi(index));
+const selectedCells = Object.keys(cells).filter((_, index) => isLong || isSampled(index));
 
 for (const [index, cell] of selectedCells.entries()) {
   it(

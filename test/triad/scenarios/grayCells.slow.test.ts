@@ -12,7 +12,10 @@ const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const sample = (cells: object, stride: number): readonly string[] =>
   Object.keys(cells).filter((_, index) => isLong || (index + seed) % stride === 0);
 
-for (const [index, cell] of [...sample(grayCells, 13), ...sample(cutCells, 19)].entries()) {
+for (const [index, cell] of [
+  ...sample(grayCells, 13).entries(),
+  ...sample(cutCells, 19).entries(),
+]) {
   it(
     `the cell ${cell} serves, bounds its logs and heals as far as its nodes allow`,
     deferredIf(index > 0),

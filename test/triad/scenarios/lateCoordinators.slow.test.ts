@@ -101,6 +101,7 @@ it.each([
   },
 ])(
   'a paused coordinator changes nothing when it resumes at any step (idempotency tokens are $tokens)',
+  { tags: 'full' },
   ({ tokens, pauseSeconds, outcomeBeforeDecision }) =>
     withBankTable(async (fixture) => {
       const resumeByPoint = await pauseAndOvertake(fixture);

@@ -26,15 +26,11 @@ function expectStepsChecked(counts: StepChecker['counts']): void {
 }
 
 describe('a simulated region', () => {
-  it.each(seeds)(
-    'loses nothing, serves again and is deterministic, with seed %i',
-    { tags: 'full' },
-    async (seed) => {
-      const { failure, digest } = await runSimulation({ seed });
-      expect(failure).toBeUndefined();
-      expect((await runSimulation({ seed })).digest).toBe(digest);
-    },
-  );
+  it.each(seeds)('loses nothing, serves again and is deterministic, with seed %i', async (seed) => {
+    const { failure, digest } = await runSimulation({ seed });
+    expect(failure).toBeUndefined();
+    expect((await runSimulation({ seed })).digest).toBe(digest);
+  });
 
   // Without BISIM_LONG=1, the seed's random faults are omitted, because they take longer than the
   // targeted ones.

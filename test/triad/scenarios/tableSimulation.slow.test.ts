@@ -98,7 +98,6 @@ describe('a bank in a simulated region', () => {
 
   it.each(seeds(10_000))(
     'conserves money, is serializable, leaves no lock and follows the spec, with seed %i',
-    { tags: 'full' },
     async (seed) => {
       const { failure, held: stepCounts } = await runner.run(seed);
       expect(failure).toBeUndefined();

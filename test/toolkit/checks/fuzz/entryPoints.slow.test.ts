@@ -64,32 +64,28 @@ describe('bisim verify', () => {
     if (hasJava) environment = { TLA2TOOLS_JAR: (await getJar()).path };
   });
 
-  it(
-    'fuzzes the clusters of its tier, in shards, and says how to repeat a failure',
-    { tags: 'full' },
-    async () => {
-      const result = await runInProcess(toy, ['verify', '--verbose', ...reporters], environment);
-      expect(result.exitCode, result.stdout + result.stderr).toBe(1);
-      const report = verifyReportSchema.parse(JSON.parse(read('json')));
-      expect(report.clusters).toMatchObject([
-        { name: 'good', verdict: 'ok', shard: '1/2', seed: 1 },
-        { name: 'good', verdict: 'ok', shard: '2/2', waivers: [{ reason: 'an old bug' }] },
-        { name: 'stale', verdict: 'violation', seed: 5 },
-      ]);
-      expect(report.skipped).toMatchObject([{ what: 'soak' }]);
-      for (const text of [result.stdout, read('junit'), read('github'), read('html')])
-        expect(text).toContain('history is not linearizable');
-      // GitHub annotates only the gaps that are not accepted.
-      for (const text of [result.stdout, read('junit'), read('html')])
-        expect(text).toContain('an old bug (never applied)');
-      expect(read('junit')).toMatch(/<testsuites [^>]*failures="1" errors="0"/);
-      expect(printedCommand('explore', result)).toHaveLength(2);
-      const again = await runInProcess(toy, [...printedCommand('repeat', result), '--json']);
-      expect(fuzzReportSchema.parse(JSON.parse(again.stdout)).failure?.schedule).toEqual(
-        report.clusters![2]!.failure!.schedule,
-      );
-    },
-  );
+  it('fuzzes the clusters of its tier, in shards, and says how to repeat a failure', async () => {
+    const result = await runInProcess(toy, ['verify', '--verbose', ...reporters], environment);
+    expect(result.exitCode, result.stdout + result.stderr).toBe(1);
+    const report = verifyReportSchema.parse(JSON.parse(read('json')));
+    expect(report.clusters).toMatchObject([
+      { name: 'good', verdict: 'ok', shard: '1/2', seed: 1 },
+      { name: 'good', verdict: 'ok', shard: '2/2', waivers: [{ reason: 'an old bug' }] },
+      { name: 'stale', verdict: 'violation', seed: 5 },
+    ]);
+    expect(report.skipped).toMatchObject([{ what: 'soak' }]);
+    for (const text of [result.stdout, read('junit'), read('github'), read('html')])
+      expect(text).toContain('history is not linearizable');
+    // GitHub annotates only the gaps that are not accepted.
+    for (const text of [result.stdout, read('junit'), read('html')])
+      expect(text).toContain('an old bug (never applied)');
+    expect(read('junit')).toMatch(/<testsuites [^>]*failures="1" errors="0"/);
+    expect(printedCommand('explore', result)).toHaveLength(2);
+    const again = await runInProcess(toy, [...printedCommand('repeat', result), '--json']);
+    expect(fuzzReportSchema.parse(JSON.parse(again.stdout)).failure?.schedule).toEqual(
+      report.clusters![2]!.failure!.schedule,
+    );
+  });
 
   it('selects a cluster with --only', async () => {
     const { exitCode, report } = await verifyInProcess(toy, ['--only', 'good'], environment);

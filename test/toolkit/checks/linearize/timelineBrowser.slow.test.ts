@@ -64,30 +64,21 @@ describe.skipIf(executablePath === undefined)(
     const labels = (): Promise<string[]> => page.locator('.tl-bar').allTextContents();
     const selectedBox = async () => (await page.locator('.tl-selected').boundingBox())!;
 
-    it(
-      'starts at the violation and labels even the shortest operation',
-      { tags: 'full' },
-      async () => {
-        await open(pageOf(staleReadHistory));
-        expect(await page.locator('.tl-offenders li').first().innerText()).toMatch(
-          /get "k" = "a"[^]*Cannot come next: impossible while the state is "b"/,
-        );
-        expect(await page.locator('.tl-clients div').allTextContents()).toEqual([
-          '1',
-          '2',
-          '3',
-          '4',
-        ]);
-        expect(await labels()).toHaveLength(4);
-        const isAnyLabelClipped = `[...document.querySelectorAll('.tl-bar')].some((bar) => bar.scrollWidth > bar.clientWidth)`;
-        expect(await page.evaluate(isAnyLabelClipped)).toBe(false);
-        expect(await page.locator('.tl-plot .tl-dot').count()).toBe(2);
-        await page.locator('.tl-bar.tl-info').click();
-        expect(await pressAndReadDetails()).toMatch(
-          /Indeterminate.*Not part of the longest legal order/,
-        );
-      },
-    );
+    it('starts at the violation and labels even the shortest operation', async () => {
+      await open(pageOf(staleReadHistory));
+      expect(await page.locator('.tl-offenders li').first().innerText()).toMatch(
+        /get "k" = "a"[^]*Cannot come next: impossible while the state is "b"/,
+      );
+      expect(await page.locator('.tl-clients div').allTextContents()).toEqual(['1', '2', '3', '4']);
+      expect(await labels()).toHaveLength(4);
+      const isAnyLabelClipped = `[...document.querySelectorAll('.tl-bar')].some((bar) => bar.scrollWidth > bar.clientWidth)`;
+      expect(await page.evaluate(isAnyLabelClipped)).toBe(false);
+      expect(await page.locator('.tl-plot .tl-dot').count()).toBe(2);
+      await page.locator('.tl-bar.tl-info').click();
+      expect(await pressAndReadDetails()).toMatch(
+        /Indeterminate.*Not part of the longest legal order/,
+      );
+    });
 
     it('works by keyboard alone', { tags: 'full' }, async () => {
       await open(pageOf(staleReadHistory));

@@ -288,7 +288,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     },
   );
 
-  it('leaves no files behind except the saved failures', () => {
+  it('leaves no files behind except the saved failures', { tags: 'full' }, () => {
     expect(readdirSync(project.temporary)).toEqual([]);
     expect(readdirSync(join(project.root, 'kept')).length).toBe(4);
   });

@@ -72,8 +72,12 @@ describe.skipIf(!hasJava)('the example of docs/bisim/reference/binding.md (needs
   const replay = (file: string, ...flags: string[]): Promise<string> =>
     run('replay', file, '--config', 'specs/Gossip.cfg', ...flags);
 
-  it.each([[[]], [['--no-memoize-steps']]])('conforms, with the flags %j', async (flags) => {
-    const report = JSON.parse(await replay('test/gossip.ts', '--json', ...flags)) as ReplayReport;
-    expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges });
-  });
+  it.each([[[]], [['--no-memoize-steps']]])(
+    'conforms, with the flags %j',
+    { tags: 'full' },
+    async (flags) => {
+      const report = JSON.parse(await replay('test/gossip.ts', '--json', ...flags)) as ReplayReport;
+      expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges });
+    },
+  );
 });

@@ -205,23 +205,19 @@ export const actions: Bound<string> = { ${actions} };\n`;
 });
 
 describe.each(testModels)('the schemas of %s', (name, spec, cfg, corruptedVariable) => {
-  it(
-    'accept every state of the model, and reject a mistyped, extra or missing variable',
-    { tags: 'full' },
-    async () => {
-      const module = await loadModule(generatedFiles.get(name)!.path);
-      const stateSchema = module['state'] as z.ZodType<State>;
-      const states = await statesOf(spec, cfg);
-      expect(states.length).toBeGreaterThan(20);
-      const rejected = states.filter((each) => !stateSchema.safeParse(each).success);
-      expect(rejected).toEqual([]);
-      const [first] = states;
-      expect(stateSchema.safeParse({ ...first, [corruptedVariable]: 'nonsense' }).success).toBe(
-        false,
-      );
-      expect(stateSchema.safeParse({ ...first, more: 1 }).success).toBe(false);
-      const { [corruptedVariable]: _omitted, ...incomplete } = first!;
-      expect(stateSchema.safeParse(incomplete).success).toBe(false);
-    },
-  );
+  it('accept every state of the model, and reject a mistyped, extra or missing variable', async () => {
+    const module = await loadModule(generatedFiles.get(name)!.path);
+    const stateSchema = module['state'] as z.ZodType<State>;
+    const states = await statesOf(spec, cfg);
+    expect(states.length).toBeGreaterThan(20);
+    const rejected = states.filter((each) => !stateSchema.safeParse(each).success);
+    expect(rejected).toEqual([]);
+    const [first] = states;
+    expect(stateSchema.safeParse({ ...first, [corruptedVariable]: 'nonsense' }).success).toBe(
+      false,
+    );
+    expect(stateSchema.safeParse({ ...first, more: 1 }).success).toBe(false);
+    const { [corruptedVariable]: _omitted, ...incomplete } = first!;
+    expect(stateSchema.safeParse(incomplete).success).toBe(false);
+  });
 });

@@ -56,7 +56,6 @@ describe.each(languages)(
 
     it.skipIf(!hasJava || !isInstalled(program, version))(
       `writes a run that the spec allows, and one that it does not (needs ${program} and Java)`,
-      { tags: 'full' },
       async () => {
         const name = file.replace(/\..*/, '');
         const recording = `runs/${name}.ndjson`;

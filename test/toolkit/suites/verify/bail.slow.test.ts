@@ -20,7 +20,7 @@ async function verify(files: ConstructorParameters<typeof ToyProject>[0], ...fla
 }
 
 describe.skipIf(!hasJava)('verify --bail', () => {
-  it('runs everything if nothing fails', async () => {
+  it('runs everything if nothing fails', { tags: 'full' }, async () => {
     const { report } = await verify({});
     expect(report).toMatchObject({ exitCode: 0, mutants: { killed: 2 } });
     expect(report.bail).toBeUndefined();
@@ -52,13 +52,13 @@ describe.skipIf(!hasJava)('verify --bail', () => {
     expect(readdirSync(project.temporary)).toEqual([]);
   });
 
-  it('stops at a mutant that survives', async () => {
+  it('stops at a mutant that survives', { tags: 'full' }, async () => {
     const harmless = { ...codeMutant, replace: ', value: `${c}` }' };
     const { report } = await verify({ 'specs/mutants.json': [specMutant, harmless] });
     expect(report).toMatchObject({ exitCode: 1, bail: { after: 'code mutants of MCRegister' } });
   });
 
-  it('stops at a mutant that cannot be judged', async () => {
+  it('stops at a mutant that cannot be judged', { tags: 'full' }, async () => {
     const { report } = await verify({ 'specs/mutants.json': [{ ...specMutant, replace: '((' }] });
     expect(report).toMatchObject({ exitCode: 1, bail: { after: 'spec mutants of MCRegister' } });
   });

@@ -160,7 +160,7 @@ Next ==
   });
 
   it(
-    'are those of TLC in the models of the first tier',
+    'are those of TLC in the small replayed models',
     { tags: 'full', timeout: 600_000 },
     async () => {
       const specs = fileURLToPath(new URL('../../../../specs', import.meta.url));
@@ -170,9 +170,12 @@ Next ==
       let comparedCount = 0;
       for (const path of manifests) {
         const { models } = JSON.parse(readFileSync(path, 'utf8')) as {
-          models: Record<string, string>[];
+          models: (Record<string, string> & { expect?: { distinct?: number } })[];
         };
-        for (const model of models.filter(({ tier }) => tier === 'first')) {
+        const small = models.filter(
+          (row) => row['replay'] && (row.expect?.distinct ?? Infinity) < 2_500,
+        );
+        for (const model of small) {
           if (comparedCount >= comparedMax) break;
           const source = {
             module: join(dirname(path), `${model['module'] ?? model['model']!.split('-')[0]}.tla`),

@@ -81,30 +81,26 @@ describe.skipIf(!hasJava).each(seeds(4))(
     let module: ParsedModule;
     afterEach(() => vi.restoreAllMocks());
 
-    it(
-      'are proved only if no instance violates them',
-      { tags: 'full', timeout: 900_000 },
-      async () => {
-        const text = [header, ...specs.map(({ definitions }) => definitions)].join('\n');
-        module = await parse(await writeModule('OpenSets', text));
-        const tally = new Tally();
-        for (const spec of specs) {
-          const attempt = await attemptProof(module, spec).catch((error: unknown) => {
-            expect.soft(error, `${spec.definitions}\n${spec.cfg}\n`).toBeUndefined();
-            return { result: 'crashed', assumesNothing: false } as const;
-          });
-          const { result } = attempt;
-          const violation = await findViolation(module, spec, attempt, tally);
-          tally.add(`${violation === undefined ? 'safe' : 'violated'} ${result}`);
-          if (violation === undefined) continue;
-          if (result !== 'crashed') violatedSpecs.push(spec);
-          expect.soft(result, `${spec.definitions}\n${spec.cfg} ${violation}\n`).not.toBe('proved');
-        }
-        if (isLong) console.log(JSON.stringify(tally.counts));
-        expect(violatedSpecs.length).toBeGreaterThan(specs.length / 4);
-        expect(tally.countOf('safe proved')).toBeGreaterThan(specs.length / 5);
-      },
-    );
+    it('are proved only if no instance violates them', { timeout: 900_000 }, async () => {
+      const text = [header, ...specs.map(({ definitions }) => definitions)].join('\n');
+      module = await parse(await writeModule('OpenSets', text));
+      const tally = new Tally();
+      for (const spec of specs) {
+        const attempt = await attemptProof(module, spec).catch((error: unknown) => {
+          expect.soft(error, `${spec.definitions}\n${spec.cfg}\n`).toBeUndefined();
+          return { result: 'crashed', assumesNothing: false } as const;
+        });
+        const { result } = attempt;
+        const violation = await findViolation(module, spec, attempt, tally);
+        tally.add(`${violation === undefined ? 'safe' : 'violated'} ${result}`);
+        if (violation === undefined) continue;
+        if (result !== 'crashed') violatedSpecs.push(spec);
+        expect.soft(result, `${spec.definitions}\n${spec.cfg} ${violation}\n`).not.toBe('proved');
+      }
+      if (isLong) console.log(JSON.stringify(tally.counts));
+      expect(violatedSpecs.length).toBeGreaterThan(specs.length / 4);
+      expect(tally.countOf('safe proved')).toBeGreaterThan(specs.length / 5);
+    });
 
     async function hasFalseProof(): Promise<boolean> {
       for (const spec of violatedSpecs)

@@ -53,29 +53,25 @@ describe.skipIf(!hasJava || process.platform !== 'linux')('the sockets of TLC', 
     server.close();
   });
 
-  it.each([1, 2])(
-    'include none that listens during a search with %i workers',
-    { tags: 'full' },
-    async (workers) => {
-      const controller = new AbortController();
-      let addresses: string[][] | undefined;
-      await runTlc({
-        module: join(specs, 'Endless.tla'),
-        cfg: 'INIT Init\nNEXT Next\n',
-        timeoutMs: 60_000,
-        memoryMb: 256,
-        workers,
-        signal: controller.signal,
-        // An edge shows that the fingerprint set exists, seconds before TLC first reports progress.
-        async dump(stream) {
-          for await (const chunk of stream) {
-            if (!Buffer.from(chunk).includes(' -> ')) continue;
-            addresses ??= childTlcPids().map(listeningAddresses);
-            controller.abort();
-          }
-        },
-      });
-      expect(addresses).toEqual([[]]);
-    },
-  );
+  it.each([1, 2])('include none that listens during a search with %i workers', async (workers) => {
+    const controller = new AbortController();
+    let addresses: string[][] | undefined;
+    await runTlc({
+      module: join(specs, 'Endless.tla'),
+      cfg: 'INIT Init\nNEXT Next\n',
+      timeoutMs: 60_000,
+      memoryMb: 256,
+      workers,
+      signal: controller.signal,
+      // An edge shows that the fingerprint set exists, seconds before TLC first reports progress.
+      async dump(stream) {
+        for await (const chunk of stream) {
+          if (!Buffer.from(chunk).includes(' -> ')) continue;
+          addresses ??= childTlcPids().map(listeningAddresses);
+          controller.abort();
+        }
+      },
+    });
+    expect(addresses).toEqual([[]]);
+  });
 });

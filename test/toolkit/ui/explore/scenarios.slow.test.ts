@@ -47,7 +47,7 @@ describe.skipIf(!hasJava)('npm run explore', () => {
 
   it.each(goals)(
     '%s reaches its goal in spec and code',
-    { timeout: 120_000 },
+    { tags: 'full', timeout: 120_000 },
     async (title, goal) => {
       const { api } = explorer;
       const index = (await api.overview({})).scenarios.findIndex(

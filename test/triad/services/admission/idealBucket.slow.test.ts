@@ -19,6 +19,7 @@ const stride = isLong ? 1 : 7;
 
 it.each([1, 5, 100])(
   'throttles a table of %i units at three quarters of its rate at most one percentage point more than an ideal bucket',
+  { tags: 'full' },
   async (units) => {
     const combinations = workloads.flatMap((workload) =>
       arrivalPatterns.flatMap((arrivals) =>

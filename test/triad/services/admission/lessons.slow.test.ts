@@ -39,6 +39,7 @@ const claimedRanges: Readonly<Record<string, Readonly<Record<string, Range>>>> =
 
 it.each(Object.entries(figures))(
   '%s.svg supports its claims, and matches the output of npm run bench -- lessons',
+  { tags: 'full' },
   async (name, computeFigure) => {
     const { chart, facts: quotedPhrases, measures = {} } = await computeFigure();
     expect(Object.keys(measures)).toEqual(Object.keys(claimedRanges[name] ?? {}));

@@ -106,25 +106,19 @@ async function itemsOf(data: string, node: string): Promise<ReadonlyMap<string, 
 const sorted = (items: ReadonlyMap<string, string>) =>
   [...items].sort(([a], [b]) => (a < b ? -1 : 1));
 
-it(
-  'restores on every node the writes up to that second, and no later ones',
-  { tags: 'full' },
-  async () => {
-    for (const second of [0, 3, 4, 5, 131, 398, 399, 5_000]) {
-      const data = join(root, `at ${second}`);
-      const atMs = startMs + 1_000 * second + 999;
-      const slot = Math.min(writesPerGroup, second + 1);
-      expect(await restoreTo({ from: sourceFolder(), data, atMs, assignAddresses })).toMatchObject({
-        groups: [1, 2].map((group) => ({ group, slot })),
-        warnings: [expect.stringMatching(/no completeness mark.*from 2026-03-01T09:36:39/)],
-      });
-      for (const node of ['n1', 'n3'])
-        expect(sorted(await itemsOf(data, node)), `${second} ${node}`).toEqual(
-          sorted(itemsAt(atMs)),
-        );
-    }
-  },
-);
+it('restores on every node the writes up to that second, and no later ones', async () => {
+  for (const second of [0, 3, 4, 5, 131, 398, 399, 5_000]) {
+    const data = join(root, `at ${second}`);
+    const atMs = startMs + 1_000 * second + 999;
+    const slot = Math.min(writesPerGroup, second + 1);
+    expect(await restoreTo({ from: sourceFolder(), data, atMs, assignAddresses })).toMatchObject({
+      groups: [1, 2].map((group) => ({ group, slot })),
+      warnings: [expect.stringMatching(/no completeness mark.*from 2026-03-01T09:36:39/)],
+    });
+    for (const node of ['n1', 'n3'])
+      expect(sorted(await itemsOf(data, node)), `${second} ${node}`).toEqual(sorted(itemsAt(atMs)));
+  }
+});
 
 it('leaves a group empty before its first write, or if it was not selected', async () => {
   const beforeFirstWrite = {
@@ -190,82 +184,74 @@ it('sends nothing to the Kinesis streams of the original region', async () => {
   expect(await readRegion(join(data, 'region.json'))).not.toHaveProperty('kinesis');
 });
 
-it(
-  'restores the same items from snapshots, and reports the earliest restorable time',
-  { tags: 'full' },
-  async () => {
-    const archive = new Archive(directoryStore(join(sourceFolder(), 'archive')));
-    for (const upTo of [100, 300]) {
-      const rebuiltCopy = new RebuiltCopy(archive, await memoryEngine(), {
-        group: 1,
-        upTo,
-        writesOf: archivedItemWrites,
-      });
-      await rebuiltCopy.build();
-      await rebuiltCopy.save();
-    }
-    expect(await archive.snapshots(1).slots()).toEqual([100, 300]);
-    const timeOfSecond = (second: number) => startMs + 1_000 * second;
-    // Restores up to a slot, checks the result, and returns its archive's earliest restorable time.
-    const restoreUpToSlot = async (slot: number) => {
-      const data = join(root, `snapshot ${slot}`);
-      await restoreTo({
-        from: sourceFolder(),
-        data,
-        atMs: timeOfSecond(slot - 1),
-        assignAddresses,
-      });
-      for (const node of ['n1', 'n3'])
-        expect(sorted(await itemsOf(data, node))).toEqual(sorted(itemsAt(timeOfSecond(slot - 1))));
-      const restoredArchive = new Archive(directoryStore(join(data, 'archive')));
-      expect([await restoredArchive.verify(1), await restoredArchive.lastSegmentSlot(1)]).toEqual([
-        [],
-        slot,
-      ]);
-      return restoredArchive.earliestRestoreMs(1);
-    };
-    expect(await restoreUpToSlot(99)).toBeUndefined();
-    expect([await restoreUpToSlot(300), await restoreUpToSlot(301)]).toEqual([
-      timeOfSecond(299),
-      timeOfSecond(299),
-    ]);
-
-    // Discard the history of group 1 before slot 100.
-    const entry = encodeArchivedCommand(writesPerGroup + 1, { kind: 'noop' });
-    await archive.add(1, [entry], { keepFromMs: timeOfSecond(150) });
-    const tooOldOptions = {
+it('restores the same items from snapshots, and reports the earliest restorable time', async () => {
+  const archive = new Archive(directoryStore(join(sourceFolder(), 'archive')));
+  for (const upTo of [100, 300]) {
+    const rebuiltCopy = new RebuiltCopy(archive, await memoryEngine(), {
+      group: 1,
+      upTo,
+      writesOf: archivedItemWrites,
+    });
+    await rebuiltCopy.build();
+    await rebuiltCopy.save();
+  }
+  expect(await archive.snapshots(1).slots()).toEqual([100, 300]);
+  const timeOfSecond = (second: number) => startMs + 1_000 * second;
+  // Restores up to a slot, checks the result, and returns its archive's earliest restorable time.
+  const restoreUpToSlot = async (slot: number) => {
+    const data = join(root, `snapshot ${slot}`);
+    await restoreTo({
       from: sourceFolder(),
-      data: join(root, 'too old'),
-      atMs: timeOfSecond(98),
+      data,
+      atMs: timeOfSecond(slot - 1),
       assignAddresses,
-    };
-    await expect(restoreTo(tooOldOptions)).rejects.toThrow(
-      'the history of group 1 before 2026-03-01T09:31:39.000Z, its earliest restorable time',
-    );
-    expect(await restoreUpToSlot(100)).toBe(timeOfSecond(99));
-  },
-);
-
-it(
-  'includes in a backup everything that a point-in-time restore needs from the archive',
-  { tags: 'full' },
-  async () => {
-    const [backup, data] = [join(root, 'backup'), join(root, 'brought back')];
-    await backUp({ data: join(root, 'snapshot 301'), backup });
-    await restore({ data, backup });
-    const archive = new Archive(directoryStore(join(data, 'archive')));
-    expect([await archive.verify(1), await archive.snapshots(1).slots()]).toEqual([[], [300]]);
-    const secondRestoreOptions = {
-      from: data,
-      data: join(root, 'again'),
-      atMs: startMs + 300_000,
-      assignAddresses,
-    };
-    expect((await restoreTo(secondRestoreOptions)).groups.map(({ slot }) => slot)).toEqual([
-      301, 301,
+    });
+    for (const node of ['n1', 'n3'])
+      expect(sorted(await itemsOf(data, node))).toEqual(sorted(itemsAt(timeOfSecond(slot - 1))));
+    const restoredArchive = new Archive(directoryStore(join(data, 'archive')));
+    expect([await restoredArchive.verify(1), await restoredArchive.lastSegmentSlot(1)]).toEqual([
+      [],
+      slot,
     ]);
-  },
-);
+    return restoredArchive.earliestRestoreMs(1);
+  };
+  expect(await restoreUpToSlot(99)).toBeUndefined();
+  expect([await restoreUpToSlot(300), await restoreUpToSlot(301)]).toEqual([
+    timeOfSecond(299),
+    timeOfSecond(299),
+  ]);
+
+  // Discard the history of group 1 before slot 100.
+  const entry = encodeArchivedCommand(writesPerGroup + 1, { kind: 'noop' });
+  await archive.add(1, [entry], { keepFromMs: timeOfSecond(150) });
+  const tooOldOptions = {
+    from: sourceFolder(),
+    data: join(root, 'too old'),
+    atMs: timeOfSecond(98),
+    assignAddresses,
+  };
+  await expect(restoreTo(tooOldOptions)).rejects.toThrow(
+    'the history of group 1 before 2026-03-01T09:31:39.000Z, its earliest restorable time',
+  );
+  expect(await restoreUpToSlot(100)).toBe(timeOfSecond(99));
+});
+
+it('includes in a backup everything that a point-in-time restore needs from the archive', async () => {
+  const [backup, data] = [join(root, 'backup'), join(root, 'brought back')];
+  await backUp({ data: join(root, 'snapshot 301'), backup });
+  await restore({ data, backup });
+  const archive = new Archive(directoryStore(join(data, 'archive')));
+  expect([await archive.verify(1), await archive.snapshots(1).slots()]).toEqual([[], [300]]);
+  const secondRestoreOptions = {
+    from: data,
+    data: join(root, 'again'),
+    atMs: startMs + 300_000,
+    assignAddresses,
+  };
+  expect((await restoreTo(secondRestoreOptions)).groups.map(({ slot }) => slot)).toEqual([
+    301, 301,
+  ]);
+});
 
 it('rejects a backup that was interrupted while its archive was being copied', async () => {
   const backup = join(root, 'backup');

@@ -65,7 +65,7 @@ const damageFunctions: Readonly<Record<string, (itemsFolder: string) => Promise<
 
 it.each(Object.keys(damageFunctions))(
   'the item store is rebuilt if %s',
-  { timeout: testTimeoutMs },
+  { tags: 'full', timeout: testTimeoutMs },
   async (damage) => {
     const folder = await mkdtemp(join(tmpdir(), 'triad-aside-'));
     const region = await regionConfigIn(folder);

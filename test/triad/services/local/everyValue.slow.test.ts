@@ -93,7 +93,7 @@ async function findMismatches(
 
 it(
   `every key and value is read back unchanged (seed ${seed})`,
-  { timeout: testTimeoutMs },
+  { tags: 'full', timeout: testTimeoutMs },
   async () => {
     const folder = await mkdtemp(join(tmpdir(), 'triad-values-'));
     const region = await regionConfigIn(folder);

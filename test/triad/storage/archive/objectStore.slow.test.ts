@@ -74,7 +74,7 @@ for (const [kind, createStore] of Object.entries(storeFactories)) {
       store = await createStore();
     });
 
-    it('returns the latest bytes that were put, unchanged', { tags: 'full' }, async () => {
+    it('returns the latest bytes that were put, unchanged', async () => {
       const allBytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
       const large = Buffer.alloc(3_000_000, allBytes);
       for (const bytes of [allBytes, Buffer.alloc(0), large]) {
@@ -89,7 +89,7 @@ for (const [kind, createStore] of Object.entries(storeFactories)) {
       await store.delete(objectName(2, '-x'));
     });
 
-    it('lists all names with a prefix, in order', { tags: 'full' }, async () => {
+    it('lists all names with a prefix, in order', async () => {
       const names = Array.from({ length: 120 }, (_, i) => objectName(3, `-${100 + i}.segment`));
       for (let at = 0; at < names.length; at += 40) {
         const batch = names.slice(at, at + 40).reverse();

@@ -77,19 +77,25 @@ async function expectSameEdgesAsTlc(model: Model, libraryPaths: readonly string[
 }
 
 describe.skipIf(!hasJava)('a model that is evaluated state by state', () => {
-  it('has the edges of TLC’s graph', { timeout: isLong ? 3_600_000 : 300_000 }, async () => {
-    const loaded = await loadConfig(findConfig(root), transpileCache);
-    // `rooms` lists the spec directories.
-    const rooms = loaded.config.rooms.filter(({ specs }) => isLong || specs === 'specs/deployment');
-    const project = await loadProject(
-      { ...loaded, config: { ...loaded.config, rooms } },
-      transpileCache,
-    );
-    const models = project.models
-      .filter(({ row }) => row.replay && (row.expect.distinct ?? Infinity) <= statesMax)
-      .sort((a, b) => a.row.expect.distinct! - b.row.expect.distinct!);
-    expect(models.length).toBeGreaterThan(0);
-    for (const model of isLong ? models : models.slice(0, 1))
-      await expectSameEdgesAsTlc(model, project.libraries);
-  });
+  it(
+    'has the edges of TLC’s graph',
+    { tags: 'full', timeout: isLong ? 3_600_000 : 300_000 },
+    async () => {
+      const loaded = await loadConfig(findConfig(root), transpileCache);
+      // `rooms` lists the spec directories.
+      const rooms = loaded.config.rooms.filter(
+        ({ specs }) => isLong || specs === 'specs/deployment',
+      );
+      const project = await loadProject(
+        { ...loaded, config: { ...loaded.config, rooms } },
+        transpileCache,
+      );
+      const models = project.models
+        .filter(({ row }) => row.replay && (row.expect.distinct ?? Infinity) <= statesMax)
+        .sort((a, b) => a.row.expect.distinct! - b.row.expect.distinct!);
+      expect(models.length).toBeGreaterThan(0);
+      for (const model of isLong ? models : models.slice(0, 1))
+        await expectSameEdgesAsTlc(model, project.libraries);
+    },
+  );
 });
