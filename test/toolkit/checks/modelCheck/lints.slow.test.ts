@@ -390,17 +390,13 @@ Doubled == [n \in Nodes |-> 2 * load[n]]`,
     expect(sampled.notes.join()).toMatch(/not fully confirmed: tested on [\d,]+ of 5,456 states/);
   });
 
-  it(
-    'keeps its gap, and still finds a false one, if time limits the sample',
-    { tags: 'full' },
-    async () => {
-      const sampled = await check(cfg(`${usual} INVARIANT Small`, 75));
-      expect(sampled.symmetry?.detail).toMatch(/of 76,076 states, each with 3 of 6 permutations/);
-      expect(sampled.findings.gaps.map(({ id }) => id)).toContain('symmetry-assumed');
-      const refuted = await check(cfg(`${usual} INVARIANT FirstLeads`, 75));
-      expect([refuted.verdict, refuted.symmetry?.status]).toEqual(['violation', 'false']);
-    },
-  );
+  it('keeps its gap, and still finds a false one, if time limits the sample', async () => {
+    const sampled = await check(cfg(`${usual} INVARIANT Small`, 75));
+    expect(sampled.symmetry?.detail).toMatch(/of 76,076 states, each with 3 of 6 permutations/);
+    expect(sampled.findings.gaps.map(({ id }) => id)).toContain('symmetry-assumed');
+    const refuted = await check(cfg(`${usual} INVARIANT FirstLeads`, 75));
+    expect([refuted.verdict, refuted.symmetry?.status]).toEqual(['violation', 'false']);
+  });
 
   it(
     'of a large model is tested completely if a constant names one of its values',

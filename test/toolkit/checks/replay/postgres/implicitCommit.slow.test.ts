@@ -79,7 +79,7 @@ describe.skipIf(!hasPostgres)(`two calls of one query ${needsPostgres}`, () => {
     },
   );
 
-  it('keep SKIP LOCKED correct beside a reader', { tags: 'full' }, async () => {
+  it('keep SKIP LOCKED correct beside a reader', async () => {
     const database = scratchDatabase({ url: server().url, schema: cellsSchema });
     const take = `UPDATE cells SET n = 1
       WHERE name = (SELECT name FROM cells WHERE name = 'x' AND n = 0 FOR UPDATE SKIP LOCKED)`;
