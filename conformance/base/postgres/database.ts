@@ -4,7 +4,7 @@ import type { StoreCall } from '../runtime/controller.ts';
 import type { AttachedStore, StoreDump, StoreHost } from '../runtime/storeHost.ts';
 import { canonicalDump } from './canonicalDump.ts';
 import { passportSql } from './confinement/childEnvironment.ts';
-import type { ChildTarget } from './confinement/children.ts';
+import type { ChildTarget } from './confinement/childPlan.ts';
 import type { LoadedCode } from './confinement/loadedCode.ts';
 import { textQuery, textRows, type Query } from './connection.ts';
 import { isAdapterError, messageOf, toAdapterError, usageError } from './errors.ts';

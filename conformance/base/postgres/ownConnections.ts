@@ -2,32 +2,37 @@
  * Decides which of the code's own PostgreSQL connections are stopped. They are not redirected, because a
  * module's pool outlives the instances, and may be meant for a database with another schema.
  *
- * A use is attributed by its asynchronous context, so other tests of the process are not affected,
- * nor is a binding without a scratch database:
+ * A use is attributed by its asynchronous context, so a binding without a scratch database is not affected:
  *
- * - `schema` may use the scratch database, since it is not scheduled anyway.
  * - An instance and `close` may not even connect.
- * - An import, and the work that it began, may connect, since `start` may yet wrap that client as
- *   `external`. Its statements are stopped, and get no answer, because a rejection might end the process.
- *   Those that may set up an external store are sent, and reported as a gap.
- * - The calls of an external store have none of these contexts.
+ * - `schema` may use the scratch database, since it is not scheduled anyway, and may read others.
+ * - An import, and the work that it began, may read. A write is stopped, and gets no answer, because a
+ *   rejection might end the process. One that may set up an external store is sent, and reported as a gap.
+ * - The calls of an external store may do anything, and open their database to the background work.
+ * - During a run, work without any of these contexts counts as that of an import.
+ *
+ * Invariant: in the user's own thread, the watchers are installed only during a run or an import, or
+ * once Bisim itself has imported code with a scratch database there.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { captureSite, traceOrigins, userLinesOf } from '../runtime/callSites.ts';
-import { currentHost, thread, type StoreHost } from '../runtime/storeHost.ts';
-import { collectReports, interceptChildren } from './confinement/children.ts';
-import type { ChildTarget, Parent } from './confinement/children.ts';
+import { captureSite, userLinesOf } from '../runtime/callSites.ts';
+import { currentRun, isExternalWork, suspectedRuns, trackOrigins } from '../runtime/guardedRun.ts';
+import type { GuardedRun, RunListener } from '../runtime/guardedRun.ts';
+import { commandScope, currentHost, thread, type StoreHost } from '../runtime/storeHost.ts';
+import type { ChildRights, ChildTarget } from './confinement/childPlan.ts';
+import { collectReports, type ChildWatcher, type Parent } from './confinement/children.ts';
 import { LoadedCode } from './confinement/loadedCode.ts';
 import { interceptAddOns } from './confinement/nativeClients.ts';
-import { interceptSockets } from './confinement/sockets.ts';
-import { connectionRefusal, migrationRefusal, targetText } from './confinement/use.ts';
-import type { Interceptor, Use } from './confinement/use.ts';
-import { interceptPg } from './pgCalls.ts';
+import { Patches } from './confinement/patches.ts';
+import { isEvidentWrite } from './confinement/readOnlySql.ts';
+import { RedirectedEnvironment } from './confinement/realEnvironment.ts';
+import { allowOnlyReads, allowScratch, connectionRefusal, targetText } from './confinement/use.ts';
+import type { Address, Answer, Interceptor, Stop, Stopper, Use } from './confinement/use.ts';
+import { Watchers } from './confinement/watchers.ts';
 import { callerLine, refuse } from './refusal.ts';
 import type { StatementCheck } from './statementCheck.ts';
 
 type Owner = Pick<StoreHost, 'fail'>;
-type Answer = ReturnType<Interceptor>;
 
 /** An instance that has asked for a scratch database, or a run of `schema`. */
 interface Tenant extends Owner {
@@ -44,9 +49,23 @@ const codeAdvice =
 const importAdvice =
   'Pass the code the pool from `await database.pool(runtime)`, and begin this work in `start` or `schema`, not when its module is imported.';
 const schemaAdvice = 'Give the migrations the pool that `schema` receives, in place of a URL.';
+const runnerAdvice = `${importAdvice} If the statement is that of another test, give Bisim the path of the binding, which then runs in a process of its own.`;
 
-const stop = (owner: Owner, use: Use): Promise<never> =>
-  refuse(owner, connectionRefusal(use, codeAdvice), use.site);
+const noAnswer = (): Stop => ({ refusal: new Promise(() => undefined) });
+
+const stopperOf =
+  (owner: Owner, { site }: Use): Stopper =>
+  (refusal) => {
+    currentRun()?.noteStoppedWrite();
+    return { refusal: refuse(owner, refusal, site) };
+  };
+
+const stop = (owner: Owner, use: Use): Stop =>
+  stopperOf(owner, use)(connectionRefusal(use, codeAdvice));
+
+/** A host has many names, so this goes by the port, with which the path of a Unix socket ends. */
+const keyOf = ({ host = '', port, database = '' }: Address): string =>
+  `${database}:${port ?? /\d*$/.exec(host)![0]}`;
 
 function escapeError(use: Use): Error {
   const outcome = 'it came before `database.pool`, so it was not stopped';
@@ -57,6 +76,9 @@ function isSentBy(file: string, { site = {} }: Use): boolean {
   const [line = ''] = [captureSite(isSentBy), site].flatMap(userLinesOf);
   return line.startsWith(`${file}:`);
 }
+
+const mayBeOfExternalStore = (code: LoadedCode, use: Use): boolean =>
+  code.admitAsExternal(use.address(), (file) => isSentBy(file, use));
 
 function createTenant(host: StoreHost, code: LoadedCode): Tenant {
   let hasFailed = false;
@@ -69,7 +91,8 @@ function createTenant(host: StoreHost, code: LoadedCode): Tenant {
   return { code, fail, target: undefined };
 }
 
-export class ConnectionGuard {
+export class ConnectionGuard implements RunListener, ChildWatcher {
+  environment: RedirectedEnvironment | undefined;
   readonly #imports = new AsyncLocalStorage<LoadedCode>();
   readonly #migrations = new AsyncLocalStorage<Migration>();
   /** The number of imports that are under way, or have a scratch database. */
@@ -78,39 +101,47 @@ export class ConnectionGuard {
   /** The first use by an instance that had not asked for a scratch database by then. */
   readonly #earlyUses = new WeakMap<StoreHost, Error>();
   readonly #codeByJob = new WeakMap<object, LoadedCode>();
+  readonly #codeByRun = new WeakMap<GuardedRun, LoadedCode>();
   readonly #codeByParent = new WeakMap<Parent, LoadedCode>();
-  /** The code whose run is under way. */
+  /** The code that has last declared a scratch database. */
+  #declared: LoadedCode | undefined;
+  /** The code that has opened a database outside any `GuardedRun`, as in a worker. */
   #running: LoadedCode | undefined;
+  /** The runs that need the watchers, even while they pause. */
+  readonly #watchedRuns = new Set<GuardedRun>();
   /** What external stores have used. A client sends queued statements in any context. */
-  readonly #externalDatabases = new Set<string | undefined>();
+  readonly #externalDatabases = new Set<string>();
   readonly #externalSockets = new WeakSet<object>();
   readonly #addOns = new Set<string>();
-  /** Describes a use that may stem from a test file's own import of a binding. */
-  #useBeforeRuns: string | undefined;
-  #hasGuardedInstance = false;
-  #isPrepared = false;
+  #addOnPatches: Patches | undefined;
+  #watchers: Watchers | undefined;
 
-  constructor() {
-    interceptSockets(this.#intercept);
-    interceptChildren(() => this.#findParent());
-    interceptAddOns(this.#intercept, (name) => this.#addOns.add(`the native add-on ${name}`));
+  /** An add-on can be guarded only if it is seen to load, which may be before the run. */
+  watchAddOns(): void {
+    if (this.#addOnPatches !== undefined) return;
+    this.#addOnPatches = new Patches();
+    interceptAddOns(this.#addOnPatches, this.#intercept, (name) =>
+      this.#addOns.add(`the native add-on ${name}`),
+    );
   }
 
-  /** Starts the watchers that are too costly for a thread without a scratch database. */
+  /** Installs all watchers. Call this once a scratch database is in sight. */
   prepare(): void {
-    if (this.#isPrepared) return;
-    this.#isPrepared = true;
-    interceptPg(this.#intercept);
-    // Many libraries send from a queue, where the stack has lost the code's line.
-    traceOrigins(() =>
-      Boolean(currentHost() ?? this.#imports.getStore() ?? this.#migrations.getStore()),
+    trackOrigins();
+    this.#watch().makeThorough(
+      () => Boolean(currentHost() ?? this.#imports.getStore() ?? this.#migrations.getStore()),
+      () => currentHost() === undefined && thread.origins?.getStore() === undefined,
     );
   }
 
   /** Rejects as soon as a statement of the import is stopped. */
-  async guardImport<T>(code: LoadedCode, load: () => Promise<T>): Promise<T> {
-    if (thread.job !== undefined) this.#codeByJob.set(thread.job, code);
-    this.#externalDatabases.clear();
+  async guardImport<T>(code: LoadedCode, isConfig: boolean, load: () => Promise<T>): Promise<T> {
+    // A job may read its config after its binding.
+    if (thread.job !== undefined && !(isConfig && this.#jobCode)) {
+      this.#codeByJob.set(thread.job, code);
+      this.#externalDatabases.clear();
+    }
+    this.#watch();
     this.#trackedImports += 1;
     code.isLoading = true;
     const failed = new Promise<never>((_, reject) => (code.onFail = reject));
@@ -124,37 +155,62 @@ export class ConnectionGuard {
       else this.#trackedImports -= 1;
       // Tracking contexts slows down every promise of the thread.
       if (this.#trackedImports === 0) this.#imports.disable();
+      this.#unwatchIfIdle();
     }
   }
 
   /** Call this when a scratch database is declared. Returns the code that does so. */
   declare(): LoadedCode {
+    const imported = this.#imports.getStore() ?? this.#jobCode;
+    if (imported === undefined) this.watchAddOns();
+    else this.prepare();
+    this.#declared = imported ?? new LoadedCode();
+    this.#declared.isDeclared = true;
+    thread.runListener = this;
+    for (const run of thread.runs) this.onResume(run);
+    return this.#declared;
+  }
+
+  onResume(run: GuardedRun): void {
+    this.#watchedRuns.add(run);
     this.prepare();
-    const code = this.#imports.getStore() ?? this.#jobCode ?? new LoadedCode();
-    code.isDeclared = true;
-    return code;
+  }
+
+  onPause(): void {
+    if ([...thread.runs].some((run) => this.#codeByRun.has(run))) return;
+    this.environment?.restore();
+    this.environment = undefined;
+  }
+
+  onEnd(run: GuardedRun): void {
+    // A refusal that came after the database was dropped must not fail the next run.
+    const code = this.#codeByRun.get(run);
+    if (code !== undefined) this.endRun(code);
+    this.#watchedRuns.delete(run);
+    this.#unwatchIfIdle();
   }
 
   /** Stops the connections of an instance, for good. Throws if the run has already used one. */
   guardInstance(host: StoreHost, code: LoadedCode): void {
-    this.#hasGuardedInstance = true;
     code.addInstance(host);
     for (const addOn of this.#addOns) code.noteUnguarded(addOn);
-    if (!code.isImportWatched && this.#useBeforeRuns !== undefined)
-      code.noteUnguarded(this.#useBeforeRuns);
     if (!this.#tenants.has(host)) this.#tenants.set(host, createTenant(host, code));
+    const run = currentRun();
+    if (run !== undefined) this.#codeByRun.set(run, code);
     const error = this.#earlyUses.get(host) ?? code.escaped ?? code.error;
     if (error !== undefined) {
       host.fail(error);
       throw error;
     }
     // Only a run that opens a database is ended by `endRun`.
-    this.#running = code;
+    if (run === undefined) this.#running = code;
+    this.prepare();
   }
 
   /** Names the database for the children of a guarded instance. */
   setTarget(host: StoreHost, target: ChildTarget | undefined): void {
     this.#tenants.get(host)!.target = target;
+    this.#redirectEnvironment(target);
   }
 
   guardMigration<T>(migration: Migration, work: () => Promise<T>): Promise<T> {
@@ -166,6 +222,7 @@ export class ConnectionGuard {
       hasFailed = true;
       migration.fail(error);
     };
+    this.#redirectEnvironment(migration.target);
     const result = this.#migrations.run({ ...migration, fail }, work);
     return result.finally(() => (hasSucceeded = !hasFailed));
   }
@@ -179,41 +236,101 @@ export class ConnectionGuard {
   endRun(code: LoadedCode): Error | undefined {
     collectReports((parent) => this.#codeByParent.get(parent) === code);
     if (this.#running === code) this.#running = undefined;
+    this.#unwatchIfIdle();
     return code.endRun();
+  }
+
+  findParent(): Parent | undefined {
+    const tenant = this.#findTenant();
+    if (tenant === undefined) return undefined;
+    const parent: Parent = { ...tenant, noteChild: (child) => tenant.code.noteUnguarded(child) };
+    this.#codeByParent.set(parent, tenant.code);
+    return parent;
+  }
+
+  #watch(): Watchers {
+    this.watchAddOns();
+    return (this.#watchers ??= new Watchers(this.#intercept, this));
+  }
+
+  #unwatchIfIdle(): void {
+    const isInUse =
+      this.#watchedRuns.size + this.#trackedImports > 0 || this.#running !== undefined;
+    if (isInUse || commandScope() !== undefined) return;
+    this.#watchers?.remove();
+    this.#watchers = undefined;
+    this.#addOnPatches?.remove();
+    this.#addOnPatches = undefined;
+    this.#externalDatabases.clear();
+    this.#migrations.disable();
+    thread.closings?.disable();
+  }
+
+  /** In a thread of Bisim, the watchers were there before the code, and see every child. */
+  #redirectEnvironment(target: ChildTarget | undefined): void {
+    if (currentRun() === undefined) return;
+    if (this.environment !== undefined && this.environment.address === target?.address) return;
+    this.environment?.restore();
+    this.environment = new RedirectedEnvironment(target?.address);
   }
 
   get #jobCode(): LoadedCode | undefined {
     return thread.job && this.#codeByJob.get(thread.job);
   }
 
+  /** The code whose scratch database a starting instance is expected to ask for. */
+  #expectedCode(host: StoreHost): LoadedCode | undefined {
+    const run = currentRun();
+    if (run !== undefined)
+      return this.#codeByRun.get(run) ?? (run.mayHaveScratch ? this.#declared : undefined);
+    const code = this.#jobCode;
+    if (code?.isDeclared !== true) return undefined;
+    return host.hasExternalStore && code.sources.externalFiles().length > 0 ? undefined : code;
+  }
+
   /** Returns undefined if the instance may use any connection. */
   #tenantOf(host: StoreHost): Tenant | undefined {
     const known = this.#tenants.get(host);
-    const code = this.#jobCode;
-    const isAboutToAsk = code?.isDeclared && !host.isServingActions && !host.hasExternalStore;
-    if (known !== undefined || !isAboutToAsk) return known;
-    return createTenant(host, code);
+    if (known !== undefined || host.isServingActions) return known;
+    const code = this.#expectedCode(host);
+    return code && createTenant(host, code);
   }
 
-  /** Returns undefined outside `close`, and if that may use any connection. */
+  /** Returns undefined outside the `close` of a binding with a scratch database. */
   #closingTenant(): Tenant | undefined {
     const closing = thread.closings?.getStore();
-    if (closing === undefined || closing.latest.hasExternalStore) return undefined;
-    const code = this.#tenants.get(closing.latest)?.code;
+    const code = closing && this.#tenants.get(closing.latest)?.code;
     return code && { code, fail: (error) => closing.fail(error), target: undefined };
+  }
+
+  /** Who answers for work that no call of the binding has begun. Undefined if nobody does. */
+  #backgroundTenant(): Tenant | undefined {
+    const own = this.#imports.getStore() ?? (thread.job && this.#running);
+    if (own !== undefined)
+      return { code: own, fail: (error) => own.fail(error), target: undefined };
+    const runs = suspectedRuns().filter((run) => this.#codeByRun.has(run));
+    const codes = runs.map((run) => this.#codeByRun.get(run)!);
+    const fail = (error: Error): void => [...runs, ...codes].forEach((each) => each.fail(error));
+    return codes[0] && { code: codes[0], fail, target: undefined };
   }
 
   readonly #intercept: Interceptor = (use) => {
     const migration = this.#migrations.getStore();
     if (migration !== undefined) {
-      const refusal = migrationRefusal(use, migration.check, schemaAdvice);
-      return refusal && refuse(migration, refusal, use.site);
+      const rights = { check: migration.check, mayRead: true };
+      return allowScratch(use, rights, schemaAdvice, stopperOf(migration, use));
     }
     const host = currentHost();
     if (host !== undefined) return this.#interceptInstance(host, use);
-    if (this.#closingTenant() !== undefined) return stop(thread.closings!.getStore()!, use);
-    const code = this.#imports.getStore();
-    return code === undefined ? this.#interceptOther(use) : this.#interceptImport(code, use);
+    if (isExternalWork()) {
+      this.#externalDatabases.add(keyOf(use.address()));
+      if (use.socket !== undefined) this.#externalSockets.add(use.socket);
+      return undefined;
+    }
+    const closing = this.#closingTenant();
+    if (closing !== undefined) return this.#interceptClose(closing, use);
+    const tenant = this.#backgroundTenant();
+    return tenant && this.#interceptBackground(tenant, use);
   };
 
   #interceptInstance(host: StoreHost, use: Use): Answer {
@@ -225,67 +342,65 @@ export class ConnectionGuard {
     return undefined;
   }
 
-  #interceptImport(code: LoadedCode, use: Use): Answer {
-    if (use.text === undefined) return undefined;
-    const address = use.address();
-    // `start` may use an external store before it asks for its pool.
-    const mayBeExternal = code.hasExternalStore || code === this.#jobCode;
-    if (mayBeExternal && this.#externalDatabases.has(address.database)) return undefined;
-    if (code.admitAsExternal(address, (file) => isSentBy(file, use))) {
-      const target = targetText({ database: address.database });
-      code.noteUnguarded(
-        `a connection${target} that an import used, perhaps for the external store`,
-      );
+  #interceptClose({ code }: Tenant, use: Use): Answer {
+    const closing = thread.closings!.getStore()!;
+    if (!closing.latest.hasExternalStore) return stop(closing, use);
+    if (this.#isOfExternalStore(use) || mayBeOfExternalStore(code, use)) return undefined;
+    return allowOnlyReads(use, codeAdvice, stopperOf(closing, use));
+  }
+
+  #isOfExternalStore({ address, socket }: Use): boolean {
+    if (!this.#externalDatabases.has(keyOf(address()))) return false;
+    if (socket !== undefined) this.#externalSockets.add(socket);
+    return true;
+  }
+
+  #interceptBackground(tenant: Tenant, use: Use): Answer {
+    const { code } = tenant;
+    if (use.text === undefined || this.#isOfExternalStore(use)) return undefined;
+    const connection = `a connection${targetText({ database: use.address().database })}`;
+    if (mayBeOfExternalStore(code, use)) {
+      code.noteUnguarded(`${connection} that an import used, perhaps for the external store`);
       // A copy that a command only reads must not disturb the one that runs.
       const isIdle = thread.command !== undefined && code.isDeclared && !code.isLoading;
-      return isIdle ? new Promise(() => undefined) : undefined;
+      return isIdle ? noAnswer() : undefined;
     }
     if (!code.isGuarded) {
-      code.escaped ??= escapeError(use);
+      if (use.isOpaque === true || isEvidentWrite(use.text)) code.escaped ??= escapeError(use);
+      else code.noteUnguarded(`${connection} that an import used before \`scratchDatabase\``);
       return undefined;
     }
-    if (code.error === undefined)
-      code.fail(connectionRefusal(use, importAdvice)(callerLine(undefined, use.site)));
-    return new Promise(() => undefined);
+    // The code may act on what it has read.
+    if (code.isServingActions) code.noteUnguarded(`${connection} outside the binding's calls`);
+    const advice = thread.runs.size > 0 ? runnerAdvice : importAdvice;
+    return allowOnlyReads(use, advice, (refusal) => {
+      tenant.fail(refusal(callerLine(undefined, use.site)));
+      return noAnswer();
+    });
   }
 
-  /** The use is that of an external store, of another test, or of work that has lost its context. */
-  #interceptOther(use: Use): Answer {
-    const code = this.#running;
-    if (code !== undefined && !code.hasExternalStore) {
-      if (thread.job !== undefined) return stop(code, use);
-      if (code.isServingActions && use.socket !== undefined)
-        code.noteUnguarded(`a connection${targetText(use.address())} outside the binding's calls`);
-      return undefined;
-    }
-    if (!this.#hasGuardedInstance && use.text !== undefined)
-      this.#useBeforeRuns ??= `a connection${targetText(use.address())} that the test file or its imports used before the run`;
-    this.#externalDatabases.add(use.address().database);
-    if (use.socket !== undefined) this.#externalSockets.add(use.socket);
-    return undefined;
-  }
-
-  #findTenant(): Tenant | undefined {
+  #findTenant(): (Tenant & ChildRights) | undefined {
     const migration = this.#migrations.getStore();
-    if (migration !== undefined) return migration;
+    if (migration !== undefined) return { ...migration, mayRead: true };
     const host = currentHost();
-    if (host !== undefined) return this.#tenantOf(host);
-    const code = this.#imports.getStore();
-    if (code?.isGuarded !== true) return this.#closingTenant();
-    return { code, fail: (error) => code.fail(error), target: undefined };
-  }
-
-  #findParent(): Parent | undefined {
-    const tenant = this.#findTenant();
-    if (tenant === undefined) return undefined;
-    const parent: Parent = { ...tenant, noteChild: (child) => tenant.code.noteUnguarded(child) };
-    this.#codeByParent.set(parent, tenant.code);
-    return parent;
+    if (host !== undefined) {
+      const tenant = this.#tenantOf(host);
+      return tenant && { ...tenant, mayRead: false };
+    }
+    if (isExternalWork()) return undefined;
+    const closing = this.#closingTenant();
+    // It may clean up after an external store.
+    if (closing !== undefined)
+      return this.#externalDatabases.size > 0 ? undefined : { ...closing, mayRead: false };
+    // Outside an import, a job or a run starts only the toolkit's own children.
+    const isToolkit = this.#imports.getStore() === undefined && (thread.job ?? currentRun());
+    const tenant = isToolkit ? undefined : this.#backgroundTenant();
+    return tenant?.code.isGuarded === true ? { ...tenant, mayRead: true } : undefined;
   }
 }
 
 const globals = globalThis as Record<symbol, ConnectionGuard | undefined>;
 
-/** All copies of the package share the guard of a thread. The first call installs it. */
+/** All copies of the package share the guard of a thread. */
 export const connectionGuard = (): ConnectionGuard =>
   (globals[Symbol.for('bisim.connectionGuard')] ??= new ConnectionGuard());

@@ -5,10 +5,15 @@
  */
 import { EventEmitter } from 'node:events';
 import { createRequire } from 'node:module';
-import { wrap, type Address, type Interceptor } from './confinement/use.ts';
+import { Socket } from 'node:net';
+import type { Patches } from './confinement/patches.ts';
+import type { Address, Interceptor } from './confinement/use.ts';
 
 /** Marks the adapter's own clients and sockets, for every copy of this package. */
 export const adapterMark: symbol = Symbol.for('bisim.postgresAdapter');
+
+/** A socket that connected before it was watched does not show its database. */
+export const clientAddresses: WeakMap<Socket, Address> = new WeakMap();
 
 interface QueuedQuery {
   readonly text?: string;
@@ -19,7 +24,7 @@ interface QueuedQuery {
 interface Internals extends Address {
   readonly Client?: new (options: unknown) => Address;
   readonly options?: unknown;
-  readonly connection?: unknown;
+  readonly connection?: { readonly stream?: unknown };
   readonly _queryQueue?: QueuedQuery[];
   /** The name of `_queryQueue` in older versions. */
   readonly queryQueue?: QueuedQuery[];
@@ -34,12 +39,24 @@ function addressOf(target: Internals): Address {
   }
 }
 
-function wrapConnecting(prototype: object, name: string, intercept: Interceptor): void {
-  wrap<Internals>(prototype, name, (original) => {
+function textOf(query: unknown): string {
+  const text: unknown = typeof query === 'string' ? query : (query as QueuedQuery | null)?.text;
+  return typeof text === 'string' ? text : '';
+}
+
+function wrapConnecting(
+  patches: Patches,
+  prototype: object,
+  name: string,
+  intercept: Interceptor,
+): void {
+  patches.wrap<Internals>(prototype, name, (original) => {
     return function (...args) {
       const isOurs = adapterMark in (this.Client ?? this);
-      const text = name === 'query' ? '' : undefined;
-      const refusal = isOurs ? undefined : intercept({ address: () => addressOf(this), text });
+      const text = name === 'query' ? textOf(args[0]) : undefined;
+      const refusal = isOurs
+        ? undefined
+        : intercept({ address: () => addressOf(this), text })?.refusal;
       if (refusal === undefined) return original.apply(this, args);
       const callback = args.at(-1);
       if (typeof callback !== 'function') return refusal;
@@ -51,38 +68,47 @@ function wrapConnecting(prototype: object, name: string, intercept: Interceptor)
 }
 
 /** `query` calls this method at once, for every form of its arguments, even if it was bound earlier. */
-function wrapQueue(prototype: object, intercept: Interceptor): void {
-  wrap<Internals>(prototype, '_pulseQueryQueue', (original) => {
+function wrapQueue(patches: Patches, prototype: object, intercept: Interceptor): void {
+  patches.wrap<Internals>(prototype, '_pulseQueryQueue', (original) => {
     return function () {
       const queue = adapterMark in this ? [] : (this._queryQueue ?? this.queryQueue ?? []);
       const latest = queue.at(-1);
-      const refusal = latest && intercept({ address: () => this, text: latest.text ?? '' });
+      if (latest === undefined) return original.call(this);
+      const socket = this.connection?.stream instanceof Socket ? this.connection.stream : undefined;
+      if (socket !== undefined) clientAddresses.set(socket, this);
+      const use = { address: () => this, text: textOf(latest), isOpaque: socket === undefined };
+      const refusal = intercept(use)?.refusal;
       if (refusal !== undefined) {
         queue.pop();
-        refusal.catch((error: unknown) => latest!.handleError(error, this.connection));
+        // A client that gets no answer is never released, and would keep the process alive.
+        socket?.unref();
+        refusal.catch((error: unknown) => {
+          socket?.ref();
+          latest.handleError(error, this.connection);
+        });
       }
       return original.call(this);
     };
   });
 }
 
-export function interceptPg(intercept: Interceptor): void {
+export function interceptPg(patches: Patches, intercept: Interceptor): void {
   const seen = new WeakSet<object>();
   const visit = (prototype: unknown): void => {
     if (typeof prototype !== 'object' || prototype === null || seen.has(prototype)) return;
     seen.add(prototype);
     const has = (...names: string[]): boolean => names.every((n) => Object.hasOwn(prototype, n));
     const [isClient, isPool] = [has('_pulseQueryQueue'), has('_pulseQueue', 'newClient')];
-    if (isClient) wrapQueue(prototype, intercept);
-    if (isClient || isPool) wrapConnecting(prototype, 'connect', intercept);
+    if (isClient) wrapQueue(patches, prototype, intercept);
+    if (isClient || isPool) wrapConnecting(patches, prototype, 'connect', intercept);
     // It calls `connect`, but with a callback, which hides the line that awaits it.
-    if (isPool) wrapConnecting(prototype, 'query', intercept);
+    if (isPool) wrapConnecting(patches, prototype, 'query', intercept);
     visit(Object.getPrototypeOf(prototype));
   };
   for (const module of Object.values(createRequire(import.meta.url).cache))
     if (typeof module?.exports === 'function') visit((module.exports as () => void).prototype);
   // The constructor of every emitter calls `init`, which reveals a copy that is bundled or loaded later.
-  wrap(EventEmitter, 'init', (original) => {
+  patches.wrap(EventEmitter, 'init', (original) => {
     return function (...args) {
       visit(Object.getPrototypeOf(this));
       return original.apply(this, args);

@@ -68,6 +68,8 @@ function startGuard(order: GuardOrder): ChildProcess {
   const guard = spawn(process.execPath, [resolveWorkerPath('./guard.js', import.meta.url)], {
     // Ctrl-C reaches the whole process group.
     detached: true,
+    // Under Jest, Node's default is not the environment of the test.
+    env: process.env,
     stdio: ['pipe', 'ignore', 'ignore'],
     windowsHide: true,
   });

@@ -37,10 +37,16 @@ export function captureSite(
 }
 
 /** Records where promises and callbacks are created, which is slow, until the hook is disabled. */
-export function traceOrigins(isWanted: () => boolean): AsyncHook {
+export function traceOrigins(isWanted: (resource: object) => boolean): AsyncHook {
   let count = 0;
+  let isAsking = false;
   const init = (_id: number, _type: string, _trigger: number, resource: object): void => {
-    if (!isWanted()) return;
+    // If a run outlives its test file, Jest warns of each global that is read, and so creates a resource.
+    if (isAsking) return;
+    isAsking = true;
+    const isTraced = isWanted(resource);
+    isAsking = false;
+    if (!isTraced) return;
     siteByResource.set(resource, captureSite(init));
     count += 1;
     if (count === resourcesMax) hook.disable();

@@ -9,6 +9,7 @@
  * An adapter asks its store what is blocked, so neither exception applies to its work.
  */
 import { currentEnvironment, type Environment } from './globals.ts';
+import { asExternalWork } from './guardedRun.ts';
 import { realTimers } from './realTimers.ts';
 
 type Method = (...args: unknown[]) => unknown;
@@ -54,7 +55,8 @@ export class ExternalCalls {
     this.onActivity();
     try {
       // A lazy query starts its work in `then`, which must run outside the runtime too.
-      return await currentEnvironment.run(undefined, async () => await method(...wrapped));
+      const work = async (): Promise<unknown> => await method(...wrapped);
+      return await currentEnvironment.run(undefined, asExternalWork, work);
     } finally {
       this.calls.delete(call);
       this.onActivity();

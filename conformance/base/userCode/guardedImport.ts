@@ -24,7 +24,7 @@ export async function guardedImport(
     codeByConfig.set(entry, code);
   }
   if (code.isDeclared || namesScratchDatabase(entry)) guard.prepare();
-  const module = await guard.guardImport(code, evaluate);
+  const module = await guard.guardImport(code, isConfig, evaluate);
   codeByModule.set(Object(module) as object, code);
   return module;
 }

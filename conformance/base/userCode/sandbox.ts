@@ -22,6 +22,8 @@ interface Class {
   readonly prototype: object;
 }
 
+export const isInSandbox = (): boolean => runInThisContext('globalThis') !== globalThis;
+
 /**
  * Makes `instanceof` in a test runner's context accept the main context's instances too, as it
  * would without that runner. Does nothing in the main context.

@@ -57,7 +57,8 @@ function isErased(node: TS.ImportDeclaration): boolean {
   return !namesIn(node.importClause).some((name) => values.includes(name));
 }
 
-function filesOf(specifier: TS.Expression | undefined): string[] {
+/** The project's source file that an import names, if there is one. */
+export function filesOf(specifier: TS.Expression | undefined): string[] {
   if (specifier === undefined || !typescript().isStringLiteralLike(specifier)) return [];
   const files = directImports(specifier.getSourceFile().fileName, [specifier.text]);
   return files.filter((path) => isProjectFile(path) && sourceName.test(path)).slice(0, 1);

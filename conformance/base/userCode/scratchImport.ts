@@ -6,6 +6,7 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { urlsIn } from '../postgres/confinement/childEnvironment.ts';
 import type { SourceFacts } from '../postgres/confinement/loadedCode.ts';
 import { directImports, isProjectFile } from './codeClosure.ts';
+import { wrappersOfPostgres } from './externalClients.ts';
 import { candidatesOf } from './resolveImport.ts';
 import { findScratchCall, sourceName } from './scratchCall.ts';
 
@@ -18,8 +19,13 @@ export function namesScratchDatabase(path: string): boolean {
   return /\bscratchDatabase\b/.test(code) && /['"`]bisim\/postgres['"`]/.test(code);
 }
 
+function wrapsExternalStore(path: string): boolean {
+  const code = codeOf(path);
+  return /\bexternal['"]?\s*:\s*true\b/.test(code) && /\binterleave\b/.test(code);
+}
+
 /** The source files that the entries may import, directly or not, beginning with themselves. */
-function sourcesOf(...entries: string[]): string[] {
+export function sourcesOf(...entries: string[]): string[] {
   const files = new Set(entries.map((entry) => realpathSync(entry)));
   for (const path of files)
     if (sourceName.test(path)) for (const each of projectImports(path)) files.add(each);
@@ -28,20 +34,30 @@ function sourcesOf(...entries: string[]): string[] {
 
 export function readSourceFacts(entries: readonly string[]): SourceFacts {
   const files = sourcesOf(...entries);
-  const urlTexts = files.some(namesScratchDatabase)
-    ? entries.flatMap((entry) => findScratchCall(entry) ?? [])
-    : [];
+  const namesScratch = files.some(namesScratchDatabase);
+  const urlTexts = namesScratch ? entries.flatMap((entry) => findScratchCall(entry) ?? []) : [];
   const text = urlTexts.join(' ');
   const variables = ['DATABASE_URL', ...(text.match(/\w+/g) ?? [])];
+  let externalFiles: string[] | undefined;
   return {
     hasScratch: urlTexts.length > 0,
-    externalFiles: files.filter(
-      (path) =>
-        /\bexternal['"]?\s*:\s*true\b/.test(codeOf(path)) && /\binterleave\b/.test(codeOf(path)),
-    ),
-    realUrls: () => urlsIn([text, ...variables.map((name) => process.env[name])].join(' ')),
+    externalFiles: () =>
+      (externalFiles ??= namesScratch
+        ? wrappersOfPostgres(files.filter(wrapsExternalStore), files)
+        : []),
+    realUrls() {
+      const { PGDATABASE: database } = process.env;
+      const urls = urlsIn([text, ...variables.map((name) => process.env[name])].join(' '));
+      return database ? [...urls, `postgres:///${database}`] : urls;
+    },
   };
 }
+
+/** Whether a binding has a scratch store or an external one, as far as its sources show. */
+export const usesDatabase = (entry: string): boolean =>
+  sourcesOf(entry).some(
+    (path) => wrapsExternalStore(path) || /['"`]bisim\/(postgres|dynamodb)['"`]/.test(codeOf(path)),
+  );
 
 /** The config, and those of its bindings of which it imports a module itself. Empty if there is nothing to guard. */
 export function entriesBegunBy(config: string): string[] {

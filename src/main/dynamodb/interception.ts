@@ -3,29 +3,61 @@
  * SDK is redirected in `send`. Any other, such as a bundled one, is stopped in `http.request`.
  *
  * A request is attributed by its asynchronous context, so other tests of the process are not
- * affected. The wrappers stay, because the code may try again after its run.
+ * affected, unless they write during a run, when they look like a module's background work. The wrappers stay, because the code may try again after its run.
  */
 import http from 'node:http';
 import https from 'node:https';
 import { createRequire, syncBuiltinESMExports } from 'node:module';
-import { commandScope, currentHost, refuse, storeError, type StoreHost } from 'bisim/store';
+import {
+  commandScope,
+  currentHost,
+  currentRun,
+  refuse,
+  storeError,
+  suspectedRuns,
+} from 'bisim/store';
+import type { GuardedRun, StoreHost } from 'bisim/store';
 import { loadSdk, maxAttemptsOf, noConnection, redirected, type Client } from './sdkClients.ts';
 import type { Session } from './session.ts';
 
 type Send = (this: object, ...args: unknown[]) => unknown;
 
 export const sessions = new WeakMap<StoreHost, Session>();
-/** The jobs that have declared tables, the instances that have asked for them, and the jobs' clients. */
+/** The jobs that have declared tables, the instances and runs that have asked for them, and the jobs' clients. */
 const guarded = new WeakSet<object>([noConnection]);
 const wrapped = new WeakSet<object>();
 
 const isGuarded = (): boolean =>
   [currentHost(), commandScope()].some((owner) => owner !== undefined && guarded.has(owner));
 
+const earlyAdvice =
+  'Await `tables.client(runtime)` first in `start`, and send no requests from `close` or from the background work of a module.';
+const readingOperation = /^_?((Batch|Transact)?Get|Query|Scan|Describe|List)/;
+
+/** The runs in a test runner's thread that this request would fail, if it is not redirected. */
+function runsBrokenBy(operation: string): GuardedRun[] {
+  if (readingOperation.test(operation)) return [];
+  const isStarting = currentHost()?.isServingActions === false;
+  return suspectedRuns().filter((run) => guarded.has(run) || (isStarting && run.mayHaveScratch));
+}
+
+/** The request gets no answer, because a retry might come after the run. */
+function stopWrite(runs: readonly GuardedRun[]): Promise<never> {
+  const owners = [...runs, currentHost() ?? []].flat();
+  const fail = (error: Error): void => owners.forEach((owner) => owner.fail(error));
+  const refusal = refuse({ fail }, (line) =>
+    storeError(
+      `a DynamoDB write at ${line} was stopped, because it came before \`tables.client(runtime)\` or outside an instance`,
+      `${earlyAdvice} If the request is that of another test, give Bisim the path of the binding, which then runs in a process of its own.`,
+    ),
+  );
+  return refusal.catch(() => new Promise(() => undefined));
+}
+
 function stopEarlyRequest(): Promise<never> {
   const error = storeError(
     'a DynamoDB request was stopped, because it came before `tables.client(runtime)` or outside an instance',
-    'Await `tables.client(runtime)` first in `start`, and send no requests from `close` or from the background work of a module.',
+    earlyAdvice,
   );
   const host = currentHost();
   return host === undefined ? Promise.reject(error) : refuse(host, () => error);
@@ -42,8 +74,11 @@ function wrapSend(prototype: { send: Send }): void {
     const client = this as Client;
     const isDynamoDb = String(client.config.serviceId).startsWith('DynamoDB');
     const { requestHandler } = client.config;
-    if (!isDynamoDb || !(isGuarded() || guarded.has(requestHandler)))
-      return original.apply(this, args);
+    if (!isDynamoDb) return original.apply(this, args);
+    if (!isGuarded() && !guarded.has(requestHandler)) {
+      const runs = runsBrokenBy((Object(args[0]) as object).constructor.name);
+      return runs.length === 0 ? original.apply(this, args) : stopWrite(runs);
+    }
     // A module's timer may outlive its job.
     if (commandScope() !== undefined) guarded.add(requestHandler);
     const host = currentHost();
@@ -72,12 +107,16 @@ function wrapRequest(module: { request: Send }): void {
     const target = args
       .flatMap((arg) => Object.entries((arg as http.RequestOptions | undefined)?.headers ?? {}))
       .find(([name]) => name.toLowerCase() === 'x-amz-target')?.[1] as unknown;
-    if (!String(target).startsWith('DynamoDB') || !isGuarded()) return original.apply(this, args);
+    const [service = '', operation = ''] = String(target).split('.');
+    if (!service.startsWith('DynamoDB')) return original.apply(this, args);
+    const runs = runsBrokenBy(operation);
+    if (!isGuarded() && runs.length === 0) return original.apply(this, args);
     const error = storeError(
-      `${String(target).split('.')[1]} was stopped, because its DynamoDB client cannot be redirected to the scratch tables`,
+      `${operation} was stopped, because its DynamoDB client cannot be redirected to the scratch tables`,
       'Pass the code the client from `await tables.client(runtime)`, or import its sources instead of a bundle.',
     );
     currentHost()?.fail(error);
+    for (const run of runs) run.fail(error);
     throw error;
   };
   syncBuiltinESMExports();
@@ -102,4 +141,6 @@ export function interceptClients(): void {
 
 export function guardInstance(host: StoreHost): void {
   guarded.add(host);
+  const run = currentRun();
+  if (run !== undefined) guarded.add(run);
 }

@@ -1,4 +1,4 @@
-/** The environment of a child process, in which every way to PostgreSQL leads to the scratch database. */
+/** The environment of a child process, in which every way to PostgreSQL leads to the scratch database, or is read-only. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { absentHost } from './sockets.ts';
@@ -15,6 +15,10 @@ export interface ScratchAddress {
  * the server's error.
  */
 const passport = '_bisim.only_the_scratch_database_is_allowed';
+
+const passportOption = `-c default_text_search_config=${passport}`;
+const readOnlyOption = '-c default_transaction_read_only=true';
+const addressVariable = /^(DATABASE_URL|PG(HOST|HOSTADDR|PORT|DATABASE|USER|PASSWORD|SERVICE))$/;
 
 export const passportSql: string = `DO $$ BEGIN
   EXECUTE format('CREATE TEXT SEARCH CONFIGURATION ${passport} (COPY = %s)', get_current_ts_config());
@@ -82,6 +86,23 @@ export function childEnvironment(
   // These would take precedence.
   delete env['PGSERVICE'];
   delete env['PGHOSTADDR'];
-  env['PGOPTIONS'] = `${env['PGOPTIONS'] ?? ''} -c default_text_search_config=${passport}`.trim();
+  env['PGOPTIONS'] = withOption(env, passportOption);
   return env;
 }
+
+/** The environment of a program that only reads. It gets the scratch database if it is given no other. */
+export function readerEnvironment(
+  given: NodeJS.ProcessEnv,
+  scratch: ScratchAddress | undefined,
+): NodeJS.ProcessEnv {
+  const hasAddress = Object.keys(given).some((name) => addressVariable.test(name));
+  const fallback = scratch && !hasAddress && { ...scratch.variables, DATABASE_URL: scratch.url };
+  return { ...given, ...fallback, PGOPTIONS: withOption(given, readOnlyOption) };
+}
+
+/** The user's own part of PGOPTIONS. */
+export const ownOptions = ({ PGOPTIONS = '' }: NodeJS.ProcessEnv): string =>
+  PGOPTIONS.replaceAll(passportOption, '').replaceAll(readOnlyOption, '').trim();
+
+const withOption = (env: NodeJS.ProcessEnv, option: string): string =>
+  `${ownOptions(env)} ${option}`.trim();

@@ -7,12 +7,15 @@ import { callerLine } from '../refusal.ts';
 import type { ServerFacts } from '../serverRoles.ts';
 import { ServerRules } from '../serverRules.ts';
 import { StatementCheck } from '../statementCheck.ts';
-import { childAdvice, interceptChildren, orderVariable, type ChildOrder } from './children.ts';
+import { ownOptions } from './childEnvironment.ts';
+import { childAdvice } from './childPlan.ts';
+import { interceptChildren, orderVariable, type ChildOrder } from './children.ts';
 import { interceptAddOns } from './nativeClients.ts';
+import { Patches } from './patches.ts';
 import { interceptSockets } from './sockets.ts';
-import { migrationRefusal, type Interceptor } from './use.ts';
+import { allowScratch, type Interceptor } from './use.ts';
 
-function guardThisChild({ address, factsFile, reportFile }: ChildOrder): void {
+function guardThisChild({ address, mayRead, factsFile, reportFile }: ChildOrder): void {
   const facts = existsSync(factsFile)
     ? (JSON.parse(readFileSync(factsFile, 'utf8')) as ServerFacts)
     : undefined;
@@ -24,16 +27,20 @@ function guardThisChild({ address, factsFile, reportFile }: ChildOrder): void {
       appendFileSync(reportFile, `${JSON.stringify([message, next])}\n`);
     return process.exit(2);
   };
-  const intercept: Interceptor = (use) => {
-    const refusal = migrationRefusal(use, check, childAdvice);
-    return refusal && fail(refusal(callerLine(undefined, use.site)));
-  };
-  // The parent's gap covers whatever this child loads or starts.
-  const ignore = (): void => undefined;
-  interceptSockets(intercept);
-  interceptAddOns(intercept, ignore);
+  const intercept: Interceptor = (use) =>
+    allowScratch(use, { check, mayRead }, childAdvice, (refusal) =>
+      fail(refusal(callerLine(undefined, use.site))),
+    );
+  // The server must refuse only for the clients that this guard cannot see.
+  const { PGOPTIONS: confiningOptions = '' } = process.env;
+  if (mayRead) process.env['PGOPTIONS'] = ownOptions(process.env);
+  const patches = new Patches();
+  interceptSockets(patches, intercept);
+  interceptAddOns(patches, intercept, () => (process.env['PGOPTIONS'] = confiningOptions));
   const target = address && facts && check && { address, facts, check };
-  interceptChildren(() => ({ target, fail, noteChild: ignore }));
+  // The parent's gap covers whatever this child loads or starts.
+  const noteChild = (): void => undefined;
+  interceptChildren(patches, { findParent: () => ({ target, mayRead, fail, noteChild }) });
   traceOrigins(() => true);
 }
 

@@ -3,9 +3,12 @@
  * byte is written, since the server does nothing with a part of one.
  */
 
-/** `text` is absent if the message opens the connection. */
 export interface ClientMessage {
-  readonly text?: string;
+  /** The protocol's letter, or else `encryption` or `opening`, which have none. */
+  readonly type: string;
+  readonly bytes: Buffer;
+  /** Present if the message gives or runs a statement, and empty if that is unknown. */
+  readonly text?: string | undefined;
 }
 
 const protocolMajor = 3;
@@ -20,6 +23,7 @@ export class ClientMessages {
   database: string | undefined;
   #phase: 'opening' | 'open' | 'joined' | 'foreign';
   #pending: Buffer = Buffer.alloc(0);
+  readonly #textsByName = new Map<string, string>();
 
   /** `isJoined` says that the first bytes of the connection were missed. */
   constructor(isJoined: boolean) {
@@ -31,17 +35,25 @@ export class ClientMessages {
     return this.#phase === 'foreign';
   }
 
-  /** Returns the openings and the statements that `bytes` completes. */
+  /** Whether the connection is known to be one to PostgreSQL. */
+  get isOpen(): boolean {
+    return this.#phase === 'open';
+  }
+
+  /** The number of bytes that have been read of an unfinished message. */
+  get pendingCount(): number {
+    return this.#pending.length;
+  }
+
+  /** Returns the messages that `bytes` completes. */
   read(bytes: Uint8Array): ClientMessage[] {
     this.#pending = Buffer.concat([this.#pending, bytes]);
-    if (this.#phase === 'joined') this.#phase = isRequest(this.#pending) ? 'open' : 'foreign';
+    if (this.#phase === 'joined') this.#phase = isRequest(this.#pending) ? 'open' : 'opening';
     const messages: ClientMessage[] = [];
-    while (this.#phase === 'opening' && this.#takeOpening()) messages.push({});
-    while (this.#phase === 'open' && this.#pending.length >= headerBytes) {
-      const message = this.#take(1 + this.#pending.readUInt32BE(1));
+    while (!this.isForeign) {
+      const message = this.isOpen ? this.#takeRequest() : this.#takeOpening();
       if (message === undefined) break;
-      const text = statementOf(message);
-      if (text !== undefined) messages.push({ text });
+      messages.push(message);
     }
     if (this.isForeign) this.#pending = Buffer.alloc(0);
     return messages;
@@ -54,42 +66,52 @@ export class ClientMessages {
     return taken;
   }
 
-  #takeOpening(): boolean {
-    if (this.#pending.length < openingHeaderBytes) return false;
+  #takeOpening(): ClientMessage | undefined {
+    if (this.#pending.length < openingHeaderBytes) return undefined;
     const length = this.#pending.readUInt32BE(0);
     const code = this.#pending.readUInt32BE(4);
-    if (length === openingHeaderBytes && encryptionRequests.includes(code)) {
-      this.#take(length);
-      return true;
-    }
+    if (length === openingHeaderBytes && encryptionRequests.includes(code))
+      return { type: 'encryption', bytes: this.#take(length)! };
     if (code >>> 16 !== protocolMajor || length > openingBytesMax) {
       this.#phase = 'foreign';
-      return false;
+      return undefined;
     }
-    const fields = this.#take(length)?.toString('utf8', openingHeaderBytes).split('\0');
-    if (fields === undefined) return false;
+    const bytes = this.#take(length);
+    if (bytes === undefined) return undefined;
+    const fields = bytes.toString('utf8', openingHeaderBytes).split('\0');
     const valueOf = (name: string): string | undefined =>
       fields.findLast((_, i) => i % 2 === 1 && fields[i - 1] === name);
     this.database = valueOf('database') || valueOf('user');
     // Kafka's request for metadata has the same header.
     this.#phase = valueOf('user') === undefined ? 'foreign' : 'open';
-    return this.#phase === 'open';
+    return this.isOpen ? { type: 'opening', bytes } : undefined;
+  }
+
+  #takeRequest(): ClientMessage | undefined {
+    if (this.#pending.length < headerBytes) return undefined;
+    const bytes = this.#take(1 + this.#pending.readUInt32BE(1));
+    if (bytes === undefined) return undefined;
+    const type = bytes.toString('latin1', 0, 1);
+    return { type, bytes, text: this.#statementOf(type, bytes) };
+  }
+
+  /** Query and Parse have a text. Bind, Execute and FunctionCall run what the server already has. */
+  #statementOf(type: string, bytes: Buffer): string | undefined {
+    if ('EF'.includes(type)) return '';
+    if (!'QPB'.includes(type)) return undefined;
+    const [first = '', second = ''] = bytes.toString('utf8', headerBytes).split('\0', 2);
+    if (type === 'Q') return first;
+    if (type === 'B') return this.#textsByName.get(second) ?? '';
+    this.#textsByName.set(first, second);
+    return second;
   }
 }
 
-/** Query and Parse have a text. Bind, Execute and FunctionCall run what the server already has. */
-function statementOf(message: Buffer): string | undefined {
-  const type = message.toString('latin1', 0, 1);
-  if ('BEF'.includes(type)) return '';
-  if (!'QP'.includes(type)) return undefined;
-  return message.toString('utf8', headerBytes).split('\0', 2)[type === 'Q' ? 0 : 1];
-}
-
-/** Whether `bytes` consists of whole messages of the kinds that make up a query. */
+/** Whether `bytes` consists of whole messages of the kinds that make up a query or give a password. */
 function isRequest(bytes: Buffer): boolean {
   let offset = 0;
   while (offset + headerBytes <= bytes.length) {
-    if (!'QPBDECHS'.includes(bytes.toString('latin1', offset, offset + 1))) return false;
+    if (!'QPBDECHSp'.includes(bytes.toString('latin1', offset, offset + 1))) return false;
     offset += 1 + bytes.readUInt32BE(offset + 1);
   }
   return offset > 0 && offset === bytes.length;

@@ -6,13 +6,13 @@ import type { Address } from './use.ts';
 export interface SourceFacts {
   /** Whether they are certain to declare a scratch database. */
   readonly hasScratch: boolean;
-  /** The files that wrap a store with `external: true`. */
-  readonly externalFiles: readonly string[];
+  /** The files that wrap a client of PostgreSQL with `external: true`. */
+  externalFiles(): readonly string[];
   /** The URLs of the database that the scratch one stands in for. An import may still set their variables. */
   realUrls(): string[];
 }
 
-const noSources: SourceFacts = { hasScratch: false, externalFiles: [], realUrls: () => [] };
+const noSources: SourceFacts = { hasScratch: false, externalFiles: () => [], realUrls: () => [] };
 
 function isAddressOf(url: string, { database, port }: Address): boolean {
   const urlPort = /:(\d+)\/[^/@]*$/.exec(url)?.[1];
@@ -43,10 +43,6 @@ export class LoadedCode {
   /** `readSources` is called only if its answer matters. It is absent if a test runner has imported the code. */
   constructor(private readonly readSources?: () => SourceFacts) {}
 
-  get isImportWatched(): boolean {
-    return this.readSources !== undefined;
-  }
-
   get sources(): SourceFacts {
     return (this.#sources ??= this.readSources?.() ?? noSources);
   }
@@ -68,7 +64,7 @@ export class LoadedCode {
    * wrap. The real database counts as one only if the file that wraps a store has sent to it itself.
    */
   admitAsExternal(address: Address, isSentBy: (file: string) => boolean): boolean {
-    const { externalFiles } = this.sources;
+    const externalFiles = this.sources.externalFiles();
     if (externalFiles.length === 0 || (this.isServingActions && !this.hasExternalStore))
       return false;
     if (!this.sources.realUrls().some((url) => isAddressOf(url, address))) return true;

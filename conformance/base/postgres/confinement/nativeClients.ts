@@ -1,6 +1,7 @@
 /** Watches for the add-ons that reach PostgreSQL without a socket of Node. */
 import { databaseOf } from './childEnvironment.ts';
-import { wrap, type Interceptor } from './use.ts';
+import { Patches, realProcess } from './patches.ts';
+import type { Interceptor } from './use.ts';
 
 /** What Prisma, up to version 6, gives to its query engine. */
 interface EngineOptions {
@@ -20,9 +21,12 @@ export function guardPrismaEngine(engineClass: EngineClass, intercept: Intercept
       if (adapter || !/^[^/\n]*\bprovider\s*=\s*"postgres/m.test(datamodel)) return engine;
       const variable = /^[^/\n]*\burl\s*=\s*env\("(\w+)"/m.exec(datamodel)?.[1] ?? '';
       const database = databaseOf(Object.values(datasourceOverrides)[0] ?? env[variable] ?? '');
+      // These stay with the engine, which a later run could not find again.
+      const patches = new Patches();
+      const use = { address: () => ({ database }), text: '', socket: engine, isOpaque: true };
       for (const name of ['query', 'startTransaction'])
-        wrap(engine, name, (original) => (...values) => {
-          const refusal = intercept({ address: () => ({ database }), text: '', socket: engine });
+        patches.wrap(engine, name, (original) => (...values) => {
+          const refusal = intercept(use)?.refusal;
           return refusal ?? original.apply(engine, values);
         });
       return engine;
@@ -31,8 +35,12 @@ export function guardPrismaEngine(engineClass: EngineClass, intercept: Intercept
 }
 
 /** `onUnguarded` gets the name of a client whose statements cannot be seen. */
-export function interceptAddOns(intercept: Interceptor, onUnguarded: (name: string) => void): void {
-  wrap(process, 'dlopen', (original) => (...args) => {
+export function interceptAddOns(
+  patches: Patches,
+  intercept: Interceptor,
+  onUnguarded: (name: string) => void,
+): void {
+  patches.wrap(realProcess(), 'dlopen', (original) => (...args) => {
     original.apply(process, args);
     const [module, path] = args as [{ exports?: { QueryEngine?: EngineClass } }, string];
     const { exports } = module;

@@ -4,9 +4,11 @@
  */
 import { Socket } from 'node:net';
 import { captureSite, type CallSite } from '../../runtime/callSites.ts';
-import { adapterMark } from '../pgCalls.ts';
-import { ClientMessages } from './clientMessages.ts';
-import { wrap, type Address, type Interceptor } from './use.ts';
+import { adapterMark, clientAddresses } from '../pgCalls.ts';
+import { ClientMessages, type ClientMessage } from './clientMessages.ts';
+import { Patches } from './patches.ts';
+import type { Address, Answer, Interceptor, Stop } from './use.ts';
+import { WireSession } from './wireSession.ts';
 
 /** The host that a child process is given while there is no scratch database. No such folder exists. */
 export const absentHost = '/bisim-has-no-scratch-database';
@@ -35,56 +37,168 @@ function bytesOf([chunk, encoding]: readonly unknown[]): Uint8Array | undefined 
   return ArrayBuffer.isView(chunk) ? (chunk as Uint8Array) : undefined;
 }
 
-export function interceptSockets(intercept: Interceptor): void {
+const callbacksIn = (args: readonly unknown[]): unknown[] =>
+  args.filter((each) => typeof each === 'function');
+
+/** A socket delivers through `push`, unless it has the option `onread`, whose callback Node keeps under a symbol. */
+function filterReplies(patches: Patches, socket: Socket, filter: (chunk: Buffer) => Buffer): void {
+  const key = Object.getOwnPropertySymbols(socket).find((each) => each.description === 'kBufferCb');
+  if (key === undefined || typeof Reflect.get(socket, key) !== 'function') {
+    return patches.wrap(
+      socket,
+      'push',
+      (original) => (chunk) =>
+        original.call(socket, Buffer.isBuffer(chunk) ? filter(chunk) : chunk),
+    );
+  }
+  patches.wrap(socket, key, (original) => (...args) => {
+    const [count, buffer] = args as [number, Uint8Array];
+    const bytes = filter(Buffer.from(buffer.subarray(0, count)));
+    let wantsMore: unknown;
+    for (let offset = 0; offset < bytes.length; offset += buffer.length)
+      wantsMore = original.call(socket, bytes.copy(buffer, 0, offset), buffer);
+    return wantsMore;
+  });
+}
+
+/** The sockets whose replies pass through a session. One may outlast the watch that began it. */
+const filteredSockets = new WeakSet<Socket>();
+
+/** One connection, from the first bytes that are seen of it. */
+class WatchedSocket {
+  readonly #reader: ClientMessages;
+  readonly #patches = new Patches();
+  #session: WireSession | undefined;
+  #isStopped = false;
+  #isReleased = false;
+
+  constructor(
+    private readonly socket: Socket,
+    private readonly opening: Opening | undefined,
+    private readonly intercept: Interceptor,
+    /** Holds this object for as long as it filters the replies. */
+    private readonly filtering: Set<WatchedSocket>,
+  ) {
+    this.#reader = new ClientMessages(opening === undefined && socket.bytesWritten > 0);
+  }
+
+  /** Returns the arguments with which `write` or `end` goes on, or undefined if nothing may be sent. */
+  filterWrite(args: unknown[]): unknown[] | undefined {
+    if (this.#isStopped) return undefined;
+    const bytes = this.#reader.isForeign ? undefined : bytesOf(args);
+    if (bytes === undefined) return args;
+    // Until a connection is known to be PostgreSQL's, even a part of a message is sent at once.
+    const sentCount = this.#reader.isOpen ? 0 : this.#reader.pendingCount;
+    const parts: Buffer[] = [];
+    for (const message of this.#reader.read(bytes)) {
+      this.#beginSession(message);
+      const answer = this.#ask(message);
+      if (answer?.refusal !== undefined) return void this.stop(answer);
+      parts.push(this.#session?.send(message, answer) ?? message.bytes);
+    }
+    if (!this.#reader.isOpen) return args;
+    return [Buffer.concat(parts).subarray(sentCount), ...callbacksIn(args)];
+  }
+
+  stop({ refusal }: Stop): void {
+    this.#isStopped = true;
+    this.socket.unref();
+    this.socket.on('error', () => undefined);
+    refusal.catch((error: unknown) => this.socket.destroy(error as Error));
+  }
+
+  /** Stops filtering the replies, as soon as the client can do without. */
+  release(): void {
+    this.#isReleased = true;
+    if (this.socket.destroyed || this.#session?.isSettled === true) this.#patches.remove();
+  }
+
+  #ask({ type, text }: ClientMessage): Answer {
+    if (text === undefined && type !== 'opening' && type !== 'encryption') return undefined;
+    const { socket, opening } = this;
+    const address = (): Address => {
+      const peer: Address = { host: socket.remoteAddress, port: socket.remotePort };
+      const { host, port, database } = opening ?? clientAddresses.get(socket) ?? peer;
+      return { host, port, database: this.#reader.database ?? database };
+    };
+    const isOpaque = this.#session?.isLost !== false || type === 'F';
+    return this.intercept({ address, text, socket, site: opening?.site, isOpaque });
+  }
+
+  #beginSession({ type }: ClientMessage): void {
+    const { socket } = this;
+    if (type === 'encryption' || filteredSockets.has(socket)) return;
+    const session = new WireSession(type === 'opening' || type === 'p');
+    this.#session = session;
+    filteredSockets.add(socket);
+    this.filtering.add(this);
+    const remove = (): void => this.#patches.remove();
+    socket.prependListener('close', remove);
+    this.#patches.onRemove(() => {
+      filteredSockets.delete(socket);
+      this.filtering.delete(this);
+      socket.off('close', remove);
+    });
+    filterReplies(this.#patches, socket, (chunk) => {
+      if (this.#isStopped) return Buffer.alloc(0);
+      const received = session.receive(chunk);
+      if ('refused' in received) {
+        this.stop(received.refused.onWrite());
+        return Buffer.alloc(0);
+      }
+      if (this.#isReleased) this.release();
+      return received.bytes;
+    });
+  }
+}
+
+export function interceptSockets(patches: Patches, intercept: Interceptor): void {
   const openings = new WeakMap<Socket, Opening>();
-  const readers = new WeakMap<Socket, ClientMessages>();
-  const stopped = new WeakSet<Socket>();
+  const watches = new WeakMap<Socket, WatchedSocket>();
+  const filtering = new Set<WatchedSocket>();
+  patches.onRemove(() => filtering.forEach((watch) => watch.release()));
 
-  function isAllowed(socket: Socket, text: string | undefined, database?: string): boolean {
-    const opening = openings.get(transportOf(socket));
-    const { host, port } = opening ?? { host: socket.remoteAddress, port: socket.remotePort };
-    const address = (): Address => ({ host, port, database });
-    const refusal = intercept({ address, text, socket, site: opening?.site });
-    if (refusal === undefined) return true;
-    stopped.add(socket);
-    socket.unref();
-    socket.on('error', () => undefined);
-    refusal.catch((error: unknown) => socket.destroy(error as Error));
-    return false;
+  function watchOf(socket: Socket): WatchedSocket {
+    const known = watches.get(socket);
+    if (known !== undefined) return known;
+    const watch = new WatchedSocket(
+      socket,
+      openings.get(transportOf(socket)),
+      intercept,
+      filtering,
+    );
+    watches.set(socket, watch);
+    return watch;
   }
 
-  function mayWrite(socket: Socket, args: readonly unknown[]): boolean {
-    if (stopped.has(socket)) return false;
-    const known = readers.get(socket);
-    if (known?.isForeign === true || adapterMark in transportOf(socket)) return true;
-    const bytes = bytesOf(args);
-    if (bytes === undefined) return true;
-    const isJoined = (): boolean => !openings.has(transportOf(socket)) && socket.bytesWritten > 0;
-    const reader = known ?? new ClientMessages(isJoined());
-    readers.set(socket, reader);
-    return reader.read(bytes).every(({ text }) => isAllowed(socket, text, reader.database));
-  }
+  const filterWrite = (socket: Socket, args: unknown[]): unknown[] | undefined =>
+    adapterMark in transportOf(socket) ? args : watchOf(socket).filterWrite(args);
 
-  wrap<Socket>(Socket.prototype, 'connect', (original) => {
+  patches.wrap<Socket>(Socket.prototype, 'connect', (original) => {
     return function connect(...args) {
       const address = addressOf(args);
-      openings.set(this, { ...address, site: captureSite(connect) });
+      const site = captureSite(connect);
+      openings.set(this, { ...address, site });
       // A socket may be opened again.
-      readers.delete(this);
-      stopped.delete(this);
+      watches.get(this)?.release();
+      watches.delete(this);
       const isAbsent = String(address.host).includes(absentHost.slice(1));
-      return isAbsent && !isAllowed(this, '') ? this : original.apply(this, args);
+      const use = { address: () => address, text: '', socket: this, site, isOpaque: true };
+      const answer = isAbsent ? intercept(use) : undefined;
+      if (answer?.refusal === undefined) return original.apply(this, args);
+      watchOf(this).stop(answer);
+      return this;
     };
   });
-  wrap<Socket>(Socket.prototype, 'write', (original) => {
+  patches.wrap<Socket>(Socket.prototype, 'write', (original) => {
     return function (...args) {
-      return mayWrite(this, args) ? original.apply(this, args) : true;
+      const allowed = filterWrite(this, args);
+      return allowed === undefined ? true : original.apply(this, allowed);
     };
   });
-  wrap<Socket>(Socket.prototype, 'end', (original) => {
+  patches.wrap<Socket>(Socket.prototype, 'end', (original) => {
     return function (...args) {
-      const callbacks = args.filter((each) => typeof each === 'function');
-      return original.apply(this, mayWrite(this, args) ? args : callbacks);
+      return original.apply(this, filterWrite(this, args) ?? callbacksIn(args));
     };
   });
 }

@@ -1,8 +1,9 @@
 /** What the watchers of sockets, of `pg` and of native clients report, and how a report is worded. */
 import type { CallSite } from '../../runtime/callSites.ts';
 import { usageError } from '../errors.ts';
-import type { Refusal } from '../refusal.ts';
+import { callerLine, type Refusal } from '../refusal.ts';
 import type { StatementCheck } from '../statementCheck.ts';
+import { canRunReadOnly } from './readOnlySql.ts';
 
 export interface Address {
   /** A name, an IP address, or the path of a Unix socket. */
@@ -16,13 +17,31 @@ export interface Use {
   readonly address: () => Address;
   /** Absent if the client only connects, and empty if the statement's text is unknown. */
   readonly text?: string | undefined;
-  readonly socket?: object;
+  readonly socket?: object | undefined;
+  /** Whether the statement will take a way on which it cannot be made read-only, such as an add-on. */
+  readonly isOpaque?: boolean;
   /** Where the socket was opened. */
   readonly site?: CallSite | undefined;
 }
 
-/** Returns a promise to stop the use. If that rejects, the client gets the error. */
-export type Interceptor = (use: Use) => Promise<never> | undefined;
+/** Stops a use. If the promise rejects, the client gets the error. */
+export interface Stop {
+  readonly refusal: Promise<never>;
+}
+
+/** Lets a statement run in a read-only transaction. */
+export interface ReadOnly {
+  readonly refusal?: undefined;
+  /** Called if the server has found that it writes. */
+  onWrite(): Stop;
+}
+
+/** Undefined allows the use. */
+export type Answer = Stop | ReadOnly | undefined;
+export type Interceptor = (use: Use) => Answer;
+
+/** Reports a refusal to whoever is responsible for the use. */
+export type Stopper = (refusal: Refusal) => Stop;
 
 const externalAdvice =
   'To use a second database on purpose, wrap its client in `runtime.interleave(client, { external: true })`, and use it only through that wrapper.';
@@ -45,27 +64,29 @@ export function connectionRefusal(use: Use, advice: string, outcome = 'it was st
     );
 }
 
-/** A migration may use only the scratch database, which PGlite does not offer. */
-export function migrationRefusal(
+export function allowOnlyReads(use: Use, advice: string, stop: Stopper): Answer {
+  if (use.text === undefined) return undefined;
+  const refusalFor = (reason: string): Refusal =>
+    connectionRefusal(use, advice, `it was stopped, because ${reason}`);
+  if (!canRunReadOnly(use.text)) return stop(refusalFor('its statement may write'));
+  if (use.isOpaque === true) return stop(refusalFor('it cannot be made read-only'));
+  // The server's reply will not have the caller's stack.
+  const line = callerLine(undefined, use.site);
+  return { onWrite: () => stop(() => refusalFor('its query writes')(line)) };
+}
+
+/** For `schema` and for children, which may change the scratch database. PGlite offers them none. */
+export function allowScratch(
   use: Use,
-  check: StatementCheck | undefined,
+  { check, mayRead }: { readonly check: StatementCheck | undefined; readonly mayRead: boolean },
   advice: string,
-): Refusal | undefined {
+  stop: Stopper,
+): Answer {
   const { database } = use.address();
   // A client asks for TLS before it names its database.
   if (database === undefined && use.text === undefined) return undefined;
-  if (check === undefined || database !== check.database) return connectionRefusal(use, advice);
-  return check.refusalOf(use.text ?? '');
-}
-
-type Method<This> = (this: This, ...args: unknown[]) => unknown;
-
-/** The wrapper stays, because code that swallowed a refusal may try again after its run. */
-export function wrap<This>(
-  holder: object,
-  name: string,
-  wrapper: (original: Method<This>) => Method<This>,
-): void {
-  const value = wrapper(Reflect.get(holder, name) as Method<This>);
-  Object.defineProperty(holder, name, { value, writable: true, configurable: true });
+  if (check === undefined || database !== check.database)
+    return mayRead ? allowOnlyReads(use, advice, stop) : stop(connectionRefusal(use, advice));
+  const refusal = check.refusalOf(use.text ?? '');
+  return refusal && stop(refusal);
 }

@@ -38,12 +38,25 @@ function parseImported(path: string, text: string | undefined): TS.SourceFile | 
   return parsedByPath.get(path);
 }
 
+/** The rest of a host that supplies and resolves its modules itself. */
+export const hostWithoutFiles: Omit<TS.CompilerHost, 'getSourceFile'> = {
+  fileExists: () => false,
+  readFile: () => undefined,
+  writeFile: () => undefined,
+  getDefaultLibFileName: () => libraryName,
+  getCanonicalFileName: (path) => path,
+  useCaseSensitiveFileNames: () => true,
+  getCurrentDirectory: () => '',
+  getNewLine: () => '\n',
+};
+
 export function programOf(
   module: TS.SourceFile,
   options: TS.CompilerOptions,
   types?: TypeSources,
 ): TS.Program {
   const host: TS.CompilerHost = {
+    ...hostWithoutFiles,
     getSourceFile: (path) => {
       if (path === module.fileName) return module;
       if (path === libraryName) return (library ??= parseLibrary());
@@ -57,14 +70,6 @@ export function programOf(
           : { resolvedModule: undefined },
       );
     },
-    fileExists: () => false,
-    readFile: () => undefined,
-    writeFile: () => undefined,
-    getDefaultLibFileName: () => libraryName,
-    getCanonicalFileName: (path) => path,
-    useCaseSensitiveFileNames: () => true,
-    getCurrentDirectory: () => '',
-    getNewLine: () => '\n',
   };
   const isAlone = types === undefined;
   const scope = { noLib: isAlone, noResolve: isAlone, types: [], allowJs: true };

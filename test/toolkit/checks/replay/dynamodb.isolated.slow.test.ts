@@ -271,4 +271,22 @@ describe("the code's own client", async () => {
     await expect(replay({ start: startOn(() => ({})), actions })).rejects.toThrow(message);
     expect(connections).toBe(0);
   });
+
+  const put = async (): Promise<void> =>
+    void (await db.put({ TableName: 'real', Item: { id: 1 } }));
+
+  it('cannot write before `tables.client`, or from a timer of the test', async () => {
+    const stopped = /write at .*dynamodb\.isolated.*:\d+ was stopped/;
+    const start = (_constants: unknown, _initial: unknown, runtime: Runtime) =>
+      put().then(() => tables.client(runtime));
+    await expect(replay({ start, actions: { Call: () => 1 } })).rejects.toThrow(stopped);
+    const calls: number[] = [];
+    const timer = setInterval(() => void (calls.splice(0).length > 0 && put()), 1);
+    onTestFinished(() => clearInterval(timer));
+    const actions = { Call: () => void calls.push(1) };
+    await expect(replay({ start: startOn(() => ({})), actions })).rejects.toThrow(stopped);
+    expect(connections).toBe(0);
+    await put();
+    expect(connections).toBe(1);
+  });
 });

@@ -42,12 +42,13 @@ describe('ClientMessages', () => {
       const messages = [bytes.subarray(0, cut), bytes.subarray(cut)].flatMap((part) =>
         reader.read(part),
       );
-      expect([reader.database, messages]).toEqual(['shop', [{}, { text: 'TABLE t' }]]);
+      expect(reader.database).toBe('shop');
+      expect(messages).toMatchObject([{ type: 'opening' }, { text: 'TABLE t' }]);
     }
   });
 
   it('recognizes a connection that was already open', () => {
-    expect(new ClientMessages(true).read(query)).toEqual([{ text: 'TABLE t' }]);
+    expect(new ClientMessages(true).read(query)).toMatchObject([{ text: 'TABLE t' }]);
   });
 
   it.each(['POST / HTTP/1.1\r\n', '*1\r\n$4\r\nPING\r\n', '\0\0\0\x0a\0\x03\0\0\0\0\0\x01\0\0'])(
@@ -63,7 +64,9 @@ it("stops a stand-in for Prisma's native engine only if it connects to PostgreSQ
   class Engine {
     query = (): Promise<string> => Promise.resolve('sent');
   }
-  const Guarded = guardPrismaEngine(Engine, () => Promise.reject(new Error('stopped')));
+  const Guarded = guardPrismaEngine(Engine, () => ({
+    refusal: Promise.reject(new Error('stopped')),
+  }));
   const send = (provider: string, adapter?: object): Promise<string> =>
     (new Guarded({ datamodel: `provider = "${provider}"` }, undefined, adapter) as Engine).query();
   await expect(send('postgresql')).rejects.toThrow('stopped');
@@ -85,20 +88,10 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
   const migrate = (schema: () => unknown): Promise<unknown> =>
     inInstance(scratchDatabase({ url: server().url, schema }), (pool) => pool.dump());
 
-  // This must be the first run in this thread.
-  it('reports a statement that the test file sent before its first run', async () => {
-    const database = scratchDatabase({ url: server().url, schema: '' });
-    await server().query('SELECT');
-    const gaps = await inInstance(database, (_pool, _runtime, subject) =>
-      Promise.resolve(subject.storeUse!.gaps),
-    );
-    expect([...gaps.keys()]).toEqual(['unguarded-connection']);
-  });
-
   describeAccidents('postgres.js', server, () => cwd, client);
   if (isLong) describeAccidents('pg', server, () => cwd, pgClient);
 
-  it.each(['TLS', 'a Unix socket'])('sends nothing through %s', async (kind) => {
+  it.each(['TLS', 'a Unix socket'])('sends no write through %s', async (kind) => {
     // A shared key needs no certificate.
     const psk = Buffer.alloc(16, 1);
     const ciphers = 'PSK+HIGH';
@@ -124,11 +117,11 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
           : net.connect(path);
       await once(socket, kind === 'TLS' ? 'secureConnect' : 'connect');
       socket.write(opening);
-      socket.end(query);
+      socket.end('Q\0\0\0\x0fTRUNCATE t\0');
     });
     await expect(run).rejects.toThrow(/to shop on .* at .*connections\.slow/);
     await once(listener.close(), 'close');
-    expect(received).toEqual([]);
+    expect(Buffer.concat(received)).toEqual(opening);
   });
 
   describe('a child', () => {
@@ -155,7 +148,7 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
 
     it('cannot name another database to psql', async () => {
       await expect(
-        migrate(() => childProcess.execSync(`${psql} -d postgres`, { stdio: 'pipe' })),
+        migrate(() => childProcess.execSync(`${psql} postgres`, { stdio: 'pipe' })),
       ).rejects.toThrow(/only_the_scratch/);
       await expect(
         migrate(() => childProcess.execSync(`${psql} ${server().url}`)),

@@ -18,6 +18,14 @@ function writeEntry(text: string): string {
     'entry.ts': text,
     'app.ts': '',
     'other.ts': '',
+    'clients.ts': `import pg from 'pg'; import Redis from 'ioredis';
+      export const pool = new pg.Pool();
+      export const cache = new Redis();
+      export default class Audit { client = pool; }`,
+    'index.ts': "export * from './clients.ts'; export { default as Audit } from './clients.ts';",
+    'clients.cjs': `const { Pool } = require('pg');
+      const pool = new Pool(), cache = new (require('ioredis'))();
+      module.exports = { pool, cache };`,
     'shared.ts': `${header} import './app.ts'; export const db = scratchDatabase({}); export type Db = typeof db;`,
     'helpers.ts': `${header}
       export const always = () => scratchDatabase({});
@@ -55,3 +63,25 @@ it.each([
   const config = writeEntry(`import './${name}'; export default { binding: 'shared.ts' };`);
   expect(readSourceFacts(entriesBegunBy(config)).hasScratch).toBe(isGuarded);
 });
+
+const wrapsPostgres = (text: string): boolean => {
+  const wrapped = text.replace(/WRAP\((.*?)\);/, 'runtime.interleave($1, { external: true });');
+  return readSourceFacts([writeEntry(`${header} ${wrapped}`)]).externalFiles().length > 0;
+};
+
+it.each([
+  "import { pool, cache } from './index.ts'; WRAP(STORE);",
+  "import * as clients from './clients.ts'; WRAP(clients.STORE);",
+  "import { pool, cache } from './clients.ts'; WRAP({ get: (key) => STORE.get(key) });",
+  "import { pool, cache } from './clients.ts'; let shared; shared ??= STORE; WRAP({ shared });",
+  "import { pool, cache } from './clients.ts'; function wrap(store) { WRAP(store); } wrap(STORE);",
+  "import { pool, cache } from './clients.cjs'; WRAP(STORE);",
+])('tells an external pool from an external cache in %s', (text) => {
+  expect(wrapsPostgres(text.replace('STORE', 'pool'))).toBe(true);
+  expect(wrapsPostgres(text.replace('STORE', 'cache'))).toBe(false);
+});
+
+it.each([
+  "import { Audit } from './index.ts'; WRAP(new Audit());",
+  "const { pool } = await import('./clients.ts'); WRAP(pool);",
+])('finds an external pool in %s', (text) => expect(wrapsPostgres(text)).toBe(true));

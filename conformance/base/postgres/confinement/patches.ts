@@ -1,0 +1,53 @@
+/** Replaces members of Node and of libraries, and puts them back. */
+import { syncBuiltinESMExports } from 'node:module';
+import { runInThisContext } from 'node:vm';
+
+type Method<This> = (this: This, ...args: unknown[]) => unknown;
+
+/** Jest gives each test file a copy of `process`, which Node itself does not use. */
+export const realProcess = (): NodeJS.Process => runInThisContext('process') as NodeJS.Process;
+
+export class Patches {
+  readonly #undoings: (() => void)[] = [];
+  #isRemoved = false;
+
+  replace(holder: object, name: PropertyKey, value: unknown): void {
+    const before = Object.getOwnPropertyDescriptor(holder, name);
+    Object.defineProperty(holder, name, { value, writable: true, configurable: true });
+    this.#undoings.unshift(() => {
+      // A later patch of somebody else must stay.
+      if (Reflect.get(holder, name) !== value) return;
+      if (before === undefined) Reflect.deleteProperty(holder, name);
+      else Object.defineProperty(holder, name, before);
+    });
+  }
+
+  /** Whoever keeps a reference to the wrapper gets the original's behaviour after `remove`. */
+  wrap<This>(
+    holder: object,
+    name: PropertyKey,
+    wrapper: (original: Method<This>) => Method<This>,
+  ): void {
+    const original = Reflect.get(holder, name) as Method<This>;
+    const wrapped = wrapper(original);
+    const current = (): Method<This> => (this.#isRemoved ? original : wrapped);
+    this.replace(holder, name, function (this: This, ...args: unknown[]) {
+      return current().apply(this, args);
+    });
+  }
+
+  onRemove(undo: () => void): void {
+    this.#undoings.unshift(undo);
+  }
+
+  /** Call this after patching an export of one of Node's modules, so that named imports follow. */
+  syncImports(): void {
+    syncBuiltinESMExports();
+    this.#undoings.push(syncBuiltinESMExports);
+  }
+
+  remove(): void {
+    this.#isRemoved = true;
+    for (const undo of this.#undoings.splice(0)) undo();
+  }
+}

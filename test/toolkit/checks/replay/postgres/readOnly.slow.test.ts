@@ -1,0 +1,298 @@
+/** Tests that `schema` and background work can read the database in the server's URL, and no more. */
+import { execFileSync, execSync, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import fc from 'fast-check';
+import pg from 'pg';
+import postgres from 'postgres';
+import { afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import {
+  hasPostgres,
+  needsPostgres,
+  postgresProgram,
+} from '../../../../../bench/postgres/server.ts';
+import { ClientMessages } from '../../../../../conformance/base/postgres/confinement/clientMessages.ts';
+import { commandsOf } from '../../../../../conformance/base/postgres/confinement/commandLine.ts';
+import { WireSession } from '../../../../../conformance/base/postgres/confinement/wireSession.ts';
+import type { Runtime } from '../../../../../conformance/base/runtime/runtime.ts';
+import { scratchDatabase, type ScratchPool } from '../../../../../conformance/postgres.ts';
+import { replayBinding } from '../../../../../conformance/ui/library/replayBinding.ts';
+import { expectSameDump } from './accidents.ts';
+import { inInstance, useServer } from './fixtures.ts';
+
+const server = useServer(afterEach);
+const swallow = (): void => undefined;
+/** No patch of the module reaches this reference. */
+const EarlyWorker = Worker;
+
+describe('WireSession', () => {
+  const message = (type: string, body: string) => {
+    const bytes = Buffer.from(`${type}\0\0\0\0${body}`);
+    bytes.writeUInt32BE(bytes.length - 1, 1);
+    return bytes;
+  };
+  const receiveInParts = (session: WireSession, bytes: Buffer, cuts: number[]) => {
+    const offsets = [0, ...cuts.toSorted((a, b) => a - b)];
+    const parts = offsets.map((offset, i) =>
+      session.receive(bytes.subarray(offset, offsets[i + 1])),
+    );
+    return Buffer.concat(parts.map((part) => (part as { bytes: Buffer }).bytes));
+  };
+
+  it('removes only its own confirmations, however the replies are divided', () => {
+    const set = message('C', 'SET\0');
+    const rows = Buffer.concat([
+      message('T', 'x'),
+      message('D', 'C'),
+      message('C', 'SELECT 1\0'),
+      message('Z', 'I'),
+    ]);
+    fc.assert(
+      fc.property(fc.array(fc.nat(90)), (cuts) => {
+        const session = new WireSession(false);
+        const [query] = new ClientMessages(true).read(message('Q', 'SET a.b = 1; SELECT 1\0'));
+        session.send(query!, undefined);
+        session.send(query!, { onWrite: () => expect.unreachable() });
+        const received = receiveInParts(session, Buffer.concat([set, rows, set, set, rows]), cuts);
+        expect(received).toEqual(Buffer.concat([set, rows, set, rows]));
+        expect(session.isSettled).toBe(true);
+      }),
+    );
+  });
+
+  it('passes on any bytes, apart from an unfinished header', () => {
+    fc.assert(
+      fc.property(fc.uint8Array({ size: 'medium' }), fc.array(fc.nat(100)), (noise, cuts) => {
+        const bytes = Buffer.concat([message('Z', 'I'), noise]);
+        const received = receiveInParts(new WireSession(false), bytes, cuts);
+        expect(received).toEqual(bytes.subarray(0, Math.max(received.length, bytes.length - 4)));
+      }),
+    );
+  });
+});
+
+it('finds the programs of a line of the shell, whatever its strings hold', () => {
+  const text = fc.string({ unit: fc.constantFrom(...'a |;&"\\#<\n') });
+  const separator = fc.constantFrom('|', ' && ', ';', '\n', ' 2>&1 || ');
+  fc.assert(
+    fc.property(text, separator, (value, between) => {
+      const commands = commandsOf([
+        '/bin/sh',
+        '-c',
+        `A='${value}' pg_dump${between}psql '${value}'`,
+      ]);
+      expect(commands.map(({ program }) => program)).toEqual(['pg_dump', 'psql']);
+    }),
+  );
+});
+
+describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
+  beforeAll(async () => {
+    vi.stubEnv('PATH', `${postgresProgram('')}:${process.env['PATH']}`);
+    vi.stubEnv('DATABASE_URL', server().url);
+    await server()
+      .query(`CREATE TABLE notes AS SELECT 7 n; CREATE SEQUENCE ids; SELECT lo_create(77);
+      CREATE FUNCTION wipe() RETURNS void LANGUAGE sql AS 'DELETE FROM notes';
+      CREATE PROCEDURE later() LANGUAGE plpgsql AS 'BEGIN COMMIT; DELETE FROM notes; END'`);
+  });
+  expectSameDump(server);
+
+  async function inSchema<T>(work: () => T): Promise<Awaited<T>> {
+    let result!: Awaited<T>;
+    const schema = async () => void (result = await work());
+    await inInstance(scratchDatabase({ url: server().url, schema }), (pool) => pool.dump());
+    return result;
+  }
+  async function connected(): Promise<pg.Client> {
+    const client = new pg.Client(server().url).on('error', swallow);
+    await client.connect();
+    onTestFinished(() => void client.connection.stream.destroy());
+    return client;
+  }
+
+  it('answers pg as it does without the guard, and is writable afterwards', async () => {
+    const client = await connected();
+    const queries = [
+      'TABLE notes',
+      "SET a.b = 'ü'; /* ; */ SELECT 'ü;' AS a;; SHOW a.b; VALUES (2)",
+      { name: 'kept', text: 'SELECT n + $1 AS n FROM notes', values: [1] },
+      'BEGIN READ WRITE',
+      { text: 'SELECT 1 / $1', values: [0] },
+      { text: 'SELECT $1::int', values: [0] },
+      { text: 'ROLLBACK', queryMode: 'extended' },
+      { text: 'SELECT generate_series(1, 5)', rows: 2 },
+      "SELECT repeat('x', 500000)",
+      '',
+    ];
+    const answers = async () => {
+      const results: unknown[] = [];
+      for (const query of queries)
+        results.push(await client.query(query).then(JSON.stringify, String));
+      return results;
+    };
+    const unguarded = await answers();
+    expect(await inSchema(answers)).toEqual(unguarded);
+    expect((await client.query('UPDATE notes SET n = 7')).rowCount).toBe(1);
+  });
+
+  it('answers the pipelined queries of postgres.js', async () => {
+    const sql = postgres(server().url, { max: 1, onnotice: swallow });
+    onTestFinished(() => sql.end());
+    const add = (k: number) => sql`SELECT n + ${k} AS n FROM notes`.then(([row]) => row!['n']);
+    expect(await inSchema(() => Promise.all([1, 2, 3].map(add)))).toEqual([8, 9, 10]);
+    const table = async () => await sql`TABLE notes`.simple();
+    expect([...(await inSchema(table))]).toEqual([{ n: 7 }]);
+    expect((await sql`UPDATE notes SET n = 7`).count).toBe(1);
+  });
+
+  it.each([
+    'SELECT wipe()',
+    "SELECT nextval('ids')",
+    'SELECT * INTO copied FROM notes',
+    'EXPLAIN ANALYZE DELETE FROM notes',
+    'EXPLAIN ANALYZE CREATE TABLE copied AS TABLE notes',
+    'BEGIN READ WRITE; SELECT wipe(); COMMIT',
+    'SELECT 1; COMMIT; SET default_transaction_read_only = off; SELECT wipe()',
+    'CALL later()',
+    'SELECT lo_unlink(77)',
+    "ALTER SYSTEM SET work_mem = '1MB'",
+  ])('stops %s, even if the code swallows the error', async (text) => {
+    const client = await connected();
+    const run = inSchema(async () => await client.query(text).catch(swallow));
+    await expect(run).rejects.toThrow(/readOnly\.slow\.test\.ts:\d+.*stopped/);
+  });
+
+  it('stops a write that was prepared before the run', async () => {
+    const sql = postgres(server().url, { max: 1, onnotice: swallow });
+    const remove = (n: number) => sql`DELETE FROM notes WHERE n = ${n}`.catch(swallow);
+    await remove(0);
+    await expect(inSchema(() => remove(7))).rejects.toThrow('its query writes');
+  });
+
+  it.each([
+    ['pg_dump -s "$DATABASE_URL"', 'CREATE TABLE public.notes'],
+    [
+      'pg_dump -t notes URL | psql -Xq >/dev/null && psql -XAtc "UPDATE notes SET n = 8 RETURNING n"',
+      '8',
+    ],
+    ['pg_isready -d URL', 'accepting'],
+    ['psql -XAtc "TABLE notes" URL', '7'],
+  ])('may be read by %s', async (line, output) => {
+    const run = () => execSync(line.replace(/ URL/, ` ${server().url}`), { encoding: 'utf8' });
+    expect(await inSchema(run)).toContain(output);
+  });
+
+  it.each([
+    'psql -Xc "SELECT wipe()" URL',
+    'psql -Xc "BEGIN READ WRITE; SELECT wipe(); COMMIT" URL',
+    'PGOPTIONS= psql -Xc "SELECT wipe()" URL',
+    'echo "DELETE FROM notes" | psql -X URL',
+    'pg_dump -c URL | psql -X -d postgres',
+    'python3 migrate.py URL',
+  ])('may not be used by %s', async (line) => {
+    const run = () => spawnSync(line.replace(/ URL/, ` ${server().url}`), { shell: true });
+    await expect(inSchema(run)).rejects.toThrow(/^the child process started at .*readOnly\.slow/);
+  });
+
+  it('may be read, but not written, by a child that runs Node', async () => {
+    const source = `const client = new (require('pg').Client)(process.argv[1]);
+      client.connect().then(() => client.query(process.argv[2])).then(({ rows }) => { console.log(rows[0].n); client.end(); })`;
+    const run = (text: string) =>
+      String(execFileSync(process.execPath, ['-e', source, server().url, text]));
+    expect(await inSchema(() => run('TABLE notes'))).toContain('7');
+    await expect(inSchema(() => run('SELECT wipe()'))).rejects.toThrow('its query writes');
+  });
+
+  describe('beside a binding that is given as a value', () => {
+    function replay(parts: {
+      schema?: () => unknown;
+      inStart?: (runtime: Runtime) => unknown;
+      inAction?: () => unknown;
+      close?: () => Promise<void>;
+    }) {
+      const schema = (pool: pg.Pool) =>
+        Promise.all([parts.schema?.(), pool.query('CREATE TABLE t ()')]);
+      const database = scratchDatabase({ url: server().url, schema });
+      const binding = {
+        name: 'notes',
+        stepMs: 120_000,
+        overlap: { faults: 0 },
+        async start(_constants: unknown, _initial: unknown, runtime: Runtime) {
+          await parts.inStart?.(runtime);
+          return database.pool(runtime);
+        },
+        actions: {
+          async Add(pool: ScratchPool) {
+            await parts.inAction?.();
+            await pool.query('INSERT INTO t DEFAULT VALUES');
+          },
+        },
+        ...(parts.close && { close: parts.close }),
+      };
+      return replayBinding(binding, { steps: 10, gaps: {} });
+    }
+    const wrapCache = (runtime: Runtime) =>
+      runtime.interleave({ clear: () => Promise.resolve() }, { external: true }).clear();
+    /** Returns a function that makes a timer of the test call `work` once. */
+    function byTimer(work: () => Promise<unknown>): () => void {
+      let isDue = false;
+      const timer = setInterval(() => {
+        if (!isDue) return;
+        clearInterval(timer);
+        work().catch(swallow);
+      }, 1);
+      return () => void (isDue = true);
+    }
+
+    it('is not opened to `start`, `close` or a timer by an external cache', async () => {
+      const client = await connected();
+      const wipe = () => client.query('DELETE FROM notes').then(swallow, swallow);
+      const stopped = /readOnly\.slow\.test\.ts:\d+.*it was stopped/;
+      await expect(replay({ inStart: (runtime) => wrapCache(runtime).then(wipe) })).rejects.toThrow(
+        stopped,
+      );
+      await expect(replay({ inStart: wrapCache, close: wipe })).rejects.toThrow(stopped);
+      await expect(replay({ inStart: wrapCache, inAction: byTimer(wipe) })).rejects.toThrow(
+        stopped,
+      );
+    });
+
+    it('is open to an external store, with its queued statements and its `close`', async () => {
+      const client = await connected();
+      const touch = async () =>
+        void (await Promise.all([1, 2].map(() => client.query('UPDATE notes SET n = 7'))));
+      const inStart = (runtime: Runtime) =>
+        runtime.interleave({ touch }, { external: true }).touch();
+      expect((await replay({ inStart, close: touch })).report.verdict).toBe('ok');
+    });
+
+    it('may be read by a timer, which is a gap', async () => {
+      const client = await connected();
+      const { report } = await replay({ inAction: byTimer(() => client.query('TABLE notes')) });
+      expect(report.verdict).toBe('ok');
+      expect(report.gaps!.map(({ id }) => id)).toContain('unguarded-connection');
+    });
+
+    it("names the line of a timer's write through postgres.js", async () => {
+      const sql = postgres(server().url, { max: 1, onnotice: swallow });
+      await sql`SELECT 1`;
+      const inAction = byTimer(async () => await sql`DELETE FROM notes`);
+      await expect(replay({ inAction })).rejects.toThrow(/readOnly\.slow\.test\.ts:\d+/);
+    });
+
+    it('is hidden from a thread that no patch sees, but not from the code', async () => {
+      const source =
+        "require('node:worker_threads').parentPort.postMessage(process.env.DATABASE_URL)";
+      const urls: Record<string, unknown> = {};
+      await replay({
+        async schema() {
+          [urls['thread']] = await once(new EarlyWorker(source, { eval: true }), 'message');
+          urls['code'] = process.env['DATABASE_URL'];
+          process.env['SET_IN_SCHEMA'] = 'kept';
+        },
+      });
+      expect(urls).toEqual({ thread: expect.stringContaining('/bisim_'), code: server().url });
+      expect(process.env).toMatchObject({ DATABASE_URL: server().url, SET_IN_SCHEMA: 'kept' });
+    });
+  });
+});
