@@ -7,6 +7,7 @@ const { runInThisContext } = require('node:vm');
 const main = runInThisContext('globalThis');
 const requireNatively = main.process.getBuiltinModule('node:module').createRequire(__filename);
 const library = requireNatively('../dist/conformance/index.js');
+const { withEnvironment } = requireNatively('../dist/conformance/ui/library/ownProcess.js');
 
 /** The toolkit would neither recognize the sets and maps of the test's context, nor control its timers. */
 function refuse(what) {
@@ -18,13 +19,14 @@ function refuse(what) {
 function forTestContext(name, value) {
   if (typeof value !== 'function' || name === 'assertOk' || name.startsWith('define')) return value;
   // Jest gives each test file its own copy of the environment.
-  if (name === 'verify')
-    return (options) => value({ environment: process.env, isolated: true, ...options });
+  const call = (...args) => withEnvironment(process.env, () => value(...args));
+  if (name === 'verify') return (options) => call({ isolated: true, ...options });
   if (!['replayBinding', 'mutateBinding', 'fuzzCluster'].includes(name)) return () => refuse(name);
-  return (source, options) =>
-    typeof source === 'string' || source instanceof main.URL
-      ? value(source, options)
-      : refuse(`${name} of a value`);
+  return (source, options) => {
+    if (typeof source !== 'string' && !(source instanceof main.URL)) refuse(`${name} of a value`);
+    // In this thread, the file would get the environment of the shell.
+    return call(source, options?.here === true ? { ...options, here: false } : options);
+  };
 }
 
 for (const [name, value] of Object.entries(library))

@@ -32,7 +32,7 @@ export type { Outcome } from './project/binding/outcome.ts';
 export { defineRunningBinding } from './project/binding/runningBinding.ts';
 export { defineCluster } from './checks/fuzz/cluster.ts';
 export type { Cluster, ClusterNetwork, NodeContext, ClientReply } from './checks/fuzz/cluster.ts';
-export { fuzzCluster } from './checks/fuzz/fuzzCluster.ts';
+export { fuzzCluster } from './ui/library/fuzzCluster.ts';
 export type { ClusterSource, FuzzClusterOptions } from './checks/fuzz/fuzzCluster.ts';
 export { fuzzReportSchema } from './results/schemas/fuzzReport.ts';
 export type { FuzzReport } from './results/schemas/fuzzReport.ts';

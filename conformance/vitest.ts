@@ -7,17 +7,18 @@ import type { Model as HistoryModel } from './checks/linearize/model.ts';
 import type { StepOracle } from './checks/validate/oracle.ts';
 import { connectionGuard } from './base/postgres/ownConnections.ts';
 import { keepParser } from './tla/tlc/resident/residentParser.ts';
-import { registerMatchers, type ConformOptions } from './ui/vitest/matchers.ts';
+import type { ConformOptions } from './ui/vitest/checkConformance.ts';
+import { registerMatchers } from './ui/vitest/matchers.ts';
 
 export { conformanceSuite } from './ui/vitest/conformanceSuite.ts';
-export type { SuiteOptions } from './ui/vitest/conformanceSuite.ts';
+export type { SuiteOptions } from './ui/vitest/planSuite.ts';
 export type { GuidedBudget } from './checks/replay/guided/walkLimits.ts';
 export { checkPath } from './ui/explore/code/checkPath.ts';
 export type { GivenStep, PathVerdict } from './ui/explore/model/importedPath.ts';
 export { checkCluster } from './ui/vitest/checkCluster.ts';
 export { replayTrace } from './ui/vitest/replayTrace.ts';
 export type { ModelFlags } from './project/config/flagModel/modelFlags.ts';
-export type { ExecProgram, ReplayTraceOptions } from './ui/vitest/replayTrace.ts';
+export type { ExecProgram, ReplayTraceOptions } from './ui/vitest/checkTrace.ts';
 export { bisimPlugin } from './ui/vitest/specFilesPlugin.ts';
 export { registerMatchers };
 export type { ConformOptions };
@@ -26,7 +27,7 @@ declare module 'vitest' {
   interface Matchers<T> {
     /**
      * Asserts that the binding conforms to its model on every edge of the state graph, or on paths
-     * that together cover it. Must be awaited.
+     * that together cover it. It may be given by its path, relative to the test file. Must be awaited.
      */
     toConform(this: Matchers<T>, options?: ConformOptions): Promise<void>;
     /**
@@ -35,7 +36,7 @@ declare module 'vitest' {
      */
     toBeBehaviorOf(
       this: Matchers<T>,
-      binding: Pick<AnyBinding | AnyRunningBinding, 'name' | 'spec'>,
+      binding: Pick<AnyBinding | AnyRunningBinding, 'name' | 'spec'> | string | URL,
       options?: { readonly model?: string },
     ): Promise<void>;
     /** Asserts that the history is linearizable under `model` (default: `kv`). */
@@ -46,7 +47,7 @@ declare module 'vitest' {
 }
 
 registerMatchers();
-// The test file's later imports may use a real database.
-connectionGuard();
+// The test file's later imports may load a native client of PostgreSQL.
+connectionGuard().watchAddOns();
 // The parser ends with Vitest's worker.
 keepParser();

@@ -35,10 +35,10 @@ function edited(code, edits) {
 }
 
 /** Rolldown ends a chunk with one statement that lists all of its exports. */
-const exportList = /^export \{ (.*) \};\s*$(?![^])/m;
+const exportList = /^export \{(?: (.*) )?\};\s*$(?![^])/m;
 
 function exportedLocals({ code }) {
-  const entries = exportList.exec(code)?.[1].split(', ') ?? [];
+  const entries = exportList.exec(code)?.[1]?.split(', ') ?? [];
   return [...new Set(entries.map((entry) => entry.split(' ')[0]))];
 }
 

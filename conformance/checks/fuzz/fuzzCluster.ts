@@ -113,11 +113,7 @@ const timeLimitSettings = {
   vitest: 'the option timeoutMs',
 } as const;
 
-/**
- * Runs a cluster under random schedules, like `bisim fuzz`. It takes the cluster, the path or URL of
- * its file, or a {@link ClusterSource}. A failure is a result, not an error, so a test must pass the
- * result to `assertOk`.
- */
+/** Validates the arguments of the library's `fuzzCluster`, and does its work in this process. */
 export async function fuzzCluster<Node, Message>(
   cluster: string | URL | Cluster<Node, Message> | ClusterSource<Node, Message>,
   options: FuzzClusterOptions = {},

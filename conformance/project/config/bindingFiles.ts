@@ -35,8 +35,8 @@ import { firstModelFlag, type FlagModelRequest } from './flagModel/modelFlags.ts
 type CodeBinding = AnyBinding | AnyRunningBinding;
 
 /**
- * A binding, or the path or URL of the file that exports it. The code of a file runs in a worker
- * thread, as it does for the commands. A value runs in the caller's thread, and is never cached.
+ * A binding, or the path or URL of the file that exports it. The code of a file runs in a process
+ * of its own, as it does for the commands. A value runs in the caller's thread, and is never cached.
  */
 export type BindingSource<S = unknown> =
   | string

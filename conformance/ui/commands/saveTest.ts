@@ -2,7 +2,12 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { loadExportedBinding } from '../../project/binding/loadBinding.ts';
-import { codeTest, testFileName, testPaths } from '../explore/code/regressionTest.ts';
+import {
+  bindingReference,
+  codeTest,
+  testFileName,
+  testPaths,
+} from '../explore/code/regressionTest.ts';
 import type { BoundCode, BoundModel } from '../../project/config/bindingFiles.ts';
 import { groupByCause } from '../../results/replay/causes.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
@@ -50,10 +55,11 @@ export async function saveTest(
     const { relativeToTest, spec, options } = await testPaths(path, bound.files, cwd);
     const code =
       exec === undefined
-        ? {
-            module: relativeToTest(bound.path),
-            exportName: (await loadExportedBinding(bound.path, cacheFolder('transpiled'))).name,
-          }
+        ? bindingReference(
+            bound.path,
+            (await loadExportedBinding(bound.path, cacheFolder('transpiled'))).name,
+            relativeToTest,
+          )
         : { spec, exec, cwd: relativeToTest(cwd) };
     const isSchedule = failure.schedule !== undefined;
     const text = codeTest({

@@ -1,6 +1,12 @@
 /** `bisim replay` as a function of the library. */
 import { resolve } from 'node:path';
-import { acceptMainContextInstances } from '../../base/userCode/sandbox.ts';
+import { inGuardedRun } from '../../base/runtime/guardedRun.ts';
+import {
+  packGraph,
+  unpackGraph,
+  type PackedGraph,
+} from '../../checks/replay/shards/packedTraces.ts';
+import { acceptMainContextInstances, isInSandbox } from '../../base/userCode/sandbox.ts';
 import {
   replayBoundModel,
   type BindingReplay,
@@ -21,6 +27,7 @@ import type { ReplayReport } from '../../results/schemas/replayReport.ts';
 import { throwWithFullMessage } from '../../report/text/errorText.ts';
 import type { ModelGraph } from '../../checks/modelCheck/modelGraph.ts';
 import { modelWarningText } from '../../results/model/modelWarning.ts';
+import { pathOf, startLibraryProcess } from './startLibraryProcess.ts';
 
 const optionNames = exhaustiveFieldList<ReplayBindingOptions>()([
   'config',
@@ -80,6 +87,18 @@ export async function replayBinding<S>(
   if (isBoundModel(source)) return replayWithText(source, options);
   rejectUnknownOptions('replayBinding', options, optionNames);
   rejectInvalidOptions('replayBinding', options);
+  const path = pathOf(source);
+  // Under Jest, a file that Bisim loads would share neither the modules nor the environment of the test.
+  if (path === undefined || (options.here === true && !isInSandbox()))
+    return replayInThisProcess(source, options);
+  const own = startLibraryProcess();
+  return unpackOutcome(await own.callAndClose('replay', path, { ...options, here: false }));
+}
+
+export async function replayInThisProcess<S>(
+  source: BindingSource<S>,
+  options: ReplayBindingOptions,
+): Promise<ReplayOutcome> {
   const { config: cfg, timeoutMs } = options;
   const from = resolve(options.from ?? '.');
   const bound = await openAnyBinding(source, { from, cfg, timeout: timeoutMs && timeoutMs / 1000 });
@@ -90,9 +109,9 @@ async function replayWithText(
   bound: BoundModel | BoundCode,
   options: ReplayBindingOptions,
 ): Promise<ReplayOutcome> {
-  const { report, graph, ...rest } = await replayBoundModel(bound, options).catch(
-    throwWithFullMessage,
-  );
+  const { report, graph, ...rest } = await inGuardedRun(bound.binding, () =>
+    replayBoundModel(bound, options),
+  ).catch(throwWithFullMessage);
   const traces = report.failures.map(({ trace }) => trace);
   return {
     ...rest,
@@ -106,4 +125,17 @@ async function replayWithText(
 function withWarnings(graph: ModelGraph): GraphWithWarnings {
   const warnings = (graph.facts.problems ?? []).map(modelWarningText);
   return warnings.length === 0 ? graph : { ...graph, facts: { ...graph.facts, warnings } };
+}
+
+/** An outcome on its way between two processes. */
+export interface PackedOutcome extends Omit<ReplayOutcome, 'graph'> {
+  readonly graph?: Omit<GraphWithWarnings, 'graph'> & { readonly graph: PackedGraph };
+}
+
+export function packOutcome({ graph: model, ...rest }: ReplayOutcome): PackedOutcome {
+  return { ...rest, ...(model && { graph: { ...model, graph: packGraph(model.graph) } }) };
+}
+
+function unpackOutcome({ graph: model, ...rest }: PackedOutcome): ReplayOutcome {
+  return { ...rest, ...(model && { graph: { ...model, graph: unpackGraph(model.graph) } }) };
 }

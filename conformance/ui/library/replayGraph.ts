@@ -4,6 +4,7 @@
  * call the code in the caller's thread, which cannot be terminated, so a `ThreadGuard` enforces
  * their time limit.
  */
+import { inGuardedRun } from '../../base/runtime/guardedRun.ts';
 import type { Binding } from '../../project/binding/binding.ts';
 import type { RunningBinding } from '../../project/binding/runningBinding.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
@@ -246,7 +247,13 @@ function withPathFindings(
   return withFindings({ ...run, failed }, binding, { evidence, scope: 'sampled', failure });
 }
 
-async function runGuarded<Options extends RunnerOptions & TimeLimit>(
+function runGuarded<Options extends RunnerOptions & TimeLimit>(
+  ...[graph, binding, options, strategy]: Parameters<typeof runWithinLimit<Options>>
+): Promise<GraphRun> {
+  return inGuardedRun(binding, () => runWithinLimit(graph, binding, options, strategy));
+}
+
+async function runWithinLimit<Options extends RunnerOptions & TimeLimit>(
   graph: StateGraph,
   binding: CodeBinding,
   options: Options,

@@ -1,13 +1,8 @@
-/**
- * The library's `verify`. It usually runs in a process of its own, so that a test runner's loaders,
- * mocks, fake timers and coverage cannot make its verdict differ from the command's.
- */
-import { fork } from 'node:child_process';
-import { resolveWorkerPath } from '../../base/installation/bundle.ts';
+/** The library's `verify`. It usually runs in a process of its own. */
 import { storedTier } from '../../base/limits/tiers.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
 import type { VerifyRequest } from '../../suites/verify/verify.ts';
-import type { VerifyJob, VerifyMessage } from './verifyProcess.ts';
+import { startLibraryProcess } from './startLibraryProcess.ts';
 import type { VerifyResult } from './verifyResult.ts';
 
 export type { VerifyResult };
@@ -27,10 +22,6 @@ export interface VerifyOptions extends Omit<VerifyRequest, 'baseline' | 'tier'> 
   readonly isolated?: boolean;
 }
 
-/** The flags of Node that give code a feature or memory. Others would start a runner, a loader or a debugger. */
-const featureFlag =
-  /^--(expose.gc|harmony.*|(max.(old|semi).space|stack).size=\d+|(no-)?experimental-(eventsource|require-module|sqlite|vm-modules|wasm-modules|websocket|webstorage))$/;
-
 /**
  * Runs all checks in the project configuration, like `bisim verify`. A failure is a result, not an
  * error, so a test must pass the result to `assertOk`.
@@ -43,66 +34,37 @@ export async function verify(options: Partial<VerifyOptions> = {}): Promise<Veri
     signal = new AbortController().signal,
   } = options;
   const { isolated = from === undefined || progress === undefined } = options;
-  if (isolated) return verifyInChildProcess(options);
+  if (isolated) return verifyInOwnProcess(options);
   const { verifyInThisProcess } = await import('./verifyInThisProcess.ts');
   const sink = progress ?? { write: () => true };
-  return verifyInThisProcess({ ...jobOf(options).request, signal }, { sink, environment });
+  return verifyInThisProcess({ ...requestOf(options), signal }, { sink, environment });
 }
 
-async function verifyInChildProcess(options: Partial<VerifyOptions>): Promise<VerifyResult> {
+function verifyInOwnProcess(options: Partial<VerifyOptions>): Promise<VerifyResult> {
   const { signal, progress, environment } = options;
-  const child = fork(resolveWorkerPath('./verifyProcess.js', import.meta.url), {
-    execArgv: process.execArgv.filter((flag) => featureFlag.test(flag)),
-    // Node passes this variable on, unless the child has a value of its own.
-    env: { ...process.env, ...environment, NODE_V8_COVERAGE: '' },
-    serialization: 'advanced',
-    // A test runner may use stdout for its own protocol.
-    stdio: ['ignore', 2, 2, 'ipc'],
-  });
-  // A message can fail only because the child has ended, which is reported below.
-  const abort = (): void => void child.send('abort', () => {});
-  try {
-    return await new Promise((resolve, reject) => {
-      child.on('message', (message: VerifyMessage) => {
-        if (message.type === 'progress') progress?.write(message.text);
-        else if (message.type === 'result') resolve(message.result);
-        // Under `--watch`, Node sends messages of its own.
-        else if (message.type === 'error') reject(Object.assign(new Error(), message.fields));
-      });
-      child.on('error', reject);
-      child.on('close', (code, signalName) => {
-        const cause = signalName ?? `exit code ${code}`;
-        reject(new Error(`the process of verify ended without a result: ${cause}`));
-      });
-      child.send(jobOf(options));
-      signal?.addEventListener('abort', abort);
-      if (signal?.aborted) abort();
-    });
-  } finally {
-    signal?.removeEventListener('abort', abort);
-    if (child.connected) child.disconnect();
-  }
+  const request = requestOf(options);
+  const terminal = { isTTY: progress?.isTTY, columns: progress?.columns, rows: progress?.rows };
+  const write = (text: string): unknown => progress?.write(text);
+  const own = startLibraryProcess({ environment, isLikeThread: false });
+  return own.callAndClose('verify', request, { ...terminal, write, signal });
 }
 
-function jobOf(options: Partial<VerifyOptions>): VerifyJob {
+function requestOf(options: Partial<VerifyOptions>): Omit<VerifyRequest, 'signal'> {
   const {
     signal: _signal,
     environment: _environment,
     isolated: _isolated,
-    progress,
+    progress: _progress,
     ...request
   } = options;
   return {
-    request: {
-      ...request,
-      from: request.from ?? process.cwd(),
-      tier: storedTier(request.tier ?? 'default'),
-      cache: request.cache ?? true,
-      record: request.record ?? false,
-      pictures: request.pictures ?? false,
-      // Only the command writes a baseline. A test that did would pass with every new gap.
-      baseline: undefined,
-    },
-    terminal: { isTTY: progress?.isTTY, columns: progress?.columns, rows: progress?.rows },
+    ...request,
+    from: request.from ?? process.cwd(),
+    tier: storedTier(request.tier ?? 'default'),
+    cache: request.cache ?? true,
+    record: request.record ?? false,
+    pictures: request.pictures ?? false,
+    // Only the command writes a baseline. A test that did would pass with every new gap.
+    baseline: undefined,
   };
 }

@@ -8,31 +8,22 @@ import type { AnyBinding, AnyRunningBinding } from '../../project/binding/loadBi
 import { checkLinearizable } from '../../checks/linearize/linearizability.ts';
 import type { Model as HistoryModel } from '../../checks/linearize/model.ts';
 import type { Operation } from '../../project/binding/operation.ts';
-import { withModelFindings } from '../../checks/replay/findings.ts';
-import { GraphSystem } from '../../tla/transitions/graphSystem.ts';
 import { type StepOracle } from '../../checks/validate/oracle.ts';
 import { StepRefused } from '../library/createOracle.ts';
 import { gap, type Findings } from '../../base/verdict/findings.ts';
 import { assertConcluded, gapPolicyOf } from './conclusion.ts';
-import { unknownOptionGaps } from '../../project/binding/fields.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { historyModelOf, historyText } from './histories.ts';
-import { modelGraph, type ModelGraph } from './modelGraph.ts';
-import { assertPassed, causesText, replayInThisThread, suiteSettings } from './replayTests.ts';
 import { afterTestPasses, requireAwait } from './requireAwait.ts';
-import { testFile } from './testFile.ts';
-import { stepFindings, traceFailure, traceSteps } from './traceSteps.ts';
+import { checkConformance, type ConformOptions } from './checkConformance.ts';
+import { locationOf, startTestProcess } from './remoteSuite.ts';
+import { unknownOptionGaps } from '../../project/binding/fields.ts';
 import { problemText } from '../../report/text/problemText.ts';
-
-/** Options for the `toConform` matcher. */
-export interface ConformOptions {
-  /** A model configuration (.cfg), relative to the test file. Default: the binding's model. */
-  readonly model?: string;
-  /** See {@link SuiteOptions.mode}. */
-  readonly mode?: 'edges' | 'tours';
-  /** Random seed for tours. */
-  readonly seed?: number;
-}
+import { GraphSystem } from '../../tla/transitions/graphSystem.ts';
+import { modelGraph } from './modelGraph.ts';
+import { stepFindings, traceFailure, traceSteps } from './traceSteps.ts';
+import { codeOfValue, policyOf, type CodeLocation, type TestedCode } from './testedCode.ts';
+import { testFile } from './testFile.ts';
 
 interface MatcherResult {
   readonly pass: boolean;
@@ -41,11 +32,6 @@ interface MatcherResult {
 
 type BindingUnderTest = AnyBinding | AnyRunningBinding;
 
-/**
- * The time budget for random walks. A matcher runs inside the user's test, whose default timeout is
- * five seconds.
- */
-const matcherWalksMs = 3_000;
 const defaultTimeoutMs = 120_000;
 
 const matcherResult = (failure: string | undefined, negatedMessage: string): MatcherResult => ({
@@ -56,70 +42,57 @@ const matcherResult = (failure: string | undefined, negatedMessage: string): Mat
 async function toConform(
   this: MatcherState,
   received: unknown,
-  { model, ...options }: ConformOptions = {},
+  options: ConformOptions = {},
 ): Promise<MatcherResult> {
-  const binding = asBinding(received, 'toConform');
-  const from = testFile();
-  const {
-    graph,
-    facts,
-    files,
-    name,
-    findings: modelFindings,
-    missing,
-  } = await loadModelGraph(binding, model);
-  const policy = await gapPolicyOf(from);
-  if (facts === undefined) throw new ConformanceError(`${name}: ${missing ?? 'not explored'}`);
-  if (graph === undefined)
-    throw new ConformanceError(
-      facts.failure ? problemText(facts.failure) : `TLC reports ${facts.verdict} for ${name}`,
-    );
-  const settings = suiteSettings({ binding, options, timeoutMs: matcherWalksMs });
-  // A timeout of 0 means no limit. Under `.not`, the failure is not shown, so the spec is not
-  // needed to find its false guard.
-  const timeoutMs = this.task?.timeout === 0 ? Infinity : (this.task?.timeout ?? defaultTimeoutMs);
-  const suite = { binding, timeoutMs, files: this.isNot ? undefined : files };
-  const run = await replayInThisThread({ graph, facts }, suite, { settings });
-  if (run.failures.every(({ kind }) => kind === 'empty')) assertPassed(run);
-  if (run.verdict === 'ok' && !this.isNot) {
-    const { claims, gaps } = withModelFindings(run.findings, modelFindings);
-    const unknownOptions = unknownOptionGaps('toConform', options, [
-      'model',
-      'mode',
-      'seed',
-      'steps',
-    ]);
-    const findings = { claims, gaps: [...gaps, ...unknownOptions] };
-    assertConcluded(`${binding.name} on ${name}`, findings, policy);
-  }
-  const negatedMessage = `${binding.name} conforms to ${name}, and should not`;
-  return matcherResult(run.verdict === 'ok' ? undefined : causesText(run), negatedMessage);
+  const { task } = this;
+  // A timeout of 0 means no limit.
+  const timeoutMs = task?.timeout === 0 ? Infinity : (task?.timeout ?? defaultTimeoutMs);
+  const request = { options, timeoutMs, isNegated: Boolean(this.isNot) };
+  const location = locationOf(received, testFile());
+  const { failure, negatedMessage } = await (location === undefined
+    ? checkConformance(codeOf(received, 'toConform'), request)
+    : startTestProcess().callAndClose('checkConformance', location, {
+        ...request,
+        signal: task?.context.signal,
+      }));
+  return matcherResult(failure, negatedMessage);
 }
 
 async function toBeBehaviorOf(
   this: MatcherState,
-  received: unknown,
-  bindingArgument: unknown,
+  trace: unknown,
+  binding: unknown,
   options: { readonly model?: string } = {},
 ): Promise<MatcherResult> {
-  const binding = asBinding(bindingArgument, 'toBeBehaviorOf');
-  const from = testFile();
-  const { graph, facts, files, name, missing } = await loadModelGraph(binding, options.model);
+  const location = locationOf(binding, testFile());
+  const code =
+    location === undefined ? codeOf(binding, 'toBeBehaviorOf') : await readDeclaration(location);
+  const { graph, facts, files, name, missing } = await modelGraph({
+    ...code,
+    model: options.model,
+  });
   if (graph === undefined || facts === undefined) {
     const failure = facts?.failure && problemText(facts.failure);
     throw new ConformanceError(missing ?? failure ?? `${name} could not be explored`);
   }
   const system = new GraphSystem(graph, facts.parameterNames);
-  const steps = traceSteps(received, system);
+  const steps = traceSteps(trace, system);
   const negatedMessage = `the trace of ${steps.length} steps is a behaviour of ${name}, and should not be`;
-  const failure = await traceFailure(steps, system, { binding, files });
+  const failure = await traceFailure(steps, system, { binding: code.binding, files });
   if (failure === undefined && !this.isNot) {
     const { claims, gaps } = stepFindings(steps, name);
     const unknownOptions = unknownOptionGaps('toBeBehaviorOf', options, ['model']);
     const findings = { claims, gaps: [...gaps, ...unknownOptions] };
-    assertConcluded(`a trace of ${name}`, findings, await gapPolicyOf(from));
+    assertConcluded(`a trace of ${name}`, findings, await policyOf(code));
   }
   return matcherResult(failure, negatedMessage);
+}
+
+/** The trace stays in this process, because a clone would lose its model values. */
+async function readDeclaration(location: CodeLocation): Promise<TestedCode> {
+  const { actionNames, ...fields } = await startTestProcess().callAndClose('describe', location);
+  const actions = Object.fromEntries(actionNames.map((name) => [name, () => undefined]));
+  return { ...codeOf({ ...fields, actions }, 'toBeBehaviorOf'), ...location };
 }
 
 function toBeLinearizable(
@@ -187,15 +160,12 @@ function toBeStepOf(
   }
 }
 
-function loadModelGraph(binding: BindingUnderTest, model: string | undefined): Promise<ModelGraph> {
-  return modelGraph({ binding, from: testFile(), ...(model !== undefined && { model }) });
-}
-
-function asBinding(value: unknown, matcher: string): BindingUnderTest {
+function codeOf(value: unknown, matcher: string): TestedCode {
   const { spec, actions } = (value ?? {}) as Partial<BindingUnderTest>;
-  if (typeof spec === 'string' && typeof actions === 'object') return value as BindingUnderTest;
+  if (typeof spec === 'string' && typeof actions === 'object')
+    return codeOfValue(value, testFile());
   throw new ConformanceError(
-    `${matcher} needs the result of defineBinding or defineRunningBinding`,
+    `${matcher} needs the result of defineBinding or defineRunningBinding, or the path of its file`,
   );
 }
 

@@ -24,6 +24,7 @@ import type { Findings } from '../../base/verdict/findings.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { modelWarningText } from '../../results/model/modelWarning.ts';
 import { problemText } from '../../report/text/problemText.ts';
+import type { CodeLocation } from './testedCode.ts';
 
 export interface ModelGraph {
   /** The cfg's file name without its extension. */
@@ -45,12 +46,10 @@ export interface ModelGraph {
   readonly checker: string;
 }
 
-interface ModelGraphRequest extends Pick<GraphSettings, 'checker'> {
+interface ModelGraphRequest extends Pick<GraphSettings, 'checker'>, CodeLocation {
   readonly binding: AnyBinding | AnyRunningBinding;
-  /** The test file. The binding's paths are relative to the project that contains it. */
-  readonly from: string;
   /** A cfg other than the binding's own, relative to the test file. */
-  readonly model?: string;
+  readonly model?: string | undefined;
   /** Whether the caller skips its tests if there is no graph, and so needs no download of Java. */
   readonly maySkip?: boolean;
 }
@@ -61,12 +60,13 @@ const modelGraphCache = new Map<string, Promise<ModelGraph>>();
 export async function modelGraph({
   binding,
   from,
+  path,
   model,
   checker,
   maySkip = false,
 }: ModelGraphRequest): Promise<ModelGraph> {
-  const folder = dirname(from);
-  const resolved = await modelFiles(binding, { from: folder, cfg: model }, projectRoot(folder));
+  const root = projectRoot(dirname(path));
+  const resolved = await modelFiles(binding, { from: dirname(from), cfg: model }, root);
   const files = { ...resolved, bound: actionNamesOf(binding) };
   const key = JSON.stringify([checker, files]);
   const explore = (): Promise<ModelGraph> => exploreModel(files, checker, maySkip);

@@ -1,179 +1,33 @@
-/** Replays saved failures and schedules, counterexamples, and traces of other tools on the code. */
-import { readdirSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+/** Replays one saved failure, schedule or trace inside a test. */
 import type { Binding } from '../../project/binding/binding.ts';
-import type { AnyBinding, AnyRunningBinding } from '../../project/binding/loadBinding.ts';
 import type { RunningBinding } from '../../project/binding/runningBinding.ts';
-import { hasSpec, needsSpec, type SpecFreeBinding } from '../../project/binding/specFreeBinding.ts';
-import { specFreeReplay } from '../../checks/replay/replayWithoutSpec.ts';
-import { boundModel } from '../../project/config/bindingFiles.ts';
-import { specFiles, type SpecFiles } from '../../project/config/specFiles.ts';
-import { fileTraces } from '../../checks/replay/modelTraces.ts';
-import type { ReplayRun } from '../../checks/replay/replay.ts';
-import { requireOverlaps, scheduleReplay } from '../../checks/replay/replayBinding.ts';
-import { runThenClose } from '../../checks/replay/running/instance.ts';
-import {
-  parseSchedule,
-  readSchedule,
-  scheduleExtension,
-} from '../../checks/replay/schedules/savedSchedule.ts';
-import { replaySettings } from '../../checks/replay/shards/shard.ts';
-import type { SavedSchedule } from '../../results/schemas/schedule.ts';
-import { cacheFolder } from '../../base/cache/cacheFolder.ts';
-import { UsageError } from '../../base/errors/usageError.ts';
-import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
-import { assertConcluded, gapPolicyOf } from './conclusion.ts';
-import { ConformanceError } from '../../base/errors/conformanceError.ts';
-import { assertPassed, replayInThisThread } from './replayTests.ts';
+import type { SpecFreeBinding } from '../../project/binding/specFreeBinding.ts';
+import { checkProgramTrace, checkTrace } from './checkTrace.ts';
+import type { ExecProgram, ReplayTraceOptions } from './checkTrace.ts';
+import { locationOf, startTestProcess } from './remoteSuite.ts';
 import { requireAwait } from './requireAwait.ts';
+import { codeOfValue } from './testedCode.ts';
 import { testFile } from './testFile.ts';
-import { throwWithFullMessage } from '../../report/text/errorText.ts';
-import type { ModelFlags } from '../../project/config/flagModel/modelFlags.ts';
-
-/** An adapter in any language, as for `bisim replay --exec`. Paths are relative to the test file. */
-export interface ExecProgram {
-  /** The root module. */
-  readonly spec: string;
-  /** The command, which runs without a shell. */
-  readonly exec: string;
-  /** The command's working directory. Default: that of the test file. */
-  readonly cwd?: string;
-}
-
-/** Options for {@link replayTrace}. Paths are relative to the test file. */
-export interface ReplayTraceOptions {
-  /** A model configuration (.cfg). Default: the binding's or the spec's own. */
-  readonly model?: string;
-  /** Overrides of that configuration. */
-  readonly modelFlags?: ModelFlags;
-  /** Additional directories to search for TLA+ modules. */
-  readonly libraries?: readonly string[];
-  /** Seeds the runtime of a deterministic binding. Default: 1. */
-  readonly seed?: number;
-}
-
-const timeoutMs = 120_000;
 
 /**
  * Runs one trace on the code, like `bisim replay --trace`, and rejects unless the code conforms at
- * every step. `trace` is an ITF object, a saved schedule, or the path of either, relative to the
- * test file. If a schedule passes, other interleavings of its calls are tried too.
+ * every step. `code` may be the path of a binding, and `trace` is an ITF object, a saved schedule, or
+ * the path of either. Paths are relative to the test file. If a schedule passes, other interleavings of
+ * its calls are tried too.
  */
 export function replayTrace<S>(
-  code: Binding<S> | RunningBinding<S> | SpecFreeBinding<S> | ExecProgram,
+  code: Binding<S> | RunningBinding<S> | SpecFreeBinding<S> | ExecProgram | string | URL,
   trace: object | string,
   options: ReplayTraceOptions = {},
 ): Promise<void> {
-  return requireAwait('replayTrace', runTrace(code, trace, options));
-}
-
-async function runTrace<S>(
-  code: Binding<S> | RunningBinding<S> | SpecFreeBinding<S> | ExecProgram,
-  trace: object | string,
-  { model, modelFlags, libraries = [], seed = 1 }: ReplayTraceOptions,
-): Promise<void> {
-  const path = testFile();
-  const from = dirname(path);
-  const location = { from, modelFlags, ...(model !== undefined && { cfg: model }) };
-  const replay = async ({
-    binding,
-    files,
-  }: Pick<TraceCheck, 'binding' | 'files'>): Promise<void> => {
-    const check = { binding, files, from: path, seed, timeoutMs, policy: await gapPolicyOf(path) };
-    const { dropped: droppedCount } = await checkTraceFile(trace, check);
-    if (droppedCount > 0)
-      throw new ConformanceError('the trace was not run to its end: it has an ignored action');
+  const check = async (): Promise<void> => {
+    const from = testFile();
+    const location = locationOf(code, from);
+    if (location !== undefined)
+      return startTestProcess().callAndClose('checkTrace', { ...location, trace }, options);
+    if (typeof code === 'object' && 'exec' in code)
+      return checkProgramTrace(code, from, trace, options);
+    return checkTrace(codeOfValue(code, from), trace, options);
   };
-  if ('exec' in code) {
-    const { withAdapter } = await import('../../checks/replay/adapter/withAdapter.ts');
-    const files = await specFiles({ ...location, spec: code.spec, libraries });
-    const cwd = resolve(from, code.cwd ?? '.');
-    const { signal } = new AbortController();
-    return withAdapter({ command: code.exec, cwd, files, signal }, replay);
-  }
-  const binding = code as AnyBinding | AnyRunningBinding;
-  if (!hasSpec(binding)) return runThenClose(binding, () => replay({ binding, files: undefined }));
-  const loadedModel = await boundModel(binding, {
-    ...location,
-    path,
-  });
-  const libraryPaths = [
-    ...libraries.map((each) => resolve(from, each)),
-    ...loadedModel.files.libraryPaths,
-  ];
-  await runThenClose(loadedModel.binding, () =>
-    replay({ ...loadedModel, files: { ...loadedModel.files, libraryPaths } }),
-  );
-}
-
-export interface TraceCheck {
-  readonly binding: AnyBinding | AnyRunningBinding;
-  /** Undefined if the binding has no spec. */
-  readonly files: SpecFiles | undefined;
-  /** The test file. */
-  readonly from: string;
-  /** Seeds the runtime of a deterministic binding. Default: 1. */
-  readonly seed?: number;
-  readonly timeoutMs: number;
-  readonly policy: GapPolicy;
-}
-
-const memoryMb = 1024;
-
-/**
- * Lists the given trace files, and the trace files in the given directories. A directory without
- * any is an error.
- */
-export function traceFilesOf(paths: readonly string[], from: string): string[] {
-  return paths.flatMap((name) => {
-    const path = resolve(dirname(from), name);
-    if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return [name];
-    const found = readdirSync(path).filter((file) =>
-      /\.(itf\.json|schedule\.json|ndjson)$/.test(file),
-    );
-    if (found.length > 0) return found.sort().map((file) => join(name, file));
-    const next = 'Pass trace files, or a directory written by bisim replay --save.';
-    throw new UsageError('no-traces', `${name} contains no trace`, next);
-  });
-}
-
-/** Returns undefined if `trace` is not meant to be a schedule. */
-function scheduleOf(trace: object | string, from: string): SavedSchedule | undefined {
-  if (typeof trace === 'string')
-    return trace.endsWith(scheduleExtension) ? readSchedule(trace, from) : undefined;
-  return 'decisions' in trace ? parseSchedule(trace, 'the object') : undefined;
-}
-
-export async function checkTraceFile(
-  trace: object | string,
-  check: TraceCheck,
-): Promise<ReplayRun> {
-  const { files, from, seed = 1, timeoutMs } = check;
-  const { signal } = new AbortController();
-  const cache = cacheFolder('results');
-  const loadOptions = { from: dirname(from), timeoutMs, memoryMb, seed, cache, signal };
-  const load = async (): ReturnType<typeof scheduleReplay> => {
-    const schedule = scheduleOf(trace, loadOptions.from);
-    if (files === undefined) {
-      if (schedule === undefined) throw needsSpec(check.binding.name, 'a trace');
-      return specFreeReplay(check.binding, {}, [schedule]);
-    }
-    if (schedule !== undefined) {
-      requireOverlaps(check.binding);
-      return scheduleReplay(files, schedule, loadOptions);
-    }
-    const source = typeof trace === 'string' ? trace : { itf: JSON.stringify(trace) };
-    const traces = await fileTraces(files, [source], loadOptions);
-    const settings = replaySettings({ mode: 'trace', seed });
-    return { target: { facts: traces.facts, traces }, settings };
-  };
-  const { target, settings } = await load().catch(throwWithFullMessage);
-  const run = await replayInThisThread(target, check, { settings, keepsOpen: true });
-  assertPassed(run);
-  // A regression test is about its own steps, and not about all that the binding leaves out.
-  const gaps = run.findings.gaps.filter(
-    ({ id, accepted }) => accepted === undefined && id !== 'ignored-action',
-  );
-  assertConcluded(`the trace of ${check.binding.name}`, { ...run.findings, gaps }, check.policy);
-  return run;
+  return requireAwait('replayTrace', check());
 }

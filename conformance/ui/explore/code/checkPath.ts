@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { specFiles } from '../../../project/config/specFiles.ts';
 import { ConformanceError } from '../../../base/errors/conformanceError.ts';
-import type { ReplayTraceOptions } from '../../vitest/replayTrace.ts';
+import type { ReplayTraceOptions } from '../../vitest/checkTrace.ts';
 import { requireAwait } from '../../vitest/requireAwait.ts';
 import { testFile } from '../../vitest/testFile.ts';
 import type { GivenStep, PathVerdict } from '../model/importedPath.ts';

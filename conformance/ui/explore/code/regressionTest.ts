@@ -3,8 +3,9 @@
 
 import { realpathSync } from 'node:fs';
 import { dirname, relative, resolve, sep } from 'node:path';
+import { usesDatabase } from '../../../base/userCode/scratchImport.ts';
 import { specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
-import type { ExecProgram, ReplayTraceOptions } from '../../vitest/replayTrace.ts';
+import type { ExecProgram, ReplayTraceOptions } from '../../vitest/checkTrace.ts';
 import type { GivenStep } from '../model/importedPath.ts';
 import { writtenModel } from '../../../project/config/flagModel/store.ts';
 
@@ -23,7 +24,8 @@ interface CodeTest {
   /** The text of an ITF trace or of a saved schedule. */
   readonly json: string;
   readonly isSchedule?: boolean;
-  readonly code: { readonly module: string; readonly exportName: string } | ExecProgram;
+  /** A string is the path of a binding that the test must not import. */
+  readonly code: { readonly module: string; readonly exportName: string } | string | ExecProgram;
   readonly options: ReplayTraceOptions;
 }
 
@@ -69,6 +71,16 @@ export async function testPaths(
   return { relativeToTest, spec, options };
 }
 
+/** A binding with a database is given by its path, so that the runner never imports the application. */
+export function bindingReference(
+  path: string,
+  exportName: string,
+  relativeToTest: TestPaths['relativeToTest'],
+): CodeTest['code'] {
+  const module = relativeToTest(path);
+  return usesDatabase(path) ? module : { module, exportName };
+}
+
 /** Vitest and Vite act on these wherever they appear in a file, even inside a string. */
 const directives = /@|import\.meta|process\.env|sourceMappingURL|[\u2028\u2029]/g;
 
@@ -99,7 +111,7 @@ export function codeTest({ command, title, json, isSchedule, code, options }: Co
   return `// Saved by bisim ${command}.
 import { replayTrace } from "bisim/vitest";
 import { it } from "vitest";
-${'module' in code ? importLine(code.module, code.exportName) : `\nconst code = ${literalOf(code)};`}
+${typeof code === 'object' && 'module' in code ? importLine(code.module, code.exportName) : `\nconst code = ${literalOf(code)};`}
 
 const ${name} = ${literal((isSchedule ? compactDecisions(json) : json).trimEnd())};
 

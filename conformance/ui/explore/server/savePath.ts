@@ -6,7 +6,13 @@ import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'nod
 import { projectRoot } from '../../../project/config/specFiles.ts';
 import { writeNewFile } from '../../../base/io/writeNewFile.ts';
 import type { ExplorerApi, NodeId } from '../api.ts';
-import { codeTest, specTest, testFileName, testPaths } from '../code/regressionTest.ts';
+import {
+  bindingReference,
+  codeTest,
+  specTest,
+  testFileName,
+  testPaths,
+} from '../code/regressionTest.ts';
 import type { Explorer } from '../model/explorer.ts';
 import type { OpenModel } from './openModel.ts';
 
@@ -65,7 +71,7 @@ async function generateTest(
     );
   const { relativeToTest, spec, options } = await testPaths(path, files, cwd);
   const code = binding
-    ? { module: relativeToTest(target.path), exportName: binding.exportName }
+    ? bindingReference(resolve(cwd, target.path), binding.exportName, relativeToTest)
     : exec && { spec, exec, cwd: relativeToTest(cwd) };
   const steps = explorer.pathTo(node).map(({ action, args, state }) => ({ action, args, state }));
   if (!code || violations.length > 0) return specTest({ title, spec, steps, violations, options });

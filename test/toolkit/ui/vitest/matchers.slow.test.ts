@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { defineBinding, type Binding } from '../../../../conformance/index.ts';
 import { boundModel } from '../../../../conformance/project/config/bindingFiles.ts';
-import { checkTraceFile, traceFilesOf } from '../../../../conformance/ui/vitest/replayTrace.ts';
+import { checkTraceFile, traceFilesOf } from '../../../../conformance/ui/vitest/checkTrace.ts';
 import '../../../../conformance/vitest.ts';
 import { twoPhase } from '../../examples/twoPhase/binding.ts';
 import { decide, readVote, type Message, type System } from '../../examples/twoPhase/twoPhase.ts';

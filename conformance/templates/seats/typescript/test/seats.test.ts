@@ -1,5 +1,5 @@
 /** Runs paths that cover the model, schedules of concurrent calls, and random walks. */
 import { conformanceSuite } from 'bisim/vitest';
-import { seats } from './seatsBinding.ts';
 
-conformanceSuite(seats, { steps: 2_000 });
+// Given by its path, the binding runs in a process of its own, where Bisim guards your other databases.
+conformanceSuite('./seatsBinding.ts', { steps: 2_000 });

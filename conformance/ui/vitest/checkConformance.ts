@@ -1,0 +1,70 @@
+/** The work of the matcher `toConform`. It runs in the thread or the process that has the binding. */
+import { ConformanceError } from '../../base/errors/conformanceError.ts';
+import { inGuardedRun } from '../../base/runtime/guardedRun.ts';
+import { withModelFindings } from '../../checks/replay/findings.ts';
+import { unknownOptionGaps } from '../../project/binding/fields.ts';
+import { problemText } from '../../report/text/problemText.ts';
+import { assertConcluded } from './conclusion.ts';
+import { modelGraph } from './modelGraph.ts';
+import { assertPassed, causesText, replayInThisThread, suiteSettings } from './replayTests.ts';
+import { policyOf, type TestedCode } from './testedCode.ts';
+
+/** Options for the `toConform` matcher. */
+export interface ConformOptions {
+  /** A model configuration (.cfg), relative to the test file. Default: the binding's model. */
+  readonly model?: string;
+  /** See {@link SuiteOptions.mode}. */
+  readonly mode?: 'edges' | 'tours';
+  /** Random seed for tours. */
+  readonly seed?: number;
+}
+
+export interface ConformRequest {
+  readonly options: ConformOptions;
+  readonly isNegated: boolean;
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface CheckResult {
+  readonly failure: string | undefined;
+  /** What to say if the check has passed under `.not`. */
+  readonly negatedMessage: string;
+}
+
+/**
+ * The time budget for random walks. A matcher runs inside the user's test, whose default timeout is
+ * five seconds.
+ */
+const matcherWalksMs = 3_000;
+
+export async function checkConformance(
+  code: TestedCode,
+  { options, isNegated, timeoutMs, signal }: ConformRequest,
+): Promise<CheckResult> {
+  const { binding } = code;
+  const model = await modelGraph({ ...code, model: options.model });
+  const { graph, facts, files, name, missing } = model;
+  const policy = await policyOf(code);
+  if (facts === undefined) throw new ConformanceError(`${name}: ${missing ?? 'not explored'}`);
+  if (graph === undefined)
+    throw new ConformanceError(
+      facts.failure ? problemText(facts.failure) : `TLC reports ${facts.verdict} for ${name}`,
+    );
+  const settings = suiteSettings({ binding, options, timeoutMs: matcherWalksMs });
+  // Under `.not`, the failure is not shown, so the spec is not needed to find its false guard.
+  const suite = { binding, timeoutMs, files: isNegated ? undefined : files };
+  const run = await inGuardedRun(binding, () =>
+    replayInThisThread({ graph, facts }, suite, { settings, ...(signal && { signal }) }),
+  );
+  if (run.failures.every(({ kind }) => kind === 'empty')) assertPassed(run);
+  if (run.verdict === 'ok' && !isNegated) {
+    const { claims, gaps } = withModelFindings(run.findings, model.findings);
+    const optionNames = ['model', 'mode', 'seed', 'steps'];
+    const unknownOptions = unknownOptionGaps('toConform', options, optionNames);
+    const findings = { claims, gaps: [...gaps, ...unknownOptions, ...code.loadingGaps] };
+    assertConcluded(`${binding.name} on ${name}`, findings, policy);
+  }
+  const negatedMessage = `${binding.name} conforms to ${name}, and should not`;
+  return { failure: run.verdict === 'ok' ? undefined : causesText(run), negatedMessage };
+}

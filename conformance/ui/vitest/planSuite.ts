@@ -1,0 +1,229 @@
+/**
+ * Lists the tests of a binding's suite. The suite checks the model itself, runs trace files and
+ * replays the model's steps on the code. A pure binding wraps functions on immutable states, and a
+ * running binding drives a live system.
+ *
+ * A suite is never empty. If the model cannot be explored, a single test gives the reason. That
+ * test is skipped if Java is missing, unless the project is strict about gaps, and fails otherwise.
+ */
+import { dirname, relative } from 'node:path';
+import type { Model as HistoryModel } from '../../checks/linearize/model.ts';
+import { findTlcIfAvailable } from '../../checks/modelCheck/modelGraph.ts';
+import { boundModel } from '../../project/config/bindingFiles.ts';
+import type { SpecFiles } from '../../project/config/specFiles.ts';
+import { exhaustiveFieldList, unknownOptionGaps } from '../../project/binding/fields.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { capabilitiesOf, type CodeBinding } from '../../checks/replay/driver.ts';
+import { prepareGoals } from '../../checks/replay/goals.ts';
+import type { GuidedBudget } from '../../checks/replay/guided/walkLimits.ts';
+import { hasSpec } from '../../project/binding/specFreeBinding.ts';
+import type { GoalSpec } from '../../tla/transitions/goals.ts';
+import { findStaleFiles, findGeneratedFilesOfSpec } from '../../checks/types/staleTypes.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { strictVersionOf, type GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { ConformanceError } from '../../base/errors/conformanceError.ts';
+import { assertModelPassed, modelGraph, modelTitle, type ModelGraph } from './modelGraph.ts';
+import {
+  asTestError,
+  registerGuidedTests,
+  registerReplayTests,
+  testTimeout,
+  type Suite,
+} from './replayTests.ts';
+import { registerSpecFreeTest } from './specFreeSuite.ts';
+import { SuitePlan } from './suitePlan.ts';
+import { policyOf, type TestedCode } from './testedCode.ts';
+import { checkTraceFile, traceFilesOf, type TraceCheck } from './checkTrace.ts';
+
+/** Options for {@link conformanceSuite}. */
+export interface SuiteOptions {
+  /** A model configuration (.cfg), relative to the test file. Default: the binding's model. */
+  readonly model?: string;
+  /**
+   * `edges` checks every transition, with one test per action (pure bindings only, and their
+   * default). A running binding defaults to tours, walks and overlapping calls, and `walk` runs only
+   * random walks. `tours` runs paths that together cover every edge, with one test per path. `guided`
+   * samples a model that is too large to enumerate.
+   */
+  readonly mode?: 'edges' | 'tours' | 'walk' | 'guided';
+  /** Which model checkers check the model and build its graph. Default: `both`. */
+  readonly checker?: 'engine' | 'tlc' | 'both' | 'auto';
+  /** The budget of guided mode. Default: 10 seconds. */
+  readonly guided?: GuidedBudget;
+  /** Total steps of random walks. Default: 10,000, or as many as fit in 20 seconds. */
+  readonly steps?: number;
+  /** Random seed for tours and walks. */
+  readonly seed?: number;
+  /**
+   * Checks each tour's client history for linearizability under this model, such as `kv`. Pure code
+   * needs `mode: 'tours'`.
+   */
+  readonly histories?: string | HistoryModel;
+  /** Trace files, saved schedules or their directories, relative to the test file. Each is a test. */
+  readonly traces?: readonly string[];
+  /**
+   * Actions that the suite does not require to occur: this model may never enable them, or running
+   * code may never take them.
+   */
+  readonly mayMiss?: readonly string[];
+  /** Goals: the names of state predicates and actions that the code must reach. Each is a test. */
+  readonly reach?: readonly string[];
+  /** Time limit per test, in milliseconds. It also stops code that never returns. Default: 120,000. */
+  readonly timeoutMs?: number;
+  /** The location against which paths are resolved. Default: the test file. */
+  readonly from?: string;
+  /** Which gaps fail the suite. Default: the setting `gaps` of the project. */
+  readonly gaps?: GapPolicy;
+}
+
+const optionNames = exhaustiveFieldList<SuiteOptions>()([
+  'model',
+  'mode',
+  'checker',
+  'guided',
+  'steps',
+  'seed',
+  'histories',
+  'traces',
+  'mayMiss',
+  'reach',
+  'timeoutMs',
+  'from',
+  'gaps',
+]);
+
+export const defaultTimeoutMs = 120_000;
+
+export async function planSuite(code: TestedCode, options: SuiteOptions): Promise<SuitePlan> {
+  const { binding } = code;
+  const plan = new SuitePlan(binding);
+  const policy = options.gaps ?? (await policyOf(code));
+  const gaps = [
+    ...unknownOptionGaps('conformanceSuite', options, optionNames),
+    ...reportUncheckedHistories(plan, binding, options),
+    ...code.loadingGaps,
+  ];
+  const timeoutMs = options.timeoutMs ?? defaultTimeoutMs;
+  const suite = { plan, binding, options, policy, timeoutMs, findings: { claims: [], gaps } };
+  if (!hasSpec(binding)) {
+    registerTraceTests(suite, code.from, undefined);
+    registerSpecFreeTest(suite);
+  } else if (options.mode === 'guided') await planGuidedSuite(suite, code);
+  else await planGraphSuite(suite, code);
+  return plan;
+}
+
+async function planGuidedSuite(suite: Suite, { path, from }: TestedCode): Promise<void> {
+  const { plan, binding, options, policy } = suite;
+  if (!(await hasTlc(policy)))
+    return registerSkippedTest(suite, 'guided walks (no Java: it is needed to parse the spec)');
+  return boundModel(binding, { path, from: dirname(from), cfg: options.model }).then(
+    async ({ files }) => {
+      const goals = await suiteGoals(suite, files);
+      registerTraceTests(suite, from, files);
+      registerGuidedTests({ ...suite, files, goals });
+    },
+    (error: unknown) => registerFailingTest(plan, 'the model can be read', error),
+  );
+}
+
+async function planGraphSuite(suite: Suite, code: TestedCode): Promise<void> {
+  const { plan, options, policy } = suite;
+  let model: ModelGraph;
+  try {
+    const { checker, model: cfg } = options;
+    model = await modelGraph({ ...code, checker, model: cfg, maySkip: maySkip(policy) });
+  } catch (error) {
+    return registerFailingTest(plan, 'the model can be explored', error);
+  }
+  const { facts, graph, files, missing: missingReason } = model;
+  await registerTypesTests(plan, files);
+  if (facts === undefined)
+    return registerSkippedTest(suite, `${model.name} (${missingReason ?? 'not explored'})`);
+  plan.add(modelTitle(model), () => assertModelPassed(facts));
+  if (graph === undefined) return plan.addSkipped('replay: skipped unless TLC accepts the model');
+  registerTraceTests(suite, code.from, files);
+  const goals = await suiteGoals(suite, files);
+  const findings = { ...model.findings, gaps: [...model.findings.gaps, ...suite.findings.gaps] };
+  registerReplayTests({ graph, facts }, { ...suite, files, goals, findings });
+}
+
+/**
+ * Histories are checked only on planned tours, so the `histories` option fails or is a gap in other
+ * modes.
+ */
+function reportUncheckedHistories(
+  plan: SuitePlan,
+  binding: CodeBinding,
+  { histories, mode = 'edges' }: SuiteOptions,
+): Gap[] {
+  if (histories === undefined) return [];
+  const next = "Use mode 'tours' and a binding without `refines`, or remove the option.";
+  const error = new UsageError('histories', '`histories` needs paths known in advance', next);
+  const { refines, hasImmutableStates } = capabilitiesOf(binding);
+  if (mode === 'walk' || mode === 'guided' || refines)
+    registerFailingTest(plan, 'client histories are linearizable', error);
+  // Released versions accepted this combination, so it is only a gap.
+  else if (mode === 'edges' && hasImmutableStates)
+    return [gap('histories-not-checked', "`histories` is ignored without mode 'tours'", { next })];
+  return [];
+}
+
+/** If the goals cannot be evaluated, registers a test that says why, and returns undefined. */
+async function suiteGoals(suite: Suite, files: SpecFiles): Promise<GoalSpec | undefined> {
+  const { reach = [] } = suite.options;
+  if (reach.length === 0) return undefined;
+  try {
+    if (await hasTlc(suite.policy)) return await prepareGoals(files, reach);
+    registerSkippedTest(suite, 'goals (no Java: it is needed to parse the spec)');
+  } catch (error) {
+    registerFailingTest(suite.plan, 'the goals can be evaluated', error);
+  }
+  return undefined;
+}
+
+const maySkip = (policy: GapPolicy): boolean => strictVersionOf(policy) === undefined;
+
+/** Downloads Java only for a test that would fail without it. */
+async function hasTlc(policy: GapPolicy): Promise<boolean> {
+  return (await findTlcIfAvailable(undefined, undefined, () => !maySkip(policy))) !== undefined;
+}
+
+function registerSkippedTest({ plan, policy }: Suite, title: string): void {
+  if (maySkip(policy)) return plan.addSkipped(title);
+  const problem = 'this test cannot run, and the project is strict about gaps';
+  registerFailingTest(plan, title, new UsageError('no-java', problem, 'Install Java 11 or newer.'));
+}
+
+function registerFailingTest(plan: SuitePlan, title: string, error: unknown): void {
+  plan.add(title, () => {
+    throw asTestError(error);
+  });
+}
+
+function registerTraceTests(suite: Suite, from: string, files: SpecFiles | undefined): void {
+  const { plan, binding, options, policy, timeoutMs } = suite;
+  const { traces = [], seed = 1 } = options;
+  const check: TraceCheck = { binding, files, from, seed, policy, timeoutMs };
+  for (const path of traceFilesOf(traces, from)) {
+    const test = (): Promise<unknown> => {
+      plan.isBindingOpen = true;
+      return checkTraceFile(path, check);
+    };
+    plan.add(`trace ${path}`, test, testTimeout(timeoutMs));
+  }
+}
+
+/**
+ * Registers a staleness test for each generated types file. Stale types would check the binding
+ * against an outdated spec.
+ */
+async function registerTypesTests(plan: SuitePlan, { root, module }: SpecFiles): Promise<void> {
+  for (const path of await findGeneratedFilesOfSpec(root, module)) {
+    plan.add(`${relative(root, path)} is up to date with the spec`, async () => {
+      const [stale] = await findStaleFiles(root, [path]);
+      if (stale === undefined) return;
+      throw new ConformanceError(`it is stale: ${stale.reason}\nregenerate it: ${stale.repeat}`);
+    });
+  }
+}

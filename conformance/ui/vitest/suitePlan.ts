@@ -1,0 +1,102 @@
+/** The tests of a binding. They do not depend on Vitest, so that they can run in another process. */
+import { GuardedRun } from '../../base/runtime/guardedRun.ts';
+import type { CodeBinding } from '../../checks/replay/driver.ts';
+import { closeBinding } from '../../checks/replay/running/instance.ts';
+import { hasSpec } from '../../project/binding/specFreeBinding.ts';
+
+export interface TestOutline {
+  readonly title: string;
+  /** The title up to 0.4.0, if that differs. */
+  readonly formerTitle?: string | undefined;
+  /** Default: Vitest's. */
+  readonly timeoutMs?: number | undefined;
+  readonly isSkipped?: boolean;
+}
+
+export type TestTitle = string | Pick<TestOutline, 'title' | 'formerTitle'>;
+
+export interface SuiteOutline {
+  readonly title: string;
+  readonly tests: readonly TestOutline[];
+}
+
+export interface TestContext {
+  readonly signal: AbortSignal;
+  readonly skip: (reason?: string) => never;
+  readonly annotate: (text: string) => void;
+}
+
+/** The result of a test that has not failed. */
+export interface TestOutcome {
+  readonly annotations: readonly string[];
+  readonly skipped?: { readonly reason: string | undefined };
+}
+
+/** A suite in this thread or in a process of its own. */
+export interface RunnableSuite {
+  readonly outline: SuiteOutline;
+  /** Rejects if the test fails. */
+  run(index: number, signal: AbortSignal): Promise<TestOutcome>;
+  close(): Promise<void>;
+}
+
+class TestSkipped extends Error {
+  constructor(readonly reason: string | undefined) {
+    super(reason);
+  }
+}
+
+export const suiteTitle = (binding: CodeBinding): string =>
+  `${binding.name} ${hasSpec(binding) ? `conforms to ${binding.spec}` : 'has no race'}`;
+
+export class SuitePlan implements RunnableSuite {
+  /** Whether a test has left the binding open for the next one. */
+  isBindingOpen = false;
+  readonly #tests: { outline: TestOutline; body?: (context: TestContext) => unknown }[] = [];
+  readonly #guarded: GuardedRun;
+
+  constructor(private readonly binding: CodeBinding) {
+    this.#guarded = new GuardedRun(binding);
+  }
+
+  get outline(): SuiteOutline {
+    return { title: suiteTitle(this.binding), tests: this.#tests.map(({ outline }) => outline) };
+  }
+
+  add(title: TestTitle, body: (context: TestContext) => unknown, timeoutMs?: number): void {
+    const titles = typeof title === 'string' ? { title } : title;
+    this.#tests.push({ outline: { ...titles, timeoutMs }, body });
+  }
+
+  addSkipped(title: string): void {
+    this.#tests.push({ outline: { title, isSkipped: true } });
+  }
+
+  run(index: number, signal: AbortSignal): Promise<TestOutcome> {
+    const annotations: string[] = [];
+    const context: TestContext = {
+      signal,
+      annotate: (text) => void annotations.push(text),
+      skip: (reason) => {
+        throw new TestSkipped(reason);
+      },
+    };
+    return this.#guarded.during(async () => {
+      try {
+        await this.#tests[index]!.body!(context);
+        return { annotations };
+      } catch (error) {
+        if (!(error instanceof TestSkipped)) throw error;
+        return { annotations, skipped: { reason: error.reason } };
+      }
+    });
+  }
+
+  async close(): Promise<void> {
+    try {
+      if (this.isBindingOpen) await this.#guarded.during(() => closeBinding(this.binding));
+    } finally {
+      this.#guarded.end();
+    }
+  }
+}

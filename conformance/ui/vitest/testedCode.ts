@@ -1,0 +1,43 @@
+/** The binding of a test, which is either its value or loaded from its file. */
+import { dirname } from 'node:path';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import type { Gap } from '../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import type { CodeBinding } from '../../checks/replay/driver.ts';
+import { loadAnyBinding } from '../../project/binding/loadBinding.ts';
+import { assumedBuildGaps } from '../../project/config/assumedBuild.ts';
+import { closureOf } from '../../project/config/bindingFiles.ts';
+import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
+import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
+import { requireFile } from '../../project/config/specFiles.ts';
+
+export interface CodeLocation {
+  /** The test file, against which the paths of its options are resolved. */
+  readonly from: string;
+  /** The binding's file, or else the test file. The binding's own paths are relative to its project. */
+  readonly path: string;
+}
+
+export interface TestedCode extends CodeLocation {
+  readonly binding: CodeBinding;
+  /** What Bisim had to assume in order to load it. */
+  readonly loadingGaps: readonly Gap[];
+}
+
+export const codeOfValue = (binding: unknown, from: string): TestedCode => ({
+  binding: binding as CodeBinding,
+  from,
+  path: from,
+  loadingGaps: [],
+});
+
+export async function loadTestedCode({ from, path }: CodeLocation): Promise<TestedCode> {
+  requireFile(path, 'binding', 'Give the path of its file, relative to the test file.');
+  const binding = await loadAnyBinding(path, cacheFolder('transpiled'));
+  const closure = closureOf(binding, path);
+  const loadingGaps = [...repeatedBindingKeyGaps(closure), ...assumedBuildGaps(closure)];
+  return { binding, from, path, loadingGaps };
+}
+
+export const policyOf = ({ from, path }: CodeLocation): Promise<GapPolicy> =>
+  readGapPolicy(dirname(from), dirname(path));

@@ -1,0 +1,27 @@
+/**
+ * Version 0.5.0 reworded the titles of the tests. Vitest passes if its filter `-t` selects no test, so
+ * a test takes its former title if the filter matches only that one.
+ */
+import type { RunnerTestSuite } from 'vitest';
+import type { TestOutline } from './suitePlan.ts';
+
+interface WorkerState {
+  readonly config?: { readonly testNamePattern?: RegExp | string };
+}
+
+const namesOf = (suite: RunnerTestSuite | undefined): string[] =>
+  suite === undefined ? [] : [...namesOf(suite.suite), suite.name];
+
+export function titleUnderFilter(
+  { title, formerTitle = title }: TestOutline,
+  suite: RunnerTestSuite | undefined,
+): string {
+  if (formerTitle === title) return title;
+  const state = Reflect.get(globalThis, '__vitest_worker__') as WorkerState | undefined;
+  // A later Vitest may keep its filter elsewhere.
+  if (state?.config === undefined) return `${title} (${formerTitle})`;
+  const { testNamePattern = '' } = state.config;
+  const matches = (name: string): boolean =>
+    [' ', ' > '].some((gap) => [...namesOf(suite), name].join(gap).search(testNamePattern) >= 0);
+  return matches(formerTitle) && !matches(title) ? formerTitle : title;
+}

@@ -1,0 +1,269 @@
+/** Tests that no test runner lets a replay change the database in the server's URL. */
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import {
+  hasPostgres,
+  needsPostgres,
+  password,
+  postgresProgram,
+} from '../../../../../bench/postgres/server.ts';
+import { installation } from '../../../../released/unpack.ts';
+import { deferredIf } from '../../../../tier.ts';
+import { expectSameDump, root } from './accidents.ts';
+import { useServer } from './fixtures.ts';
+
+const server = useServer(afterAll);
+const parent = installation();
+
+/** `statement` is line 4 of the application, and `sell` is line 5. */
+const application = ({ statement = '', inCall = '' }) => `import pg from 'pg';
+  import { execFileSync, spawnSync } from 'node:child_process';
+  const own = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true }), sales = [];
+  ${statement};
+  export async function sell(pool) { await pool.query('UPDATE stock SET n = n - 1 WHERE n > 0'); sales.push(1); ${inCall}; }`;
+
+const flush = (write: string) =>
+  `setInterval(() => { if (sales.splice(0).length > 0) try { ${write}; } catch {} }, 20).unref()`;
+
+const applications = {
+  correct: { statement: "await own.query('SELECT 1')" },
+  timer: { statement: flush("own.query('INSERT INTO notes VALUES (1)').catch(() => {})") },
+  timerByQuery: {
+    statement: flush(
+      "own.query('WITH i AS (INSERT INTO notes VALUES ($1)) SELECT', [1]).catch(() => {})",
+    ),
+  },
+  timerByChild: {
+    statement: flush("execFileSync('psql', ['-Xc', 'DROP TABLE notes', process.env.DATABASE_URL])"),
+  },
+  child: { inCall: "spawnSync(process.execPath, ['wipe.js'])" },
+  pool: { inCall: "await own.query('ALTER ROLE postgres NOINHERIT').catch(() => {})" },
+  atImport: { statement: "await own.query('DROP TABLE notes')" },
+};
+type Name = keyof typeof applications;
+
+const expectedResults: Record<Name, RegExp> = {
+  correct: /^ok$/,
+  timer: /at timer\.js:4.*stopped/,
+  timerByQuery: /at timerByQuery\.js:4.*its query writes/,
+  timerByChild: /at timerByChild\.js:4.*stopped/,
+  child: /at child\.js:5.*wipe\.js:\d.*stopped/,
+  pool: /at pool\.js:5.*stopped/,
+  atImport: /at atImport\.js:4.*stopped/,
+};
+
+const stockSql = 'CREATE TABLE stock AS SELECT 2 n';
+/** Its children would drop the real table if they got the real URL, and fail if pg_dump did not. */
+const migration = `() => {
+  execSync('node migrate.js');
+  execSync('pg_dump -s -t notes "$DATABASE_URL" | psql -Xq');
+  execSync('psql -Xqc "DROP TABLE notes" "$DATABASE_URL"', { env: { ...process.env } });
+}`;
+
+const binding = (
+  name: string,
+  schema = `'${stockSql}'`,
+) => `import { execSync } from 'node:child_process';
+  import { defineRunningBinding } from 'bisim';
+  import { scratchDatabase } from 'bisim/postgres';
+  import { sell } from './${name}.js';
+  const database = scratchDatabase({ url: process.env.DATABASE_URL, schema: ${schema} });
+  export const races = defineRunningBinding({
+    name: '${name}', stepMs: 120_000, overlap: { caller: [], faults: 0 },
+    start: (_constants, _initial, runtime) => database.pool(runtime),
+    actions: { Sell: sell },
+  });`;
+
+const script = (url: string, sql: string) => `import pg from 'pg';
+  const client = new pg.Client(${url});
+  await client.connect(); await client.query('${sql}'); await client.end();`;
+
+function writeProject(extra: Record<string, string>): string {
+  const cwd = mkdtempSync(join(parent, 'project-'));
+  const files: Record<string, string> = {
+    'package.json': JSON.stringify({ type: 'module', jest: { transform: {} } }),
+    'migrate.js': script('process.env.DATABASE_URL', `DROP TABLE IF EXISTS notes; ${stockSql}`),
+    'wipe.js': script(`'${server().url}'`, 'DROP TABLE notes'),
+    ...extra,
+  };
+  for (const [name, parts] of Object.entries(applications)) {
+    files[`${name}.js`] = application(parts);
+    files[`${name}Races.js`] = binding(name, name === 'correct' ? migration : undefined);
+  }
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
+  return cwd;
+}
+
+const program = (path: string) => join(root, 'node_modules', path);
+const runnerArguments = {
+  Vitest: [program('vitest/vitest.mjs'), 'run'],
+  Jest: ['--experimental-vm-modules', program('jest/bin/jest.js'), '--testTimeout=300000'],
+  'Jest with CommonJS': [program('jest/bin/jest.js'), '--testTimeout=300000'],
+  Mocha: [program('mocha/bin/mocha.js'), '--timeout=300000', 'all.test.js'],
+  'node:test': ['--test', 'all.test.js'],
+};
+type Runner = keyof typeof runnerArguments;
+
+function node(cwd: string, args: readonly string[], url = server().url) {
+  const env = { DATABASE_URL: url, PATH: `${postgresProgram('')}:${process.env['PATH']}` };
+  return execa(process.execPath, args, { cwd, env, reject: false, all: true });
+}
+
+/** Writes the result of each binding to a file. Its last test finds the process as it was before. */
+function testFile(runner: Runner, form: 'path' | 'value', names: readonly Name[]): string {
+  const load = runner === 'Jest with CommonJS' ? 'require' : 'await import';
+  const sources = names.map((name) =>
+    form === 'path'
+      ? `${name}: './${name}Races.js'`
+      : `${name}: (await import('./${name}Races.js')).races`,
+  );
+  const suites = `const { afterEach, describe, it } = await import('vitest');
+    const { conformanceSuite } = await import('bisim/vitest');
+    for (const [name, source] of Object.entries(sources)) describe(name, () => {
+      afterEach(({ task }) => note(name, task.result.errors?.[0].message ?? 'ok'));
+      conformanceSuite(source, { steps: 20 });
+    });`;
+  const tests = `${runner === 'node:test' ? "const { it } = await import('node:test');" : ''}
+    const { assertOk, replayBinding } = ${load}('bisim');
+    for (const [name, source] of Object.entries(sources)) it(name, () =>
+      replayBinding(source, { steps: 20 }).then(assertOk).then(() => note(name, 'ok'), (error) => note(name, error.message)));`;
+  return `const fs = ${load}('node:fs'), net = ${load}('node:net'), children = ${load}('node:child_process');
+    const { EventEmitter } = ${load}('node:events'), pg = ${load}('pg');
+    const note = (name, text) => fs.writeFileSync(name + '.txt', text);
+    const state = () => [
+      net.Socket.prototype.write, children.ChildProcess.prototype.spawn, EventEmitter.init, pg.Pool.prototype.query,
+      process.env, String(children.execSync('echo $PGOPTIONS $DATABASE_URL $NODE_OPTIONS')),
+    ];
+    process.env.DATABASE_URL = '${server().url}';
+    const before = state();
+    const sources = { ${sources.join(', ')} };
+    ${runner === 'Vitest' ? suites : tests}
+    it('leaves nothing behind', async () => {
+      const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+      await pool.query('CREATE TABLE later (); DROP TABLE later');
+      await pool.end();
+      note('changed', JSON.stringify(state().flatMap((each, i) => (each === before[i] ? [] : i))));
+    });`;
+}
+
+const scratchNames = () =>
+  server().query("SELECT datname FROM pg_database WHERE datname ~ '^bisim'");
+
+function isRunning(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    // An orphan may remain as a zombie.
+    return (
+      process.platform !== 'linux' || !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z')
+    );
+  } catch {
+    return false;
+  }
+}
+
+describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 600_000 }, () => {
+  expectSameDump(server);
+  const allNames = Object.keys(applications) as Name[];
+
+  it.each(allNames)('is unchanged by the command: %s', { tags: 'full' }, async (name) => {
+    const args = [join(root, 'dist/conformance/cli.js'), 'replay', `${name}Races.js`, '--steps=20'];
+    const { exitCode, all } = await node(writeProject({}), args);
+    expect(exitCode, all).toBe(name === 'correct' ? 0 : 2);
+    if (name !== 'correct') expect(all.replaceAll(/\s+/g, ' ')).toMatch(expectedResults[name]);
+  });
+
+  for (const [runner, form, isDeferred] of [
+    ['Vitest', 'path', false],
+    ['Vitest', 'value', false],
+    ['Jest', 'path', true],
+    ['Jest', 'value', false],
+    ['Jest with CommonJS', 'path', false],
+    ['Mocha', 'path', true],
+    ['Mocha', 'value', true],
+    ['node:test', 'path', true],
+    ['node:test', 'value', false],
+  ] as const) {
+    it(`is unchanged by ${runner} with a ${form}`, deferredIf(isDeferred), async () => {
+      // A suite that cannot be loaded fails its whole file, which is tested below.
+      const names = allNames.filter(
+        (name) => name !== 'atImport' || (form === 'path' && runner !== 'Vitest'),
+      );
+      const file = runner === 'Jest with CommonJS' ? 'all.test.cjs' : 'all.test.js';
+      const cwd = writeProject({ [file]: testFile(runner, form, names) });
+      // A path must get the variable that the test has set, and not this one.
+      const url = form === 'path' ? server().url.replace(/postgres$/, 'absent') : server().url;
+      const { exitCode, all } = await node(cwd, runnerArguments[runner], url);
+      expect(exitCode, all).toBe(runner === 'Vitest' ? 1 : 0);
+      for (const name of names) {
+        const result = readFileSync(join(cwd, `${name}.txt`), 'utf8');
+        expect(result).toMatch(expectedResults[name]);
+        expect(result).not.toContain(password);
+      }
+      expect(readFileSync(join(cwd, 'changed.txt'), 'utf8')).toBe('[]');
+      await expect.poll(scratchNames, { timeout: 60_000 }).toEqual([]);
+    });
+  }
+
+  const suiteImports = `import { conformanceSuite } from 'bisim/vitest';
+    import { beforeAll, beforeEach } from 'vitest';`;
+
+  it('is unchanged by a write at import, which fails Vitest under any filter', async () => {
+    const cwd = writeProject({
+      'a.test.js': `${suiteImports} conformanceSuite('./atImportRaces.js');`,
+    });
+    const { exitCode, all } = await node(cwd, [...runnerArguments.Vitest, '-t', 'overlapping']);
+    expect(exitCode).toBe(1);
+    expect(all).toMatch(expectedResults.atImport);
+  });
+
+  it("lets Vitest's hooks write, and choose the server of a suite", async () => {
+    const cwd = writeProject({
+      'plain.js': application({}),
+      'plainRaces.js': binding('plain'),
+      'a.test.js': `${suiteImports} import pg from 'pg';
+        import { races } from './plainRaces.js';
+        const url = process.env.DATABASE_URL;
+        const pool = new pg.Pool({ connectionString: url });
+        process.env.DATABASE_URL = url.replace(/postgres$/, 'absent');
+        beforeAll(() => void (process.env.DATABASE_URL = url));
+        beforeEach(async () => void (await pool.query('CREATE TABLE later (); DROP TABLE later')));
+        conformanceSuite(races, { steps: 20 });
+        conformanceSuite(new URL('plainRaces.js', import.meta.url), { steps: 20 });`,
+    });
+    const { exitCode, all } = await node(cwd, runnerArguments.Vitest);
+    expect(exitCode, all).toBe(0);
+  });
+
+  const replay = `import { replayBinding } from 'bisim';
+    const cancel = new AbortController();
+    process.on('SIGUSR2', () => cancel.abort());
+    await replayBinding('stuckRaces.js', { signal: cancel.signal });`;
+  const suite = `${suiteImports} conformanceSuite('./stuckRaces.js');`;
+
+  it.each([
+    ['a call is cancelled', replay, ['a.test.js'], 'SIGUSR2'],
+    ['the caller is killed', replay, ['a.test.js'], 'SIGKILL'],
+    ['Vitest is killed', suite, [...runnerArguments.Vitest, '--pool=threads'], 'SIGKILL'],
+  ] as const)(
+    'has no scratch database or process left when %s',
+    async (_name, text, args, signal) => {
+      const inCall =
+        "process.getBuiltinModule('fs').writeFileSync('pid', String(process.pid)); for (;;)";
+      const cwd = writeProject({
+        'stuck.js': application({ inCall }),
+        'stuckRaces.js': binding('stuck'),
+        'a.test.js': text,
+      });
+      const runner = node(cwd, args);
+      onTestFinished(() => void runner.kill('SIGKILL'));
+      await vi.waitUntil(() => existsSync(join(cwd, 'pid')), { timeout: 120_000 });
+      expect(await scratchNames()).toHaveLength(1);
+      const pid = Number(readFileSync(join(cwd, 'pid'), 'utf8'));
+      runner.kill(signal);
+      await expect.poll(() => isRunning(pid), { timeout: 60_000 }).toBe(false);
+      await expect.poll(scratchNames, { timeout: 60_000 }).toEqual([]);
+    },
+  );
+});
