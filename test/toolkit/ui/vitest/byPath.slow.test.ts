@@ -87,7 +87,7 @@ describe.skipIf(!hasJava)('a binding that is given by its path', () => {
 
   it('is judged by replayTrace', async () => {
     await replayTrace(file('correct.js'), trace);
-    await expect(replayTrace(file('broken.js'), trace)).rejects.toThrow(/Turn/);
+    await expect(replayTrace(file('broken.js'), trace)).rejects.toThrow(/^missing/);
   });
 
   it.each([
