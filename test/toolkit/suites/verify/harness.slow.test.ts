@@ -228,9 +228,9 @@ describe.skipIf(!hasJava)('a harness', () => {
       const log = join(project.root, 'order.log');
       const note = (text: string) =>
         `process.getBuiltinModule('node:fs').appendFileSync(${JSON.stringify(log)}, '${text} ')`;
-      const environment = await writeHarness(
-        `controls: { last: async () => (${note('ended')}, { failure: 'lost', counts: {} }) },`,
-      );
+      const lastControl = `{ last: async () => (${note('ended')}, { failure: 'lost', counts: {} }) }`;
+      const noteBoth = `controls: (${note('loaded')}, ${lastControl}),`;
+      const environment = await writeHarness(noteBoth);
       project.write({
         'bisim.config.ts': configWith()
           .replace('}], ', "}, { specs: 'other', harness: 'test/other.ts' }], ")
@@ -238,10 +238,10 @@ describe.skipIf(!hasJava)('a harness', () => {
         'other/Other.tla': '---- MODULE Other ----\nEXTENDS Register\n====\n',
         'other/Other.cfg': toyFiles['specs/MCRegister.cfg'],
         'other/models.json': { models: [{ model: 'Other', cfg: 'Other.cfg', mode: 'check' }] },
-        'test/other.ts': `${harnessWith()}\n${note('loaded')};`,
+        'test/other.ts': harnessWith(noteBoth),
       });
       await verifyInProcess(project, ['--checker', 'engine'], environment);
-      expect(readFileSync(log, 'utf8')).toBe('ended loaded ');
+      expect(readFileSync(log, 'utf8')).toBe('loaded ended loaded ended ');
     },
   );
 
