@@ -4,6 +4,7 @@
  * call the code in the caller's thread, which cannot be terminated, so a `ThreadGuard` enforces
  * their time limit.
  */
+import { UsageError } from '../../base/errors/usageError.ts';
 import { inGuardedRun } from '../../base/runtime/guardedRun.ts';
 import type { Binding } from '../../project/binding/binding.ts';
 import type { RunningBinding } from '../../project/binding/runningBinding.ts';
@@ -44,6 +45,7 @@ import { timeoutReason, ThreadGuard } from '../../checks/replay/timeLimit.ts';
 import { runWalks, type WalkOptions } from '../../checks/replay/walks.ts';
 import type { ReplayFailure } from '../../results/replay/failure.ts';
 import { failureText } from '../../report/replay/failureText.ts';
+import { pathOf } from './startLibraryProcess.ts';
 
 /** A mismatch between code and model, with a formatted report in `text`. */
 export interface Failure extends ReplayFailure {
@@ -247,9 +249,15 @@ function withPathFindings(
   return withFindings({ ...run, failed }, binding, { evidence, scope: 'sampled', failure });
 }
 
-function runGuarded<Options extends RunnerOptions & TimeLimit>(
+async function runGuarded<Options extends RunnerOptions & TimeLimit>(
   ...[graph, binding, options, strategy]: Parameters<typeof runWithinLimit<Options>>
 ): Promise<GraphRun> {
+  if (pathOf(binding) !== undefined)
+    throw new UsageError(
+      'no-binding',
+      'this function shares its graph and its results with the binding, and so needs its value',
+      "For a path, call replayBinding with the mode 'tours' or 'walk'.",
+    );
   return inGuardedRun(binding, () => runWithinLimit(graph, binding, options, strategy));
 }
 

@@ -140,7 +140,7 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
     onTestFinished(() => sql.end());
     const add = (k: number) => sql`SELECT n + ${k} AS n FROM notes`.then(([row]) => row!['n']);
     expect(await inSchema(() => Promise.all([1, 2, 3].map(add)))).toEqual([8, 9, 10]);
-    const table = async () => await sql`TABLE notes`.simple();
+    const table = () => sql`TABLE notes`.simple();
     expect([...(await inSchema(table))]).toEqual([{ n: 7 }]);
     expect((await sql`UPDATE notes SET n = 7`).count).toBe(1);
   });
@@ -158,7 +158,7 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
     "ALTER SYSTEM SET work_mem = '1MB'",
   ])('stops %s, even if the code swallows the error', async (text) => {
     const client = await connected();
-    const run = inSchema(async () => await client.query(text).catch(swallow));
+    const run = inSchema(() => client.query(text).catch(swallow));
     await expect(run).rejects.toThrow(/readOnly\.slow\.test\.ts:\d+.*stopped/);
   });
 
@@ -276,7 +276,7 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
     it("names the line of a timer's write through postgres.js", async () => {
       const sql = postgres(server().url, { max: 1, onnotice: swallow });
       await sql`SELECT 1`;
-      const inAction = byTimer(async () => await sql`DELETE FROM notes`);
+      const inAction = byTimer(async () => void (await sql`DELETE FROM notes`));
       await expect(replay({ inAction })).rejects.toThrow(/readOnly\.slow\.test\.ts:\d+/);
     });
 
