@@ -15,7 +15,7 @@
  * So an edit to a tsconfig invalidates cached results, and reloads the explorer.
  */
 import { readFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import {
   createFilesMatcher,
   createPathsMatcher,
@@ -107,7 +107,10 @@ function interpret(path: string, calls: Map<string, string>): Partial<Tsconfig> 
         .filter(isFile),
       exclude: config.exclude,
       includes: (file) => matchFile(file) !== undefined,
-      aliasTargets: createPathsMatcher({ path, config }),
+      aliasTargets: createPathsMatcher({
+        path,
+        config: { compilerOptions: withUsablePaths(options) },
+      }),
     };
   } catch (cause) {
     const { message } = cause as Error;
@@ -116,6 +119,20 @@ function interpret(path: string, calls: Map<string, string>): Partial<Tsconfig> 
     if (base !== undefined) return { missingBase: base };
     return { error: new TsconfigError(path, message) };
   }
+}
+
+/**
+ * tsc reports these mistakes in `paths`, but still builds the code, and so do bundlers. Without
+ * `baseUrl`, a target such as `src/*` is relative to its tsconfig. A second `*` matches nothing.
+ */
+function withUsablePaths(options: CompilerOptions): CompilerOptions {
+  if (!options.paths) return options;
+  const isPattern = (text: string): boolean => text.indexOf('*') === text.lastIndexOf('*');
+  const withDot = (target: string): string => (isAbsolute(target) ? target : `./${target}`);
+  const entries = Object.entries(options.paths)
+    .filter(([alias]) => isPattern(alias))
+    .map(([alias, targets]) => [alias, targets.filter(isPattern).map(withDot)] as const);
+  return { ...options, paths: Object.fromEntries(entries) };
 }
 
 /** In a tsconfig, null restores the default. */

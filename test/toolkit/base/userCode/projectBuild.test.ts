@@ -234,6 +234,7 @@ describe('code behind an alias', () => {
     [`export const { result } = require('@/a');`, paths],
     [`export * from 'src/a';`, tsconfig({ baseUrl: '.' })],
     [`export * from '@/a';`, solution],
+    [`export * from '~/a';`, tsconfig({ paths: { '~/*': ['src/**/*', 'src/*'], '*/*': ['.'] } })],
     [`export * from '#a';`, { 'package.json': { imports: { '#a': './src/a.ts' } } }],
     [`export * from 'self';`, { 'package.json': { name: 'self', exports: './src/a.ts' } }],
   ])('is loaded, mutated and hashed: %s', async (main, files) => {
