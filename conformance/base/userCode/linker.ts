@@ -3,17 +3,20 @@
  * it runs, so that all copies of a file share their compiled code.
  */
 import { createRequire, isBuiltin } from 'node:module';
-import { dirname, resolve } from 'node:path';
+import { dirname, resolve, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { types } from 'node:util';
-import type { Jiti } from 'jiti';
+import type { Jiti, ModuleCache } from 'jiti';
 import { membersOfDefaultImport } from './compiler/defaultImport.ts';
 import type { ProjectBuild } from './projectBuild.ts';
 import { withTsxSource } from './resolveImport.ts';
+import type { Reexports } from './compiler/reexports.ts';
+import { ModuleNamespace, type FindLoaded, type ModuleExports } from './moduleNamespace.ts';
 
 export interface RunningModule {
   readonly filename: string;
   readonly require: Jiti;
+  readonly exports: ModuleExports;
 }
 
 /** A wrapper, because awaiting exports that have a method `then` would call it. */
@@ -27,9 +30,17 @@ interface Link {
   readonly import: (specifier: unknown) => Promise<unknown>;
   readonly require: (specifier: string) => unknown;
   readonly meta: object;
+  /** Called after the module's last statement. */
+  readonly finish: () => void;
 }
 
-export function linkModule(module: RunningModule, build: ProjectBuild): Link {
+/** `modules` has the modules of this load that have begun to run. */
+export function linkModule(
+  module: RunningModule,
+  reexports: Reexports | undefined,
+  build: ProjectBuild,
+  modules: ModuleCache,
+): Link {
   const loader = module.require;
   const filename = resolve(module.filename);
   const target = (specifier: string): string =>
@@ -53,9 +64,27 @@ export function linkModule(module: RunningModule, build: ProjectBuild): Link {
   };
   const resolvePath = (specifier: string, options?: { paths?: string[] }): string =>
     loader.resolve(target(specifier), options);
+  const findLoaded: FindLoaded = (specifier) => {
+    const url = loader.esmResolve(target(specifier), { try: true });
+    if (!url?.startsWith('file:')) return undefined;
+    // jiti writes paths with slashes on every platform.
+    return modules[fileURLToPath(url).replaceAll(sep, '/')]?.exports as ModuleExports | undefined;
+  };
+  const namespace = reexports && new ModuleNamespace(module.exports, reexports, findLoaded);
   return {
-    load: (specifier) => load(specifier, requiredImports !== 'none'),
-    loadSync: (specifier) => ({ exports: withDefaultExport(require(specifier), specifier) }),
+    load: async (specifier) => {
+      namespace?.beforeImport();
+      const { exports } = await load(specifier, requiredImports !== 'none');
+      namespace?.afterImport(specifier, exports as ModuleExports);
+      return { exports };
+    },
+    loadSync: (specifier) => {
+      namespace?.beforeImport();
+      const exports = withDefaultExport(require(specifier), specifier);
+      namespace?.afterImport(specifier, exports as ModuleExports);
+      return { exports };
+    },
+    finish: () => namespace?.finish(),
     import: async (specifier) => (await load(String(specifier), requiredImports === 'all')).exports,
     require: Object.assign(require, loader, {
       resolve: Object.assign(resolvePath, loader.resolve),

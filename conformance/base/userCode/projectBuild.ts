@@ -100,7 +100,7 @@ export class ProjectBuild {
     return {
       decorators: options.experimentalDecorators ? 'experimental' : 'standard',
       // Without output from tsc, another tool builds the code, and those hoist imports.
-      importsInPlace:
+      isCommonJsBuild:
         !isEntry &&
         this.#isCommonJs(file, options) &&
         !options.noEmit &&

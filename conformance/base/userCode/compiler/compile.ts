@@ -12,13 +12,14 @@ import {
 import { firstParseError, ParseError } from './parseError.ts';
 import { programOf, type TypeSources } from './program.ts';
 import { parseSource, typescript, type TS } from './typescript.ts';
+import { reexportsOf } from './reexports.ts';
 
 /** The options that change what code does when it runs. Most have their names in a tsconfig. */
 export interface Semantics {
   /** Absent if no tsconfig decides it. */
   readonly decorators?: DecoratorKind;
-  /** In a CommonJS build, an import runs where it stands, and not before the module's code. */
-  readonly importsInPlace?: boolean;
+  /** In tsc's CommonJS, an import runs where it stands, and some re-exports are only copies. */
+  readonly isCommonJsBuild?: boolean;
   readonly useDefineForClassFields: boolean;
   readonly emitDecoratorMetadata?: boolean;
   readonly strictNullChecks?: boolean;
@@ -101,13 +102,15 @@ function emit(
     if (name.endsWith('.map')) emitted.mappings = (JSON.parse(text) as typeof emitted).mappings;
     else emitted.code = text.slice(0, text.lastIndexOf('//# sourceMappingURL='));
   };
-  const isHoisted = !semantics.importsInPlace || needsHoisting(file);
+  const isHoisted = !semantics.isCommonJsBuild || needsHoisting(file);
   const { emitSkipped } = program.emit(file, write, undefined, false, {
     before: isHoisted ? [hoistImports, linkExpressions] : [linkExpressions],
     after: [linkDeclarations(isAsync)],
   });
   if (emitSkipped) throw new Error(`TypeScript produced no code for ${file.fileName}`);
-  return { code: withLinker(emitted.code), mappings: `;${emitted.mappings}` };
+  const isEsModule = !semantics.isCommonJsBuild && typescript().isExternalModule(file);
+  const reexports = isEsModule ? reexportsOf(file) : undefined;
+  return { code: withLinker(emitted.code, reexports), mappings: `;${emitted.mappings}` };
 }
 
 /** TypeScript leaves some syntax errors to its type checker. A mutant that has one is not killed. */

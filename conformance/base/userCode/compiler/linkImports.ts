@@ -6,15 +6,19 @@
  *     import.meta               __link.meta
  */
 import { namesIn, typescript, type TS } from './typescript.ts';
+import type { Reexports } from './reexports.ts';
 
 type Transformer = TS.TransformerFactory<TS.SourceFile>;
 
 export const linkerName = 'bisim:linker';
 
-/** Adds one line above the code. The block lets it declare its own `require` or `__dirname`. */
-export function withLinker(code: string): string {
-  const link = `const __exports = exports, __link = require("${linkerName}")(module);`;
-  return `"use strict"; ${link} require = __link.require; {\n${code}}`;
+/**
+ * Adds one line above the code. The block lets it declare its own `require` or `__dirname`.
+ * Only an ES module has `reexports`.
+ */
+export function withLinker(code: string, reexports: Reexports | undefined): string {
+  const link = `const __exports = exports, __link = require("${linkerName}")(module, ${JSON.stringify(reexports)});`;
+  return `"use strict"; ${link} require = __link.require; {\n${code}} __link.finish();`;
 }
 
 function linkerMember(name: string): TS.Expression {
