@@ -1,7 +1,7 @@
 /** Shows that the checks of a transcript can fail, and that an update approves nothing. */
 import { describe, expect, it } from 'vitest';
 import { differencesFromReleases } from './runner/compareReleases.ts';
-import { formatTranscript, parseTranscript } from './runner/format.ts';
+import { formatTranscript, parseTranscript, releases } from './runner/format.ts';
 import { problemsOf } from './runner/testTranscripts.ts';
 
 const text = `uses: ../base
@@ -72,21 +72,21 @@ describe('a step', () => {
 });
 
 describe("today's pass", () => {
-  const same = '3d5b59af: exit 0';
+  const same = '56a2622f: exit 0\n3d5b59af: exit 0';
 
   it.each([
-    ['agrees with both releases', 0, [same, 'e0f6f556: exit 0']],
+    ['agrees with every release', 0, [same, 'e0f6f556: exit 0']],
     ['differs without a reason', 1, [same, 'e0f6f556: exit 1']],
-    ['was never compared', 2, []],
+    ['was never compared', 3, []],
     ['corrects a wrong result', 0, [same, 'e0f6f556: exit 1', '  wrong: a false alarm']],
     ['has a reason, but no difference', 1, [same, 'e0f6f556: exit 0', '  wrong: a false alarm']],
     ['accepts what was refused', 0, [same, 'e0f6f556: exit 2', '  refused: a new flag']],
     ['calls a violation a refusal', 1, [same, 'e0f6f556: exit 1', '  refused: a new flag']],
     ['sides with one release', 0, [same, 'e0f6f556: exit 1', '  disagree: both are released']],
     [
-      'sides with neither release',
-      2,
-      ['3d5b59af: exit 4', '  disagree: a', 'e0f6f556: exit 1', '  disagree: b'],
+      'sides with no release',
+      3,
+      releases.map((release) => `${release}: exit 1\n  disagree: all are released`),
     ],
   ])('%s, which gives %i problems', (_, count, lines) => {
     const { released } = stepOf('exit: 0', ...lines);

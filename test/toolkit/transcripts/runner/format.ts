@@ -5,6 +5,7 @@
  *     $ bisim check Dial.tla --config Low.cfg
  *     exit: 1
  *     gaps: none
+ *     56a2622f: exit 1
  *     3d5b59af: exit 1
  *     e0f6f556: exit 0
  *       wrong: it did not evaluate the invariant
@@ -16,7 +17,7 @@
  */
 
 /** The releases that run every transcript, newest first. */
-export const releases = ['3d5b59af', 'e0f6f556'] as const;
+export const releases = ['56a2622f', '3d5b59af', 'e0f6f556'] as const;
 export type Release = (typeof releases)[number];
 
 /** What a script or a CI job can depend on. */

@@ -4,7 +4,8 @@
  *
  * Usage: npm run transcripts:record -- [--all] [TRANSCRIPT or FOLDER...]
  *
- * Without `--all`, it skips the transcripts whose inputs and commands have not changed.
+ * Without `--all`, a transcript whose inputs and commands have not changed runs only on the releases
+ * whose results it lacks.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
@@ -56,12 +57,13 @@ for (const path of targets.flatMap(transcriptsUnder)) {
   const name = relative('.', path);
   const transcript = parseTranscript(readFileSync(path, 'utf8'), name);
   const hash = hashOfInputs(path, transcript);
-  const hasEveryResult = transcript.steps.every(
-    ({ expected, released }) => !expected || releases.every((release) => release in released),
-  );
-  if (values.all === true || transcript.recordedInputs !== hash || !hasEveryResult) {
+  const isMissing = (release: Release): boolean =>
+    transcript.steps.some(({ expected, released }) => expected && !(release in released));
+  const isOutdated = values.all === true || transcript.recordedInputs !== hash;
+  const dueReleases = isOutdated ? releases : releases.filter(isMissing);
+  if (dueReleases.length > 0) {
     console.log(name);
-    for (const release of releases) await recordRelease(path, transcript, release);
+    for (const release of dueReleases) await recordRelease(path, transcript, release);
     transcript.recordedInputs = hash;
     writeFileSync(path, formatTranscript(transcript));
   }
