@@ -9,6 +9,8 @@ export const savedScheduleSchema = z.object({
   seed: count,
   /** Whether requests to a store took virtual time, although the binding gave them no duration. */
   timesRequests: z.boolean().optional(),
+  /** Whether the code was allowed to stop serving after the fault, so that the failure is another. */
+  mayStop: z.boolean().optional(),
   /** The picks that differ from simply continuing. `insteadOf` names the step that they displace. */
   decisions: z.array(z.object({ take: z.string(), insteadOf: z.string().optional() })),
 });

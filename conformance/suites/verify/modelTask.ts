@@ -51,6 +51,7 @@ import { plainError } from '../../results/problem.ts';
 import { isError, type Problem } from '../../results/problem.ts';
 import { originOf } from '../../results/failureOrigin.ts';
 import { introduced } from '../../results/model/searchProblem.ts';
+import { presumptionsOf } from '../../base/verdict/presumptions.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {
   readonly cache: Cache;
@@ -377,7 +378,8 @@ async function withResultCache(
     binding?.closure.opaque === undefined && hasLockfile(context.root) && isRepeatable(model);
   const code = [binding?.hash ?? '', basename(binding?.path ?? '')];
   const parts = ['on-code', key, ...code, context.environmentHash, String(context.seed)];
-  const cacheKey = hashParts([...parts, JSON.stringify(model.row)]);
+  const settings = JSON.stringify([model.row, presumptionsOf(context.gapPolicy)]);
+  const cacheKey = hashParts([...parts, settings]);
   const isReusable = (result: CodeResults): boolean =>
     [result.replayed, result.histories].every((each) => !each?.problems.length) &&
     negativeControlsOf(result).every(({ rejected }) => rejected) &&

@@ -209,7 +209,8 @@ export const scheduleGaps = {
       'repeated. If it sets `caller`, `timers`, `errors`, `refusals` or `results`, the faults ' +
       'of its stores count, but not those of their handles. The same holds for a store with ' +
       '`external: true`. Without `overlap.recovers`, the gap is also reported if a later call ' +
-      'hangs, throws or refuses without reaching the store, even a virtual day later. The gap ' +
+      'hangs, throws or refuses without reaching the store, even a virtual day later. That is a ' +
+      "violation instead with `strict: '0.4'`, and in a schedule that was saved for it. The gap " +
       'kills a code mutant, unless the unchanged code has it too.',
     strictSince: '0.3',
   },

@@ -2,8 +2,8 @@
  * Tests whether the code serves again after a fault that its process outlives.
  *
  * Code that stays stuck may have leaked a lock, or may have stopped on purpose, as a log does after a
- * failed fsync. Only the binding can tell, by `overlap.recovers`. A false claim of success is wrong
- * in either case.
+ * failed fsync. Only the user can tell (`SchedulePolicy.mustRecover`). A false claim of success is
+ * wrong in either case.
  */
 import { InjectedFault } from '../../../base/runtime/controller.ts';
 import { gap } from '../../../base/verdict/findings.ts';
@@ -36,6 +36,9 @@ export function isUnserved(call: ScheduledCall): boolean {
 }
 
 export class RecoveryCheck<S> {
+  /** Whether it has thrown a rejection only because the code must recover. */
+  hasRejectedStop = false;
+
   constructor(
     private readonly context: SearchContext<S>,
     private readonly runner: CallRunner<S>,
@@ -87,7 +90,8 @@ export class RecoveryCheck<S> {
     await runner.settle();
     if (call.hasPaused) return false;
     if (call.isRunning) {
-      if (policy.recovers === true) throw runner.hangError();
+      this.hasRejectedStop = policy.mustRecover;
+      if (this.hasRejectedStop) throw runner.hangError();
       this.noteStop(call, `${call.name} waits and never returns`);
       return true;
     }
@@ -95,7 +99,9 @@ export class RecoveryCheck<S> {
     const repeated = await this.run.callAlone(call.label);
     if (repeated.storeCalls > 0) return false;
     const summary = `${call.name} no longer reaches the store, even a day later`;
-    if (policy.recovers === true || [call, repeated].some((each) => this.claimsSuccess(each)))
+    const claimsSuccess = [call, repeated].some((each) => this.claimsSuccess(each));
+    this.hasRejectedStop = policy.mustRecover && !claimsSuccess;
+    if (policy.mustRecover || claimsSuccess)
       throw new RejectionError({ kind: 'forbidden', summary });
     this.noteStop(call, summary);
     return true;

@@ -26,13 +26,14 @@ export function serializeSchedule(
     readonly schedule?: SavedSchedule | undefined;
   },
 ): string {
-  const { seed, decisions, timesRequests } = schedule!;
+  const { seed, decisions, timesRequests, mayStop } = schedule!;
   const file = {
     schema,
     binding,
     description: `${kind}: ${summary}`,
     seed,
     timesRequests,
+    mayStop,
     decisions,
   };
   return `${JSON.stringify(file, undefined, 2)}\n`;

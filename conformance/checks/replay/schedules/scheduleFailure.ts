@@ -26,14 +26,15 @@ export function scheduleFailure<S>(
 ): ReplayFailure {
   const describer = new FailureDescriber(context, run);
   const hints = choiceHints(run);
+  const isStop = 'report' in mismatch ? hasStopped(run) : run.hasRejectedStop;
+  if (isStop && context.policy.recovers === undefined)
+    hints.push('if the code may stop serving after a fault, set `overlap: { recovers: false }`');
   if ('rejection' in mismatch && !context.policy.hasSpec)
     return hints.reduce(
       withHint,
       describer.describeRun(bareReport(mismatch.rejection), saved, path),
     );
   if (run.hasRetriedInVain) hints.push('a retry of the call does not repair this');
-  if ('report' in mismatch && context.policy.recovers === undefined && hasStopped(run))
-    hints.push('if the code may stop serving after a fault, set `overlap: { recovers: false }`');
   const failure =
     'report' in mismatch
       ? describer.describeRun(mismatch.report, saved, path)

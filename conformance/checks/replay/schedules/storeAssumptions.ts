@@ -37,9 +37,9 @@ export class StoreAssumptions<S> {
     const { policy, excuses } = this.context;
     const { run, failure } = result;
     if (run === undefined || failure === undefined) return result;
-    const { call, undeclared } = run.undeclaredChoice ?? {};
-    if (call && undeclared && !(undeclared.unlessSilent && this.isSilent(result, call))) {
-      const { name, next } = undeclared;
+    const choice = run.undeclaredChoice;
+    if (choice && policy.excusesChoice(choice, () => this.isSilent(result, choice.call))) {
+      const { name, next } = choice.undeclared!;
       excuses.countOnce(gap('undeclared-fault', failure.summary, { name, next }), '0.5');
       return { ...result, failure: undefined };
     }

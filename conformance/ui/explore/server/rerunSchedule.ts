@@ -1,5 +1,6 @@
 // Reruns the schedule of a saved failure on the current code, like `bisim replay --trace`.
 
+import { dirname } from 'node:path';
 import { errorText } from '../../../report/text/errorText.ts';
 import { problemText } from '../../../report/text/problemText.ts';
 import { warningsOf } from '../../../checks/replay/findings.ts';
@@ -9,24 +10,28 @@ import type { SavedSchedule } from '../../../results/schemas/schedule.ts';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import type { Rerun } from '../api.ts';
 import type { OpenModel } from './openModel.ts';
+import { presumptionsOf } from '../../../base/verdict/presumptions.ts';
+import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 
 const timeoutMs = 120_000;
 const memoryMb = 2_048;
 
 /** The code runs in a new worker thread, which sees every edit and can be stopped. */
 export async function rerunSchedule(
-  { seed, decisions, timesRequests }: SavedSchedule,
+  schedule: SavedSchedule,
   { files, target: { path } }: OpenModel,
   { signal, jar }: { readonly signal: AbortSignal; readonly jar: string | undefined },
 ): Promise<Rerun> {
   try {
     const options = { cache: cacheFolder('results'), timeoutMs, memoryMb, signal, jar };
-    const { target, settings } = await scheduleReplay(
-      files,
-      { seed, decisions, timesRequests },
-      options,
-    );
-    const run = await replay(target, { path, settings, signal, timeoutMs });
+    const { target, settings } = await scheduleReplay(files, schedule, options);
+    const presumptions = presumptionsOf(await readGapPolicy(dirname(path)));
+    const run = await replay(target, {
+      path,
+      settings: { ...settings, presumptions },
+      signal,
+      timeoutMs,
+    });
     if (run.verdict === 'ok')
       return { status: 'passes', note: warningsOf(run).map(problemText).join('\n') || undefined };
     const failure = run.failures[0];

@@ -1,0 +1,163 @@
+/** What the version of strictness and a saved failure demand of code whose binding does not say. */
+import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
+import type { OverlapOptions } from 'bisim';
+import { scratchTables } from 'bisim/dynamodb';
+import { describe, expect, it } from 'vitest';
+import type { Decision } from '../../../../conformance/base/runtime/scheduler.ts';
+import type { GapPolicy } from '../../../../conformance/base/verdict/gapPolicy.ts';
+import { replay } from '../../../../conformance/checks/replay/replay.ts';
+import { specFreeReplay } from '../../../../conformance/checks/replay/replayWithoutSpec.ts';
+import { serializeSchedule } from '../../../../conformance/checks/replay/schedules/savedSchedule.ts';
+import type { AnyRunningBinding } from '../../../../conformance/project/binding/loadBinding.ts';
+import type { SpecFreeBinding } from '../../../../conformance/project/binding/specFreeBinding.ts';
+import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
+import { SourceTree } from '../../base/userCode/sourceTree.ts';
+import { usersTable } from '../../examples/stores/dynamodb/shop.ts';
+
+async function search<S>(binding: SpecFreeBinding<S>, strict: GapPolicy['strict'] = false) {
+  return (await replayBinding(binding, { steps: 30, gaps: { strict } })).report;
+}
+
+async function repeat<S>(binding: SpecFreeBinding<S>, saved: string, gaps: GapPolicy = {}) {
+  const traces = [new SourceTree({ 'a.schedule.json': saved }).path('a.schedule.json')];
+  return (await replayBinding(binding, { traces, gaps })).report;
+}
+
+async function savedFailureOf<S>(...args: Parameters<typeof search<S>>): Promise<string> {
+  return serializeSchedule('a', (await search(...args)).failures[0]!);
+}
+
+/** Runs one call at a time, and keeps its lock after an error. */
+function leakingLock(work: () => Promise<unknown>): () => Promise<unknown> {
+  let free: Promise<unknown> = Promise.resolve();
+  return () => {
+    const done = free.then(work);
+    free = new Promise((release) => void done.then(release, () => undefined));
+    return done;
+  };
+}
+
+describe('code that stops after a fault', () => {
+  const counter = (
+    serve: typeof leakingLock,
+    overlap: OverlapOptions = {},
+    method = 'set',
+  ): SpecFreeBinding<{ row: object; set: () => unknown }> => ({
+    name: 'counter',
+    overlap,
+    stepMs: 50,
+    start(_constants, _initial, runtime) {
+      const row = { n: 0 };
+      const store = runtime.interleave({ [method]: async () => void (row.n = 1) });
+      return { row, set: serve(() => store[method]!()) };
+    },
+    actions: { Set: ({ set }) => set() },
+    observe: ({ row }) => ({ ...row }),
+  });
+  const stopping = counter(leakingLock);
+  const call = { take: 'Set' };
+  const fault = { take: 'Set: before set#1: fail', insteadOf: 'Set: before set#1' };
+  const released = (...decisions: Decision[]): string =>
+    JSON.stringify({ schema: 'bisim.schedule.1', seed: 1, decisions });
+
+  it.each([
+    [false, 'ok'],
+    [true, 'unknown'],
+    ['0.4', 'violation'],
+    ['0.5', 'unknown'],
+  ] as const)('with strict: %s, gets %s', async (strict, verdict) => {
+    expect((await search(stopping, strict)).verdict).toBe(verdict);
+  });
+
+  it('fails the schedule that a release saved for it, and names the declaration', async () => {
+    const { failures } = await repeat(stopping, released(call, fault));
+    expect(failures[0]?.text).toContain('recovers: false');
+  });
+
+  it.each([
+    ['has renamed its store call', 'violation', counter(leakingLock, {}, 'put')],
+    ['is repaired', 'ok', counter((work) => work)],
+    ['meets no faults', 'ok', counter(leakingLock, { faults: 0 })],
+    ['may stop', 'ok', counter(leakingLock, { recovers: false })],
+  ])('and %s gets %s from that schedule', async (_, verdict, binding) => {
+    expect((await repeat(binding, released(call, fault))).verdict).toBe(verdict);
+  });
+
+  it('fails its own saved failure at any strictness', async () => {
+    const saved = await savedFailureOf(stopping, '0.4');
+    expect((await repeat(stopping, saved, { strict: '0.5' })).verdict).toBe('violation');
+  });
+
+  it('passes the saved failures of other bugs', async () => {
+    const swallowing = counter((work) => () => work().catch(() => undefined));
+    expect((await repeat(stopping, await savedFailureOf(swallowing))).verdict).toBe('ok');
+    expect((await repeat(stopping, released(call))).verdict).toBe('ok');
+  });
+
+  it('fails its schedule although the time budget is spent', async () => {
+    const binding = stopping as unknown as AnyRunningBinding;
+    const schedules = [[call], [call, fault]].map((decisions) => ({ seed: 1, decisions }));
+    const { target, settings } = specFreeReplay(binding, {}, schedules);
+    const { signal } = new AbortController();
+    const request = { binding, signal, timeoutMs: 60_000, settings: { ...settings, budgetMs: 0 } };
+    expect((await replay(target, request)).verdict).toBe('violation');
+  });
+});
+
+describe("a failure after a store's choice", () => {
+  type Db = DynamoDBDocument;
+  const keys = ['ann', 'bob', 'cy'].map((name) => ({ name }));
+
+  function users(
+    serve: (db: Db) => () => Promise<unknown>,
+    mustSurvive: 'short-pages-under-limit'[] = [],
+  ): SpecFreeBinding<() => unknown> {
+    const tables = scratchTables({ tables: [usersTable], items: { users: keys }, mustSurvive });
+    return {
+      name: 'users',
+      overlap: { faults: 0 },
+      start: async (_constants, _initial, runtime) =>
+        serve(DynamoDBDocument.from(await tables.client(runtime))),
+      actions: { Clear: (action) => action() },
+    };
+  }
+
+  async function clear(db: Db, attempts: number, error?: string): Promise<void> {
+    let left: object[] = keys.map((Key) => ({ DeleteRequest: { Key } }));
+    for (let i = 0; i < attempts && left.length > 0; i += 1) {
+      const reply = await db.batchWrite({ RequestItems: { users: left } });
+      left = reply.UnprocessedItems?.['users'] ?? [];
+    }
+    if (left.length > 0 && error !== undefined) throw new Error(error);
+  }
+
+  const silent = users((db) => () => clear(db, 2));
+
+  it.each([true, '0.4'] as const)(
+    'is a later gap with strict: %s, even if silent',
+    async (strict) => {
+      const { failures, gaps } = await search(silent, strict);
+      expect(failures).toEqual([]);
+      expect(gaps).toContainEqual(
+        expect.objectContaining({ name: 'unprocessed-rounds', strictSince: '0.5' }),
+      );
+    },
+  );
+
+  it('stands once it is saved, until the call gives up openly', async () => {
+    const saved = await savedFailureOf(silent, '0.5');
+    expect((await repeat(silent, saved, { strict: '0.4' })).verdict).toBe('violation');
+    const throwing = users((db) => () => clear(db, 2, 'throttled'));
+    expect((await repeat(throwing, saved)).verdict).toBe('ok');
+  });
+
+  it('stands once it is saved, without `mustSurvive`', async () => {
+    const clearPage = (db: Db) => async () => {
+      const { Items } = await db.scan({ TableName: 'users', Limit: 10, ConsistentRead: true });
+      for (const Key of Items!) await db.delete({ TableName: 'users', Key });
+    };
+    const saved = await savedFailureOf(users(clearPage, ['short-pages-under-limit']));
+    expect(saved).toContain('short page under limit');
+    expect((await repeat(users(clearPage), saved)).verdict).toBe('violation');
+  });
+});
