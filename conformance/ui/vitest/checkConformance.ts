@@ -53,7 +53,7 @@ export async function checkConformance(
     );
   const settings = suiteSettings({ binding, options, timeoutMs: matcherWalksMs });
   // Under `.not`, the failure is not shown, so the spec is not needed to find its false guard.
-  const suite = { binding, timeoutMs, files: isNegated ? undefined : files };
+  const suite = { binding, timeoutMs, policy, files: isNegated ? undefined : files };
   const run = await inGuardedRun(binding, () =>
     replayInThisThread({ graph, facts }, suite, { settings, ...(signal && { signal }) }),
   );
