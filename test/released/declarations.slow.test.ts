@@ -7,7 +7,7 @@ import type { defineRunningBinding, RunningBinding } from '../../conformance/ind
 import { loadDeclarations, lostDeclarations } from './declaredTypes.ts';
 import { installation, repository, unpack } from './unpack.ts';
 
-const releases = ['a6af2f88', 'e0f6f556', '3d5b59af'];
+const releases = ['a6af2f88', 'e0f6f556', '3d5b59af', '56a2622f'];
 const folder = installation();
 const [before, after] = [join(folder, 'before.d.ts'), join(folder, 'after.d.ts')];
 

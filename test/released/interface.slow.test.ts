@@ -20,7 +20,7 @@ function acceptsMore(current: string, released: string): boolean {
   );
 }
 
-describe.each(['8fc4b4c', '8e5fea97', 'a6af2f88', 'e0f6f556', '3d5b59af'])(
+describe.each(['8fc4b4c', '8e5fea97', 'a6af2f88', 'e0f6f556', '3d5b59af', '56a2622f'])(
   'release %s',
   (release) => {
     const releasedInterface = JSON.parse(

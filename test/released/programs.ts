@@ -16,9 +16,16 @@ export const currentBuild = 'today';
 export const lastWithoutPins = 'bf46e92';
 /** Oldest first. The two versions between `firstRelease` and `lastWithoutPins` write formats 1 and 3. */
 export const versions = [firstRelease, '2426dc2', '1b712dc', lastWithoutPins, currentBuild];
-export const lastRelease = '3d5b59af';
+export const lastRelease = '56a2622f';
 /** The releases after the first, oldest first. They all write the same formats. */
-export const laterReleases = ['7fb73b65', '8e5fea97', 'a6af2f88', 'e0f6f556', lastRelease];
+export const laterReleases = [
+  '7fb73b65',
+  '8e5fea97',
+  'a6af2f88',
+  'e0f6f556',
+  '3d5b59af',
+  lastRelease,
+];
 
 /** False for a version that must be built from Git history, in a shallow clone or a source archive. */
 export function isAvailable(version: string): boolean {

@@ -11,6 +11,7 @@ import { deferredIf, isLong } from '../tier.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 import { hasToolchain } from '../toolkit/toolchains.ts';
 import { installation, repository, unpack } from './unpack.ts';
+import { lastRelease } from './programs.ts';
 
 type Result = [project: string, command: string, exitCode: number, ...gapIds: string[]];
 
@@ -39,8 +40,9 @@ const resultsByRelease: Record<string, readonly Result[]> = {
     ['cluster', 'fuzz needsAll.ts --trace saved', 1],
     ['cluster-python', 'fuzz --steps 3000', 0, 'unchecked-rule'],
   ],
-  // Its further projects take 40 CPU seconds, and differ little from those of e0f6f556.
+  // Their further projects take 40 CPU seconds for each release, and differ little from those of e0f6f556.
   '3d5b59af': [lockResult, ...(isLong ? furtherResults : [])],
+  '56a2622f': [lockResult, ...(isLong ? furtherResults : [])],
 };
 
 const isPython = (project: string): boolean => project.endsWith('python');
@@ -66,7 +68,7 @@ describe.each(Object.entries(resultsByRelease))('a project of %s', (release, res
 
   it.skipIf(!hasJava).for(results)(
     'keeps its result: %s, %s',
-    deferredIf(release === 'e0f6f556'),
+    deferredIf(release !== lastRelease),
     async ([project, command, expectedCode, ...gapIds], { skip }) => {
       skip(isPython(project) && !hasToolchain('python'));
       const adapter = isPython(project) ? ['--exec', 'python3 adapter/main.py'] : [];

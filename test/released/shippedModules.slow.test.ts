@@ -21,7 +21,7 @@ function namesOnlyIn(one: ShippedModules, other: ShippedModules, module: string)
   return [...allNamesOf(module, one)].filter((name) => !others.has(name));
 }
 
-describe.each(['e0f6f556', '3d5b59af'])('each module of release %s', (release) => {
+describe.each(['e0f6f556', '3d5b59af', '56a2622f'])('each module of release %s', (release) => {
   const released = modulesOf(release);
   const inEachModule = (namesOf: (module: string) => string[]): string[] =>
     Object.keys(released).flatMap((module) => namesOf(module).map((name) => `${module}: ${name}`));

@@ -1,6 +1,6 @@
 /**
  * A release's folder has a sample of each stored format that it added, as that release wrote it.
- * The transcripts of the topic `stored` also run commands on those of `3d5b59af/`.
+ * The transcripts of the topic `stored` also run commands on those of `3d5b59af/` and `56a2622f/`.
  */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,6 +16,7 @@ import { latestBatch } from '../../src/storage/items/batchChain.ts';
 import { diskEngine } from '../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../src/storage/items/itemStore.ts';
 import { unpackRecording } from '../triad/process/savedRecording.ts';
+import { scenarioFileSchema } from '../../conformance/results/schemas/scenario.ts';
 
 const samples = join(import.meta.dirname, 'a6af2f88');
 
@@ -63,9 +64,16 @@ it.each([
   '../e0f6f556/change.schedule.json',
   '../3d5b59af/schedules/callback.schedule.json',
   '../3d5b59af/schedules/choice.schedule.json',
+  '../56a2622f/timed.schedule.json',
 ])('reads every decision of %s', (name) => {
-  const { seed, decisions } = jsonOf(name);
-  expect(readSchedule(name, samples)).toEqual({ seed, decisions });
+  const { seed, decisions, timesRequests } = jsonOf(name);
+  expect(readSchedule(name, samples)).toEqual({ seed, decisions, timesRequests });
+});
+
+// Only its `directory`, which was absolute, has been edited.
+it('reads a saved failure whose model came from flags', () => {
+  const saved = jsonOf('../56a2622f/flags.scenario.json');
+  expect(scenarioFileSchema.parse(saved)).toMatchObject(saved);
 });
 
 it('reads which recorded guards forbid a step', () => {

@@ -19,8 +19,9 @@ import type { EndpointProcess } from '../triad/process/endpointProcess.ts';
 import { startProcessRegion } from '../triad/process/processRegion.ts';
 import type { ProcessRegion } from '../triad/process/processRegion.ts';
 import { unpack } from './unpack.ts';
+import { deferredIf } from '../tier.ts';
 
-const releases = ['8e5fea97', 'e0f6f556', '3d5b59af'];
+const releases = ['8e5fea97', 'e0f6f556', '3d5b59af', '56a2622f'];
 const TableName = 'orders';
 const waitOptions = { timeout: 120_000, interval: 250 };
 
@@ -57,7 +58,15 @@ it.each(releases)(
   },
 );
 
-describe.each(releases)('the running region of %s', { timeout: 300_000 }, (release) => {
+// The releases between the first and the last write the same formats.
+for (const release of releases) {
+  const isBetween = release !== releases[0] && release !== releases.at(-1);
+  describe(`the running region of ${release}`, { ...deferredIf(isBetween), timeout: 300_000 }, () =>
+    testRunningRegion(release),
+  );
+}
+
+function testRunningRegion(release: string): void {
   let region: ProcessRegion;
   let endpoint: EndpointProcess;
   let db: DynamoDB;
@@ -126,4 +135,4 @@ describe.each(releases)('the running region of %s', { timeout: 300_000 }, (relea
       expect(restored).toEqual(['a paid', 'b paid', 'c open', 'd open']);
     }, waitOptions);
   });
-});
+}
