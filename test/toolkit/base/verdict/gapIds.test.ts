@@ -51,11 +51,14 @@ it('gives a version of strictness to exactly the kinds that 0.3.0 lacks', () => 
   expect(wrong).toEqual([]);
 });
 
-it('gives the next version of strictness to exactly the kinds that 0.4.0 lacks', () => {
-  const releasedIds = idsOf('3d5b59af');
+it.each([
+  ['3d5b59af', ['0.5', '0.6']],
+  ['56a2622f', ['0.6']],
+])('gives exactly the kinds that %s lacks a version of strictness among %j', (release, later) => {
+  const releasedIds = idsOf(release);
   const wrong = allKinds.filter(
-    ([id, { isFatal, strictSince }]) =>
-      !isFatal && releasedIds.includes(id) === (strictSince === '0.5'),
+    ([id, { isFatal, strictSince = '' }]) =>
+      !isFatal && releasedIds.includes(id) === later.includes(strictSince),
   );
   expect(wrong).toEqual([]);
 });

@@ -107,7 +107,7 @@ describe('a fatal gap that rests on a guess', () => {
 });
 
 it.each(['0.9', '0.4.0', 0.4, 'true'])('refuses strict: %j, and lists the versions', (strict) => {
-  const known = "false, true and the strings '0.3', '0.4', '0.5'";
+  const known = "false, true and the strings '0.3', '0.4', '0.5', '0.6'";
   expect(() => gapPolicySchema.parse({ strict })).toThrow(known);
   expect(() => rejectInvalidOptions('verify', { gaps: { strict } })).toThrow(known);
   expect(() => conclude(passWith(), { strict } as never)).toThrow(known);
