@@ -108,4 +108,7 @@ function sortKeys(exports: ModuleExports): void {
     const descriptor = Object.getOwnPropertyDescriptor(exports, name)!;
     if (Reflect.deleteProperty(exports, name)) Object.defineProperty(exports, name, descriptor);
   }
+  // After a deletion, V8 keeps the object as a dictionary, which slows every call of an export. It
+  // undoes that for a prototype whose names are enumerated.
+  for (const _ in Object.create(exports)) break;
 }
