@@ -9,7 +9,8 @@ import { withoutOwnScheme } from './scriptUrl.ts';
 
 const frame = /^\s+at (?:async )?(?:.*\()?(.+):(\d+):\d+\)?$/gm;
 /** The frames of Node, and of Bisim wherever it is installed. */
-const toolkitFile = /^node:|[\\/](conformance[\\/](base|checks)|dist[\\/]bundle)[\\/]/;
+const toolkitFile =
+  /^node:|[\\/](conformance[\\/](base|checks)|dist[\\/](bundle|src[\\/]main[\\/]dynamodb))[\\/]/;
 const libraryFile = /[\\/]node_modules[\\/]/;
 
 export interface CallSite {
