@@ -4,15 +4,22 @@ import { resolve } from 'node:path';
 import { z } from 'zod';
 import { requireFile } from '../../../project/config/specFiles.ts';
 import { savedScheduleSchema, type SavedSchedule } from '../../../results/schemas/schedule.ts';
+import type { Decision } from '../../../base/runtime/scheduler.ts';
 import { decodeText } from '../../../base/io/textEncoding.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 
 export const scheduleExtension = '.schedule.json';
 
 const schema = 'bisim.schedule.1';
-const fileSchema = savedScheduleSchema.extend({ schema: z.literal(schema) });
+const fileSchema = savedScheduleSchema.extend({
+  schema: z.literal(schema),
+  description: z.unknown().optional(),
+});
 const bytesMax = 16 << 20;
 const hint = 'Pass a file that bisim replay --save or bisim fuzz --save wrote.';
+
+/** A fault that the process outlives. */
+export const isSurvivedFault = ({ take }: Decision): boolean => /: (fail|timeout)$/.test(take);
 
 export function serializeSchedule(
   binding: string,
@@ -57,9 +64,18 @@ export function readSchedule(file: string, from: string): SavedSchedule {
   return parseSchedule(json, file);
 }
 
+/** How the files up to 0.5.0 describe a failure other than a stop. This wording is a part of their format. */
+const otherFailure = /^(forbidden|missing|threw): (?!.* no longer reaches the store)/;
+
+/** Migrates a file from before `mayStop`. To stop after the fault may be the very repair of another bug. */
+function withMayStop(schedule: SavedSchedule, description: unknown): SavedSchedule {
+  if (schedule.mayStop !== undefined || !schedule.decisions.some(isSurvivedFault)) return schedule;
+  return otherFailure.test(String(description)) ? { ...schedule, mayStop: true } : schedule;
+}
+
 export function parseSchedule(json: unknown, name: string): SavedSchedule {
   const { data, error } = fileSchema.safeParse(json);
-  if (data !== undefined) return savedScheduleSchema.parse(data);
+  if (data !== undefined) return withMayStop(savedScheduleSchema.parse(data), data.description);
   const { path, message } = error.issues[0]!;
   return reject(name, `${path.join('.') || 'the file'}: ${message}`);
 }

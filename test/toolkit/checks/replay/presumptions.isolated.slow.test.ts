@@ -90,7 +90,10 @@ describe('code that stops after a fault', () => {
 
   it('passes the saved failures of other bugs', async () => {
     const swallowing = counter((work) => () => work().catch(() => undefined));
-    expect((await repeat(stopping, await savedFailureOf(swallowing))).verdict).toBe('ok');
+    const saved = await savedFailureOf(swallowing);
+    expect((await repeat(stopping, saved)).verdict).toBe('ok');
+    const asOfRelease = JSON.stringify({ ...JSON.parse(saved), mayStop: undefined });
+    expect((await repeat(stopping, asOfRelease)).verdict).toBe('ok');
     expect((await repeat(stopping, released(call))).verdict).toBe('ok');
   });
 
