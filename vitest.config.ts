@@ -33,13 +33,13 @@ const built: Plugin = {
 /** Tools and the case studies' libraries are installed under `test/`, and some of them ship their tests. */
 const installed = '/node_modules/';
 
-/** The inputs of transcripts are users' projects, which may have tests of their own. */
-const transcriptInputs = 'test/toolkit/transcripts/cases/';
+/** The pairs and the inputs of transcripts are users' projects, which may have tests of their own. */
+const usersProjects = ['test/released/pairs/', 'test/toolkit/transcripts/cases/'];
 
 const testFiles = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
   .map((name) => `test/${withSlashes(name)}`)
   .filter((path) => path.endsWith('.test.ts') && !path.includes(installed))
-  .filter((path) => !path.startsWith(transcriptInputs));
+  .filter((path) => !usersProjects.some((folder) => path.startsWith(folder)));
 
 const inToolkit = /^test\/(toolkit|case-studies)\//;
 

@@ -10,13 +10,8 @@ import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 import { hasToolchain } from '../toolkit/toolchains.ts';
-import { installation, repository, unpack } from './unpack.ts';
-
-const scripts: Record<string, string[]> = {
-  bisim: [join(repository, 'dist/conformance/cli.js')],
-  vitest: [join(repository, 'node_modules/vitest/vitest.mjs')],
-  node: [],
-};
+import { commandScripts } from './packages.ts';
+import { installation, unpack } from './unpack.ts';
 
 const archives = ['a6af2f88/programs', 'e0f6f556/programs', 'e0f6f556/affectedPrograms'];
 
@@ -32,7 +27,9 @@ describe.skipIf(!hasJava || !hasToolchain('python')).each(archives)(
         const cwd = join(folder, name);
         for (const command of readFileSync(join(cwd, 'commands'), 'utf8').trim().split('\n')) {
           const [program = '', ...args] = command.split(' ');
-          const { exitCode, all } = await execa(process.execPath, [...scripts[program]!, ...args], {
+          if (program !== 'node')
+            args.unshift(join(folder, 'node_modules', commandScripts[program]!));
+          const { exitCode, all } = await execa(process.execPath, args, {
             cwd,
             reject: false,
             all: true,

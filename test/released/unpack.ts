@@ -1,9 +1,10 @@
 /** Unpacks what a release wrote into a folder where `bisim` is the current build. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
+import { linkPackages } from './packages.ts';
 
 export const repository = join(import.meta.dirname, '../..');
 
@@ -11,10 +12,7 @@ export const repository = join(import.meta.dirname, '../..');
 export function installation(): string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'bisim-released-')));
   afterAll(() => rmSync(folder, { recursive: true }));
-  mkdirSync(join(folder, 'node_modules'));
-  for (const name of readdirSync(join(repository, 'node_modules')))
-    if (!name.startsWith('.'))
-      symlinkSync(join(repository, 'node_modules', name), join(folder, 'node_modules', name));
+  linkPackages(repository, folder);
   symlinkSync(repository, join(folder, 'node_modules/bisim'));
   return folder;
 }

@@ -21,7 +21,8 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
 describe('the test files', () => {
   const allFiles = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('.test.ts') && !/node_modules|transcripts\/cases/.test(path))
+    .filter((path) => path.endsWith('.test.ts'))
+    .filter((path) => !/node_modules|released\/pairs\/|transcripts\/cases/.test(path))
     .map((path) => `test/${path}`)
     .sort();
 

@@ -44,6 +44,8 @@ export function readRepository(root: string): FileSet {
   const files = new Map<string, string>();
   for (const path of paths.sort()) {
     if (!/\.(tsx?|js|tla|cfg|json|md|txt|mjs|py|go|rs|java|[ch]|transcript)$/.test(path)) continue;
+    // These are users' projects, with the index files, aliases and packages that the rules forbid here.
+    if (path.startsWith('test/released/pairs/')) continue;
     const text = readIfExists(join(root, path));
     if (text !== undefined) files.set(path, text);
   }

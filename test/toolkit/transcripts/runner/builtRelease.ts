@@ -3,10 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../../../../conformance/base/cache/cacheFolder.ts';
-import type { Release } from './format.ts';
 
 /** Returns the folder of the build, which is kept in the cache. */
-export function builtRelease(release: Release): string {
+export function builtRelease(release: string): string {
   const folder = join(cacheFolder('releases'), release);
   const mark = join(folder, '.built');
   if (!existsSync(mark)) {

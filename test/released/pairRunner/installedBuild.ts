@@ -1,0 +1,123 @@
+/** Runs the scripts of pairs in a temporary folder, in which one build is installed as `bisim`. */
+import { once } from 'node:events';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { delimiter, dirname, join } from 'node:path';
+import { execa } from 'execa';
+import { hasPostgres, startPostgres } from '../../../bench/postgres/server.ts';
+import { testJar } from '../../toolkit/tlcPresent.ts';
+import { commandScripts, linkPackages } from '../packages.ts';
+import { writeProject, type Pair, type Variant } from './pair.ts';
+import { runnerOf, verdictOf, type Verdict } from './verdict.ts';
+
+export interface InstalledBuild {
+  /** Returns a new folder with one version of the pair. */
+  project(pair: Pair, variant: Variant): string;
+  run(script: string, project: string): Promise<{ exitCode?: number; all: string }>;
+  /** Runs the script `test`. */
+  judge(pair: Pair, variant: Variant): Promise<{ result: Verdict; output: string }>;
+  close(): Promise<void>;
+}
+
+/** Budgets are counted in steps, so this limit only ends a program that hangs. */
+export const scriptMs = 600_000;
+
+const repository = join(import.meta.dirname, '../../..');
+
+/** Copies the build, because Vitest and Jest would transform a linked package as if it were the user's code. */
+function install(build: string, folder: string): void {
+  const modules = join(folder, 'node_modules');
+  for (const path of ['package.json', 'dist', 'conformance/index.cjs']) {
+    if (!existsSync(join(build, path))) continue;
+    cpSync(join(build, path), join(modules, 'bisim', path), {
+      recursive: true,
+      preserveTimestamps: true,
+      filter: (file) => !file.endsWith('.map'),
+    });
+  }
+  linkPackages(build, folder);
+  // A release's build lacks the tools, such as Jest and Kysely.
+  linkPackages(repository, folder);
+  mkdirSync(join(modules, '.bin'));
+  for (const [command, script] of Object.entries(commandScripts)) {
+    const text = `#!/bin/sh\nexec node "${join(modules, script)}" "$@"\n`;
+    writeFileSync(join(modules, '.bin', command), text, { mode: 0o755 });
+  }
+}
+
+export async function installBuild(build: string): Promise<InstalledBuild> {
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'bisim-pairs-')));
+  install(build, folder);
+  mkdirSync(join(folder, 'tmp'));
+  const postgres = hasPostgres ? await startPostgres() : undefined;
+  const aws = createServer((_request, response) => response.writeHead(400).end());
+  await once(aws.listen(0, '127.0.0.1'), 'listening');
+  // Nothing else is inherited, so that a program sees the same under Vitest as when it was recorded.
+  const env = {
+    PATH: [join(folder, 'node_modules/.bin'), dirname(process.execPath), process.env['PATH']].join(
+      delimiter,
+    ),
+    HOME: folder,
+    TMPDIR: join(folder, 'tmp'),
+    NO_COLOR: '1',
+    JAVA_HOME: process.env['JAVA_HOME'],
+    TLA2TOOLS_JAR: (await testJar()).path,
+    BISIM_CACHE: join(folder, 'cache'),
+    BISIM_JRE: 'off',
+    BISIM_COMMUNITY: 'off',
+    POSTGRES_URL: postgres?.url,
+    // If a build fails to redirect an application's own client, that client still reaches only these servers.
+    DATABASE_URL: postgres?.url,
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${(aws.address() as AddressInfo).port}`,
+    AWS_ACCESS_KEY_ID: 'test',
+    AWS_SECRET_ACCESS_KEY: 'test',
+    AWS_EC2_METADATA_DISABLED: 'true',
+  };
+  const reportOf = (project: string): string => `${project}.json`;
+
+  const installed: InstalledBuild = {
+    project(pair, variant) {
+      const project = mkdtempSync(join(folder, `${variant}-`));
+      writeProject(pair, variant, project);
+      return project;
+    },
+    // With `exec`, the time limit ends the program, and not only its shell.
+    run: (script, project) =>
+      execa('sh', ['-c', `exec env ${script}`], {
+        cwd: project,
+        env: { ...env, REPORT: reportOf(project) },
+        extendEnv: false,
+        stdin: 'ignore',
+        timeout: scriptMs,
+        reject: false,
+        all: true,
+      }),
+    async judge(pair, variant) {
+      const project = installed.project(pair, variant);
+      const { command, flags, read } = runnerOf(pair.scripts.test);
+      const script = pair.scripts.test.replace(command, (text) => `${text} ${flags}`);
+      const { exitCode, all } = await installed.run(script, project);
+      const report = existsSync(reportOf(project)) ? readFileSync(reportOf(project), 'utf8') : '';
+      const findings = report === '' ? undefined : read(report);
+      const output = [pair.scripts.test, all, ...(findings?.errors ?? [])].join('\n');
+      return { result: verdictOf(exitCode, findings), output };
+    },
+    async close() {
+      await postgres?.stop();
+      await once(aws.close(), 'close');
+      rmSync(folder, { recursive: true });
+    },
+  };
+  return installed;
+}

@@ -1,0 +1,1 @@
+process.env['MIN_ON_CALL'] = '1';

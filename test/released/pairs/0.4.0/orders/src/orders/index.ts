@@ -1,0 +1,2 @@
+export * from './order.model';
+export { cancel, pay, ship } from './transitions';

@@ -1,0 +1,1 @@
+export default { transform: {}, setupFilesAfterEnv: ['./jest.setup.js'] };

@@ -1,0 +1,1 @@
+CREATE TABLE wallets (owner text PRIMARY KEY, cents integer NOT NULL);

@@ -1,0 +1,1 @@
+process.env.CARTS_TABLE = 'carts-test';

@@ -1,0 +1,1 @@
+export default { gaps: { strict: '0.5' } };

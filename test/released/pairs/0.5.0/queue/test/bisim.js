@@ -1,0 +1,5 @@
+const { assertOk, verify } = require('bisim');
+
+it('bisim', async () => {
+  assertOk(await verify());
+});

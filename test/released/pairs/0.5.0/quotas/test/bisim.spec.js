@@ -1,0 +1,5 @@
+const { assertOk, verify } = require('bisim');
+
+test('bisim', async () => {
+  assertOk(await verify());
+});

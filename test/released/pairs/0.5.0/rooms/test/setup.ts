@@ -1,0 +1,4 @@
+import { afterAll } from 'vitest';
+import { pool } from '@/db';
+
+afterAll(() => pool.end());

@@ -1,0 +1,5 @@
+export const enum Page {
+  Address = 1,
+  Payment,
+  Review,
+}
