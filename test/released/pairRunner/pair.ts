@@ -4,13 +4,22 @@
  *
  *   package.json   The script `test` gives the verdict. `baseline` and `save` are optional.
  *   pair.json      The kinds of the pair, and the edit that makes the broken version.
+ *   _tsconfig.json Becomes `tsconfig.json`. It may have options that our linter rejects, such as `baseUrl`.
  *   written/       What the release wrote: `baseline` on the correct version, `save` on the broken one.
  *   recorded.json  What that release and the later ones said.
  *
  * Only `record.ts` writes the last two.
  */
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Verdict } from './verdict.ts';
 
@@ -77,6 +86,8 @@ export function writeProject({ name, folder, bug }: Pair, variant: Variant, targ
   const filter = (path: string): boolean =>
     !['pair.json', 'recorded.json', 'written'].includes(relative(folder, path));
   cpSync(folder, target, { recursive: true, filter });
+  const tsconfig = join(target, '_tsconfig.json');
+  if (existsSync(tsconfig)) renameSync(tsconfig, join(target, 'tsconfig.json'));
   const written = join(folder, 'written');
   if (existsSync(written)) cpSync(written, target, { recursive: true });
   if (variant === 'correct') return;
