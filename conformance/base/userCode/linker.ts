@@ -73,13 +73,13 @@ export function linkModule(
   const namespace = reexports && new ModuleNamespace(module.exports, reexports, findLoaded);
   return {
     load: async (specifier) => {
-      namespace?.beforeImport();
+      namespace?.beforeImport(specifier);
       const { exports } = await load(specifier, requiredImports !== 'none');
       namespace?.afterImport(specifier, exports as ModuleExports);
       return { exports };
     },
     loadSync: (specifier) => {
-      namespace?.beforeImport();
+      namespace?.beforeImport(specifier);
       const exports = withDefaultExport(require(specifier), specifier);
       namespace?.afterImport(specifier, exports as ModuleExports);
       return { exports };

@@ -22,12 +22,18 @@ export type ModuleExports = Record<string, unknown>;
 export type FindLoaded = (specifier: string) => ModuleExports | undefined;
 
 const namespaceByExports = new WeakMap<object, ModuleNamespace>();
+/** The modules that are loading the source of an `export *` which has not begun to run, with its specifier. */
+const awaitedStars = new Map<ModuleNamespace, string>();
 
 export class ModuleNamespace {
   readonly #exports: ModuleExports;
   readonly #reexports: Reexports;
   readonly #findLoaded: FindLoaded;
   readonly #importBySpecifier = new Map<string, ModuleExports>();
+  /** The source of each name that comes from an `export *`. */
+  readonly #starByName = new Map<string, ModuleExports>();
+  /** The names that so far only lead back here. Without a placeholder, the compiled code would copy them. */
+  readonly #reservedNames = new Set<string>();
   /** The modules that have an `export *` from this one. */
   readonly #dependants = new Set<ModuleNamespace>();
   #phase: 'declaring' | 'running' | 'done' = 'declaring';
@@ -39,9 +45,13 @@ export class ModuleNamespace {
     namespaceByExports.set(exports, this);
   }
 
+  beforeImport(specifier: string): void {
+    if (this.#phase === 'declaring') this.#link();
+    if (this.#reexports.starred.includes(specifier)) awaitedStars.set(this, specifier);
+  }
+
   /** By its first import, compiled code has declared those of its exports that are not types. */
-  beforeImport(): void {
-    if (this.#phase !== 'declaring') return;
+  #link(): void {
     this.#phase = 'running';
     for (const { name, specifier, member } of this.#reexports.named) {
       if (!Object.hasOwn(this.#exports, name)) continue;
@@ -54,10 +64,25 @@ export class ModuleNamespace {
       const source = this.#findLoaded(specifier);
       if (source !== undefined) this.#forwardAll(source);
     }
+    for (const [importer, specifier] of awaitedStars) {
+      const source = importer.#findLoaded(specifier);
+      if (source === undefined) continue;
+      awaitedStars.delete(importer);
+      importer.#forwardAll(source);
+    }
   }
 
   afterImport(specifier: string, source: ModuleExports): void {
+    awaitedStars.delete(this);
     this.#importBySpecifier.set(specifier, source);
+    for (const { name, member } of this.#reexports.named.filter(
+      (each) => each.specifier === specifier,
+    )) {
+      // A function stays the default of its module, and `mock.method` cannot replace an accessor.
+      const value = member === 'default' ? this.#exports[name] : undefined;
+      if (typeof value === 'function')
+        Object.defineProperty(this.#exports, name, { value, writable: true });
+    }
     if (this.#reexports.starred.includes(specifier)) this.#forwardAll(source);
   }
 
@@ -70,12 +95,14 @@ export class ModuleNamespace {
     return this.#importBySpecifier.get(specifier) ?? this.#findLoaded(specifier);
   }
 
-  /** Whether this module takes a name from `source`, which therefore must not take it from here. */
-  #takesFrom(source: ModuleExports, name: string): boolean {
-    return this.#reexports.named.some(
-      (each) =>
-        each.name === name && each.member === name && this.#sourceOf(each.specifier) === source,
-    );
+  /** Whether this module takes a name from `source`, directly or not, which therefore must not take it from here. */
+  #takesFrom(source: ModuleExports, name: string, seen = new Set<ModuleNamespace>()): boolean {
+    if (seen.has(this)) return false;
+    const named = this.#reexports.named.find((each) => each.name === name && each.member === name);
+    const next = named ? this.#sourceOf(named.specifier) : this.#starByName.get(name);
+    if (next === undefined || next === source) return next === source;
+    const namespace = namespaceByExports.get(next);
+    return namespace !== undefined && namespace.#takesFrom(source, name, seen.add(this));
   }
 
   #forward(name: string, read: () => unknown): void {
@@ -93,11 +120,23 @@ export class ModuleNamespace {
   #forwardAll(source: ModuleExports): void {
     const namespace = namespaceByExports.get(source);
     if (namespace !== undefined) namespace.#dependants.add(this);
-    const added = Object.keys(source)
-      .filter((name) => name !== 'default' && !Object.hasOwn(this.#exports, name))
-      .filter((name) => namespace === undefined || !namespace.#takesFrom(this.#exports, name));
+    const isFree = (name: string): boolean =>
+      !Object.hasOwn(this.#exports, name) || this.#reservedNames.has(name);
+    const offered = Object.keys(source).filter((name) => name !== 'default' && isFree(name));
+    const added: string[] = [];
+    for (const name of offered) {
+      if (namespace === undefined || !namespace.#takesFrom(this.#exports, name)) added.push(name);
+      else {
+        this.#reservedNames.add(name);
+        Object.defineProperty(this.#exports, name, { configurable: true });
+      }
+    }
     if (added.length === 0) return;
-    for (const name of added) this.#forward(name, () => source[name]);
+    for (const name of added) {
+      this.#reservedNames.delete(name);
+      this.#starByName.set(name, source);
+      this.#forward(name, () => source[name]);
+    }
     if (this.#phase === 'done') sortKeys(this.#exports);
     for (const dependant of this.#dependants) dependant.#forwardAll(this.#exports);
   }

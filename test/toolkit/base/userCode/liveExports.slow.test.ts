@@ -39,6 +39,20 @@ const programs: Readonly<Record<string, Modules>> = {
     ...cycle(`export * from './b.js'; export * from './a.js';`, `export { x } from './index.js';`),
     b: `export const x = 1;`,
   },
+  'nested index files': {
+    main: `import { twice, limit } from './index.js'; export const result = [twice, limit];`,
+    index: `export * from './models.js';`,
+    models: `export * from './base.js'; export * from './user.js';`,
+    base: `export const limit = 3;`,
+    user: `import { limit } from './index.js'; export const twice = 2 * limit;`,
+  },
+  'a name that returns through two index files': {
+    main: `import { x } from './index.js'; export const result = x;`,
+    index: `export * from './models.js'; export * from './base.js';`,
+    models: `export * from './user.js';`,
+    base: `export const x = 3;`,
+    user: `export { x } from './index.js';`,
+  },
   'a reassigned default': cycle(
     `import x, { change } from './a.js'; export { x, change };`,
     `let x = 1; export { x as default }; export function change() { [x] = [5]; return x++; }`,
@@ -93,6 +107,16 @@ const reexportedDefault = (result: string): Modules =>
 
 it('lets a binding replace a re-exported default', async () => {
   expect(await new SourceTree(reexportedDefault('(index.x = 2, index.x)')).result()).toBe(2);
+});
+
+it("lets Node's mock replace a re-exported default function", async () => {
+  const tree = new SourceTree({
+    'main.ts': `import { mock } from 'node:test'; import * as index from './index.js';
+      mock.method(index, 'send', () => 2); export const result = index.send();`,
+    'index.ts': `import send from './send.js'; export { send };`,
+    'send.ts': 'export default () => 1;',
+  });
+  expect(await tree.result()).toBe(2);
 });
 
 it.each([
