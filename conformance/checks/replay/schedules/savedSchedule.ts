@@ -64,8 +64,9 @@ export function readSchedule(file: string, from: string): SavedSchedule {
   return parseSchedule(json, file);
 }
 
-/** How the files up to 0.5.0 describe a failure other than a stop. This wording is a part of their format. */
-const otherFailure = /^(forbidden|missing|threw): (?!.* no longer reaches the store)/;
+/** How the files up to 0.5.0 describe a failure that cannot be a stop. This wording is a part of their format. */
+const otherFailure =
+  /^(forbidden|missing): (?!.* (no longer reaches the store|unlike in a sequential run))/;
 
 /** Migrates a file from before `mayStop`. To stop after the fault may be the very repair of another bug. */
 function withMayStop(schedule: SavedSchedule, description: unknown): SavedSchedule {

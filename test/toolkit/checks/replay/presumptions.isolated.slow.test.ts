@@ -83,6 +83,17 @@ describe('code that stops after a fault', () => {
     expect((await repeat(binding, released(call, fault))).verdict).toBe(verdict);
   });
 
+  it.each([
+    'forbidden: after a store call of Set failed, Set no longer reaches the store, even a day later',
+    'no-answer: after a store call of Set failed, Set waits and never returns',
+    'threw: a store call of Set failed, and Set threw: busy, unlike in a sequential run',
+    'forbidden: a store call of Set failed, and Set returned "busy", unlike in a sequential run',
+    'the bug of last March',
+  ])('fails a released schedule with the description "%s"', async (description) => {
+    const saved = JSON.stringify({ ...JSON.parse(released(call, fault)), description });
+    expect((await repeat(stopping, saved)).verdict).toBe('violation');
+  });
+
   it('fails its own saved failure at any strictness', async () => {
     const saved = await savedFailureOf(stopping, '0.4');
     expect((await repeat(stopping, saved, { strict: '0.5' })).verdict).toBe('violation');
