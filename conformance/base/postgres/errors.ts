@@ -2,6 +2,7 @@
 import { EnvironmentError } from '../errors/environmentError.ts';
 import { UsageError } from '../errors/usageError.ts';
 import { storeHostKey, type StoreHost } from '../runtime/storeHost.ts';
+import { withoutPasswords } from '../text/withoutPasswords.ts';
 
 export const usageError = (message: string, next: string): UsageError =>
   new UsageError('database', message, next);
@@ -16,7 +17,7 @@ export const isAdapterError = (error: unknown): error is UsageError | Environmen
 export function messageOf(error: unknown): string {
   // oxlint-disable-next-line typescript/no-useless-default-assignment -- anything may have been thrown
   const { message = '', code = String(error) } = Object(error) as NodeJS.ErrnoException;
-  return message === '' ? code : message;
+  return message === '' ? code : withoutPasswords(message);
 }
 
 /** The error for a statement of the adapter itself that failed. */

@@ -49,7 +49,7 @@ const codeAdvice =
 const importAdvice =
   'Pass the code the pool from `await database.pool(runtime)`, and begin this work in `start` or `schema`, not when its module is imported.';
 const schemaAdvice = 'Give the migrations the pool that `schema` receives, in place of a URL.';
-const runnerAdvice = `${importAdvice} If the statement is that of another test, give Bisim the path of the binding, which then runs in a process of its own.`;
+const runnerAdvice = `${importAdvice} If the statement is that of another test, give Bisim the path of a file that exports only this binding, which then runs in a process of its own.`;
 
 const noAnswer = (): Stop => ({ refusal: new Promise(() => undefined) });
 
@@ -130,7 +130,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
     trackOrigins();
     this.#watch().makeThorough(
       () => Boolean(currentHost() ?? this.#imports.getStore() ?? this.#migrations.getStore()),
-      () => currentHost() === undefined && thread.origins?.getStore() === undefined,
+      () => currentHost() === undefined && currentRun() === undefined,
     );
   }
 
@@ -268,7 +268,8 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
 
   /** In a thread of Bisim, the watchers were there before the code, and see every child. */
   #redirectEnvironment(target: ChildTarget | undefined): void {
-    if (currentRun() === undefined) return;
+    // An external store may read its address from the real object, after `const { env } = process`.
+    if (currentRun()?.hints.external !== false) return;
     if (this.environment !== undefined && this.environment.address === target?.address) return;
     this.environment?.restore();
     this.environment = new RedirectedEnvironment(target?.address);
@@ -282,7 +283,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
   #expectedCode(host: StoreHost): LoadedCode | undefined {
     const run = currentRun();
     if (run !== undefined)
-      return this.#codeByRun.get(run) ?? (run.mayHaveScratch ? this.#declared : undefined);
+      return this.#codeByRun.get(run) ?? (run.hints.postgres ? this.#declared : undefined);
     const code = this.#jobCode;
     if (code?.isDeclared !== true) return undefined;
     return host.hasExternalStore && code.sources.externalFiles().length > 0 ? undefined : code;
@@ -345,7 +346,8 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
   #interceptClose({ code }: Tenant, use: Use): Answer {
     const closing = thread.closings!.getStore()!;
     if (!closing.latest.hasExternalStore) return stop(closing, use);
-    if (this.#isOfExternalStore(use) || mayBeOfExternalStore(code, use)) return undefined;
+    // It may drop the database of its store, and must connect to another for that.
+    if (this.#externalDatabases.size > 0 || mayBeOfExternalStore(code, use)) return undefined;
     return allowOnlyReads(use, codeAdvice, stopperOf(closing, use));
   }
 
@@ -392,8 +394,10 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
     // It may clean up after an external store.
     if (closing !== undefined)
       return this.#externalDatabases.size > 0 ? undefined : { ...closing, mayRead: false };
-    // Outside an import, a job or a run starts only the toolkit's own children.
-    const isToolkit = this.#imports.getStore() === undefined && (thread.job ?? currentRun());
+    // A job or a run itself starts only the toolkit's own children.
+    const isJob = thread.job !== undefined && thread.origins?.getStore() === undefined;
+    const isToolkit =
+      this.#imports.getStore() === undefined && (isJob || currentRun() !== undefined);
     const tenant = isToolkit ? undefined : this.#backgroundTenant();
     return tenant?.code.isGuarded === true ? { ...tenant, mayRead: true } : undefined;
   }

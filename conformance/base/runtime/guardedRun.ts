@@ -9,8 +9,16 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { realTimers } from './realTimers.ts';
 import { commandScope, thread } from './storeHost.ts';
 
-/** Who began the running work: a run, or the call of a store that is declared as `external`. */
-export type WorkOrigin = GuardedRun | 'external';
+/** A call of a store that is declared as `external`. What outlasts it is background work. */
+interface ExternalCall {
+  isOpen: boolean;
+}
+
+/** Who began the running work. */
+export type WorkOrigin = GuardedRun | ExternalCall;
+
+/** The stores that a binding may have, as far as that shows before `start` asks for them. */
+export type StoreHints = Readonly<Record<'postgres' | 'dynamodb' | 'external', boolean>>;
 
 export interface RunListener {
   onResume(run: GuardedRun): void;
@@ -22,29 +30,31 @@ export interface RunListener {
 const lingerMs = 1_000;
 
 export class GuardedRun {
-  /** Whether the binding may have a scratch store, as far as that shows before `start` asks for it. */
-  readonly mayHaveScratch: boolean;
-  readonly #isNeeded: boolean;
+  readonly #readHints: (() => StoreHints) | undefined;
+  #hints: StoreHints | undefined;
   #error: Error | undefined;
   #mustLinger = false;
   /** A test that has timed out may still be running when the next one begins. */
   #activeParts = 0;
 
-  constructor(binding: object) {
-    const start: unknown = Reflect.get(binding, 'start');
-    this.#isNeeded = typeof start === 'function' && commandScope() === undefined;
-    // Another binding of the same test file may use only an external store, and empty that in `start`.
-    const source = String(start);
-    this.mayHaveScratch = /\.(pool|client)\s*\(/.test(source) || !/\bexternal\b/.test(source);
+  /** `readHints` is called only if its answer matters. It is absent for pure code, which has no store. */
+  constructor(readHints: (() => StoreHints) | undefined) {
+    this.#readHints = readHints;
+  }
+
+  get hints(): StoreHints {
+    return (this.#hints ??= this.#readHints!());
   }
 
   /** Runs a part of the run. Rejects if `fail` has been called, whatever `work` returns. */
   async during<T>(work: () => Promise<T>): Promise<T> {
-    if (!this.#isNeeded) return work();
+    if (this.#readHints === undefined || commandScope() !== undefined) return work();
     this.#resume();
     let result: T;
     try {
       result = await trackOrigins().run(this, work);
+    } catch (error) {
+      throw this.#error ?? error;
     } finally {
       if (this.#mustLinger)
         await new Promise((resolve) => realTimers.setTimeout(resolve, lingerMs));
@@ -86,25 +96,30 @@ export class GuardedRun {
   }
 }
 
-export function inGuardedRun<T>(binding: object, work: () => Promise<T>): Promise<T> {
-  const run = new GuardedRun(binding);
-  return run.during(work).finally(() => run.end());
-}
-
 /** Tracking slows down every promise of the thread, so it is off until somebody asks for it. */
 export const trackOrigins = (): AsyncLocalStorage<WorkOrigin> =>
   (thread.origins ??= new AsyncLocalStorage());
 
-/** Runs work that may use any database. */
-export const asExternalWork = <T>(work: () => T): T =>
-  thread.origins === undefined ? work() : thread.origins.run('external', work);
+/** Runs work that may use any database, until it returns or its promise settles. */
+export function asExternalWork<T>(work: () => T): T {
+  if (thread.origins === undefined) return work();
+  const call: ExternalCall = { isOpen: true };
+  const close = (): void => void (call.isOpen = false);
+  const result = thread.origins.run(call, work);
+  if (result instanceof Promise) result.then(close, close);
+  else close();
+  return result;
+}
 
-export const isExternalWork = (): boolean => thread.origins?.getStore() === 'external';
+export function isExternalWork(): boolean {
+  const origin = thread.origins?.getStore();
+  return origin !== undefined && 'isOpen' in origin && origin.isOpen;
+}
 
 /** The run that began the running work, if it is under way. */
 export function currentRun(): GuardedRun | undefined {
   const origin = thread.origins?.getStore();
-  return typeof origin === 'object' && thread.runs.has(origin) ? origin : undefined;
+  return [...thread.runs].find((run) => run === origin);
 }
 
 /** The runs that may have caused the running work. Any of them may have filled the buffer of a module. */

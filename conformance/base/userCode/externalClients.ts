@@ -7,7 +7,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';
-import { hostWithoutFiles } from './compiler/program.ts';
+import { hostWithoutFiles, libraryName, parseLibrary } from './compiler/program.ts';
 import { findNodes, parseSource, typescript, type TS } from './compiler/typescript.ts';
 import { filesOf } from './scratchCall.ts';
 
@@ -31,7 +31,8 @@ export function wrappersOfPostgres(
 function programOfSources(sources: readonly string[]): TS.Program {
   const host: TS.CompilerHost = {
     ...hostWithoutFiles,
-    getSourceFile: (path) => parseSource(path, readFileSync(path, 'utf8')),
+    getSourceFile: (path) =>
+      path === libraryName ? parseLibrary() : parseSource(path, readFileSync(path, 'utf8')),
     resolveModuleNameLiterals: (literals) =>
       literals.map((literal) => {
         const [path] = filesOf(literal);
@@ -39,7 +40,7 @@ function programOfSources(sources: readonly string[]): TS.Program {
         return { resolvedModule: { resolvedFileName: path, extension: extname(path) } };
       }),
   };
-  const options = { noLib: true, noResolve: true, allowJs: true, types: [] };
+  const options = { noResolve: true, allowJs: true, types: [] };
   return typescript().createProgram(sources, options, host);
 }
 
@@ -60,6 +61,13 @@ function importsClient(node: TS.Node): boolean {
   if (specifier === undefined || !ts.isStringLiteralLike(specifier)) return false;
   const isPackage = !specifier.text.startsWith('bisim/') && filesOf(specifier).length === 0;
   return isPackage && clientPackage.test(specifier.text);
+}
+
+/** Neither the member of an interface nor a built-in says anything about a value. */
+function hasValue(declaration: TS.Node): boolean {
+  const ts = typescript();
+  if (ts.isPropertySignature(declaration) || ts.isMethodSignature(declaration)) return false;
+  return declaration.getSourceFile().fileName !== libraryName;
 }
 
 class ValueFlow {
@@ -95,14 +103,8 @@ class ValueFlow {
     }
     if (ts.isBindingElement(node)) {
       const name = (node.propertyName ?? node.name).getText();
-      // Without a library, the checker does not know what `await import()` gives.
-      const [module] = findNodes(node.parent.parent, ts.isStringLiteralLike).flatMap(
-        (specifier) => this.#checker.getSymbolAtLocation(specifier) ?? [],
-      );
-      const member =
-        (module && this.#checker.tryGetMemberInModuleExports(name, module)) ??
-        this.#checker.getTypeAtLocation(node.parent).getProperty(name);
-      const others = member?.declarations?.filter((each) => each !== node) ?? [];
+      const member = this.#checker.getTypeAtLocation(node.parent).getProperty(name);
+      const others = member?.declarations?.filter((each) => each !== node && hasValue(each)) ?? [];
       return others.length > 0 ? others : [node.parent.parent];
     }
     const children: TS.Node[] = [];
@@ -118,10 +120,7 @@ class ValueFlow {
     const isAlias = symbol !== undefined && (symbol.flags & ts.SymbolFlags.Alias) !== 0;
     const target = isAlias ? this.#checker.getImmediateAliasedSymbol(symbol) : undefined;
     const declarations = [symbol, target].flatMap((each) => each?.declarations ?? []);
-    // The member of an interface says nothing about its value.
-    return declarations.filter(
-      (each) => !ts.isPropertySignature(each) && !ts.isMethodSignature(each),
-    );
+    return declarations.filter(hasValue);
   }
 
   #noteGivenValues(node: TS.Node): void {

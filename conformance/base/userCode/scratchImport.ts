@@ -14,12 +14,13 @@ const stringOrComment = /('[^'\n]*'|"[^"\n]*"|`[^`]*`)|\/\/.*|\/\*[^]*?\*\//g;
 
 const codeOf = (path: string): string => readFileSync(path, 'utf8').replace(stringOrComment, '$1');
 
-export function namesScratchDatabase(path: string): boolean {
-  const code = codeOf(path);
-  return /\bscratchDatabase\b/.test(code) && /['"`]bisim\/postgres['"`]/.test(code);
-}
+export const importsAdapter = (path: string, name: string): boolean =>
+  new RegExp(`['"\`]bisim/${name}['"\`]`).test(codeOf(path));
 
-function wrapsExternalStore(path: string): boolean {
+export const namesScratchDatabase = (path: string): boolean =>
+  importsAdapter(path, 'postgres') && /\bscratchDatabase\b/.test(codeOf(path));
+
+export function wrapsExternalStore(path: string): boolean {
   const code = codeOf(path);
   return /\bexternal['"]?\s*:\s*true\b/.test(code) && /\binterleave\b/.test(code);
 }
@@ -56,7 +57,10 @@ export function readSourceFacts(entries: readonly string[]): SourceFacts {
 /** Whether a binding has a scratch store or an external one, as far as its sources show. */
 export const usesDatabase = (entry: string): boolean =>
   sourcesOf(entry).some(
-    (path) => wrapsExternalStore(path) || /['"`]bisim\/(postgres|dynamodb)['"`]/.test(codeOf(path)),
+    (path) =>
+      wrapsExternalStore(path) ||
+      importsAdapter(path, 'postgres') ||
+      importsAdapter(path, 'dynamodb'),
   );
 
 /** The config, and those of its bindings of which it imports a module itself. Empty if there is nothing to guard. */

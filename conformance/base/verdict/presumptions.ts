@@ -13,15 +13,32 @@ export interface Presumptions {
   readonly isSilenceLoss: boolean;
   /** The order of a history's lines proves a violation, even if its times contradict that order. */
   readonly trustsLineOrder: boolean;
+  /** A filter of Vitest that only excludes tests was written for their titles of 0.4.0. */
+  readonly excludesByFormerTitles: boolean;
 }
 
 export function presumptionsOf(policy: GapPolicy = {}): Presumptions {
   switch (strictVersionOf(policy)) {
     case '0.3':
-      return { mustRecover: false, isSilenceLoss: false, trustsLineOrder: true };
+      return {
+        mustRecover: false,
+        isSilenceLoss: false,
+        trustsLineOrder: true,
+        excludesByFormerTitles: true,
+      };
     case '0.4':
-      return { mustRecover: true, isSilenceLoss: false, trustsLineOrder: true };
+      return {
+        mustRecover: true,
+        isSilenceLoss: false,
+        trustsLineOrder: true,
+        excludesByFormerTitles: true,
+      };
     default:
-      return { mustRecover: false, isSilenceLoss: true, trustsLineOrder: false };
+      return {
+        mustRecover: false,
+        isSilenceLoss: true,
+        trustsLineOrder: false,
+        excludesByFormerTitles: false,
+      };
   }
 }

@@ -1,5 +1,5 @@
 /** The library's mutation testing, whose errors have their evidence in their messages. */
-import { inGuardedRun } from '../../base/runtime/guardedRun.ts';
+import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import {
   isBoundModel,
   type BindingSource,

@@ -1,6 +1,6 @@
 /** `bisim replay` as a function of the library. */
 import { resolve } from 'node:path';
-import { inGuardedRun } from '../../base/runtime/guardedRun.ts';
+import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import {
   packGraph,
   unpackGraph,

@@ -5,7 +5,7 @@
  * their time limit.
  */
 import { UsageError } from '../../base/errors/usageError.ts';
-import { inGuardedRun } from '../../base/runtime/guardedRun.ts';
+import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import type { Binding } from '../../project/binding/binding.ts';
 import type { RunningBinding } from '../../project/binding/runningBinding.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';

@@ -1,6 +1,6 @@
 /** The work of the matcher `toConform`. It runs in the thread or the process that has the binding. */
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
-import { inGuardedRun } from '../../base/runtime/guardedRun.ts';
+import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import { withModelFindings } from '../../checks/replay/findings.ts';
 import { unknownOptionGaps } from '../../project/binding/fields.ts';
 import { problemText } from '../../report/text/problemText.ts';

@@ -1,7 +1,7 @@
 /** Replays saved failures and schedules, counterexamples, and traces of other tools on the code. */
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { inGuardedRun } from '../../base/runtime/guardedRun.ts';
+import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import type { AnyBinding, AnyRunningBinding } from '../../project/binding/loadBinding.ts';
 import { hasSpec, needsSpec } from '../../project/binding/specFreeBinding.ts';
 import { specFreeReplay } from '../../checks/replay/replayWithoutSpec.ts';

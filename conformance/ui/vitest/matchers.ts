@@ -23,6 +23,7 @@ import { GraphSystem } from '../../tla/transitions/graphSystem.ts';
 import { modelGraph } from './modelGraph.ts';
 import { stepFindings, traceFailure, traceSteps } from './traceSteps.ts';
 import { codeOfValue, policyOf, type CodeLocation, type TestedCode } from './testedCode.ts';
+import { defaultTimeoutMs } from './planSuite.ts';
 import { testFile } from './testFile.ts';
 
 interface MatcherResult {
@@ -31,8 +32,6 @@ interface MatcherResult {
 }
 
 type BindingUnderTest = AnyBinding | AnyRunningBinding;
-
-const defaultTimeoutMs = 120_000;
 
 const matcherResult = (failure: string | undefined, negatedMessage: string): MatcherResult => ({
   pass: failure === undefined,

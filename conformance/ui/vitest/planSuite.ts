@@ -21,6 +21,7 @@ import type { GoalSpec } from '../../tla/transitions/goals.ts';
 import { findStaleFiles, findGeneratedFilesOfSpec } from '../../checks/types/staleTypes.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { strictVersionOf, type GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { presumptionsOf } from '../../base/verdict/presumptions.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { assertModelPassed, modelGraph, modelTitle, type ModelGraph } from './modelGraph.ts';
 import {
@@ -96,8 +97,8 @@ export const defaultTimeoutMs = 120_000;
 
 export async function planSuite(code: TestedCode, options: SuiteOptions): Promise<SuitePlan> {
   const { binding } = code;
-  const plan = new SuitePlan(binding);
   const policy = options.gaps ?? (await policyOf(code));
+  const plan = new SuitePlan(binding, presumptionsOf(policy));
   const gaps = [
     ...unknownOptionGaps('conformanceSuite', options, optionNames),
     ...reportUncheckedHistories(plan, binding, options),

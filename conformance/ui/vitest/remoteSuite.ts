@@ -66,7 +66,7 @@ export class RemoteSuite implements RunnableSuite {
       throw new UsageError(
         'histories',
         'a model object in `histories` cannot be sent to the process of the binding',
-        "Name a built-in model, such as 'kv', or give the binding as a value.",
+        "Name a built-in model, such as 'kv'. If the binding has no database, you can give its value instead.",
       );
     return new RemoteSuite(request, await loadSuite(request));
   }

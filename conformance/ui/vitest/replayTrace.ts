@@ -5,7 +5,7 @@ import type { SpecFreeBinding } from '../../project/binding/specFreeBinding.ts';
 import { checkProgramTrace, checkTrace } from './checkTrace.ts';
 import type { ExecProgram, ReplayTraceOptions } from './checkTrace.ts';
 import { locationOf, startTestProcess } from './remoteSuite.ts';
-import { requireAwait } from './requireAwait.ts';
+import { afterTestFails, requireAwait } from './requireAwait.ts';
 import { codeOfValue } from './testedCode.ts';
 import { testFile } from './testFile.ts';
 
@@ -23,8 +23,11 @@ export function replayTrace<S>(
   const check = async (): Promise<void> => {
     const from = testFile();
     const location = locationOf(code, from);
-    if (location !== undefined)
-      return startTestProcess().callAndClose('checkTrace', { ...location, trace }, options);
+    if (location !== undefined) {
+      const own = startTestProcess();
+      afterTestFails(() => own.close());
+      return own.callAndClose('checkTrace', { ...location, trace }, options);
+    }
     if (typeof code === 'object' && 'exec' in code)
       return checkProgramTrace(code, from, trace, options);
     return checkTrace(codeOfValue(code, from), trace, options);

@@ -1,5 +1,5 @@
 /** Makes a test wait for its checks. Otherwise, a missing `await` would pass anything. */
-import { onTestFinished, type TestContext } from 'vitest';
+import { onTestFailed, onTestFinished, type TestContext } from 'vitest';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 
 /** Returns false if the check cannot be scheduled. */
@@ -20,6 +20,15 @@ export function afterTestPasses(
   } catch {
     // Vitest accepts no such hook outside a test, or inside another one.
     return false;
+  }
+}
+
+/** Does nothing outside a test, or in a concurrent one. */
+export function afterTestFails(cleanUp: () => Promise<void>): void {
+  try {
+    onTestFailed(({ task }) => (task.concurrent === true ? undefined : cleanUp()), Infinity);
+  } catch {
+    // The work then ends with Vitest's worker.
   }
 }
 

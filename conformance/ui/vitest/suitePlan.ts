@@ -1,5 +1,7 @@
 /** The tests of a binding. They do not depend on Vitest, so that they can run in another process. */
-import { GuardedRun } from '../../base/runtime/guardedRun.ts';
+import type { GuardedRun } from '../../base/runtime/guardedRun.ts';
+import { guardedRunOf } from '../../base/userCode/valueRun.ts';
+import type { Presumptions } from '../../base/verdict/presumptions.ts';
 import type { CodeBinding } from '../../checks/replay/driver.ts';
 import { closeBinding } from '../../checks/replay/running/instance.ts';
 import { hasSpec } from '../../project/binding/specFreeBinding.ts';
@@ -15,7 +17,7 @@ export interface TestOutline {
 
 export type TestTitle = string | Pick<TestOutline, 'title' | 'formerTitle'>;
 
-export interface SuiteOutline {
+export interface SuiteOutline extends Pick<Presumptions, 'excludesByFormerTitles'> {
   readonly title: string;
   readonly tests: readonly TestOutline[];
 }
@@ -55,12 +57,19 @@ export class SuitePlan implements RunnableSuite {
   readonly #tests: { outline: TestOutline; body?: (context: TestContext) => unknown }[] = [];
   readonly #guarded: GuardedRun;
 
-  constructor(private readonly binding: CodeBinding) {
-    this.#guarded = new GuardedRun(binding);
+  constructor(
+    private readonly binding: CodeBinding,
+    private readonly presumptions: Presumptions,
+  ) {
+    this.#guarded = guardedRunOf(binding);
   }
 
   get outline(): SuiteOutline {
-    return { title: suiteTitle(this.binding), tests: this.#tests.map(({ outline }) => outline) };
+    return {
+      title: suiteTitle(this.binding),
+      tests: this.#tests.map(({ outline }) => outline),
+      excludesByFormerTitles: this.presumptions.excludesByFormerTitles,
+    };
   }
 
   add(title: TestTitle, body: (context: TestContext) => unknown, timeoutMs?: number): void {

@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { nextTurn } from '../../base/runtime/realTimers.ts';
 import { thread } from '../../base/runtime/storeHost.ts';
+import { withoutPasswords } from '../../base/text/withoutPasswords.ts';
 import { keepParser } from '../../tla/tlc/resident/residentParser.ts';
 import { serveJobs } from '../library/serveJobs.ts';
 import { checkConformance, type CheckResult, type ConformRequest } from './checkConformance.ts';
@@ -36,7 +37,9 @@ async function unlessUncaught<T>(work: Promise<T>): Promise<T> {
   if (uncaughtErrors.length === 0) return result;
   const [first] = uncaughtErrors.splice(0);
   const text = first instanceof Error ? first.stack : inspect(first);
-  throw new ConformanceError(`the code has left an error uncaught: ${text}`);
+  throw new ConformanceError(
+    `the code has left an error uncaught: ${withoutPasswords(String(text))}`,
+  );
 }
 
 function withCode<T>(location: CodeLocation, use: (code: TestedCode) => Promise<T>): Promise<T> {

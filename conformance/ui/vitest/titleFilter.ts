@@ -3,7 +3,7 @@
  * a test takes its former title if the filter matches only that one.
  */
 import type { RunnerTestSuite } from 'vitest';
-import type { TestOutline } from './suitePlan.ts';
+import type { SuiteOutline, TestOutline } from './suitePlan.ts';
 
 interface WorkerState {
   readonly config?: { readonly testNamePattern?: RegExp | string };
@@ -14,6 +14,7 @@ const namesOf = (suite: RunnerTestSuite | undefined): string[] =>
 
 export function titleUnderFilter(
   { title, formerTitle = title }: TestOutline,
+  { excludesByFormerTitles }: SuiteOutline,
   suite: RunnerTestSuite | undefined,
 ): string {
   if (formerTitle === title) return title;
@@ -23,5 +24,8 @@ export function titleUnderFilter(
   const { testNamePattern = '' } = state.config;
   const matches = (name: string): boolean =>
     [' ', ' > '].some((gap) => [...namesOf(suite), name].join(gap).search(testNamePattern) >= 0);
-  return matches(formerTitle) && !matches(title) ? formerTitle : title;
+  if (matches(formerTitle) === matches(title)) return title;
+  // Only a filter that excludes can match a test without a title.
+  const isFormer = matches('') ? excludesByFormerTitles : matches(formerTitle);
+  return isFormer ? formerTitle : title;
 }

@@ -2,8 +2,9 @@
  * Keeps the code's own DynamoDB clients from reaching a real table. A client of a loaded copy of the
  * SDK is redirected in `send`. Any other, such as a bundled one, is stopped in `http.request`.
  *
- * A request is attributed by its asynchronous context, so other tests of the process are not
- * affected, unless they write during a run, when they look like a module's background work. The wrappers stay, because the code may try again after its run.
+ * A request is attributed by its asynchronous context. Another test of the process is affected only if it
+ * writes during a run, because it then looks like a module's background work. The wrappers stay, because
+ * the code may try again after its run.
  */
 import http from 'node:http';
 import https from 'node:https';
@@ -38,7 +39,7 @@ const readingOperation = /^_?((Batch|Transact)?Get|Query|Scan|Describe|List)/;
 function runsBrokenBy(operation: string): GuardedRun[] {
   if (readingOperation.test(operation)) return [];
   const isStarting = currentHost()?.isServingActions === false;
-  return suspectedRuns().filter((run) => guarded.has(run) || (isStarting && run.mayHaveScratch));
+  return suspectedRuns().filter((run) => guarded.has(run) || (isStarting && run.hints.dynamodb));
 }
 
 /** The request gets no answer, because a retry might come after the run. */

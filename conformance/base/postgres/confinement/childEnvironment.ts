@@ -18,7 +18,6 @@ const passport = '_bisim.only_the_scratch_database_is_allowed';
 
 const passportOption = `-c default_text_search_config=${passport}`;
 const readOnlyOption = '-c default_transaction_read_only=true';
-const addressVariable = /^(DATABASE_URL|PG(HOST|HOSTADDR|PORT|DATABASE|USER|PASSWORD|SERVICE))$/;
 
 export const passportSql: string = `DO $$ BEGIN
   EXECUTE format('CREATE TEXT SEARCH CONFIGURATION ${passport} (COPY = %s)', get_current_ts_config());
@@ -95,9 +94,9 @@ export function readerEnvironment(
   given: NodeJS.ProcessEnv,
   scratch: ScratchAddress | undefined,
 ): NodeJS.ProcessEnv {
-  const hasAddress = Object.keys(given).some((name) => addressVariable.test(name));
-  const fallback = scratch && !hasAddress && { ...scratch.variables, DATABASE_URL: scratch.url };
-  return { ...given, ...fallback, PGOPTIONS: withOption(given, readOnlyOption) };
+  const hasDatabase = 'PGDATABASE' in given || 'PGSERVICE' in given;
+  const defaults = scratch && !hasDatabase && { ...scratch.variables, DATABASE_URL: scratch.url };
+  return { ...defaults, ...given, PGOPTIONS: withOption(given, readOnlyOption) };
 }
 
 /** The user's own part of PGOPTIONS. */

@@ -12,7 +12,13 @@ import type { StatementCheck } from '../statementCheck.ts';
 import { childEnvironment, databaseOf, readerEnvironment, urlsIn } from './childEnvironment.ts';
 import type { ScratchAddress } from './childEnvironment.ts';
 import { commandsOf, isGuardedNode, isInspector, isPsqlQuery } from './commandLine.ts';
-import { psqlDatabase, psqlScripts, type Command } from './commandLine.ts';
+import {
+  mayCallWriter,
+  psqlDatabase,
+  psqlScripts,
+  recreatesDatabase,
+  type Command,
+} from './commandLine.ts';
 import { targetText, type Address } from './use.ts';
 
 /** The scratch database of a child. */
@@ -41,7 +47,7 @@ export interface ChildPlan extends Pick<ChildRequest, 'args' | 'env'> {
   /** Whether nothing in it can write to any database. */
   readonly isHarmless: boolean;
   /** Whether it is one call of psql on a read-only session, whose exit code tells of a refused write. */
-  readonly isPsqlQuery: boolean;
+  readonly isJudgedByExitCode: boolean;
 }
 
 export const childAdvice =
@@ -61,13 +67,23 @@ function otherDatabaseOf(command: Command, scratch: string | undefined): Address
 }
 
 /** Throws if the command can be neither confined nor trusted. */
-function isReader(command: Command, { target, mayRead }: ChildRights, child: string): boolean {
+function isReader(
+  command: Command,
+  isAlone: boolean,
+  { target, mayRead }: ChildRights,
+  child: string,
+): boolean {
+  if (recreatesDatabase(command))
+    throw usageError(
+      `${child} runs ${command.program} with --create, whose statements would replace the real database; it was stopped`,
+      'Leave out that option: Bisim creates the scratch database itself.',
+    );
   const other = otherDatabaseOf(command, target?.facts.database);
   if (mayRead && isInspector(command)) return true;
   if (mayRead && isGuardedNode(command)) return target === undefined;
   const needsOther = other !== undefined || (command.program === 'psql' && target === undefined);
   if (!needsOther) return false;
-  if (mayRead && isPsqlQuery(command)) return true;
+  if (mayRead && isPsqlQuery(command) && (isAlone || !mayCallWriter(command))) return true;
   throw usageError(
     `${child} would connect${targetText(other ?? {}) || ' to PostgreSQL'}, not to the scratch database, and may write there; it was stopped`,
     `${childAdvice} To use a second database on purpose, start the child in a method of a store that you wrap with \`external: true\`.`,
@@ -96,18 +112,24 @@ export function planChild(request: ChildRequest, rights: ChildRights, child: str
   const { args, env, directory, input } = request;
   const { target } = rights;
   const commands = commandsOf(args);
-  const readers = commands.filter((command) => isReader(command, rights, child));
+  const readers = commands.filter((command) =>
+    isReader(command, commands.length === 1, rights, child),
+  );
   for (const script of psqlScripts(args, directory, input)) {
     const refusal = target?.check.refusalOf(script);
     if (refusal !== undefined) throw refusal(callerLine());
   }
-  const reading = readerEnvironment(env, target?.address);
+  const namesAddress = readers.some(({ words }) => /\$|:\/\//.test(words.join(' ')));
+  const reading = readerEnvironment(
+    env,
+    namesAddress && env['DATABASE_URL'] ? undefined : target?.address,
+  );
   if (readers.length === commands.length) {
-    const isOneQuery = readers.length === 1 && isPsqlQuery(readers[0]!);
-    return { args, env: reading, isHarmless: readers.every(isInspector), isPsqlQuery: isOneQuery };
+    const isJudgedByExitCode = readers.some(mayCallWriter);
+    return { args, env: reading, isHarmless: readers.every(isInspector), isJudgedByExitCode };
   }
   const confined = childEnvironment(env, directory, target?.address);
-  const plan = { args, env: confined, isHarmless: false, isPsqlQuery: false };
+  const plan = { args, env: confined, isHarmless: false, isJudgedByExitCode: false };
   if (readers.length === 0) return plan;
   return {
     ...plan,

@@ -82,7 +82,7 @@ function launch(parent: Parent, kind: string, request: ChildRequest, start: Star
     running.delete(collect);
     const report = existsSync(order.reportFile) ? readFileSync(order.reportFile, 'utf8') : '';
     rmSync(folder, { recursive: true, force: true });
-    if (plan.isPsqlQuery && exitCode === rejectedSqlCode) {
+    if (plan.isJudgedByExitCode && exitCode === rejectedSqlCode) {
       const problem = `${child} may only read its database, and the server rejected its SQL`;
       parent.fail(usageError(problem, childAdvice));
     }

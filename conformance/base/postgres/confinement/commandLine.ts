@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isFile } from '../../io/isFile.ts';
-import { canRunReadOnly } from './readOnlySql.ts';
+import { isEvidentWrite } from './readOnlySql.ts';
 
 /** One program of a command line, as in `pg_dump shop | psql`. */
 export interface Command {
@@ -17,17 +17,18 @@ export interface Command {
 }
 
 const quoted = String.raw`'[^']*'|"(?:[^"\\]|\\[^])*"`;
-const shellWord = new RegExp(String.raw`(?:${quoted}|[^\s'"<>|;&])+`, 'g');
+const wordPattern = new RegExp(String.raw`(?:${quoted}|[^\s'"<>|;&])+`, 'g');
 const simpleCommand = new RegExp(String.raw`(?:${quoted}|\\[^]|[<>]&|[^'"|;&\n])+`, 'g');
 const quotedPart = /'([^']*)'|"((?:[^"\\]|\\[^])*)"/g;
+const keywords = /^\s*(?:(?:if|then|elif|else|while|until|do|!)\s+)*/;
 const assignment = /^\w+=/;
 /** These could undo the settings on which a guard relies. */
-const ownOptions = /\b(PG|NODE_)?OPTIONS=|\b(PG)?SERVICE=/i;
+const overridingOptions = /\b(PG|NODE_)?OPTIONS=|\b(PG)?SERVICE=/i;
 
 const programOf = (path = ''): string => path.replace(/^.*[\\/]/, '').replace(/\.exe$/i, '');
 
 const wordsOf = (line: string): string[] =>
-  (line.match(shellWord) ?? []).map((word) =>
+  (line.match(wordPattern) ?? []).map((word) =>
     word.replaceAll(
       quotedPart,
       (_, single?: string, double?: string) => single ?? double!.replaceAll(/\\(["$\\])/g, '$1'),
@@ -41,7 +42,9 @@ const isIntricate = (line: string): boolean =>
 function commandsOfLine(line: string): Command[] {
   if (isIntricate(line)) return [{ program: '', words: wordsOf(line) }];
   return [...line.matchAll(simpleCommand)]
-    .map(({ 0: text, index: start }) => {
+    .map(({ 0: whole, index }) => {
+      const text = whole.replace(keywords, '');
+      const start = index + whole.length - text.length;
       const words = wordsOf(text);
       const program = programOf(words.find((word) => !assignment.test(word)));
       return { program, words, span: { start, end: start + text.length } };
@@ -64,11 +67,16 @@ export function commandsOf(args: readonly string[]): Command[] {
 
 /** These programs send nothing but their own queries. */
 export const isInspector = ({ program }: Command): boolean =>
-  ['pg_dump', 'pg_dumpall', 'pg_isready'].includes(program);
+  ['pg_dump', 'pg_isready'].includes(program);
+
+/** With `--create`, a dump of the real database has that database's name, and its restoration may drop it. */
+export const recreatesDatabase = ({ program, words }: Command): boolean =>
+  ['pg_dump', 'pg_restore'].includes(program) &&
+  words.some((word) => /^(--cr(e|ea|eat|eate)?$|-[1BORWabcelsvwx]*C)/.test(word));
 
 /** Whether the command will load `childGuard.ts`. */
 export const isGuardedNode = ({ program, words }: Command): boolean =>
-  program === 'node' && !words.some((word) => ownOptions.test(word));
+  program === 'node' && !words.some((word) => overridingOptions.test(word));
 
 /** The values of an option of psql, which may follow others that have no value, as in `-Atc SQL`. */
 function psqlOption({ words }: Command, letter: string, name: string): string[] {
@@ -88,7 +96,7 @@ export const psqlDatabase = (command: Command): string | undefined =>
 /** Whether this is psql, and all of its SQL is in sight and harmless in a read-only session. */
 export function isPsqlQuery(command: Command): boolean {
   const { program, words } = command;
-  if (program !== 'psql' || words.some((word) => ownOptions.test(word))) return false;
+  if (program !== 'psql' || words.some((word) => overridingOptions.test(word))) return false;
   if (psqlOption(command, 'f', 'file').length > 0) return false;
   const texts = psqlOption(command, 'c', 'command');
   // With neither these options nor a text, psql reads its input.
@@ -97,9 +105,18 @@ export function isPsqlQuery(command: Command): boolean {
   return texts.every(
     (text) =>
       /^\\(q|l|d\w*|conninfo)$/.test(text) ||
-      (canRunReadOnly(text) && !/\$|\bwrite\b|read_only/i.test(text)),
+      (!isEvidentWrite(text) && !/\$|\bwrite\b|read_only/i.test(text)),
   );
 }
+
+/** Whether a query of psql calls a function that may write, so that only its exit code can tell. */
+export const mayCallWriter = (command: Command): boolean =>
+  command.program === 'psql' &&
+  psqlOption(command, 'c', 'command').some((text) =>
+    /\b(?!(count|min|max|now|version|to_regclass|exists|in|and|or|from|where|select)\b)\w+"?\s*\(/i.test(
+      text,
+    ),
+  );
 
 /** Includes words that are no SQL, to which no rule applies. */
 export function psqlScripts(args: readonly string[], directory: string, input: string): string[] {

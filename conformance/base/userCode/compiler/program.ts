@@ -20,11 +20,11 @@ export interface TypeSources {
   readonly withoutAlias: (importer: string, specifier: string) => string;
 }
 
-const libraryName = '/lib.d.ts';
+export const libraryName = '/lib.d.ts';
 let library: TS.SourceFile | undefined;
 
 /** Later built-in classes stay unknown, so the compiled code looks them up when it runs. */
-function parseLibrary(): TS.SourceFile {
+export function parseLibrary(): TS.SourceFile {
   const es5 = readFileSync(join(dirname(compilerPath()), 'lib.es5.d.ts'), 'utf8');
   const declarations = es5.replaceAll(/^\/\/\/.*/gm, '');
   return parseSource(libraryName, `${declarations}\ndeclare var Promise: new () => unknown;`);

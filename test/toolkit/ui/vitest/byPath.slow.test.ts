@@ -76,6 +76,11 @@ describe.skipIf(!hasJava)('a binding that is given by its path', () => {
     expect(failed).toEqual([expected, expected]);
   });
 
+  it('is not brought back by its former title if a filter excludes it', async () => {
+    const [tests] = await runVitest('path.test', '-t', '^(?!.*random paths)');
+    expect(tests).toMatchObject({ 'random paths conform': 'skipped' });
+  });
+
   it('is judged by the matchers', async () => {
     await expect(file('correct.js')).toConform({ mode: 'tours' });
     await expect(file('broken.js')).not.toConform({ mode: 'tours' });

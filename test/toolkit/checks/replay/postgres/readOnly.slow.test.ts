@@ -175,7 +175,9 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
       'pg_dump -t notes URL | psql -Xq >/dev/null && psql -XAtc "UPDATE notes SET n = 8 RETURNING n"',
       '8',
     ],
-    ['pg_isready -d URL', 'accepting'],
+    ['until pg_isready -d URL; do exit 1; done', 'accepting'],
+    ['psql -Xc "CREATE TABLE fresh ()" && pg_dump -s', 'public.fresh'],
+    ['psql -XAtc "SELECT count(*) FROM notes" URL | cat', '1'],
     ['psql -XAtc "TABLE notes" URL', '7'],
   ])('may be read by %s', async (line, output) => {
     const run = () => execSync(line.replace(/ URL/, ` ${server().url}`), { encoding: 'utf8' });
@@ -189,9 +191,18 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
     'echo "DELETE FROM notes" | psql -X URL',
     'pg_dump -c URL | psql -X -d postgres',
     'python3 migrate.py URL',
+    'psql -Xc "SELECT wipe()" URL | cat',
+    'pg_dump --clean --create URL | psql -X',
+    'pg_dump -Fc URL | pg_restore -cC -d "$PGDATABASE"',
+    'pg_dumpall --clean -d URL | psql -X',
   ])('may not be used by %s', async (line) => {
     const run = () => spawnSync(line.replace(/ URL/, ` ${server().url}`), { shell: true });
     await expect(inSchema(run)).rejects.toThrow(/^the child process started at .*readOnly\.slow/);
+  });
+
+  it('keeps its password out of the error of a command', async () => {
+    const run = () => execSync(`pg_dump -t absent ${server().url}`, { stdio: 'pipe' });
+    await expect(inSchema(run)).rejects.toThrow('postgres://postgres:***@');
   });
 
   it('may be read, but not written, by a child that runs Node', async () => {
@@ -255,6 +266,14 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
       await expect(replay({ inStart: wrapCache, inAction: byTimer(wipe) })).rejects.toThrow(
         stopped,
       );
+    });
+
+    it('is not opened to a timer that a call of an external cache has started', async () => {
+      const client = await connected();
+      let wake: (() => void) | undefined;
+      const get = async () => void (wake ??= byTimer(() => client.query('DELETE FROM notes')));
+      const inStart = (runtime: Runtime) => runtime.interleave({ get }, { external: true }).get();
+      await expect(replay({ inStart, inAction: () => wake!() })).rejects.toThrow('it was stopped');
     });
 
     it('is open to an external store, with its queued statements and its `close`', async () => {

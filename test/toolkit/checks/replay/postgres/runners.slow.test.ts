@@ -236,6 +236,29 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
     expect(exitCode, all).toBe(0);
   });
 
+  it('tells a value with a scratch database from one with only an external store, before either has asked', async () => {
+    const early = (imports: string, sql: string, store: string) => `import pg from 'pg';
+      import { defineRunningBinding } from 'bisim'; ${imports}
+      const own = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true });
+      const open = (runtime) => ${store};
+      export const races = defineRunningBinding({
+        name: 'early', stepMs: 120_000, overlap: { faults: 0 },
+        start: (_constants, _initial, runtime) => own.query('${sql}').then(() => ({ store: open(runtime), n: 0 })),
+        actions: { Count: (subject) => subject.store.query('SELECT').then(() => void (subject.n += 1)) },
+        observe: ({ n }) => ({ n }),
+      });`;
+    const scratch =
+      "import { scratchDatabase } from 'bisim/postgres'; const database = scratchDatabase({ schema: '' });";
+    const cwd = writeProject({
+      'scratch.js': early(scratch, 'DROP TABLE notes', 'database.pool(runtime)'),
+      'external.js': early('', 'DELETE FROM notes', 'runtime.interleave(own, { external: true })'),
+      'a.js': `import { replayBinding } from 'bisim';
+        for (const { races } of [await import('./external.js'), await import('./scratch.js')])
+          console.log(await replayBinding(races, { steps: 10 }).then(({ report }) => report.verdict, String));`,
+    });
+    expect((await node(cwd, ['a.js'])).stdout).toMatch(/^ok\n.*scratch\.js:7.*it was stopped$/);
+  });
+
   const replay = `import { replayBinding } from 'bisim';
     const cancel = new AbortController();
     process.on('SIGUSR2', () => cancel.abort());

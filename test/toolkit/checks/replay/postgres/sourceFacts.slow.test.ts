@@ -75,6 +75,7 @@ it.each([
   "import { pool, cache } from './clients.ts'; WRAP({ get: (key) => STORE.get(key) });",
   "import { pool, cache } from './clients.ts'; let shared; shared ??= STORE; WRAP({ shared });",
   "import { pool, cache } from './clients.ts'; function wrap(store) { WRAP(store); } wrap(STORE);",
+  "import * as all from './clients.ts'; const open = async () => ({ pool: all.pool, cache: all.cache }); const { pool, cache } = await open(); WRAP(STORE);",
   "import { pool, cache } from './clients.cjs'; WRAP(STORE);",
 ])('tells an external pool from an external cache in %s', (text) => {
   expect(wrapsPostgres(text.replace('STORE', 'pool'))).toBe(true);
