@@ -183,7 +183,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
     ['Mocha', 'path', true],
     ['Mocha', 'value', true],
     ['node:test', 'path', true],
-    ['node:test', 'value', false],
+    ['node:test', 'value', true],
   ] as const) {
     it(`is unchanged by ${runner} with a ${form}`, deferredIf(isDeferred), async () => {
       // A suite that cannot be loaded fails its whole file, which is tested below.
@@ -257,6 +257,22 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
           console.log(await replayBinding(races, { steps: 10 }).then(({ report }) => report.verdict, String));`,
     });
     expect((await node(cwd, ['a.js'])).stdout).toMatch(/^ok\n.*scratch\.js:7.*it was stopped$/);
+  });
+
+  it('saves a test that names its binding instead of importing it', async () => {
+    const cwd = writeProject({
+      'racy.js': `export async function sell(pool) {
+        const { rows } = await pool.query('TABLE stock');
+        await pool.query('UPDATE stock SET n = $1', [rows[0].n - 1]);
+      }`,
+      'racyRaces.js': binding('racy'),
+    });
+    const cli = join(root, 'dist/conformance/cli.js');
+    await node(cwd, [cli, 'replay', 'racyRaces.js', '--save-test', 'a.test.js']);
+    expect(readFileSync(join(cwd, 'a.test.js'), 'utf8')).toContain('code = "./racyRaces.js"');
+    const { exitCode, all } = await node(cwd, runnerArguments.Vitest);
+    expect(exitCode).toBe(1);
+    expect(all).toContain('Sell and Sell overlapped');
   });
 
   const replay = `import { replayBinding } from 'bisim';
