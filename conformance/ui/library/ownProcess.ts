@@ -9,10 +9,9 @@
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { EnvironmentError } from '../../base/errors/environmentError.ts';
-import { UsageError } from '../../base/errors/usageError.ts';
 import { asExternalWork } from '../../base/runtime/guardedRun.ts';
 import { realTimers } from '../../base/runtime/realTimers.ts';
+import { fromSentError, type SentError } from './sentError.ts';
 
 /** Inputs and results are cloned. So are the options, apart from their callbacks and their `signal`. */
 export type Jobs = Readonly<Record<string, (input: never, options: never) => Promise<unknown>>>;
@@ -32,7 +31,7 @@ export interface JobRequest {
 export type JobMessage = { readonly id: number } & (
   | { readonly type: 'callback'; readonly callback: string; readonly args: unknown[] }
   | { readonly type: 'result'; readonly result: unknown }
-  | { readonly type: 'error'; readonly fields: object }
+  | { readonly type: 'error'; readonly error: SentError }
 );
 
 export interface ProcessSettings {
@@ -66,14 +65,6 @@ function inheritedFlags(withLoaders: boolean): string[] {
   return process.execArgv.filter(
     (flag, i, all) => featureFlag.test(flag) || (withLoaders && isLoader(flag, all[i - 1])),
   );
-}
-
-const errorClasses = { UsageError, EnvironmentError, RangeError, SyntaxError, TypeError };
-
-function errorFrom(fields: object): Error {
-  const error = Object.assign(new Error(), fields);
-  const type = Object.entries(errorClasses).find(([name]) => name === error.name)?.[1] ?? Error;
-  return Object.setPrototypeOf(error, type.prototype) as Error;
 }
 
 let callersEnvironment: NodeJS.ProcessEnv | undefined;
@@ -177,7 +168,7 @@ export class OwnProcess<J extends Jobs> {
     const call = this.#calls.get(message.id);
     if (call === undefined) return;
     if (message.type === 'result') return call.resolve(message.result);
-    if (message.type === 'error') return call.reject(errorFrom(message.fields));
+    if (message.type === 'error') return call.reject(fromSentError(message.error));
     try {
       const callback = Reflect.get(call.options, message.callback) as (...args: unknown[]) => void;
       callback(...message.args);

@@ -6,6 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { onTerminationSignal } from '../../base/io/signals.ts';
 import { realTimers } from '../../base/runtime/realTimers.ts';
 import { stopGraceMs, type JobMessage, type JobRequest, type Jobs } from './ownProcess.ts';
+import { toSentError } from './sentError.ts';
 
 /** The user's code may block the main thread, which then never learns that its parent has gone. */
 const orphanWatchSource = `
@@ -13,17 +14,6 @@ const { workerData: { parent, graceMs } } = require('node:worker_threads');
 setInterval(() => {
   if (process.ppid !== parent) setTimeout(() => process.kill(process.pid, 'SIGKILL'), graceMs);
 }, 500);`;
-
-/** A cloned error would lose its name and its own fields, such as `code` and `next`. */
-function fieldsOf(error: unknown): object {
-  const { name, message, stack, ...rest } =
-    error instanceof Error ? error : new Error(String(error));
-  try {
-    return structuredClone({ ...rest, name, message, stack });
-  } catch {
-    return { name, message, stack };
-  }
-}
 
 function leaveTestRunner(): void {
   // The user's code must not take this process for a worker of its own, nor write to our channel.
@@ -53,7 +43,7 @@ export function serveJobs(jobs: Jobs): void {
     try {
       send({ id, type: 'result', result: await jobs[name]!(input as never, options as never) });
     } catch (error) {
-      send({ id, type: 'error', fields: fieldsOf(error) });
+      send({ id, type: 'error', error: toSentError(error) });
     }
   }
 
