@@ -316,6 +316,15 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
   }
 
   readonly #intercept: Interceptor = (use) => {
+    const answer = this.#decide(use);
+    if (answer?.refusal === undefined) return answer;
+    // Code that learnt of its refusal after the run could retry unseen.
+    const answerIfWatched = (error: Error): Promise<never> =>
+      this.#watchers === undefined ? noAnswer().refusal : Promise.reject(error);
+    return { refusal: answer.refusal.catch(answerIfWatched) };
+  };
+
+  #decide(use: Use): Answer {
     const migration = this.#migrations.getStore();
     if (migration !== undefined) {
       const rights = { check: migration.check, mayRead: true };
@@ -332,7 +341,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
     if (closing !== undefined) return this.#interceptClose(closing, use);
     const tenant = this.#backgroundTenant();
     return tenant && this.#interceptBackground(tenant, use);
-  };
+  }
 
   #interceptInstance(host: StoreHost, use: Use): Answer {
     // The body of an external store's transaction runs in the instance.

@@ -1,6 +1,7 @@
 /** Tests that `schema` and background work can read the database in the server's URL, and no more. */
 import { execFileSync, execSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { setTimeout } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
 import pg from 'pg';
@@ -14,6 +15,9 @@ import {
 import { ClientMessages } from '../../../../../conformance/base/postgres/confinement/clientMessages.ts';
 import { commandsOf } from '../../../../../conformance/base/postgres/confinement/commandLine.ts';
 import { WireSession } from '../../../../../conformance/base/postgres/confinement/wireSession.ts';
+import { connectionGuard } from '../../../../../conformance/base/postgres/ownConnections.ts';
+import { Random } from '../../../../../conformance/base/runtime/random.ts';
+import { SubjectRuntime } from '../../../../../conformance/base/runtime/subjectRuntime.ts';
 import type { Runtime } from '../../../../../conformance/base/runtime/runtime.ts';
 import { scratchDatabase, type ScratchPool } from '../../../../../conformance/postgres.ts';
 import { replayBinding } from '../../../../../conformance/ui/library/replayBinding.ts';
@@ -160,6 +164,19 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
     const client = await connected();
     const run = inSchema(() => client.query(text).catch(swallow));
     await expect(run).rejects.toThrow(/readOnly\.slow\.test\.ts:\d+.*stopped/);
+  });
+
+  it('lets no retry outlive the guard', async () => {
+    const client = await connected();
+    const retry = (): Promise<unknown> => client.query('DELETE FROM notes').catch(retry);
+    const guard = connectionGuard();
+    const code = guard.declare();
+    const runtime = new SubjectRuntime(new Random(1));
+    guard.guardInstance(runtime, code);
+    await expect(runtime.run(retry, true)).rejects.toThrow('it was stopped');
+    guard.endRun(code);
+    await setTimeout(50);
+    expect((await client.query('TABLE notes')).rows).toEqual([{ n: 7 }]);
   });
 
   it('stops a write that was prepared before the run', async () => {
