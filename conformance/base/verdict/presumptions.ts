@@ -9,6 +9,8 @@ import { strictVersionOf, type GapPolicy } from './gapPolicy.ts';
 export interface Presumptions {
   /** Code must serve again after a fault. */
   readonly mustRecover: boolean;
+  /** A saved failure that does not say whether it is a stop may have been repaired by one. */
+  readonly mayRepairByStopping: boolean;
   /** A call that gives up on a part of its work, and leaves no sign of that, has lost it. */
   readonly isSilenceLoss: boolean;
   /** The order of a history's lines proves a violation, even if its times contradict that order. */
@@ -17,11 +19,19 @@ export interface Presumptions {
   readonly excludesByFormerTitles: boolean;
 }
 
+function acceptsSomeStop({ accept = {}, baseline }: GapPolicy): boolean {
+  const acceptedIds = Object.keys(accept).map((key) => key.split(':', 1)[0]);
+  const carriedIds = baseline?.gaps.map(({ id }) => id) ?? [];
+  return [...acceptedIds, ...carriedIds].includes('undeclared-fault');
+}
+
 export function presumptionsOf(policy: GapPolicy = {}): Presumptions {
-  switch (strictVersionOf(policy)) {
+  const version = strictVersionOf(policy);
+  switch (version) {
     case '0.3':
       return {
         mustRecover: false,
+        mayRepairByStopping: false,
         isSilenceLoss: false,
         trustsLineOrder: true,
         excludesByFormerTitles: true,
@@ -29,6 +39,7 @@ export function presumptionsOf(policy: GapPolicy = {}): Presumptions {
     case '0.4':
       return {
         mustRecover: true,
+        mayRepairByStopping: false,
         isSilenceLoss: false,
         trustsLineOrder: true,
         excludesByFormerTitles: true,
@@ -36,6 +47,8 @@ export function presumptionsOf(policy: GapPolicy = {}): Presumptions {
     default:
       return {
         mustRecover: false,
+        // Strictness keeps a stop that is not among the accepted ones from passing.
+        mayRepairByStopping: version !== undefined && acceptsSomeStop(policy),
         isSilenceLoss: true,
         trustsLineOrder: false,
         excludesByFormerTitles: false,

@@ -94,6 +94,16 @@ describe('code that stops after a fault', () => {
     expect((await repeat(stopping, saved)).verdict).toBe('violation');
   });
 
+  it.each([
+    ['0.5', 'undeclared-fault:Set', 'ok'],
+    ['0.5', 'undeclared-fault:Other', 'unknown'],
+    [false, 'undeclared-fault:Other', 'violation'],
+    ['0.5', 'unrun-code', 'violation'],
+  ] as const)('with strict: %s and %s accepted, gets %s from it', async (strict, key, verdict) => {
+    const gaps = { strict, accept: { [key]: 'on purpose', 'unchecked-final-state': 'a lock' } };
+    expect((await repeat(stopping, released(call, fault), gaps)).verdict).toBe(verdict);
+  });
+
   it('fails its own saved failure at any strictness', async () => {
     const saved = await savedFailureOf(stopping, '0.4');
     expect((await repeat(stopping, saved, { strict: '0.5' })).verdict).toBe('violation');
