@@ -248,6 +248,13 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
     return parent;
   }
 
+  noteEarlierChild(kind: string): void {
+    const host = currentHost();
+    if (host === undefined || currentRun() === undefined || !this.#tenants.has(host)) return;
+    const text = `the code at ${callerLine()} uses a ${kind} that was started before the run, and is outside the guard`;
+    host.noteGap('unguarded-child', text);
+  }
+
   #watch(): Watchers {
     this.watchAddOns();
     return (this.#watchers ??= new Watchers(this.#intercept, this));
@@ -304,7 +311,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
     return code && { code, fail: (error) => closing.fail(error), target: undefined };
   }
 
-  /** Who answers for work that no call of the binding has begun. Undefined if nobody does. */
+  /** The tenant, if any, that is responsible for work that no call of the binding has begun. */
   #backgroundTenant(): Tenant | undefined {
     const own = this.#imports.getStore() ?? (thread.job && this.#running);
     if (own !== undefined)

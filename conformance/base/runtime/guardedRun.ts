@@ -96,7 +96,7 @@ export class GuardedRun {
   }
 }
 
-/** Tracking slows down every promise of the thread, so it is off until somebody asks for it. */
+/** Tracking slows down every promise of the thread, so it is off until it is needed. */
 export const trackOrigins = (): AsyncLocalStorage<WorkOrigin> =>
   (thread.origins ??= new AsyncLocalStorage());
 

@@ -16,6 +16,7 @@ import { callerLine } from '../refusal.ts';
 import type { ScratchAddress } from './childEnvironment.ts';
 import { childAdvice, planChild } from './childPlan.ts';
 import type { ChildPlan, ChildRequest, ChildRights } from './childPlan.ts';
+import { watchEarlierChildren } from './earlierChildren.ts';
 import { Patches, realProcess } from './patches.ts';
 import type { RedirectedEnvironment } from './realEnvironment.ts';
 
@@ -29,6 +30,8 @@ export interface Parent extends ChildRights {
 export interface ChildWatcher {
   /** A child is left alone if this returns undefined. */
   findParent(): Parent | undefined;
+  /** Called when work is sent to a child that is older than the watchers. */
+  noteEarlierChild?(kind: string): void;
   /** Present while the real environment names the scratch database. */
   readonly environment?: RedirectedEnvironment | undefined;
 }
@@ -189,4 +192,5 @@ function interceptThreads(patches: Patches, watcher: ChildWatcher): void {
 export function interceptChildren(patches: Patches, watcher: ChildWatcher): void {
   for (const spawner of spawners()) interceptProcesses(patches, spawner, watcher);
   interceptThreads(patches, watcher);
+  watchEarlierChildren(patches, (kind) => watcher.noteEarlierChild?.(kind));
 }

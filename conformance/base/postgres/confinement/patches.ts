@@ -15,14 +15,14 @@ export class Patches {
     const before = Object.getOwnPropertyDescriptor(holder, name);
     Object.defineProperty(holder, name, { value, writable: true, configurable: true });
     this.#undoings.unshift(() => {
-      // A later patch of somebody else must stay.
+      // Another library's later patch must stay.
       if (Reflect.get(holder, name) !== value) return;
       if (before === undefined) Reflect.deleteProperty(holder, name);
       else Object.defineProperty(holder, name, before);
     });
   }
 
-  /** Whoever keeps a reference to the wrapper gets the original's behaviour after `remove`. */
+  /** After `remove`, a retained reference to the wrapper behaves like the original. */
   wrap<This>(
     holder: object,
     name: PropertyKey,

@@ -82,7 +82,7 @@ class WatchedSocket {
     this.#reader = new ClientMessages(opening === undefined && socket.bytesWritten > 0);
   }
 
-  /** Returns the arguments with which `write` or `end` goes on, or undefined if nothing may be sent. */
+  /** Returns the arguments with which `write` or `end` continues, or undefined if nothing may be sent. */
   filterWrite(args: unknown[]): unknown[] | undefined {
     if (this.#isStopped) return undefined;
     const bytes = this.#reader.isForeign ? undefined : bytesOf(args);

@@ -40,7 +40,7 @@ export interface ReadOnly {
 export type Answer = Stop | ReadOnly | undefined;
 export type Interceptor = (use: Use) => Answer;
 
-/** Reports a refusal to whoever is responsible for the use. */
+/** Reports a refusal to the owner that is responsible for the use. */
 export type Stopper = (refusal: Refusal) => Stop;
 
 const externalAdvice =

@@ -176,6 +176,12 @@ export const scheduleGaps = {
       'create or alter it.',
     strictSince: '0.5',
   },
+  'unguarded-child': {
+    meaning: "The code used a thread or a process that a test's own imports had started.",
+    why: 'It has the real environment, so it may have changed a real database.',
+    next: 'Give the binding by its path instead of importing it. Bisim then guards its imports too.',
+    strictSince: '0.6',
+  },
   'unguarded-connection': {
     meaning: 'A child process, a native add-on or background work may have used another database.',
     why: 'Such statements are not checked for races, and may change real data.',

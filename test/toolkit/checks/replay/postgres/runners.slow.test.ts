@@ -259,6 +259,27 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
     expect((await node(cwd, ['a.js'])).stdout).toMatch(/^ok\n.*scratch\.js:7.*it was stopped$/);
   });
 
+  it('may be changed by a child that a test has started, which is a gap', async () => {
+    const statement = "import { thread, child } from './children.js'";
+    const cwd = writeProject({
+      'idle.js': "process.on('message', () => {});",
+      'children.js': `import { fork } from 'node:child_process'; import { Worker } from 'node:worker_threads';
+        export const thread = new Worker('./idle.js'), child = fork('idle.js');`,
+      'a.js': application({ statement, inCall: 'thread.postMessage(1)' }),
+      'b.js': application({ statement, inCall: 'child.send(1)' }),
+      'c.js': application({ statement }),
+      ...Object.fromEntries(['a', 'b', 'c'].map((name) => [`${name}Races.js`, binding(name)])),
+      'main.js': `import { replayBinding } from 'bisim'; import { child } from './children.js';
+        for (const name of 'abc') {
+          const { report } = await replayBinding((await import('./' + name + 'Races.js')).races, { steps: 10 });
+          console.log(report.gaps.find(({ id }) => id === 'unguarded-child')?.text ?? 'none');
+        }
+        child.kill();`,
+    });
+    const { all } = await node(cwd, ['main.js']);
+    expect(all).toMatch(/a\.js:5 uses a thread.*\n.*b\.js:5 uses a process.*\nnone$/);
+  });
+
   it('saves a test that names its binding instead of importing it', async () => {
     const cwd = writeProject({
       'racy.js': `export async function sell(pool) {
