@@ -16,12 +16,18 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { captureSite, userLinesOf } from '../runtime/callSites.ts';
-import { currentRun, isExternalWork, suspectedRuns, trackOrigins } from '../runtime/guardedRun.ts';
+import {
+  currentRun,
+  isBegunByExternalStore,
+  isExternalWork,
+  suspectedRuns,
+  trackOrigins,
+} from '../runtime/guardedRun.ts';
 import type { GuardedRun, RunListener } from '../runtime/guardedRun.ts';
 import { commandScope, currentHost, thread, type StoreHost } from '../runtime/storeHost.ts';
 import type { ChildRights, ChildTarget } from './confinement/childPlan.ts';
 import { collectReports, type ChildWatcher, type Parent } from './confinement/children.ts';
-import { LoadedCode } from './confinement/loadedCode.ts';
+import { isRealDatabase, LoadedCode } from './confinement/loadedCode.ts';
 import { interceptAddOns } from './confinement/nativeClients.ts';
 import { Patches } from './confinement/patches.ts';
 import { isEvidentWrite } from './confinement/readOnlySql.ts';
@@ -79,6 +85,22 @@ function isSentBy(file: string, { site = {} }: Use): boolean {
 
 const mayBeOfExternalStore = (code: LoadedCode, use: Use): boolean =>
   code.admitAsExternal(use.address(), (file) => isSentBy(file, use));
+
+const mayHaveScratch = ({ hints }: GuardedRun, host: StoreHost): boolean =>
+  hints.postgres === 'unknown' ? !host.hasExternalStore : hints.postgres;
+
+/**
+ * An external store on PostgreSQL may defer its statements, as to a timer. Such work may also be that of
+ * a cache, so it gets no connection to the real database.
+ */
+function isDeferredByExternalStore(code: LoadedCode, address?: Address): boolean {
+  if (!isBegunByExternalStore()) return false;
+  const known = [code.sources, ...suspectedRuns().flatMap(({ hints }) => hints.sources ?? [])];
+  return known.some(
+    (sources) =>
+      sources.externalFiles().length > 0 && !(address && isRealDatabase(sources, address)),
+  );
+}
 
 function createTenant(host: StoreHost, code: LoadedCode): Tenant {
   let hasFailed = false;
@@ -249,10 +271,13 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
   }
 
   noteEarlierChild(kind: string): void {
+    if (thread.runs.size === 0) return;
+    // The runner, the loader and Bisim have children too.
+    const [line] = userLinesOf(new Error());
     const host = currentHost();
-    if (host === undefined || currentRun() === undefined || !this.#tenants.has(host)) return;
+    if (host === undefined && line === undefined) return;
     const text = `the code at ${callerLine()} uses a ${kind} that was started before the run, and is outside the guard`;
-    host.noteGap('unguarded-child', text);
+    this.#findTenant()?.code.noteEarlierChild(text, host);
   }
 
   #watch(): Watchers {
@@ -290,7 +315,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
   #expectedCode(host: StoreHost): LoadedCode | undefined {
     const run = currentRun();
     if (run !== undefined)
-      return this.#codeByRun.get(run) ?? (run.hints.postgres ? this.#declared : undefined);
+      return this.#codeByRun.get(run) ?? (mayHaveScratch(run, host) ? this.#declared : undefined);
     const code = this.#jobCode;
     if (code?.isDeclared !== true) return undefined;
     return host.hasExternalStore && code.sources.externalFiles().length > 0 ? undefined : code;
@@ -376,6 +401,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
   #interceptBackground(tenant: Tenant, use: Use): Answer {
     const { code } = tenant;
     if (use.text === undefined || this.#isOfExternalStore(use)) return undefined;
+    if (isDeferredByExternalStore(code, use.address())) return undefined;
     const connection = `a connection${targetText({ database: use.address().database })}`;
     if (mayBeOfExternalStore(code, use)) {
       code.noteUnguarded(`${connection} that an import used, perhaps for the external store`);
@@ -415,7 +441,8 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
     const isToolkit =
       this.#imports.getStore() === undefined && (isJob || currentRun() !== undefined);
     const tenant = isToolkit ? undefined : this.#backgroundTenant();
-    return tenant?.code.isGuarded === true ? { ...tenant, mayRead: true } : undefined;
+    if (tenant?.code.isGuarded !== true || isDeferredByExternalStore(tenant.code)) return undefined;
+    return { ...tenant, mayRead: true };
   }
 }
 

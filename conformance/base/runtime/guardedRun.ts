@@ -17,8 +17,24 @@ interface ExternalCall {
 /** Who began the running work. */
 export type WorkOrigin = GuardedRun | ExternalCall;
 
+/** What the source files say before they have run. */
+export interface SourceFacts {
+  /** Whether they are certain to declare a scratch database. */
+  readonly hasScratch: boolean;
+  /** The files that wrap a client of PostgreSQL with `external: true`. */
+  externalFiles(): readonly string[];
+  /** The URLs of the database that the scratch one stands in for. An import may still set their variables. */
+  realUrls(): string[];
+}
+
 /** The stores that a binding may have, as far as that shows before `start` asks for them. */
-export type StoreHints = Readonly<Record<'postgres' | 'dynamodb' | 'external', boolean>>;
+export interface StoreHints {
+  readonly postgres: boolean | 'unknown';
+  readonly dynamodb: boolean;
+  readonly external: boolean;
+  /** Present with `external`. */
+  readonly sources?: SourceFacts;
+}
 
 export interface RunListener {
   onResume(run: GuardedRun): void;
@@ -115,6 +131,9 @@ export function isExternalWork(): boolean {
   const origin = thread.origins?.getStore();
   return origin !== undefined && 'isOpen' in origin && origin.isOpen;
 }
+
+/** Whether the running work was begun by a call of an external store, even one that has returned. */
+export const isBegunByExternalStore = (): boolean => 'isOpen' in (thread.origins?.getStore() ?? {});
 
 /** The run that began the running work, if it is under way. */
 export function currentRun(): GuardedRun | undefined {

@@ -24,8 +24,27 @@ export function wrappersOfPostgres(
   const flow = new ValueFlow(program);
   return candidates.filter((path) => {
     const calls = findNodes(program.getSourceFile(path)!, mayWrapExternal) as TS.CallExpression[];
-    return calls.some((call) => flow.partsOf(call.arguments[0]!).some(importsClient));
+    return calls.some((call) => flow.partsOf(call.arguments[0]!).some(isClient));
   });
+}
+
+/** Whether a function or variable at the top of a source has one of the names, and is built on `word`. */
+export function leadsTo(
+  word: string,
+  names: readonly string[],
+  sources: readonly string[],
+): boolean {
+  const ts = typescript();
+  const program = programOfSources(sources);
+  const flow = new ValueFlow(program);
+  return sources
+    .flatMap((path) => program.getSourceFile(path)!.statements)
+    .flatMap((statement): readonly TS.NamedDeclaration[] => {
+      if (ts.isVariableStatement(statement)) return statement.declarationList.declarations;
+      return ts.isFunctionDeclaration(statement) ? [statement] : [];
+    })
+    .filter(({ name }) => name !== undefined && names.includes(name.getText()))
+    .some((each) => flow.partsOf(each).some((part) => ts.isIdentifier(part) && part.text === word));
 }
 
 function programOfSources(sources: readonly string[]): TS.Program {
@@ -52,8 +71,9 @@ function mayWrapExternal(node: TS.Node): boolean {
   return !ts.isObjectLiteralExpression(options) || /\bexternal\b|\.\.\./.test(options.getText());
 }
 
-function importsClient(node: TS.Node): boolean {
+function isClient(node: TS.Node): boolean {
   const ts = typescript();
+  if (ts.isStringLiteralLike(node) && /^psql\b/.test(node.text)) return true;
   const isCall = ts.isCallExpression(node) && /^(import|require)$/.test(node.expression.getText());
   const statement =
     ts.findAncestor(node, ts.isImportDeclaration) ?? ts.findAncestor(node, ts.isExportDeclaration);

@@ -4,7 +4,7 @@
  */
 import { readFileSync, realpathSync } from 'node:fs';
 import { urlsIn } from '../postgres/confinement/childEnvironment.ts';
-import type { SourceFacts } from '../postgres/confinement/loadedCode.ts';
+import type { SourceFacts } from '../runtime/guardedRun.ts';
 import { directImports, isProjectFile } from './codeClosure.ts';
 import { wrappersOfPostgres } from './externalClients.ts';
 import { candidatesOf } from './resolveImport.ts';

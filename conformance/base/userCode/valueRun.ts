@@ -6,41 +6,73 @@ import { isFile } from '../io/isFile.ts';
 import { userLinesOf } from '../runtime/callSites.ts';
 import { GuardedRun, type StoreHints } from '../runtime/guardedRun.ts';
 import { thread } from '../runtime/storeHost.ts';
+import { hasUnresolvedImport } from './codeClosure.ts';
+import { leadsTo, wrappersOfPostgres } from './externalClients.ts';
 import { importsAdapter, readSourceFacts, sourcesOf, wrapsExternalStore } from './scratchImport.ts';
 
+interface Definition {
+  readonly start: () => unknown;
+  readonly actions?: object;
+}
+
+const calls = ({ start }: Definition, method: string): boolean =>
+  String(start).includes(`.${method}(`);
+
 /** Without its files, a binding may have any scratch store that the process has declared. */
-const cautiousHints: StoreHints = { postgres: true, dynamodb: true, external: false };
+const cautiousHints = (binding: Definition): StoreHints => ({
+  postgres: calls(binding, 'pool') || 'unknown',
+  dynamodb: true,
+  external: false,
+});
 
 /** The frames from here on are those of the file's importers, which may import other bindings too. */
 const loaderFrame = /^\s+at (?:async |.*\bnode(?::|_modules))/m;
 
-function readHints(start: () => unknown): StoreHints {
-  const [stack = ''] = thread.definitions.get(start)?.stack?.split(loaderFrame, 1) ?? [];
-  const lines = userLinesOf({ stack });
-  const entries = lines.map((line) => line.replace(/:\d+$/, '')).filter(isFile);
-  if (entries.length === 0) return cautiousHints;
+/** A variant, as in `{ ...base, start }`, has the files of its base. */
+function definingFiles({ start, actions = start }: Definition): string[] {
+  const site = thread.definitions.get(start) ?? thread.definitions.get(actions);
+  const [stack = ''] = site?.stack?.split(loaderFrame, 1) ?? [];
+  return userLinesOf({ stack })
+    .map((line) => line.replace(/:\d+$/, ''))
+    .filter(isFile);
+}
+
+function postgresHint(binding: Definition, files: readonly string[]): StoreHints['postgres'] {
+  const isImported = files.some((path) => importsAdapter(path, 'postgres'));
+  const isIncomplete = !thread.definitions.has(binding.start) || files.some(hasUnresolvedImport);
+  const callsPool = calls(binding, 'pool');
+  if (wrappersOfPostgres(files.filter(wrapsExternalStore), files).length === 0)
+    return callsPool || isImported || (isIncomplete && 'unknown');
+  if (!isImported) return callsPool && isIncomplete;
+  // These files may define a binding on a scratch store, and another that empties an external one.
+  const names = String(binding.start).match(/[\w$]+/g) ?? [];
+  return callsPool || leadsTo('scratchDatabase', names, files);
+}
+
+function readHints(binding: Definition): StoreHints {
+  const entries = definingFiles(binding);
+  if (entries.length === 0) return cautiousHints(binding);
   const files = sourcesOf(...entries);
   const external = files.some(wrapsExternalStore);
-  const imports = (adapter: string): boolean => files.some((path) => importsAdapter(path, adapter));
-  // One file may define a binding on a scratch store, and another that empties an external one.
-  const calls = (method: string): boolean => String(start).includes(`.${method}(`);
-  const wrapsPostgres = (): boolean => readSourceFacts(entries).externalFiles().length > 0;
+  const mayImportTables = (path: string): boolean =>
+    importsAdapter(path, 'dynamodb') || hasUnresolvedImport(path);
   return {
-    postgres: calls('pool') || (imports('postgres') && !(external && wrapsPostgres())),
-    dynamodb: calls('client') || (imports('dynamodb') && !external),
+    postgres: postgresHint(binding, files),
+    dynamodb: calls(binding, 'client') || (!external && files.some(mayImportTables)),
     external,
+    ...(external && { sources: readSourceFacts(entries) }),
   };
 }
 
 export function guardedRunOf(binding: object): GuardedRun {
-  const { start } = binding as { readonly start?: () => unknown };
+  const { start } = binding as Partial<Definition>;
   if (typeof start !== 'function') return new GuardedRun(undefined);
   return new GuardedRun(() => {
     try {
-      return readHints(start);
+      return readHints(binding as Definition);
     } catch {
       // The runner has loaded these files, perhaps with a tsconfig that Bisim cannot read.
-      return cautiousHints;
+      return cautiousHints(binding as Definition);
     }
   });
 }

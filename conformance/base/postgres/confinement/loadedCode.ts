@@ -1,16 +1,7 @@
+import type { SourceFacts } from '../../runtime/guardedRun.ts';
 import type { StoreHost } from '../../runtime/storeHost.ts';
 import { databaseOf } from './childEnvironment.ts';
 import type { Address } from './use.ts';
-
-/** What the source files say before they have run. */
-export interface SourceFacts {
-  /** Whether they are certain to declare a scratch database. */
-  readonly hasScratch: boolean;
-  /** The files that wrap a client of PostgreSQL with `external: true`. */
-  externalFiles(): readonly string[];
-  /** The URLs of the database that the scratch one stands in for. An import may still set their variables. */
-  realUrls(): string[];
-}
 
 const noSources: SourceFacts = { hasScratch: false, externalFiles: () => [], realUrls: () => [] };
 
@@ -20,6 +11,9 @@ function isAddressOf(url: string, { database, port }: Address): boolean {
   const name = databaseOf(url);
   return !isOtherServer && (name === undefined || database === undefined || name === database);
 }
+
+export const isRealDatabase = (sources: SourceFacts, address: Address): boolean =>
+  sources.realUrls().some((url) => isAddressOf(url, address));
 
 /**
  * One import of a binding or a config, with the work that its modules began and the instances that they
@@ -67,7 +61,7 @@ export class LoadedCode {
     const externalFiles = this.sources.externalFiles();
     if (externalFiles.length === 0 || (this.isServingActions && !this.hasExternalStore))
       return false;
-    if (!this.sources.realUrls().some((url) => isAddressOf(url, address))) return true;
+    if (!isRealDatabase(this.sources, address)) return true;
     if (externalFiles.some(isSentBy)) this.#admittedDatabases.add(address.database);
     return this.#admittedDatabases.has(address.database);
   }
@@ -95,6 +89,11 @@ export class LoadedCode {
   noteUnguarded(what: string): void {
     this.#unguarded.add(what);
     this.#noteGap();
+  }
+
+  /** `host` is the instance that uses the child, if any. */
+  noteEarlierChild(text: string, host = this.#latest): void {
+    host?.noteGap('unguarded-child', text);
   }
 
   #noteGap(): void {

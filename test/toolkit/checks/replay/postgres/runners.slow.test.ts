@@ -249,14 +249,26 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
       });`;
     const scratch =
       "import { scratchDatabase } from 'bisim/postgres'; const database = scratchDatabase({ schema: '' });";
+    const helpers = "import { openOwn, openScratch } from './helpers.js';";
     const cwd = writeProject({
       'scratch.js': early(scratch, 'DROP TABLE notes', 'database.pool(runtime)'),
       'external.js': early('', 'DELETE FROM notes', 'runtime.interleave(own, { external: true })'),
+      'helpers.js': `import pg from 'pg'; ${scratch}
+        export const openScratch = (runtime) => database.pool(runtime);
+        export const openOwn = (runtime) => runtime.interleave(new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true }), { external: true });`,
+      'sharedScratch.js': early(helpers, 'DROP TABLE notes', 'openScratch(runtime)'),
+      'sharedExternal.js': early(helpers, 'DELETE FROM notes', 'openOwn(runtime)'),
+      'aliased.js': early('', 'DROP TABLE notes', "import('@/db').then((db) => db.open(runtime))"),
+      'variant.js': `import { races as base } from './external.js';
+        export const races = { ...base, start: (...args) => base.start(...args) };`,
       'a.js': `import { replayBinding } from 'bisim';
-        for (const { races } of [await import('./external.js'), await import('./scratch.js')])
+        const names = ['external', 'sharedExternal', 'variant', 'scratch', 'sharedScratch', 'aliased'];
+        for (const { races } of await Promise.all(names.map((name) => import('./' + name + '.js'))))
           console.log(await replayBinding(races, { steps: 10 }).then(({ report }) => report.verdict, String));`,
     });
-    expect((await node(cwd, ['a.js'])).stdout).toMatch(/^ok\n.*scratch\.js:7.*it was stopped$/);
+    expect((await node(cwd, ['a.js'])).stdout).toMatch(
+      /^(ok\n){3}(.*\.js:7.*it was stopped\n?){3}$/,
+    );
   });
 
   it('may be changed by a child that a test has started, which is a gap', async () => {
@@ -268,16 +280,55 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
       'a.js': application({ statement, inCall: 'thread.postMessage(1)' }),
       'b.js': application({ statement, inCall: 'child.send(1)' }),
       'c.js': application({ statement }),
-      ...Object.fromEntries(['a', 'b', 'c'].map((name) => [`${name}Races.js`, binding(name)])),
+      'd.js': application({ statement: `${statement}; ${flush('thread.postMessage(1)')}` }),
+      ...Object.fromEntries(['a', 'b', 'c', 'd'].map((name) => [`${name}Races.js`, binding(name)])),
       'main.js': `import { replayBinding } from 'bisim'; import { child } from './children.js';
-        for (const name of 'abc') {
+        for (const name of 'abcd') {
           const { report } = await replayBinding((await import('./' + name + 'Races.js')).races, { steps: 10 });
           console.log(report.gaps.find(({ id }) => id === 'unguarded-child')?.text ?? 'none');
         }
         child.kill();`,
     });
     const { all } = await node(cwd, ['main.js']);
-    expect(all).toMatch(/a\.js:5 uses a thread.*\n.*b\.js:5 uses a process.*\nnone$/);
+    expect(all).toMatch(
+      /a\.js:5 uses a thread.*\n.*b\.js:5 uses a process.*\nnone\n.*d\.js:4 uses a thread/,
+    );
+  });
+
+  it("is closed to the work that a value's external store defers, unlike its own database", async () => {
+    await server().query('CREATE DATABASE spare');
+    const deferring = (url: string) => `import pg from 'pg';
+      import { defineRunningBinding } from 'bisim'; import { scratchDatabase } from 'bisim/postgres';
+      const database = scratchDatabase({ url: process.env.DATABASE_URL, schema: '${stockSql}' });
+      const own = new pg.Pool({ connectionString: ${url}, allowExitOnIdle: true, max: 1 });
+      const log = { add: async () => void setTimeout(() => own.query('DROP TABLE IF EXISTS notes'), 1) };
+      export const races = defineRunningBinding({
+        name: 'deferring', stepMs: 120_000, overlap: { caller: [], faults: 0 },
+        start: async (_c, _i, runtime) => ({ log: runtime.interleave(log, { external: true }), pool: await database.pool(runtime) }),
+        actions: { Sell: async (stores) => { await stores.log.add(); await stores.pool.query('UPDATE stock SET n = 0'); } },
+      });`;
+    const cwd = writeProject({
+      'own.js': deferring("process.env.DATABASE_URL.replace(/postgres$/, 'spare')"),
+      'real.js': deferring('process.env.DATABASE_URL'),
+      'a.js': `import { replayBinding } from 'bisim';
+        const { races } = await import(process.argv[2]);
+        console.log(await replayBinding(races, { steps: 10 }).then(({ report }) => report.verdict, String));`,
+    });
+    const own = await node(cwd, ['a.js', './own.js']);
+    await server().query('DROP DATABASE spare');
+    expect(own.all).toBe('ok');
+    expect((await node(cwd, ['a.js', './real.js'])).all).toMatch(/real\.js:5.*it was stopped/);
+  });
+
+  it('has no password in the cause of an error from the process of a path', async () => {
+    const cwd = writeProject({
+      'bad.js': "throw new RangeError('bad ' + process.env.DATABASE_URL);",
+      'a.js': `import { replayBinding } from 'bisim';
+        await replayBinding('bad.js').catch(({ cause }) => console.log(cause));`,
+    });
+    const { all } = await node(cwd, ['a.js']);
+    expect(all).toContain('RangeError: bad postgres');
+    expect(all).not.toContain(password);
   });
 
   it('saves a test that names its binding instead of importing it', async () => {
