@@ -47,8 +47,8 @@ export function presumptionsOf(policy: GapPolicy = {}): Presumptions {
     default:
       return {
         mustRecover: false,
-        // Strictness keeps a stop that is not among the accepted ones from passing.
-        mayRepairByStopping: version !== undefined && acceptsSomeStop(policy),
+        // This keeps the passes of 0.5.0. Strictness fails a stop that is not among the accepted ones.
+        mayRepairByStopping: version === '0.5' && acceptsSomeStop(policy),
         isSilenceLoss: true,
         trustsLineOrder: false,
         excludesByFormerTitles: false,

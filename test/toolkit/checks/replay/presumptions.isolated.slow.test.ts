@@ -97,6 +97,7 @@ describe('code that stops after a fault', () => {
   it.each([
     ['0.5', 'undeclared-fault:Set', 'ok'],
     ['0.5', 'undeclared-fault:Other', 'unknown'],
+    ['0.6', 'undeclared-fault:Set', 'violation'],
     [false, 'undeclared-fault:Other', 'violation'],
     ['0.5', 'unrun-code', 'violation'],
   ] as const)('with strict: %s and %s accepted, gets %s from it', async (strict, key, verdict) => {
