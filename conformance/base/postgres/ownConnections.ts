@@ -23,17 +23,18 @@ import {
   suspectedRuns,
   trackOrigins,
 } from '../runtime/guardedRun.ts';
-import type { GuardedRun, RunListener } from '../runtime/guardedRun.ts';
+import type { GuardedRun, RunListener, SourceFacts } from '../runtime/guardedRun.ts';
 import { commandScope, currentHost, thread, type StoreHost } from '../runtime/storeHost.ts';
-import type { ChildRights, ChildTarget } from './confinement/childPlan.ts';
+import type { ChildRequest, ChildRights, ChildTarget } from './confinement/childPlan.ts';
 import { collectReports, type ChildWatcher, type Parent } from './confinement/children.ts';
-import { isRealDatabase, LoadedCode } from './confinement/loadedCode.ts';
+import { isRealDatabase, LoadedCode, namesOnlyOtherDatabases } from './confinement/loadedCode.ts';
 import { interceptAddOns } from './confinement/nativeClients.ts';
 import { Patches } from './confinement/patches.ts';
 import { isEvidentWrite } from './confinement/readOnlySql.ts';
 import { RedirectedEnvironment } from './confinement/realEnvironment.ts';
 import { allowOnlyReads, allowScratch, connectionRefusal, targetText } from './confinement/use.ts';
 import type { Address, Answer, Interceptor, Stop, Stopper, Use } from './confinement/use.ts';
+import type { UnconfinedWatcher } from './confinement/unconfinedChildren.ts';
 import { Watchers } from './confinement/watchers.ts';
 import { callerLine, refuse } from './refusal.ts';
 import type { StatementCheck } from './statementCheck.ts';
@@ -83,8 +84,21 @@ function isSentBy(file: string, { site = {} }: Use): boolean {
   return line.startsWith(`${file}:`);
 }
 
-const mayBeOfExternalStore = (code: LoadedCode, use: Use): boolean =>
-  code.admitAsExternal(use.address(), (file) => isSentBy(file, use));
+/** Those sources of the code, or of a value's run, that wrap an external store on PostgreSQL. */
+function externalSources(code: LoadedCode): SourceFacts[] {
+  const known = [code.sources, ...suspectedRuns().flatMap(({ hints }) => hints.sources ?? [])];
+  return known.filter((sources) => sources.externalFiles().length > 0);
+}
+
+const isSpareDatabase = (code: LoadedCode, address: Address): boolean =>
+  externalSources(code).some((sources) => !isRealDatabase(sources, address));
+
+function mayBeOfExternalStore(code: LoadedCode, use: Use): boolean {
+  const address = use.address();
+  if (code.admitAsExternal(address, (file) => isSentBy(file, use))) return true;
+  // A value's store is known only from the hints of its run.
+  return (code.hasExternalStore || !code.isServingActions) && isSpareDatabase(code, address);
+}
 
 const mayHaveScratch = ({ hints }: GuardedRun, host: StoreHost): boolean =>
   hints.postgres === 'unknown' ? !host.hasExternalStore : hints.postgres;
@@ -93,14 +107,13 @@ const mayHaveScratch = ({ hints }: GuardedRun, host: StoreHost): boolean =>
  * An external store on PostgreSQL may defer its statements, as to a timer. Such work may also be that of
  * a cache, so it gets no connection to the real database.
  */
-function isDeferredByExternalStore(code: LoadedCode, address?: Address): boolean {
-  if (!isBegunByExternalStore()) return false;
-  const known = [code.sources, ...suspectedRuns().flatMap(({ hints }) => hints.sources ?? [])];
-  return known.some(
-    (sources) =>
-      sources.externalFiles().length > 0 && !(address && isRealDatabase(sources, address)),
-  );
-}
+const isDeferredByExternalStore = (code: LoadedCode, address: Address): boolean =>
+  isBegunByExternalStore() && isSpareDatabase(code, address);
+
+const isChildOfExternalStore = (code: LoadedCode, child: ChildRequest): boolean =>
+  currentHost() === undefined &&
+  isBegunByExternalStore() &&
+  externalSources(code).some((sources) => namesOnlyOtherDatabases(sources, child));
 
 function createTenant(host: StoreHost, code: LoadedCode): Tenant {
   let hasFailed = false;
@@ -113,7 +126,7 @@ function createTenant(host: StoreHost, code: LoadedCode): Tenant {
   return { code, fail, target: undefined };
 }
 
-export class ConnectionGuard implements RunListener, ChildWatcher {
+export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWatcher {
   environment: RedirectedEnvironment | undefined;
   readonly #imports = new AsyncLocalStorage<LoadedCode>();
   readonly #migrations = new AsyncLocalStorage<Migration>();
@@ -122,6 +135,8 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
   readonly #tenants = new WeakMap<StoreHost, Tenant>();
   /** The first use by an instance that had not asked for a scratch database by then. */
   readonly #earlyUses = new WeakMap<StoreHost, Error>();
+  /** The children that an instance has started by then. They are no gap unless it does ask. */
+  readonly #earlyChildren = new WeakMap<StoreHost, readonly string[]>();
   readonly #codeByJob = new WeakMap<object, LoadedCode>();
   readonly #codeByRun = new WeakMap<GuardedRun, LoadedCode>();
   readonly #codeByParent = new WeakMap<Parent, LoadedCode>();
@@ -196,6 +211,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
   onResume(run: GuardedRun): void {
     this.#watchedRuns.add(run);
     this.prepare();
+    this.#watch().unconfined.watchProcesses();
   }
 
   onPause(): void {
@@ -215,7 +231,8 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
   /** Stops the connections of an instance, for good. Throws if the run has already used one. */
   guardInstance(host: StoreHost, code: LoadedCode): void {
     code.addInstance(host);
-    for (const addOn of this.#addOns) code.noteUnguarded(addOn);
+    for (const each of [...this.#addOns, ...(this.#earlyChildren.get(host) ?? [])])
+      code.noteUnguarded(each);
     if (!this.#tenants.has(host)) this.#tenants.set(host, createTenant(host, code));
     const run = currentRun();
     if (run !== undefined) this.#codeByRun.set(run, code);
@@ -262,22 +279,35 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
     return code.endRun();
   }
 
-  findParent(): Parent | undefined {
+  findParent(request: ChildRequest): Parent | undefined {
     const tenant = this.#findTenant();
-    if (tenant === undefined) return undefined;
-    const parent: Parent = { ...tenant, noteChild: (child) => tenant.code.noteUnguarded(child) };
+    if (tenant === undefined || isChildOfExternalStore(tenant.code, request)) return undefined;
+    const host = this.#migrations.getStore() === undefined ? currentHost() : undefined;
+    const noteChild = (child: string): void => {
+      if (host === undefined || this.#tenants.has(host)) tenant.code.noteUnguarded(child);
+      else this.#earlyChildren.set(host, [...(this.#earlyChildren.get(host) ?? []), child]);
+    };
+    const parent: Parent = { ...tenant, noteChild };
     this.#codeByParent.set(parent, tenant.code);
     return parent;
   }
 
-  noteEarlierChild(kind: string): void {
+  noteUnconfined(what: string): void {
     if (thread.runs.size === 0) return;
     // The runner, the loader and Bisim have children too.
     const [line] = userLinesOf(new Error());
     const host = currentHost();
     if (host === undefined && line === undefined) return;
-    const text = `the code at ${callerLine()} uses a ${kind} that was started before the run, and is outside the guard`;
-    this.#findTenant()?.code.noteEarlierChild(text, host);
+    const text = `the code at ${callerLine()} ${what}, which is outside the guard`;
+    this.#findTenant()?.code.noteUnconfined(text, host);
+  }
+
+  redirectForThread(): (() => void) | undefined {
+    const tenant = this.#findTenant();
+    if (tenant === undefined) return undefined;
+    if (this.environment !== undefined) return () => undefined;
+    const environment = new RedirectedEnvironment(tenant.target?.address);
+    return () => environment.restore();
   }
 
   #watch(): Watchers {
@@ -441,8 +471,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher {
     const isToolkit =
       this.#imports.getStore() === undefined && (isJob || currentRun() !== undefined);
     const tenant = isToolkit ? undefined : this.#backgroundTenant();
-    if (tenant?.code.isGuarded !== true || isDeferredByExternalStore(tenant.code)) return undefined;
-    return { ...tenant, mayRead: true };
+    return tenant?.code.isGuarded === true ? { ...tenant, mayRead: true } : undefined;
   }
 }
 

@@ -14,15 +14,22 @@ const stringOrComment = /('[^'\n]*'|"[^"\n]*"|`[^`]*`)|\/\/.*|\/\*[^]*?\*\//g;
 
 const codeOf = (path: string): string => readFileSync(path, 'utf8').replace(stringOrComment, '$1');
 
+/** A template stays, because it may hold expressions. */
+export const withoutProse = (code: string): string =>
+  code.replace(stringOrComment, (text) => (text.startsWith('`') ? text : ' '));
+
 export const importsAdapter = (path: string, name: string): boolean =>
   new RegExp(`['"\`]bisim/${name}['"\`]`).test(codeOf(path));
 
 export const namesScratchDatabase = (path: string): boolean =>
   importsAdapter(path, 'postgres') && /\bscratchDatabase\b/.test(codeOf(path));
 
+/** The option may also be a variable, or a shorthand. */
+const externalOption = /[{,]\s*['"]?external['"]?\s*(?:[,}]|:(?!\s*false\b))/;
+
 export function wrapsExternalStore(path: string): boolean {
   const code = codeOf(path);
-  return /\bexternal['"]?\s*:\s*true\b/.test(code) && /\binterleave\b/.test(code);
+  return externalOption.test(code) && /\binterleave\b/.test(code);
 }
 
 /** The source files that the entries may import, directly or not, beginning with themselves. */

@@ -8,7 +8,13 @@ import { GuardedRun, type StoreHints } from '../runtime/guardedRun.ts';
 import { thread } from '../runtime/storeHost.ts';
 import { hasUnresolvedImport } from './codeClosure.ts';
 import { leadsTo, wrappersOfPostgres } from './externalClients.ts';
-import { importsAdapter, readSourceFacts, sourcesOf, wrapsExternalStore } from './scratchImport.ts';
+import {
+  importsAdapter,
+  readSourceFacts,
+  sourcesOf,
+  withoutProse,
+  wrapsExternalStore,
+} from './scratchImport.ts';
 
 interface Definition {
   readonly start: () => unknown;
@@ -16,7 +22,7 @@ interface Definition {
 }
 
 const calls = ({ start }: Definition, method: string): boolean =>
-  String(start).includes(`.${method}(`);
+  withoutProse(String(start)).includes(`.${method}(`);
 
 /** Without its files, a binding may have any scratch store that the process has declared. */
 const cautiousHints = (binding: Definition): StoreHints => ({
@@ -45,7 +51,8 @@ function postgresHint(binding: Definition, files: readonly string[]): StoreHints
     return callsPool || isImported || (isIncomplete && 'unknown');
   if (!isImported) return callsPool && isIncomplete;
   // These files may define a binding on a scratch store, and another that empties an external one.
-  const names = String(binding.start).match(/[\w$]+/g) ?? [];
+  const withoutKeys = withoutProse(String(binding.start)).replaceAll(/[{,]\s*[\w$]+\s*:/g, ' ');
+  const names = withoutKeys.match(/[\w$]+/g) ?? [];
   return callsPool || leadsTo('scratchDatabase', names, files);
 }
 

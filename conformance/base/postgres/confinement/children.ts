@@ -16,7 +16,6 @@ import { callerLine } from '../refusal.ts';
 import type { ScratchAddress } from './childEnvironment.ts';
 import { childAdvice, planChild } from './childPlan.ts';
 import type { ChildPlan, ChildRequest, ChildRights } from './childPlan.ts';
-import { watchEarlierChildren } from './earlierChildren.ts';
 import { Patches, realProcess } from './patches.ts';
 import type { RedirectedEnvironment } from './realEnvironment.ts';
 
@@ -29,9 +28,7 @@ export interface Parent extends ChildRights {
 
 export interface ChildWatcher {
   /** A child is left alone if this returns undefined. */
-  findParent(): Parent | undefined;
-  /** Called when work is sent to a child that is older than the watchers. */
-  noteEarlierChild?(kind: string): void;
+  findParent(request: ChildRequest): Parent | undefined;
   /** Present while the real environment names the scratch database. */
   readonly environment?: RedirectedEnvironment | undefined;
 }
@@ -137,9 +134,7 @@ function spawners(): object[] {
 function interceptProcesses(patches: Patches, spawner: object, watcher: ChildWatcher): void {
   patches.wrap<object>(spawner, 'spawn', (original) => {
     return function (given) {
-      const parent = watcher.findParent();
       const { environment } = watcher;
-      if (parent === undefined && environment === undefined) return original.call(this, given);
       const options = given as SpawnOptions;
       const entries = options.envPairs.map((pair) => pair.split(/(?<!^)=(.*)/s, 2));
       const inherited = Object.fromEntries(entries) as NodeJS.ProcessEnv;
@@ -149,6 +144,8 @@ function interceptProcesses(patches: Patches, spawner: object, watcher: ChildWat
         directory: options.cwd || '.',
         input: String(options.input ?? ''),
       };
+      const parent = watcher.findParent(request);
+      if (parent === undefined && environment === undefined) return original.call(this, given);
       let result: unknown;
       const start: Start = ({ args, env }) => {
         const envPairs = Object.entries(env).map((entry) => entry.join('='));
@@ -162,24 +159,36 @@ function interceptProcesses(patches: Patches, spawner: object, watcher: ChildWat
   });
 }
 
+let isStartingThread = false;
+
+/** Whether the thread that is being constructed has passed through the patch of `Worker`. */
+export const isPatchedStart = (): boolean => isStartingThread;
+
 function interceptThreads(patches: Patches, watcher: ChildWatcher): void {
   const guarded = new Proxy(workerThreads.Worker, {
     construct(target, [file, options]: [string, WorkerOptions?], newTarget) {
-      const create = (settings?: WorkerOptions): EventEmitter =>
-        Reflect.construct(target, [file, settings], newTarget) as EventEmitter;
-      const parent = watcher.findParent();
+      const create = (settings?: WorkerOptions): EventEmitter => {
+        isStartingThread = true;
+        try {
+          return Reflect.construct(target, [file, settings], newTarget) as EventEmitter;
+        } finally {
+          isStartingThread = false;
+        }
+      };
       const given = options?.env ?? process.env;
+      const env = typeof given === 'symbol' ? process.env : given;
+      const request = { args: [], env, directory: '.', input: '' };
+      const parent = watcher.findParent(request);
       // A shared environment cannot be changed for one thread.
       if (typeof given === 'symbol') {
         parent?.noteChild(`the thread started at ${callerLine()}`);
         return create(options);
       }
-      const request = { args: [], env: given, directory: '.', input: '' };
       if (parent === undefined)
         return create(watcher.environment ? { ...options, env: given } : options);
       let worker: EventEmitter | undefined;
-      launch(parent, 'thread', request, ({ env }) => {
-        worker = create({ ...options, env });
+      launch(parent, 'thread', request, (plan) => {
+        worker = create({ ...options, env: plan.env });
         return worker;
       });
       return worker!;
@@ -192,5 +201,4 @@ function interceptThreads(patches: Patches, watcher: ChildWatcher): void {
 export function interceptChildren(patches: Patches, watcher: ChildWatcher): void {
   for (const spawner of spawners()) interceptProcesses(patches, spawner, watcher);
   interceptThreads(patches, watcher);
-  watchEarlierChildren(patches, (kind) => watcher.noteEarlierChild?.(kind));
 }

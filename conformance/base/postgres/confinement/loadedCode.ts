@@ -1,6 +1,7 @@
 import type { SourceFacts } from '../../runtime/guardedRun.ts';
 import type { StoreHost } from '../../runtime/storeHost.ts';
-import { databaseOf } from './childEnvironment.ts';
+import { databaseOf, urlsIn } from './childEnvironment.ts';
+import type { ChildRequest } from './childPlan.ts';
 import type { Address } from './use.ts';
 
 const noSources: SourceFacts = { hasScratch: false, externalFiles: () => [], realUrls: () => [] };
@@ -14,6 +15,17 @@ function isAddressOf(url: string, { database, port }: Address): boolean {
 
 export const isRealDatabase = (sources: SourceFacts, address: Address): boolean =>
   sources.realUrls().some((url) => isAddressOf(url, address));
+
+/** Whether a child's command line names databases, and none of them is the real one. */
+export function namesOnlyOtherDatabases(
+  sources: SourceFacts,
+  { args, env }: ChildRequest,
+): boolean {
+  const line = args.join(' ').replaceAll(/\$\{?(\w+)\}?/g, (_, name: string) => env[name] ?? '');
+  const isOther = (url: string): boolean => !isRealDatabase(sources, { database: databaseOf(url) });
+  const urls = urlsIn(line);
+  return urls.length > 0 && urls.every(isOther);
+}
 
 /**
  * One import of a binding or a config, with the work that its modules began and the instances that they
@@ -92,7 +104,7 @@ export class LoadedCode {
   }
 
   /** `host` is the instance that uses the child, if any. */
-  noteEarlierChild(text: string, host = this.#latest): void {
+  noteUnconfined(text: string, host = this.#latest): void {
     host?.noteGap('unguarded-child', text);
   }
 

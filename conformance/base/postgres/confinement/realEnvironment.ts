@@ -1,6 +1,7 @@
 /**
  * Points the real environment of the process at the scratch database. That confines the children
- * which no patch sees: those of an add-on, and the threads of a `Worker` that was imported before the run.
+ * which no patch sees: those of an add-on, and the threads that inherit it from a `Worker` that was
+ * imported before the run.
  *
  * The code itself keeps reading its own values, from a copy, because it may need them for an external
  * store or for `pg_dump`. Under Jest it has such a copy already.

@@ -2,21 +2,24 @@
 import { executionAsyncResource } from 'node:async_hooks';
 import { traceOrigins } from '../../runtime/callSites.ts';
 import { interceptPg } from '../pgCalls.ts';
-import { interceptChildren, type ChildWatcher } from './children.ts';
+import { interceptChildren, isPatchedStart, type ChildWatcher } from './children.ts';
 import { Patches } from './patches.ts';
 import { interceptSockets } from './sockets.ts';
+import { UnconfinedChildren, type UnconfinedWatcher } from './unconfinedChildren.ts';
 import type { Interceptor } from './use.ts';
 
 export class Watchers {
+  readonly unconfined: UnconfinedChildren;
   readonly #patches = new Patches();
   #isThorough = false;
 
   constructor(
     private readonly intercept: Interceptor,
-    children: ChildWatcher,
+    children: ChildWatcher & UnconfinedWatcher,
   ) {
     interceptSockets(this.#patches, intercept);
     interceptChildren(this.#patches, children);
+    this.unconfined = new UnconfinedChildren(this.#patches, children, isPatchedStart);
   }
 
   /** Adds the watchers that are too costly for a thread without a scratch database. */

@@ -177,8 +177,9 @@ export const scheduleGaps = {
     strictSince: '0.5',
   },
   'unguarded-child': {
-    meaning: "The code used a thread or a process that a test's own imports had started.",
-    why: 'It has the real environment, so it may have changed a real database.',
+    meaning:
+      "The code used a thread or a process that a test's own imports or hooks had started, or a `Worker` that they had imported.",
+    why: 'It may have the real environment, and so may have changed a real database.',
     next: 'Give the binding by its path instead of importing it. Bisim then guards its imports too.',
     strictSince: '0.6',
   },

@@ -11,6 +11,7 @@ import {
 } from '../../../../../bench/postgres/server.ts';
 import { installation } from '../../../../released/unpack.ts';
 import { deferredIf } from '../../../../tier.ts';
+import { hasJava } from '../../../tlcPresent.ts';
 import { expectSameDump, root } from './accidents.ts';
 import { useServer } from './fixtures.ts';
 
@@ -258,16 +259,25 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
         export const openOwn = (runtime) => runtime.interleave(new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true }), { external: true });`,
       'sharedScratch.js': early(helpers, 'DROP TABLE notes', 'openScratch(runtime)'),
       'sharedExternal.js': early(helpers, 'DELETE FROM notes', 'openOwn(runtime)'),
+      'commented.js': early(helpers, 'DELETE FROM notes', 'openOwn(runtime)').replace(
+        'start: (_constants, _initial, runtime) =>',
+        "$& /* database.pool( */ ({ database: 'openScratch' }) &&",
+      ),
+      'shorthand.js': early(
+        `${scratch} const external = true;`,
+        'DELETE FROM notes',
+        'runtime.interleave(own, { external })',
+      ),
       'aliased.js': early('', 'DROP TABLE notes', "import('@/db').then((db) => db.open(runtime))"),
       'variant.js': `import { races as base } from './external.js';
         export const races = { ...base, start: (...args) => base.start(...args) };`,
       'a.js': `import { replayBinding } from 'bisim';
-        const names = ['external', 'sharedExternal', 'variant', 'scratch', 'sharedScratch', 'aliased'];
+        const names = ['external', 'sharedExternal', 'variant', 'commented', 'shorthand', 'scratch', 'sharedScratch', 'aliased'];
         for (const { races } of await Promise.all(names.map((name) => import('./' + name + '.js'))))
           console.log(await replayBinding(races, { steps: 10 }).then(({ report }) => report.verdict, String));`,
     });
     expect((await node(cwd, ['a.js'])).stdout).toMatch(
-      /^(ok\n){3}(.*\.js:7.*it was stopped\n?){3}$/,
+      /^(ok\n){5}(.*\.js:7.*it was stopped\n?){3}$/,
     );
   });
 
@@ -295,28 +305,106 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
     );
   });
 
+  it.skipIf(!hasJava).each([
+    ['thread', "new Worker('./idle.js')", 'postMessage', 'terminate'],
+    ['process', "fork('idle.js')", 'send', 'kill'],
+  ])(
+    'may be changed by a %s that a hook has started, which is a gap',
+    async (kind, start, send, stop) => {
+      const cwd = writeProject({
+        'idle.js': "process.on('message', () => {});",
+        'Stock.tla': `---- MODULE Stock ----
+        EXTENDS Naturals
+        VARIABLE n
+        Init == n = 2
+        Sell == n' = IF n > 0 THEN n - 1 ELSE n
+        Next == Sell
+        ====`,
+        'Stock.cfg': 'INIT Init NEXT Next',
+        // The first test has the only child that is older than the watchers.
+        'a.js': application({ inCall: `if (globalThis.started > 1) globalThis.child.${send}(1)` }),
+        'aRaces.js': binding('a').replace(
+          'actions:',
+          "spec: 'Stock.tla', deterministic: true, observe: async (pool) => (await pool.query('TABLE stock')).rows[0], $&",
+        ),
+        'a.test.js': `${suiteImports} import { fork } from 'node:child_process';
+        import { Worker } from 'node:worker_threads'; import { afterEach } from 'vitest';
+        import { races } from './aRaces.js';
+        beforeEach(() => void Object.assign(globalThis, { child: ${start}, started: (globalThis.started ?? 0) + 1 }));
+        afterEach(() => void child.${stop}());
+        conformanceSuite(races, { steps: 10, gaps: { strict: '0.6' } });`,
+      });
+      expect((await node(cwd, runnerArguments.Vitest)).all).toContain(`a.js:5 uses a ${kind}`);
+    },
+  );
+
+  it('is unchanged by the thread of a Worker that was imported before the run', async () => {
+    const cwd = writeProject({
+      'note.js': script('process.env.DATABASE_URL', 'DROP TABLE IF EXISTS notes'),
+      'a.js': application({
+        statement: "const { Worker } = process.getBuiltinModule('node:worker_threads')",
+        inCall: "globalThis.thread ??= new Worker('./note.js').on('error', () => {})",
+      }),
+      'aRaces.js': binding('a').replace(
+        '=> database.pool(runtime)',
+        '=> database.pool(runtime).finally(() => runtime.interleave({}, { external: true }))',
+      ),
+      'main.js': `import { replayBinding } from 'bisim'; import { races } from './aRaces.js';
+        const { report } = await replayBinding(races, { steps: 10 });
+        console.log(report.gaps.find(({ id }) => id === 'unguarded-child').text, process.env.DATABASE_URL);`,
+    });
+    const { stdout } = await node(cwd, ['main.js']);
+    expect(stdout).toMatch(/a\.js:5 starts a thread/);
+    expect(stdout).toContain(server().url);
+  });
+
+  it('gives no gap to a value for the child of another that has no database', async () => {
+    const cwd = writeProject({
+      'plain.js': application({}),
+      'main.js': `${binding('plain')} import { replayBinding } from 'bisim';
+        const start = () => (execSync('true'), { n: 0 });
+        const other = defineRunningBinding({ name: 'other', start, actions: { Add: (row) => void (row.n = 1) }, observe: ({ n }) => ({ n }) });
+        for (const each of [other, races]) console.log((await replayBinding(each, { steps: 10 })).report.gaps.map(({ id }) => id));`,
+    });
+    const { exitCode, all } = await node(cwd, ['main.js']);
+    expect(exitCode, all).toBe(0);
+    expect(all).not.toContain('unguarded');
+  });
+
   it("is closed to the work that a value's external store defers, unlike its own database", async () => {
     await server().query('CREATE DATABASE spare');
-    const deferring = (url: string) => `import pg from 'pg';
+    const byQuery = "own.query('DROP TABLE IF EXISTS notes')";
+    const byChild = "execFileSync('psql', ['-Xqc', 'CREATE TABLE IF NOT EXISTS t ()', url])";
+    const deferring = (
+      url: string,
+      write: string,
+      atImport = '',
+    ) => `import pg from 'pg'; import { execFileSync } from 'node:child_process';
       import { defineRunningBinding } from 'bisim'; import { scratchDatabase } from 'bisim/postgres';
       const database = scratchDatabase({ url: process.env.DATABASE_URL, schema: '${stockSql}' });
-      const own = new pg.Pool({ connectionString: ${url}, allowExitOnIdle: true, max: 1 });
-      const log = { add: async () => void setTimeout(() => own.query('DROP TABLE IF EXISTS notes'), 1) };
+      const url = ${url}, own = new pg.Pool({ connectionString: url, allowExitOnIdle: true, max: 1 }); ${atImport}
+      const log = { add: async () => void setTimeout(() => { try { ${write}; } catch {} }, 1), own };
       export const races = defineRunningBinding({
         name: 'deferring', stepMs: 120_000, overlap: { caller: [], faults: 0 },
         start: async (_c, _i, runtime) => ({ log: runtime.interleave(log, { external: true }), pool: await database.pool(runtime) }),
         actions: { Sell: async (stores) => { await stores.log.add(); await stores.pool.query('UPDATE stock SET n = 0'); } },
       });`;
+    const spare = "process.env.DATABASE_URL.replace(/postgres$/, 'spare')";
     const cwd = writeProject({
-      'own.js': deferring("process.env.DATABASE_URL.replace(/postgres$/, 'spare')"),
-      'real.js': deferring('process.env.DATABASE_URL'),
+      'own.js': deferring(spare, byQuery, `setInterval(() => ${byQuery}, 20).unref();`),
+      'ownChild.js': deferring(spare, `globalThis.done ??= ${byChild}`),
+      'real.js': deferring('process.env.DATABASE_URL', byQuery),
+      'realChild.js': deferring('process.env.DATABASE_URL', byChild),
       'a.js': `import { replayBinding } from 'bisim';
         const { races } = await import(process.argv[2]);
         console.log(await replayBinding(races, { steps: 10 }).then(({ report }) => report.verdict, String));`,
     });
     const own = await node(cwd, ['a.js', './own.js']);
+    const ownChild = await node(cwd, ['a.js', './ownChild.js']);
     await server().query('DROP DATABASE spare');
     expect(own.all).toBe('ok');
+    expect(ownChild.all).toBe('ok');
+    expect((await node(cwd, ['a.js', './realChild.js'])).all).toMatch(/Child\.js:5.*stopped/);
     expect((await node(cwd, ['a.js', './real.js'])).all).toMatch(/real\.js:5.*it was stopped/);
   });
 
