@@ -86,6 +86,9 @@ LineInv ==
   /\ holder \notin Waiting
   /\ \A i, j \in 1..Len(line) : line[i] = line[j] => i = j
 
+(* No client loses the lock to another: it is free in between. *)
+ExclusiveProp == [][holder = Nobody \/ holder' = Nobody]_holder
+
 (* Every waiting client eventually gets the lock. *)
 ServedProp == \A c \in Clients : c \in Waiting ~> holder = c
 =============================================================================
