@@ -23,7 +23,7 @@ import { withLocatedFrames } from './sourceLines.ts';
 import type { StrategyResult } from './strategyResult.ts';
 
 /** `historyOf` uses the position of each call and return as its time. */
-const timeUnit = 'event numbers';
+export const historyTimeUnit = 'event numbers';
 
 export interface HistoryCheckResult {
   /** The number of behaviours with at least one client operation. */
@@ -109,9 +109,10 @@ class HistoryCheck {
     for (const each of recordingGaps(result)) this.#gaps.set(each.text, each);
     if (verdict === 'unknown') this.#undecidedCount += 1;
     const title = `${this.context.settings.histories}, behaviour ${this.#behaviourCount}`;
-    if (verdict === 'ok') this.#sample = sampleHistory(this.#sample, operations, title, timeUnit);
+    if (verdict === 'ok')
+      this.#sample = sampleHistory(this.#sample, operations, title, historyTimeUnit);
     if (verdict !== 'violation') return;
-    this.#timelines.push(await violationView(title, operations, result, timeUnit));
+    this.#timelines.push(await violationView(title, operations, result, historyTimeUnit));
     const involved = operationsInvolved.map((operation) => JSON.stringify(operation));
     const summary = `${this.#behaviour}: history is not linearizable`;
     const text = [reason ?? '', ...involved].join('\n');

@@ -50,6 +50,7 @@ const optionsSchema = z
     traces: z.array(z.unknown()),
     offers: z.boolean(),
     continue: z.boolean(),
+    consequences: z.boolean(),
     cache: z.boolean(),
     // Without `strict`, accepting one gap would accept all the others too.
     gaps: gapPolicySchema

@@ -33,6 +33,8 @@ export interface RunContext {
   /** The project's decision about its gaps. */
   readonly gapPolicy?: GapPolicy | undefined;
   readonly writesBaseline?: boolean;
+  /** Whether pure code is searched alone after a divergence. Default: true. */
+  readonly consequences?: boolean | undefined;
   /** Whether the graphs of the engine and TLC are compared as a whole even if they are large. */
   readonly comparesGraphs?: boolean;
   /**

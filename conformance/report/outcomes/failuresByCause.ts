@@ -26,7 +26,7 @@ export function failuresByCause(
     );
     return { reportCase, error, violated, length: problemText(error).length };
   });
-  failures.sort((a, b) => rankOf(a) - rankOf(b) || a.length - b.length);
+  failures.sort((a, b) => rankOf(a) - rankOf(b) || harmOf(b) - harmOf(a) || a.length - b.length);
   return groupedBy(failures, causeOf);
 }
 
@@ -34,6 +34,13 @@ export function failuresByCause(
 function rankOf({ error: { detail }, violated }: FailedCase): number {
   if (violated.length === 0) return 2;
   return detail?.type === 'replay' || detail?.type === 'search' ? 0 : 1;
+}
+
+/** What clients can see says more than a violated property, and that more than a divergence alone. */
+function harmOf({ error: { detail } }: FailedCase): number {
+  const consequences = detail?.type === 'replay' ? detail.failure.consequences : undefined;
+  if (consequences?.history !== undefined) return 2;
+  return consequences?.violations.length ? 1 : 0;
 }
 
 function causeOf({ error, violated }: FailedCase): unknown {

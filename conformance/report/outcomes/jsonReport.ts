@@ -1,4 +1,5 @@
 /** Completes a command's report with the list of its problems, as `--json` prints it. */
+import { reportedConsequences } from '../../results/replay/consequences.ts';
 import type { SavedProblem } from '../../results/schemas/problem.ts';
 import { problemText } from '../text/problemText.ts';
 import { listedProblems, placesOf, type ListedProblem } from './listedProblems.ts';
@@ -12,7 +13,9 @@ export function jsonReport<Report extends object>(
 }
 
 function savedProblem(listed: ListedProblem): SavedProblem {
-  const { kind, severity, subject, summary, next, repeat } = listed.problem;
+  const { kind, severity, subject, summary, next, repeat, detail } = listed.problem;
   const text = problemText(listed.problem);
-  return { kind, severity, subject, summary, places: placesOf(listed), text, next, repeat };
+  const saved = { kind, severity, subject, summary, places: placesOf(listed), text, next, repeat };
+  const consequences = detail?.type === 'replay' ? detail.failure.consequences : undefined;
+  return consequences ? { ...saved, consequences: reportedConsequences(consequences) } : saved;
 }

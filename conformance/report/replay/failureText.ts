@@ -1,17 +1,15 @@
 /** Formats a replay failure (a mismatch between code and model) as plain text. */
-import { shorten } from '../../base/text/shorten.ts';
 import { formatColumns } from '../text/columns.ts';
 import { listOf } from '../../base/text/quantities.ts';
 import { scheduleLines } from '../text/scheduleText.ts';
-import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import { afterInitialState } from '../viewer/diagramLayout.ts';
 import { bindingHints } from './bindingHints.ts';
-import { failingCall, type FailureStep, type ReplayFailure } from '../../results/replay/failure.ts';
+import { consequenceLines } from './consequenceText.ts';
+import { changesShownMax, numberedStep, stepLines, truncate } from './stepText.ts';
+import { failingCall, type ReplayFailure } from '../../results/replay/failure.ts';
 import { detailLines, placeLines } from '../../base/errors/diagnostic.ts';
 import { frameText, throwingFrame } from '../../results/thrownError.ts';
 
-const lineMax = 160;
-const changesShownMax = 20;
 const callsShownMax = 30;
 /** The maximum column width. Wider values are printed one below the other. */
 const columnMax = 44;
@@ -25,31 +23,6 @@ const faultHint =
   'if a call reports a fault in its result, throw that in the action, or declare it, as in `overlap: { refusals: [(result, afterFault) => afterFault && result?.status === 500] }`\n' +
   'if the store never fails in the middle of a call, set `overlap: { faults: 0 }` in the binding';
 
-const truncate = (text: string): string => shorten(text.replaceAll(/\s+/g, ' '), lineMax);
-
-function formatChange({ at, code, model }: PartDifference): string {
-  // `at` is the path to the changed part, followed by " has" for an element of a set. In a step's
-  // changes, `code` is the value after the step and `model` the value before.
-  if (at.endsWith(' has')) {
-    const set = at.slice(0, -' has'.length);
-    return code === undefined
-      ? `${set} loses ${truncate(model ?? '')}`
-      : `${set} gains ${truncate(code)}`;
-  }
-  return `${at} = ${truncate(code ?? '(gone)')}`;
-}
-
-function stepLines(step: FailureStep, number: number): string[] {
-  const choice = step.choice === undefined ? '' : `  with ${truncate(step.choice)}`;
-  const hidden = (step.hiddenChanges ?? []).map((each) => `${formatChange(each)}  (model only)`);
-  const allChanges = [...step.changes.map(formatChange), ...hidden];
-  const changes = allChanges.slice(0, changesShownMax).map((each) => `       ${each}`);
-  const omittedCount = allChanges.length - changes.length;
-  if (omittedCount > 0) changes.push(`       and ${omittedCount} more`);
-  if (allChanges.length === 0) changes.push('       (nothing changes)');
-  return [`  ${String(number).padStart(2)}. ${truncate(step.label)}${choice}`, ...changes];
-}
-
 function pathLines(failure: ReplayFailure): string[] {
   const { path, initial } = failure;
   if (initial === undefined) return [];
@@ -57,7 +30,6 @@ function pathLines(failure: ReplayFailure): string[] {
   const start = Object.entries(initial).map(
     ([name, value]) => `       ${name} = ${truncate(value)}`,
   );
-  // Steps are numbered as in TLC, the HTML report and the explorer: the initial state is step 1.
   const steps = path.flatMap((step, i) => stepLines(step, i + 2));
   return ['path:', '   1. initial state', ...start, ...steps];
 }
@@ -89,7 +61,7 @@ function failingStepLines(failure: ReplayFailure): string[] {
   const table = differenceTable(failure);
   if (action === undefined) return table;
   const followsPath = path !== undefined && initial !== undefined;
-  const number = followsPath ? `  ${String(path.length + 2).padStart(2)}. ` : 'step: ';
+  const number = followsPath ? numberedStep(path.length + 2, '') : 'step: ';
   const description = `${truncate(failingCall(failure))}${choice === undefined ? '' : `  with ${truncate(choice)}`}`;
   return [
     `${number}${description}  <- code and model diverge`,
@@ -136,6 +108,7 @@ export function failureParts(failure: ReplayFailure): { heading: string; body: s
       ...exceptionLines(failure),
       ...bindingHints(failure),
       ...hints,
+      ...consequenceLines(failure),
     ],
   };
 }

@@ -1,6 +1,7 @@
 /** Completes the JSON report of a replay with the text of its failures and warnings. */
 import type { z } from 'zod';
 import type { ConcludedReplay } from '../../results/replay/concludedReplay.ts';
+import { reportedConsequences } from '../../results/replay/consequences.ts';
 import { failureProblem } from '../../results/replay/failure.ts';
 import type { Infer } from '../../results/schemas/fields.ts';
 import {
@@ -21,10 +22,11 @@ export function replayJson(replay: ConcludedReplay): ReplayReport {
 
 function reportedFailure(failure: ConcludedReplay['failures'][number]): ReportedFailure {
   const problem = failureProblem(failure);
-  const { error } = failure;
+  const { error, consequences } = failure;
   return copyFields(failureSchema, {
     ...failure,
     error: error && { message: error.message, during: error.during },
+    consequences: consequences && reportedConsequences(consequences),
     places: problem.places,
     next: problem.next,
     text: problemText(problem),

@@ -2,6 +2,7 @@
 import type { Problem } from '../../results/problem.ts';
 import { allChecks } from '../../results/verify/protocolChecks.ts';
 import type { ModelCheck, VerifyRun } from '../../results/verify/verifyRun.ts';
+import { consequenceViews } from '../replay/consequenceViews.ts';
 import { counterexampleOf } from './problemView.ts';
 import type { BehaviourView } from './reportPage.ts';
 
@@ -18,7 +19,7 @@ export function verifyCounterexamples(run: VerifyRun, first?: Problem): Behaviou
   return [...problems.flatMap(titledViews), ...models.flatMap(searchViews)];
 }
 
-/** The problem's counterexample, if it has one, under a title that tells it from those of other checks. */
+/** The problem's counterexample, if it has one, and its consequences, under titles that tell them from those of other checks. */
 export function titledViews(problem: Problem): BehaviourView[] {
   const { subject, summary, detail } = problem;
   const view = counterexampleOf(problem);
@@ -26,9 +27,11 @@ export function titledViews(problem: Problem): BehaviourView[] {
   if (detail?.type === 'search') return [{ ...view, title: `${subject}: ${view.title}` }];
   if (detail?.type !== 'replay') return [view];
   // The path of a failure in a check of histories is not shrunk, and usually repeats another.
-  return detail.failure.foundIn === undefined
-    ? [{ ...view, title: `${subject}: ${summary}`, hasSummaryInTitle: true }]
-    : [];
+  if (detail.failure.foundIn !== undefined) return [];
+  return [
+    { ...view, title: `${subject}: ${summary}`, hasSummaryInTitle: true },
+    ...consequenceViews(problem).map((each) => ({ ...each, title: `${subject}: ${each.title}` })),
+  ];
 }
 
 /** A model that is expected to fail also shows its counterexample, since that is its purpose. */

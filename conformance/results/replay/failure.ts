@@ -5,7 +5,7 @@
  * It has this one type all the way from the driver to a reporter:
  * 1. `failureOf` (`checks/replay/compare.ts`) builds it from the step that a driver rejected.
  * 2. `checks/replay/shards/runShard.ts` shrinks it, and adds hints and the line that threw.
- * 3. `checks/replay/replay.ts` adds the spec's line.
+ * 3. `checks/replay/replay.ts` adds the spec's line, and what the code alone can do.
  * 4. `checks/replay/concludeReplay.ts` saves it, and adds the command that repeats it. Only
  *    `bisim replay` takes this step.
  * 5. `failureProblem`, below, makes it a problem, which `report/replay/failureText.ts` prints.
@@ -20,6 +20,7 @@ import type { PartDifference, VariableDifference } from '../../tla/value/rowDiff
 import type { NamedArgument, StateText, StepText } from '../../tla/value/stepText.ts';
 import type { Place } from '../../base/errors/diagnostic.ts';
 import { quoting, type Problem } from '../problem.ts';
+import type { Consequences } from './consequences.ts';
 import type { ThrownError } from '../thrownError.ts';
 
 export type FailureKind =
@@ -118,6 +119,8 @@ export interface ReplayFailure {
   readonly citations?: readonly Place[];
   /** What further runs of the code have shown about the cause, in a sentence each. */
   readonly hints?: readonly string[];
+  /** What the code alone can do. Only one failure of a replay has this. */
+  readonly consequences?: Consequences;
   /** A hint names the cause, so general advice would mislead. */
   readonly isExplained?: boolean;
   /** In a check of histories: the behaviour that failed, and its seed. */

@@ -1,31 +1,11 @@
 /** The schema of the output of `bisim linearize --json`. */
 import { z } from 'zod';
-import type { Operation } from '../../project/binding/operation.ts';
 import { conclusionFields } from './conclusion.ts';
-import { count, type FieldsOf } from './fields.ts';
+import { count } from './fields.ts';
 import { flagModelFields } from './flagModel.ts';
+import { operationSchema } from './operation.ts';
 
 const verdict = z.enum(['ok', 'violation', 'unknown']);
-const text = z.string().exactOptional();
-const spellings = { invoke: text, return: text, key: text, value: text, result: text };
-
-const operation = z.object({
-  process: z.union([z.string(), z.number()]),
-  op: z.string(),
-  key: z.unknown().optional(),
-  value: z.unknown().optional(),
-  result: z.unknown().optional(),
-  /** If the times are dates or very large numbers, they are relative to the first in the history. */
-  invoke: z.number(),
-  /** For a coarse date, this includes the tick by which it may have been rounded down. */
-  return: z.number().nullable(),
-  status: z.enum(['ok', 'fail', 'info']),
-  eventual: z.boolean().optional(),
-  token: z.string().optional(),
-  position: z.number().optional(),
-  /** The operation's place in its file, and its original spellings. */
-  sourceLocation: z.object({ file: z.string(), line: count, ...spellings }).optional(),
-} satisfies FieldsOf<Operation>);
 
 const file = z.object({
   file: z.string(),
@@ -39,7 +19,7 @@ const file = z.object({
   reason: z.string().optional(),
   key: z.unknown().optional(),
   /** On a violation, a subset of the operations that is a violation on its own. */
-  operationsInvolved: z.array(operation).optional(),
+  operationsInvolved: z.array(operationSchema).optional(),
   /** Descriptions of those operations, if the user's model provides them. */
   told: z.array(z.string()).optional(),
   /** Whether `operationsInvolved` is known to be a minimal set. */
@@ -48,7 +28,7 @@ const file = z.object({
   longestPrefix: z
     .object({
       /** The last operations of the prefix. `placed` is the length of the whole prefix. */
-      operations: z.array(operation),
+      operations: z.array(operationSchema),
       placed: count,
       /** Descriptions of `operations`, if the user's model provides them. */
       told: z.array(z.string()).optional(),
@@ -57,7 +37,9 @@ const file = z.object({
        * The candidates that cannot come next, each with its description (`told`) and the reason
        * (`why`).
        */
-      refused: z.array(z.object({ operation, told: z.string().optional(), why: z.string() })),
+      refused: z.array(
+        z.object({ operation: operationSchema, told: z.string().optional(), why: z.string() }),
+      ),
     })
     .optional(),
   /** The name of the anomaly, if the model classifies anomalies. */
@@ -74,7 +56,7 @@ const file = z.object({
   /** For a violation that a flag may explain: what to pass. */
   advice: z.string().optional(),
   /** With --order and the verdict `ok`, the operations that took effect, in a legal order. */
-  order: z.array(operation).optional(),
+  order: z.array(operationSchema).optional(),
   /**
    * If the verdict is `unknown`, the undecided keys. For each, `placed` is the number of operations
    * that were ordered, and `of` is the total.
@@ -97,7 +79,7 @@ export const linearizeReportSchema = z.object({
   operations: count,
   seconds: z.number(),
   reason: z.string().optional(),
-  operationsInvolved: z.array(operation).optional(),
+  operationsInvolved: z.array(operationSchema).optional(),
   files: z.array(file),
   /** The command that reproduces this run. */
   repeat: z.string(),

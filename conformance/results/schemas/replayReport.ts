@@ -5,8 +5,9 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
-import type { PartDifference, VariableDifference } from '../../tla/value/rowDifference.ts';
+import type { VariableDifference } from '../../tla/value/rowDifference.ts';
 import { conclusionFields } from './conclusion.ts';
+import { consequencesSchema, partSchema } from './consequences.ts';
 import { goalSchema } from '../../tla/transitions/goalSchema.ts';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { exploreField } from './scenario.ts';
@@ -19,12 +20,6 @@ import type { ReplayFailure } from '../replay/failure.ts';
 import { flagModelFields } from './flagModel.ts';
 
 const type = z.enum(valueTypes);
-
-const part = z.object({
-  at: z.string(),
-  code: z.string().exactOptional(),
-  model: z.string().exactOptional(),
-} satisfies FieldsOf<PartDifference>);
 
 /** The calls that overlapped, and their results. */
 const overlap = z.object({
@@ -88,9 +83,9 @@ export const failureSchema = z.object({
         action: z.string(),
         args: z.array(namedValue),
         choice: z.string().optional(),
-        changes: z.array(part),
+        changes: z.array(partSchema),
         /** Changes to hidden variables, which only the model has. */
-        hiddenChanges: z.array(part).optional(),
+        hiddenChanges: z.array(partSchema).optional(),
         /** The state after the step. */
         state: values.optional(),
       }),
@@ -105,7 +100,7 @@ export const failureSchema = z.object({
       variable: z.string(),
       code: z.string(),
       model: z.string(),
-      parts: z.array(part),
+      parts: z.array(partSchema),
       /** A place at which the two values have different types. */
       types: z
         .object({ at: z.string(), code: type, model: type, spelling: z.string().exactOptional() })
@@ -120,6 +115,8 @@ export const failureSchema = z.object({
   /** The guards that disable the step in the model. */
   falseGuards: z.array(z.string()).optional(),
   overlap: overlap.optional(),
+  /** What the code alone can do. Only one failure of a pure binding has this. */
+  consequences: consequencesSchema.optional(),
   /** The schedule that led to the failure, if it was found by searching schedules. */
   schedule: scheduleReportSchema.optional(),
   /** The exception, and the function of the binding that threw it. */

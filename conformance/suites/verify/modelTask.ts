@@ -408,7 +408,9 @@ async function collectDrawings(
   const graph = isDrawn ? await exploration.graph() : undefined;
   return {
     graphs: graph === undefined ? [] : [toGraphView(model.name, graph)],
-    histories: codeResults?.histories?.timelines ?? [],
+    histories: [codeResults?.replayed, codeResults?.histories].flatMap(
+      (each) => each?.timelines ?? [],
+    ),
     sample: codeResults?.histories?.sample,
   };
 }

@@ -52,6 +52,8 @@ export interface VerifyRequest {
   readonly parallel?: number | undefined;
   /** Stops at the first failure. The report then lists the tasks that did not finish. Default: false. */
   readonly bail?: boolean | undefined;
+  /** After a pure binding diverges, searches the code alone for what it can do. Default: true. */
+  readonly consequences?: boolean | undefined;
   /** Replaces the `gaps` of the project's config. */
   readonly gaps?: GapPolicy | undefined;
   /** Set to false to neither read nor write cached results. */
@@ -187,6 +189,7 @@ function makeContext(project: Project, inputs: ContextInputs): RunContext {
     checker: options.record && checker === 'auto' ? 'both' : checker,
     gapPolicy: options.gaps ?? project.gaps,
     writesBaseline: options.baseline === 'write',
+    consequences: options.consequences,
     comparesGraphs: options.tier === 'long' || options.record,
     secondOpinion: options.secondOpinion,
     engineTimeoutMs: options.engineTimeoutMs,

@@ -184,6 +184,11 @@ export const cache = toggle(
   true,
 );
 
+export const consequencesFlag = withDetails(
+  toggle('After a pure binding diverges, search the code alone for what that can do', true),
+  'It looks for a violated invariant or action property, and for a history that is not linearizable. This changes no verdict',
+);
+
 /** Selects the TLC release. */
 export const jarFlags = {
   jar: text(

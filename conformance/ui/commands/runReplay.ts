@@ -25,6 +25,7 @@ import type { CommandEnvironment } from './command.ts';
 import type { ReplayFlags } from './replay.ts';
 import { checkTestFileName, saveTest } from './saveTest.ts';
 import { reasonProblems, type ConcludedReplay } from '../../results/replay/concludedReplay.ts';
+import { consequenceViews } from '../../report/replay/consequenceViews.ts';
 import { replayJson } from '../../report/replay/replayJson.ts';
 import { failureProblem } from '../../results/replay/failure.ts';
 import { counterexampleOf } from '../../report/views/problemView.ts';
@@ -146,6 +147,10 @@ function toReportCases(
 
 function buildPage(report: ConcludedReplay, origin: FailureOrigin | undefined): ReportPage {
   const { binding, model, mode, paths, steps, edges, replayed, seed } = report;
+  const problems = groupByCause(report.failures).map(({ first }) => ({
+    ...failureProblem(first),
+    origin,
+  }));
   return {
     title: `Replay of ${binding}`,
     facts: [
@@ -167,8 +172,10 @@ function buildPage(report: ConcludedReplay, origin: FailureOrigin | undefined): 
       edges: row.edges,
       reached: row.replayed,
     })),
-    counterexamples: groupByCause(report.failures).flatMap(
-      ({ first }) => counterexampleOf({ ...failureProblem(first), origin }) ?? [],
-    ),
+    counterexamples: [
+      ...problems.flatMap((each) => counterexampleOf(each) ?? []),
+      ...problems.flatMap(consequenceViews),
+    ],
+    histories: report.failures.flatMap(({ consequences }) => consequences?.timeline ?? []),
   };
 }

@@ -4,6 +4,7 @@ import { defineCommand, type CommandFlags } from './command.ts';
 import {
   cache,
   choice,
+  consequencesFlag,
   integer,
   jarFlags,
   projectConfig,
@@ -47,6 +48,7 @@ const flags = {
     toggle('Stop at the first failure, and say which tasks did not finish', false),
     'An inconclusive check does not stop the run',
   ),
+  consequences: consequencesFlag,
   shard,
   parallel: renamedTo(
     'workers',

@@ -41,6 +41,7 @@ const optionNames = exhaustiveFieldList<ReplayBindingOptions>()([
   'steps',
   'budgetMs',
   'seed',
+  'consequences',
   'shard',
   'parallel',
   'offers',

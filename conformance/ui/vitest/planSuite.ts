@@ -55,6 +55,8 @@ export interface SuiteOptions {
   readonly steps?: number;
   /** Random seed for tours and walks. */
   readonly seed?: number;
+  /** After a pure binding diverges, searches the code alone for what that can do. Default: true. */
+  readonly consequences?: boolean;
   /**
    * Checks each tour's client history for linearizability under this model, such as `kv`. Pure code
    * needs `mode: 'tours'`.
@@ -84,6 +86,7 @@ const optionNames = exhaustiveFieldList<SuiteOptions>()([
   'guided',
   'steps',
   'seed',
+  'consequences',
   'histories',
   'traces',
   'mayMiss',

@@ -15,6 +15,7 @@
 // A named import would keep the pure driver from being bundled for a browser.
 import * as crypto from 'node:crypto';
 import { serialize } from 'node:v8';
+import type { Binding } from '../../../project/binding/binding.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { pathTree } from '../../../tla/graph/tour.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
@@ -138,10 +139,7 @@ class PairReplay<S> {
     if (this.nodes.length > (this.context.options.pairsMax ?? defaultPairsMax)) return;
     let key: string;
     try {
-      // Any two objects would have the same text.
-      const own: unknown = this.context.binding.key?.(state) ?? undefined;
-      const isText = typeof own !== 'object' && own !== undefined;
-      key = `${node} ${isText ? String(own) : contentKey(own ?? state)}`;
+      key = `${node} ${stateKey(this.context.binding, state)}`;
     } catch (error) {
       this.context.reportException(new BindingCallError('key', error), undefined, this.location);
       return;
@@ -174,6 +172,14 @@ class PairReplay<S> {
     this.extraTotal += 1;
     return true;
   }
+}
+
+/** Equal for states that behave alike. Throws if `key` does, or if the state cannot be serialized. */
+export function stateKey<S>(binding: Binding<S>, state: S): string {
+  // Any two objects would have the same text.
+  const own: unknown = binding.key?.(state) ?? undefined;
+  const isText = typeof own !== 'object' && own !== undefined;
+  return isText ? String(own) : contentKey(own ?? state);
 }
 
 /** Hashes a serialized state. Property order affects the hash, so at worst a state counts twice. */

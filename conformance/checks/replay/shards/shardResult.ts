@@ -4,6 +4,7 @@ import { groupBy } from '../../../base/collections/groupBy.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import type { GapId } from '../../../base/verdict/gapKinds.ts';
 import { withoutRepeats } from '../../../results/replay/causes.ts';
+import type { Consequences } from '../../../results/replay/consequences.ts';
 import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import { mergeScheduleCoverage } from '../../../results/replay/scheduleCoverage.ts';
 import type { GuidedCoverage } from '../../../results/schemas/guidedCoverage.ts';
@@ -47,6 +48,7 @@ interface ShardFacts {
   readonly seconds: number;
   readonly binding?: BindingFacts | undefined;
   readonly conduct?: Conduct | undefined;
+  readonly consequences?: Consequences | undefined;
   /** Its paths are relative to the file of the binding. */
   readonly code?: CodeCoverage | undefined;
 }
@@ -126,6 +128,7 @@ export function sumShards(shards: readonly ShardResult[]): ReplayTotals {
     timedOut: shards.some(({ timedOut }) => timedOut),
     seconds: Math.max(0, ...shards.map(({ seconds }) => seconds)),
     binding: shards.find(({ binding }) => binding !== undefined)?.binding,
+    consequences: shards.find(({ consequences }) => consequences !== undefined)?.consequences,
     conduct: mergeConduct(shards.flatMap(({ conduct }) => conduct ?? [])),
     code: mergeCodeCoverage(shards.flatMap(({ code }) => code ?? [])),
   };

@@ -58,6 +58,7 @@ function verifyWith(flags: VerifyFlags, context: CommandContext): Promise<Verifi
     tier: storedTier(tier ?? 'default'),
     isTierExplicit: tier !== undefined,
     bail: flags.bail,
+    consequences: flags.consequences,
     shard: flags.shard,
     parallel: flags.parallel,
     from: cwd,

@@ -342,8 +342,17 @@ export class Explorer implements ExplorerApi {
     const node = this.#tree.node(id);
     if (node?.importedProblem === undefined || this.#comparison === undefined) return false;
     if (this.#scheduleEnds.has(node)) return true;
+    if (await this.#isPastDivergence(node)) return false;
     const { code, differences, diagnosis } = await this.#comparison.compareAt(node);
     return !code.error && !differences && !diagnosis && this.verdict(id).violations.length === 0;
+  }
+
+  /** Whether the code reaches the node, although the spec forbids an earlier step of its path. */
+  async #isPastDivergence(node: TreeNode): Promise<boolean> {
+    const earlier = this.#tree.pathTo(node.id).slice(0, -1);
+    if (!earlier.some(({ step, label }) => step.problem !== undefined && !label)) return false;
+    const { code, differences } = (await this.#comparison?.compareAt(node)) ?? {};
+    return code?.state !== undefined && !code.error && !code.note && !differences;
   }
 
   #import({ steps, schedule }: ImportedPath): TreeNode[] {
@@ -463,8 +472,10 @@ export class Explorer implements ExplorerApi {
     );
     // What fails now replaces the saved account of it, which the scenario's description still has.
     const failsAgain = Boolean(code?.error || diagnosis) || (isViolated && rejection === undefined);
+    // Past a divergence, the saved account may be of the clients' history, which no state shows.
+    const isReplaced = failsAgain && !(await this.#isPastDivergence(node));
     const problem = joinProblems([
-      failsAgain ? undefined : node.importedProblem,
+      isReplaced ? undefined : node.importedProblem,
       (await this.isUnreproduced(node.id)) ? await this.#unreproducedText(node) : undefined,
       rejection,
       ...properties.map(({ name, result }) => {

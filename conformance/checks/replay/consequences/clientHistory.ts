@@ -1,0 +1,39 @@
+/** The history that clients have seen on a path of the code. Equal histories are one object, and are judged once. */
+import { inspect } from 'node:util';
+import { historyOf, type HistoryEvent } from '../../../project/binding/operation.ts';
+import { checkRunHistory } from '../../linearize/historyView.ts';
+
+export class ClientHistory {
+  readonly id: number;
+  readonly events: readonly HistoryEvent[];
+  readonly isViolation: boolean;
+  /** By the text of the added events. */
+  readonly #extensions = new Map<string, ClientHistory>();
+  readonly #nextId: () => number;
+
+  static empty(): ClientHistory {
+    let count = 0;
+    return new ClientHistory([], () => count++);
+  }
+
+  private constructor(events: readonly HistoryEvent[], nextId: () => number) {
+    this.id = nextId();
+    this.events = events;
+    this.isViolation =
+      events.length > 0 && checkRunHistory(historyOf(events)).verdict === 'violation';
+    this.#nextId = nextId;
+  }
+
+  /** Throws `HistoryError` if the events are malformed, as when a call returns twice. */
+  followedBy(added: readonly HistoryEvent[]): ClientHistory {
+    if (added.length === 0) return this;
+    const unabridged = { depth: null, maxArrayLength: null, maxStringLength: null };
+    const key = inspect(added, { ...unabridged, sorted: true });
+    let extension = this.#extensions.get(key);
+    if (extension === undefined) {
+      extension = new ClientHistory([...this.events, ...added], this.#nextId);
+      this.#extensions.set(key, extension);
+    }
+    return extension;
+  }
+}

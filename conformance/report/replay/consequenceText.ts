@@ -1,0 +1,110 @@
+/**
+ * Formats what the code alone can do. A search that found nothing says how far it went, and never that
+ * the divergence is harmless: the spec may lack the property that it breaks.
+ */
+import { printable } from '../../base/text/printable.ts';
+import { counted, listOf } from '../../base/text/quantities.ts';
+import type {
+  CodePath,
+  Consequences,
+  IllegalHistory,
+  ViolatingPath,
+} from '../../results/replay/consequences.ts';
+import { failingCall, type ReplayFailure } from '../../results/replay/failure.ts';
+import { timelineLines } from '../text/timelineText.ts';
+import { numberedStep, stepLines } from './stepText.ts';
+
+const namesMax = 5;
+/** A longer choice is usually a whole message, which would hide the steps. */
+const choiceLengthMax = 40;
+/** A wider timeline shows only the operations that are a violation on their own. */
+const timelineWidthMax = 110;
+
+const indented = (lines: readonly string[]): string[] => lines.map((line) => line && `  ${line}`);
+
+export const violationSummary = ({ properties }: ViolatingPath): string =>
+  `the code violates ${listOf(properties, namesMax)}`;
+
+export const historySummary = 'clients can see a history that is not linearizable';
+
+export function consequenceLines(failure: ReplayFailure): string[] {
+  const { consequences } = failure;
+  if (consequences === undefined) return [];
+  const { violations, history, skipped } = consequences;
+  const violationLines = (violation: ViolatingPath): string[] =>
+    isPathOf(failure, violation)
+      ? [`${violationSummary(violation)}, at step ${violation.path.length + 1} above`]
+      : [`${violationSummary(violation)}:`, ...codePathLines(violation, true)];
+  return [
+    'consequences, from a search of the code alone:',
+    ...indented([
+      ...violations.flatMap(violationLines),
+      ...(history ? [`${historySummary}:`, ...historyLines(history)] : []),
+      ...extentLines(consequences),
+      ...skipped.map(({ names, reason }) =>
+        printable(`skipped ${listOf(names, namesMax)}: ${reason}`),
+      ),
+    ]),
+  ];
+}
+
+/** Whether the failure has already shown this path. */
+function isPathOf(failure: ReplayFailure, { path, divergesAt }: CodePath): boolean {
+  const { path: before, after = {} } = failure;
+  const last = path.at(-1);
+  if (before === undefined || last === undefined || divergesAt !== path.length + 1) return false;
+  const shown = [...before, { label: failingCall(failure), state: after }];
+  return (
+    shown.length === path.length &&
+    path.every(
+      ({ label, state }, i) =>
+        label === shown[i]!.label &&
+        Object.entries(state).every(([name, value]) => shown[i]!.state[name] === value),
+    )
+  );
+}
+
+/** The HTML report and the explorer have the states. */
+export function codePathLines({ path, divergesAt }: CodePath, showsLastChanges: boolean): string[] {
+  const markOf = (number: number): string =>
+    number === divergesAt ? '  <- the model does not allow this' : '';
+  const steps = path.flatMap((step, i) => {
+    const choice = (step.choice?.length ?? 0) > choiceLengthMax ? undefined : step.choice;
+    const [heading, ...changes] = stepLines({ ...step, choice }, i + 2);
+    const isDetailed = showsLastChanges && i === path.length - 1;
+    return [heading! + markOf(i + 2), ...(isDetailed ? changes : [])];
+  });
+  const verdict = divergesAt === null ? ['  the model allows this whole path too'] : [];
+  return [numberedStep(1, 'initial state') + markOf(1), ...steps, ...verdict];
+}
+
+export function historyLines(history: IllegalHistory): string[] {
+  const { operations, involved, reason } = history;
+  const whole = timelineLines(operations);
+  const timeline = whole.every((line) => line.length <= timelineWidthMax)
+    ? whole
+    : timelineLines(operations.filter((_, i) => involved.includes(i)));
+  return [
+    ...codePathLines(history, false),
+    '',
+    ...indented(timeline),
+    '',
+    ...indented([printable(reason)]),
+  ];
+}
+
+/** What was looked for in vain, and how far. */
+function extentLines(consequences: Consequences): string[] {
+  const { end, reason = '', states, depth, unviolated, hasHistories } = consequences;
+  const stop = printable(`the search stopped: ${reason}`);
+  const missing = [
+    ...(unviolated.length > 0 ? [`violation of ${listOf(unviolated, namesMax)}`] : []),
+    ...(hasHistories && !consequences.history ? ['history that is not linearizable'] : []),
+  ];
+  if (missing.length === 0 || states === 0) return end === 'stopped' ? [stop] : [];
+  const extent =
+    end === 'exhausted'
+      ? `in the ${counted(states, 'state')} that the code reaches within the cfg's bounds`
+      : `in ${counted(states, 'state')}, which include all paths of up to ${counted(depth + 1, 'step')}`;
+  return [`found no ${missing.join(', and no ')}, ${extent}`, ...(end === 'stopped' ? [stop] : [])];
+}
